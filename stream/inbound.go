@@ -7,6 +7,8 @@ import "time"
 const (
 	inboundRate  = 16 << 10 // bytes per second
 	inboundBurst = 64 << 10 // bytes at once
+	// minCost is what a message, ping or pong counts at least, in bytes. Each takes time, however short.
+	minCost = 32
 
 	maxSpent = 1 << 30 // a connection that is being closed may still receive
 )
@@ -24,6 +26,12 @@ type inbound struct {
 func (b *inbound) spend(n int, now time.Time) bool {
 	ns := now.UnixNano()
 	regained := min(max(ns-b.at, 0), int64(time.Hour)) * inboundRate / int64(time.Second)
-	b.spent, b.at = int32(min(max(int64(b.spent)-regained, 0)+int64(n), maxSpent)), ns
+	b.spent, b.at = int32(max(int64(b.spent)-regained, 0)), ns
+	return b.charge(n)
+}
+
+// charge is spend without a refill.
+func (b *inbound) charge(n int) bool {
+	b.spent = int32(min(int64(b.spent)+int64(n), maxSpent))
 	return b.spent <= inboundBurst
 }

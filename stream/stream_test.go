@@ -416,6 +416,19 @@ func TestAClientThatIsBehindGetsItsQueueAndTheAnswerToItsClose(t *testing.T) {
 	})
 }
 
+func TestAFloodOfEmptyFramesClosesTheConnection(t *testing.T) {
+	for frames, closed := range map[int]uint64{2048: 0, 2049: 1} {
+		inBubble(t, func(t *testing.T, n *node) {
+			c := n.open(n.streams.OpenWebSocket, Admission{})
+			c.write(bytes.Repeat(clientFrame(finBit|opPong, ""), frames))
+			synctest.Wait()
+			if got := n.hub.Stats().Closed[notify.CloseMisuse]; got != closed {
+				t.Errorf("%d frames close %d connections with 4003, want %d", frames, got, closed)
+			}
+		})
+	}
+}
+
 func TestAnEventStreamHasABudgetForWhatTheClientSends(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *node) {
 		c := n.open(n.streams.OpenEvents, Admission{})

@@ -73,12 +73,15 @@ func (ws *webSocketStream) Receive(p []byte) bool {
 var joinedPool = sync.Pool{New: func() any { return new([]byte) }}
 
 // handleLocked handles every message in p and keeps an incomplete one for later. Pongs are sent together:
-// each write is a system call, and 64 KiB can hold ten thousand pings.
+// each write is a system call, and a client may send two thousand pings at once.
 func (ws *webSocketStream) handleLocked(in splitter, p []byte) {
 	var pongs []byte
 	for {
 		kind, raw, left := in.next(p)
 		code := notify.CloseProtocol
+		if raw != nil && !ws.inbound.charge(max(minCost-len(raw), 0)) {
+			kind, code = pieceInvalid, notify.CloseMisuse
+		}
 		switch p = left; kind {
 		case piecePing:
 			if pongs == nil { // what is left may be more pings of this size
