@@ -73,8 +73,9 @@ func (s *Server) Readiness() (code, detail string) {
 func (s *Server) Counters() admin.Counters {
 	return admin.Counters{
 		Started: s.started, Refused: s.errorCounts.byStatus(), Cookies: s.cookieRefusals.byReason(), Panics: s.panics.Load(), Overloaded: s.overloaded.Load(),
-		Tickets: map[string]uint64{"accepted": s.ticketCounts.accepted.Load(), "refused": s.ticketCounts.refused.Load()},
-		Resumes: s.Streams.Resumes(),
+		Tickets:   map[string]uint64{"accepted": s.ticketCounts.accepted.Load(), "refused": s.ticketCounts.refused.Load()},
+		Pipelined: s.pipelined.Load(),
+		Resumes:   s.Streams.Resumes(),
 	}
 }
 

@@ -108,6 +108,8 @@ type Server struct {
 
 	errorCounts    errorCounts
 	overloaded     atomic.Uint64 // publishes that would have waited too long
+	arrivals       atomic.Uint64 // see Arrivals
+	pipelined      atomic.Uint64 // requests that fair has delayed
 	ticketCounts   ticketCounts
 	cookieRefusals *cookieRefusals
 
@@ -152,7 +154,7 @@ func New(d Deps, o Options) (*Server, error) {
 	s.app.Server().HeaderReceived = s.bodyLimit
 	s.app.Server().Logger = fasthttpLog{o.Log}
 	s.routes()
-	s.app.Server().Handler = s.logged(s.front(s.app.Handler()))
+	s.app.Server().Handler = s.fair(s.logged(s.front(s.app.Handler())))
 	var err error
 	if s.engine, err = transport.NewEngine(transport.Options{Goroutines: o.Goroutines, Panicked: func(v any) { s.panicked("stream", v) }}); err != nil {
 		return nil, err
@@ -174,7 +176,7 @@ func (s *Server) Serve(l net.Listener) error {
 	if plain {
 		transport.DeferAccept(l)
 	}
-	l = patient{l, s.o.Log, &redisx.Throttle{}}
+	l = patient{countingListener{l, &s.arrivals}, s.o.Log, &redisx.Throttle{}}
 	if s.o.ProxyProtocol {
 		l = &proxyListener{Listener: l, server: s}
 	} else if plain {

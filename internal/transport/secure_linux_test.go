@@ -258,3 +258,18 @@ func TestTheEndOfAStreamIsAnnounced(t *testing.T) {
 		}
 	}
 }
+
+func TestPipeliningIsNoticedOverTLS(t *testing.T) {
+	client, server := shaken(t, "127.0.0.1:0")
+	defer server.Close()
+	for range 2 {
+		if _, err := io.WriteString(client, "ab"); err != nil {
+			t.Fatal(err)
+		}
+		for i, want := range []bool{false, true} {
+			if _, err := server.Read(make([]byte, 1)); err != nil || Pipelined(server) != want {
+				t.Fatalf("request %d: %v; want pipelined to be %v", i, err, want)
+			}
+		}
+	}
+}

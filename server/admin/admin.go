@@ -46,6 +46,7 @@ type Counters struct {
 	Panics  uint64            // recovered panics
 
 	Overloaded uint64                // publishes refused because they would have waited too long
+	Pipelined  uint64                // pipelined requests whose answers were delayed
 	Resumes    histogram.Counts[int] // messages that returning clients had missed
 }
 

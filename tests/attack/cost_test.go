@@ -55,7 +55,7 @@ func assaults() []assault {
 		{"fragments", 10 * ms, func(g *target, n int) string {
 			return g.upgrade("/ws", user(n)) + frame(txt, "") + strings.Repeat(frame(more, ""), 10_000)
 		}, "101"},
-		{"answers that are never read", 20 * ms, always(func(g *target) string { return strings.Repeat(g.get("/herald.js", "Connection: keep-alive"), 100) }), strings.Repeat("200, ", 99) + "200"},
+		{"pipelined downloads", 20 * ms, always(func(g *target) string { return strings.Repeat(g.get("/herald.js", "Connection: keep-alive"), 100) }), strings.Repeat("200, ", 99) + "200"},
 	}
 }
 
