@@ -79,3 +79,6 @@ func (h *Hub) Stats() Stats {
 		Shed: h.stats.shed.Load(), Dead: h.stats.dead.Load(), Closed: closed,
 	}
 }
+
+// Delivered returns Stats.Delivered without allocating.
+func (h *Hub) Delivered() uint64 { return h.stats.delivered.Load() }

@@ -285,7 +285,7 @@ func (g *gateway) Run(ctx context.Context, hangups <-chan os.Signal) error {
 	background.Go(func() { g.feedWatchdog(work) })
 	background.Go(func() { reclaim.Run(work) })
 	if os.Getenv("GOMAXPROCS") == "" {
-		background.Go(func() { processors.Run(work) })
+		background.Go(func() { processors.Run(work, g.traffic) })
 	}
 	defer background.Wait()
 	defer stopWork()
@@ -410,4 +410,9 @@ func (g *gateway) close() {
 		g.embedded.Close()
 	}
 	closeTracer(g.tracer)
+}
+
+// traffic returns the counts that decide on a second processor.
+func (g *gateway) traffic() processors.Traffic {
+	return processors.Traffic{Delivered: g.hub.Delivered(), Arrivals: g.server.Arrivals()}
 }

@@ -3,6 +3,9 @@
 // Go's scheduler wakes an idle thread whenever there may be work for it. A gateway has very short
 // work: it reads, asks Redis, and writes. So most of these threads find nothing, and they take time
 // from Redis if it runs on the same machine. docs/performance.md has the measurements.
+//
+// With one processor a notification waits for every handshake that began before it. So a gateway uses
+// at least two while it delivers notifications and many clients arrive.
 package processors
 
 import (
@@ -21,6 +24,10 @@ const (
 	full = 0.9
 	// enough is the greatest load that each of half as many may expect.
 	enough = 0.8
+	// manyArrivals is how many arrivals between two looks delay about one notification in a hundred.
+	manyArrivals = 3
+	// contendedLooks is how many of settled looks must find contention until two processors are used.
+	contendedLooks = 3
 )
 
 // most is how many processors Go would use by itself: those that the machine and the container's
@@ -30,9 +37,21 @@ var most = runtime.GOMAXPROCS(0)
 // Most returns how many processors this process may use.
 func Most() int { return most }
 
+// Traffic counts what a gateway has served since its start.
+type Traffic struct {
+	Delivered uint64 // notifications
+	Arrivals  uint64 // connections and requests of clients
+}
+
+// contendedSince reports whether notifications have competed with many arrivals.
+func (t Traffic) contendedSince(before Traffic) bool {
+	return t.Delivered > before.Delivered && t.Arrivals-before.Arrivals >= manyArrivals
+}
+
 // Run sets runtime.GOMAXPROCS to what the load needs until ctx ends: one at least, and at most as many
 // as when the program started. More are used within a tenth of a second, and fewer after two seconds.
-func Run(ctx context.Context) {
+// Run calls traffic ten times a second.
+func Run(ctx context.Context, traffic func() Traffic) {
 	if most == 1 {
 		return
 	}
@@ -40,18 +59,18 @@ func Run(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	c := count{most: most, now: most}
-	at, used := time.Now(), Used()
+	at, used, served := time.Now(), Used(), traffic()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		nowAt, nowUsed := time.Now(), Used()
-		if c.look(float64(nowUsed-used) / float64(nowAt.Sub(at))) {
+		nowAt, nowUsed, nowServed := time.Now(), Used(), traffic()
+		if c.look(float64(nowUsed-used)/float64(nowAt.Sub(at)), nowServed.contendedSince(served)) {
 			runtime.GOMAXPROCS(c.now)
 		}
-		at, used = nowAt, nowUsed
+		at, used, served = nowAt, nowUsed, nowServed
 	}
 }
 
@@ -60,23 +79,30 @@ type count struct {
 	most, now int
 	looks     int     // since now changed, or since the last decision
 	sum       float64 // of the loads of these looks
+	contended int     // how many of these looks found contention
 }
 
 // look changes now if the load asks for it. The load is the processor time that was used in a second
 // since the last look, in seconds.
-func (c *count) look(load float64) (changed bool) {
+func (c *count) look(load float64, contended bool) (changed bool) {
 	c.looks++
 	c.sum += load
-	before := c.now
-	switch half := (c.now + 1) / 2; {
-	case load > full*float64(c.now):
+	if contended {
+		c.contended++
+	}
+	before, least := c.now, 1
+	if c.contended >= contendedLooks {
+		least = 2
+	}
+	switch half := max((c.now+1)/2, least); {
+	case load > full*float64(c.now) || c.now < least:
 		c.now = min(2*c.now, c.most)
 	case c.looks < settled:
 		return false
 	case c.sum/float64(c.looks) < enough*float64(half):
 		c.now = half
 	}
-	c.looks, c.sum = 0, 0
+	c.looks, c.sum, c.contended = 0, 0, 0
 	return c.now != before
 }
 

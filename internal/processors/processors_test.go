@@ -26,7 +26,36 @@ func TestTheLoadDecides(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := count{most: c.most, now: c.now}
 			for _, load := range c.loads {
-				n.look(load)
+				n.look(load, false)
+			}
+			if n.now != c.want {
+				t.Errorf("%d processors, want %d", n.now, c.want)
+			}
+		})
+	}
+}
+
+func TestNotificationsDoNotShareOneProcessorWithManyClients(t *testing.T) {
+	looks := func(n int, each Traffic) []Traffic { return slices.Repeat([]Traffic{each}, n) }
+	both := Traffic{Delivered: 1, Arrivals: 5}
+	for name, c := range map[string]struct {
+		now     int
+		traffic []Traffic // between two looks
+		want    int
+	}{
+		"notifications alone need one":   {1, looks(10, Traffic{Delivered: 1000}), 1},
+		"connects alone need one":        {1, looks(10, Traffic{Arrivals: 500}), 1},
+		"health checks change nothing":   {1, looks(10, Traffic{Delivered: 1000, Arrivals: 1}), 1},
+		"a short burst changes nothing":  {1, looks(2, both), 1},
+		"both together need two":         {1, looks(3, both), 2},
+		"two stay while both go on":      {2, looks(settled, both), 2},
+		"two are enough":                 {8, looks(5*settled, both), 2},
+		"one is enough again after that": {2, append(looks(settled, both), looks(settled, Traffic{})...), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := count{most: 8, now: c.now}
+			for _, traffic := range c.traffic {
+				n.look(0.3, traffic.contendedSince(Traffic{}))
 			}
 			if n.now != c.want {
 				t.Errorf("%d processors, want %d", n.now, c.want)
