@@ -126,7 +126,7 @@ compat: ## the tests that depend on Redis, on REDIS_SERVER=/path (default: Valke
 	server=$${REDIS_SERVER:-$$(scripts/valkey.sh artefacts/valkey)} && "$$server" --version && \
 	REDIS_SERVER="$$server" REQUIRE_TOOLS=1 scripts/gotest.sh "-count=1 -p 2 -timeout $(TIMEOUT) $(COMPAT)"
 
-deps: ## install redis-server, three proxies, Prometheus, three browsers and npm's packages, if missing
+deps: ## install redis-server, four proxies, Prometheus, three browsers and npm's packages, if missing
 	@scripts/deps.sh
 
 build: ## bin/gateway, static

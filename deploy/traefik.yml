@@ -1,4 +1,4 @@
-# Gateways behind Traefik 3. No test runs this file. Copy it to /etc/traefik/herald.yml, set the name
+# Gateways behind Traefik 3. Copy it to /etc/traefik/herald.yml, set the name
 # of your site, name your gateways, and start these with HERALD_TRUSTED_PROXIES=127.0.0.1, or the
 # address that Traefik connects from. Traefik's own configuration, /etc/traefik/traefik.yml, needs:
 #

@@ -1,6 +1,6 @@
 #!/bin/sh
 # deps.sh [compare]: installs what the tests need and this machine lacks: Debian
-# packages (as root) and the npm packages of the tests and of web/client, in a few minutes.
+# packages and Traefik (as root), and the npm packages of the tests and of web/client, in a few minutes.
 # With `compare` also what `make bench-compare` needs: nchan and the npm packages of
 # loadtest/peers. Does nothing if nothing is missing. Without root or apt-get it
 # prints what it could not install and succeeds, unless CI is set.
@@ -8,8 +8,9 @@ set -eu
 cd "$(dirname "$0")/.."
 compare=${1:-}
 
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
+work=$(mktemp -d)
+log=$work/log
+trap 'rm -rf "$work"' EXIT
 
 # lacking THING...: the tests that need it are skipped, or fail in CI.
 lacking() {
@@ -50,6 +51,23 @@ if [ -n "$missing$bare" ]; then
 			! quietly apt-get install -y --no-install-recommends $bare; then
 			[ -z "${CI:-}" ] || exit 1
 			lacking "$missing$bare (apt-get failed)"
+		fi
+	fi
+fi
+
+# Debian has no Traefik, and conda-forge's is a single file.
+if ! command -v traefik >/dev/null 2>&1; then
+	if ! command -v micromamba >/dev/null 2>&1; then
+		lacking "traefik (no micromamba)"
+	elif [ "$(id -u)" -ne 0 ]; then
+		lacking "traefik (not root)"
+	else
+		echo "deps: installing traefik with micromamba"
+		if quietly micromamba create -y -p "$work/traefik" -c conda-forge traefik=3; then
+			install "$work/traefik/bin/traefik" /usr/local/bin
+		else
+			[ -z "${CI:-}" ] || exit 1
+			lacking "traefik (micromamba failed)"
 		fi
 	fi
 fi

@@ -17,6 +17,8 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: {node-version: 22}
+      - uses: mamba-org/setup-micromamba@v2 # for Traefik
+        with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make test
       - run: make chart

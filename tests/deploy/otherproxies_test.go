@@ -3,6 +3,7 @@ package deploy
 import (
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,12 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
 
-// otherProxies are the configurations for proxies beside nginx. Only addresses differ from what
-// ships.
+// otherProxies are the configurations for proxies beside nginx. Only addresses and TLS differ from
+// what ships.
 var otherProxies = map[string]func(t *testing.T, addr, gateway string){
 	"haproxy": func(t *testing.T, addr, gateway string) {
 		file := shipped(t, "haproxy.cfg", []substitution{
@@ -32,6 +34,17 @@ var otherProxies = map[string]func(t *testing.T, addr, gateway string){
 		cmd := exec.Command(redistest.Require(t, "caddy"), "run", "--adapter", "caddyfile", "--config", file)
 		cmd.Env = []string{"HOME=" + t.TempDir()}
 		runServer(t, cmd, addr)
+	},
+	"traefik": func(t *testing.T, addr, gateway string) {
+		file := shipped(t, "traefik.yml", []substitution{
+			{"Host(`notify.example.com`)", "(Host(`127.0.0.1`) || Host(`app.example`))", 2}, {"tls: {}", "", 2}, {"127.0.0.1:3000", gateway, 1},
+		})
+		runServer(t, exec.Command(redistest.Require(t, "traefik"), "--global.checkNewVersion=false",
+			"--providers.file.filename="+file, "--entryPoints.websecure.address="+addr), addr)
+		web := client(t, "127.0.0.1")
+		await.True(t, "Traefik has loaded its routes", func() bool {
+			return do(t, web, "GET", "http://"+addr+"/health/ready", "", nil).Status == http.StatusOK
+		})
 	},
 }
 
@@ -63,6 +76,13 @@ func TestOtherProxies(t *testing.T) {
 			awaitEvents(t, s)
 			if f := next(t, conn); string(f.Message) != `"m1"` {
 				t.Errorf("got %s %s", f.Type, f.Message)
+			}
+			const user = "https://idp.example/a;b?c#d%e"
+			g.Publish(user, `"m2"`)
+			backend := http.Header{"Authorization": {"Bearer " + gatewaytest.Key}}
+			a := do(t, client(t, "127.0.0.1"), "GET", s.nginx.URL()+"/users/"+url.PathEscape(user)+"/inbox", "", backend)
+			if !strings.Contains(a.Body, `"m2"`) {
+				t.Errorf("the inbox of a user whose id is a URL: %d %s", a.Status, a.Body)
 			}
 			passesOn(t, start)
 		})
