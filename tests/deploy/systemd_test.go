@@ -60,6 +60,17 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 	}
 }
 
+// By default systemd gives up at the sixth start within ten seconds. A file of keys may be missing
+// for longer.
+func TestSystemdNeverGivesUpTheGateway(t *testing.T) {
+	if limit := unit(t, "herald.service", "StartLimitIntervalSec"); limit != "0" {
+		t.Errorf("starts are limited within %s s", limit)
+	}
+	if pause, err := time.ParseDuration(unit(t, "herald.service", "RestartSec") + "s"); err != nil || pause < time.Second {
+		t.Errorf("the pause between two starts is %v, %v", pause, err)
+	}
+}
+
 // systemd's own program holds the port, and starts the gateway for the first client, who gets an
 // answer.
 func TestSystemdActivatesTheGateway(t *testing.T) {
