@@ -35,13 +35,25 @@ import (
 
 const chart = "../../deploy/helm/herald"
 
-// files is `helm template herald deploy/helm/herald --set <set>`, by file.
-func files(t *testing.T, set string) (map[string]string, error) {
+// parseValues reads the argument of --set, or a file of --values if the text is in braces.
+func parseValues(t *testing.T, text string) (values map[string]any) {
 	t.Helper()
-	values, err := strvals.Parse(set)
+	var err error
+	if strings.HasPrefix(text, "{") {
+		values, err = loader.LoadValues(strings.NewReader(text))
+	} else {
+		values, err = strvals.Parse(text)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return values
+}
+
+// files is `helm template herald deploy/helm/herald --set <set>`, by file.
+func files(t *testing.T, set string) (map[string]string, error) {
+	t.Helper()
+	values := parseValues(t, set)
 	loaded, err := loader.Load(chart)
 	if err != nil {
 		t.Fatal(err)
@@ -57,10 +69,7 @@ func files(t *testing.T, set string) (map[string]string, error) {
 // lint --strict`.
 func render(t *testing.T, set string) (objects []runtime.Object) {
 	t.Helper()
-	values, err := strvals.Parse(set)
-	if err != nil {
-		t.Fatal(err)
-	}
+	values := parseValues(t, set)
 	for _, m := range lint.RunAll(chart, values, "default").Messages {
 		if m.Severity >= support.WarningSev {
 			t.Errorf("helm lint: %v", m)
@@ -122,32 +131,56 @@ func TestTheChart(t *testing.T) {
 			if len(objects) != want {
 				t.Errorf("%d objects, want %d", len(objects), want)
 			}
-			for _, o := range objects {
-				if d, ok := o.(*appsv1.Deployment); ok {
-					checkNumbers(t, d.Spec.Template.Spec.Containers[0].Env)
-					checkPreStop(t, d.Spec.Template.Spec)
-				}
-			}
+			checkPreStop(t, pod(t, set))
 		})
 	}
 }
 
 // Helm refuses values that the chart does not have, which would have no effect.
 func TestMisspeltValuesAreRefused(t *testing.T) {
-	for _, set := range []string{"autoscalling.enabled=false", "autoscaling.minReplica=2", "settings.ALLOWED_ORIGINS=x", "image="} {
+	for _, set := range []string{"autoscalling.enabled=false", "autoscaling.minReplica=2", "settings.ALLOWED_ORIGINS=x", "settings.HERALD_LISTEN=:80", "image="} {
 		if _, err := files(t, set); err == nil {
 			t.Errorf("Helm takes %s", set)
 		}
 	}
 }
 
-// checkNumbers refuses 1e+06, which Helm may make of a number and the gateway does not take.
-func checkNumbers(t *testing.T, env []corev1.EnvVar) {
+// pod returns the pod of the chart's Deployment, which is its first object.
+func pod(t *testing.T, set string) corev1.PodSpec {
 	t.Helper()
-	for _, v := range env {
-		if v.Name == "HERALD_MAX_CONNECTIONS" && v.Value != "1000000" {
-			t.Errorf("%s is %s", v.Name, v.Value)
+	return render(t, set)[0].(*appsv1.Deployment).Spec.Template.Spec
+}
+
+// Kubernetes refuses a repeated variable, and the gateway a number such as 1e+06.
+func TestTheGatewayGetsEachVariableOnceAndAsWritten(t *testing.T) {
+	for _, c := range []struct{ set, name, want string }{
+		{"settings.HERALD_MAX_CONNECTIONS=1000000", "HERALD_MAX_CONNECTIONS", "1000000"},
+		{"{settings: {HERALD_MAX_CONNECTIONS: 1000000}}", "HERALD_MAX_CONNECTIONS", "1000000"},
+		{"", "GOMEMLIMIT", "requests.memory"},
+		{"settings=null", "GOMEMLIMIT", "requests.memory"},
+		{"resources.requests=null", "GOMEMLIMIT", "requests.memory"}, // which defaults to the limit
+		{"settings.GOMEMLIMIT=1GiB", "GOMEMLIMIT", "1GiB"},
+		{"resources=null", "GOMEMLIMIT", ""},
+	} {
+		var values []string
+		for _, v := range pod(t, c.set).Containers[0].Env {
+			if v.ValueFrom != nil {
+				v.Value = v.ValueFrom.ResourceFieldRef.Resource
+			}
+			if v.Name == c.name {
+				values = append(values, v.Value)
+			}
 		}
+		if got := strings.Join(values, ", "); got != c.want {
+			t.Errorf("with %q, %s is %q, want %q", c.set, c.name, got, c.want)
+		}
+	}
+}
+
+func TestAPrivateImageRunsOnChosenNodes(t *testing.T) {
+	p := pod(t, "imagePullSecrets[0].name=registry,nodeSelector.pool=edge,tolerations[0].key=edge")
+	if len(p.ImagePullSecrets) != 1 || p.NodeSelector["pool"] != "edge" || len(p.Tolerations) != 1 {
+		t.Errorf("secrets %v, selector %v, tolerations %v", p.ImagePullSecrets, p.NodeSelector, p.Tolerations)
 	}
 }
 

@@ -3,6 +3,11 @@
 
 # Built from deploy/Dockerfile, and pushed to a registry that the cluster reads.
 image: herald-gateway
+imagePullSecrets: []   # for a private registry: [{name: registry}]
+
+# Where the pods may run, as in a pod's spec.
+nodeSelector: {}
+tolerations: []
 
 # A Secret in the release's namespace. Its entries are files in /etc/herald, so the gateway reads
 # changed keys without a restart.
@@ -12,7 +17,7 @@ files:
   HERALD_API_KEYS_FILE: api-keys
   REDIS_URL_FILE: redis-url
 
-# Further settings, each value in quotes:
+# Further settings, except HERALD_LISTEN and HERALD_ADMIN_LISTEN, which the probes and Services need:
 #   HERALD_ALLOWED_ORIGINS: "https://app.example.com"
 #   HERALD_TRUSTED_PROXIES: "10.0.0.0/8"   # where the ingress controller's pods are
 settings: {}
@@ -20,7 +25,7 @@ settings: {}
 # Longer than the preStop hook (3 s), HERALD_DRAIN_DELAY and HERALD_DRAIN together.
 terminationGracePeriodSeconds: 45
 
-# The garbage collector keeps the gateway below the memory of requests.
+# The garbage collector keeps the gateway below the memory of requests, or settings.GOMEMLIMIT.
 resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 640Mi}

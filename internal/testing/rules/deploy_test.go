@@ -85,8 +85,9 @@ func renderChart(t *testing.T, values object) string {
 			err := e.Encode(v)
 			return strings.TrimSpace(b.String()), err
 		},
-		"quote": func(v any) string { return fmt.Sprintf("%q", fmt.Sprint(v)) },
-		"list":  func(v ...any) []any { return v },
+		"quote":  func(v any) string { return fmt.Sprintf("%q", fmt.Sprint(v)) },
+		"typeIs": func(name string, v any) bool { return fmt.Sprintf("%T", v) == name },
+		"list":   func(v ...any) []any { return v },
 	})
 	if _, err := set.ParseGlob(filepath.Join(top, chart, "templates", "*")); err != nil {
 		t.Fatal(err)

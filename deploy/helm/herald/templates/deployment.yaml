@@ -20,6 +20,12 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- with index $.Values $field }}
+      {{ $field }}:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
       # A drain that is cut short drops sockets without a close frame.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       topologySpreadConstraints:
@@ -43,12 +49,18 @@ spec:
           env:
             - {name: HERALD_LISTEN, value: ":3000"}
             - {name: HERALD_ADMIN_LISTEN, value: ":3001"}
+            {{- /* Without a request or limit it would be 0, and Go would collect garbage all the time. */}}
+            {{- $memory := or ((.Values.resources).requests).memory ((.Values.resources).limits).memory }}
+            {{- if and $memory (not (.Values.settings).GOMEMLIMIT) }}
             - name: GOMEMLIMIT
               valueFrom: {resourceFieldRef: {resource: requests.memory}}
+            {{- end }}
             {{- range $name, $file := .Values.files }}
             - {name: {{ $name }}, value: /etc/herald/{{ $file }}}
             {{- end }}
             {{- range $name, $value := .Values.settings }}
+            {{- /* Helm reads the numbers of a file as floats, and would print 1e+06. */}}
+            {{- if typeIs "float64" $value }}{{ $value = printf "%.0f" $value }}{{ end }}
             - {name: {{ $name }}, value: {{ $value | quote }}}
             {{- end }}
           ports:
