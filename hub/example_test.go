@@ -13,6 +13,7 @@ type lines struct{}
 
 func (*lines) Encode(f notify.Frame) []byte         { return []byte(f.JSON + "\n") }
 func (*lines) Transport() string                    { return "lines" }
+func (*lines) Persistent() bool                     { return true }
 func (*lines) Ping() []byte                         { return []byte("ping\n") }
 func (*lines) Goodbye(notify.CloseCode, int) []byte { return []byte("bye\n") }
 func (*lines) AnswersClose() bool                   { return false }

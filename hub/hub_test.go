@@ -25,6 +25,7 @@ type lineFraming struct{ answers, chatty bool }
 
 func (*lineFraming) Encode(m notify.Frame) []byte { return []byte(m.JSON + "\n") }
 func (*lineFraming) Transport() string            { return "line" }
+func (*lineFraming) Persistent() bool             { return true }
 func (*lineFraming) Ping() []byte                 { return []byte("ping\n") }
 func (w *lineFraming) AnswersClose() bool         { return w.answers }
 func (w *lineFraming) AnswersPing() bool          { return w.chatty }

@@ -24,6 +24,9 @@ type Framing interface {
 	// AnswersPing reports whether a live peer answers each ping. Then a peer from
 	// which no byte came for 2.5 ping intervals is closed as dead.
 	AnswersPing() bool
+	// Persistent reports whether a connection should last until a goodbye. Then a close
+	// without one counts as notify.CloseAbnormal.
+	Persistent() bool
 }
 
 // Transport writes one socket's bytes. The hub never calls Write concurrently.
@@ -236,8 +239,10 @@ func (s *Socket) Ended() bool {
 func (s *Socket) endDead() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hub.stats.dead.Add(1)
-	s.why = peerDead
+	if s.state == open { // any other close is counted already
+		s.hub.stats.dead.Add(1)
+		s.why = peerDead
+	}
 	s.endLocked()
 }
 
@@ -252,6 +257,9 @@ func (s *Socket) End() {
 func (s *Socket) endLocked() {
 	if s.state == ended {
 		return
+	}
+	if s.state == open && s.why != peerDead && s.framing.Persistent() {
+		s.hub.stats.close(notify.CloseAbnormal) // why stays 0: there was no goodbye
 	}
 	s.state = ended
 	s.signalRoomLocked()

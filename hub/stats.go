@@ -15,7 +15,7 @@ type Stats struct {
 	Repaired   uint64 // messages delivered by repairs
 	Gaps       uint64 // gap frames, to one socket or all of a user
 	Shed       uint64 // ephemeral messages dropped because more than 4 MiB waited for one user's sockets
-	Dead       uint64 // sockets closed because the peer was silent or took no byte
+	Dead       uint64 // sockets closed because the peer was silent or took no byte; Closed omits them
 	Closed     map[notify.CloseCode]uint64
 }
 
@@ -29,7 +29,7 @@ type stats struct {
 var closeCodes = [...]notify.CloseCode{
 	notify.CloseNormal, notify.CloseProtocol, notify.CloseUnsupported, notify.CloseNotUTF8, notify.CloseTooBig,
 	notify.CloseExpired, notify.CloseRevoked, notify.CloseMisuse, notify.CloseTooManyConns,
-	notify.CloseDraining, notify.CloseTooSlow, notify.CloseOverloaded,
+	notify.CloseDraining, notify.CloseTooSlow, notify.CloseOverloaded, notify.CloseAbnormal,
 }
 
 // reason is why a socket has ended, in one byte: 0 if without a goodbye, peerDead, or the place of the

@@ -74,6 +74,10 @@ const (
 	CloseOverloaded   CloseCode = 4103 // this node cannot serve the connection now
 )
 
+// CloseAbnormal is the code of a connection that closed without a goodbye (RFC 6455, 7.1.5).
+// Metrics use it; no frame may carry it.
+const CloseAbnormal CloseCode = 1006
+
 // Reason returns the short text sent with the close code; "" for an unknown code.
 func (c CloseCode) Reason() string {
 	switch c {

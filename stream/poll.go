@@ -211,6 +211,7 @@ func (*pollFraming) Encode(m notify.Frame) []byte {
 }
 
 func (*pollFraming) Transport() string  { return "poll" }
+func (*pollFraming) Persistent() bool   { return false }
 func (*pollFraming) Ping() []byte       { return nil }
 func (*pollFraming) AnswersClose() bool { return false }
 func (*pollFraming) AnswersPing() bool  { return false }

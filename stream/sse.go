@@ -78,6 +78,7 @@ func (*eventStreamFraming) Encode(m notify.Frame) []byte {
 }
 
 func (*eventStreamFraming) Transport() string  { return "sse" }
+func (*eventStreamFraming) Persistent() bool   { return true }
 func (*eventStreamFraming) Ping() []byte       { return heartbeat }
 func (*eventStreamFraming) AnswersClose() bool { return false }
 func (*eventStreamFraming) AnswersPing() bool  { return false }

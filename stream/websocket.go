@@ -212,6 +212,7 @@ var (
 
 func (*webSocketFraming) Transport() string            { return "websocket" }
 func (*webSocketFraming) Encode(m notify.Frame) []byte { return textFrame(m.JSON) }
+func (*webSocketFraming) Persistent() bool             { return true }
 func (*webSocketFraming) Ping() []byte                 { return pingFrame }
 func (*webSocketFraming) AnswersClose() bool           { return true }
 func (*webSocketFraming) AnswersPing() bool            { return true }

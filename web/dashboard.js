@@ -116,7 +116,8 @@ function rows(id, pairs, empty) {
 const counted = (pairs) => pairs.filter(([, n]) => n).map(([name, n]) => [name, n.toLocaleString()]);
 
 const meanings = {
-  1000: 'closed by the client', 1002: 'broken WebSocket', 1003: 'binary frame', 1007: 'not UTF-8', 1009: 'too big',
+  1000: 'closed by the client', 1002: 'broken WebSocket', 1003: 'binary frame',
+  1006: 'cut without a goodbye', 1007: 'not UTF-8', 1009: 'too big',
   4001: 'credentials expired', 4002: 'session revoked', 4003: 'protocol misuse', 4004: 'too many connections of a user',
   4101: 'draining', 4102: 'too slow', 4103: 'overloaded',
 };

@@ -45,7 +45,7 @@ var (
 	descGaps          = desc("gaps_total", "Gap frames: notifications that the log no longer has.")
 	descShed          = desc("messages_shed_total", "Ephemeral messages dropped because the queue for a user's connections was full.")
 	descDead          = desc("connections_dead_total", "Connections closed because the client was gone.")
-	descClosed        = desc("connections_closed_total", "Connections closed by the gateway or the client, by close code.", "code")
+	descClosed        = desc("connections_closed_total", "Closed connections by close code, except dead ones. 1006: closed without a goodbye, as by a proxy or the network.", "code")
 	descQueued        = desc("queue_bytes", "Bytes that wait because clients do not read them, of all connections.")
 	descFullest       = desc("queue_largest_bytes", "Bytes that wait for the connection with the most.")
 	descResumes       = desc("resume_messages", "Messages that returning clients had missed, 0 if none. Polls are left out.")
