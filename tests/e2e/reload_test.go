@@ -1,14 +1,24 @@
 package e2e
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
 )
 
 func rewrite(t *testing.T, file, text string) {
@@ -16,6 +26,16 @@ func rewrite(t *testing.T, file, text string) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// reload rewrites the file of a setting, sends SIGHUP and waits until the gateway uses the new text.
+func reload(t *testing.T, g *gatewaytest.Gateway, setting, file, text string) {
+	t.Helper()
+	reloads := func() int { return strings.Count(g.Log(), `"a setting is reloaded","setting":"`+setting) }
+	before := reloads()
+	rewrite(t, file, text)
+	g.Hangup()
+	eventually(t, setting, func() bool { return reloads() == before+1 })
 }
 
 // Both keys are rotated with connections open. Only those whose token was signed with the removed
@@ -29,22 +49,14 @@ func TestKeysRotateWhileClientsAreConnected(t *testing.T) {
 	publish := func(key string) int {
 		return g.Do("POST", "/notify", `{"userId":"1","message":1}`, "Authorization: Bearer "+key).Status
 	}
-	reloaded := func(setting string, times int) {
-		t.Helper()
-		g.Hangup()
-		eventually(t, setting, func() bool { return strings.Count(g.Log(), `"a setting is reloaded","setting":"`+setting) == times })
-	}
-	rewrite(t, level, "debug")
-	reloaded("HERALD_LOG_LEVEL_FILE", 1)
+	reload(t, g, "HERALD_LOG_LEVEL_FILE", level, "debug")
 	if now := g.Admin("/log-level").Body; now != "debug\n" {
 		t.Errorf("the log level is %q", now)
 	}
 	bySession, byOld := connectWith(t, g, g.CreateSession("42")), connectAs(t, g, "42")
 
-	rewrite(t, api, "backend:"+gatewaytest.Key+"\nnew:"+newKey)
-	reloaded("HERALD_API_KEYS_FILE", 1)
-	rewrite(t, jwt, next+old)
-	reloaded("HERALD_JWT_KEYS_FILE", 1)
+	reload(t, g, "HERALD_API_KEYS_FILE", api, "backend:"+gatewaytest.Key+"\nnew:"+newKey)
+	reload(t, g, "HERALD_JWT_KEYS_FILE", jwt, next+old)
 	if a, b := publish(gatewaytest.Key), publish(newKey); a != 200 || b != 200 {
 		t.Errorf("with two keys: %d, %d", a, b)
 	}
@@ -57,10 +69,8 @@ func TestKeysRotateWhileClientsAreConnected(t *testing.T) {
 	byRenewed.alive(t)
 	again, hello := connect(t, g, dialOptions{header: []string{bearer("42")}})
 
-	rewrite(t, api, "new:"+newKey)
-	reloaded("HERALD_API_KEYS_FILE", 2)
-	rewrite(t, jwt, next)
-	reloaded("HERALD_JWT_KEYS_FILE", 2)
+	reload(t, g, "HERALD_API_KEYS_FILE", api, "new:"+newKey)
+	reload(t, g, "HERALD_JWT_KEYS_FILE", jwt, next)
 	if a, b := publish(gatewaytest.Key), publish(newKey); a != 401 || b != 200 {
 		t.Errorf("with the new key alone: %d, %d", a, b)
 	}
@@ -75,6 +85,75 @@ func TestKeysRotateWhileClientsAreConnected(t *testing.T) {
 	bySession.alive(t)
 	byNext.alive(t)
 	byRenewed.alive(t)
+}
+
+// A cookie with a removed secret opens no new connection. Its open ones stay.
+func TestSessionSecretsRotateWhileClientsAreConnected(t *testing.T) {
+	t.Parallel()
+	const setting, newSecret = "HERALD_SESSION_SECRETS_FILE", "a new secret"
+	r, file := redistest.StartAlone(t), secretFile(t, cookieSecret)
+	app := startExpress(t, r, cookieSecret)
+	g := app.gateway(r, patientWithRedis, "HERALD_SESSION_SECRETS=", setting+"="+file)
+	oldCookie, newCookie := app.logIn("alice"), startExpress(t, r, newSecret).logIn("alice")
+	checkRefused := func(cookie string) {
+		t.Helper()
+		tryConnect(t, g, "/ws", append([]string{cookie, "Origin: " + app.url}, upgrading...), 401)
+	}
+	open := []*socket{app.connect(t, g, oldCookie)}
+	checkRefused(newCookie)
+
+	reload(t, g, setting, file, newSecret+"\n"+cookieSecret)
+	open = append(open, app.connect(t, g, oldCookie), app.connect(t, g, newCookie))
+
+	reload(t, g, setting, file, newSecret)
+	open = append(open, app.connect(t, g, newCookie))
+	checkRefused(oldCookie)
+	g.Publish("alice", "1")
+	for _, s := range open {
+		s.expect(t, "notification")
+	}
+}
+
+// Exactly the secrets in the file sign a webhook.
+func TestWebhookSecretsRotateWhileClientsAreConnected(t *testing.T) {
+	t.Parallel()
+	const setting, oldKey, newKey = "HERALD_WEBHOOK_SECRET_FILE", "the old key of the webhooks", "the new key of the webhooks"
+	var signed sync.Map // user id → keys that signed the user's event
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var event struct{ Data struct{ UserID string } }
+		if body, err := io.ReadAll(r.Body); err == nil && json.Unmarshal(body, &event) == nil {
+			signed.Store(event.Data.UserID, signers(r.Header, body, oldKey, newKey))
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	line := func(key string) string { return "whsec_" + base64.StdEncoding.EncodeToString([]byte(key)) + "\n" }
+	file := secretFile(t, line(oldKey))
+	g, _ := node(t, "HERALD_WEBHOOK_URL="+receiver.URL, "HERALD_WEBHOOK_EVENTS=notification.read", setting+"="+file)
+	checkSigners := func(userID string, want ...string) {
+		t.Helper()
+		lossy{t: t, Gateway: g}.done(g.Do("POST", "/inbox/read", `{"upTo":`+itoa(g.Publish(userID, "1").ID)+`}`, bearer(userID)))
+		eventually(t, "the event of "+userID, func() bool { _, ok := signed.Load(userID); return ok })
+		if got, _ := signed.Load(userID); !slices.Equal(got.([]string), want) {
+			t.Errorf("%q signed the event of %s, want %q", got, userID, want)
+		}
+	}
+	s := connectAs(t, g, "dave")
+	checkSigners("alice", oldKey)
+	reload(t, g, setting, file, line(newKey)+line(oldKey))
+	checkSigners("bob", oldKey, newKey)
+	reload(t, g, setting, file, line(newKey))
+	checkSigners("carol", newKey)
+	g.Publish("dave", "1")
+	s.expect(t, "notification")
+}
+
+// signers returns those of the keys that have signed a webhook.
+func signers(h http.Header, body []byte, keys ...string) []string {
+	return slices.DeleteFunc(keys, func(key string) bool {
+		mac := hmac.New(sha256.New, []byte(key))
+		_, _ = fmt.Fprintf(mac, "%s.%s.%s", h.Get("webhook-id"), h.Get("webhook-timestamp"), body)
+		return !slices.Contains(strings.Fields(h.Get("webhook-signature")), "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	})
 }
 
 // The log of a gateway that logs as much as it can, and of clients that do what they should not.
