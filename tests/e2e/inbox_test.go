@@ -157,11 +157,13 @@ func TestResume(t *testing.T) {
 			if row.header != "" {
 				header = append(header, row.header)
 			}
+			gaps := b.For(t).Metric("herald_gaps_total")
 			s, hello := connect(t, b, dialOptions{path: row.path, header: header})
 			if hello.Last != ids[7] {
 				t.Errorf("hello %s, want last %d", hello.raw, ids[7])
 			}
 			if row.gap != nil {
+				gaps++
 				if m := s.expect(t, "gap"); m.After != row.gap[0] || m.Next != row.gap[1] {
 					t.Errorf("got %s, want after %d, next %d", m.raw, row.gap[0], row.gap[1])
 				}
@@ -174,6 +176,7 @@ func TestResume(t *testing.T) {
 			if got := s.alive(t); len(got) > 0 {
 				t.Errorf("too much: %s", rawOf(got))
 			}
+			checkMetric(t, b.For(t), "herald_gaps_total", gaps)
 			live := a.PublishBody(`{"userId":"alice","message":"live","ephemeral":true}`)
 			if m := s.expect(t, "notification"); string(m.Message) != `"live"` {
 				t.Errorf("live: %+v, %s", live, m.raw)

@@ -78,6 +78,8 @@ func TestWhileRedisIsAway(t *testing.T) {
 				t.Errorf("a new stream: %d", a.Status)
 			}
 			open.alive(t) // and stays
+			canaryAge := func() float64 { return g.Metric("herald_canary_age_seconds") }
+			eventually(t, "an overdue canary", func() bool { return canaryAge() > 2 })
 
 			fault.end(r)
 			ended := time.Now()
@@ -86,6 +88,7 @@ func TestWhileRedisIsAway(t *testing.T) {
 			// The Redis client's pool, once it has failed to dial often, tries again only each second.
 			publishAgain(t, g, "bob", "1")
 			say("publish", "200 %.0f ms after Redis answers again", ms(time.Since(ended)))
+			eventually(t, "a fresh canary", func() bool { return canaryAge() < 1 })
 			id := publishAgain(t, g, "alice", `"after"`)
 			if m := open.expect(t, "notification"); m.ID != id || m.Prev != before {
 				t.Errorf("after the fault: %s, want %d after %d: what was refused must not arrive", m.raw, id, before)
