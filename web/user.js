@@ -41,17 +41,27 @@ function list(id, items, none) {
 
 const device = (session) => (session && session !== 'token' ? `session ${session.slice(0, 12)}…` : 'token');
 
-function connections(nodes) {
+// position says how far a connection is in the user's log. lastId is 0 if Redis does not answer.
+function position(c, lastId) {
+  if (!c.position) return lastId ? 'no position yet' : 'no notification yet';
+  if (c.position < lastId) return `at id ${c.position}, behind the last one`;
+  return `at id ${c.position}${lastId && !c.waitingBytes ? ', up to date' : ''}`;
+}
+
+function connections({ nodes, lastId }) {
   return nodes.flatMap((n) => {
-    const gateway = n.host || n.name;
+    const gateway = n.host ? `${n.host} (${n.name})` : n.name; // a host may run several
     if (n.silent) return [element('li', {}, `${gateway} does not answer: ${n.silent}`)];
     return n.connections.map((c) => element('li', {}, time(c.openedAt), ` ${c.transport} to ${gateway}`,
-      element('small', {}, `${device(c.session)}${c.waitingBytes ? `, ${bytes(c.waitingBytes)} wait for it` : ''}${n.problem ? `. This gateway is not ready: ${n.problem}` : ''}`)));
+      element('small', {}, `${device(c.session)}${c.waitingBytes ? `, ${bytes(c.waitingBytes)} wait for it` : ''}${n.problem ? `. This gateway is not ready: ${n.problem}` : ''}`),
+      element('small', {}, position(c, lastId))));
   });
 }
 
 function figures(u) {
-  const rows = [['Unread', u.unread], ['Read up to', u.readUpTo || 'nothing']];
+  const rows = u.problem && !u.lastId
+    ? [['Last id', 'Redis does not answer']]
+    : [['Last id', u.lastId || 'none'], ['Read up to', u.readUpTo || 'nothing'], ['Unread', u.unread]];
   if (u.sessions !== undefined) rows.push(['Live sessions', u.sessions]);
   if (u.browsers !== undefined) rows.push(['Browsers that take push messages', u.browsers]);
   if (u.preferences?.muted?.length) rows.push(['Muted', u.preferences.muted.join(', ')]);
@@ -70,7 +80,7 @@ function show(u) {
   if (!notification) verdict(u.problem ? 'bad' : 'none', u.text);
   $('about').hidden = !u.known && !u.problem;
   list('notifications', u.notifications.map(answer), 'None.');
-  list('open', connections(u.nodes), 'None.');
+  list('open', connections(u), 'None.');
   list('past', u.pastConnections.map((p) => element('li', {}, time(p.at), ` ${p.text}`)), 'None that the gateways remember.');
   list('scheduled', u.scheduled.map((s) => element('li', {}, time(s.deliverAt), ` ${s.kind ?? ''}`, element('small', {}, s.id))), 'None.');
   $('later').hidden = !u.scheduled.length;

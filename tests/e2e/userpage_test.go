@@ -1,0 +1,73 @@
+package e2e
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+)
+
+// awaitRow waits until a child of an element contains all the texts.
+func (p *tab) awaitRow(id string, texts ...string) {
+	p.t.Helper()
+	p.await(jsonText(texts)+" in #"+id,
+		`[...document.querySelectorAll("#`+id+` > *")].some((e) => `+jsonText(texts)+`.every((text) => e.textContent.includes(text)))`)
+}
+
+// TestUserPage opens the page about a user who has a connection to each of two nodes, and lost a third.
+func TestUserPage(t *testing.T) {
+	t.Parallel()
+	app := startBackend(t)
+	a, b, r := twoNodes(t, app.settings()...)
+	browser := startBrowser(t, a) // first, because it may wait longer than a silent socket lives
+	host, err := os.Hostname()
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, session := lossy{t: t, Gateway: a}, a.CreateSession("alice")
+	read := g.publish("alice", "")
+	crash(connectAs(t, b, "alice"))
+	g.explain("alice", read, "connection_lost")
+	acknowledged := g.publish("alice", "")
+	g.done(a.Do("POST", "/inbox/read", `{"upTo":`+read+`}`, bearer("alice")))
+	g.done(a.Do("POST", "/inbox/ack", `{"upTo":`+acknowledged+`}`, session.Cookie(), a.Origin()))
+	s, events := connectWith(t, a, session), subscribe(t, b, "/events", bearer("alice"))
+	events.expect(t, "hello")
+	last := g.publish("alice", "")
+	s.first(t, "notification")
+	events.expect(t, "notification")
+
+	p, device := browser.openAt(a.AdminURL+"/user?user=alice"), "session "+session.Handle[:12]+"…"
+	p.awaitRow("verdict", "2 open connections on 2 gateways, and 2 unread")
+	p.awaitRow("open", "WebSocket to "+host, device, "at id "+last+", up to date")
+	p.awaitRow("open", "event stream to "+host, "token", "at id "+last+", up to date")
+	p.awaitRow("past", "(WebSocket)", "cut it without a goodbye")
+	p.awaitRow("figures", "Last id", last)
+	p.awaitRow("figures", "Read up to", read)
+	p.awaitRow("figures", "Unread", "2")
+	p.awaitRow("figures", "Live sessions", "1")
+	p.awaitRow("figures", "Acknowledged by "+device, acknowledged)
+	p.await("two names of nodes", `new Set(`+textOf("open")+`.match(/\(.+?\)/g)).size === 2`)
+	p.do(chromedp.EmulateViewport(320, 1700))
+	p.await("cards that hold their ids on a phone", `[...document.querySelectorAll(".card")].every((e) => e.scrollWidth <= e.clientWidth)`)
+	p.picture("user-two-nodes-phone.png")
+	p.do(chromedp.EmulateViewport(1120, 760))
+	p.picture("z1.png")
+	p.do(chromedp.EmulateViewport(320, 1700))
+
+	app.wants("bob", quietFrom(-time.Hour))
+	bob := connectAs(t, a, "bob")
+	p = browser.openAt(a.AdminURL + "/user?user=bob")
+	p.awaitRow("open", "no notification yet")
+	p.awaitRow("figures", "Last id", "none")
+	p.do(chromedp.EmulateViewport(1120, 660))
+
+	urgent := g.publish("bob", `,"urgency":"high"`)
+	bob.expect(t, "notification")
+	g.publish("bob", "") // stored, but not announced in quiet hours
+	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("open", "at id "+urgent+", behind the last one")
+
+	r.Kill()
+	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not answer")
+}
