@@ -102,9 +102,10 @@ var ways = []struct {
 		id, _ := strconv.Atoi(g.publish(user, ""))
 		return strconv.Itoa(id + 1)
 	}},
-	{"scheduled", "later", func(g lossy, user string) string { return g.schedule(user) }},
+	{"scheduled", "later", func(g lossy, user string) string { return g.schedule(user, `,"delay":3600`) }},
+	{"ephemeral", "passing", func(g lossy, user string) string { return g.schedule(user, `,"delay":1,"ephemeral":true`) }},
 	{"cancelled", "cancel", func(g lossy, user string) string {
-		id := g.schedule(user)
+		id := g.schedule(user, `,"delay":3600`)
 		g.done(g.Backend("DELETE", "/scheduled/"+id, ""))
 		return id
 	}},
@@ -199,10 +200,10 @@ var ways = []struct {
 	}},
 }
 
-func (g lossy) schedule(user string) string {
+func (g lossy) schedule(user, more string) string {
 	g.t.Helper()
 	var r struct{ Scheduled string }
-	g.Backend("POST", "/notify", `{"userId":"`+user+`","message":1,"delay":3600}`).Decode(g.t, &r)
+	g.Backend("POST", "/notify", `{"userId":"`+user+`","message":1`+more+`}`).Decode(g.t, &r)
 	return r.Scheduled
 }
 
@@ -246,6 +247,31 @@ func TestExplainNamesTheCause(t *testing.T) {
 	r.Restart()
 	g.explain("lost", id, "data_lost")
 	g.explain("failed", failed, "publish_failed")
+}
+
+func TestExplainNamesTheRetention(t *testing.T) {
+	t.Parallel()
+	gateway, _ := node(t, "HERALD_LOG_RETENTION=1s")
+	g := lossy{t: t, Gateway: gateway}
+	g.explain("alice", g.publish("alice", ""), "too_old")
+}
+
+// A gateway forgets its closes when it exits, so the cause has a name only during the drain.
+func TestExplainNamesADrain(t *testing.T) {
+	t.Parallel()
+	a, b, _ := twoNodes(t, "HERALD_DRAIN=10m")
+	sockets := map[string]*socket{"alice": connectAs(t, b, "alice"), "bob": connectAs(t, b, "bob")}
+	closed := make(chan string, len(sockets))
+	for user, s := range sockets {
+		go func() {
+			_, _ = s.next() // bye
+			crash(s)
+			closed <- user
+		}()
+	}
+	b.Terminate() // closes one socket at once, and the other after minutes
+	g, user := lossy{t: t, Gateway: a}, <-closed
+	g.explain(user, g.publish(user, ""), "gateway_restarted")
 }
 
 // tellsTheCommandLine compares what `gateway explain` prints with the answers above.
