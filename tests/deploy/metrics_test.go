@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -39,7 +40,7 @@ func series(g *gatewaytest.Gateway) map[string]bool {
 func TestMetricsAreWellNamedAndBounded(t *testing.T) {
 	t.Parallel()
 	promtool := redistest.Require(t, "promtool")
-	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), everyFeature(t)...)...)
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), append(everyFeature(t), "HERALD_REDIS_TIMEOUT=5s")...)...)
 	check := exec.CommandContext(t.Context(), promtool, "check", "metrics")
 	check.Stdin = strings.NewReader(g.Admin("/metrics").Body)
 	if out, err := check.CombinedOutput(); err != nil {
@@ -53,7 +54,7 @@ func TestMetricsAreWellNamedAndBounded(t *testing.T) {
 		}
 	}
 
-	strangers(t, g, 1)
+	strangers(t, g, 60) // each transport, closed and open
 	before := series(g)
 	strangers(t, g, 10_000)
 	for _, s := range slices.Sorted(maps.Keys(series(g))) {
@@ -67,16 +68,24 @@ func TestMetricsAreWellNamedAndBounded(t *testing.T) {
 // marker is part of each name that strangers uses.
 const marker = "stranger"
 
-// strangers publishes to n random users, and requests n random paths with random User-Agents.
+// strangers publishes to n random users, of whom a tenth connect. It also requests n random paths
+// with random User-Agents.
 func strangers(t *testing.T, g *gatewaytest.Gateway, n int) {
 	t.Helper()
 	name := func() string { return fmt.Sprintf("%s%x", marker, rand.Uint64()) }
+	paths := slices.Sorted(maps.Values(transports))
 	for rest := n; rest > 0; rest -= 1000 {
 		var users []string
 		for range min(rest, 1000) {
-			users = append(users, `"`+name()+`"`)
+			users = append(users, name())
 		}
-		g.PublishBody(`{"userIds":[` + strings.Join(users, ",") + `],"message":1}`)
+		g.PublishBody(`{"userIds":["` + strings.Join(users, `","`) + `"],"message":1}`)
+		for i, user := range users[:len(users)/10] {
+			conn := resumeAs(t, g, user, paths[i%len(paths)])
+			if i%2 == 0 { // the others are open while the test reads the metrics
+				_ = conn.Close()
+			}
+		}
 	}
 	conn, err := tls.Dial("tcp", g.Addr(), insecure)
 	if err != nil {
@@ -96,6 +105,35 @@ func strangers(t *testing.T, g *gatewaytest.Gateway, n int) {
 			awaitNotFound(t, answers)
 		}
 	}
+}
+
+// cheapTLS is insecure for many connections: a resumed session of TLS 1.2 needs no public-key operation.
+var cheapTLS = &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+
+// resumeAs opens a stream or a poll with the user's id as its User-Agent, and reads up to the first
+// notification. The connection closes with the test.
+func resumeAs(t *testing.T, g *gatewaytest.Gateway, user, path string) io.Closer {
+	t.Helper()
+	conn, err := tls.Dial("tcp", g.Addr(), cheapTLS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	request := fmt.Sprintf("GET %s?since=0&token=%s HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\n", path, gatewaytest.UserToken(user), g.Addr(), user)
+	if path == transports["websocket"] {
+		request += "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+	}
+	if _, err := io.WriteString(conn, request+"\r\n"); err != nil {
+		t.Fatal(err)
+	}
+	for answer, got := bufio.NewReader(conn), ""; !strings.Contains(got, `"type":"notification"`); {
+		more, err := answer.ReadString('}')
+		if got += more; err != nil {
+			t.Fatalf("GET %s: %v after %q", path, err, got)
+		}
+	}
+	return conn
 }
 
 func awaitNotFound(t *testing.T, answers *bufio.Reader) {
