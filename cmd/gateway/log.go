@@ -1,11 +1,15 @@
 package main
 
 import (
+	"bytes"
+	"fmt"
 	"io"
 	stdlog "log"
 	"log/slog"
 	"os"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 func newLog(cfg config) *slog.Logger {
@@ -15,10 +19,39 @@ func newLog(cfg config) *slog.Logger {
 
 func logTo(w io.Writer, text bool, level slog.Leveler) *slog.Logger {
 	o := &slog.HandlerOptions{Level: level, ReplaceAttr: durationAsText}
+	w = controlEscaper{w}
 	if text {
 		return slog.New(slog.NewTextHandler(w, o))
 	}
 	return slog.New(slog.NewJSONHandler(w, o))
+}
+
+// controlEscaper writes the control characters that slog leaves raw as \uXXXX. A client could use them
+// in a path to control the operator's terminal. Each write must be a whole line.
+type controlEscaper struct{ w io.Writer }
+
+// Write implements io.Writer.
+func (e controlEscaper) Write(line []byte) (int, error) {
+	if !bytes.ContainsFunc(line, rawControl) {
+		return e.w.Write(line)
+	}
+	var escaped []byte
+	for _, r := range string(line) {
+		if rawControl(r) {
+			escaped = fmt.Appendf(escaped, `\u%04x`, r)
+		} else {
+			escaped = utf8.AppendRune(escaped, r)
+		}
+	}
+	if _, err := e.w.Write(escaped); err != nil {
+		return 0, err
+	}
+	return len(line), nil
+}
+
+// rawControl reports whether r is DEL, a C1 control or a bidirectional control.
+func rawControl(r rune) bool {
+	return r >= unicode.MaxASCII && unicode.In(r, unicode.Cc, unicode.Bidi_Control)
 }
 
 // durationAsText makes took=1.5s of what the JSON handler writes as nanoseconds.
