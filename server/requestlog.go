@@ -30,3 +30,17 @@ func (s *Server) logged(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 		s.o.Log.Info("request", line...)
 	}
 }
+
+// loggedUnparsed logs the requests that reach no handler: malformed, too large or too slow ones.
+// Their line has no method and path, because any bytes of the request could be in their place.
+func (s *Server) loggedUnparsed(refuse func(*fasthttp.RequestCtx, error)) func(*fasthttp.RequestCtx, error) {
+	if !s.o.LogRequests {
+		return refuse
+	}
+	return func(c *fasthttp.RequestCtx, err error) {
+		refuse(c, err)
+		f := s.app.AcquireCtx(c)
+		defer s.app.ReleaseCtx(f)
+		s.o.Log.Info("request", "status", c.Response.StatusCode(), "client", s.clientIP(f).String())
+	}
+}

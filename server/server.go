@@ -153,6 +153,7 @@ func New(d Deps, o Options) (*Server, error) {
 	s.app.Server().NoDefaultServerHeader = true
 	s.app.Server().HeaderReceived = s.bodyLimit
 	s.app.Server().Logger = fasthttpLog{o.Log}
+	s.app.Server().ErrorHandler = s.loggedUnparsed(s.app.Server().ErrorHandler)
 	s.routes()
 	s.app.Server().Handler = s.fair(s.logged(s.front(s.app.Handler())))
 	var err error
