@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -152,7 +153,12 @@ func (g *Gateway) awaitListening() {
 func listening(log string) (addr, admin string) {
 	for line := range strings.Lines(log) {
 		var entry struct{ Msg, Addr, Admin string }
-		if json.Unmarshal([]byte(line), &entry) == nil && entry.Msg == "listening" {
+		if m := listeningText.FindStringSubmatch(line); m != nil {
+			entry.Msg, entry.Addr, entry.Admin = "listening", m[1], m[2]
+		} else if json.Unmarshal([]byte(line), &entry) != nil {
+			continue
+		}
+		if entry.Msg == "listening" {
 			all := strings.Split(entry.Addr, ",")
 			i := slices.IndexFunc(all, func(a string) bool { return !strings.HasPrefix(a, "unix:") })
 			return all[max(i, 0)], entry.Admin
@@ -160,6 +166,9 @@ func listening(log string) (addr, admin string) {
 	}
 	return "", ""
 }
+
+// listeningText matches that line with HERALD_LOG_FORMAT=text.
+var listeningText = regexp.MustCompile(` msg=listening .*\baddr=(\S+) .*\badmin=(\S+)\s`)
 
 // AwaitReady waits until /health/ready answers 200.
 func (g *Gateway) AwaitReady() {
@@ -274,6 +283,12 @@ func (g *Gateway) finish() {
 		}
 	}
 }
+
+// PID returns the process id.
+func (g *Gateway) PID() int { return g.cmd.Process.Pid }
+
+// CloseIdleConnections closes the keep-alive connections that Do, Try and Admin have left open.
+func (g *Gateway) CloseIdleConnections() { g.http.CloseIdleConnections() }
 
 // Log returns what the process has written to standard error so far.
 func (g *Gateway) Log() string { return g.stderr.String() }
