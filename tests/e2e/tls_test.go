@@ -82,7 +82,7 @@ func TestOnlyNewVersionsOfTLSAndHTTP1(t *testing.T) {
 	dir := "RUNTIME_DIRECTORY=" + t.TempDir()
 	g, _ := node(t, append(settings, dir)...)
 	old := client.Clone()
-	old.MaxVersion = tls.VersionTLS11
+	old.MinVersion, old.MaxVersion = tls.VersionTLS10, tls.VersionTLS11
 	if c, err := tls.Dial("tcp", g.Addr(), old); err == nil {
 		_ = c.Close()
 		t.Error("TLS 1.1 is accepted")
