@@ -15,16 +15,20 @@
 //	exhaustion_test.go   slow, endless and many connections
 //	cost_test.go         what attacks cost other users
 //	exposure_test.go     admin listener, proxies' headers, log, metrics, addresses that it must not call
+//
+// These areas need other settings, so they start further gateways:
+//
+//	tls_test.go          the TLS listener
+//	log_test.go          the request log, as JSON and as text
+//	webhook_test.go      addresses that webhooks must not reach
 package attack
 
 import (
 	"flag"
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 
-	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 )
 
@@ -40,77 +44,55 @@ func TestMain(m *testing.M) {
 	}
 	flag.Parse()
 	// Most rows wait for the gateway, so there may be more of them than processors.
-	if err := flag.Set("test.parallel", "32"); err != nil {
+	if err := flag.Set("test.parallel", "48"); err != nil {
 		panic(err)
 	}
 	gatewaytest.Main(m)
 }
 
-var areas = map[string]func(*testing.T, *target){
+// An area runs the rows of one subject.
+type area func(*testing.T, *target)
+
+var areas = map[string]area{
 	"handshake": testHandshakes, "origins": testOrigins, "sessions": testSessions, "tokens": testTokens, "api keys": testKeys,
 	"publish": testPublish, "headers": testHeaders, "user ids": testUserIDs, "framing": testFraming, "one connection of two users": testTwoUsers,
 	"frames": testFrames, "autobahn": testAutobahn, "hostile closes": testHostileCloses, "floods": testFloods,
 	"exhaustion": testExhaustion, "limits": testLimits, "exposure": testExposure, "forwarded": testForwarded,
 	"forbidden addresses": testForbiddenAddresses, "secrets": testSecrets, "assaults": testAssaults,
+	"slow consumers": testSlowConsumers, "key rotation": testKeyRotation,
 }
 
 func TestAttacks(t *testing.T) {
+	inBothModes(t, func(t *testing.T, mode string) { newTarget(t, mode).withstand(t, areas) })
+}
+
+// inBothModes runs a test with event loops and without. mode is the setting for newTarget.
+func inBothModes(t *testing.T, test func(t *testing.T, mode string)) {
+	t.Parallel()
 	for _, loop := range []string{"on", "off"} {
 		t.Run("event loop "+loop, func(t *testing.T) {
 			t.Parallel()
-			g := newTarget(t, "HERALD_EVENT_LOOP="+loop)
-			before := g.held()
-			stop := watch(t, g)
-			t.Run("area", func(t *testing.T) { // returns when all areas are done
-				for name, attack := range areas {
-					t.Run(name, func(t *testing.T) {
-						t.Parallel()
-						attack(t, g)
-					})
-				}
-			})
-			stop()
-			g.checkLeaks(t, before)
-			g.checkLog(t)
+			test(t, "HERALD_EVENT_LOOP="+loop)
 		})
 	}
 }
 
-// resources are what a gateway holds for its clients.
-type resources struct{ connections, goroutines, descriptors float64 }
-
-func (g *target) held() resources {
-	return resources{g.Metric("herald_connections"), g.Metric("go_goroutines"), g.Metric("process_open_fds")}
-}
-
-// checkLeaks waits until the gateway has let go of all attackers. The pools of connections to
-// Redis, which grow with the load, may keep some.
-func (g *target) checkLeaks(t *testing.T, before resources) {
-	t.Helper()
-	const pools = 30
-	await.True(t, "the gateway holds no more than before", func() bool {
-		now := g.held()
-		return now.connections <= before.connections && now.goroutines <= before.goroutines+pools && now.descriptors <= before.descriptors+pools
+// withstand runs all areas at once beside a bystander. Then it checks for leaks, and checks the log.
+func (g *target) withstand(t *testing.T, areas map[string]area) {
+	before := g.resources(t)
+	stop := watch(t, g)
+	t.Run("area", func(t *testing.T) { // returns when all areas are done
+		for name, attack := range areas {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				attack(t, g)
+			})
+		}
 	})
-	now := g.held()
-	t.Logf("before: %+v, after: %+v, %.0f s of CPU", before, now, g.Metric("process_cpu_seconds_total"))
+	stop()
+	g.checkLeaks(t, before)
+	g.checkLog(t, "json")
 	if n := g.Metric("herald_panics_total"); n != 0 {
 		t.Errorf("%v handlers panicked", n)
-	}
-}
-
-// checkLog checks that no attack has written a line of its own, and that no secret is in the log.
-func (g *target) checkLog(t *testing.T) {
-	t.Helper()
-	log := g.Log()
-	for line := range strings.Lines(log) {
-		if !strings.HasPrefix(line, `{"time":"`) {
-			t.Errorf("a line of the log is not the gateway's: %q", line)
-		}
-	}
-	for _, secret := range append(g.secrets(), marker) {
-		if strings.Contains(log, secret) {
-			t.Errorf("the log repeats %q", secret)
-		}
 	}
 }

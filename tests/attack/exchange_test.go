@@ -41,8 +41,14 @@ func (g *target) try(t *testing.T, rows []row) {
 
 var addresses atomic.Uint32
 
-// dial opens a connection from an address that no other has.
+// dial opens a connection from an address that no other has. It speaks TLS if the gateway does.
 func (g *target) dial(t testing.TB) net.Conn {
+	t.Helper()
+	return g.secure(g.dialTCP(t))
+}
+
+// dialTCP is dial without TLS.
+func (g *target) dialTCP(t testing.TB) net.Conn {
 	t.Helper()
 	n := addresses.Add(1)
 	return g.dialFrom(t, fmt.Sprintf("127.%d.%d.%d", 1+n>>16, n>>8&0xff, n&0xff))
@@ -104,7 +110,7 @@ func (g *target) answers(t testing.TB, conn net.Conn, request string) string {
 		}
 		if len(all) == 1 && !resp.Close { // what it has received is still answered
 			<-written
-			_ = conn.(*net.TCPConn).CloseWrite()
+			_ = conn.(interface{ CloseWrite() error }).CloseWrite()
 		}
 	}
 }

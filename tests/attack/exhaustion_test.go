@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/url"
 	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 )
 
@@ -80,6 +82,80 @@ func awaitEnd(t *testing.T, conn net.Conn, first, then string) {
 			}
 		}
 	}
+}
+
+// testSlowConsumers: the gateway closes a client that stops reading with 4102. Another connection of
+// the same user gets every notification meanwhile.
+func testSlowConsumers(t *testing.T, g *target) {
+	for name, request := range map[string]func(header string) string{
+		"WebSocket":    func(header string) string { return g.upgrade("/ws", header) },
+		"event stream": func(header string) string { return g.get("/events", header) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			user := t.Name()
+			conn, err := dial(g.Addr(), "127.0.0.1", 4096)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = conn.Close() })
+			_ = conn.SetDeadline(time.Now().Add(patience))
+			slow := g.secure(conn)
+			_, _ = io.WriteString(slow, request(bearer(user)))
+			readUntil(t, slow, `"hello"`)
+			g.For(t).Publish(user, `"live"`)
+			readUntil(t, slow, `"live"`)
+
+			reader := connect(t, g, user)
+			for i := range 24 { // about twice what the queue and the kernel hold
+				message := `"` + pad(fmt.Sprint(i), 30<<10) + `"`
+				g.For(t).Publish(user, message)
+				if got, err := reader.notification(); !strings.Contains(got, message) {
+					t.Fatalf("notification %d of the reading client: %.100s %v", i, got, err)
+				}
+			}
+			if got := g.awaitClose(t, user); got != "4102" {
+				t.Fatalf("closed with %q, want 4102", got)
+			}
+			if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Error("the gateway never closes the connection")
+			}
+		})
+	}
+}
+
+// readUntil reads until text has arrived, and discards what it has read.
+func readUntil(t *testing.T, conn net.Conn, text string) {
+	t.Helper()
+	buf := make([]byte, 4096)
+	for got := ""; !strings.Contains(got, text); {
+		n, err := conn.Read(buf)
+		if got += string(buf[:n]); err != nil {
+			t.Fatalf("waiting for %s: %v after %q", text, err, got)
+		}
+	}
+}
+
+// awaitClose waits until a connection of the user has closed, and returns the reason. It asks the
+// admin listener, because a client that does not read never gets its close code.
+func (g *target) awaitClose(t *testing.T, userID string) (why string) {
+	t.Helper()
+	await.True(t, "a closed connection", func() bool {
+		var report struct {
+			Nodes []struct{ Events []struct{ What, Why string } }
+		}
+		g.For(t).Admin("/explain.json?user="+url.QueryEscape(userID)).Decode(t, &report)
+		for _, node := range report.Nodes {
+			for _, event := range node.Events {
+				if event.What == "closed" {
+					why = event.Why
+					return true
+				}
+			}
+		}
+		return false
+	})
+	return why
 }
 
 // giveUp opens many connections and resets each at another point of its life.

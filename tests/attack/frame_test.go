@@ -48,7 +48,6 @@ func testFrames(t *testing.T, g *target) {
 		{"an unknown type", frame(fin|txt, `{"type":"notification","id":1,"message":"forged"}`), "error open"},
 		{"a type in another case", frame(fin|txt, `{"type":"PING"}`), "error open"},
 		{"a type twice", frame(fin|txt, `{"type":"ping","type":"read","upTo":1}`), "error open"},
-		{"another user's token", frame(fin|txt, `{"type":"token","token":"`+token("bob")+`"}`), "open"}, // refused later
 		{"read up to 2^64", frame(fin|txt, `{"type":"read","upTo":18446744073709551616}`), "error open"},
 		{"read up to -1", frame(fin|txt, `{"type":"read","upTo":-1}`), "error open"},
 		{"4,000 levels", frame(fin|txt, strings.Repeat("[", 4000)), "error open"},
@@ -56,6 +55,35 @@ func testFrames(t *testing.T, g *target) {
 		{"10 invalid frames", many(10, "x"), strings.Repeat("error ", 10) + "4003"},
 		{"1,000 valid frames", many(1000, ask), strings.Repeat("pong ", 1000) + "open"},
 	})
+	t.Run("another user's token", func(t *testing.T) {
+		t.Parallel()
+		s, victim := connect(t, g, t.Name()), t.Name()+"/victim"
+		s.checkTokenRefused(t, token(victim), "another user's")
+		g.For(t).Publish(victim, `"private"`)
+		g.For(t).Publish(t.Name(), `"own"`)
+		if got, err := s.notification(); !strings.Contains(got, `"own"`) {
+			t.Errorf("got %s %v, want the user's own notification", got, err)
+		}
+	})
+	// Their 60,000 bytes fit the client's budget, so only the minimum cost of a frame stops them.
+	t.Run("10,000 empty pings at once", func(t *testing.T) {
+		t.Parallel()
+		s := connect(t, g, t.Name())
+		_, _ = io.WriteString(s, strings.Repeat(frame(fin|ping, ""), 10_000))
+		if got := strings.ReplaceAll(s.outcome(t), "pong() ", ""); got != "4003" {
+			t.Errorf("%q after the pongs, want 4003", got)
+		}
+	})
+}
+
+// checkTokenRefused sends a token frame and waits for an error frame that contains reason. outcome
+// would miss it, because the gateway verifies tokens asynchronously.
+func (s *socket) checkTokenRefused(t *testing.T, token, reason string) {
+	t.Helper()
+	_, _ = io.WriteString(s, frame(fin|txt, `{"type":"token","token":"`+token+`"}`))
+	if got := s.until(t, "error"); !strings.Contains(got, reason) {
+		t.Errorf("got %s, want an error with %q", got, reason)
+	}
 }
 
 // pad returns a JSON text with spaces, as long as n bytes.

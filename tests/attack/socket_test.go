@@ -61,6 +61,7 @@ type socket struct {
 	br     *bufio.Reader
 	parser wire.Parser
 	got    []received // not read by next yet
+	hello  string     // the first frame
 }
 
 type received struct {
@@ -85,7 +86,7 @@ func connectWith(t testing.TB, g *target, conn net.Conn, header ...string) *sock
 	if err != nil || resp.StatusCode != http.StatusSwitchingProtocols {
 		t.Fatalf("not connected: %v %+v", err, resp)
 	}
-	s.until(t, "hello")
+	s.hello = s.until(t, "hello")
 	return s
 }
 
@@ -95,7 +96,7 @@ func (s *socket) next() (received, error) {
 	buf := make([]byte, 4096)
 	for len(s.got) == 0 {
 		n, err := s.br.Read(buf)
-		if err != nil {
+		if n == 0 && err != nil { // TLS may return the last bytes together with io.EOF
 			return received{}, err
 		}
 		err = s.parser.Feed(buf[:n], func(op wire.Opcode, payload []byte) {

@@ -7,6 +7,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,6 +29,8 @@ type target struct {
 	ecPEM        string // the same of "ec"
 	own          string // the header line Origin of the gateway's own pages
 	publish, see string // header lines with API keys for publishing only, and for presence only
+	jwtKeys      string // path of HERALD_JWT_KEYS_FILE
+	redis        *redistest.Server
 }
 
 // proxy is the only address whose X-Forwarded headers count.
@@ -50,12 +53,14 @@ func newTarget(t *testing.T, settings ...string) *target {
 	}
 	rsaFile, ecFile := filepath.Join(t.TempDir(), "rsa.pem"), filepath.Join(t.TempDir(), "ec.pem")
 	g.rsaPEM, g.ecPEM = writePublic(t, rsaFile, &rsaKey.PublicKey), writePublic(t, ecFile, &ecKey.PublicKey)
-	g.Gateway = gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), append([]string{
+	g.jwtKeys, g.redis = filepath.Join(t.TempDir(), "jwt-keys"), redistest.Start(t)
+	writeFile(t, g.jwtKeys, stolenKey+"k1=HS256:"+gatewaytest.JWTSecret+"\nk2=HS512:"+secondSecret+"\nrsa=RS256:@"+rsaFile+"\nec=ES256:@"+ecFile)
+	g.Gateway = gatewaytest.Start(t, gatewaytest.Settings(g.redis.URL(), append([]string{
 		"HERALD_REDIS_TIMEOUT=10s", // the machine may be busy
 		"HERALD_LOG_LEVEL=debug",   // whatever it may log
 		"HERALD_CONNECT_LIMIT=60/1h", "HERALD_USER_CONNECT_LIMIT=60/1h", "HERALD_TRUSTED_PROXIES=" + proxy,
 		"HERALD_API_KEYS=backend:" + gatewaytest.Key + ",publisher:0123456789abcdef-publish:publish,viewer:0123456789abcdef-presence:presence",
-		"HERALD_JWT_KEYS=k1=HS256:" + gatewaytest.JWTSecret + ",k2=HS512:" + secondSecret + ",rsa=RS256:@" + rsaFile + ",ec=ES256:@" + ecFile,
+		"HERALD_JWT_KEYS=", "HERALD_JWT_KEYS_FILE=" + g.jwtKeys,
 	}, settings...)...)...)
 	g.alice, g.bob, g.own = g.CreateSession("alice"), g.CreateSession("bob"), g.Origin()
 	return g
@@ -69,11 +74,22 @@ func writePublic(t *testing.T, file string, key any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})
-	if err := os.WriteFile(file, text, 0o600); err != nil {
+	return writePEM(t, file, "PUBLIC KEY", der)
+}
+
+func writePEM(t *testing.T, file, typ string, der []byte) string {
+	t.Helper()
+	text := string(pem.EncodeToMemory(&pem.Block{Type: typ, Bytes: der}))
+	writeFile(t, file, text)
+	return text
+}
+
+// writeFile replaces a file atomically, because the gateway may read it at any time.
+func writeFile(t *testing.T, file, text string) {
+	t.Helper()
+	if err := errors.Join(os.WriteFile(file+".new", []byte(text), 0o600), os.Rename(file+".new", file)); err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
 }
 
 // secrets must never be in a log or an answer.

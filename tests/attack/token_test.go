@@ -2,14 +2,17 @@ package attack
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 )
 
@@ -53,7 +56,7 @@ func testTokens(t *testing.T, g *target) {
 		"signed with another secret":      sign(hs, good, "another secret of 32 bytes or more"),
 		"signed with another key's":       sign(hs, good, secondSecret),
 		"without kid and another secret":  sign(claims{"alg": "HS256"}, good, "another secret of 32 bytes or more"),
-		"kid of a key that was removed":   with(claims{"alg": "HS256", "kid": "k0"}),
+		"kid is unknown":                  with(claims{"alg": "HS256", "kid": "k0"}),
 		"kid is /dev/null":                sign(claims{"alg": "HS256", "kid": "../../../../dev/null"}, good, ""),
 		"kid is the key's file":           sign(claims{"alg": "HS256", "kid": "@rsa.pem"}, good, g.rsaPEM),
 		"kid is SQL":                      with(claims{"alg": "HS256", "kid": "k1' UNION SELECT 'x"}),
@@ -120,6 +123,59 @@ func testTokens(t *testing.T, g *target) {
 			t.Errorf("the gateway asked the attacker's server for keys %d times", n)
 		}
 	})
+}
+
+// stolenKey is the line of HERALD_JWT_KEYS_FILE that testKeyRotation removes.
+const (
+	stolenKey    = "stolen=HS256:" + stolenSecret + "\n"
+	stolenSecret = marker + "-0123456789abcdef0123456789abcdef"
+)
+
+// testKeyRotation: after a key is removed, its tokens and their tickets are refused, although the
+// gateway has accepted them before. The other areas keep using the other keys meanwhile.
+func testKeyRotation(t *testing.T, g *target) {
+	sign := func(header claims) string {
+		return gatewaytest.SignToken(header, claims{"sub": "robbed", "scope": "publish", "exp": time.Now().Add(time.Hour).Unix()}, stolenSecret)
+	}
+	stolen := sign(claims{"alg": "HS256", "kid": "stolen"})
+	header := "Authorization: Bearer " + stolen
+	thief, owner := connectWith(t, g, g.dial(t), header), connect(t, g, "robbed")
+	var hello struct{ Ticket string }
+	if err := json.Unmarshal([]byte(thief.hello), &hello); err != nil {
+		t.Fatal(err)
+	}
+	rows := []row{
+		{"header", g.upgrade("/ws", header), "101"},
+		{"query", g.upgrade("/ws?token=" + stolen), "101"},
+		{"subprotocol", g.upgrade("/ws", "Sec-WebSocket-Protocol: herald.v1, bearer."+stolen), "101"},
+		{"without kid", g.upgrade("/ws?token=" + sign(claims{"alg": "HS256"})), "101"},
+		{"ticket", g.upgrade("/ws?ticket=" + hello.Ticket), "101"},
+		{"event stream", g.get("/events", header), "200"},
+		{"inbox", g.get("/inbox", header), "200"},
+		{"backend", g.notify(`{"userId":"spammed","message":1}`, header), "200"},
+	}
+	for i, r := range rows { // not in parallel: the open sockets answer no ping while rows wait
+		if got := g.answers(t, g.dial(t), r.send); got != r.want {
+			t.Errorf("%s, before the rotation: %q, want %q", r.name, got, r.want)
+		}
+		rows[i].want = "401 unauthorized"
+	}
+
+	keys, err := os.ReadFile(g.jwtKeys)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, g.jwtKeys, strings.TrimPrefix(string(keys), stolenKey))
+	g.For(t).Hangup()
+	await.True(t, "the reload", func() bool { return strings.Contains(g.Log(), "a setting is reloaded") })
+	if got := thief.rest(t); got != "4001" {
+		t.Errorf("the connection of the removed key: %q, want 4001", got)
+	}
+	owner.checkTokenRefused(t, stolen, "token refused")
+	if got := owner.outcome(t); got != "open" {
+		t.Errorf("the connection of another key: %q, want open", got)
+	}
+	g.try(t, rows)
 }
 
 // keyServer is a server of the attacker, with a key set. It counts its requests.
