@@ -1,4 +1,4 @@
-# Alert rules for Prometheus, to be named in rule_files. docs/operate.md lists them from here: after
+# Alert rules for Prometheus, to be named in rule_files. docs/operations.md lists them from here: after
 # a change run go test ./internal/testing/rules -run Generated -update.
 groups:
   - name: herald

@@ -34,7 +34,7 @@ func TestGeneratedPartsOfDocumentsAreCurrent(t *testing.T) {
 		}},
 		{"docker-compose.yml", "settings", func(t *testing.T) string { return composeSettings(gatewayHelp(t)) }},
 		{"docs/architecture.md", "packages", func(t *testing.T) string { return packageDiagram(listPackages(t)) }},
-		{"docs/operate.md", "alerts", func(t *testing.T) string { return alertList(t, document(t, "deploy/prometheus/alerts.yml")) }},
+		{"docs/operations.md", "alerts", func(t *testing.T) string { return alertList(t, document(t, "deploy/prometheus/alerts.yml")) }},
 		{"deploy/kubernetes/herald.yaml", "manifests", func(t *testing.T) string { return renderChart(t, chartValues(t)) }},
 	}
 	for _, p := range parts {
