@@ -124,3 +124,13 @@ func TestEveryEndingHasAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestAConnectionWithoutNotificationsHasItsDuration(t *testing.T) {
+	now := time.Now()
+	for lasted, want := range map[time.Duration]string{0: "ended at once", time.Hour: "ended after 1h0m0s"} {
+		closed := history.Event{What: history.Closed, Why: history.Lost, At: now, Opened: now.Add(-lasted)}
+		if got := (facts{nodes: []Node{{Events: []history.Event{closed}}}}).past()[0].Text; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -146,7 +146,7 @@ func (f facts) past() []Past {
 			text = "A connect was refused, because " + endingOf(e).because
 		case e.What != history.Closed:
 			continue
-		case e.Opened.IsZero() || e.ID == 0:
+		case e.Opened.IsZero() || e.ID == 0 && e.At.Sub(e.Opened) < time.Second:
 			text = "A connection ended at once: " + endingOf(e).because
 		default:
 			text = fmt.Sprintf("A connection (%s) ended after %v: %s", e.Via, e.At.Sub(e.Opened).Round(time.Second), endingOf(e).because)
