@@ -10,10 +10,10 @@ import (
 	"herald/internal/transport"
 )
 
-// pipelinePause returns the delay of an answer to a pipelined request (RFC 9112, 9.3.2). It limits a
-// connection to 1,000 answers or 1 MB a second. Browsers and proxies do not pipeline.
+// pipelinePause returns the delay of an answer to a pipelined request (RFC 9112, 9.3.2). It is 4 ms
+// for each kB of the body, at least 1 ms and at most 100 ms. Browsers and proxies do not pipeline.
 func pipelinePause(bodyBytes int) time.Duration {
-	return max(time.Millisecond, time.Duration(bodyBytes)*time.Microsecond)
+	return min(max(time.Duration(bodyBytes)*4*time.Microsecond, time.Millisecond), 100*time.Millisecond)
 }
 
 // fair counts the requests that are not from backends, and slows them down if they are pipelined.
