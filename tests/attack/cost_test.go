@@ -25,7 +25,7 @@ type assault struct {
 	name  string
 	every time.Duration // from one attack to the next
 	send  func(g *target, n int) string
-	want  string // as in a row
+	want  string // as in a row; "" if the attacker reads nothing
 }
 
 // assaults has an entry for each way to keep a gateway busy.
@@ -34,6 +34,7 @@ func assaults() []assault {
 	always := func(bytes func(g *target) string) func(*target, int) string {
 		return func(g *target, _ int) string { return bytes(g) }
 	}
+	downloads := always(func(g *target) string { return strings.Repeat(g.get("/herald.js", "Connection: keep-alive"), 100) })
 	const ms = time.Millisecond
 	return []assault{
 		{"guessed tokens", 2 * ms, func(g *target, n int) string { return g.upgrade("/ws", fmt.Sprint("Authorization: Bearer guess-", n)) }, "401 unauthorized"},
@@ -55,7 +56,8 @@ func assaults() []assault {
 		{"fragments", 10 * ms, func(g *target, n int) string {
 			return g.upgrade("/ws", user(n)) + frame(txt, "") + strings.Repeat(frame(more, ""), 10_000)
 		}, "101"},
-		{"pipelined downloads", 20 * ms, always(func(g *target) string { return strings.Repeat(g.get("/herald.js", "Connection: keep-alive"), 100) }), strings.Repeat("200, ", 99) + "200"},
+		{"pipelined downloads", 20 * ms, downloads, strings.Repeat("200, ", 99) + "200"},
+		{"answers that are never read", 20 * ms, downloads, ""},
 	}
 }
 
@@ -67,7 +69,9 @@ var forgedRSA = base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"RS256","kid
 func testAssaults(t *testing.T, g *target) {
 	var rows []row
 	for _, a := range assaults() {
-		rows = append(rows, row{a.name, a.send(g, 0), a.want})
+		if a.want != "" {
+			rows = append(rows, row{a.name, a.send(g, 0), a.want})
+		}
 	}
 	g.try(t, rows)
 }
@@ -79,7 +83,7 @@ func testAssaults(t *testing.T, g *target) {
 func TestCost(t *testing.T) {
 	rounds, publishes, tolerated := 1, 5, math.Inf(1)
 	if *long {
-		rounds, publishes, tolerated = 5, 2000, 2
+		rounds, publishes, tolerated = 5, 2000, 1.5
 	}
 	attacked, spared := newTarget(t), newTarget(t)
 	b := startBystanders(t, attacked, spared)
@@ -134,22 +138,25 @@ func (a assault) begin(g *target) (stop func()) {
 			case <-tick.C:
 			}
 			from, bytes := addresses.Add(1), a.send(g, n)
-			all.Go(func() { strike(g.Addr(), fmt.Sprintf("127.%d.%d.%d", 1+from>>16, from>>8&0xff, from&0xff), bytes) })
+			all.Go(func() { a.strike(g.Addr(), fmt.Sprintf("127.%d.%d.%d", 1+from>>16, from>>8&0xff, from&0xff), bytes) })
 		}
 	})
 	return func() { close(quit); all.Wait() }
 }
 
-// strike sends bytes, reads for at most a quarter of a second, and resets the connection.
-func strike(to, from, bytes string) {
+// strike sends bytes, stays for at most a quarter of a second, and resets the connection.
+func (a assault) strike(to, from, bytes string) {
 	conn, err := dial(to, from, 0)
 	if err != nil {
 		return
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.(*net.TCPConn).SetLinger(0)
-	_ = conn.SetDeadline(time.Now().Add(250 * time.Millisecond))
-	if _, err := io.WriteString(conn, bytes); err == nil {
+	until := time.Now().Add(250 * time.Millisecond)
+	_ = conn.SetDeadline(until)
+	if _, err := io.WriteString(conn, bytes); a.want == "" {
+		time.Sleep(time.Until(until))
+	} else if err == nil {
 		_, _ = io.Copy(io.Discard, conn)
 	}
 }
