@@ -33,11 +33,11 @@ const growthShare = 0.1
 var gauges = []gauge{
 	{title: "Connections", about: "Open connections of each gateway.", metric: "herald_connections"},
 	{title: "Notifications", about: "Sent to clients each second.", unit: measure.PerSecond, metric: "herald_messages_delivered_total", rate: true},
-	{title: "Resident memory", about: "Of each gateway.", unit: measure.Bytes, metric: "process_resident_memory_bytes", spare: 32 << 20},
+	{title: "Resident memory", about: "Of each gateway.", unit: measure.Bytes, metric: "process_resident_memory_bytes", spare: 4 << 20},
 	{title: "Processor time", about: "Cores used by each gateway.", unit: measure.Cores, metric: "process_cpu_seconds_total", rate: true},
 	{title: "Goroutines", about: "Of each gateway.", metric: "go_goroutines", spare: 30},
 	{title: "Descriptors", about: "Open files of each gateway, without the connections of clients.", metric: "process_open_fds", without: "herald_connections", spare: 70},
-	{title: "Memory of Redis", about: "Used by the primary.", unit: measure.Bytes, metric: "used_memory", redis: true, spare: 2 << 20},
+	{title: "Memory of Redis", about: "Used by the primary.", unit: measure.Bytes, metric: "used_memory", redis: true, spare: 1 << 20},
 	{title: "Keys in Redis", about: "Without the records of requests, which live for a time.", metric: "keys", redis: true, spare: 100},
 }
 

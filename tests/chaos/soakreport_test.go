@@ -1,10 +1,12 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -91,9 +93,7 @@ func (m *monitor) report(t *testing.T, result row, length time.Duration) {
 			t.Error("not as it must be: " + v.Says)
 		}
 	}
-	if *soakPage == "" {
-		return
-	}
+	file := cmp.Or(*soakPage, filepath.Join(t.TempDir(), "soak.html"))
 	text := length.String()
 	if minutes, whole := strings.CutSuffix(text, "m0s"); whole {
 		text = minutes + "m"
@@ -107,10 +107,10 @@ func (m *monitor) report(t *testing.T, result row, length time.Duration) {
 		Verdicts: m.verdicts,
 		Charts:   m.charts(m.marks(), (m.r.dayBegan + length).Seconds()),
 	}
-	if err := page.Write("", *soakPage); err != nil {
+	if err := page.Write("", file); err != nil {
 		t.Error(err)
 	}
-	t.Log("report: " + *soakPage)
+	t.Log("report: " + file)
 }
 
 // marks returns the beginning of each fault. Of several in a row with one name, the first has it.
