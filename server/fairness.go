@@ -24,7 +24,7 @@ func (s *Server) fair(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
 		pipelined := transport.Pipelined(c.Conn())
 		next(c)
-		if c.UserValue(principalKey{}) != nil {
+		if c.UserValue(principalKey{}) != nil { // a backend, or a demo user who publishes
 			return
 		}
 		if c.ConnRequestNum() > 1 { // the listener has counted the first

@@ -7,7 +7,7 @@ import "time"
 const (
 	inboundRate  = 16 << 10 // bytes per second
 	inboundBurst = 64 << 10 // bytes at once
-	// minCost is what a message, ping or pong counts at least, in bytes. Each takes time, however short.
+	// minCost is the minimum charge for a message, ping or pong, in bytes. Even an empty one costs CPU time.
 	minCost = 32
 
 	maxSpent = 1 << 30 // a connection that is being closed may still receive

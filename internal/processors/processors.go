@@ -26,7 +26,7 @@ const (
 	enough = 0.8
 	// manyArrivals is how many arrivals between two looks delay about one notification in a hundred.
 	manyArrivals = 3
-	// contendedLooks is how many of settled looks must find contention until two processors are used.
+	// contendedLooks is how many looks between two decisions must find contention before Run uses two processors.
 	contendedLooks = 3
 )
 

@@ -80,7 +80,7 @@ var (
 	descCertificate   = desc("tls_certificate_expiry_timestamp_seconds", "When the certificate of HERALD_TLS_CERT expires, in Unix time.")
 	descPanics        = desc("panics_total", "Recovered panics.")
 	descOverloaded    = desc("publishes_overloaded_total", "Publishes refused because they would have waited too long for their turn.")
-	descPipelined     = desc("http_pipelined_total", "Pipelined requests whose answers were delayed. Those of backends are not.")
+	descPipelined     = desc("http_pipelined_total", "Pipelined requests whose answers were delayed. Authenticated backends are exempt.")
 	descLocks         = desc("locks_total", "Lock events. An acquired lock may be counted again as extended, lost or unreleased.", "event")
 	descJanitorRuns   = desc("janitor_runs_total", "Runs of the janitor on this node.", "result")
 	descJanitor       = desc("janitor_removed_total", "Keys that the janitor of this node removed, by kind; without_expiry: keys that got an expiry.", "kind")

@@ -137,8 +137,8 @@ func (a assault) begin(g *target) (stop func()) {
 				return
 			case <-tick.C:
 			}
-			from, bytes := addresses.Add(1), a.send(g, n)
-			all.Go(func() { a.strike(g.Addr(), fmt.Sprintf("127.%d.%d.%d", 1+from>>16, from>>8&0xff, from&0xff), bytes) })
+			from, bytes := nextAddress(), a.send(g, n)
+			all.Go(func() { a.strike(g.Addr(), from, bytes) })
 		}
 	})
 	return func() { close(quit); all.Wait() }

@@ -50,8 +50,7 @@ func (g *target) dial(t testing.TB) net.Conn {
 // dialTCP is dial without TLS.
 func (g *target) dialTCP(t testing.TB) net.Conn {
 	t.Helper()
-	n := addresses.Add(1)
-	return g.dialFrom(t, fmt.Sprintf("127.%d.%d.%d", 1+n>>16, n>>8&0xff, n&0xff))
+	return g.dialFrom(t, nextAddress())
 }
 
 func (g *target) dialFrom(t testing.TB, address string) net.Conn {
@@ -168,3 +167,9 @@ func headerText(h http.Header) string {
 
 // marker is in every made-up secret that a row sends.
 const marker = "s3cr3t"
+
+// nextAddress returns an unused loopback address.
+func nextAddress() string {
+	n := addresses.Add(1)
+	return fmt.Sprintf("127.%d.%d.%d", 1+n>>16, n>>8&0xff, n&0xff)
+}

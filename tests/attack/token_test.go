@@ -4,11 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,7 +30,7 @@ func testTokens(t *testing.T, g *target) {
 	}
 	whole := with(hs)
 	unsigned, _, _ := cutLast(whole, ".")
-	evil, called := keyServer(t)
+	evil := internalServer(t)
 
 	for name, forged := range map[string]string{
 		"alg none":                        with(claims{"alg": "none", "kid": "k1"}),
@@ -118,11 +115,6 @@ func testTokens(t *testing.T, g *target) {
 		{"tokens of two users", g.upgrade("/ws?token="+token("bob"), "Authorization: Bearer "+whole), "400 two_users"},
 		{"a query for nothing but streams", g.get("/inbox?token=" + whole), "401 unauthorized"},
 	})
-	t.Cleanup(func() {
-		if n := called.Load(); n > 0 {
-			t.Errorf("the gateway asked the attacker's server for keys %d times", n)
-		}
-	})
 }
 
 // stolenKey is the line of HERALD_JWT_KEYS_FILE that testKeyRotation removes.
@@ -176,17 +168,6 @@ func testKeyRotation(t *testing.T, g *target) {
 		t.Errorf("the connection of another key: %q, want open", got)
 	}
 	g.try(t, rows)
-}
-
-// keyServer is a server of the attacker, with a key set. It counts its requests.
-func keyServer(t *testing.T) (url string, called *atomic.Int32) {
-	called = &atomic.Int32{}
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		called.Add(1)
-		_, _ = fmt.Fprint(w, `{"keys":[{"kty":"oct","kid":"evil","k":"ZXZpbCBzZWNyZXQ"}]}`)
-	}))
-	t.Cleanup(s.Close)
-	return s.URL, called
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

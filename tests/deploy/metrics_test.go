@@ -107,7 +107,7 @@ func strangers(t *testing.T, g *gatewaytest.Gateway, n int) {
 	}
 }
 
-// cheapTLS is insecure for many connections: a resumed session of TLS 1.2 needs no public-key operation.
+// cheapTLS skips verification and resumes TLS 1.2 sessions, which need no public-key operation.
 var cheapTLS = &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
 
 // resumeAs opens a stream or a poll with the user's id as its User-Agent, and reads up to the first

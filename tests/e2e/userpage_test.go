@@ -52,16 +52,12 @@ func TestUserPage(t *testing.T) {
 	p.do(chromedp.EmulateViewport(320, 1700))
 	p.await("cards that hold their ids on a phone", `[...document.querySelectorAll(".card")].every((e) => e.scrollWidth <= e.clientWidth)`)
 	p.picture("user-two-nodes-phone.png")
-	p.do(chromedp.EmulateViewport(1120, 760))
-	p.picture("z1.png")
-	p.do(chromedp.EmulateViewport(320, 1700))
 
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")
 	p = browser.openAt(a.AdminURL + "/user?user=bob")
 	p.awaitRow("open", "no notification yet")
 	p.awaitRow("figures", "Last id", "none")
-	p.do(chromedp.EmulateViewport(1120, 660))
 
 	urgent := g.publish("bob", `,"urgency":"high"`)
 	bob.expect(t, "notification")

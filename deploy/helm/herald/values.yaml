@@ -17,7 +17,7 @@ files:
   HERALD_API_KEYS_FILE: api-keys
   REDIS_URL_FILE: redis-url
 
-# Further settings, except HERALD_LISTEN and HERALD_ADMIN_LISTEN, which the probes and Services need:
+# Further settings. The chart sets HERALD_LISTEN and HERALD_ADMIN_LISTEN itself. For example:
 #   HERALD_ALLOWED_ORIGINS: "https://app.example.com"
 #   HERALD_TRUSTED_PROXIES: "10.0.0.0/8"   # where the ingress controller's pods are
 settings: {}

@@ -167,7 +167,7 @@ func listening(log string) (addr, admin string) {
 	return "", ""
 }
 
-// listeningText matches that line with HERALD_LOG_FORMAT=text.
+// listeningText matches the "listening" log line when HERALD_LOG_FORMAT=text.
 var listeningText = regexp.MustCompile(` msg=listening .*\baddr=(\S+) .*\badmin=(\S+)\s`)
 
 // AwaitReady waits until /health/ready answers 200.
