@@ -5,7 +5,13 @@
 #   providers: {file: {filename: /etc/traefik/herald.yml}}
 #   entryPoints: {websecure: {address: ":443"}}
 #
-# Leave its accessLog off, or let that drop queryParameters, which may hold tokens.
+# Leave its accessLog off, or let that drop RequestPath, whose query may hold tokens:
+#
+#   accessLog: {fields: {names: {RequestPath: drop}}}
+#
+# Without a certResolver, name your certificate in this file:
+#
+#   tls: {certificates: [{certFile: /etc/traefik/cert.pem, keyFile: /etc/traefik/key.pem}]}
 http:
   routers:
     herald:

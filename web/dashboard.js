@@ -147,7 +147,7 @@ function aboutRedis({ up, embedded, ageSeconds, report: { info: i } }) {
 // infoFigures are what INFO tells.
 function infoFigures(i, config) {
   return [
-    ['memory', `${bytes(i.usedMemoryBytes)} of ${i.maxMemoryBytes ? bytes(i.maxMemoryBytes) : 'no limit'}, ${i.maxMemoryPolicy}`],
+    ['memory', `${bytes(i.usedMemoryBytes)}${i.maxMemoryBytes ? ` of ${bytes(i.maxMemoryBytes)}` : ', no limit'}, ${i.maxMemoryPolicy}`],
     ...counted([['keys', i.keys], ['keys with a lifetime', i.expiringKeys], ['keys evicted', i.evictedKeys], ['keys expired', i.expiredKeys]]),
     ['persistence', i.aofEnabled ? `append-only file${config ? `, ${config.appendFsync}` : ''}` : config?.save ? 'snapshots' : 'none'],
     ...(i.replicas ?? []).map((r) => [`replica ${r.addr}`, `${r.state}, ${bytes(r.lagBytes)} and ${r.lagNanoseconds / 1e9} s behind`]),

@@ -24,6 +24,15 @@ groups:
             No gateway runs, or Prometheus does not reach `HERALD_ADMIN_LISTEN`. Until that is
             repaired, no other alert can fire.
 
+      - alert: HeraldNodeDown
+        expr: up == 0 and on (job) herald_ready
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: One of several gateways does not answer Prometheus
+          description: >-
+            It has crashed, hangs or cannot start. Its log has the cause.
+
       - alert: HeraldRedisDown
         expr: herald_redis_up == 0
         for: 1m

@@ -138,3 +138,16 @@ tests:
       - {series: herald_redis_up, values: 1 1 0 1 1 1 1 1 1}
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[4m])', eval_time: 4m, exp_samples: []}
+
+  - name: one of two gateways is down, and so is another program
+    interval: 1m
+    input_series:
+      - {series: 'herald_ready{job="herald",instance="a"}', values: 1+0x10}
+      - {series: 'up{job="herald",instance="a"}', values: 1+0x10}
+      - {series: 'up{job="herald",instance="b"}', values: 0+0x10}
+      - {series: 'up{job="other",instance="c"}', values: 0+0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="HeraldNodeDown"}', value: 1}

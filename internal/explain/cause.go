@@ -63,7 +63,7 @@ var advice = map[Cause]string{
 	Refused:        "Publish it again. gateway doctor says what is wrong with Redis.",
 	Scheduled:      "Wait, or cancel it and publish it now.",
 	OtherUser:      "Compare the user id that your backend publishes to with the one that the page connects as.",
-	NeverPublished: "Compare the id with the answer that the publisher got, and look whether that was an error.",
+	NeverPublished: "Compare the id with the answer that the publisher got, and look whether that was an error. A restored backup also lacks newer ids.",
 
 	Expired:  "Publish with a longer ttl, or without one.",
 	Trimmed:  "Raise HERALD_LOG_LENGTH, or publish less to one user.",

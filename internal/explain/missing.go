@@ -57,7 +57,7 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent broke
 	if e.lost(ctx, a, absent) {
 		return a.because(DataLost, "Redis was started after that time, and has nothing of the user from before: it has lost its data.")
 	}
-	a = a.because(NeverPublished, "No notification of the user ever had this id.")
+	a = a.because(NeverPublished, "Redis has no trace of this id for the user.")
 	if !complete {
 		a.Text += " There was no time to look at all other users."
 	}

@@ -74,7 +74,7 @@ func TestARedisUserHeldToAPrefixIsEnough(t *testing.T) {
 	t.Parallel()
 	r := redistest.StartAlone(t)
 	rights := strings.Fields("on >a-long-password resetkeys ~shop:* resetchannels &shop:* &shop:user:*:events " +
-		"-@all +@read +@write +@pubsub +@scripting +@connection +@transaction +time +info -@dangerous")
+		"-@all +@read +@write +@pubsub +@scripting +@connection +@transaction -@dangerous +time +info")
 	args := []any{"ACL", "SETUSER", "herald"}
 	for _, right := range rights {
 		args = append(args, right)
@@ -88,6 +88,9 @@ func TestARedisUserHeldToAPrefixIsEnough(t *testing.T) {
 		a, err := other.Try("GET", "/health/ready", "")
 		return err == nil && strings.Contains(a.Body, `its rules need \u0026shop:db1:user:*:events`)
 	})
+	if h := healthOfRedis(t, g); h.UsedMemory == "" {
+		t.Errorf("no alert on Redis's memory can fire: %+v", h)
+	}
 
 	session := g.CreateSession("alice")
 	s, _ := connect(t, g, dialOptions{header: []string{session.Cookie()}})
