@@ -160,6 +160,7 @@ func TestTheGatewayGetsEachVariableOnceAndAsWritten(t *testing.T) {
 		{"settings=null", "GOMEMLIMIT", "requests.memory"},
 		{"resources.requests=null", "GOMEMLIMIT", "requests.memory"}, // which defaults to the limit
 		{"settings.GOMEMLIMIT=1GiB", "GOMEMLIMIT", "1GiB"},
+		{"resources.requests.memory=0", "GOMEMLIMIT", ""},
 		{"resources=null", "GOMEMLIMIT", ""},
 	} {
 		var values []string

@@ -51,7 +51,7 @@ spec:
             - {name: HERALD_ADMIN_LISTEN, value: ":3001"}
             {{- /* Without a request or limit it would be 0, and Go would collect garbage all the time. */}}
             {{- $memory := or ((.Values.resources).requests).memory ((.Values.resources).limits).memory }}
-            {{- if and $memory (not (.Values.settings).GOMEMLIMIT) }}
+            {{- if and $memory (ne (print ((.Values.resources).requests).memory) "0") (not (.Values.settings).GOMEMLIMIT) }}
             - name: GOMEMLIMIT
               valueFrom: {resourceFieldRef: {resource: requests.memory}}
             {{- end }}
