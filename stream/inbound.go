@@ -10,6 +10,9 @@ const (
 	// minCost is the minimum charge for a message, ping or pong, in bytes. Even an empty one costs CPU time.
 	minCost = 32
 
+	// maxDiscarded is how many bytes a closing connection still reads. A reset could destroy the goodbye.
+	maxDiscarded = 32 << 20
+
 	maxSpent = 1 << 30 // a connection that is being closed may still receive
 )
 

@@ -11,3 +11,14 @@ func TestAStreamIsSmall(t *testing.T) {
 		t.Errorf("a webSocketStream has %d bytes", size)
 	}
 }
+
+func TestAClosedClientCannotSendWithoutEnd(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		c := n.open(n.streams.OpenWebSocket, Admission{})
+		invalid := make([]byte, maxDiscarded/2)
+		c.write(invalid)
+		if _, err := c.conn.Write(append(invalid, invalid...)); err == nil {
+			t.Error("the gateway reads all of it")
+		}
+	})
+}

@@ -50,7 +50,8 @@ func (ws *webSocketStream) Receive(p []byte) bool {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	if ws.inbound.discarding {
-		return true
+		ws.inbound.charge(len(p))
+		return ws.inbound.spent <= maxDiscarded
 	}
 	if !ws.inbound.spend(len(p), time.Now()) {
 		ws.closeLocked(notify.CloseMisuse)
