@@ -10,30 +10,36 @@ import (
 	"herald/internal/transport"
 )
 
-// pipelinePause returns the delay of an answer to a pipelined request (RFC 9112, 9.3.2). It is 4 ms
-// for each kB of the body, at least 1 ms and at most 100 ms. Browsers and proxies do not pipeline.
-func pipelinePause(bodyBytes int) time.Duration {
-	return min(max(time.Duration(bodyBytes)*4*time.Microsecond, time.Millisecond), 100*time.Millisecond)
+// answerDelay returns how long a client waits for an answer. The sizes are in bytes.
+//
+// A pipelined request (RFC 9112, 9.3.2) waits 4 ms for each kB of request and answer, from 1 to 100 ms.
+// Browsers and proxies do not pipeline. Any other request waits 1 ms for each full 4 KiB of its size.
+func answerDelay(request, answer int, pipelined bool) time.Duration {
+	if !pipelined {
+		return time.Duration(request/(4<<10)) * time.Millisecond
+	}
+	return min(max(time.Duration(request+answer)*4*time.Microsecond, time.Millisecond), 100*time.Millisecond)
 }
 
-// fair counts the requests that are not from backends, and slows them down if they are pipelined.
+// fair counts the requests that are not from backends, and slows them down if they are pipelined or large.
+// It skips the first request of a connection, which the listener has counted.
 //
 // fasthttp answers buffered requests without ever waiting, so one connection could occupy a processor.
 // runtime.Gosched does not help: Go polls the network only when no goroutine is runnable.
 func (s *Server) fair(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
-		pipelined := transport.Pipelined(c.Conn())
+		pipelined := transport.EndRequest(c.Conn())
 		next(c)
-		if c.UserValue(principalKey{}) != nil { // a backend, or a demo user who publishes
+		backend := c.UserValue(principalKey{}) != nil // or a demo user who publishes
+		if backend || c.ConnRequestNum() <= 1 {
 			return
 		}
-		if c.ConnRequestNum() > 1 { // the listener has counted the first
-			s.arrivals.Add(1)
-		}
+		s.arrivals.Add(1)
 		if pipelined {
 			s.pipelined.Add(1)
-			time.Sleep(pipelinePause(len(c.Response.Body())))
 		}
+		size := len(c.Request.Header.RequestURI()) + len(c.Request.Header.RawHeaders()) + len(c.Request.Body())
+		time.Sleep(answerDelay(size, len(c.Response.Body()), pipelined))
 	}
 }
 

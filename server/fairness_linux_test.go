@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestOnlyPipelinedRequestsOfClientsAreSlowedDown(t *testing.T) {
@@ -31,5 +32,23 @@ func TestOnlyPipelinedRequestsOfClientsAreSlowedDown(t *testing.T) {
 				t.Errorf("%d answers delayed and %d arrivals, want %d and %d", delayed, arrivals, c.delayed, c.arrivals)
 			}
 		})
+	}
+}
+
+func TestOrdinaryRequestsAreNotDelayed(t *testing.T) {
+	for name, c := range map[string]struct {
+		request, answer int
+		pipelined       bool
+		want            time.Duration
+	}{
+		"a browser loads a script": {2000, 100_000, false, 0},
+		"the largest head":         {maxHead, 100, false, 8 * time.Millisecond},
+		"pipelined, tiny":          {20, 20, true, time.Millisecond},
+		"pipelined":                {1000, 4000, true, 20 * time.Millisecond},
+		"pipelined, huge":          {20, 1 << 20, true, 100 * time.Millisecond},
+	} {
+		if got := answerDelay(c.request, c.answer, c.pipelined); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
 	}
 }

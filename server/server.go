@@ -109,7 +109,7 @@ type Server struct {
 	errorCounts    errorCounts
 	overloaded     atomic.Uint64 // publishes that would have waited too long
 	arrivals       atomic.Uint64 // see Arrivals
-	pipelined      atomic.Uint64 // requests that fair has delayed
+	pipelined      atomic.Uint64 // pipelined requests that fair has delayed
 	ticketCounts   ticketCounts
 	cookieRefusals *cookieRefusals
 

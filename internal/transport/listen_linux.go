@@ -113,7 +113,7 @@ func address(a syscall.Sockaddr) net.Addr {
 type accepted struct {
 	remote net.Addr // static
 
-	noReads bool // owned by the reader: Read was not called since Pipelined
+	pacer pacer // owned by the reader
 
 	conn atomic.Pointer[rawConn] // set once, when Go's poller takes the connection; nil: use fd
 
@@ -124,7 +124,13 @@ type accepted struct {
 
 // Read implements net.Conn.
 func (a *accepted) Read(p []byte) (int, error) {
-	a.noReads = false
+	a.pacer.beforeRead()
+	n, err := a.read(p)
+	a.pacer.afterRead(n < len(p))
+	return n, err
+}
+
+func (a *accepted) read(p []byte) (int, error) {
 	for {
 		if c := a.conn.Load(); c != nil {
 			return c.Read(p)
@@ -152,18 +158,6 @@ func ReadNow(c net.Conn, p []byte) int {
 	}
 	n, _ := a.try("read", p, &a.readBy, rawRead)
 	return n
-}
-
-// Pipelined reports whether a request has arrived together with the one before it. The reader of a
-// connection of Listen or Secure calls it once for each request. For other connections it returns false.
-func Pipelined(c net.Conn) (pipelined bool) {
-	if s, ok := c.(*secured); ok {
-		c = s.raw
-	}
-	if a, ok := acceptedOf(c); ok {
-		pipelined, a.noReads = a.noReads, true
-	}
-	return pipelined
 }
 
 // Write implements net.Conn.

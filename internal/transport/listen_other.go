@@ -35,8 +35,8 @@ func (a *accepted) asSocket() (socket, error) { return a.socket, nil }
 // ReadNow reads nothing on this system.
 func ReadNow(net.Conn, []byte) int { return 0 }
 
-// Pipelined returns false on this system.
-func Pipelined(net.Conn) bool { return false }
+// EndRequest returns false on this system.
+func EndRequest(net.Conn) (pipelined bool) { return false }
 
 // DeferAccept changes nothing on this system.
 func DeferAccept(net.Listener) {}

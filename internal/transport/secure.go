@@ -159,7 +159,7 @@ func (c *secureConn) notifyClose() {
 }
 
 // Start implements Conn.
-func (c *secureConn) Start(r Receiver) error { return c.Conn.Start(&decrypter{c, r}) }
+func (c *secureConn) Start(r Receiver) error { return c.Conn.Start(&decrypter{conn: c, to: r}) }
 
 // Abandon implements Conn.
 func (c *secureConn) Abandon() { c.Conn.Abandon() }
@@ -168,7 +168,17 @@ func (c *secureConn) Abandon() { c.Conn.Abandon() }
 type decrypter struct {
 	conn *secureConn
 	to   Receiver
+
+	overhead int       // bytes that carried no plaintext, less overheadRate for each second
+	at       time.Time // when overhead was last reduced
 }
+
+// A peer may send this much that is not plaintext; more closes its connection. The Receiver's own
+// limits cannot see key updates (RFC 8446, 4.6.3), which take microseconds each.
+const (
+	overheadRate  = 16 << 10 // bytes per second
+	overheadBurst = 64 << 10 // bytes at once
+)
 
 var plaintexts = sync.Pool{New: func() any { return new([4 << 10]byte) }}
 
@@ -181,8 +191,15 @@ func (d *decrypter) Receive(p []byte) bool {
 	b := plaintexts.Get().(*[4 << 10]byte)
 	defer plaintexts.Put(b)
 	d.conn.wire.arrived = p
+	now := time.Now()
+	regained := int(min(now.Sub(d.at), time.Minute).Seconds() * overheadRate)
+	d.overhead, d.at = max(d.overhead-regained, 0)+len(p), now
 	for {
 		n, err := d.conn.tls.Read(b[:])
+		d.overhead -= n
+		if d.overhead-len(d.conn.wire.arrived) > overheadBurst {
+			return false
+		}
 		if n > 0 && !d.to.Receive(b[:n]) {
 			return false
 		}

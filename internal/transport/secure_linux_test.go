@@ -267,9 +267,31 @@ func TestPipeliningIsNoticedOverTLS(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, want := range []bool{false, true} {
-			if _, err := server.Read(make([]byte, 1)); err != nil || Pipelined(server) != want {
+			if _, err := server.Read(make([]byte, 1)); err != nil || EndRequest(server) != want {
 				t.Fatalf("request %d: %v; want pipelined to be %v", i, err, want)
 			}
 		}
+	}
+}
+
+// Records of one byte take the place of key updates, which crypto/tls cannot send.
+func TestAFloodOfRecordsWithLittlePlaintextClosesTheConnection(t *testing.T) {
+	e, err := NewEngine(Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Stop()
+	client, conn := connectSecurely(t, e, "127.0.0.1:0")
+	const records = 100_000
+	got := 0
+	r := &countingReceiver{ended: make(chan struct{}), receive: func(p []byte) bool { got += len(p); return got < records }}
+	if err := conn.Start(r); err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; i < records && err == nil; i++ {
+		_, err = client.Write([]byte{0})
+	}
+	if <-r.ended; got < 2048 || got == records {
+		t.Errorf("%d of %d records were read", got, records)
 	}
 }

@@ -43,6 +43,10 @@ func assaults() []assault {
 		{"malformed requests", 2 * ms, always(func(*target) string { return "HELO example.com\r\n\r\n" }), "400 bad_request"},
 		{"unknown paths", 2 * ms, func(g *target, n int) string { return g.get(fmt.Sprint("/wp-admin/", n)) }, "404 not_found"},
 		{"heads of 40 KiB", 5 * ms, always(func(g *target) string { return g.get("/", "X: "+strings.Repeat("x", 40<<10)) }), "431 header_too_large"},
+		{"thousands of headers", 5 * ms, always(func(g *target) string { return g.get("/nothing", strings.Repeat("a:\r\n", 7999)+"a:") }), "404 not_found"},
+		{"tiny chunks", 20 * ms, always(func(g *target) string {
+			return g.head("POST", "/notify", "Transfer-Encoding: chunked") + strings.Repeat("1\r\n \r\n", 60_000) + "0\r\n\r\n"
+		}), "401 unauthorized"},
 		{"bodies of strangers", 5 * ms, always(func(g *target) string { return g.send("POST", "/notify", strings.Repeat(" ", 64<<10)) }), "401 unauthorized"},
 		{"bodies of backends", 20 * ms, always(func(g *target) string { return g.notify(strings.Repeat("[", 1<<20)) }), "400 bad_request"},
 		{"connections that are given up", 2 * ms, func(g *target, n int) string { return g.upgrade("/ws", user(n)) }, "101"},

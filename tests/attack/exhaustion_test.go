@@ -33,6 +33,8 @@ func testExhaustion(t *testing.T, g *target) {
 		{"a body, byte by byte", post + "Content-Length: 1000\r\n\r\n", " "},
 		{"a chunk, byte by byte", post + "Transfer-Encoding: chunked\r\n\r\n3e8\r\n", " "},
 		{"chunks of a byte", post + "Transfer-Encoding: chunked\r\n\r\n", "1\r\n \r\n"},
+		{"empty lines without end", strings.Repeat("\n", 20_000), "\n"},
+		{"a chunk extension without end", post + "Transfer-Encoding: chunked\r\n\r\n1;", strings.Repeat("x", 100<<10)},
 		{"a WebSocket message that is never finished", ws + frame(txt, "x"), ""},
 		{"a WebSocket message, byte by byte", ws + frame(fin|txt, pad(ask, 1000))[:20], "x"},
 		{"a WebSocket message in empty fragments", ws + frame(txt, "x"), frame(more, "")},
