@@ -30,6 +30,9 @@ func ParseBatch(body []byte) ([]BatchItem, error) {
 			return errCount
 		}
 		r, err := p.parse(value)
+		if r.Audience != nil {
+			r, err = Request{}, r.Audience.conflict("is only supported by POST /notify")
+		}
 		if err != nil {
 			err = inside(itemName(i), err)
 		}

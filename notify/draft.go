@@ -18,6 +18,8 @@ type Draft struct {
 	Message     []byte        // one JSON value, exactly as sent
 	Kind        string        // what clients get as kind; publishers may call it type; "" if none
 	CollapseKey string        // it replaces the user's unread notification with the same key; "" if none
+	Workspace   string        // a label by which inboxes filter; "": it is in every workspace
+	Broadcast   string        // id of the broadcast of which it is a copy; "" if none
 	TTL         time.Duration // time to live; 0: as long as the log retains it
 	Fallback    *Fallback     // nil: none of its own
 	Ephemeral   bool          // delivered to the sockets that are open now, never stored
@@ -34,6 +36,8 @@ type Request struct {
 	Users []string // the recipients, 1–MaxRecipients, no two the same
 	Many  bool     // the publisher sent userIds and expects results
 	When  When
+
+	Audience *Audience // not nil: it is a broadcast, and has no Users
 }
 
 // envelopeDepth is how many levels a request's body may nest. It leaves room for a message
@@ -83,17 +87,20 @@ func (p *parser) parse(body []byte) (Request, error) {
 }
 
 func (r *Request) complete() error {
+	if err := r.completeAudience(); err != nil {
+		return err
+	}
 	switch {
 	case r.Many && r.UserID != "":
 		return &FieldError{Field: fieldUserIDs, Problem: "cannot be combined with userId"}
-	case !r.Many && r.UserID == "":
+	case !r.Many && r.UserID == "" && r.Audience == nil:
 		return &FieldError{Field: fieldUserID, Problem: "is required"}
 	case r.Message == nil:
 		return &FieldError{Field: fieldMessage, Problem: "is required"}
 	case r.Ephemeral && r.Fallback != nil:
 		return &FieldError{Field: fieldFallback, Problem: "cannot be combined with ephemeral: nobody could have it later"}
 	}
-	if !r.Many {
+	if r.UserID != "" {
 		r.Users = []string{r.UserID}
 	}
 	return r.When.complete()

@@ -32,6 +32,10 @@ const (
 	fieldMessage   = "message"
 	fieldDeliverAt = "deliverAt"
 	fieldDelay     = "delay"
+	fieldTopics    = "topics"
+	fieldExcept    = "except"
+	fieldEveryone  = "everyone"
+	fieldWorkspace = "workspace"
 	fieldItems     = "notifications"
 )
 
@@ -114,6 +118,22 @@ var fields = [...]field{
 		parse:  func(r *parser, v []byte) (err error) { r.Fallback, err = parseFallback(v); return err },
 		stored: func(d *Draft) any { return &d.Fallback },
 		listed: listedFallback,
+	},
+	{name: fieldTopics, parse: parseTopics},
+	{name: fieldExcept, parse: parseExcept},
+	{name: fieldEveryone, parse: parseEveryone},
+	{
+		name:   "broadcast",
+		framed: func(d Draft) string { return d.Broadcast },
+	},
+	{
+		name: fieldWorkspace,
+		parse: func(r *parser, v []byte) (err error) {
+			r.Workspace, err = parseName(v, MaxWorkspaceBytes)
+			return err
+		},
+		stored: func(d *Draft) any { return &d.Workspace },
+		framed: func(d Draft) string { return d.Workspace },
 	},
 }
 

@@ -24,6 +24,8 @@ const (
 	MaxUserIDBytes      = 128         // bytes in a user id
 	MaxKindBytes        = 128         // bytes in a notification's type
 	MaxCollapseKeyBytes = 64          // bytes in a collapse key
+	MaxWorkspaceBytes   = 128         // bytes in a workspace
+	MaxTopics           = 100         // topics in one request
 	MaxMarked           = 100         // notifications in one change of their state
 	MaxMessageBytes     = 64 << 10    // bytes in one message, as sent
 	MaxNesting          = 100         // levels of arrays and objects in one message

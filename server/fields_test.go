@@ -18,14 +18,14 @@ import (
 // everyField holds publishes that together set every field, each to a value that is not its default
 // and in the form in which the gateway shows it. The first one is stored when it is due.
 var everyField = []string{
-	`"message":{"a":1},"kind":"order.shipped","ttl":60,"urgency":"high","collapseKey":"order:7",` +
+	`"message":{"a":1},"kind":"order.shipped","ttl":60,"urgency":"high","collapseKey":"order:7","workspace":"acme",` +
 		`"fallback":{"after":"600s","unless":"read","via":["webpush"]}`,
 	`"message":1,"ephemeral":true`,
 }
 
 var (
 	// setByTheNode are the fields of notify.Draft that a node sets when it delivers.
-	setByTheNode = []string{"Span", "Quiet", "Skip"}
+	setByTheNode = []string{"Span", "Quiet", "Skip", "Broadcast"}
 	// notForClients are the fields of a publish that frames and the inbox do not show.
 	notForClients = []string{"ttl", "urgency", "fallback"}
 )
