@@ -150,7 +150,7 @@ func (s *shard) settle(c *call) {
 	for _, r := range c.requests {
 		if c.err != nil {
 			r.err = c.err
-		} else if r.err == nil && r.tickets == nil && !r.admission.Denied() {
+		} else if r.err == nil && r.waits() && !r.admission.Denied() {
 			r.err = c.unconfirmed
 		}
 		s.b.suspect(r.err)

@@ -14,6 +14,15 @@ type binding struct {
 	first      *redis.BoolCmd // whether the key was free
 }
 
+// Bind binds an idempotency key to its request, for a caller that writes the record at RecordKey itself.
+// It fails only with ErrMismatch. On a single server that record is enough, and Bind does nothing.
+func (b *Broker) Bind(ctx context.Context, idem Idempotency) error {
+	if idem.Key == "" || b.shards.Only() != nil {
+		return nil
+	}
+	return b.bind(ctx, idem)
+}
+
 // bind binds an idempotency key to its request, and fails with ErrMismatch if it belongs to
 // another one. Only for requests to different users does that matter: each user has a record
 // that keeps a publish from happening twice. So while the key's own server is down, bind lets

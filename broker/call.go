@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -29,6 +30,7 @@ type call struct {
 	admitKeys   []string
 	buffer      []byte // holds the texts that are made for this call
 	fallbacks   bool
+	copies      bool
 
 	// Written by shard.run. Without an error each request has its result.
 	sent        time.Time // the first time; zero: never
@@ -105,7 +107,7 @@ func (c *call) mark() (userKeys, args int) {
 			}
 			c.marks = append(c.marks, role, kind, admit, here)
 			if role >= roleTicket {
-				args = max(args, argGuard)
+				args, c.copies = max(args, argGuard), c.copies || role == roleCopy
 			}
 			if number != 0 {
 				userKeys, args = max(userKeys, keyExpiring), max(args, argNumber)
@@ -139,8 +141,8 @@ func (c *call) admitNumber(key string) byte {
 // role returns that of the request's draft i.
 func (r *request) role(i int) byte {
 	switch {
-	case r.tickets != nil:
-		return roleTicket
+	case r.guards != nil:
+		return r.guards[i].role
 	case i > 0:
 		return roleFollows
 	case r.commits:
@@ -154,8 +156,8 @@ func (r *request) role(i int) byte {
 // guard returns the key and the value that guard the request's draft i; "" if nothing does.
 func (r *request) guard(i int) (key, value string) {
 	switch r.role(i) {
-	case roleTicket:
-		return r.tickets[i].Key, r.tickets[i].Field
+	case roleTicket, roleCopy:
+		return r.guards[i].key, r.guards[i].field
 	case roleRecord, roleCommit:
 		return r.record, r.print
 	}
@@ -186,6 +188,11 @@ var userColumns = [keyFlags]func(inbox.Keys, string) string{
 func (c *call) addKeys(r *request, i, userKeys, args int) {
 	d := &r.drafts[i]
 	log := c.b.keys.Log(d.UserID)
+	if r.role(i) == roleCopy {
+		c.keys = append(c.keys, cmp.Or(r.guards[i].needs, r.guards[i].key))
+	} else if c.copies {
+		c.keys = append(c.keys, log)
+	}
 	if key, _ := r.guard(i); key != "" {
 		c.keys = append(c.keys, key)
 	} else if args >= argGuard {
@@ -233,8 +240,12 @@ func (c *call) keep(longer []byte) string {
 
 // waits reports whether replicas must confirm one of the call's requests.
 func (c *call) waits() bool {
-	return c.b.o.WaitReplicas > 0 && slices.ContainsFunc(c.requests, func(r *request) bool { return r.tickets == nil })
+	return c.b.o.WaitReplicas > 0 && slices.ContainsFunc(c.requests, (*request).waits)
 }
+
+// waits reports whether the request depends on replicas. One with tickets does not: a replica that lacks
+// its publish still has the ticket.
+func (r *request) waits() bool { return r.role(0) != roleTicket }
 
 // release gives c's memory to later calls. The client does not use it after its method has returned.
 func (c *call) release() {
@@ -263,6 +274,9 @@ func (c *call) command(ctx context.Context, deadline int64, sharded, whole bool)
 	}
 	if c.fallbacks {
 		c.shape[2] += 2
+	}
+	if c.copies {
+		c.shape[2] += 4
 	}
 	c.numbers, c.heads = [...]int64{int64(len(c.keys)), deadline}, [...]string{view(c.marks), view(c.shape[:]), view(c.costs)}
 	if script := c.b.script; whole {

@@ -23,7 +23,7 @@ type Job struct {
 	Replayed  bool      // the receipts are those of an earlier job with the same idempotency key
 	Admission Admission // a job that was denied has no error, and its receipt is zero
 
-	tickets []Ticket // of PublishTickets
+	guards []guard // of PublishTickets and PublishCopies
 
 	// Memory for the usual job.
 	whole   request
@@ -38,7 +38,7 @@ type request struct {
 	drafts     []notify.Draft
 	places     []int    // of the drafts in their job; nil if they are all of them
 	references []string // of the drafts' fallbacks on a Redis Cluster; may be nil
-	tickets    []Ticket // nil, or one for each draft, which is then published on its own
+	guards     []guard  // nil, or one for each draft, which is then published on its own
 	record     string   // key of the idempotency record; "": none
 	print      string
 	commits    bool // the record is one of Idempotency.First
@@ -69,7 +69,8 @@ func (b *Broker) Do(ctx context.Context, j *Job) error {
 	if err := cmp.Or(b.boxes.PlanExpiry(ctx, j.Drafts)...); err != nil {
 		return err
 	}
-	only.publish(ctx, b.whole(j), len(j.Drafts) > 1, j.whole.weight)
+	requests := b.whole(j)
+	only.publish(ctx, requests, len(j.Drafts) > 1, requests[0].weight)
 	return j.finish()
 }
 
@@ -116,7 +117,7 @@ func (b *Broker) Admits(limited bool) bool {
 // whole returns a job as a list of one request.
 func (b *Broker) whole(j *Job) []*request {
 	j.receipt[0] = Receipt{}
-	j.whole = request{drafts: j.Drafts, tickets: j.tickets, admitKey: j.AdmitKey, weight: weigh(j.Drafts), receipts: j.receipt[:]}
+	j.whole = request{drafts: j.Drafts, guards: j.guards, admitKey: j.AdmitKey, weight: weigh(j.Drafts), receipts: j.receipt[:]}
 	if len(j.Drafts) != 1 {
 		j.whole.receipts = make([]Receipt, len(j.Drafts))
 	}

@@ -57,8 +57,8 @@ func (b *Broker) parts(ctx context.Context, j *Job) (parts []*request) {
 			byUser[d.UserID], parts = r, append(parts, r)
 		}
 		r.drafts, r.places, r.references = append(r.drafts, d), append(r.places, i), append(r.references, references[i])
-		if j.tickets != nil {
-			r.tickets = append(r.tickets, j.tickets[i])
+		if j.guards != nil {
+			r.guards = append(r.guards, j.guards[i])
 		}
 		r.err = cmp.Or(r.err, errs[i])
 	}
@@ -120,7 +120,7 @@ func (b *Broker) runOnce(ctx context.Context, j *Job, parts []*request) {
 			r.err = redisx.Unavailable("publish", err)
 			continue
 		}
-		r.untraced = len(byShard[s]) > 0 && j.tickets == nil
+		r.untraced = len(byShard[s]) > 0 && j.guards == nil
 		byShard[s] = append(byShard[s], r)
 	}
 	var all sync.WaitGroup

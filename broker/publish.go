@@ -16,7 +16,8 @@ type Receipt struct {
 	Online bool        // a node holds a connection of the user (package presence)
 	Skip   notify.Skip // why it was not published; 0: it was
 
-	LeftOut bool // PublishTickets found no ticket for it; the other fields are zero
+	LeftOut  bool // PublishTickets found no ticket for it, or PublishCopies no Copy.If; the other fields are zero
+	Repeated bool // PublishCopies has published or skipped it before; only ID and Skip are set
 
 	// Err is why a notification was not published though others of its request were; the other
 	// fields are zero then. It happens on a Redis Cluster, and with PublishTickets.

@@ -40,16 +40,17 @@ func (c *call) read(clock *redisx.Clock, sent time.Time, text string, err error)
 
 func (c *call) readLines(lines string) error {
 	if len(c.admitKeys) > 0 {
-		if err := c.readAdmissions(cut(&lines, '\n')); err != nil {
+		if err := c.readAdmissions(cut(&lines, "\n")); err != nil {
 			return err
 		}
 	}
 	for _, r := range c.requests {
-		if r.tickets == nil && len(r.drafts) > 0 {
-			r.replayed, r.err = readLine(cut(&lines, '\n'), r.receipts)
+		if r.guards == nil && len(r.drafts) > 0 {
+			r.replayed, r.err = readLine(cut(&lines, "\n"), r.receipts)
 		}
-		for i := range r.tickets {
-			if _, err := readLine(cut(&lines, '\n'), r.receipts[i:i+1]); err != nil {
+		for i := range r.guards {
+			replayed, err := readLine(cut(&lines, "\n"), r.receipts[i:i+1])
+			if r.receipts[i].Repeated = replayed; err != nil {
 				r.receipts[i] = Receipt{Err: err}
 			}
 		}
@@ -58,21 +59,15 @@ func (c *call) readLines(lines string) error {
 }
 
 // cut returns the beginning of a text up to a separator, and leaves the rest in it.
-func cut(text *string, separator byte) string {
-	s := *text
-	i := strings.IndexByte(s, separator)
-	if i < 0 {
-		*text = ""
-		return s
-	}
-	*text = s[i+1:]
-	return s[:i]
+func cut(text *string, separator string) (first string) {
+	first, *text, _ = strings.Cut(*text, separator)
+	return first
 }
 
 // readLine reads the line of one request into its receipts.
 func readLine(line string, receipts []Receipt) (replayed bool, _ error) {
 	rest := line
-	switch cut(&rest, ' ') {
+	switch cut(&rest, " ") {
 	case verdictDenied:
 		return false, nil
 	case verdictLeftOut:
@@ -83,14 +78,14 @@ func readLine(line string, receipts []Receipt) (replayed bool, _ error) {
 	case verdictFailed:
 		return false, rejection(rest)
 	case verdictReplay:
-		cut(&rest, ' ') // releases have stored the time there
+		cut(&rest, " ") // releases have stored the time there
 		replayed = true
 	default:
 		rest = line
 	}
 	for i := range receipts {
 		var err error
-		if receipts[i], err = readReceipt(cut(&rest, ' '), cut(&rest, ' ')); err != nil {
+		if receipts[i], err = readReceipt(cut(&rest, " "), cut(&rest, " ")); err != nil {
 			return false, fmt.Errorf("%w %.200q", errReply, line)
 		}
 	}

@@ -7,17 +7,23 @@
 --   <outcome> <number> … <online>   a pair for each notification, and a '1' or '0' for each user. An outcome
 --                                   is the new id, or 0 for EPHEMERAL, with the number of subscriptions that
 --                                   Redis announced it to, or UNANNOUNCED; or SKIPPED with the reason
---   REPLAY <word> <the first line>  the record exists
+--   REPLAY <word> <the first line>  the record exists, or the copy was made before
 --   MISMATCH                        the record belongs to another request
---   LEFT_OUT                        there is no ticket
+--   LEFT_OUT                        there is no ticket, or a copy's condition is missing
 local function publish(first, count, role, kind, here)
-  --#settings RECORD TICKET
-  local k, a = keysEach * (first - 1) + (argsEach > 2 and 2 or 1), argsEach * (first - 1) + 5
+  --#settings RECORD TICKET COPY
+  local k, a = keysEach * (first - 1) + firstLog, argsEach * (first - 1) + 5
   local guard, value, life
   if role >= TICKET then
     --#settings RECORD_LIFE COMMIT_LIFE REPLAY MISMATCH LEFT_OUT
-    guard, value, life = KEYS[k - 1], ARGV[a + 2], role > TICKET and (role == RECORD and RECORD_LIFE or COMMIT_LIFE)
-    if not life then
+    guard, value, life = KEYS[k - 1], ARGV[a + 2], role > COPY and (role == RECORD and RECORD_LIFE or COMMIT_LIFE)
+    if role == COPY then
+      --#include copied.lua
+      local line, renewed = copied(guard, value, KEYS[k - 2])
+      if line then
+        return line, renewed and guard, renewed
+      end
+    elseif not life then
       if redis.call('HEXISTS', guard, value) == 0 then
         return LEFT_OUT
       end
@@ -30,9 +36,9 @@ local function publish(first, count, role, kind, here)
     end
   end
 
-  local outcome, number, online
+  local outcome, number, online, last
   if count == 1 then
-    local frame, last
+    local frame
     outcome, frame, last = store(k, a, kind, ARGV[a + 1])
     number, online = announce(k, a, kind, here, outcome, frame, last)
     if shorten and last then
@@ -46,6 +52,9 @@ local function publish(first, count, role, kind, here)
   if life then
     redis.pcall('HSET', guard, 'print', value, 'answer', '0 ' .. outcome .. ' ' .. number, 'online', online) -- releases skip a word
     redis.pcall('PEXPIRE', guard, life)
+  elseif role == COPY then
+    --#include copy.lua
+    noteCopy(guard, value, outcome, number, last)
   elseif guard then
     redis.call('HDEL', guard, value) -- last, so that a rejected append keeps the ticket
   end

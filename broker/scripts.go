@@ -5,6 +5,7 @@ import (
 	"embed"
 	"maps"
 	"strconv"
+	"time"
 
 	"herald/internal/failpoint"
 	"herald/internal/inbox"
@@ -31,13 +32,14 @@ func (b *Broker) loadScript() {
 func settings(o Options, clustered bool) redisx.Settings {
 	s := o.forInbox().Settings()
 	maps.Copy(s, redisx.Settings{
-		"RECORD": roleRecord, "TICKET": roleTicket, "FOLLOWS": roleFollows,
+		"RECORD": roleRecord, "TICKET": roleTicket, "COPY": roleCopy, "FOLLOWS": roleFollows,
 		"STORE": kindStore, "QUIET": kindQuiet, "EPHEMERAL": kindEphemeral, "SKIP": kindSkip,
 		"REPLAY": verdictReplay, "MISMATCH": verdictMismatch, "LEFT_OUT": verdictLeftOut, "DENIED": verdictDenied, "FAILED": verdictFailed,
 		"SKIPPED": outcomeSkipped, "UNASKED": unasked, "UNANNOUNCED": unannounced, "EPHEMERAL_HEAD": notify.EphemeralHead,
 		"RECORD_LIFE":   strconv.FormatInt(cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL).Milliseconds(), 10),
 		"COMMIT_LIFE":   strconv.FormatInt(o.commitLife().Milliseconds(), 10),
 		"EXPIRING_LIFE": strconv.FormatInt(s["KEEP_LOG"].(int64), 10),
+		"COPIES_LIFE":   strconv.FormatInt(s["KEEP_LOG"].(int64)+time.Hour.Milliseconds(), 10),
 		"CLUSTERED":     clustered, "FAILPOINT": "",
 		"ADMIT": cmp.Or(o.Admit, "local function admit() error('there is no limit') end"),
 	})
@@ -49,6 +51,7 @@ const (
 	rolePlain = iota
 	roleFollows
 	roleTicket
+	roleCopy
 	roleRecord
 	roleCommit
 )

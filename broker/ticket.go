@@ -26,7 +26,52 @@ func (b *Broker) PublishTickets(ctx context.Context, drafts []notify.Draft, tick
 	if len(tickets) != len(drafts) {
 		return nil, fmt.Errorf("publish: %d tickets for %d notifications", len(tickets), len(drafts))
 	}
-	j := &Job{Drafts: drafts, tickets: tickets}
+	return b.publishEach(ctx, drafts, ticketGuards(tickets))
+}
+
+func ticketGuards(tickets []Ticket) []guard {
+	guards := make([]guard, len(tickets))
+	for i, t := range tickets {
+		guards[i] = guard{role: roleTicket, key: t.Key, field: t.Field}
+	}
+	return guards
+}
+
+// Copy names a user's copy of something that many users get, so that it is published once. Both keys must
+// be in the user's slot.
+type Copy struct {
+	// Key is a zset of names, which the publish script writes and trims. A score is the notification's id,
+	// or for a skipped one the time in Unix ms plus Skip/8. It outlives the log by an hour.
+	Key  string
+	Name string
+	If   string // a key without which a new copy is left out; "": none
+}
+
+// PublishCopies is PublishTickets for copies. A draft whose copy was published or skipped before gets a
+// receipt with Repeated set. Unlike PublishTickets it waits for Options.WaitReplicas.
+func (b *Broker) PublishCopies(ctx context.Context, drafts []notify.Draft, copies []Copy) ([]Receipt, error) {
+	if len(copies) != len(drafts) {
+		return nil, fmt.Errorf("publish: %d copies for %d notifications", len(copies), len(drafts))
+	}
+	guards := make([]guard, len(copies))
+	for i, c := range copies {
+		guards[i] = guard{role: roleCopy, key: c.Key, field: c.Name, needs: c.If}
+	}
+	return b.publishEach(ctx, drafts, guards)
+}
+
+// guard is a Ticket or a Copy.
+type guard struct {
+	role              byte
+	key, field, needs string
+}
+
+// publishEach publishes each draft on its own, under its guard.
+func (b *Broker) publishEach(ctx context.Context, drafts []notify.Draft, guards []guard) ([]Receipt, error) {
+	if len(drafts) == 0 {
+		return nil, nil
+	}
+	j := &Job{Drafts: drafts, guards: guards}
 	err := b.Do(ctx, j)
 	for _, r := range j.Receipts {
 		err = cmp.Or(err, r.Err)
