@@ -7,10 +7,11 @@ type Scopes uint8
 
 // The scopes. An API key without a scope list has ScopesAll, which allows everything.
 const (
-	ScopePublish  Scopes = 1 << iota // send notifications
-	ScopeSessions                    // create, list, change and revoke sessions
-	ScopePresence                    // ask who is online, and read any user's inbox
-	ScopeOnline                      // only ask who is online; whatever admits it admits ScopePresence too
+	ScopePublish   Scopes = 1 << iota // send notifications
+	ScopeSessions                     // create, list, change and revoke sessions
+	ScopePresence                     // ask who is online, and read any user's inbox
+	ScopeOnline                       // only ask who is online; whatever admits it admits ScopePresence too
+	ScopeBroadcast                    // manage topics, and publish to topics and to everyone
 
 	ScopesAll = ScopePublish | ScopeSessions | ScopePresence
 )
@@ -25,6 +26,7 @@ var scopeNames = []struct {
 	{ScopeSessions, "sessions"},
 	{ScopePresence, "presence"},
 	{ScopeOnline, "online"},
+	{ScopeBroadcast, "broadcast"},
 }
 
 // String returns the names of the scopes, separated by spaces (RFC 6749, section 3.3).

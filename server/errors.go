@@ -17,6 +17,7 @@ import (
 	"herald/auth"
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/redisx"
 	"herald/internal/schedule"
@@ -68,6 +69,7 @@ func translate(err error) *problem {
 	var ofModule *module.Problem
 	var field *notify.FieldError
 	var full *schedule.FullError
+	var outdated *membership.OutdatedError
 	var running *idempotent.RunningError
 	var httpErr *fiber.Error
 	switch {
@@ -97,6 +99,8 @@ func translate(err error) *problem {
 		return errScheduled
 	case errors.As(err, &full):
 		return &problem{status: 409, code: "schedule_full", detail: full.Error() + ": cancel some, or wait"}
+	case errors.As(err, &outdated):
+		return &problem{status: 409, code: "outdated_node", detail: outdated.Error()}
 	case errors.As(err, &running), errors.Is(err, idempotent.ErrSuperseded), errors.Is(err, schedule.ErrFenced):
 		return errRunning
 	case errors.Is(err, broker.ErrMismatch), errors.Is(err, idempotent.ErrMismatch):

@@ -13,7 +13,7 @@ func nodes(g *Gateway) module.Module {
 	g.members = membership.New(g.commands, g.node, membership.Options{
 		Keys: g.keys, Budget: g.budget, Log: g.log,
 		Signalled: func() { g.notify(func(m module.Module) func() { return m.Wake }) },
-		About:     membership.About{Host: host, Listen: g.publicText(), Version: g.o.Version},
+		About:     membership.About{Host: host, Listen: g.publicText(), Version: g.o.Version, Format: membership.Format},
 	})
 	return module.Module{Run: g.members.Run, Channels: g.members.Channels()}
 }

@@ -16,9 +16,10 @@ import (
 // About is what a node tells the others about itself at its start. It names a node that no
 // longer answers.
 type About struct {
-	Host    string `json:"host"`    // name of the machine or container
-	Listen  string `json:"listen"`  // where clients connect
-	Version string `json:"version"` // of the program
+	Host    string `json:"host"`             // name of the machine or container
+	Listen  string `json:"listen"`           // where clients connect
+	Version string `json:"version"`          // of the program
+	Format  int    `json:"format,omitempty"` // of the stored data that it understands; 0 before format 3
 
 	Died time.Time `json:"died,omitzero"` // when the others noticed that it was dead; zero while it lives
 }

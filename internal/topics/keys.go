@@ -1,0 +1,17 @@
+// Package topics stores who is a member of which topic.
+package topics
+
+import "herald/internal/redisx"
+
+// Keys names the Redis keys of memberships. They never expire, and are in different slots of a Redis Cluster.
+type Keys struct{ redisx.Keyspace }
+
+// Members is a zset of a topic's user ids, unescaped, all with score 0, so that they are in the order of
+// their bytes. It alone decides who is a member.
+func (k Keys) Members(topic string) string {
+	return k.Key("topic:{" + redisx.Escape(topic) + "}:members")
+}
+
+// Topics is a zset of a user's topics, in the same form. It has every topic of which the user is a member,
+// and after a failure perhaps others. A broadcast leaves out a user who does not have this key.
+func (k Keys) Topics(userID string) string { return k.UserKey(userID, "topics") }
