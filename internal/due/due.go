@@ -38,6 +38,7 @@ const (
 
 // Options configures a Runner. The zero value works for a single node.
 type Options struct {
+	Shards  int           // how many of the shards the queue uses; default Shards
 	Budget  time.Duration // time limit of one call to Redis; default 400 ms
 	Recheck time.Duration // maximum pause between two looks at all shards; default 1 min
 	Pending time.Duration // the same while something is in them; default Recheck
@@ -85,7 +86,7 @@ type part struct {
 }
 
 func (w *watch) divide(clustered bool) {
-	for shard := range Shards {
+	for shard := range w.o.Shards {
 		if clustered || shard == 0 {
 			w.parts = append(w.parts, &part{watch: w, wake: make(chan struct{}, 1), next: map[int]time.Time{}})
 		}

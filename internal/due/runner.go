@@ -79,6 +79,7 @@ func New(rdb redis.UniversalClient, key func(shard int) string, claim Claim, o O
 }
 
 func newRunner(clustered bool, claim Claim, o Options, read func(context.Context, []int) ([]string, error)) *Runner {
+	o.Shards = cmp.Or(o.Shards, Shards)
 	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
 	o.Recheck = cmp.Or(o.Recheck, time.Minute)
 	o.Pending = cmp.Or(o.Pending, o.Recheck)
