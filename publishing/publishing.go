@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"herald/broker"
 	"herald/internal/history"
@@ -53,15 +54,18 @@ type Publisher struct {
 	Schedule    Schedule
 	Fallbacks   []notify.FallbackRule                     // for notifications that name no fallback
 	Idempotency func(client string) *idempotent.Processor // for requests with scheduled notifications
+	Broadcasts  Broadcasts                                // nil: requests for topics and everyone are rejected
 	History     *history.Log                              // remembers what users will miss; nil: nothing does
 
 	noWebhook *missingWebhook // set by WithoutWebhooks
+	direct    *atomic.Uint64  // set by Copier; counts the requests that are no broadcasts
 }
 
 // Receipt is the result for one recipient of one notification.
 type Receipt struct {
 	broker.Receipt
 	Scheduled *schedule.Placed // not nil: it is delivered later, and the broker's part is zero
+	Broadcast string           // not "": the id of a broadcast, and the broker's part is zero
 
 	FailedOpen bool   // it was delivered without the recipient's preferences, which were not available
 	Warning    string // about something that the publisher asked for and will not get
@@ -108,6 +112,11 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 		return out, r.Refused
 	}
 	var err error
+	if r.broadcast() {
+		out.Body, out.Replayed, err = p.publishBroadcast(ctx, r)
+		return out, err
+	}
+	p.countDirect()
 	if r.scheduled > 0 {
 		out.Body, out.Replayed, err = p.publishScheduled(ctx, r)
 		return out, err
@@ -158,7 +167,7 @@ func (*incomplete) Error() string { return "publishing: some users' servers are 
 // Plain reports whether one script can do everything for a request, as for most. Only such requests
 // can be passed to Post.
 func (p *Publisher) Plain(r *Request) bool {
-	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && r.scheduled == 0 &&
+	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
 		p.Recipients == nil && p.Broker.Admits(!p.Limit.Limit().Off()) && !p.Broker.PlansExpiry(&r.drafts[0])
 }
 
@@ -172,6 +181,7 @@ func (p *Publisher) publishAdmitted(ctx context.Context, client string, r *Reque
 
 // job returns a plain request as the broker takes it.
 func (p *Publisher) job(client string, r *Request) *broker.Job {
+	p.countDirect()
 	p.plan(r.drafts)
 	r.job.Drafts, r.job.Idempotency, r.job.AdmitKey = r.drafts, r.Idempotency, p.Limit.Key(client)
 	return &r.job

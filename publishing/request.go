@@ -58,7 +58,11 @@ func (r *Request) Check(now time.Time) error {
 			item.Err = err
 			continue
 		}
-		for _, user := range item.Users {
+		users := item.Users
+		if item.Audience != nil {
+			users = []string{""} // a broadcast is one draft, and costs as one
+		}
+		for _, user := range users {
 			d := item.Draft
 			d.UserID, d.TraceParent, d.Span = user, r.TraceParent, r.Span
 			r.drafts = append(r.drafts, d)

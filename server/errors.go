@@ -17,6 +17,7 @@ import (
 	"herald/auth"
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/broadcast"
 	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/redisx"
@@ -99,6 +100,12 @@ func translate(err error) *problem {
 		return errScheduled
 	case errors.As(err, &full):
 		return &problem{status: 409, code: "schedule_full", detail: full.Error() + ": cancel some, or wait"}
+	case errors.Is(err, broadcast.ErrNotFound):
+		return &problem{status: 404, code: "not_found", detail: err.Error()}
+	case errors.Is(err, broadcast.ErrBacklog):
+		return &problem{status: 429, code: "backlog_full", detail: err.Error() + " (HERALD_BROADCAST_BACKLOG)", retryAfter: 1}
+	case errors.Is(err, broadcast.ErrAnnouncements):
+		return &problem{status: 429, code: "backlog_full", detail: err.Error(), retryAfter: 60}
 	case errors.As(err, &outdated):
 		return &problem{status: 409, code: "outdated_node", detail: outdated.Error()}
 	case errors.As(err, &running), errors.Is(err, idempotent.ErrSuperseded), errors.Is(err, schedule.ErrFenced):

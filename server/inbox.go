@@ -39,6 +39,7 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 	if err := s.readers.enter(c, r); err != nil {
 		return err
 	}
+	s.contact(s.ctx, r.userID)
 	page, err := s.Broker.List(s.ctx, r.userID, q)
 	if !r.backend {
 		s.chargeRead(r.userID, page.Entries, page.Bytes)

@@ -40,6 +40,7 @@ func (s *Server) showNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
+	s.contact(s.ctx, userID)
 	n, found, err := s.Broker.Notification(s.ctx, userID, id)
 	if err != nil {
 		return err

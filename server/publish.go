@@ -28,6 +28,7 @@ type receipt struct {
 	Skipped   string `json:"skipped,omitempty"`   // why the recipient does not get it; without ID, Nodes and Online
 	Scheduled string `json:"scheduled,omitempty"` // with DeliverAt instead of ID, Nodes and Online
 	DeliverAt string `json:"deliverAt,omitempty"`
+	Broadcast string `json:"broadcast,omitempty"` // instead of ID, Nodes and Online
 
 	Error string    `json:"error,omitempty"`
 	Users []receipt `json:"results,omitempty"` // of an item with userIds
@@ -51,7 +52,10 @@ func (s *Server) notifyOne(c *fiber.Ctx) error {
 			return nil, badWait
 		}
 		items, err := parseOne(body)
-		if r := items[0]; err == nil && wait > 0 && (r.Many || r.Ephemeral || r.When.Scheduled()) {
+		if err == nil {
+			err = mayPublish(c, &items[0].Request)
+		}
+		if r := items[0]; err == nil && wait > 0 && (r.UserID == "" || r.Ephemeral || r.When.Scheduled()) {
 			err = &notify.FieldError{Field: "wait", Problem: "needs one userId, and a notification that is stored now"}
 		}
 		return items, err
@@ -60,6 +64,18 @@ func (s *Server) notifyOne(c *fiber.Ctx) error {
 		s.bulk.offer(c, r)
 	}
 	return err
+}
+
+// mayPublish checks the scope that a request needs. The route admits backends with either, and on the
+// demo's route anyone may send anything.
+func mayPublish(c *fiber.Ctx, r *notify.Request) error {
+	if c.Locals(backendKey{}) == nil {
+		return nil
+	}
+	if r.Audience != nil {
+		return principal(c).Require(auth.ScopeBroadcast)
+	}
+	return principal(c).Require(auth.ScopePublish)
 }
 
 func parseOne(body []byte) ([]notify.BatchItem, error) {
@@ -170,7 +186,9 @@ func render(r *publishing.Request, receipts []publishing.Receipt) ([]byte, error
 	if r.Batch {
 		return json.Marshal(batchAnswer{true, itemReceipts(r.Items, receipts), receiptWarnings(receipts)})
 	}
-	if one := receipts[0]; !r.Items[0].Many && one.Scheduled == nil && one.Skip == 0 && !one.FailedOpen && one.Warning == "" {
+	if one := receipts[0]; one.Broadcast != "" {
+		return json.Marshal(receipt{OK: true, Broadcast: one.Broadcast, Warnings: receiptWarnings(receipts)})
+	} else if !r.Items[0].Many && one.Scheduled == nil && one.Skip == 0 && !one.FailedOpen && one.Warning == "" {
 		return appendReceipt(make([]byte, 0, 64), one.Receipt), nil
 	}
 	return json.Marshal(itemReceipts(r.Items, receipts)[0])

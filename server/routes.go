@@ -13,7 +13,7 @@ import (
 func (s *Server) routes() error {
 	publish := module.Backend(auth.ScopePublish)
 	all := []route{
-		on("POST /notify", publish, s.notifyOne),
+		on("POST /notify", module.Backend(auth.ScopePublish, auth.ScopeBroadcast), s.notifyOne),
 		on("POST /notify/batch", publish, s.notifyBatch),
 		on("DELETE /scheduled/:id", publish, s.cancelScheduled).writing(scheduledSlot),
 		on("GET /users/:user/scheduled", publish, s.listScheduled),

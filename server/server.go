@@ -163,7 +163,7 @@ func New(d Deps, o Options) (*Server, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions},
-		stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked})
+		stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked})
 	s.app = fiber.New(fiber.Config{
 		StrictRouting: true, CaseSensitive: true,
 		// A buffer is held only while a request is read, not by idle connections.

@@ -45,6 +45,7 @@ func (s *Streams) states(users []string) ([]*broker.State, error) {
 	if err := s.Broker.FollowEach(s.ctx, users); err != nil {
 		return nil, err
 	}
+	s.o.Contact(s.ctx, users...)
 	return s.Broker.StateEach(s.ctx, users)
 }
 

@@ -81,6 +81,7 @@ func (st *stream) subscribe(userID string) (broker.State, error) {
 	if err := st.s.Broker.Follow(st.s.ctx, userID); err != nil {
 		return broker.State{}, err
 	}
+	st.s.o.Contact(st.s.ctx, userID)
 	return st.s.Broker.State(st.s.ctx, userID)
 }
 

@@ -82,6 +82,8 @@ type Options struct {
 	// Ticket returns a resume ticket for an authenticated client, "" if it gets none. Default:
 	// tickets are not renewed.
 	Ticket func(auth.Principal) string
+	// Contact is called after users have joined the hub, and before their logs are read. Default: nothing.
+	Contact func(ctx context.Context, userIDs ...string)
 	// Turn waits until a user's next frame that needs Redis may be handled, or ctx ends. waited is
 	// false if it was at once. Default: it always is.
 	Turn func(ctx context.Context, userID string) (waited bool)
@@ -123,6 +125,9 @@ func New(d Deps, o Options) *Streams {
 	}
 	if o.Turn == nil {
 		o.Turn = func(context.Context, string) bool { return false }
+	}
+	if o.Contact == nil {
+		o.Contact = func(context.Context, ...string) {}
 	}
 	if o.Charge == nil {
 		o.Charge = func(string, int, int) {}

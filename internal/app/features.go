@@ -33,6 +33,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(logins),
 		FeatureFunc(publisher),
 		FeatureFunc(scheduler),
+		new(broadcastSettings),
 	}, more, []Feature{ // these use the modules above
 		&c.fallbackSettings,
 		new(janitorSettings),

@@ -24,6 +24,7 @@ import (
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
+	"herald/internal/broadcast"
 	"herald/internal/config"
 	"herald/internal/explain"
 	"herald/internal/history"
@@ -93,6 +94,7 @@ type Gateway struct {
 	push          *push.Sender
 	publisher     *publishing.Publisher
 	schedule      *schedule.Scheduler
+	broadcasts    *broadcast.Broadcasts
 	fallback      *fallback.Fallback
 	sampler       *redisinfo.Sampler
 	explainer     *explain.Explainer

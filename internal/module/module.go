@@ -33,6 +33,10 @@ type Module struct {
 	// Delivery is a channel on which fallbacks reach users.
 	Delivery delivery.Channel
 
+	// Contact is called before the inboxes of users are read, for a connect, a poll or a request. It may
+	// store notifications for them, and must handle its own failures.
+	Contact func(ctx context.Context, userIDs ...string)
+
 	// Erase removes what the module keeps about a user, for DELETE /users/<id>. It must be safe to
 	// retry. An error stops the erasure.
 	Erase func(ctx context.Context, userID string) error

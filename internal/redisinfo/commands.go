@@ -7,7 +7,7 @@ import "strings"
 var needed = words(`
 	copy del exists get getrange hdel hexists hget hgetall hkeys hlen hmget hset hvals lindex lrange lrem lset ltrim pexpire pexpireat pttl publish pubsub rename rpush
 	set strlen time type unlink xadd xdel xlen xrange xrevrange xsetid xtrim zadd zcard zcount zrange zrangebyscore zrem zremrangebyrank
-	zpopmin zremrangebyscore zrevrange zscore`)
+	zpopmin zremrangebyscore zrevrange zrevrangebylex zscore`)
 
 func words(text string) (list []any) {
 	for _, word := range strings.Fields(text) {

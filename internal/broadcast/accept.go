@@ -1,0 +1,142 @@
+package broadcast
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"herald/broker"
+	"herald/internal/due"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// MaxAnnouncements is how many broadcasts to everyone may last at the same time. Each contact checks all.
+const MaxAnnouncements = 100
+
+var (
+	// ErrBacklog means that Options.Backlog broadcasts are scheduled or unfinished.
+	ErrBacklog = errors.New("too many broadcasts are scheduled or running")
+	// ErrAnnouncements means that MaxAnnouncements broadcasts to everyone have not ended yet.
+	ErrAnnouncements = fmt.Errorf("%d broadcasts to everyone have not reached the end of their ttl", MaxAnnouncements)
+
+	errLate = errors.New("it reached Redis too late, and was rejected")
+)
+
+// newID returns an id that sorts after those made earlier, so that broadcasts which are scheduled for the
+// same time keep their order.
+func newID() string {
+	id := binary.BigEndian.AppendUint64(make([]byte, 0, 12), uint64(time.Now().UnixMicro()))[:12]
+	_, _ = rand.Read(id[8:]) // never fails
+	return hex.EncodeToString(id[1:])
+}
+
+var idForm = regexp.MustCompile(`^[0-9a-f]{22}$`)
+
+// ValidID reports whether a text has the form of a broadcast's id.
+func ValidID(id string) bool { return idForm.MatchString(id) }
+
+// Accept stores a broadcast, or sends an ephemeral one, and returns its id. With an idempotency key that was
+// used before it returns the first id, and replayed.
+//
+// Its errors are ErrBacklog, ErrAnnouncements, broker.ErrMismatch, *membership.OutdatedError and
+// redisx.ErrUnavailable, which means what it does for broker.Publish.
+func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Audience, when notify.When, idem broker.Idempotency) (id string, replayed bool, err error) {
+	mode, count := modeTopics, &b.counts.topics
+	if d.Ephemeral {
+		mode, count = modeEphemeral, &b.counts.ephemeral
+	} else if to.Everyone {
+		mode, count = modeEveryone, &b.counts.everyone
+	}
+	if mode != modeTopics { // these need every node, while any node can send the copy that a job stores
+		if err := b.nodes.RequireFormat(ctx); err != nil {
+			return "", false, err
+		}
+	}
+	if err := b.broker.Bind(ctx, idem); err != nil {
+		return "", false, err
+	}
+	verdict, reply, err := b.store(ctx, b.fieldsOf(mode, d, to), when, idem)
+	switch {
+	case err != nil:
+		return "", false, err
+	case verdict == "backlog":
+		return "", false, ErrBacklog
+	case verdict == "live":
+		return "", false, ErrAnnouncements
+	case verdict == "mismatch":
+		return "", false, broker.ErrMismatch
+	case len(reply) != 2:
+		return "", false, redisx.Unavailable("broadcast", errLate)
+	}
+	if replayed = verdict == "replay"; !replayed {
+		count.Add(1)
+	}
+	if at, _ := due.Time(reply[1], b.now()); when.Scheduled() {
+		b.wake(at)
+	} else {
+		b.changed(ctx, mode)
+	}
+	return reply[0], replayed, b.broker.AwaitReplicas(ctx, Slot())
+}
+
+// store runs accept.lua, once more if it came too late: Redis's clock may have stepped.
+func (b *Broadcasts) store(ctx context.Context, fields []any, when notify.When, idem broker.Idempotency) (verdict string, reply []string, err error) {
+	id, due := newID(), ""
+	keys := b.keysOf(id)
+	if idem.Key != "" {
+		keys = append(keys, b.broker.RecordKey(idem, tag))
+	}
+	if when.Delay > 0 {
+		due = "+" + strconv.FormatInt(when.Delay.Milliseconds(), 10)
+	} else if when.Scheduled() {
+		due = strconv.FormatInt(when.At.UnixMilli(), 10)
+	}
+	for range 2 {
+		deadline := b.now() + b.o.Budget.Milliseconds()
+		if verdict, reply, err = b.eval(ctx, b.scripts.accept, keys, append([]any{id, deadline, idem.Print, due}, fields...)...); verdict != "late" {
+			break
+		}
+	}
+	return verdict, reply, err
+}
+
+// fieldsOf returns the fields and values of a new record, in the order that accept.lua needs.
+func (b *Broadcasts) fieldsOf(mode string, d *notify.Draft, to *notify.Audience) []any {
+	audience, _ := json.Marshal(to) // strings and a boolean cannot fail
+	head := *d
+	head.Message = nil
+	lasts := b.o.Retention
+	if d.TTL > 0 {
+		lasts = min(lasts, d.TTL)
+	}
+	return []any{
+		"mode", mode, "audience", audience, "draft", notify.AppendPacked(nil, &head), "message", d.Message,
+		"v", recordVersion, "topics", strings.Join(to.Topics, "\n"), "lasts", lasts.Milliseconds(), "rev", 1, "applied", 1,
+	}
+}
+
+// changed starts the work that a new or changed broadcast causes.
+func (b *Broadcasts) changed(ctx context.Context, mode string) {
+	switch mode {
+	case modeTopics:
+		b.wake(time.Now())
+	case modeEveryone:
+		b.Changed()
+		b.o.Announced(ctx)
+	}
+}
+
+// wake makes this node claim a job when it is due, and the others watch in case this one dies.
+func (b *Broadcasts) wake(at time.Time) {
+	b.runner.Note(0, at)
+	b.nodes.Signal()
+}

@@ -1,0 +1,44 @@
+-- Edits or recalls a broadcast. The copies follow: by its job, or for one to everyone at each user's next
+-- contact.
+--
+-- KEYS  as in queue.lua
+-- ARGV  1 its id
+--       2 the new message, or '' to recall it
+-- Returns 'changed' with its mode and revision, or 'missing'.
+
+--#include queue.lua
+
+local message, j = ARGV[2], load()
+
+if not j.mode or j.recalled and message ~= '' then
+  return reply('missing')
+elseif j.recalled then
+  return reply('changed', j.mode, j.rev)
+end
+
+if message ~= '' then
+  redis.call('HSET', job, 'message', message)
+else
+  redis.call('HDEL', job, 'message') -- after this write a full Redis accepts the others
+  redis.call('HSET', job, 'recalled', digits(now))
+end
+if not j.begun then -- there are no copies
+  if message == '' then
+    finish(j)
+  end
+  return reply('changed', j.mode, j.rev)
+end
+
+local rev = digits(j.rev + 1)
+redis.call('HSET', job, 'rev', rev)
+if j.mode == TOPICS then
+  redis.call('HDEL', job, 'finished')
+  if not redis.call('ZSCORE', open, id) then
+    enqueue()
+  end
+  redis.call('ZADD', due, 'NX', digits(now), id)
+else
+  redis.call('HSET', job, 'applied', rev)
+  redis.call('PUBLISH', CHANNEL, '')
+end
+return reply('changed', j.mode, rev)

@@ -1,0 +1,17 @@
+-- Takes a lease on the jobs that are due. Its end is also its token, because no two leases of a job end at
+-- the same time.
+--
+-- KEYS  1 due
+-- ARGV  1 most jobs
+-- Returns the token, when the next job is due or '', and the ids in their order.
+
+--#include clock.lua
+--#settings LEASE
+
+local due, token = KEYS[1], digits(now + LEASE)
+local ids = redis.call('ZRANGEBYSCORE', due, '-inf', digits(now), 'LIMIT', 0, ARGV[1])
+for _, id in ipairs(ids) do
+  redis.call('ZREM', due, id) -- after this write a full Redis accepts the next
+  redis.call('ZADD', due, token, id)
+end
+return reply(token, redis.call('ZRANGE', due, 0, 0, 'WITHSCORES')[2] or '', unpack(ids))

@@ -1,0 +1,315 @@
+package broadcast
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/broker"
+	"herald/internal/due"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// A job visits the members in the order of their ids, a page at a time. The page is stored before anybody
+// in it gets a copy, and the node that continues a job repeats that page. So whatever a node that has lost
+// its lease still publishes has been published, or tombstoned by a recall, before the next job begins.
+
+const (
+	pageSize   = 1000
+	retryPause = 250 * time.Millisecond
+)
+
+var errLost = errors.New("another node has taken over a broadcast")
+
+// job is a broadcast to topics whose lease this node has.
+type job struct {
+	b  *Broadcasts
+	id string
+
+	// Owned by Next, Renew and Release, which never overlap.
+	token string
+	fresh bool // claim has just read the record
+
+	// Owned by Work and Next, which alternate.
+	r       *record
+	members *memberReader // nil until the first page is read
+	changes []any         // fields and values that Next stores
+	served  []string      // the page of users with a copy that it stores
+	yields  bool          // it has had its turn, in case all slots of the runner are taken
+
+	lost atomic.Bool
+}
+
+// claim implements due.Claim.
+func (b *Broadcasts) claim(ctx context.Context, _, most int) (jobs []due.Job, more bool, _ error) {
+	token, reply, err := b.eval(ctx, b.scripts.claim, []string{b.dueKey()}, most)
+	if err != nil || len(reply) == 0 {
+		return nil, false, err
+	}
+	if at, ok := due.Time(reply[0], b.now()); ok {
+		b.runner.Note(0, at)
+	}
+	for _, id := range reply[1:] { // one after another, so that scheduled ones begin in their order
+		j := &job{b: b, id: id, token: token}
+		held, err := j.Next(ctx)
+		if err != nil {
+			return jobs, false, err
+		}
+		if j.fresh = held; held {
+			jobs = append(jobs, j)
+		}
+	}
+	return jobs, len(reply)-1 == most, nil
+}
+
+// Next implements due.Job.
+func (j *job) Next(ctx context.Context) (more bool, err error) {
+	if j.fresh {
+		j.fresh = false
+		return true, nil
+	}
+	var pause string
+	var known int64
+	if j.r != nil {
+		if known = j.r.rev; j.b.runner.Full() && j.yields {
+			pause = "0" // to the back of the queue, so that a small job does not wait for the end of a large one
+		}
+	}
+	fields, held, err := j.step(ctx, known, pause, j.served, j.changes...)
+	j.changes, j.served, j.yields = nil, nil, false
+	if err != nil || !held {
+		j.b.runner.Visit(0, time.Now()) // other jobs may have waited for this one
+		return false, err
+	}
+	if len(fields) == 0 {
+		return true, nil
+	}
+	if j.r, err = parseRecord(j.id, fields); err != nil {
+		return false, err
+	}
+	if d := &j.r.draft; d.Fallback == nil {
+		d.Fallback = notify.FallbackOf(j.b.o.Fallbacks, d.Kind)
+	}
+	return true, nil
+}
+
+// step runs step.lua. fields is empty if the record has the known revision.
+func (j *job) step(ctx context.Context, known int64, pause string, served []string, changes ...any) (fields map[string]string, held bool, _ error) {
+	args := append([]any{j.id, j.token, known, pause, strings.Join(served, "\n")}, changes...)
+	verdict, reply, err := j.b.eval(ctx, j.b.scripts.step, j.b.keysOf(j.id), args...)
+	if err != nil || verdict != "held" {
+		return nil, false, err
+	}
+	j.token, fields = reply[0], map[string]string{}
+	for pair := range slices.Chunk(reply[1:], 2) {
+		fields[pair[0]] = pair[1]
+	}
+	return fields, true, nil
+}
+
+// Renew implements due.Renewer.
+func (j *job) Renew(ctx context.Context) {
+	if _, held, err := j.step(ctx, 0, "", nil); err == nil && !held {
+		j.lost.Store(true)
+	}
+}
+
+// Release implements due.Job. It follows an error of Work, or comes when the node stops.
+func (j *job) Release(ctx context.Context) {
+	_, _, _ = j.step(ctx, j.r.rev, "0", nil) // or the lease ends by itself
+	j.b.nodes.Signal()
+}
+
+// set changes a field of the stored record, with the following Next.
+func (j *job) set(field string, value any) { j.changes = append(j.changes, field, value) }
+
+// Work implements due.Job. A job that cannot go on says why, keeps its lease, and tries again.
+func (j *job) Work(ctx context.Context) error {
+	r, paused := j.r, ""
+	switch err := j.work(ctx); {
+	case err == nil:
+	case ctx.Err() != nil, j.lost.Load():
+		return err
+	case errors.Is(err, errMemory), redisx.Full(err):
+		paused = ReasonMemory
+	default:
+		paused = ReasonUnavailable
+		j.b.warn(ctx, "a broadcast is paused", err)
+	}
+	switch {
+	case paused != r.paused:
+		r.paused = paused
+		j.set("paused", paused)
+		j.b.countPause(paused)
+	case paused != "":
+		j.yields = true
+		sleep(ctx, retryPause)
+	}
+	return nil
+}
+
+func (b *Broadcasts) countPause(reason string) {
+	switch reason {
+	case ReasonMemory:
+		b.counts.full.Add(1)
+	case ReasonUnavailable:
+		b.counts.unavailable.Add(1)
+	}
+}
+
+// work serves the stored page, if there is one, and prepares the next. Edits and recalls come before further
+// members, so they only need to visit those who have an older revision.
+func (j *job) work(ctx context.Context) error {
+	r := j.r
+	switch {
+	case r.page != "":
+		if err := j.servePage(ctx); err != nil || r.sent || r.applied != r.rev {
+			return err
+		}
+	case r.applied != r.rev:
+		return j.fixPage(ctx)
+	}
+	return j.openPage(ctx)
+}
+
+// openPage reads the next members.
+func (j *job) openPage(ctx context.Context) error {
+	r := j.r
+	if j.members == nil {
+		j.members = &memberReader{b: j.b, topics: r.audience.Topics, after: r.cursor}
+	}
+	users, more, err := j.members.next(ctx, pageSize)
+	if err != nil {
+		return err
+	}
+	if r.cursor == "" {
+		r.members = j.members.all
+		j.set("members", r.members)
+	}
+	if len(users) > 0 {
+		r.cursor = users[len(users)-1]
+	}
+	r.page = strings.Join(slices.DeleteFunc(users, r.audience.Excludes), "\n")
+	j.set("cursor", r.cursor)
+	j.set("page", r.page)
+	if r.last = !more; r.page == "" {
+		j.noteEnd()
+	}
+	return nil
+}
+
+// noteEnd lets the following jobs begin once the last page is served.
+func (j *job) noteEnd() {
+	if j.r.sent = j.r.last; j.r.sent {
+		j.set("sent", 1)
+	}
+}
+
+// servePage gives each member of the stored page a copy. After a recall it only finds out who has one, and
+// makes sure that nobody else gets one.
+func (j *job) servePage(ctx context.Context) error {
+	r, users := j.r, split(j.r.page)
+	sum, served := r.tally, make([]string, 0, len(users))
+	for some := range slices.Chunk(users, stepSize(&r.draft)) {
+		if j.lost.Load() {
+			return errLost
+		}
+		receipts, err := j.copy(ctx, some)
+		if err != nil {
+			return err
+		}
+		for i, receipt := range receipts {
+			if receipt.ID != 0 {
+				served = append(served, some[i])
+			}
+			if receipt.Repeated || !r.recalled {
+				sum.add(receipt)
+			}
+		}
+	}
+	r.tally, r.page, j.served, j.yields = sum, "", served, true
+	j.changes = append(j.changes, "page", "", "delivered", sum.delivered, "skipped", sum.skipped, "failed", sum.failed)
+	j.noteEnd()
+	return nil
+}
+
+// copy publishes the copies of some members. A user who was erased has no topics, and is left out.
+func (j *job) copy(ctx context.Context, users []string) (receipts []broker.Receipt, err error) {
+	drafts, copies := make([]notify.Draft, len(users)), make([]broker.Copy, len(users))
+	for i, user := range users {
+		if drafts[i] = j.r.draft; j.r.recalled {
+			drafts[i] = notify.Draft{Skip: notify.SkipMuted}
+		}
+		drafts[i].UserID = user
+		copies[i] = broker.Copy{Key: j.b.copiesKey(user), Name: j.id, If: j.b.topics.Topics(user)}
+	}
+	if j.r.recalled {
+		return withoutForeign(j.b.broker.PublishCopies(ctx, drafts, copies))
+	}
+	err = j.b.paced(ctx, len(users), len(j.r.draft.Message), func() error {
+		receipts, err = j.b.copy(ctx, drafts, copies)
+		return err
+	})
+	return receipts, err
+}
+
+// fixPage brings the next page of copies up to the record's revision.
+func (j *job) fixPage(ctx context.Context) error {
+	r := j.r
+	from := "-"
+	if r.fixing == r.rev && r.fixed != "" {
+		from = "(" + r.fixed
+	}
+	within, cancel := j.b.budget(ctx)
+	defer cancel()
+	pages, err := j.b.rdb.ZRangeByLex(within, j.b.pagesKey(j.id), &redis.ZRangeBy{Min: from, Max: "+", Count: 1}).Result()
+	if err != nil {
+		return redisx.Unavailable("read who has a broadcast", err)
+	}
+	if len(pages) == 0 {
+		r.applied = r.rev
+		j.set("applied", r.applied)
+		return nil
+	}
+	users := split(pages[0])
+	for some := range slices.Chunk(users, stepSize(&r.draft)) {
+		if j.lost.Load() {
+			return errLost
+		}
+		if err := j.fix(ctx, some); err != nil {
+			return err
+		}
+	}
+	r.fixing, r.fixed, j.yields = r.rev, users[len(users)-1], true
+	j.changes = append(j.changes, "fixing", r.fixing, "fixed", r.fixed)
+	return nil
+}
+
+// fix edits or recalls the copies of some users.
+func (j *job) fix(ctx context.Context, users []string) error {
+	within, cancel := j.b.budget(ctx)
+	defer cancel()
+	keys, scores := make([]string, len(users)), make([]*redis.FloatCmd, len(users))
+	for i, user := range users {
+		keys[i] = j.b.copiesKey(user)
+	}
+	redisx.PipelineEach(within, j.b.rdb, keys, func(p redis.Pipeliner, i int) { scores[i] = p.ZScore(within, keys[i], j.id) })
+	var list []revision
+	for i, score := range scores {
+		if err := score.Err(); err != nil && !errors.Is(err, redis.Nil) && !foreign(err) {
+			return redisx.Unavailable("find the copies of a broadcast", err)
+		}
+		list = append(list, revision{users[i], copyID(score.Val()), j.r})
+	}
+	size := len(j.r.draft.Message)
+	if j.r.recalled {
+		size = 0
+	}
+	return j.b.paced(ctx, len(users), size, func() error { return j.b.revise(ctx, list) })
+}

@@ -1,0 +1,97 @@
+package broadcast
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// Redis serves nobody else while a script runs, so copies go in small steps, and a node has only one step's
+// weight in flight for all its jobs. A direct publish waits for about that long.
+const (
+	copyWeight = 4 << 10 // of a copy with an empty message; also the most memory that Redis takes for it
+	stepWeight = 64 * copyWeight
+
+	// A step during which this many direct publishes arrive is followed by a pause of restFactor times its
+	// length, so jobs take at most a third of a busy node's Redis time.
+	busyFrom   = 8
+	restFactor = 2
+	maxRest    = 100 * time.Millisecond
+)
+
+// stepSize returns how many copies of a draft make a step.
+func stepSize(d *notify.Draft) int { return max(1, stepWeight/(copyWeight+len(d.Message))) }
+
+var errMemory = errors.New("90% of maxmemory is in use")
+
+// paced calls step, which stores n messages of a size, when it is its turn. Unless size is 0 it fails with
+// errMemory while Redis is nearly full.
+func (b *Broadcasts) paced(ctx context.Context, n, size int, step func() error) error {
+	weight := int64(min(stepWeight, n*(copyWeight+size)))
+	if err := b.steps.Acquire(ctx, weight); err != nil {
+		return err
+	}
+	defer b.steps.Release(weight)
+	if size > 0 && !b.hasRoom(ctx, weight) {
+		return errMemory
+	}
+	began, direct := time.Now(), b.publisher.Direct()
+	err := step()
+	if b.publisher.Direct()-direct >= busyFrom {
+		sleep(ctx, min(restFactor*time.Since(began), maxRest))
+	}
+	return err
+}
+
+// memory is what this node knows of Redis's free memory.
+type memory struct {
+	mu        sync.Mutex
+	asked     time.Time // guarded by mu
+	allowance int64     // guarded by mu: bytes that jobs may take before Redis is asked again
+}
+
+// memoryAge is how long an answer of Redis holds. Others use its memory too.
+const memoryAge = 50 * time.Millisecond
+
+// hasRoom reports whether every primary is below 90% of its maxmemory, and counts bytes as taken.
+func (b *Broadcasts) hasRoom(ctx context.Context, bytes int64) bool {
+	m := &b.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.allowance <= 0 || time.Since(m.asked) > memoryAge {
+		m.allowance, m.asked = b.room(ctx)/2, time.Now()
+	}
+	has := m.allowance > 0
+	m.allowance -= bytes
+	return has
+}
+
+// room returns the bytes that the fullest primary has below 90% of its maxmemory. A server that does not tell
+// counts as empty: it rejects copies when it is full, which pauses a job too.
+func (b *Broadcasts) room(ctx context.Context) int64 {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+	room := int64(math.MaxInt64)
+	servers, _ := redisx.Primaries(ctx, b.rdb)
+	for _, server := range servers {
+		info := server.Info(ctx, "memory").Val()
+		if most := infoNumber(info, "maxmemory"); most > 0 {
+			room = min(room, most/10*9-infoNumber(info, "used_memory")+infoNumber(info, "mem_not_counted_for_evict"))
+		}
+	}
+	return room
+}
+
+func infoNumber(info, name string) int64 {
+	_, rest, _ := strings.Cut(info, "\n"+name+":")
+	text, _, _ := strings.Cut(rest, "\r")
+	n, _ := strconv.ParseInt(text, 10, 64)
+	return n
+}

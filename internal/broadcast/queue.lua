@@ -1,0 +1,95 @@
+-- What the scripts of one broadcast share.
+--
+-- KEYS  job, pages, due, open, lines, live (keys.go)
+-- ARGV  1 its id
+
+--#include clock.lua
+--#settings KEEP CHANNEL TOPICS EVERYONE
+
+local job, pages, due, open, lines, live = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5], KEYS[6]
+local id = ARGV[1]
+
+-- Returns the fields of the job that scripts act on (record.go), false for a missing one.
+local function load()
+  local names = { 'mode', 'topics', 'begun', 'place', 'rev', 'applied', 'recalled', 'sent', 'page' }
+  local values, j = redis.call('HMGET', job, unpack(names)), {}
+  for i, name in ipairs(names) do
+    j[name] = values[i] ~= '' and values[i]
+  end
+  return j
+end
+
+-- Returns the id of the first job that has members of a topic left to visit.
+local function firstOf(topic)
+  local entry = redis.call('ZRANGE', lines, '[' .. topic .. '\n', '(' .. topic .. '\v', 'BYLEX', 'LIMIT', 0, 1)[1]
+  return entry and string.match(entry, '%w+$')
+end
+
+local function isFirst(j)
+  for topic in string.gmatch(j.topics, '[^\n]+') do
+    if firstOf(topic) ~= id then
+      return false
+    end
+  end
+  return true
+end
+
+-- Lets the jobs run that wait for this one. One that waits for another topic too finds that out itself.
+local function leaveLines(j)
+  for topic in string.gmatch(j.place and j.topics or '', '[^\n]+') do
+    redis.call('ZREM', lines, topic .. '\n' .. j.place .. ' ' .. id)
+    local following = firstOf(topic)
+    if following then
+      redis.call('ZADD', due, 'NX', digits(now), following)
+    end
+  end
+  redis.call('HDEL', job, 'place')
+  j.place = false
+end
+
+-- Puts the job behind all unfinished ones, and returns its place.
+local function enqueue()
+  local place = (redis.call('ZRANGE', open, -1, -1, 'WITHSCORES')[2] or 0) + 1
+  redis.call('ZADD', open, digits(place), id)
+  return string.format('%016d', place)
+end
+
+local function finish(j)
+  redis.call('ZREM', due, id)
+  redis.call('ZREM', open, id)
+  if j.mode ~= EVERYONE then
+    redis.call('HDEL', job, 'message', 'draft', 'audience', 'cursor', 'fixed')
+  end
+  redis.call('HSET', job, 'finished', digits(now))
+  redis.call('PEXPIRE', job, KEEP)
+  redis.call('PEXPIRE', pages, KEEP)
+end
+
+-- Sends an ephemeral broadcast to all nodes; ephemeral.go reads it.
+local function announce(audience, draft, message)
+  redis.call('PUBLISH', CHANNEL, id .. ' ' .. digits(now) .. ' ' .. audience .. '\n' .. draft .. message)
+end
+
+-- Begins a broadcast whose time has come. Returns whether it is a job now; the other modes are finished.
+local function begin(j)
+  redis.call('HSET', job, 'begun', digits(now))
+  if j.mode == TOPICS then
+    j.place = enqueue()
+    redis.call('HSET', job, 'place', j.place)
+    for topic in string.gmatch(j.topics, '[^\n]+') do
+      redis.call('ZADD', lines, 0, topic .. '\n' .. j.place .. ' ' .. id)
+    end
+    return true
+  elseif j.mode == EVERYONE then
+    redis.call('ZREMRANGEBYSCORE', live, '-inf', digits(now))
+    redis.call('ZADD', live, digits(now + redis.call('HGET', job, 'lasts')), id)
+    redis.call('PEXPIRE', live, KEEP)
+    finish(j)
+    redis.call('PUBLISH', CHANNEL, '')
+  else
+    local parts = redis.call('HMGET', job, 'audience', 'draft', 'message')
+    finish(j)
+    announce(unpack(parts))
+  end
+  return false
+end
