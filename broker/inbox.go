@@ -40,6 +40,7 @@ type (
 	Filter          = inbox.Filter          // selects items
 	Query           = inbox.Query           // which page List returns
 	Listing         = inbox.Listing         // a page of an inbox
+	Counts          = inbox.Counts          // unread notifications by kind and workspace
 	Notification    = inbox.Notification    // one notification and who has it
 	Holder          = inbox.Holder          // a device that has a notification
 	Delivery        = inbox.Delivery        // what became of a fallback's message to one receiver
@@ -93,6 +94,11 @@ func (b *Broker) List(ctx context.Context, userID string, q Query) (Listing, err
 	return b.boxes.List(ctx, userID, q)
 }
 
+// Counts counts the user's unread notifications. sel may be nil.
+func (b *Broker) Counts(ctx context.Context, userID string, sel *notify.Selection) (Counts, error) {
+	return b.boxes.Counts(ctx, userID, sel)
+}
+
 // State reads the position of the user's stream.
 func (b *Broker) State(ctx context.Context, userID string) (State, error) {
 	return b.boxes.State(ctx, userID)
@@ -111,6 +117,12 @@ func (b *Broker) Changes(ctx context.Context, userID string, had, since notify.I
 // MarkRead moves the user's read position forward, and tells the user's devices.
 func (b *Broker) MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (State, error) {
 	return b.boxes.MarkRead(ctx, userID, device, upTo)
+}
+
+// MarkSelectedRead marks the n selected notifications up to an id as read, and tells the user's devices.
+// After an error some may be read.
+func (b *Broker) MarkSelectedRead(ctx context.Context, userID, device string, upTo notify.ID, sel *notify.Selection) (_ State, n int, _ error) {
+	return b.boxes.MarkSelectedRead(ctx, userID, device, upTo, sel)
 }
 
 // MarkSeen moves the user's seen position forward, and tells the user's devices.

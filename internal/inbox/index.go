@@ -3,8 +3,10 @@ package inbox
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -12,7 +14,7 @@ import (
 	"herald/notify"
 )
 
-// index has what filters need to know of a user's log, in a few bytes for each entry. Readers extend it
+// index has what filters and counts need to know of a user's log, in a few bytes for each entry. Readers extend it
 // when they need it, so publishing pays nothing for it, and older releases need not maintain it. It has
 // only facts that never change for an id, so any stored copy is valid. It may list removed entries.
 type index struct {
@@ -23,17 +25,47 @@ type index struct {
 type indexEntry struct {
 	id   notify.ID
 	ends int64 // Unix ms when its ttl ends; 0 without one
-	kind string
+	labels
 }
 
-// loadIndex returns the user's index, up to date with state, and the user's marks.
-func (b *Boxes) loadIndex(ctx context.Context, userID string, state State) (index, markLists, error) {
+// labels are the fields of a frame by which notifications are selected and counted.
+type labels struct {
+	Kind      string `json:"kind"`
+	Workspace string `json:"workspace"`
+}
+
+func labelsOf(frame string) (l labels) {
+	if head, _, ok := strings.Cut(frame, `,"message":`); ok {
+		frame = head + "}" // the message is last, and may be large
+	}
+	_ = json.Unmarshal([]byte(frame), &l) // what is not ours has no labels
+	return l
+}
+
+// item returns the marks of an indexed entry. there is false if it has ended, or is marked as gone.
+func (s *snapshot) item(e indexEntry, marks *markLists) (item Item, there bool) {
+	mark := marks.of(e.id)
+	item.Read = e.id <= s.Read
+	item.mark(mark)
+	return item, mark != markGone && (e.ends == 0 || e.ends > s.now)
+}
+
+// loadIndex returns the user's index, up to date with the snapshot, and the user's marks. With fresh it
+// builds the index again, so that it lists no removed entries.
+func (s *snapshot) loadIndex(ctx context.Context, fresh bool) (index, markLists, error) {
+	b, userID, state, marks := s.b, s.userID, s.State, s.marks
+	if state.Oldest == 0 { // release 0.2.0 erases a log without its index
+		return index{}, marks, nil
+	}
 	within, cancel := b.budget(ctx)
 	defer cancel()
 	var stored, flags *redis.StringCmd
 	var length *redis.IntCmd
 	cmds, _ := b.rdb.Pipelined(within, func(p redis.Pipeliner) error { // each command has its own error
-		length, stored, flags = p.XLen(within, b.keys.Log(userID)), p.Get(within, b.keys.Index(userID)), p.Get(within, b.keys.Flags(userID))
+		length, stored = p.XLen(within, b.keys.Log(userID)), p.Get(within, b.keys.Index(userID))
+		if s.manyMarks {
+			flags = p.Get(within, b.keys.Flags(userID))
+		}
 		return nil
 	})
 	for _, cmd := range cmds {
@@ -43,10 +75,12 @@ func (b *Boxes) loadIndex(ctx context.Context, userID string, state State) (inde
 	}
 	x := parseIndex([]byte(stored.Val()))
 	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.id < state.Oldest })
-	if int64(len(x.entries)) > 2*length.Val() { // most of them were removed
+	if fresh || int64(len(x.entries)) > 2*length.Val() { // most of them were removed
 		x = index{}
 	}
-	marks, _ := parseMarks(flags.Val())
+	if s.manyMarks {
+		marks, _ = parseMarks(flags.Val())
+	}
 	err := b.extendIndex(ctx, userID, &x, state)
 	return x, marks, err
 }
@@ -54,7 +88,7 @@ func (b *Boxes) loadIndex(ctx context.Context, userID string, state State) (inde
 // extendIndex adds the entries up to state.Last, and stores the result. It reads the log without a
 // script, which would cost Redis several times as much.
 func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state State) error {
-	if x.upTo >= state.Last || state.Oldest == 0 {
+	if x.upTo >= state.Last {
 		return nil
 	}
 	const atOnce = 32 // 2 MiB of the largest messages
@@ -67,7 +101,7 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state 
 		}
 		for _, m := range entries {
 			x.upTo = idOf(m)
-			x.entries = append(x.entries, indexEntry{id: x.upTo, ends: endOf(m), kind: notify.KindOf(frameIn(m))})
+			x.entries = append(x.entries, indexEntry{id: x.upTo, ends: endOf(m), labels: labelsOf(frameIn(m))})
 		}
 		if len(entries) < atOnce {
 			x.upTo = max(x.upTo, state.Last)
@@ -81,26 +115,27 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state 
 }
 
 // indexVersion begins a stored index. One of another version is built again.
-const indexVersion = 1
+const indexVersion = 2
 
 // encode returns unsigned varints: the version, upTo, and for each entry the distance from the id before,
-// the end of its ttl, and the number of its kind. The first use of a number is followed by the kind's
-// length and bytes.
+// the end of its ttl, and the number of its labels. The first use of a number is followed by the length
+// and bytes of the kind, and those of the workspace.
 func (x index) encode() []byte {
 	b := binary.AppendUvarint([]byte{indexVersion}, uint64(x.upTo))
-	numbers := map[string]uint64{}
+	numbers := map[labels]uint64{}
 	var before notify.ID
 	for _, e := range x.entries {
-		number, known := numbers[e.kind]
+		number, known := numbers[e.labels]
 		if !known {
 			number = uint64(len(numbers))
-			numbers[e.kind] = number
+			numbers[e.labels] = number
 		}
 		for _, n := range [...]uint64{uint64(e.id - before), uint64(e.ends), number} {
 			b = binary.AppendUvarint(b, n)
 		}
 		if !known {
-			b = append(binary.AppendUvarint(b, uint64(len(e.kind))), e.kind...)
+			b = append(binary.AppendUvarint(b, uint64(len(e.Kind))), e.Kind...)
+			b = append(binary.AppendUvarint(b, uint64(len(e.Workspace))), e.Workspace...)
 		}
 		before = e.id
 	}
@@ -115,23 +150,28 @@ func parseIndex(b []byte) (x index) {
 		valid, b = valid && size > 0, b[max(size, 0):]
 		return n
 	}
+	text := func() (s string) {
+		size := next()
+		if valid = valid && size <= uint64(len(b)); valid {
+			s, b = string(b[:size]), b[size:]
+		}
+		return s
+	}
 	if next() != indexVersion {
 		return index{}
 	}
 	x.upTo = notify.ID(next())
-	var kinds []string
+	var known []labels
 	for id := notify.ID(0); len(b) > 0; {
 		id += notify.ID(next())
 		ends, number := next(), next()
-		if number == uint64(len(kinds)) {
-			if size := next(); size <= uint64(len(b)) {
-				kinds, b = append(kinds, string(b[:size])), b[size:]
-			}
+		if number == uint64(len(known)) {
+			known = append(known, labels{Kind: text(), Workspace: text()})
 		}
-		if !valid || number >= uint64(len(kinds)) {
+		if !valid || number >= uint64(len(known)) {
 			return index{}
 		}
-		x.entries = append(x.entries, indexEntry{id: id, ends: int64(ends), kind: kinds[number]})
+		x.entries = append(x.entries, indexEntry{id: id, ends: int64(ends), labels: known[number]})
 	}
 	return x
 }

@@ -46,7 +46,7 @@ func (k Keys) Acks(userID string) string { return k.UserKey(userID, "acks") }
 // 0.2.0 does not read it. Lives as Acks does.
 func (k Keys) Ranges(userID string) string { return k.UserKey(userID, "ranges") }
 
-// Index is a string; id, kind and expiry of the log's entries (index.go). It is derived from the log, and
+// Index is a string; id, labels and expiry of the log's entries (index.go). It is derived from the log, and
 // expires with the entries that it had when it was written.
 func (k Keys) Index(userID string) string { return k.UserKey(userID, "index") }
 

@@ -10,12 +10,19 @@ import (
 // Filter selects items of an inbox. The zero value selects all.
 type Filter struct {
 	Unread, Archived *bool
-	Kind             string
+	Kind             string            // exactly this one
+	Selection        *notify.Selection // a pointer, so that filters stay comparable
 }
 
 // Match reports whether an item is selected.
 func (f Filter) Match(m Item) bool {
-	return f.matchMarks(m) && (f.Kind == "" || f.Kind == notify.KindOf(m.JSON))
+	return f.matchMarks(m) && (!f.byLabels() || f.matchLabels(labelsOf(m.JSON)))
+}
+
+func (f Filter) byLabels() bool { return f.Kind != "" || f.Selection != nil }
+
+func (f Filter) matchLabels(l labels) bool {
+	return (f.Kind == "" || f.Kind == l.Kind) && f.Selection.Includes(l.Workspace, l.Kind)
 }
 
 func (f Filter) matchMarks(m Item) bool {
@@ -69,7 +76,7 @@ type lister struct {
 }
 
 func (l *lister) fill(ctx context.Context) error {
-	if l.q.Kind != "" || l.q.Archived != nil && *l.q.Archived {
+	if l.q.byLabels() || l.q.Archived != nil && *l.q.Archived {
 		if _, err := l.s.send(ctx, &trip{}); err != nil {
 			return err
 		}
@@ -116,7 +123,7 @@ func (l *lister) read(ctx context.Context, ids ...notify.ID) (Page, error) {
 
 // readByIndex completes the listing, and reads only entries that match.
 func (l *lister) readByIndex(ctx context.Context) error {
-	x, marks, err := l.s.b.loadIndex(ctx, l.s.userID, l.s.State)
+	x, marks, err := l.s.loadIndex(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -125,7 +132,7 @@ func (l *lister) readByIndex(ctx context.Context) error {
 		slices.Reverse(rest)
 	}
 	for {
-		rest = slices.DeleteFunc(rest, func(e indexEntry) bool { return !l.wants(e, marks.of(e.id)) })
+		rest = slices.DeleteFunc(rest, func(e indexEntry) bool { return !l.wants(e, &marks) })
 		if len(rest) == 0 {
 			l.Next = 0
 		}
@@ -146,13 +153,12 @@ func (l *lister) readByIndex(ctx context.Context) error {
 	}
 }
 
-// wants reports whether an entry with this mark is still to be read.
-func (l *lister) wants(e indexEntry, mark int64) bool {
+// wants reports whether an entry is still to be read.
+func (l *lister) wants(e indexEntry, marks *markLists) bool {
 	ahead := e.id > l.q.From
 	if l.q.NewestFirst {
 		ahead = e.id < l.q.From
 	}
-	item := Item{Read: e.id <= l.s.Read}
-	item.mark(mark)
-	return ahead && mark != markGone && (e.ends == 0 || e.ends > l.s.now) && l.q.matchMarks(item) && (l.q.Kind == "" || l.q.Kind == e.kind)
+	item, there := l.s.item(e, marks)
+	return ahead && there && l.q.matchMarks(item) && l.q.matchLabels(e.labels)
 }

@@ -1,0 +1,41 @@
+package inbox
+
+import (
+	"context"
+	"slices"
+
+	"herald/notify"
+)
+
+// MarkSelectedRead marks the selected notifications up to an id as read, archived ones too. It leaves out
+// those that are published meanwhile. n is how many it has asked Redis to mark, also after an error.
+//
+// The read position stays, and the notifications are marked as by Mark, notify.MaxMarked at a time. That
+// keeps each script short and each event within its limit. After an error the oldest ones may be read,
+// and another call marks the rest.
+func (b *Boxes) MarkSelectedRead(ctx context.Context, userID, device string, upTo notify.ID, sel *notify.Selection) (_ State, n int, _ error) {
+	s := snapshot{b: b, userID: userID, counts: true}
+	if _, err := s.send(ctx, &trip{}); err != nil {
+		return State{}, 0, err
+	}
+	x, marks, err := s.loadIndex(ctx, false)
+	if err != nil {
+		return State{}, 0, err
+	}
+	var ids []notify.ID
+	for _, e := range x.entries {
+		if item, there := s.item(e, &marks); there && !item.Read && e.id <= min(upTo, s.Last) && sel.Includes(e.Workspace, e.Kind) {
+			ids = append(ids, e.id)
+		}
+	}
+	state, moved := s.State, false
+	for some := range slices.Chunk(ids, notify.MaxMarked) {
+		n += len(some)
+		if state, err = b.Mark(ctx, userID, device, notify.MarkRequest{IDs: some, Read: new(true)}); err != nil {
+			return State{}, n, err
+		}
+		moved = moved || state.Moved
+	}
+	state.Moved = moved
+	return state, n, nil
+}
