@@ -12,31 +12,64 @@ import (
 	"herald/notify"
 )
 
-// inbox is GET /inbox: a page of the notifications stored after an id, newest last, or
+// inboxHandler serves a request about one inbox, whether it comes from the user or from a backend.
+type inboxHandler func(*fiber.Ctx, reader) error
+
+// forUser returns the handler for users who read their own inbox.
+func (s *Server) forUser(handle inboxHandler) fiber.Handler {
+	return func(c *fiber.Ctx) error {
+		v, err := s.visit(c, auth.OriginOptional, plainHTTP)
+		if err != nil {
+			return err
+		}
+		return handle(c, reader{userID: v.UserID})
+	}
+}
+
+// forBackend returns the handler for a backend, which names the user in the path.
+func forBackend(handle inboxHandler) fiber.Handler {
+	return func(c *fiber.Ctx) error {
+		userID, err := userParam(c)
+		if err != nil {
+			return err
+		}
+		return handle(c, reader{userID: userID, backend: true})
+	}
+}
+
+// openInbox precedes every read of a page or of the counts, once the request is known to be valid.
+func (s *Server) openInbox(c *fiber.Ctx, r reader) error {
+	return s.readers.enter(c, r)
+}
+
+// showCounts is GET /inbox/counts.
+func (s *Server) showCounts(c *fiber.Ctx, r reader) error {
+	sel, err := selection(c)
+	if err != nil {
+		return err
+	}
+	if err := s.openInbox(c, r); err != nil {
+		return err
+	}
+	counts, err := s.Broker.Counts(s.ctx, r.userID, sel)
+	if err != nil {
+		return err
+	}
+	return answerJSON(c, fiber.StatusOK, counts)
+}
+
+func selection(c *fiber.Ctx) (*notify.Selection, error) {
+	return notify.ParseSelection(queryValues(c, "workspace"), queryValues(c, "kind"))
+}
+
+// showInbox is GET /inbox: a page of the notifications stored after an id, newest last, or
 // before one, newest first.
-func (s *Server) inbox(c *fiber.Ctx) error {
-	v, err := s.visit(c, auth.OriginOptional, plainHTTP)
-	if err != nil {
-		return err
-	}
-	return s.showInbox(c, reader{userID: v.UserID})
-}
-
-// userInbox is GET /users/<id>/inbox: the same for backends.
-func (s *Server) userInbox(c *fiber.Ctx) error {
-	userID, err := userParam(c)
-	if err != nil {
-		return err
-	}
-	return s.showInbox(c, reader{userID: userID, backend: true})
-}
-
 func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 	q, err := s.inboxQuery(c)
 	if err != nil {
 		return err
 	}
-	if err := s.readers.enter(c, r); err != nil {
+	if err := s.openInbox(c, r); err != nil {
 		return err
 	}
 	page, err := s.Broker.List(s.ctx, r.userID, q)
@@ -107,8 +140,8 @@ func (s *Server) inboxQuery(c *fiber.Ctx) (q broker.Query, err error) {
 	if err := readFlag(c, "unread", &q.Unread); err != nil {
 		return q, err
 	}
-	if v := queryValues(c, "kind"); len(v) > 0 {
-		q.Kind = v[0]
+	if q.Selection, err = selection(c); err != nil {
+		return q, err
 	}
 	after, before := queryValues(c, "after"), queryValues(c, "before")
 	q.NewestFirst = len(before) > 0
@@ -148,23 +181,28 @@ func inboxID(name, text string) (notify.ID, error) {
 }
 
 // markRead is POST /inbox/read.
-func (s *Server) markRead(c *fiber.Ctx) error { return s.moveUpTo(c, s.Broker.MarkRead) }
-
-// markSeen is POST /inbox/seen.
-func (s *Server) markSeen(c *fiber.Ctx) error {
-	return s.moveUpTo(c, func(ctx context.Context, userID, _ string, upTo notify.ID) (broker.State, error) {
-		return s.Broker.MarkSeen(ctx, userID, upTo)
-	})
+func (s *Server) markRead(r reader, device string, body []byte) (broker.State, error) {
+	upTo, sel, err := notify.ParseRead(body)
+	if err != nil {
+		return broker.State{}, err
+	}
+	if sel == nil {
+		return s.Broker.MarkRead(s.onlyCounts(), r.userID, device, upTo)
+	}
+	state, n, err := s.Broker.MarkSelectedRead(s.onlyCounts(), r.userID, device, upTo, sel)
+	if !r.backend {
+		s.chargeMarks(r.userID, n)
+	}
+	return state, err
 }
 
-func (s *Server) moveUpTo(c *fiber.Ctx, move func(ctx context.Context, userID, device string, upTo notify.ID) (broker.State, error)) error {
-	return s.changeInbox(c, func(userID, device string, body []byte) (broker.State, error) {
-		upTo, err := notify.ParseUpTo(body)
-		if err != nil {
-			return broker.State{}, err
-		}
-		return move(s.onlyCounts(), userID, device, upTo)
-	})
+// markSeen is POST /inbox/seen.
+func (s *Server) markSeen(r reader, _ string, body []byte) (broker.State, error) {
+	upTo, err := notify.ParseUpTo(body)
+	if err != nil {
+		return broker.State{}, err
+	}
+	return s.Broker.MarkSeen(s.onlyCounts(), r.userID, upTo)
 }
 
 // acknowledge is POST /inbox/ack.
@@ -187,27 +225,51 @@ func (s *Server) acknowledge(c *fiber.Ctx) error {
 }
 
 // mark is POST /inbox/state.
-func (s *Server) mark(c *fiber.Ctx) error {
-	return s.changeInbox(c, func(userID, device string, body []byte) (broker.State, error) {
-		m, err := notify.ParseMarkRequest(body)
+func (s *Server) mark(r reader, device string, body []byte) (broker.State, error) {
+	m, err := notify.ParseMarkRequest(body)
+	if err != nil {
+		return broker.State{}, err
+	}
+	if !r.backend {
+		s.chargeMarks(r.userID, len(m.IDs))
+	}
+	return s.Broker.Mark(s.onlyCounts(), r.userID, device, m)
+}
+
+// onlyCounts is the context of an inboxChange.
+func (s *Server) onlyCounts() context.Context { return inbox.Needs{OnlyCounts: true}.Context(s.ctx) }
+
+// inboxChange changes an inbox as a request's body says. device is who does it, for receipts.
+type inboxChange func(r reader, device string, body []byte) (broker.State, error)
+
+// backendDevice is the device in the receipts of what a backend has marked as read.
+const backendDevice = "backend"
+
+// ownChange returns the handler with which users change their own inbox.
+func (s *Server) ownChange(change inboxChange) fiber.Handler {
+	return func(c *fiber.Ctx) error {
+		v, body, err := s.changed(c)
 		if err != nil {
-			return broker.State{}, err
+			return err
 		}
-		s.chargeMarks(userID, len(m.IDs))
-		return s.Broker.Mark(s.onlyCounts(), userID, device, m)
+		return change.respond(c, reader{userID: v.UserID}, broker.Device(v.SessionHandle), body)
+	}
+}
+
+// backendChange returns the handler with which a backend changes the inbox of the user in the path.
+func backendChange(change inboxChange) fiber.Handler {
+	return forBackend(func(c *fiber.Ctx, r reader) error {
+		body, err := checkedBody(c)
+		if err != nil {
+			return err
+		}
+		return change.respond(c, r, backendDevice, body)
 	})
 }
 
-// onlyCounts is the context of the changes that changeInbox responds to.
-func (s *Server) onlyCounts() context.Context { return inbox.Needs{OnlyCounts: true}.Context(s.ctx) }
-
-// changeInbox changes the inbox of the user who asks, and answers with the new counts.
-func (s *Server) changeInbox(c *fiber.Ctx, change func(userID, device string, body []byte) (broker.State, error)) error {
-	v, body, err := s.changed(c)
-	if err != nil {
-		return err
-	}
-	state, err := change(v.UserID, broker.Device(v.SessionHandle), body)
+// respond makes the change, and responds with the new counts.
+func (change inboxChange) respond(c *fiber.Ctx, r reader, device string, body []byte) error {
+	state, err := change(r, device, body)
 	if err != nil {
 		return err
 	}
