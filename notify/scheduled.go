@@ -10,8 +10,8 @@ import (
 )
 
 // AppendPacked appends a draft as the schedule stores it: a line with a JSON object, then the message
-// byte for byte. The user is not part of it. Fields may be added, but a node that does not know one
-// delivers the notification without it.
+// byte for byte. The user is not part of it. Fields may be added: the schedule keeps entries that
+// have them from the workers of release 0.2.0.
 func AppendPacked(dst []byte, d *Draft) []byte {
 	dst = append(dst, '{')
 	for i := range fields {

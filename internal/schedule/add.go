@@ -35,6 +35,8 @@ type Fence struct {
 type Placed struct {
 	ID string
 	At time.Time // when it is due; now, if its time had passed
+
+	lane lane
 }
 
 // Add schedules all items or none, and returns their ids and times in the same order. Its
@@ -71,7 +73,9 @@ func (s *Scheduler) add(ctx context.Context, items []Item, f Fence, commit strin
 type adding struct {
 	items   []Item
 	hashes  []string // of the items' users
-	dues    []string // due zsets of their shards
+	shards  []int
+	lanes   []lane
+	dues    []string // due zsets of their shards and lanes
 	entries [][]byte
 	head    string // in front of each entry if they are pending
 }
@@ -84,8 +88,10 @@ func (s *Scheduler) pack(ctx context.Context, items []Item, record, commit strin
 	for i := range items {
 		d := &items[i].Draft
 		a.hashes = append(a.hashes, s.userKey(d.UserID))
-		a.dues = append(a.dues, s.dueKey(s.shardOf(ctx, d.UserID)))
 		a.entries = append(a.entries, notify.AppendPacked(nil, d))
+		a.shards = append(a.shards, s.shardOf(ctx, d.UserID))
+		a.lanes = append(a.lanes, laneOf(a.entries[i]))
+		a.dues = append(a.dues, s.dueKeys(a.shards[i])[a.lanes[i]])
 	}
 	return a
 }
@@ -120,7 +126,7 @@ func (s *Scheduler) try(ctx context.Context, a *adding, f Fence, commit string) 
 			return nil, err
 		}
 		if len(ids) > 0 {
-			return s.recorded(ctx, ids, commit), nil
+			return s.recorded(ctx, a.placed(ids), commit), nil
 		}
 	}
 	ids, err := s.place(ctx, a, deadline)
@@ -140,7 +146,7 @@ func (s *Scheduler) try(ctx context.Context, a *adding, f Fence, commit string) 
 		}
 	}
 	s.counts.added.Add(uint64(len(ids)))
-	list := parsed(ids)
+	list := a.placed(ids)
 	switch {
 	case commit != "": // Confirm follows
 	case f.Key != "":
@@ -165,7 +171,8 @@ func (s *Scheduler) place(ctx context.Context, a *adding, deadline int64) ([]str
 		for _, j := range group {
 			key := slices.Index(keys, a.dues[j])
 			if key < 0 {
-				key, keys = len(keys), append(keys, a.dues[j])
+				both := s.dueKeys(a.shards[j])
+				key, keys = len(keys)+int(a.lanes[j]), append(keys, both[:]...)
 			}
 			if w := a.items[j].When; w.At.IsZero() {
 				list = strconv.AppendInt(append(list, '+'), w.Delay.Milliseconds(), 10)
@@ -245,8 +252,7 @@ func (s *Scheduler) record(ctx context.Context, f Fence, ids []string, deadline 
 }
 
 // recorded finishes what an earlier attempt has recorded.
-func (s *Scheduler) recorded(ctx context.Context, ids []string, commit string) []Placed {
-	list := parsed(ids)
+func (s *Scheduler) recorded(ctx context.Context, list []Placed, commit string) []Placed {
 	if commit == "" {
 		_, _ = s.settle(ctx, list, true) // else the worker does it
 		return list
@@ -280,16 +286,20 @@ func (s *Scheduler) duesOf(ctx context.Context, list []Placed) []string {
 	dues := make([]string, len(list))
 	for i, p := range list {
 		_, user, _ := ParseID(p.ID)
-		dues[i] = s.dueKey(s.shardOf(ctx, user))
+		dues[i] = s.dueKeys(s.shardOf(ctx, user))[p.lane]
 	}
 	return dues
 }
 
-func parsed(ids []string) []Placed {
+// placed takes the ids of this or an earlier attempt at the request, which has had the same items.
+func (a *adding) placed(ids []string) []Placed {
 	list := make([]Placed, len(ids))
 	for i, id := range ids {
 		at, _, _ := ParseID(id)
 		list[i] = Placed{ID: id, At: at}
+		if i < len(a.lanes) {
+			list[i].lane = a.lanes[i]
+		}
 	}
 	return list
 }

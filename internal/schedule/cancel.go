@@ -38,7 +38,11 @@ func (s *Scheduler) Cancel(ctx context.Context, id string) error {
 	if n == 0 {
 		return ErrNotFound
 	}
-	_ = s.rdb.ZRem(ctx, s.dueKey(s.shardOf(ctx, userID)), id).Err() // else it is ignored when its time comes
+	for _, key := range s.dueKeys(s.shardOf(ctx, userID)) {
+		if removed, err := s.rdb.ZRem(ctx, key, id).Result(); removed > 0 || err != nil {
+			break // an id that stays is ignored when its time comes
+		}
+	}
 	s.counts.cancelled.Add(1)
 	return nil
 }

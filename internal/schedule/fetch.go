@@ -112,7 +112,7 @@ func (s *Scheduler) resolve(ctx context.Context, b *batch, e Entry, text string)
 	}
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	removed, err := s.settle(ctx, []Placed{{ID: e.ID, At: e.At}}, fate == committed)
+	removed, err := s.settle(ctx, []Placed{{ID: e.ID, At: e.At, lane: b.lanes[e.ID]}}, fate == committed)
 	s.takenBack(removed)
 	switch {
 	case err != nil:

@@ -19,11 +19,21 @@ func (s *Scheduler) userKey(userID string) string { return s.o.Keys.UserKey(user
 // ms. Lives an hour longer than the last one (Options.RecordLife).
 func (s *Scheduler) recordsKey(userID string) string { return s.o.Keys.UserKey(userID, "records") }
 
-// dueKey: zset; id → due time, Unix ms, of all entries of the shard's users. An id is added
+// dueKey: zset; id → due time, Unix ms, of the original lane of the shard's users. An id is added
 // before its entry, and removed after it. One without an entry is ignored. Exists while it has
 // ids.
 func (s *Scheduler) dueKey(shard int) string {
 	return s.o.Keys.Key("schedule:{" + strconv.Itoa(shard) + "}:due")
+}
+
+// newerKey: zset; as dueKey, for the entries that release 0.2.0 must not publish (lane.go).
+func (s *Scheduler) newerKey(shard int) string {
+	return s.o.Keys.Key("schedule:{" + strconv.Itoa(shard) + "}:due2")
+}
+
+// dueKeys returns the due zsets of a shard, by lane.
+func (s *Scheduler) dueKeys(shard int) [lanes]string {
+	return [lanes]string{original: s.dueKey(shard), newer: s.newerKey(shard)}
 }
 
 // leaseKey: string; the name of the node that delivers the shard. Lives for

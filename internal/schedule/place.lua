@@ -2,7 +2,7 @@
 -- schedules nothing: an id without an entry is removed when its time comes. So its score is never
 -- before the deadline, up to which store.lua may still store the entry.
 --
--- KEYS  due zsets
+-- KEYS  for each shard, its two due zsets (lane.go)
 -- ARGV  1 deadline by Redis's clock, Unix ms: after it the script refuses
 --       2 for each entry "<when>,<number of its key>,<user as in ids>;"; when: Unix ms, or '+'
 --         and ms from now. A past time becomes now
@@ -21,11 +21,12 @@ local answer = {'placed', ts}
 for after, when, key, user in string.gmatch(ARGV[2], '(%+?)(%d+),(%d+),([^;]*);') do
   local at = after == '+' and now + when or math.max(tonumber(when), now)
   local score = ARGV[3] == '' and math.max(at, ARGV[1] + 1) or now + ARGV[3]
-  local id
+  local own = tonumber(key)
+  local other, id = own % 2 == 1 and own + 1 or own - 1, nil
   repeat -- the id is taken: accepted in the same µs, or before a clock step back
     id = string.format('%013d-%016d%03d-%s', at, micros, #answer - 2, user)
     micros = micros + 1
-  until call('ZADD', KEYS[tonumber(key)], 'NX', score, id) == 1
+  until not call('ZSCORE', KEYS[other], id) and call('ZADD', KEYS[own], 'NX', score, id) == 1
   micros = micros - 1
   answer[#answer + 1] = id
 end

@@ -124,6 +124,7 @@ func New(rdb redis.UniversalClient, node string, deliver Deliver, o Options) *Sc
 	s.counts.late = histogram.New(lateBounds...)
 	s.runner = due.New(rdb, s.dueKey, s.take, due.Options{
 		Budget: o.Budget, Recheck: o.Recheck, Turn: o.Turn, Clock: s.clock, Log: o.Log, Late: "scheduled notifications are delayed",
+		SecondKey: s.newerKey,
 	})
 	return s
 }

@@ -1,9 +1,11 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -44,7 +46,7 @@ type job struct {
 // Next claims a batch, unless another node has the shard. Without one it notes when the next entry is due.
 func (j *job) Next(ctx context.Context) (more bool, _ error) {
 	s, b := j.s, &j.batch
-	if b.truncated && b.stuck > 0 { // the ids to skip are not the first ones
+	if b.truncated && b.anyStuck() { // the ids to skip are not the first ones
 		s.runner.Visit(b.shard, time.Now())
 		j.Release(ctx)
 		return false, nil
@@ -56,7 +58,7 @@ func (j *job) Next(ctx context.Context) (more bool, _ error) {
 	case !b.ours:
 		s.runner.Visit(b.shard, time.Now().Add(busyPause))
 	case len(b.ids) == 0: // the script has released the claim
-		if b.stuck > 0 {
+		if b.anyStuck() {
 			s.runner.Visit(b.shard, time.Now().Add(retryPause))
 		}
 		if at, ok := due.Time(b.next, b.now); ok {
@@ -74,7 +76,7 @@ func (j *job) Release(ctx context.Context) {
 	s := j.s
 	ctx, cancel := s.budget(context.WithoutCancel(ctx))
 	defer cancel()
-	if err := releaseScript.Run(ctx, s.rdb, []string{s.leaseKey(j.shard), s.dueKey(j.shard)}, s.node, strings.Join(j.done, " ")).Err(); err != nil {
+	if err := releaseScript.Run(ctx, s.rdb, s.claimKeys(j.shard), s.node, strings.Join(j.done, " ")).Err(); err != nil {
 		s.o.Log.Debug("shard not released; its lease expires", "shard", j.shard, "error", err)
 	}
 }
@@ -84,30 +86,65 @@ type batch struct {
 	shard   int
 	ours    bool
 	ids     []string
-	claimed time.Time // when the reply arrived
-	now     int64     // Redis's time of the reply, Unix ms
-	next    string    // when the next entry is due, if there are no ids
+	lanes   map[string]lane // of the ids; nil if all are in the original one
+	claimed time.Time       // when the reply arrived
+	now     int64           // Redis's time of the reply, Unix ms
+	next    string          // when the next entry is due, if there are no ids
 
 	done      []string        // ids to remove with the next call
-	stuck     int             // due ids that can't be delivered now
+	stuck     [lanes]int      // due ids that can't be delivered now
 	truncated bool            // deliverBatch has left entries, because there were too many bytes
 	down      map[string]bool // parts of a Redis Cluster that did not answer
+}
+
+func (b *batch) anyStuck() bool { return b.stuck != [lanes]int{} }
+
+// skip makes further claims leave out these entries.
+func (b *batch) skip(entries []Entry) {
+	for _, e := range entries {
+		b.stuck[b.lanes[e.ID]]++
+	}
+}
+
+// merge sets the batch to the first ids of both lanes, in the order that one zset would have. Each
+// list has an id, its score, the next id, and so on.
+func (b *batch) merge(lists [lanes][]string) {
+	scores := map[string]float64{}
+	b.ids, b.lanes = nil, map[string]lane{}
+	for l, list := range lists {
+		for i := 1; i < len(list); i += 2 {
+			id := list[i-1]
+			scores[id], _ = strconv.ParseFloat(list[i], 64) // Redis has formatted it
+			b.ids, b.lanes[id] = append(b.ids, id), lane(l)
+		}
+	}
+	slices.SortFunc(b.ids, func(x, y string) int { return cmp.Or(cmp.Compare(scores[x], scores[y]), cmp.Compare(x, y)) })
+	b.ids = b.ids[:min(len(b.ids), batchEntries)] // a lane that was cut off may have earlier ids than the rest
+}
+
+// claimKeys are KEYS of claim.lua and release.lua.
+func (s *Scheduler) claimKeys(shard int) []string {
+	return []string{s.leaseKey(shard), s.dueKey(shard), s.newerKey(shard)}
 }
 
 func (s *Scheduler) claim(ctx context.Context, b *batch) error {
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	v, err := claimScript.Run(ctx, s.rdb, []string{s.leaseKey(b.shard), s.dueKey(b.shard)},
-		s.node, s.o.Lease.Milliseconds(), batchEntries, b.stuck, strings.Join(b.done, " ")).StringSlice()
-	if err == nil && len(v) < 3 {
+	v, err := claimScript.Run(ctx, s.rdb, s.claimKeys(b.shard),
+		s.node, s.o.Lease.Milliseconds(), batchEntries, b.stuck[original], b.stuck[newer], strings.Join(b.done, " ")).StringSlice()
+	if err == nil && len(v) < 4 {
 		err = unexpected(len(v))
 	}
 	if err != nil {
 		return fmt.Errorf("claim: %w", err)
 	}
-	b.ours, b.next, b.ids, b.claimed, b.done = v[1] == "1", v[2], v[3:], time.Now(), nil
-	if b.now, err = strconv.ParseInt(v[0], 10, 64); err != nil {
+	b.ours, b.next, b.ids, b.lanes, b.claimed, b.done = v[1] == "1", v[2], v[4:], nil, time.Now(), nil
+	n, _ := strconv.Atoi(v[3])
+	if b.now, err = strconv.ParseInt(v[0], 10, 64); err != nil || n > len(b.ids) {
 		return fmt.Errorf("claim: %w", unexpected(len(v)))
+	}
+	if n > 0 {
+		b.merge([lanes][]string{newer: b.ids[:n], original: b.ids[n:]})
 	}
 	return nil
 }
@@ -134,7 +171,7 @@ func (s *Scheduler) deliverBatch(ctx context.Context, b *batch) error {
 	}
 	for _, part := range order {
 		if b.down[part] {
-			b.stuck += len(parts[part])
+			b.skip(parts[part])
 			continue
 		}
 		err := s.deliverPart(ctx, b, parts[part])
@@ -144,7 +181,7 @@ func (s *Scheduler) deliverBatch(ctx context.Context, b *batch) error {
 		if err != nil {
 			s.o.Log.Warn("scheduled notifications are delayed", "error", err)
 			b.down[part] = true
-			b.stuck += len(parts[part])
+			b.skip(parts[part])
 		}
 	}
 	return nil
@@ -227,5 +264,5 @@ func (s *Scheduler) postpone(ctx context.Context, b *batch, id string, reason er
 func (s *Scheduler) moveTo(ctx context.Context, b *batch, id string, at int64) bool {
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	return s.rdb.ZAddXX(ctx, s.dueKey(b.shard), redis.Z{Score: float64(at), Member: id}).Err() == nil
+	return s.rdb.ZAddXX(ctx, s.dueKeys(b.shard)[b.lanes[id]], redis.Z{Score: float64(at), Member: id}).Err() == nil
 }

@@ -1,0 +1,51 @@
+package release
+
+import (
+	"strings"
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// TestAReleaseLeavesNewerScheduledNotificationsAlone: it would publish them without their new fields.
+func TestAReleaseLeavesNewerScheduledNotificationsAlone(t *testing.T) {
+	eachRelease(t, "0.2.0", func(t *testing.T, r gatewaytest.Release) {
+		if !r.Before("0.2.1") {
+			return // it knows workspaces
+		}
+		server, today := redistest.StartAlone(t), gatewaytest.Build(t)
+		s := &stage{release: r, settings: settings(r, server.URL(), startBackend(t).URL)}
+		as := func(user string) *player {
+			return &player{stage: s, t: t, user: user, steps: map[string]any{}, names: map[string]string{}}
+		}
+		schedule := func(p *player, fields string) string {
+			return p.name(p.call(fields, "POST /notify", `{"userId":"$user",`+fields+`}`, key)["scheduled"], fields)
+		}
+		replaceWith := func(program string) {
+			s.g.CloseIdleConnections()
+			s.g.Stop()
+			s.start(t, program)
+		}
+		p, erased := as("kept"), as("erased")
+		s.start(t, today)
+		schedule(p, `"message":"labelled","workspace":"acme","delay":2`)
+		cancelled := schedule(p, `"message":"cancelled","workspace":"acme","delay":3600`)
+		schedule(erased, `"message":"erased","workspace":"acme","delay":3600`)
+
+		replaceWith(r.Build(t, "cmd/gateway"))
+		schedule(p, `"message":"plain","delay":2`)
+		p.await("the release has passed the time", "/users/$user/inbox", `"message":"plain"`)
+		p.await("list", "/users/$user/scheduled", `"message":"cancelled"`)
+		p.call("cancel", "DELETE /scheduled/"+cancelled, "", key)
+		erased.call("erase", "DELETE /users/$user", "", key)
+
+		replaceWith(today)
+		p.await("delivered whole", "/users/$user/inbox", `"workspace":"acme","message":"labelled"`)
+		for _, p := range []*player{p, erased} {
+			if a := p.send("GET /users/$user/scheduled", "", key); !strings.Contains(a.Body, `"scheduled":[]`) {
+				t.Errorf("%s still has %s", p.user, a.Body)
+			}
+		}
+	})
+}
