@@ -3,6 +3,7 @@ package release
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
@@ -14,7 +15,8 @@ func TestAReleaseLeavesNewerScheduledNotificationsAlone(t *testing.T) {
 		if !r.Before("0.2.1") {
 			return // it knows workspaces
 		}
-		server, today := redistest.StartAlone(t), gatewaytest.Build(t)
+		server, clock := redistest.StartWithClock(t)
+		old, today := r.Build(t, "cmd/gateway"), gatewaytest.Build(t)
 		s := &stage{release: r, settings: settings(r, server.URL(), startBackend(t).URL)}
 		as := func(user string) *player {
 			return &player{stage: s, t: t, user: user, steps: map[string]any{}, names: map[string]string{}}
@@ -25,18 +27,21 @@ func TestAReleaseLeavesNewerScheduledNotificationsAlone(t *testing.T) {
 		replaceWith := func(program string) {
 			s.g.CloseIdleConnections()
 			s.g.Stop()
+			clock.Set(2 * time.Hour) // the first notification comes due while no gateway runs
 			s.start(t, program)
 		}
 		p, erased := as("kept"), as("erased")
 		s.start(t, today)
-		schedule(p, `"message":"labelled","workspace":"acme","delay":2`)
-		cancelled := schedule(p, `"message":"cancelled","workspace":"acme","delay":3600`)
-		schedule(erased, `"message":"erased","workspace":"acme","delay":3600`)
+		schedule(p, `"message":"labelled","workspace":"acme","delay":3600`)
+		cancelled := schedule(p, `"message":"cancelled","workspace":"acme","delay":86400`)
+		schedule(erased, `"message":"erased","workspace":"acme","delay":86400`)
 
-		replaceWith(r.Build(t, "cmd/gateway"))
-		schedule(p, `"message":"plain","delay":2`)
+		replaceWith(old)
+		schedule(p, `"message":"plain","delay":1`)
 		p.await("the release has passed the time", "/users/$user/inbox", `"message":"plain"`)
-		p.await("list", "/users/$user/scheduled", `"message":"cancelled"`)
+		if a := p.send("GET /users/$user/scheduled", "", key); !strings.Contains(a.Body, `"message":"labelled"`) {
+			t.Fatalf("the release has published it, or does not list it: %s", a.Body)
+		}
 		p.call("cancel", "DELETE /scheduled/"+cancelled, "", key)
 		erased.call("erase", "DELETE /users/$user", "", key)
 
