@@ -369,6 +369,7 @@ paths:
                         ttl: { type: integer, description: Seconds from delivery on }
                         ephemeral: { const: true }
                         collapseKey: { type: string }
+                        workspace: { type: string }
                         urgency: { enum: [low, high] }
                         fallback:
                           type: object
@@ -417,11 +418,80 @@ paths:
         - $ref: '#/components/parameters/Unread'
         - $ref: '#/components/parameters/Archived'
         - $ref: '#/components/parameters/Kind'
+        - $ref: '#/components/parameters/Workspace'
       responses:
         '200': { $ref: '#/components/responses/Inbox' }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/inbox/counts:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    get:
+      operationId: countUserInbox
+      tags: [Notifications]
+      summary: Count a user's unread notifications
+      description: What `GET /inbox/counts` returns to the user.
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+        - apiKey: [presence]
+        - jwt: [presence]
+      parameters:
+        - $ref: '#/components/parameters/Kind'
+        - $ref: '#/components/parameters/Workspace'
+      responses:
+        '200': { $ref: '#/components/responses/InboxCounts' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/inbox/read:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    post:
+      operationId: markReadForUser
+      tags: [Notifications]
+      summary: Mark a user's notifications as read
+      description: Like `POST /inbox/read`.
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      requestBody: { $ref: '#/components/requestBodies/Read' }
+      responses:
+        '200': { $ref: '#/components/responses/Counts' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/inbox/state:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    post:
+      operationId: markNotificationsForUser
+      tags: [Notifications]
+      summary: Mark a user's notifications as read, unread or archived
+      description: Like `POST /inbox/state`.
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      requestBody: { $ref: '#/components/requestBodies/Marks' }
+      responses:
+        '200': { $ref: '#/components/responses/Counts' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -457,6 +527,7 @@ paths:
                   expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
                   rev: { $ref: '#/components/schemas/Rev' }
                   collapseKey: { type: string }
+                  workspace: { type: string }
                   kind: { type: string }
                   traceparent: { type: string }
                   message: { description: As it was sent }
@@ -1194,8 +1265,29 @@ paths:
         - $ref: '#/components/parameters/Unread'
         - $ref: '#/components/parameters/Archived'
         - $ref: '#/components/parameters/Kind'
+        - $ref: '#/components/parameters/Workspace'
       responses:
         '200': { $ref: '#/components/responses/Inbox' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /inbox/counts:
+    get:
+      operationId: countInbox
+      tags: [Inbox]
+      summary: Count the user's unread notifications by kind and workspace
+      security:
+        - jwt: []
+        - session: []
+      parameters:
+        - $ref: '#/components/parameters/Kind'
+        - $ref: '#/components/parameters/Workspace'
+      responses:
+        '200': { $ref: '#/components/responses/InboxCounts' }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
@@ -1208,11 +1300,13 @@ paths:
       operationId: markRead
       tags: [Inbox]
       summary: Mark everything up to a notification as read
-      description: Never moves back, nor past the newest notification.
+      description: |
+        The read position never moves back, nor past the newest notification. With `workspace` or
+        `kinds` it stays, and the selected notifications are marked individually.
       security:
         - jwt: []
         - session: []
-      requestBody: { $ref: '#/components/requestBodies/UpTo' }
+      requestBody: { $ref: '#/components/requestBodies/Read' }
       responses:
         '200': { $ref: '#/components/responses/Counts' }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
@@ -1300,28 +1394,7 @@ paths:
       security:
         - jwt: []
         - session: []
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [ids]
-              additionalProperties: false
-              anyOf:
-                - required: [read]
-                - required: [archived]
-              properties:
-                ids:
-                  type: array
-                  minItems: 1
-                  maxItems: 100
-                  items: { $ref: '#/components/schemas/Id' }
-                read: { type: [boolean, 'null'] }
-                archived: { type: [boolean, 'null'] }
-            examples:
-              archived:
-                value: { ids: [1764000000018], archived: true }
+      requestBody: { $ref: '#/components/requestBodies/Marks' }
       responses:
         '200': { $ref: '#/components/responses/Counts' }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
@@ -2028,10 +2101,17 @@ components:
     Kind:
       name: kind
       in: query
-      description: Select by kind.
+      description: Select by kind. A final `*` makes a prefix. Repeat it for up to 100 kinds.
       schema: { type: string }
       examples:
         page: { value: order.shipped }
+    Workspace:
+      name: workspace
+      in: query
+      description: Select this workspace, and notifications without one. At most 128 bytes.
+      schema: { type: string }
+      examples:
+        page: { value: acme }
 
     WebhookId:
       name: webhook-id
@@ -2055,6 +2135,54 @@ components:
       schema: { type: string, pattern: '^v1,\S+( v1,\S+)*$' }
 
   requestBodies:
+    Marks:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [ids]
+            additionalProperties: false
+            anyOf:
+              - required: [read]
+              - required: [archived]
+            properties:
+              ids:
+                type: array
+                minItems: 1
+                maxItems: 100
+                items: { $ref: '#/components/schemas/Id' }
+              read: { type: [boolean, 'null'] }
+              archived: { type: [boolean, 'null'] }
+          examples:
+            archived:
+              value: { ids: [1764000000018], archived: true }
+    Read:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            anyOf:
+              - required: [upTo]
+              - required: [workspace]
+              - required: [kinds]
+            properties:
+              upTo: { $ref: '#/components/schemas/Id' }
+              workspace:
+                description: Selects this workspace, and notifications without one. At most 128 bytes.
+                type: [string, 'null']
+                minLength: 1
+              kinds:
+                description: A final `*` makes a prefix.
+                type: [array, 'null']
+                minItems: 1
+                maxItems: 100
+                items: { type: string, minLength: 1 }
+          examples:
+            upTo:
+              value: { upTo: 1764000000018 }
     UpTo:
       required: true
       content:
@@ -2141,6 +2269,26 @@ components:
                 unread: 2
                 unseen: 2
                 next: null
+    InboxCounts:
+      description: Numbers of unread notifications, without zeros
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [unread, kinds, workspaces]
+            properties:
+              unread: { type: integer, description: The selected ones }
+              kinds:
+                description: The selected ones by kind
+                type: object
+                additionalProperties: { type: integer }
+              workspaces:
+                description: All by their own workspace, whatever the filter
+                type: object
+                additionalProperties: { type: integer }
+          examples:
+            page:
+              value: { unread: 1, kinds: { order.shipped: 1 }, workspaces: {} }
     Counts:
       description: The counts after the change
       content:
@@ -2480,7 +2628,7 @@ components:
         device:
           description: |
             Handle of the device's session. `token` stands for all clients with a token, also for
-            their HTTP requests.
+            their HTTP requests. `backend` has marked it as read for the user.
           type: string
         written:
           description: |
@@ -2604,6 +2752,10 @@ components:
         ephemeral:
           description: Deliver it to the connections that are open now, and do not store it.
           type: [boolean, 'null']
+        workspace:
+          description: A label by which inboxes filter and count. At most 128 bytes.
+          type: [string, 'null']
+          minLength: 1
         collapseKey:
           description: Replaces the user's unread notification of the same key. At most 64 bytes.
           type: [string, 'null']
@@ -2738,6 +2890,7 @@ components:
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
         collapseKey: { type: string }
+        workspace: { type: string }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }
@@ -2809,6 +2962,7 @@ components:
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
         collapseKey: { type: string }
+        workspace: { type: string }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }
@@ -2855,6 +3009,7 @@ components:
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         collapseKey: { type: string }
+        workspace: { type: string }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }

@@ -26,6 +26,7 @@ func on(pattern string, guard module.Guard, handlers ...fiber.Handler) route {
 
 func (r route) writing(slots func(module.Request) redisx.SlotRange) route { r.Slots = slots; return r }
 func (r route) goneIf(gone func(*fiber.Ctx, error) bool) route            { r.gone = gone; return r }
+func (r route) confirming() route                                         { r.Confirm = true; return r }
 func (r route) streaming() route                                          { r.stream = true; return r }
 
 func (r route) method() string { method, _, _ := strings.Cut(r.Pattern, " "); return method }

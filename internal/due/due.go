@@ -48,6 +48,9 @@ type Options struct {
 	// Turn returns this node's place among those that look at a shard; default: always 0.
 	Turn func(shard int) int
 
+	// SecondKey names a further zset of each shard, in the same slot, that Claim also takes from; optional.
+	SecondKey func(shard int) string
+
 	// Concurrent is the number of jobs that run at the same time. With 0, the jobs of one Redis server
 	// run one after another.
 	Concurrent int

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"strconv"
 	"sync"
 	"time"
 
@@ -74,8 +75,29 @@ func New(rdb redis.UniversalClient, key func(shard int) string, claim Claim, o O
 		for i, shard := range shards {
 			keys[i] = key(shard)
 		}
-		return peekScript.Run(ctx, rdb, keys).StringSlice()
+		if o.SecondKey == nil {
+			return peekScript.Run(ctx, rdb, keys).StringSlice()
+		}
+		for _, shard := range shards {
+			keys = append(keys, o.SecondKey(shard))
+		}
+		v, err := peekScript.Run(ctx, rdb, keys).StringSlice()
+		return combine(v), err
 	})
+}
+
+// combine turns the reply of peek.lua for two zsets of each shard into that for one.
+func combine(v []string) []string {
+	half := len(v) / 4 * 2
+	number := func(i int) float64 { n, _ := strconv.ParseFloat(v[i], 64); return n }
+	for i := 1; i < half; i += 2 {
+		first, second := number(i), number(i+half)
+		if first == 0 || second > 0 && number(i+half+1) < number(i+1) {
+			v[i+1] = v[i+half+1]
+		}
+		v[i] = strconv.Itoa(int(first + second))
+	}
+	return v[:len(v)-half]
 }
 
 func newRunner(clustered bool, claim Claim, o Options, read func(context.Context, []int) ([]string, error)) *Runner {

@@ -55,8 +55,8 @@ var registered []Spec // written only during initialization
 // Register adds a channel and returns its Spec with the defaults filled in. Call it only to initialize
 // a package-level variable. It panics if the name is invalid or taken.
 //
-// The fallbacks and receipts of such a channel are stored where a 0.2.0 node does not read them. A
-// scheduled notification is not: a 0.2.0 node crashes if it publishes one that names the channel.
+// The fallbacks and receipts of such a channel are stored where a 0.2.0 node does not read them, and
+// such a node does not publish a scheduled notification that names the channel.
 func Register(s Spec) Spec {
 	if !Valid(s.Name) || slices.Contains(Names(), s.Name) {
 		panic(fmt.Sprintf("via: the name %q is invalid or taken", s.Name))
