@@ -39,7 +39,11 @@ func forBackend(handle inboxHandler) fiber.Handler {
 
 // openInbox precedes every read of a page or of the counts, once the request is known to be valid.
 func (s *Server) openInbox(c *fiber.Ctx, r reader) error {
-	return s.readers.enter(c, r)
+	if err := s.readers.enter(c, r); err != nil {
+		return err
+	}
+	s.contact(s.ctx, r.userID)
+	return nil
 }
 
 // showCounts is GET /inbox/counts.
@@ -72,7 +76,6 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 	if err := s.openInbox(c, r); err != nil {
 		return err
 	}
-	s.contact(s.ctx, r.userID)
 	page, err := s.Broker.List(s.ctx, r.userID, q)
 	if !r.backend {
 		s.chargeRead(r.userID, page.Entries, page.Bytes)
