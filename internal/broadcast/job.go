@@ -212,30 +212,42 @@ func (j *job) noteEnd() {
 }
 
 // servePage gives each member of the stored page a copy. After a recall it only finds out who has one, and
-// makes sure that nobody else gets one.
-func (j *job) servePage(ctx context.Context) error {
+// makes sure that nobody else gets one. After an error the page has the members who are left.
+func (j *job) servePage(ctx context.Context) (err error) {
 	r, users := j.r, split(j.r.page)
-	sum, served := r.tally, make([]string, 0, len(users))
-	for some := range slices.Chunk(users, stepSize(&r.draft)) {
-		if j.lost.Load() {
-			return errLost
-		}
-		receipts, err := j.copy(ctx, some)
-		if err != nil {
-			return err
-		}
-		for i, receipt := range receipts {
-			if receipt.ID != 0 {
-				served = append(served, some[i])
-			}
-			if receipt.Repeated || !r.recalled {
-				sum.add(receipt)
-			}
+	for len(users) > 0 && err == nil {
+		some := users[:min(len(users), stepSize(&r.draft))]
+		if err = j.serve(ctx, some); err == nil {
+			users = users[len(some):]
 		}
 	}
-	r.tally, r.page, j.served, j.yields = sum, "", served, true
-	j.changes = append(j.changes, "page", "", "delivered", sum.delivered, "skipped", sum.skipped, "failed", sum.failed)
-	j.noteEnd()
+	if left := strings.Join(users, "\n"); left != r.page {
+		r.page, j.yields = left, true
+		j.changes = append(j.changes, "page", left, "delivered", r.delivered, "skipped", r.skipped, "failed", r.failed)
+	}
+	if err == nil {
+		j.noteEnd()
+	}
+	return err
+}
+
+// serve is one step of servePage.
+func (j *job) serve(ctx context.Context, users []string) error {
+	if j.lost.Load() {
+		return errLost
+	}
+	receipts, err := j.copy(ctx, users)
+	if err != nil {
+		return err
+	}
+	for i, receipt := range receipts {
+		if receipt.ID != 0 {
+			j.served = append(j.served, users[i])
+		}
+		if receipt.Repeated || !j.r.recalled {
+			j.r.add(receipt)
+		}
+	}
 	return nil
 }
 
