@@ -4,12 +4,11 @@
 
 local lastTTL, lastExpires = '0', false -- the notifications of a batch often have the same ttl
 
--- Appends a notification to the log KEYS[k]; ttl is a string. Returns its id and frame, and for undo the
--- id before it and the user's former state.
-local function append(k, tail, ttl)
+-- Appends a notification to the log KEYS[k]; ttl is a string, and former the fields last, seq and NO_RECORD
+-- of the user's state. Returns its id and frame, and for undo the id before it.
+local function append(k, tail, ttl, former)
   --#settings LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS
   local log, state = KEYS[k], KEYS[k + 1]
-  local former = redis.call('HMGET', state, 'last', 'seq')
   local known = former[1]
   local last, seq = known or '0', (former[2] or 0) + 1
   if not known then -- the state was lost: never reuse an id that the log still has
@@ -65,5 +64,5 @@ local function append(k, tail, ttl)
       pruneExpiring(log, expiring)
     end
   end
-  return id, frame, last, former
+  return id, frame, last
 end

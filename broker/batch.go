@@ -148,6 +148,7 @@ func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 // settle gives the requests of a call the errors that callers get, and reports what they have caused.
 func (s *shard) settle(c *call) {
 	for _, r := range c.requests {
+		s.b.reportDecisions(r, c.err == nil && r.err == nil)
 		if c.err != nil {
 			r.err = c.err
 		} else if r.err == nil && r.waits() && !r.admission.Denied() {

@@ -18,6 +18,7 @@ import (
 	"herald/internal/delayed"
 	"herald/internal/inbox"
 	"herald/internal/pubsub"
+	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/internal/tracing"
 )
@@ -70,6 +71,8 @@ type Broker struct {
 	keys      inbox.Keys   // static
 	boxes     *inbox.Boxes // static
 
+	preferences *recipients.Store // static
+
 	script *redisx.Script // static; publish.lua
 
 	shards *redisx.Shards[shard]
@@ -101,6 +104,7 @@ func New(rdb redis.UniversalClient, o Options) *Broker {
 	}
 	b := &Broker{rdb: rdb, o: o, fallbacks: Fallbacks(o.Keys), keys: inbox.Keys{Keyspace: o.Keys}}
 	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys})
+	b.preferences = recipients.NewStore(rdb, o.Keys, o.Budget)
 	b.shards = redisx.NewShards(rdb, b.newShard)
 	b.bus = b.newBus()
 	b.boxes = b.newBoxes()

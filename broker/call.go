@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/inbox"
+	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/internal/via"
 	"herald/notify"
@@ -25,7 +26,7 @@ type call struct {
 	// Written by encode; start.lua describes them.
 	keys, texts []string // the rows
 	marks       []byte
-	shape       [3]byte
+	shape       []byte
 	costs       []byte
 	admitKeys   []string
 	buffer      []byte // holds the texts that are made for this call
@@ -70,7 +71,7 @@ func (b *Broker) newCall() *call {
 	c := calls.Get().(*call)
 	*c = call{
 		b: b, requests: c.requests[:0], keys: c.keys[:0], texts: c.texts[:0], marks: c.marks[:0], costs: c.costs[:0],
-		admitKeys: c.admitKeys[:0], buffer: c.buffer[:0], args: c.args[:0],
+		admitKeys: c.admitKeys[:0], buffer: c.buffer[:0], args: c.args[:0], shape: c.shape[:0],
 	}
 	return c
 }
@@ -81,14 +82,25 @@ func (c *call) encode(sharded bool) {
 	if sharded {
 		userKeys = max(userKeys, keyPresence)
 	}
+	var rows recipients.Rows
 	for _, r := range c.requests {
 		for i := range r.drafts {
+			rows.Fit(&r.drafts[i])
 			c.addKeys(r, i, userKeys, args)
 			c.addTexts(r, i, args)
 		}
 	}
-	c.shape = [3]byte{byte(len(c.keys) / max(1, len(c.marks)/4)), byte(args)}
+	c.shape = append(c.shape[:0], byte(len(c.keys)/max(1, len(c.marks)/4)), byte(args), 0, 0, byte(rows.Width))
 	c.keys = append(c.keys, c.admitKeys...)
+	catalogue := c.b.preferences.Catalogue()
+	for _, r := range c.requests {
+		for i := range r.drafts {
+			c.shape = rows.Append(c.shape, catalogue, &r.drafts[i])
+		}
+	}
+	if rows.OptIns {
+		c.shape[3] = 1
+	}
 }
 
 // mark writes the marks and costs, and returns the last columns that a notification needs.
@@ -202,7 +214,9 @@ func (c *call) addKeys(r *request, i, userKeys, args int) {
 	for _, key := range userColumns[1:userKeys] {
 		c.keys = append(c.keys, key(c.b.keys, d.UserID))
 	}
-	if c.fallbacks && c.b.shards.Only() != nil {
+	if c.b.shards.Only() == nil {
+		c.keys = append(c.keys, c.b.preferences.Keys.Record(d.UserID))
+	} else if c.fallbacks {
 		list, due := log, log
 		if planned(d) {
 			list, due = c.b.fallbacks.In(via.Lane(d.Fallback.Via)).Of(context.Background(), c.b.rdb, d.UserID, d.Fallback.After)
@@ -278,7 +292,7 @@ func (c *call) command(ctx context.Context, deadline int64, sharded, whole bool)
 	if c.copies {
 		c.shape[2] += 4
 	}
-	c.numbers, c.heads = [...]int64{int64(len(c.keys)), deadline}, [...]string{view(c.marks), view(c.shape[:]), view(c.costs)}
+	c.numbers, c.heads = [...]int64{int64(len(c.keys)), deadline}, [...]string{view(c.marks), view(c.shape), view(c.costs)}
 	if script := c.b.script; whole {
 		c.args = append(c.args[:0], "eval", &script.Text, &c.numbers[0])
 	} else {

@@ -22,6 +22,8 @@ type Receipt struct {
 	// Err is why a notification was not published though others of its request were; the other
 	// fields are zero then. It happens on a Redis Cluster, and with PublishTickets.
 	Err error
+
+	quiet bool // it was stored in quiet hours; only until reportDecisions
 }
 
 // Idempotency makes a publish happen once. The zero value means that each call

@@ -110,7 +110,7 @@ func readReceipt(outcome, number string) (Receipt, error) {
 		return Receipt{Skip: notify.Skip(-n)}, nil
 	}
 	id, err := strconv.ParseInt(outcome, 10, 64)
-	return Receipt{ID: notify.ID(id), Nodes: n}, err
+	return Receipt{ID: notify.ID(id), Nodes: n, quiet: number == quietly}, err
 }
 
 // readAdmissions reads the clock, and for each key of admit how many requests could pass, the wait of the

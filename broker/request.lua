@@ -6,7 +6,7 @@
 --
 --   <outcome> <number> … <online>   a pair for each notification, and a '1' or '0' for each user. An outcome
 --                                   is the new id, or 0 for EPHEMERAL, with the number of subscriptions that
---                                   Redis announced it to, or UNANNOUNCED; or SKIPPED with the reason
+--                                   Redis announced it to, UNANNOUNCED or QUIETLY; or SKIPPED with the reason
 --   REPLAY <word> <the first line>  the record exists, or the copy was made before
 --   MISMATCH                        the record belongs to another request
 --   LEFT_OUT                        there is no ticket, or a copy's condition is missing
@@ -39,7 +39,7 @@ local function publish(first, count, role, kind, here)
   local outcome, number, online, last
   if count == 1 then
     local frame
-    outcome, frame, last = store(k, a, kind, ARGV[a + 1])
+    kind, outcome, frame, last = store(k, a, kind, ARGV[a + 1])
     number, online = announce(k, a, kind, here, outcome, frame, last)
     if shorten and last then
       pcall(shorten, k)

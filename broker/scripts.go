@@ -9,6 +9,7 @@ import (
 
 	"herald/internal/failpoint"
 	"herald/internal/inbox"
+	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/notify"
 )
@@ -16,7 +17,7 @@ import (
 //go:embed *.lua
 var luaFiles embed.FS
 
-var lua = &redisx.Lua{Name: "broker", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: settings(Options{}, false)}
+var lua = &redisx.Lua{Name: "broker", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua, recipients.Lua}, Defaults: settings(Options{}, false)}
 
 var publishScript = lua.Script("publish", "publish.lua")
 
@@ -31,9 +32,11 @@ func (b *Broker) loadScript() {
 
 func settings(o Options, clustered bool) redisx.Settings {
 	s := o.forInbox().Settings()
+	maps.Copy(s, recipients.Lua.Defaults)
 	maps.Copy(s, redisx.Settings{
 		"RECORD": roleRecord, "TICKET": roleTicket, "COPY": roleCopy, "FOLLOWS": roleFollows,
-		"STORE": kindStore, "QUIET": kindQuiet, "EPHEMERAL": kindEphemeral, "SKIP": kindSkip,
+		"STORE": kindStore, "QUIET": kindQuiet, "EPHEMERAL": kindEphemeral, "SKIP": kindSkip, "MUTED": kindMuted, "HUSHED": kindHushed,
+		"SKIP_MUTED": strconv.Itoa(int(notify.SkipMuted)), "SKIP_QUIET": strconv.Itoa(int(notify.SkipQuiet)), "QUIETLY": quietly,
 		"REPLAY": verdictReplay, "MISMATCH": verdictMismatch, "LEFT_OUT": verdictLeftOut, "DENIED": verdictDenied, "FAILED": verdictFailed,
 		"SKIPPED": outcomeSkipped, "UNASKED": unasked, "UNANNOUNCED": unannounced, "EPHEMERAL_HEAD": notify.EphemeralHead,
 		"RECORD_LIFE":   strconv.FormatInt(cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL).Milliseconds(), 10),
@@ -56,12 +59,14 @@ const (
 	roleCommit
 )
 
-// Kinds of notifications in a call. Those up to kindQuiet are stored.
+// Kinds of notifications in a call. Those up to kindQuiet are stored, and those from kindSkip on are skipped.
 const (
 	kindStore = iota
 	kindQuiet
 	kindEphemeral
 	kindSkip
+	kindMuted
+	kindHushed
 )
 
 // First words of a request's line in the script's reply, unless it was published now.
@@ -76,5 +81,6 @@ const (
 const (
 	outcomeSkipped = "skipped" // instead of an id; idempotency records have it too
 	unannounced    = "-1"      // instead of the number of subscriptions; likewise
+	quietly        = "00"      // likewise, in quiet hours; releases read it as 0
 	unasked        = "unasked" // instead of admit's answer
 )

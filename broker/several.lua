@@ -10,8 +10,8 @@ local function publishSeveral(first, count, k0, a0)
     for i = 0, count - 1 do
       local k, a = k0 + keysEach * i, a0 + argsEach * i
       tail = ARGV[a + 1] ~= '' and ARGV[a + 1] or tail
-      local outcome, frame, last, former, ttl = store(k, a, string.byte(marks, 4 * (first + i) - 2), tail)
-      results[2 * i + 1], results[2 * i + 2], frames[i + 1] = outcome, '', frame or false
+      local kind, outcome, frame, last, former, ttl = store(k, a, string.byte(marks, 4 * (first + i) - 2), tail)
+      results[2 * i + 1], results[2 * i + 2], frames[i + 1] = outcome, kind, frame or false -- the number replaces the kind
       if former then
         appended[#appended + 1] = { k, outcome, last, former, ttl }
       end
@@ -24,7 +24,7 @@ local function publishSeveral(first, count, k0, a0)
     error(failure, 0)
   end
   for i = 0, count - 1 do
-    local kind, _, here = string.byte(marks, 4 * (first + i) - 2, 4 * (first + i))
+    local kind, here = results[2 * i + 2], string.byte(marks, 4 * (first + i))
     results[2 * i + 2], online[i + 1] = announce(k0 + keysEach * i, a0 + argsEach * i, kind, here, results[2 * i + 1], frames[i + 1], appended[1])
   end
   for _, one in ipairs(shorten and appended or {}) do

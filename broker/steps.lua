@@ -16,13 +16,19 @@ if collapses then
   collapse, shorten = replaceOlder, trimLog
 end
 
--- Stores a notification and plans its fallback; an error leaves nothing of it. Returns its outcome, the
--- frame to announce, if any, and if it was appended the last three arguments of undo.
+-- Stores a notification and plans its fallback; an error leaves nothing of it. Returns its kind after the
+-- user's preferences, its outcome, the frame to announce, if any, and if it was appended the last three
+-- arguments of undo.
 local function store(k, a, kind, tail)
-  --#settings STORE EPHEMERAL SKIP
-  if kind == SKIP then
+  --#settings STORE EPHEMERAL SKIP NO_RECORD
+  local former = kind < SKIP and redis.call('HMGET', KEYS[k + 1], 'last', 'seq', NO_RECORD)
+  if former and (not former[3] or optIns > 0) then
+    --#include preferences.lua
+    kind = prefer(k, a, kind, former)
+  end
+  if kind >= SKIP then
     --#settings SKIPPED
-    return SKIPPED
+    return kind, SKIPPED
   elseif kind == EPHEMERAL then
     --#settings EPHEMERAL_HEAD
     -- A replica rejects this write, which changes nothing. It would accept a PUBLISH, and announce it to
@@ -31,17 +37,17 @@ local function store(k, a, kind, tail)
     if type(written) == 'table' and string.find(written.err, 'READONLY', 1, true) then
       error(written.err, 0)
     end
-    return '0', EPHEMERAL_HEAD .. ts .. ',' .. tail
+    return kind, '0', EPHEMERAL_HEAD .. ts .. ',' .. tail
   end
   local ttl = argsEach > 3 and ARGV[a + 3] or '0'
-  local id, frame, last, former = append(k, tail, ttl)
+  local id, frame, last = append(k, tail, ttl, former)
   local refused = planFallback and ARGV[a + 4] ~= '' and planFallback(k, ARGV[a], ARGV[a + 4], id)
   if refused then
     --#include undo.lua
     undo(k, id, last, former, ttl)
     error(refused, 0)
   end
-  return id, kind == STORE and frame, last, former, ttl
+  return kind, id, kind == STORE and frame, last, former, ttl
 end
 
 local heard, heardText -- the last number of subscriptions, which is often the next one too
@@ -62,7 +68,11 @@ local function announce(k, a, kind, here, outcome, frame, stored)
     n = sharded and frame and announceHere(SHARDED_PREFIX .. user .. SHARDED_SUFFIX, frame, KEYS[k + 3], ts)
   end
   if not frame then
-    return kind == SKIP and argsEach > 3 and ARGV[a + 3] or '0', online
+    --#settings MUTED SKIP_MUTED SKIP_QUIET QUIETLY
+    if kind == SKIP then
+      return argsEach > 3 and ARGV[a + 3] or '0', online
+    end
+    return kind == QUIET and QUIETLY or kind == MUTED and SKIP_MUTED or SKIP_QUIET, online
   end
   n = n or redis.pcall('PUBLISH', CHANNEL_PREFIX .. user .. CHANNEL_SUFFIX, frame)
   if n ~= heard then

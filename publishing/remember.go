@@ -32,7 +32,8 @@ func (p *Publisher) rememberFailure(client string, r *Request, err error) {
 	}
 }
 
-// rememberUnwanted notes what recipients did not want, or not at this hour.
+// rememberUnwanted notes what recipients did not want, or not at this hour, by HERALD_RECIPIENTS_URL.
+// The broker notes what stored preferences decide.
 func (p *Publisher) rememberUnwanted(drafts []notify.Draft, receipts []Receipt) {
 	if p.Recipients == nil {
 		return
@@ -40,6 +41,7 @@ func (p *Publisher) rememberUnwanted(drafts []notify.Draft, receipts []Receipt) 
 	for i, r := range receipts {
 		d := &drafts[i]
 		switch {
+		case r.Skip != d.Skip:
 		case r.Skip != 0:
 			p.History.Add(history.Event{What: history.Skipped, UserID: d.UserID, Why: r.Skip.String(), Kind: d.Kind})
 		case r.FailedOpen:

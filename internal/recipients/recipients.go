@@ -1,6 +1,7 @@
 // Package recipients applies the recipients' preferences to notifications: muted kinds are
-// skipped, and in quiet hours nothing is announced. A Lookup gets the preferences from the
-// backend. If the backend fails or is too slow, a notification is delivered anyway: it fails open.
+// skipped, and in quiet hours nothing is announced. There are two sources. A Store keeps
+// preferences in Redis, where the publish script obeys them. A Directory gets them from the
+// backend; if that fails or is too slow, a notification is delivered anyway: it fails open.
 package recipients
 
 import (

@@ -1,0 +1,138 @@
+package recipients
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/notify"
+)
+
+// Inbox is the channel that stands for the notification itself. Without it nothing is stored, so no
+// fallback follows either.
+const Inbox = "inbox"
+
+// Document is a user's stored preferences. The zero value has none.
+type Document struct {
+	Preferences
+	Channels map[string]Switches `json:"channels,omitempty"` // by pattern
+}
+
+// Switches turns channels on or off, by name. It has no opinion on the others.
+type Switches map[string]bool
+
+// Empty reports whether the user has no preferences.
+func (d *Document) Empty() bool {
+	return len(d.Muted) == 0 && len(d.Channels) == 0 && d.QuietHours == nil
+}
+
+// TurnOff turns a channel off for all kinds, including those for which a narrower pattern had turned it on.
+func (d *Document) TurnOff(channel string) {
+	for pattern := range d.Channels {
+		d.unset(pattern, channel)
+	}
+	d.set(everyKind, channel, false)
+}
+
+func (d *Document) set(pattern, channel string, on bool) {
+	if d.Channels == nil {
+		d.Channels = map[string]Switches{}
+	}
+	if d.Channels[pattern] == nil {
+		d.Channels[pattern] = Switches{}
+	}
+	d.Channels[pattern][channel] = on
+}
+
+func (d *Document) unset(pattern, channel string) {
+	delete(d.Channels[pattern], channel)
+	if len(d.Channels[pattern]) == 0 {
+		delete(d.Channels, pattern)
+	}
+}
+
+const everyKind = "*"
+
+// rank returns how closely a pattern matches a kind: 0 if it does not, more for a longer prefix, and most
+// for the kind's own name.
+func rank(pattern, kind string) int {
+	prefix, open := strings.CutSuffix(pattern, "*")
+	switch {
+	case open && strings.HasPrefix(kind, prefix):
+		return len(prefix) + 1
+	case !open && pattern == kind:
+		return len(kind) + 2
+	}
+	return 0
+}
+
+// switchOf returns what the closest pattern that names a channel says about it. ok is false if none does.
+func switchOf(patterns map[string]Switches, kind, channel string) (on, ok bool) {
+	best := 0
+	for pattern, switches := range patterns {
+		if r := rank(pattern, kind); r > best {
+			if value, named := switches[channel]; named {
+				best, on = r, value
+			}
+		}
+	}
+	return on, best > 0
+}
+
+// Choice is what a user wants at one moment: the document, over the catalogue's defaults.
+type Choice struct {
+	Document
+	catalogue *Catalogue
+	now       time.Time // by Redis's clock, as in the publish script
+}
+
+// Allows reports whether the user wants a kind on a channel. For Inbox it also applies Muted and the
+// catalogue's locks.
+func (c *Choice) Allows(kind, channel string) bool {
+	if channel == Inbox {
+		if c.catalogue.locks(kind) {
+			return true
+		}
+		if c.mutes(kind) {
+			return false
+		}
+	}
+	if on, ok := switchOf(c.Channels, kind, channel); ok {
+		return on
+	}
+	return !c.catalogue.offByDefault(kind, channel)
+}
+
+// Mark sets Skip or Quiet of a draft as the publish script would (obey.lua).
+func (c *Choice) Mark(d *notify.Draft) {
+	switch {
+	case d.Skip != 0 || d.Ephemeral && d.Quiet:
+	case !c.Allows(d.Kind, Inbox):
+		d.Skip = notify.SkipMuted
+	case d.Urgency == notify.UrgencyHigh || !c.QuietAt(c.now):
+	case d.Ephemeral:
+		d.Skip = notify.SkipQuiet
+	default:
+		d.Quiet = true
+	}
+}
+
+// inboxPatterns returns patterns of which the closest match alone decides about the inbox.
+func (d *Document) inboxPatterns() map[string]bool {
+	patterns := map[string]bool{}
+	for pattern, switches := range d.Channels {
+		if on, ok := switches[Inbox]; ok {
+			patterns[pattern] = on
+		}
+	}
+	maps.DeleteFunc(patterns, func(pattern string, _ bool) bool { // muted wins over all that it covers
+		return slices.ContainsFunc(d.Muted, func(muted string) bool {
+			return strings.HasSuffix(muted, "*") && rank(muted, strings.TrimSuffix(pattern, "*")) > 0
+		})
+	})
+	for _, muted := range d.Muted {
+		patterns[muted] = false
+	}
+	return patterns
+}

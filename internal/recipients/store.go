@@ -1,0 +1,237 @@
+package recipients
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/history"
+	"herald/internal/inbox"
+	"herald/internal/pubsub"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// Store keeps users' preferences in Redis, where the publish script obeys them. It is safe for concurrent
+// use. Its methods fail with redisx.ErrUnavailable, unless they say otherwise.
+type Store struct {
+	// Static after construction.
+	Keys   Keys
+	rdb    redis.UniversalClient
+	budget time.Duration
+
+	// History remembers what preferences have kept from users. It may be set before the first publish.
+	History *history.Log
+
+	catalogue                          atomic.Pointer[Catalogue]
+	muted, quiet, skippedQuiet, wanted atomic.Uint64
+}
+
+// NewStore returns a Store without a catalogue. budget limits each round trip. rdb must not retry.
+func NewStore(rdb redis.UniversalClient, keys redisx.Keyspace, budget time.Duration) *Store {
+	return &Store{Keys: Keys{keys}, rdb: rdb, budget: budget}
+}
+
+// Catalogue returns the operator's kinds; nil if there are none.
+func (s *Store) Catalogue() *Catalogue { return s.catalogue.Load() }
+
+// SetCatalogue replaces the catalogue for all later publishes of this node.
+func (s *Store) SetCatalogue(c *Catalogue) { s.catalogue.Store(c) }
+
+func (s *Store) read(ctx context.Context, userID string) (record string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	return recordIn(s.rdb.Get(ctx, s.Keys.Record(userID)))
+}
+
+func recordIn(reply *redis.StringCmd) (string, error) {
+	if err := reply.Err(); err != nil && !errors.Is(err, redis.Nil) {
+		return "", redisx.Unavailable("read preferences", err)
+	}
+	return reply.Val(), nil
+}
+
+// Get returns a user's document. It renews the record if that is old, or the rules of its time zone have
+// changed.
+func (s *Store) Get(ctx context.Context, userID string) (Document, error) {
+	record, err := s.read(ctx, userID)
+	if err != nil {
+		return Document{}, err
+	}
+	d, err := documentOf(record)
+	if renewed := d.record(time.Now()); err == nil && renewed != record && d.QuietHours.usable() {
+		_, _, _ = s.swap(ctx, userID, record, renewed, "") // the old one works too, and a newer one must stay
+	}
+	return d, err
+}
+
+// updatePatience is for how many budgets Update competes with other changes of the same document.
+const updatePatience = 20
+
+// Update changes a user's document, tells the user's connections, and returns the result. If another change
+// comes in between, it calls change again with the newer document, so neither is lost. An error of change is
+// returned as it is, and nothing is stored.
+func (s *Store) Update(ctx context.Context, userID string, change func(*Document) error) (Document, error) {
+	ctx, cancel := context.WithTimeout(ctx, updatePatience*s.budget)
+	defer cancel()
+	record, err := s.read(ctx, userID)
+	for pause := time.Millisecond; err == nil; pause = min(2*pause, 64*time.Millisecond) {
+		d, _ := documentOf(record) // a damaged one is replaced
+		if err := change(&d); err != nil {
+			return Document{}, err
+		}
+		var done bool
+		if record, done, err = s.swap(ctx, userID, record, d.record(time.Now()), d.frame()); done {
+			return d, nil
+		}
+		if err == nil && pause > time.Millisecond { // there are several others, which must not all retry at once
+			time.Sleep(rand.N(pause))
+			record, err = s.read(ctx, userID)
+		}
+	}
+	return Document{}, err
+}
+
+// TurnOff turns a channel off for all of a user's kinds, as a link to unsubscribe does.
+func (s *Store) TurnOff(ctx context.Context, userID, channel string) error {
+	_, err := s.Update(ctx, userID, func(d *Document) error { d.TurnOff(channel); return nil })
+	return err
+}
+
+// frame returns what tells connections of the document.
+func (d *Document) frame() string {
+	if d.Empty() {
+		return `{"type":"preferences"}`
+	}
+	return `{"type":"preferences",` + string(d.json()[1:])
+}
+
+// swap replaces the record old, and announces a frame unless it is "". If another record is there, it
+// returns that.
+func (s *Store) swap(ctx context.Context, userID, old, record, frame string) (current string, done bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	call := s.write(userID, record, frame)
+	reply, err := writeScript.Run(ctx, s.rdb, call.Keys, append(call.Args, old)...).Result()
+	if err != nil {
+		return "", false, redisx.Unavailable("store preferences", err)
+	}
+	current, changed := reply.(string)
+	return current, !changed, nil
+}
+
+// write returns a call of write.lua that replaces any record. The frame takes the channel of marks, whose
+// frames all releases pass on unchanged.
+func (s *Store) write(userID, record, frame string) redisx.Call {
+	user := redisx.Escape(userID)
+	if frame != "" {
+		frame = user + " " + frame
+	}
+	return redisx.Call{
+		Keys: []string{s.Keys.Record(userID), inbox.Keys{Keyspace: s.Keys.Keyspace}.State(userID)},
+		Args: []any{record, pubsub.NamesOf(s.Keys.Keyspace).Head + pubsub.ToldMark + user + pubsub.ChannelSuffix, frame},
+	}
+}
+
+// PutEach replaces the documents of many users in one round trip for each server, and tells their
+// connections. The documents must come from ParseDocument or ReadEach. Each user has an own error.
+func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Document) []error {
+	calls, errs, now := make([]redisx.Call, len(userIDs)), make([]error, len(userIDs)), time.Now()
+	for i, userID := range userIDs {
+		calls[i] = s.write(userID, documents[i].record(now), documents[i].frame())
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	for i, reply := range redisx.RunEach(ctx, s.rdb, writeScript.Script, calls) {
+		if err := reply.Err(); err != nil {
+			errs[i] = redisx.Unavailable("store preferences", err)
+		}
+	}
+	return errs
+}
+
+// ReadEach returns what many users want now, in one round trip for each server. Each user has an own error.
+func (s *Store) ReadEach(ctx context.Context, userIDs []string) ([]Choice, []error) {
+	keys, choices, errs := make([]string, len(userIDs)), make([]Choice, len(userIDs)), make([]error, len(userIDs))
+	for i, userID := range userIDs {
+		keys[i] = s.Keys.Record(userID)
+	}
+	catalogue := s.Catalogue()
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
+		p, replies := s.rdb.Pipeline(), make([]*redis.StringCmd, len(indexes))
+		for n, i := range indexes {
+			replies[n] = p.Get(ctx, keys[i])
+		}
+		clock := timeScript.Eval(ctx, p, []string{keys[indexes[0]]})
+		_, _ = p.Exec(ctx) // each command has its own error
+		now := time.Now()
+		if seconds, err := clock.Int64(); err == nil {
+			now = time.Unix(seconds, 0)
+		}
+		for n, i := range indexes {
+			record, err := recordIn(replies[n])
+			d, damaged := documentOf(record)
+			choices[i], errs[i] = Choice{d, catalogue, now}, cmp.Or(err, damaged)
+		}
+	})
+	return choices, errs
+}
+
+// Mark sets Skip and Quiet of drafts that do not pass through the publish script, as that would, and counts
+// them. It takes one round trip for each server. A draft with an error is unchanged.
+func (s *Store) Mark(ctx context.Context, drafts []notify.Draft) []error {
+	userIDs := make([]string, len(drafts))
+	for i := range drafts {
+		userIDs[i] = drafts[i].UserID
+	}
+	choices, errs := s.ReadEach(ctx, userIDs)
+	for i, before := range drafts {
+		if d := &drafts[i]; errs[i] == nil {
+			choices[i].Mark(d)
+			s.Decided(&before, 0, d.Skip, d.Quiet)
+		}
+	}
+	return errs
+}
+
+// Erase removes a user's preferences.
+func (s *Store) Erase(ctx context.Context, userID string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	if err := s.rdb.Unlink(ctx, s.Keys.Record(userID)).Err(); err != nil {
+		return redisx.Unavailable("erase preferences", err)
+	}
+	return nil
+}
+
+// Decided counts and remembers what stored preferences have made of a draft, whose id is 0 unless it was
+// stored. It leaves out what the draft's own Skip and Quiet say: whoever set those has reported them.
+func (s *Store) Decided(d *notify.Draft, id notify.ID, skip notify.Skip, quiet bool) {
+	switch {
+	case skip != d.Skip:
+		if skip == notify.SkipMuted {
+			s.muted.Add(1)
+		} else {
+			s.skippedQuiet.Add(1)
+		}
+		s.History.Add(history.Event{What: history.Skipped, UserID: d.UserID, Why: skip.String(), Kind: d.Kind})
+	case skip != 0 || d.Quiet:
+	case quiet:
+		s.quiet.Add(1)
+		s.History.Add(history.Event{What: history.Quiet, UserID: d.UserID, ID: id})
+	default:
+		s.wanted.Add(1)
+	}
+}
+
+// Stats returns the counters of Decided.
+func (s *Store) Stats() Stats {
+	return Stats{Muted: s.muted.Load(), Quiet: s.quiet.Load(), SkippedQuiet: s.skippedQuiet.Load(), Wanted: s.wanted.Load()}
+}
