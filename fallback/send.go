@@ -28,6 +28,7 @@ type retry struct {
 
 // reach sends what a user needs, and returns what is to be sent later.
 func (f *Fallback) reach(ctx context.Context, e delayed.Entry, c check, need needs) (later []retry) {
+	later = f.obey(ctx, e, c, &need)
 	var queued, direct []*channel
 	for _, ch := range need.channels {
 		switch {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/fetch"
 	"herald/internal/input"
 	"herald/internal/module"
@@ -19,11 +18,15 @@ type recipientSettings struct {
 	RecipientsToken   string        `secret:"" placeholder:"TEXT" help:"Bearer token for that URL."`
 	RecipientsTTL     time.Duration `name:"recipients-ttl" default:"60s" help:"How long preferences are cached."`
 	RecipientsTimeout time.Duration `default:"500ms" help:"Timeout of one lookup, after which the notification is delivered anyway."`
+	KindsFile         string        `placeholder:"PATH" help:"JSON file with the labels, defaults and locks of the kinds in users' preferences. Reloaded on change."`
+
+	kinds *recipients.Catalogue
 }
 
 // Checks implements Checker.
 func (s *recipientSettings) Checks(*Config) []config.Check {
 	return []config.Check{
+		config.IfSet("HERALD_KINDS_FILE", s.KindsFile, s.loadKinds),
 		config.IfSet("HERALD_RECIPIENTS_URL", s.RecipientsURL, recipientsURL),
 		config.That("HERALD_RECIPIENTS_TTL", func() error { return config.AtLeast(s.RecipientsTTL, time.Second) }),
 		config.That("HERALD_RECIPIENTS_TIMEOUT", func() error { return config.AtLeast(s.RecipientsTimeout, time.Millisecond) }),
@@ -39,9 +42,14 @@ func recipientsURL(s string) error {
 
 // Module implements Feature.
 func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
-	if s.RecipientsURL == "" {
-		return module.Module{}, nil
+	if s.RecipientsURL != "" {
+		g.add(s.fetchedPreferences(g))
 	}
+	return s.storedPreferences(g), nil
+}
+
+// fetchedPreferences sets g.directory.
+func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 	longest := recipients.LongestRequest(s.RecipientsTimeout)
 	client := fetch.New(fetch.Options{Token: s.RecipientsToken, Timeout: longest})
 	known := cache.New(g.commands, "recipients", cacheOptions(g, cache.Options[recipients.Preferences]{
@@ -59,13 +67,11 @@ func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 		}
 		return g.directory.Read(userID, input.Text(body))
 	}, recipients.Options{Cache: preferencesCache{known}, Timeout: s.RecipientsTimeout, Log: g.log})
-	m := features.Recipients(g.directory)
-	m.Erase = func(ctx context.Context, userID string) error {
+	return module.Module{Erase: func(ctx context.Context, userID string) error {
 		ctx, cancel := context.WithTimeout(ctx, g.budget)
 		defer cancel()
 		return g.directory.Forget(ctx, userID)
-	}
-	return m, nil
+	}}
 }
 
 // recipientsQueue is the longest that a lookup waits for its turn at a backend that responds.

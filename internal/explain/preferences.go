@@ -1,7 +1,10 @@
 package explain
 
 import (
+	"context"
+
 	"herald/internal/history"
+	"herald/internal/recipients"
 	"herald/notify"
 )
 
@@ -14,4 +17,13 @@ func (f facts) failedOpen(id notify.ID) string {
 		}
 	}
 	return ""
+}
+
+// storedPreferences returns a user's document; nil if it is empty or cannot be read.
+func (e *Explainer) storedPreferences(ctx context.Context, userID string) *recipients.Document {
+	d, err := e.Broker.Preferences().Get(ctx, userID)
+	if err != nil || d.Empty() {
+		return nil
+	}
+	return &d
 }

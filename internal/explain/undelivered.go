@@ -136,7 +136,13 @@ func (e *Explainer) quiet(ctx context.Context, f facts, a Answer) bool {
 			return true
 		}
 	}
-	if e.Preferences == nil || a.At.After(f.since()) {
+	if a.At.After(f.since()) {
+		return false
+	}
+	if d := e.storedPreferences(ctx, f.userID); d != nil && d.QuietAt(a.At) {
+		return true
+	}
+	if e.Preferences == nil {
 		return false
 	}
 	p, err := e.Preferences(ctx, f.userID)
@@ -193,14 +199,18 @@ func (f facts) lastEnding() (best history.Event, ok bool) {
 func (f facts) fallback(id notify.ID) string {
 	for _, e := range f.events() {
 		if e.What == history.Fallback && e.ID == id {
-			return fmt.Sprintf("At %s %s.", clock(e.At), fallbackText(e.Why))
+			return fmt.Sprintf("At %s %s.", clock(e.At), fallbackText(e))
 		}
 	}
 	return ""
 }
 
-// fallbackText describes the outcome that a history.Event.Why names.
-func fallbackText(why string) string {
+// fallbackText describes the outcome that an event of history.Fallback names.
+func fallbackText(e history.Event) string {
+	why := e.Why
+	if why == history.Unwanted {
+		return "nothing was sent via " + e.Ref + ", because of the user's preferences"
+	}
 	for _, s := range via.All() {
 		for _, r := range []via.Report{s.Sent, s.Refused} {
 			if r.Label == why {

@@ -26,9 +26,10 @@ type User struct {
 	ReadUpTo notify.ID `json:"readUpTo"`
 	Devices  []Device  `json:"devices"` // that have acknowledged notifications
 
-	Sessions    *int                    `json:"sessions,omitempty"` // live ones; absent if another program keeps them
-	Browsers    *int                    `json:"browsers,omitempty"` // that take push messages
-	Preferences *recipients.Preferences `json:"preferences,omitempty"`
+	Sessions    *int                    `json:"sessions,omitempty"`    // live ones; absent if another program keeps them
+	Browsers    *int                    `json:"browsers,omitempty"`    // that take push messages
+	Preferences *recipients.Preferences `json:"preferences,omitempty"` // of HERALD_RECIPIENTS_URL
+	Stored      *recipients.Document    `json:"storedPreferences,omitempty"`
 
 	Scheduled     []Later  `json:"scheduled"`       // the next ones
 	Notifications []Answer `json:"notifications"`   // the newest first, also those that were refused
@@ -68,6 +69,9 @@ func (e *Explainer) User(ctx context.Context, userID string) User {
 		u.Problem = cause(err).Error()
 	}
 	u.Sessions, u.Browsers = count(ctx, e.Sessions, userID), count(ctx, e.Browsers, userID)
+	if u.Problem == "" {
+		u.Stored = e.storedPreferences(ctx, userID)
+	}
 	if e.Preferences != nil {
 		if p, err := e.Preferences(ctx, userID); err == nil {
 			u.Preferences = &p
@@ -187,7 +191,7 @@ func (u *User) sum(f facts) {
 		}
 	}
 	has := func(n *int) bool { return n != nil && *n > 0 }
-	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers)
+	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || u.Stored != nil
 	switch {
 	case u.Problem != "":
 		u.Text = "Redis does not answer, so users get nothing new: " + u.Problem + "."

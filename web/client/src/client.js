@@ -483,6 +483,7 @@ export class Client extends Emitter {
     else if (frame.type === 'gap') this.#missed(frame);
     else if (frame.type === 'read') this.#confirmed(frame);
     else {
+      if (frame.type === 'preferences') this.emit('preferences', frame);
       this.#revisions.take(frame);
       this.#counts.take(frame);
       this.emit('frame', frame.type === 'state' ? this.#marks.marked(frame) : frame);

@@ -99,6 +99,16 @@
  */
 
 /**
+ * All of a user's stored preferences. A pattern is a kind, or a prefix followed by `*`.
+ *
+ * @typedef {object} Preferences
+ * @property {'preferences'} type
+ * @property {string[]} [muted] patterns
+ * @property {Record<string, Record<string, boolean>>} [channels] on or off, by pattern and channel
+ * @property {{from: string, to: string, timezone?: string}} [quietHours]
+ */
+
+/**
  * The events, and what their listeners get.
  *
  * @template [Message=any]
@@ -107,6 +117,7 @@
  * @property {Notification<Message>} notification a notification, each once and in order
  * @property {Gap<Message>} gap the gateway no longer has some notifications
  * @property {Read} read one of the user's devices marked as read
+ * @property {Preferences} preferences the user's stored preferences changed
  * @property {number} unread the number of unread notifications changed
  * @property {number} unseen how many of them came after the last look at the inbox: it changed
  * @property {StateChange} state the connection changed

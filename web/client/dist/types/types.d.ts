@@ -173,6 +173,22 @@ export type StateChange = {
      */
     returns?: boolean;
 };
+export type Preferences = {
+    type: 'preferences';
+    /**
+     * patterns
+     */
+    muted?: string[];
+    /**
+     * on or off, by pattern and channel
+     */
+    channels?: Record<string, Record<string, boolean>>;
+    quietHours?: {
+        from: string;
+        to: string;
+        timezone?: string;
+    };
+};
 export type Events<Message = any> = {
     /**
      * connected, for the first time or again
@@ -190,6 +206,10 @@ export type Events<Message = any> = {
      * one of the user's devices marked as read
      */
     read: Read;
+    /**
+     * the user's stored preferences changed
+     */
+    preferences: Preferences;
     /**
      * the number of unread notifications changed
      */
@@ -403,6 +423,15 @@ export type Options = {
  * @property {boolean} [returns] with `closed`: it tries again when the page is shown
  */
 /**
+ * All of a user's stored preferences. A pattern is a kind, or a prefix followed by `*`.
+ *
+ * @typedef {object} Preferences
+ * @property {'preferences'} type
+ * @property {string[]} [muted] patterns
+ * @property {Record<string, Record<string, boolean>>} [channels] on or off, by pattern and channel
+ * @property {{from: string, to: string, timezone?: string}} [quietHours]
+ */
+/**
  * The events, and what their listeners get.
  *
  * @template [Message=any]
@@ -411,6 +440,7 @@ export type Options = {
  * @property {Notification<Message>} notification a notification, each once and in order
  * @property {Gap<Message>} gap the gateway no longer has some notifications
  * @property {Read} read one of the user's devices marked as read
+ * @property {Preferences} preferences the user's stored preferences changed
  * @property {number} unread the number of unread notifications changed
  * @property {number} unseen how many of them came after the last look at the inbox: it changed
  * @property {StateChange} state the connection changed

@@ -1,0 +1,49 @@
+package app
+
+import (
+	"fmt"
+	"os"
+
+	"herald/internal/config"
+	"herald/internal/features"
+	"herald/internal/module"
+	"herald/internal/recipients"
+)
+
+// storedPreferences serves the preferences that the broker obeys, and reloads their catalogue.
+func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
+	store := g.broker.Preferences()
+	store.History = g.history
+	store.SetCatalogue(s.kinds)
+	m := features.Preferences(store, g.directory, g.members.RequireFormat)
+	m.Reloads = []module.Reload{{
+		Setting: "HERALD_KINDS_FILE", OtherFiles: config.Readable(s.KindsFile),
+		Parse: func(_ []string, read module.ReadFile) (func(), error) {
+			kinds, err := readKinds(read, s.KindsFile)
+			return func() { store.SetCatalogue(kinds) }, err
+		},
+	}}
+	return m
+}
+
+// loadKinds reads the catalogue for the start. Only now may the file be a pipe.
+func (s *recipientSettings) loadKinds(path string) (err error) {
+	read := os.ReadFile
+	if config.Readable(path) {
+		read = config.ReadAgain // it limits the size, as a reload will
+	}
+	s.kinds, err = readKinds(read, path)
+	return err
+}
+
+func readKinds(read module.ReadFile, path string) (*recipients.Catalogue, error) {
+	text, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	kinds, err := recipients.ParseCatalogue(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return kinds, nil
+}

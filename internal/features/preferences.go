@@ -1,0 +1,72 @@
+package features
+
+import (
+	"context"
+
+	"herald/auth"
+	"herald/internal/module"
+	"herald/internal/recipients"
+)
+
+// Preferences lets users and backends read and change stored preferences. allowed is called before a
+// document is stored that older nodes would ignore. d may be nil; its decisions are exported with the store's.
+func Preferences(s *recipients.Store, d *recipients.Directory, allowed func(context.Context) error) module.Module {
+	api, backend := preferencesAPI{s, allowed}, module.Backend(auth.ScopePublish)
+	m := module.Module{Erase: s.Erase, Metrics: func(m module.Metrics) {
+		st := s.Stats()
+		if d != nil {
+			fetched := d.Stats()
+			st.Muted, st.Quiet, st.SkippedQuiet = st.Muted+fetched.Muted, st.Quiet+fetched.Quiet, st.SkippedQuiet+fetched.SkippedQuiet
+			st.Wanted, st.FailedOpen = fetched.Wanted, fetched.FailedOpen
+		}
+		countDecisions(m, st)
+	}}
+	add := func(method string, handle func(r module.Request, userID string) (any, error)) {
+		own := func(r module.Request) (any, error) { return handle(r, r.Principal().UserID) }
+		m.Routes = append(m.Routes,
+			module.Route{Pattern: method + " /preferences", Guard: module.User, Handle: own},
+			module.Route{Pattern: method + " /users/:user/preferences", Guard: backend, Handle: module.OfUser(handle)})
+	}
+	add("GET", api.get)
+	add("PUT", func(r module.Request, userID string) (any, error) { return api.change(r, userID, true) })
+	add("PATCH", func(r module.Request, userID string) (any, error) { return api.change(r, userID, false) })
+	return m
+}
+
+type preferencesAPI struct {
+	store   *recipients.Store
+	allowed func(context.Context) error
+}
+
+func (a preferencesAPI) get(r module.Request, userID string) (any, error) {
+	d, err := a.store.Get(r.Context(), userID)
+	return struct {
+		recipients.Document
+		Kinds []recipients.Kind `json:"kinds,omitzero"`
+	}{d, a.store.Catalogue().Kinds()}, err
+}
+
+// change applies the body to the user's document, or with replace to an empty one.
+func (a preferencesAPI) change(r module.Request, userID string, replace bool) (any, error) {
+	body, err := r.Body()
+	if err != nil {
+		return nil, err
+	}
+	asked := false
+	return a.store.Update(r.Context(), userID, func(d *recipients.Document) error {
+		if replace {
+			*d = recipients.Document{}
+		}
+		if err := d.Patch(body); err != nil || asked || d.Empty() { // every release honours an empty one
+			return err
+		}
+		asked = true
+		return a.allowed(r.Context())
+	})
+}
+
+func countDecisions(m module.Metrics, st recipients.Stats) {
+	module.CountEach(m, metricRecipients, map[string]uint64{
+		"muted": st.Muted, "quiet": st.Quiet, "skipped_quiet": st.SkippedQuiet, "wanted": st.Wanted, "failed_open": st.FailedOpen,
+	})
+}
