@@ -35,6 +35,8 @@ tags:
     description: Streams of notifications, for browsers.
   - name: Inbox
     description: The user's stored notifications, for browsers.
+  - name: Preferences
+    description: What a user wants to get, see [preferences](muting.md).
   - name: Web Push
     description: Browsers that get notifications without an open page.
   - name: Log-in
@@ -293,6 +295,60 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/preferences:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    get:
+      operationId: getUserPreferences
+      tags: [Preferences]
+      summary: Read a user's preferences
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    put:
+      operationId: replaceUserPreferences
+      tags: [Preferences]
+      summary: Replace a user's preferences
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      requestBody: { $ref: '#/components/requestBodies/Preferences' }
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    patch:
+      operationId: patchUserPreferences
+      tags: [Preferences]
+      summary: Change a user's preferences
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      requestBody: { $ref: '#/components/requestBodies/PreferencesPatch' }
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -1333,6 +1389,61 @@ paths:
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
+  /preferences:
+    get:
+      operationId: getOwnPreferences
+      tags: [Preferences]
+      summary: Read the user's preferences
+      security:
+        - jwt: []
+        - session: []
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    put:
+      operationId: replaceOwnPreferences
+      tags: [Preferences]
+      summary: Replace the user's preferences
+      security:
+        - jwt: []
+        - session: []
+      requestBody: { $ref: '#/components/requestBodies/Preferences' }
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    patch:
+      operationId: patchOwnPreferences
+      tags: [Preferences]
+      summary: Change the user's preferences
+      security:
+        - jwt: []
+        - session: []
+      requestBody: { $ref: '#/components/requestBodies/PreferencesPatch' }
+      responses:
+        '200': { $ref: '#/components/responses/Preferences' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
   /push/key:
     get:
       operationId: getPushKey
@@ -2055,6 +2166,32 @@ components:
       schema: { type: string, pattern: '^v1,\S+( v1,\S+)*$' }
 
   requestBodies:
+    Preferences:
+      required: true
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Preferences' }
+          examples:
+            preferences:
+              value:
+                muted: ['marketing.*']
+                channels: { 'comment.*': { email: false, webpush: true } }
+    PreferencesPatch:
+      description: |
+        A JSON merge patch (RFC 7396) of the preferences. The type may also be
+        `application/merge-patch+json`.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              muted: { type: [array, 'null'], items: { $ref: '#/components/schemas/KindPattern' } }
+              channels: { type: [object, 'null'] }
+              quietHours: { type: [object, 'null'] }
+          examples:
+            patch:
+              value: { channels: { 'comment.*': { email: null } }, quietHours: null }
     UpTo:
       required: true
       content:
@@ -2278,6 +2415,29 @@ components:
                 status: 409
                 detail: '42 would have more than 1000 scheduled notifications: cancel some, or wait'
                 error: schedule_full
+    Preferences:
+      description: The document, without its empty fields
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Preferences' }
+          examples:
+            preferences:
+              value:
+                muted: ['marketing.*']
+                quietHours: { from: '22:00', to: '07:00', timezone: Europe/Berlin }
+    PreferencesConflict:
+      description: '`outdated_node`: a node of 0.2.0 is alive, and would ignore the preferences.'
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
+          examples:
+            outdated_node:
+              value:
+                type: about:blank
+                title: Conflict
+                status: 409
+                detail: a node of an older version would ignore this; update or stop 3f9c2a7b51d04e68
+                error: outdated_node
     ForeignSessions:
       description: '`foreign_sessions`: another program keeps the sessions (`HERALD_SESSION_FORMAT`)'
       content:
@@ -2496,7 +2656,42 @@ components:
             `POST /inbox/state`.
           type: boolean
         readAt: { type: integer }
+    KindPattern:
+      description: A kind, or a prefix followed by `*`.
+      type: string
+      minLength: 1
+      maxLength: 128
+    Switches:
+      description: On or off, by channel (`inbox`, `webpush`, `webhook` or `email`).
+      type: object
+      additionalProperties: { type: boolean }
+    QuietHours:
+      type: object
+      required: [from, to]
+      properties:
+        from: { type: string, description: 'A time of day such as 22:00' }
+        to: { type: string }
+        timezone: { type: string, description: An IANA name or an offset; default UTC }
+    Preferences:
+      description: At most 200 patterns in `muted` and `channels` together.
+      type: object
+      properties:
+        muted: { type: array, maxItems: 200, items: { $ref: '#/components/schemas/KindPattern' } }
+        channels: { type: object, additionalProperties: { $ref: '#/components/schemas/Switches' } }
+        quietHours: { $ref: '#/components/schemas/QuietHours' }
+        kinds:
+          description: The catalogue of `HERALD_KINDS_FILE`. Only GET returns it, and writes ignore it.
+          type: array
+          items:
+            type: object
+            required: [kind]
+            properties:
+              kind: { $ref: '#/components/schemas/KindPattern' }
+              label: { type: [string, object], description: A string or one for each language }
+              locked: { type: boolean }
+              default: { $ref: '#/components/schemas/Switches' }
     PushReceipt:
+      description: Subscription and host are `*` if preferences have decided for all browsers.
       type: object
       required: [subscription, host, outcome, at]
       properties:
@@ -2508,8 +2703,9 @@ components:
           description: |
             `sent`: the push service has taken it. `waiting`: it is busy, and gets it later.
             `refused`: it will never take it. `expired`: the browser has unsubscribed.
-            `given_up`: it was busy for a day.
-          enum: [sent, waiting, refused, expired, given_up]
+            `given_up`: it was busy for a day. `muted`, `turned_off`: stored preferences ruled out
+            the kind or the channel. `quiet`: stored quiet hours postponed it.
+          enum: [sent, waiting, refused, expired, given_up, muted, turned_off, quiet]
         status: { $ref: '#/components/schemas/AnswerStatus' }
         at: { $ref: '#/components/schemas/OutcomeTime' }
     WebhookReceipt:
@@ -2519,8 +2715,9 @@ components:
         outcome:
           description: |
             `sent`: the backend has taken it. `waiting`: it is sent again until then. `given_up`: that
-            failed for a day, or too many events were queued.
-          enum: [sent, waiting, given_up]
+            failed for a day, or too many events were queued. `muted`, `turned_off`: stored
+            preferences ruled out the kind or the channel.
+          enum: [sent, waiting, given_up, muted, turned_off]
         status: { $ref: '#/components/schemas/AnswerStatus' }
         at: { $ref: '#/components/schemas/OutcomeTime' }
     AnswerStatus:
@@ -2757,6 +2954,7 @@ components:
           state: '#/components/schemas/StateFrame'
           update: '#/components/schemas/UpdateFrame'
           recall: '#/components/schemas/RecallFrame'
+          preferences: '#/components/schemas/PreferencesFrame'
           bye: '#/components/schemas/ByeFrame'
           ticket: '#/components/schemas/TicketFrame'
           pong: '#/components/schemas/PongFrame'
@@ -2769,6 +2967,7 @@ components:
         - $ref: '#/components/schemas/StateFrame'
         - $ref: '#/components/schemas/UpdateFrame'
         - $ref: '#/components/schemas/RecallFrame'
+        - $ref: '#/components/schemas/PreferencesFrame'
         - $ref: '#/components/schemas/ByeFrame'
         - $ref: '#/components/schemas/TicketFrame'
         - $ref: '#/components/schemas/PongFrame'
@@ -2868,6 +3067,15 @@ components:
         last: { $ref: '#/components/schemas/Id', description: The counts cover ids up to this }
         unread: { $ref: '#/components/schemas/UnreadCount' }
         unseen: { $ref: '#/components/schemas/UnseenCount' }
+    PreferencesFrame:
+      description: The user's stored preferences changed. It has all of them, and is not replayed.
+      type: object
+      required: [type]
+      properties:
+        type: { const: preferences }
+        muted: { type: array, items: { $ref: '#/components/schemas/KindPattern' } }
+        channels: { type: object, additionalProperties: { $ref: '#/components/schemas/Switches' } }
+        quietHours: { $ref: '#/components/schemas/QuietHours' }
     ByeFrame:
       description: The connection ends. The range of `code` says whether to come back.
       type: object

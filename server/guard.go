@@ -87,7 +87,7 @@ const exposedHeaders = "Retry-After, X-RateLimit-Limit, X-RateLimit-Remaining, X
 // preflight answers a CORS preflight request. Without the headers that cors sets, the
 // browser takes the answer as a refusal.
 func preflight(c *fiber.Ctx) error {
-	c.Set("Access-Control-Allow-Methods", "GET, POST, DELETE")
+	c.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
 	c.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, Cache-Control, traceparent")
 	c.Set("Access-Control-Max-Age", "600")
 	return c.SendStatus(fiber.StatusNoContent)
@@ -157,7 +157,9 @@ func jsonBody(c *fiber.Ctx) ([]byte, error) {
 		return nil, errEncoding
 	}
 	mediaType, _, _ := strings.Cut(string(h.ContentType()), ";")
-	if !strings.EqualFold(strings.TrimSpace(mediaType), "application/json") {
+	mediaType = strings.TrimSpace(mediaType)
+	mergePatch := c.Method() == fiber.MethodPatch && strings.EqualFold(mediaType, "application/merge-patch+json")
+	if !mergePatch && !strings.EqualFold(mediaType, "application/json") {
 		return nil, errType
 	}
 	return input.Text(c.Request().Body()), nil

@@ -64,9 +64,11 @@ function figures(u) {
     : [['Last id', u.lastId || 'none'], ['Read up to', u.readUpTo || 'nothing'], ['Unread', u.unread]];
   if (u.sessions !== undefined) rows.push(['Live sessions', u.sessions]);
   if (u.browsers !== undefined) rows.push(['Browsers that take push messages', u.browsers]);
-  if (u.preferences?.muted?.length) rows.push(['Muted', u.preferences.muted.join(', ')]);
-  const quiet = u.preferences?.quietHours;
-  if (quiet) rows.push(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
+  for (const {muted, channels = {}, quietHours: quiet} of [u.storedPreferences ?? {}, u.preferences ?? {}]) {
+    if (muted?.length) rows.push(['Muted', muted.join(', ')]);
+    if (quiet) rows.push(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
+    for (const [kind, on] of Object.entries(channels)) rows.push([`Channels of ${kind}`, Object.keys(on).map((name) => `${name} ${on[name] ? 'on' : 'off'}`).join(', ')]);
+  }
   for (const d of u.devices) rows.push([`Acknowledged by ${device(d.name)}`, d.acknowledgedUpTo]);
   $('figures').replaceChildren(...rows.map(([name, value]) => element('tr', {}, element('th', { scope: 'row' }, name), element('td', { className: typeof value === 'number' ? 'id' : '' }, String(value)))));
 }

@@ -27,10 +27,5 @@ func Recipients(d *recipients.Directory) module.Module {
 	if d == nil {
 		return module.Module{}
 	}
-	return module.Module{Metrics: func(m module.Metrics) {
-		st := d.Stats()
-		module.CountEach(m, metricRecipients, map[string]uint64{
-			"muted": st.Muted, "quiet": st.Quiet, "skipped_quiet": st.SkippedQuiet, "wanted": st.Wanted, "failed_open": st.FailedOpen,
-		})
-	}}
+	return module.Module{Metrics: func(m module.Metrics) { countDecisions(m, d.Stats()) }}
 }
