@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -18,6 +19,7 @@ type Draft struct {
 	Message     []byte        // one JSON value, exactly as sent
 	Kind        string        // what clients get as kind; publishers may call it type; "" if none
 	CollapseKey string        // it replaces the user's unread notification with the same key; "" if none
+	Group       *Group        // it is counted in the user's unread item of that group, which it replaces; nil: none
 	Workspace   string        // a label by which inboxes filter; "": it is in every workspace
 	Broadcast   string        // id of the broadcast of which it is a copy; "" if none
 	TTL         time.Duration // time to live; 0: as long as the log retains it
@@ -87,7 +89,7 @@ func (p *parser) parse(body []byte) (Request, error) {
 }
 
 func (r *Request) complete() error {
-	if err := r.completeAudience(); err != nil {
+	if err := cmp.Or(r.completeAudience(), r.completeGroup()); err != nil {
 		return err
 	}
 	switch {
@@ -212,7 +214,7 @@ const MaxVolume = 8 << 20
 func CheckVolume(drafts []Draft) error {
 	volume := 0
 	for i := range drafts {
-		volume += len(drafts[i].Message)
+		volume += len(drafts[i].Message) + drafts[i].Group.volume()
 	}
 	if volume > MaxVolume {
 		return &FieldError{Field: "the messages", Problem: fmt.Sprintf("times their recipients are %d bytes; the limit is %d", volume, MaxVolume), Size: true}

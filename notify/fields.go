@@ -135,6 +135,11 @@ var fields = [...]field{
 		stored: func(d *Draft) any { return &d.Workspace },
 		framed: func(d Draft) string { return d.Workspace },
 	},
+	{
+		name:   fieldGroup, // AppendTail writes it into frames, with its counts
+		parse:  parseGroup,
+		stored: func(d *Draft) any { return &d.Group },
+	},
 }
 
 func parseKind(r *parser, value []byte) (err error) {

@@ -32,11 +32,14 @@ const (
 // other fields that clients see, and the message byte for byte. The collapse key is first, and has
 // no '"' inside: the publish script of 0.2.0 reads it so.
 func AppendTail(dst []byte, d *Draft) []byte {
-	if d.CollapseKey != "" {
+	if replaces := d.Replaces(); replaces != "" {
 		dst = append(dst, `"collapseKey":"`...)
-		key := appendString(nil, d.CollapseKey)
+		key := appendString(nil, replaces)
 		dst = append(dst, escapedQuotes.Replace(string(key[1:len(key)-1]))...)
 		dst = append(dst, `",`...)
+	}
+	if d.Group != nil {
+		dst = appendGroup(dst, d.Group)
 	}
 	for i := range fields {
 		if f := &fields[i]; f.framed != nil {
@@ -59,7 +62,7 @@ func SameTail(a, b *Draft) bool {
 			return false
 		}
 	}
-	return a.CollapseKey == b.CollapseKey
+	return a.CollapseKey == b.CollapseKey && sameGroup(a.Group, b.Group)
 }
 
 // appendName appends a field's name, which needs no escapes, and the colon.
