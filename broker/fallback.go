@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,9 @@ import (
 // On a Redis Cluster the queue is in another slot, so the entry is added before the notification is
 // stored. Its reference is random. The script then writes the reference, with the id, into the user's
 // state. A reference that is not there after a while belongs to a publish that has failed.
+//
+// Of the events of a group, only the first since the group's last fallback has an entry, or on a Cluster a
+// reference that is written. Its code ends with via.GroupMark.
 
 // Fallbacks names the keys of that queue.
 func Fallbacks(keys redisx.Keyspace) delayed.Keys {
@@ -34,8 +38,36 @@ func Fallbacks(keys redisx.Keyspace) delayed.Keys {
 // planned reports whether a draft will have an entry.
 func planned(d *notify.Draft) bool { return d.Fallback != nil && !d.Ephemeral && d.Skip == 0 }
 
+func laneOf(d *notify.Draft) string { return via.LaneOf(d.Fallback.Via, d.Group != nil) }
+
+// appendCode appends what begins the entry of a draft.
+func appendCode(dst []byte, d *notify.Draft) []byte {
+	if dst = d.Fallback.AppendCode(dst, d.Urgency); d.Group != nil {
+		dst = append(dst, via.GroupMark...)
+	}
+	return dst
+}
+
 func anyPlanned(drafts []notify.Draft) bool {
 	return slices.ContainsFunc(drafts, func(d notify.Draft) bool { return planned(&d) })
+}
+
+// reportPlanned reports the fallbacks of requests that have run. Waking an empty queue involves all nodes,
+// so it names the lanes.
+func (b *Broker) reportPlanned(requests []*request) {
+	if b.o.PlannedIn == nil {
+		b.o.Planned()
+		return
+	}
+	lanes := make([]string, 0, 2)
+	for _, r := range requests {
+		for i := range r.drafts {
+			if d := &r.drafts[i]; planned(d) && !slices.Contains(lanes, laneOf(d)) {
+				lanes = append(lanes, laneOf(d))
+				b.o.PlannedIn(laneOf(d))
+			}
+		}
+	}
 }
 
 // refer adds the entries of the drafts on a Redis Cluster, and returns their references. Each draft
@@ -47,8 +79,11 @@ func (b *Broker) refer(ctx context.Context, drafts ...*notify.Draft) (references
 	for i, d := range drafts {
 		if planned(d) {
 			references[i] = referenceMark + rand.Text()[:12]
-			code := string(d.Fallback.AppendCode(nil, d.Urgency))
-			list = append(list, delayed.Addition{UserID: d.UserID, Text: code + " " + references[i], Delay: d.Fallback.After, Lane: via.Lane(d.Fallback.Via)})
+			if d.Group != nil { // group.lua needs the delay in seconds
+				references[i] += ":" + strconv.Itoa(int(math.Ceil(d.Fallback.After.Seconds())))
+			}
+			code := string(appendCode(nil, d))
+			list = append(list, delayed.Addition{UserID: d.UserID, Text: code + " " + references[i], Delay: d.Fallback.After, Lane: laneOf(d)})
 			places = append(places, i)
 		}
 	}
@@ -87,6 +122,12 @@ func (b *Broker) FallbackID(ctx context.Context, e delayed.Entry, reference stri
 		return 0, redisx.Unavailable("read a fallback", err)
 	}
 	return notify.ID(id), nil
+}
+
+// FollowGroup returns the newest item of the group whose fallback the event first has planned. From then on,
+// the group's next event plans another. It fails with redisx.ErrUnavailable.
+func (b *Broker) FollowGroup(ctx context.Context, userID string, first notify.ID) (inbox.Newest, error) {
+	return b.boxes.Follow(ctx, userID, first)
 }
 
 // DropNeedless finds the entries whose notification was removed, or for which needless accepts what the

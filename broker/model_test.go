@@ -26,6 +26,7 @@ type model struct {
 	inboxmodel.Inbox
 	ids  map[notify.ID]bool
 	acks []notify.Ack
+	groups
 	device
 }
 
@@ -183,7 +184,7 @@ func playModel(t *testing.T, b *Broker, ttl time.Duration, steps int, pass func(
 	rng := rand.New(rand.NewPCG(seed, 0))
 	models := map[string]*model{}
 	for _, u := range users {
-		models[u] = &model{Inbox: inboxmodel.Inbox{Limit: b.o.LogLength}, ids: map[notify.ID]bool{}, device: device{items: map[notify.ID]Item{}}}
+		models[u] = &model{Inbox: inboxmodel.Inbox{Limit: b.o.LogLength}, ids: map[notify.ID]bool{}, groups: newGroups(), device: device{items: map[notify.ID]Item{}}}
 	}
 	for step := range steps {
 		user := users[rng.IntN(len(users))]
@@ -215,6 +216,8 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 			}
 			if rng.IntN(3) == 0 {
 				d.CollapseKey = []string{"a", `"\`, "é"}[rng.IntN(3)]
+			} else if rng.IntN(2) == 0 {
+				d.Workspace, d.Group = someGroup(rng)
 			}
 		}
 		for i, r := range publish(t, b, batch...) {
@@ -226,9 +229,14 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 				t.Errorf("id %d after %d", r.ID, m.Last)
 			}
 			m.ids[r.ID] = true
-			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Expires: expires}, d.CollapseKey, now)
+			key := d.CollapseKey
+			if d.Group != nil {
+				key = m.addEvent(&d, r.ID, now)
+			}
+			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Expires: expires}, key, now)
 		}
 		m.Trim()
+		m.checkGroups(t, b, user, pass(0))
 	case 4:
 		_, err := b.MarkRead(t.Context(), user, "token", id)
 		check(err)
@@ -256,6 +264,7 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 		check(err)
 		if e := m.Find(id, pass(0)); e != nil {
 			e.Text = text
+			m.checkGroups(t, b, user, pass(0))
 		}
 	case 10:
 		pass(time.Duration(rng.IntN(3)) * ttl)

@@ -80,7 +80,7 @@ type Fallback struct {
 	past     *history.Log
 	channels []*channel
 	known    []string                  // names of all registered channels
-	queues   []*delayed.Queue          // one for each via.Lane
+	queues   []*delayed.Queue          // one for each of lanes
 	counts   map[string]*atomic.Uint64 // by outcome
 
 	failures redisx.Throttle // of log lines
@@ -103,6 +103,9 @@ const (
 	refused   = "refused"
 	givenUp   = "given_up"
 )
+
+// lanes are the results of via.LaneOf.
+var lanes = []string{via.Lane(via.Original), via.SecondLane}
 
 // patience is how long a fallback is tried after it was due.
 const patience = 24 * time.Hour
@@ -133,7 +136,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 		o.Queue.Sift = func(ctx context.Context, entries []delayed.Entry) []bool { return f.sift(ctx, inbox, entries) }
 	}
 	keys := broker.Fallbacks(o.Keys)
-	for _, lane := range slices.Compact([]string{via.Lane(via.Original), via.Lane(f.known)}) {
+	for _, lane := range lanes {
 		f.queues = append(f.queues, delayed.New(rdb, *keys.In(lane), f.handle, o.Queue))
 	}
 	return f
@@ -166,6 +169,9 @@ func (f *Fallback) Notice() {
 	}
 }
 
+// NoticeIn is Notice for the one queue that broker.Options.PlannedIn names.
+func (f *Fallback) NoticeIn(lane string) { f.queues[slices.Index(lanes, lane)].Notice() }
+
 // Look makes Run look for what other nodes have stored. It never blocks.
 func (f *Fallback) Look() {
 	for _, q := range f.queues {
@@ -190,18 +196,26 @@ type check struct {
 	urgency   notify.Urgency
 	reference string // which notification it is (broker.FallbackID)
 	only      string // the one receiver that has not got it yet
+	group     bool   // it is about the newest item of that notification's group
 
 	channels []*channel // set by read: those of Via that this node has
-	id       notify.ID  // set by look
+	first    notify.ID  // set by look: the notification of the reference
+	id       notify.ID  // set by look: first, or the newest item of its group
+	frame    string     // set by look for a group: that of id
 }
 
 func parse(text string) (c check, ok bool) {
 	code, rest, _ := strings.Cut(text, " ")
 	c.reference, c.only, _ = strings.Cut(rest, " ")
+	code, c.group = strings.CutSuffix(code, via.GroupMark)
 	c.Fallback, c.urgency, ok = notify.ParseFallbackCode(code)
 	return c, ok
 }
 
 func (c check) String() string {
-	return string(c.AppendCode(nil, c.urgency)) + " " + c.reference + " " + c.only
+	code := string(c.AppendCode(nil, c.urgency))
+	if c.group {
+		code += via.GroupMark
+	}
+	return code + " " + c.reference + " " + c.only
 }

@@ -38,6 +38,9 @@ func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
 		f.warnDelayed(err)
 		return []delayed.Next{{Text: e.Text, After: retryPause}}
 	}
+	if need.early {
+		return []delayed.Next{{Text: e.Text, After: ackTime}}
+	}
 	later := f.reach(ctx, e, c, need)
 	if len(later) == 0 {
 		f.d.Inbox.DropFallback(ctx, e.UserID, c.reference)
@@ -47,7 +50,7 @@ func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
 		again := c
 		again.Via, again.only = []string{r.via}, r.only
 		if i > 0 { // the first entry drops the reference when it is done
-			again.reference = broker.KnownReference(e, c.id)
+			again.reference = broker.KnownReference(e, c.first)
 		}
 		next[i] = delayed.Next{Text: again.String(), After: r.after}
 	}
@@ -80,6 +83,7 @@ type needs struct {
 	channels  []*channel // those of the entry that nothing has cancelled
 	cancelled bool       // the user has the notification or has muted it, or it is gone
 	quiet     bool       // personal channels must wait
+	early     bool       // a device is likely to acknowledge it within ackTime
 }
 
 // look finds out what a user needs now. It sets c.id, to 0 if the notification was never published.
@@ -87,13 +91,20 @@ func (f *Fallback) look(ctx context.Context, e delayed.Entry, c *check) (need ne
 	if c.id, err = f.d.Inbox.FallbackID(ctx, e, c.reference); err != nil || c.id == 0 {
 		return need, err
 	}
+	if c.first = c.id; c.group {
+		if need, err = f.lookAtGroup(ctx, e, c); err != nil {
+			return needs{}, err
+		}
+	}
 	if anyQueued(c.channels) {
 		if err := e.Rank(ctx, int64(c.id)); err != nil {
 			return need, err
 		}
 	}
-	if need, err = f.receipt(ctx, e.UserID, *c); err != nil {
-		return need, err
+	if !c.group {
+		if need, err = f.receipt(ctx, e.UserID, *c); err != nil {
+			return need, err
+		}
 	}
 	if f.d.Mark != nil && len(need.channels) > 0 {
 		d := [1]notify.Draft{{UserID: e.UserID, Kind: notify.KindOf(need.JSON), Urgency: c.urgency}}
@@ -108,6 +119,13 @@ func (f *Fallback) look(ctx context.Context, e delayed.Entry, c *check) (need ne
 
 // receipt finds out what a user needs by the notification's receipt, without the preferences.
 func (f *Fallback) receipt(ctx context.Context, userID string, c check) (needs, error) {
+	if c.group { // the message stays about c.id, which a later event may have replaced by now
+		need, n, err := f.follow(ctx, userID, c)
+		if n.ID != c.id {
+			need.JSON = c.frame
+		}
+		return need, err
+	}
 	n, found, err := f.d.Inbox.Notification(ctx, userID, c.id)
 	if err != nil {
 		return needs{}, err

@@ -31,7 +31,7 @@ func (k Keys) Expiring(userID string) string { return k.UserKey(userID, "expirin
 // for each (flags.lua). Lives an hour longer than the log.
 func (k Keys) Flags(userID string) string { return k.UserKey(userID, "flags") }
 
-// Changes is a zset; removals, updates and collapse keys, and what else inbox.lua says. Lives as Flags
+// Changes is a zset; removals, updates, collapse keys and groups, and what else inbox.lua says. Lives as Flags
 // does.
 func (k Keys) Changes(userID string) string { return k.UserKey(userID, "changes") }
 

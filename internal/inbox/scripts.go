@@ -19,7 +19,7 @@ var Lua = &redisx.Lua{Name: "inbox", Files: luaFiles, Defaults: Options{}.Settin
 
 // scripts are those that depend on Options.
 type scripts struct {
-	snapshot, state, stateEach, mark, recall, update, changes, get, reached, ack, expire *redisx.Script
+	snapshot, state, stateEach, mark, recall, update, changes, get, follow, reached, ack, expire *redisx.Script
 }
 
 var (
@@ -27,14 +27,14 @@ var (
 		snapshot: Lua.Script("log", "snapshot.lua"), state: Lua.Script("state", "state.lua"), stateEach: Lua.Script("state", "stateeach.lua"),
 		mark: Lua.Script("mark", "mark.lua"), recall: Lua.Script("recall", "recall.lua"), update: Lua.Script("update", "update.lua"),
 		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), reached: Lua.Script("reached", "reached.lua"),
-		ack: Lua.Script("ack", "ack.lua"), expire: Lua.Script("expire", "expire.lua"),
+		ack: Lua.Script("ack", "ack.lua"), expire: Lua.Script("expire", "expire.lua"), follow: Lua.Script("get", "follow.lua"),
 	}
 	indexScript = Lua.Script("log", "index.lua")
 )
 
 func newScripts(o Options) scripts {
 	s, settings := defaultScripts, o.Settings()
-	for _, script := range []**redisx.Script{&s.snapshot, &s.state, &s.stateEach, &s.mark, &s.recall, &s.update, &s.changes, &s.get, &s.reached, &s.ack} {
+	for _, script := range []**redisx.Script{&s.snapshot, &s.state, &s.stateEach, &s.mark, &s.recall, &s.update, &s.changes, &s.get, &s.follow, &s.reached, &s.ack} {
 		*script = (*script).With(settings)
 	}
 	settings["QUEUE_ITEM"] = queueItem(o.ExpiryEvents)
@@ -70,6 +70,7 @@ func (o Options) Settings() redisx.Settings {
 		"UNMARKED": markNone, "GONE": markGone, "READ": markRead, "UNREAD": markUnread,
 		"ARCHIVED": markArchived, "ARCHIVED_READ": markArchivedRead, "ARCHIVED_UNREAD": markArchivedUnread,
 		"HOLE": sortHole, "CHANGED": sortChanged, "COLLAPSE": sortCollapse, "EXPIRED": sortExpired, "REACHED": sortReached,
+		"GROUP": sortGroup, "GROUP_MARK": groupMark,
 		"WIDTH": int64(1) << sortBits, "LATE": verdictLate,
 		"DEVICES": maxDevices, "STEP_BYTES": maxStepBytes, "ACK_RANGES": maxAckRanges, "HIDDEN_MARK": hiddenMark,
 		"KEEP_ACKS": strconv.FormatInt(retention+slack, 10), "ACK_SLACK": min(slack, ackSlack.Milliseconds()), "FAILED": failedMark,

@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"herald/notify"
+)
+
+// groups is the part of a model that knows the events of each item.
+type groups struct {
+	newest map[string]notify.ID // by workspace and key
+	events map[notify.ID][]notify.Group
+}
+
+func newGroups() groups { return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}} }
+
+func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
+	g := &notify.Group{Key: []string{"a", "a", `,"count":}]},`}[rng.IntN(3)]} // "a" is also a collapse key
+	if id := []string{"", "ana", "an", "bo", `"}`, `\`}[rng.IntN(6)]; id != "" {
+		g.Actor = notify.Actor{ID: id, Name: []string{"", "É", `{"id":"ana"}]},"message":`}[rng.IntN(3)]}
+	}
+	return []string{"", "", "", "acme"}[rng.IntN(4)], g
+}
+
+// addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
+func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time) string {
+	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
+	var before []notify.Group
+	if old := m.Find(m.newest[key], now); old != nil && !old.Read && !old.Archived {
+		before = m.events[old.ID]
+	}
+	m.newest[key], m.events[id] = id, append(before, *d.Group)
+	return key
+}
+
+// checkGroups compares the group of each item with what its events add up to.
+func (m *model) checkGroups(t *testing.T, b *Broker, user string, now time.Time) {
+	got := groupsOf(t, b, user)
+	for _, e := range m.Entries {
+		var want shownGroup
+		actors := []notify.Actor{}
+		for _, g := range slices.Backward(m.events[e.ID]) {
+			if g.Actor.ID != "" && !slices.ContainsFunc(actors, func(a notify.Actor) bool { return a.ID == g.Actor.ID }) {
+				actors = append(actors, g.Actor)
+			}
+			want = shownGroup{g.Key, want.Count + 1, len(actors), actors[:min(3, len(actors))]}
+		}
+		if !e.Expired(now) && !reflect.DeepEqual(got[e.ID], want) {
+			t.Errorf("the group of %d is %+v, want %+v", e.ID, got[e.ID], want)
+		}
+	}
+}

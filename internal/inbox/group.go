@@ -1,0 +1,46 @@
+package inbox
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// sortGroup continues the sorts of Keys.Changes. Release 0.2.0 reads that zset only by sort, so it ignores
+// these members (broker/group.lua), and it erases them with the rest.
+const sortGroup = 12
+
+// groupMark begins the CollapseName of a group (notify.Draft.Replaces), and no other.
+const groupMark = `\u001f`
+
+// Newest is the newest item of a group.
+type Newest struct {
+	Notification
+	ID         notify.ID // 0: it is gone, or a later fallback of the group has taken over
+	FirstAcked bool      // a device has acknowledged the event that planned the fallback
+}
+
+// Follow returns what a group's fallback is about, given the event that planned it. From then on, the
+// group's next event plans a fallback of its own. It fails with redisx.ErrUnavailable.
+func (b *Boxes) Follow(ctx context.Context, userID string, first notify.ID) (Newest, error) {
+	keys := append(b.inboxKeys(userID), b.keys.Acks(userID), b.keys.Ranges(userID))
+	v, err := b.view(ctx, userID, keys, b.scripts.follow, int64(first))
+	if err != nil {
+		return Newest{}, redisx.Unavailable("follow a group", err)
+	}
+	if len(v) < 6 {
+		return Newest{}, nil
+	}
+	left, _ := strconv.ParseInt(v[4], 10, 64) // get.lua wrote both
+	last, _ := notify.ParseID(v[5])
+	n := Newest{Notification: Notification{JSON: v[0], Read: v[1] == "1", Archived: v[2] == "1", Seen: v[3] == "1", TTL: time.Duration(left) * time.Millisecond}}
+	n.ID, _, _ = notify.ParseStored(n.JSON)
+	n.addDetails(n.ID, last, v[6:])
+	var earlier Notification
+	earlier.addDetails(first, last, v[6:])
+	n.FirstAcked = len(earlier.Acknowledged()) > 0
+	return n, nil
+}
