@@ -37,6 +37,7 @@ func (c channel) Send(ctx context.Context, m delivery.Message) (list []delivery.
 	span := c.tracer.Step(tracing.Push, notify.TraceParentOf(m.Frame), time.Now())
 	outcomes, err := c.send(ctx, m.UserID, Notification{
 		ID: m.ID, Kind: content.Kind, Message: content.Message, Urgency: m.Urgency, CollapseKey: content.CollapseKey, TTL: m.TTL,
+		Workspace: content.Workspace, Broadcast: content.Broadcast, Group: content.Group,
 	}, only...)
 	failure := err
 	for _, o := range outcomes {

@@ -44,6 +44,10 @@ type notification struct {
 type data struct {
 	ID   notify.ID `json:"id,omitempty"`
 	Kind string    `json:"kind,omitempty"`
+
+	Workspace string `json:"workspace,omitempty"`
+	Broadcast string `json:"broadcast,omitempty"`
+	Group     *group `json:"group,omitempty"`
 }
 
 // encode returns the payload for a page of the origin. It shows what <herald-inbox> shows: a text,
@@ -51,8 +55,10 @@ type data struct {
 func (n Notification) encode(origin string) []byte {
 	title, body, link := content(n.Message)
 	p := payload{8030, notification{
-		Title: cut(title, maxTitle), Navigate: navigate(origin, link), Tag: n.tag(), Data: data{n.ID, n.Kind},
+		Title: cut(title, maxTitle), Navigate: navigate(origin, link), Tag: n.tag(),
+		Data: data{ID: n.ID, Kind: n.Kind, Workspace: n.Workspace, Broadcast: n.Broadcast},
 	}}
+	p.addGroup(n.Group, body)
 	p.Notification.Body = cut(body, maxPayload-len(marshal(p))-len(`,"body":""`))
 	return marshal(p)
 }

@@ -28,6 +28,10 @@ type Notification struct {
 	Urgency     notify.Urgency  // whether the device wakes for it
 	CollapseKey string          // replaces an earlier one with the same key
 	TTL         time.Duration   // how long the push service keeps it for a device that is off; default a day, at most 28
+
+	Workspace string          // as in the frame
+	Broadcast string          // as in the frame
+	Group     json.RawMessage // as in the frame
 }
 
 // Result says what a push service did with a message.
