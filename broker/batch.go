@@ -165,6 +165,6 @@ func (s *shard) settle(c *call) {
 		s.b.traceScript(r, c.sent)
 	}
 	if c.fallbacks && c.err == nil {
-		s.b.o.Planned()
+		s.b.reportPlanned(c.requests)
 	}
 }

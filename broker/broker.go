@@ -56,6 +56,8 @@ type Options struct {
 
 	Planned       func() // called after a notification with a fallback was stored; must not block. Default: nothing
 	ExpiryPlanned func() // makes the other nodes call LookForExpired; must not block. Default: nothing
+
+	PlannedIn func(lane string) // if set, it is called instead of Planned, for each queue that has got a fallback
 }
 
 // commitLife is how long a record lives that scheduled entries depend on (Idempotency.First).

@@ -13,7 +13,6 @@ import (
 
 	"herald/internal/inbox"
 	"herald/internal/redisx"
-	"herald/internal/via"
 	"herald/notify"
 )
 
@@ -115,7 +114,7 @@ func (c *call) mark() (userKeys, args int) {
 			if planned(d) {
 				c.fallbacks, args = true, max(args, argFallback)
 			}
-			if d.CollapseKey != "" {
+			if d.CollapseKey != "" || d.Group != nil {
 				userKeys, args = keyFlags, argCollapse
 			}
 		}
@@ -205,7 +204,7 @@ func (c *call) addKeys(r *request, i, userKeys, args int) {
 	if c.fallbacks && c.b.shards.Only() != nil {
 		list, due := log, log
 		if planned(d) {
-			list, due = c.b.fallbacks.In(via.Lane(d.Fallback.Via)).Of(context.Background(), c.b.rdb, d.UserID, d.Fallback.After)
+			list, due = c.b.fallbacks.In(laneOf(d)).Of(context.Background(), c.b.rdb, d.UserID, d.Fallback.After)
 		}
 		c.keys = append(c.keys, list, due)
 	}
@@ -224,10 +223,10 @@ func (c *call) addTexts(r *request, i, args int) {
 	if r.references != nil {
 		fallback = r.references[i]
 	} else if planned(d) {
-		fallback = c.keep(d.Fallback.AppendCode(c.buffer, d.Urgency))
+		fallback = c.keep(appendCode(c.buffer, d))
 	}
 	_, guard := r.guard(i)
-	row := [argCollapse]string{redisx.Escape(d.UserID), tail, guard, number, fallback, inbox.CollapseName(d.CollapseKey)}
+	row := [argCollapse]string{redisx.Escape(d.UserID), tail, guard, number, fallback, inbox.CollapseName(d.Replaces())}
 	c.texts = append(c.texts, row[:args]...)
 }
 

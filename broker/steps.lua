@@ -10,10 +10,18 @@ end
 
 -- Both are only for a notification that was stored: after a write, a full Redis accepts all further ones.
 -- A failure changes nothing for the new notification.
-local collapse, shorten
+local collapse, shorten, withGroups
 if collapses then
   --#include inbox/collapse.lua
   collapse, shorten = replaceOlder, trimLog
+  for a = 5, #ARGV, argsEach do
+    --#settings GROUP_MARK
+    if string.find(ARGV[a + 5], GROUP_MARK, 1, true) then
+      --#include group.lua
+      withGroups = countGroups
+      break
+    end
+  end
 end
 
 -- Stores a notification and plans its fallback; an error leaves nothing of it. Returns its outcome, the
@@ -76,4 +84,8 @@ local function announce(k, a, kind, here, outcome, frame, stored)
     heard, heardText = n, string.format('%d', n)
   end
   return heardText, online
+end
+
+if withGroups then
+  store, announce, planFallback = withGroups(store, announce, planFallback)
 end

@@ -369,6 +369,7 @@ paths:
                         ttl: { type: integer, description: Seconds from delivery on }
                         ephemeral: { const: true }
                         collapseKey: { type: string }
+                        group: { $ref: '#/components/schemas/GroupEvent' }
                         urgency: { enum: [low, high] }
                         fallback:
                           type: object
@@ -457,6 +458,7 @@ paths:
                   expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
                   rev: { $ref: '#/components/schemas/Rev' }
                   collapseKey: { type: string }
+                  group: { $ref: '#/components/schemas/Group' }
                   kind: { type: string }
                   traceparent: { type: string }
                   message: { description: As it was sent }
@@ -2609,6 +2611,7 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 64
+        group: { $ref: '#/components/schemas/GroupEvent' }
         fallback:
           description: How to reach a user who does not have it in time.
           type: [object, 'null']
@@ -2636,6 +2639,41 @@ components:
           type: [integer, string, 'null']
           minimum: 1
           maximum: 31622400
+    GroupEvent:
+      description: >-
+        Counts the notification in the user's unread item of this key and workspace, which it replaces.
+        Not with collapseKey or ephemeral. Lengths are in bytes.
+      type: [object, 'null']
+      additionalProperties: false
+      required: [key]
+      properties:
+        key: { type: string, minLength: 1, maxLength: 128 }
+        actor:
+          type: [object, 'null']
+          additionalProperties: false
+          required: [id]
+          properties:
+            id: { type: [string, integer], minLength: 1, maxLength: 128, minimum: 0 }
+            name: { type: [string, 'null'], maxLength: 256 }
+            avatar: { type: [string, 'null'], maxLength: 1024 }
+    Group:
+      type: object
+      required: [key, count, actorCount, actors]
+      properties:
+        key: { type: string }
+        count: { type: integer, minimum: 1, description: Events since the group started }
+        actorCount: { type: integer, maximum: 1000, description: 'Distinct actors, up to 1,000' }
+        actors:
+          description: The last distinct actors, newest first
+          type: array
+          maxItems: 3
+          items:
+            type: object
+            required: [id]
+            properties:
+              id: { type: string }
+              name: { type: string }
+              avatar: { type: string }
     Receipt:
       description: |
         What became of a notification. It has `id`, `nodes` and `online`, or `skipped`, or
@@ -2738,6 +2776,7 @@ components:
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
         collapseKey: { type: string }
+        group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }
@@ -2809,6 +2848,7 @@ components:
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
         collapseKey: { type: string }
+        group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }
@@ -2855,6 +2895,7 @@ components:
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         collapseKey: { type: string }
+        group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
         message: { description: As it was sent }

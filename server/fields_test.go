@@ -21,6 +21,7 @@ var everyField = []string{
 	`"message":{"a":1},"kind":"order.shipped","ttl":60,"urgency":"high","collapseKey":"order:7","workspace":"acme",` +
 		`"fallback":{"after":"600s","unless":"read","via":["webpush"]}`,
 	`"message":1,"ephemeral":true`,
+	`"message":2,"group":{"key":"post:9","actor":{"id":"ana","name":"Ana","avatar":"/ana.png"}}`,
 }
 
 var (
@@ -91,6 +92,8 @@ func TestEveryFieldSurvivesParseScheduleListAndFrame(t *testing.T) {
 		for name, value := range sent {
 			if slices.Contains(notForClients, name) {
 				value = nil
+			} else if name == "group" {
+				value = []byte(`{"key":"post:9","count":1,"actorCount":1,"actors":[{"id":"ana","name":"Ana","avatar":"/ana.png"}]}`)
 			}
 			if string(frame[name]) != string(value) {
 				t.Errorf("the frame in the inbox has %s: %s, want %s", name, frame[name], value)

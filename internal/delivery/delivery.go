@@ -44,6 +44,9 @@ type Message struct {
 type Content struct {
 	Kind        string
 	CollapseKey string
+	Workspace   string
+	Broadcast   string
+	Group       json.RawMessage // nil without one
 	Message     json.RawMessage
 }
 

@@ -18,6 +18,8 @@
 --                            was unread, and the backend must be told (expire.lua)
 --   REACHED                  the member is 's', an id, and what became of a message that was sent
 --                            as the notification's fallback (reached.lua)
+--   GROUP                    the actors and the fallback of the group whose newest item has the
+--                            score's id (broker/group.lua)
 --
 -- Every mark and every collapse runs this code, so it avoids what Redis's Lua makes expensive. Loading an
 -- entry of the log costs as much as nine simple commands. Formatting a number or making a table costs

@@ -6,6 +6,7 @@
 -- Returns {'1'}, or {'0'} if there is no such notification.
 
 --#include change.lua inbox.lua changeset.lua tidy.lua remove.lua
+--#settings GROUP
 
 local id = tonumber(ARGV[4])
 
@@ -16,6 +17,7 @@ if not entry then
   return { '0' }
 end
 local unread, unseen = remove(box, id, entry)
+redis.call('ZREMRANGEBYSCORE', box.changes, span(GROUP, id, id))
 keepChanges(box)
 tell(box, '{"type":"recall","id":' .. digits(id) .. tail(box.last, unread, unseen))
 return { '1' }
