@@ -14,7 +14,6 @@ import (
 	"herald/internal/inbox"
 	"herald/internal/recipients"
 	"herald/internal/redisx"
-	"herald/internal/via"
 	"herald/notify"
 )
 
@@ -127,7 +126,7 @@ func (c *call) mark() (userKeys, args int) {
 			if planned(d) {
 				c.fallbacks, args = true, max(args, argFallback)
 			}
-			if d.CollapseKey != "" {
+			if d.CollapseKey != "" || d.Group != nil {
 				userKeys, args = keyFlags, argCollapse
 			}
 		}
@@ -219,7 +218,7 @@ func (c *call) addKeys(r *request, i, userKeys, args int) {
 	} else if c.fallbacks {
 		list, due := log, log
 		if planned(d) {
-			list, due = c.b.fallbacks.In(via.Lane(d.Fallback.Via)).Of(context.Background(), c.b.rdb, d.UserID, d.Fallback.After)
+			list, due = c.b.fallbacks.In(laneOf(d)).Of(context.Background(), c.b.rdb, d.UserID, d.Fallback.After)
 		}
 		c.keys = append(c.keys, list, due)
 	}
@@ -238,10 +237,10 @@ func (c *call) addTexts(r *request, i, args int) {
 	if r.references != nil {
 		fallback = r.references[i]
 	} else if planned(d) {
-		fallback = c.keep(d.Fallback.AppendCode(c.buffer, d.Urgency))
+		fallback = c.keep(appendCode(c.buffer, d))
 	}
 	_, guard := r.guard(i)
-	row := [argCollapse]string{redisx.Escape(d.UserID), tail, guard, number, fallback, inbox.CollapseName(d.CollapseKey)}
+	row := [argCollapse]string{redisx.Escape(d.UserID), tail, guard, number, fallback, inbox.CollapseName(d.Replaces())}
 	c.texts = append(c.texts, row[:args]...)
 }
 
