@@ -74,7 +74,7 @@ func parseAPIKey(entry string) (key apiKey, err error) {
 		return key, fmt.Errorf("its secret must be %s", apiKeySecretForm)
 	}
 	key.sum = sha256.Sum256([]byte(secret))
-	key.scopes = ScopesAll
+	key.scopes = ScopesAll | ScopeBroadcast
 	if limited {
 		key.scopes, err = parseScopes(scopes)
 	}
@@ -86,7 +86,7 @@ func parseScopes(list string) (all Scopes, err error) {
 		s := scopeNamed(name)
 		if s == 0 {
 			return 0, fmt.Errorf("its scopes must be some of %s, joined by + (and its secret cannot hold a colon)",
-				strings.ReplaceAll((ScopesAll|ScopeOnline).String(), " ", ", "))
+				strings.ReplaceAll((^Scopes(0)).String(), " ", ", "))
 		}
 		all |= s
 	}

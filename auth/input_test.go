@@ -57,6 +57,7 @@ func TestTheScopeClaim(t *testing.T) {
 		claim, member string
 		want          Scopes
 	}{
+		{"scp", `"scp":"publish broadcast"`, ScopePublish | ScopeBroadcast},
 		{"scp", `"scp":"publish online"`, ScopePublish | ScopeOnline},
 		{"roles", `"roles":["admin","sessions"],"scope":"publish"`, ScopeSessions},
 		{"realm_access.roles", `"realm_access":{"roles":["presence"]}`, ScopePresence},

@@ -5,7 +5,8 @@ import "strings"
 // Scopes is a set of permissions of a backend.
 type Scopes uint8
 
-// The scopes. An API key without a scope list has ScopesAll, which allows everything.
+// The scopes. An API key without a scope list has ScopesAll and ScopeBroadcast, which allow
+// everything. ScopesAll keeps the value with which it was released.
 const (
 	ScopePublish   Scopes = 1 << iota // send notifications
 	ScopeSessions                     // create, list, change and revoke sessions
