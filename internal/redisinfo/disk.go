@@ -55,7 +55,7 @@ func examineWriteAheadLog(c *Config) Finding {
 		return unknown("CONFIG GET", "write-ahead log")
 	case c.NoWAL:
 		f.Level, f.Text = Fail, "no write-ahead log"
-		f.Advice = "set rocksdb.write_options.disable_wal no: a crash loses acknowledged writes, and may leave inboxes inconsistent"
+		f.Advice = "set rocksdb.write_options.disable_wal no: a crash loses acknowledged writes, including " + records + ", and may leave inboxes inconsistent"
 	case !c.SyncWAL:
 		f.Level, f.Text = Warn, "write-ahead log, not synced"
 		f.Advice = "set rocksdb.write_options.sync yes if your disk is fast enough: now the kernel decides how much is lost when the machine dies, 30 s are usual"

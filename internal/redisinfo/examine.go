@@ -53,7 +53,10 @@ func examineVersion(i Info, missing []string, clustered bool) Finding {
 	return f
 }
 
-// examinePolicy: all of Herald's keys have a lifetime, so volatile-* policies
+// records names what has no lifetime, so that Redis holds the only copy.
+const records = "preferences and topic memberships"
+
+// examinePolicy: most of Herald's keys have a lifetime, so volatile-* policies
 // evict them as allkeys-* ones do. They are harmless only where there is no
 // limit to reach; allkeys-* says that this Redis is a cache, limit or not.
 func examinePolicy(i Info) Finding {
@@ -65,7 +68,7 @@ func examinePolicy(i Info) Finding {
 		return unknown("INFO", CheckPolicy)
 	case family == "allkeys":
 		f.Level, f.Advice = Fail, advice
-		f.Text += ": when memory is full it evicts sessions and logs"
+		f.Text += ": when memory is full it evicts sessions and logs, and even " + records + ", which never expire"
 	case family == "volatile" && i.MaxMemory > 0:
 		f.Level, f.Advice = Fail, advice
 		f.Text += ": when memory is full it evicts keys that have a lifetime, and sessions and logs have one"
@@ -126,9 +129,10 @@ func examinePersistence(i Info, c *Config) Finding {
 	case i.Loading:
 		f.Level, f.Text, f.Advice = Warn, f.Text+"; still loading", "wait until Redis has loaded its data"
 	case !i.AOF && (c == nil || c.Save != ""):
-		f.Level, f.Advice = Warn, "CONFIG SET appendonly yes: writes acknowledged since the last snapshot are lost when Redis stops"
+		f.Level, f.Advice = Warn, "CONFIG SET appendonly yes: writes acknowledged since the last snapshot are lost when Redis stops, including "+records
 	case !i.AOF:
-		f.Level, f.Advice = Warn, "CONFIG SET appendonly yes: all acknowledged writes are lost when Redis restarts (clients get gap frames)"
+		f.Level, f.Advice = Warn, "CONFIG SET appendonly yes: all acknowledged writes are lost when Redis restarts (clients get gap frames), including all "+records+
+			"; gateway export saves those"
 	case c != nil && c.AppendFsync == "no":
 		f.Level, f.Advice = Warn, "CONFIG SET appendfsync everysec: now the kernel decides how much is lost when the machine dies, 30 s are usual"
 	}

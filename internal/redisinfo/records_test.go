@@ -1,0 +1,23 @@
+package redisinfo
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFindingsNameWhatOnlyRedisHolds(t *testing.T) {
+	for name, f := range map[string]Finding{
+		"no persistence":    examinePersistence(Info{}, &Config{}),
+		"snapshots":         examinePersistence(Info{}, &Config{Save: "3600 1"}),
+		"CONFIG is refused": examinePersistence(Info{}, nil),
+		"eviction":          examinePolicy(Info{Policy: "allkeys-lru"}),
+		"Kvrocks":           examineWriteAheadLog(&Config{NoWAL: true}),
+	} {
+		if f.Level < Warn || !strings.Contains(f.Text+f.Advice, "preferences and topic memberships") {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+	if !strings.Contains(Embedded.Text, "preferences and topic memberships") {
+		t.Errorf("embedded: %+v", Embedded)
+	}
+}
