@@ -1,7 +1,12 @@
 // Package topics stores who is a member of which topic.
 package topics
 
-import "herald/internal/redisx"
+import (
+	"strings"
+	"time"
+
+	"herald/internal/redisx"
+)
 
 // Keys names the Redis keys of memberships. They never expire, and are in different slots of a Redis Cluster.
 type Keys struct{ redisx.Keyspace }
@@ -15,3 +20,18 @@ func (k Keys) Members(topic string) string {
 // Topics is a zset of a user's topics, in the same form. It has every topic of which the user is a member,
 // and after a failure perhaps others. A broadcast leaves out a user who does not have this key.
 func (k Keys) Topics(userID string) string { return k.UserKey(userID, "topics") }
+
+// leaving is a zset of the former members whose Topics a deletion has yet to update, so that its retry
+// finds them. It lives for leavingLife after the last write.
+func (k Keys) leaving(topic string) string {
+	return k.Key("topic:{" + redisx.Escape(topic) + "}:leaving")
+}
+
+// leavingLife limits how long a deletion that is never retried keeps user ids.
+const leavingLife = 7 * 24 * time.Hour
+
+// CutMembers returns the topic in a key that Members made. ok is false for any other key.
+func (k Keys) CutMembers(key string) (topic string, ok bool) {
+	topic, ok = redisx.Unescape(strings.TrimSuffix(strings.TrimPrefix(key, k.Key("topic:{")), "}:members"))
+	return topic, ok && k.Members(topic) == key
+}
