@@ -27,6 +27,8 @@ tags:
     description: What became of a notification. For backends, with the scope `publish`.
   - name: Scheduling
     description: Notifications for later. For backends, with the scope `publish`.
+  - name: Topics
+    description: Who is a member of which topic. For backends, with the scope `broadcast`.
   - name: Sessions
     description: Who is logged in. For backends, with the scope `sessions`.
   - name: Presence
@@ -570,6 +572,148 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /topics/{topic}/members:
+    parameters:
+      - $ref: '#/components/parameters/Topic'
+    post:
+      operationId: changeMembers
+      tags: [Topics]
+      summary: Add and remove a topic's members
+      description: Up to 10,000 ids together, in up to 4 MiB. No id may be in both lists. Retry after an error.
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              minProperties: 1
+              additionalProperties: false
+              properties:
+                add: { type: [array, 'null'], maxItems: 10000, items: { $ref: '#/components/schemas/GivenUserId' } }
+                remove: { type: [array, 'null'], maxItems: 10000, items: { $ref: '#/components/schemas/GivenUserId' } }
+            examples:
+              both:
+                value: { add: ['42', '7'], remove: ['9'] }
+      responses:
+        '200':
+          description: The number of members after the change
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [members]
+                properties:
+                  members: { type: integer, minimum: 0 }
+              examples:
+                example:
+                  value: { members: 2 }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    get:
+      operationId: listMembers
+      tags: [Topics]
+      summary: List a topic's members
+      description: In the order of their bytes.
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      parameters:
+        - $ref: '#/components/parameters/AfterName'
+        - $ref: '#/components/parameters/NameLimit'
+      responses:
+        '200':
+          description: A page of members
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [userIds, members, next]
+                properties:
+                  userIds: { type: array, items: { $ref: '#/components/schemas/UserId' } }
+                  members: { type: integer, minimum: 0 }
+                  next: { type: [string, 'null'], description: The next page's `after`; null on the last page. }
+              examples:
+                example:
+                  value: { userIds: ['42', '7'], members: 2, next: null }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /topics/{topic}:
+    parameters:
+      - $ref: '#/components/parameters/Topic'
+    delete:
+      operationId: deleteTopic
+      tags: [Topics]
+      summary: Remove all of a topic's members
+      description: It responds when all are gone, also if there were none. Retry after an error.
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      responses:
+        '200':
+          description: The topic has no members
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [deleted]
+                properties:
+                  deleted: { const: true }
+              examples:
+                example:
+                  value: { deleted: true }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/topics:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    get:
+      operationId: listTopics
+      tags: [Topics]
+      summary: List a user's topics
+      description: In the order of their bytes. A page may be short without being the last.
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      parameters:
+        - $ref: '#/components/parameters/AfterName'
+        - $ref: '#/components/parameters/NameLimit'
+      responses:
+        '200':
+          description: A page of topics
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [topics, next]
+                properties:
+                  topics: { type: array, items: { $ref: '#/components/schemas/UserId' } }
+                  next: { type: [string, 'null'], description: The next page's `after`; null on the last page. }
+              examples:
+                example:
+                  value: { topics: ['project:7'], next: null }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -1954,6 +2098,23 @@ components:
       description: The user's id, percent-encoded.
       schema: { $ref: '#/components/schemas/UserId' }
       example: '42'
+    Topic:
+      name: topic
+      in: path
+      required: true
+      description: The topic's name, percent-encoded. It follows the rules of a user id.
+      schema: { $ref: '#/components/schemas/UserId' }
+      example: 'project:7'
+    AfterName:
+      name: after
+      in: query
+      description: The `next` of the previous page.
+      schema: { type: string, maxLength: 128 }
+    NameLimit:
+      name: limit
+      in: query
+      description: The most names in a page.
+      schema: { type: integer, minimum: 1, maximum: 1000, default: 100 }
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -2278,6 +2439,21 @@ components:
                 status: 409
                 detail: '42 would have more than 1000 scheduled notifications: cancel some, or wait'
                 error: schedule_full
+    OutdatedNode:
+      description: '`outdated_node`: a running node of an older version would ignore this'
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
+          examples:
+            outdated_node:
+              value:
+                type: about:blank
+                title: Conflict
+                status: 409
+                detail: >-
+                  a node of an older version would ignore this; update or stop 5f2c9d1e7a3b4c60
+                  (version 0.2.0 on web-1, 127.0.0.1:3000)
+                error: outdated_node
     ForeignSessions:
       description: '`foreign_sessions`: another program keeps the sessions (`HERALD_SESSION_FORMAT`)'
       content:
@@ -2983,6 +3159,7 @@ components:
             - overloaded
             - rate_limited
             - schedule_full
+            - outdated_node
             - timeout
             - too_large
             - two_users

@@ -98,6 +98,10 @@ func indexFold(b []byte, s string) int {
 // or token is checked before its body is read, so it may send more.
 const smallBody = 64 << 10
 
+// maxMembersBody is the maximum body of a change of a topic's members, in bytes. It fits 10,000 of the
+// longest ids, even if the encoder escapes all that is not ASCII.
+const maxMembersBody = 4 << 20
+
 // bodyLimit is called when a request's head has been read. fasthttp then allocates
 // Content-Length bytes at once.
 func (s *Server) bodyLimit(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
@@ -108,7 +112,9 @@ func (s *Server) bodyLimit(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
 	limit := smallBody
 	_, err := s.Auth.Publisher(s.ctx, auth.BackendBearer([]string{string(h.Peek("Authorization"))}), auth.ScopePublish)
 	if err == nil || errors.Is(err, auth.ErrScope) {
-		limit = maxBody
+		if limit = maxBody; bytes.HasPrefix(h.RequestURI(), []byte("/topics/")) {
+			limit = maxMembersBody
+		}
 	}
 	if h.ContentLength() > limit {
 		h.Del("Expect") // or fasthttp would ask for the body with 100 Continue, and then send 413

@@ -31,6 +31,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(tickets),
 		new(pushSettings),
 		FeatureFunc(logins),
+		FeatureFunc(topicMembers),
 		FeatureFunc(publisher),
 		FeatureFunc(scheduler),
 	}, more, []Feature{ // these use the modules above

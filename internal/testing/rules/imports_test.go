@@ -44,7 +44,7 @@ var (
 	patterns = []string{"patterns/cache", "patterns/lock", "patterns/idempotent"}
 	// parts have one task each and do not import each other.
 	parts = slices.Concat([]string{"broker", "hub", "sessions", "presence", "auth", "limiter", "push"}, patterns,
-		[]string{"internal/schedule", "internal/recipients", "internal/redisinfo", "internal/janitor", "internal/membership", "internal/outbox", "internal/inbox"})
+		[]string{"internal/schedule", "internal/recipients", "internal/redisinfo", "internal/janitor", "internal/membership", "internal/outbox", "internal/inbox", "internal/topics"})
 	// composites combine parts.
 	composites = []string{"publishing", "stream", "webhook", "fallback", "internal/explain"}
 	// modules say what a feature contributes to the gateway.
@@ -95,6 +95,8 @@ var packageRules = []struct {
 	{"internal/outbox", tools, "its caller passes the function that sends", "webhook"},
 	{"internal/redisinfo", tools, "the doctor examines Redis without a gateway", "broker"},
 	{"internal/janitor", tools, "its caller passes the cleaners and the daily job", "patterns/lock"},
+	{"internal/topics", slices.Concat(base, tools), "who is a member does not depend on what is published", "broker"},
+	{"internal/backup", slices.Concat(base, tools, parts), "it moves the data of parts without a gateway", "server"},
 	{"internal/membership", tools, "which nodes are alive does not depend on what they do", "presence"},
 	{"publishing", slices.Concat(base, tools, parts), "it combines parts and does not depend on HTTP", "stream"},
 	{"fallback", slices.Concat(base, tools, parts), "it decides, and parts send", "webhook"},
@@ -109,9 +111,9 @@ var packageRules = []struct {
 	{"internal/config", slices.Concat(base, tools, []string{"internal/module"}), "it reads the fields of any struct", "internal/app"},
 	{"internal/listen", tools, "an address is opened without knowing what is served there", "server"},
 	{"internal/machine", slices.Concat(tools, []string{"internal/redisinfo"}), "the doctor examines the machine without a gateway", "hub"},
-	{"internal/app", slices.Concat(base, tools, parts, composites, modules, []string{"server", "server/admin", "internal/config", "internal/listen", "internal/machine"}),
+	{"internal/app", slices.Concat(base, tools, parts, composites, modules, []string{"server", "server/admin", "internal/config", "internal/listen", "internal/machine", "internal/backup"}),
 		"it wires the gateway, for the program and for tests", "cmd/gateway"},
-	{"cmd/gateway", slices.Concat(base, tools, []string{"internal/app", "internal/config", "internal/listen", "internal/module", "internal/explain", "internal/redisinfo"}),
+	{"cmd/gateway", slices.Concat(base, tools, []string{"internal/app", "internal/config", "internal/listen", "internal/module", "internal/explain", "internal/redisinfo", "internal/backup"}),
 		"it has flags, signals and subcommands; the features are in internal/app", "server"},
 	{"loadtest", slices.Concat(base, []string{"web"}), "a load generator must not share bugs with the gateway that it measures", "hub"},
 	{"internal/testing", base, "test helpers meet the program over the network", "server"},
