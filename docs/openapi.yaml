@@ -29,6 +29,8 @@ tags:
     description: Notifications for later. For backends, with the scope `publish`.
   - name: Topics
     description: Who is a member of which topic. For backends, with the scope `broadcast`.
+  - name: Broadcasts
+    description: What became of a publish to topics or everyone. For backends, with the scope `broadcast`.
   - name: Sessions
     description: Who is logged in. For backends, with the scope `sessions`.
   - name: Presence
@@ -57,6 +59,9 @@ paths:
       description: |
         Sends a notification to one user, or to up to 1,000. 200 means that it is stored for all of
         them. Only on a Redis Cluster may it fail for some; their results say so.
+
+        With `topics` or `everyone` it is a [broadcast](broadcasts.md), which needs the scope
+        `broadcast` instead. It may also get 429 `backlog_full` or 409 `outdated_node`.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -106,6 +111,8 @@ paths:
                 value: { userId: '42', message: { typing: true }, ephemeral: true }
               scheduled:
                 value: { userId: '42', message: { text: Your table is ready }, delay: 3600 }
+              topics:
+                value: { topics: ['project:7'], except: ['42'], message: { text: The build is green } }
       responses:
         '200':
           description: Stored, then announced
@@ -141,6 +148,8 @@ paths:
                     ok: true
                     scheduled: 1769852100000-1764000000017123456-42
                     deliverAt: '2026-01-31T09:35:00.000Z'
+                topics:
+                  value: { ok: true, broadcast: 06445a3c2f1e40a1b2c3d4 }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -330,7 +339,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
-        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -348,7 +357,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
-        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -438,6 +447,7 @@ paths:
                             unless: { enum: [acked, seen, read] }
                             via: { type: array, items: { enum: [webpush, webhook] } }
                         traceparent: { type: string }
+                        broadcast: { $ref: '#/components/schemas/BroadcastId' }
                         message: { description: As it was sent }
                   next:
                     description: The `after` of the following page; null after the last one.
@@ -590,6 +600,7 @@ paths:
                   group: { $ref: '#/components/schemas/Group' }
                   kind: { type: string }
                   traceparent: { type: string }
+                  broadcast: { $ref: '#/components/schemas/BroadcastId' }
                   message: { description: As it was sent }
                   read: { type: boolean }
                   archived: { type: boolean }
@@ -745,7 +756,6 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
-        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -843,6 +853,150 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /broadcasts:
+    get:
+      operationId: listBroadcasts
+      tags: [Broadcasts]
+      summary: List unfinished broadcasts
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      responses:
+        '200':
+          description: Up to 100, first those that have begun
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [broadcasts, unfinished]
+                properties:
+                  broadcasts: { type: array, items: { $ref: '#/components/schemas/Broadcast' } }
+                  unfinished: { type: integer, description: How many there are in all }
+              examples:
+                scheduled:
+                  value:
+                    unfinished: 1
+                    broadcasts:
+                      - id: 06445a3c2f1e40a1b2c3d4
+                        state: scheduled
+                        delivered: 0
+                        skipped: 0
+                        topics: ['project:7']
+                        deliverAt: '2026-01-31T09:35:00Z'
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /broadcasts/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The `broadcast` of the receipt.
+        schema: { $ref: '#/components/schemas/BroadcastId' }
+        example: 06445a3c2f1e40a1b2c3d4
+    get:
+      operationId: getBroadcast
+      tags: [Broadcasts]
+      summary: Show the status of a broadcast
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      responses:
+        '200':
+          description: Its status
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Broadcast' }
+              examples:
+                scheduled:
+                  value:
+                    id: 06445a3c2f1e40a1b2c3d4
+                    state: scheduled
+                    delivered: 0
+                    skipped: 0
+                    topics: ['project:7']
+                    deliverAt: '2026-01-31T09:35:00Z'
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    patch:
+      operationId: updateBroadcast
+      tags: [Broadcasts]
+      summary: Replace the message of every copy
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [message]
+              additionalProperties: false
+              properties:
+                message: { $ref: '#/components/schemas/Message' }
+            examples:
+              replaced:
+                value: { message: { text: The build is red } }
+      responses:
+        '200':
+          description: Replaced, or with `changing` still being replaced
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Broadcast' }
+              examples:
+                replaced:
+                  value:
+                    id: 06445a3c2f1e40a1b2c3d4
+                    state: scheduled
+                    delivered: 0
+                    skipped: 0
+                    topics: ['project:7']
+                    deliverAt: '2026-01-31T09:35:00Z'
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    delete:
+      operationId: recallBroadcast
+      tags: [Broadcasts]
+      summary: Stop a broadcast, and recall every copy
+      security:
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
+      responses:
+        '200':
+          description: Recalled, or with `changing` still being recalled
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Broadcast' }
+              examples:
+                recalled:
+                  value:
+                    id: 06445a3c2f1e40a1b2c3d4
+                    state: recalled
+                    delivered: 0
+                    skipped: 0
+                    topics: ['project:7']
+                    deliverAt: '2026-01-31T09:35:00Z'
+                    finishedAt: '2026-01-31T08:40:00Z'
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '404': { $ref: '#/components/responses/NotFound' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -1637,7 +1791,7 @@ paths:
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
-        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '429': { $ref: '#/components/responses/RateLimited' }
@@ -1656,7 +1810,7 @@ paths:
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
-        '409': { $ref: '#/components/responses/PreferencesConflict' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '429': { $ref: '#/components/responses/RateLimited' }
@@ -2736,19 +2890,6 @@ components:
               value:
                 muted: ['marketing.*']
                 quietHours: { from: '22:00', to: '07:00', timezone: Europe/Berlin }
-    PreferencesConflict:
-      description: '`outdated_node`: a node of 0.2.0 is alive, and would ignore the preferences.'
-      content:
-        application/problem+json:
-          schema: { $ref: '#/components/schemas/Problem' }
-          examples:
-            outdated_node:
-              value:
-                type: about:blank
-                title: Conflict
-                status: 409
-                detail: a node of an older version would ignore this; update or stop 3f9c2a7b51d04e68
-                error: outdated_node
     OutdatedNode:
       description: '`outdated_node`: a running node of an older version would ignore this'
       content:
@@ -3074,6 +3215,27 @@ components:
       description: Names a session, and grants no access.
       type: string
       pattern: '^[0-9a-f]{64}$'
+    BroadcastId:
+      type: string
+      pattern: '^[0-9a-f]{22}$'
+    Broadcast:
+      description: The [status](broadcasts.md#status) of a broadcast.
+      type: object
+      required: [id, state, delivered, skipped, deliverAt]
+      properties:
+        id: { $ref: '#/components/schemas/BroadcastId' }
+        state: { enum: [scheduled, running, paused, done, recalled] }
+        delivered: { type: integer, description: Copies that were stored }
+        skipped: { type: integer, description: Members whose preferences mute it }
+        failed: { type: integer, description: Members whose Redis keys hold another program's data }
+        topics: { type: array, items: { type: string } }
+        everyone: { const: true }
+        members: { type: integer, description: The sizes of its topics added up }
+        reason: { type: string, description: Why it is paused }
+        changing: { enum: [edit, recall], description: What has not reached every copy yet }
+        deliverAt: { type: string, format: date-time }
+        finishedAt: { type: string, format: date-time }
+        expiresAt: { type: string, format: date-time, description: When one to everyone ends }
     ScheduledId:
       description: Names a scheduled notification. It contains the user's id.
       type: string
@@ -3092,6 +3254,8 @@ components:
       anyOf:
         - required: [userId]
         - required: [userIds]
+        - required: [topics]
+        - required: [everyone]
       properties:
         userId:
           description: A UserId. An integer is taken as its decimal text.
@@ -3107,6 +3271,20 @@ components:
           minItems: 1
           maxItems: 1000
           uniqueItems: true
+          items: { $ref: '#/components/schemas/GivenUserId' }
+        topics:
+          description: In place of `userId`, and not in a batch. Names follow the rules of user ids.
+          type: [array, 'null']
+          minItems: 1
+          maxItems: 100
+          items: { $ref: '#/components/schemas/GivenUserId' }
+        everyone:
+          description: In place of `userId`, and not in a batch. Excludes `fallback` and `workspace`.
+          type: [boolean, 'null']
+        except:
+          description: Users whom `topics` or `everyone` leaves out.
+          type: [array, 'null']
+          maxItems: 1000
           items: { $ref: '#/components/schemas/GivenUserId' }
         message: { $ref: '#/components/schemas/Message' }
         kind:
@@ -3202,7 +3380,7 @@ components:
     Receipt:
       description: |
         What became of a notification. It has `id`, `nodes` and `online`, or `skipped`, or
-        `scheduled` and `deliverAt`, or with `userIds` the `results` of the users.
+        `scheduled` and `deliverAt`, or `broadcast`, or with `userIds` the `results` of the users.
       type: object
       required: [ok]
       properties:
@@ -3213,6 +3391,7 @@ components:
         skipped: { $ref: '#/components/schemas/Skipped' }
         scheduled: { $ref: '#/components/schemas/ScheduledId' }
         deliverAt: { type: string, format: date-time }
+        broadcast: { $ref: '#/components/schemas/BroadcastId' }
         acknowledged: { type: boolean, description: 'With `?wait=ack`: whether a device has it' }
         failedOpen: { $ref: '#/components/schemas/FailedOpen' }
         warnings: { $ref: '#/components/schemas/Warnings' }
@@ -3305,6 +3484,7 @@ components:
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
+        broadcast: { $ref: '#/components/schemas/BroadcastId' }
         message: { description: As it was sent }
         read: { type: boolean }
         archived: { type: boolean }
@@ -3380,6 +3560,7 @@ components:
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
+        broadcast: { $ref: '#/components/schemas/BroadcastId' }
         message: { description: As it was sent }
         read: { type: boolean, description: If it was marked; otherwise the read position tells }
         archived: { type: boolean }
@@ -3428,6 +3609,7 @@ components:
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
         traceparent: { type: string }
+        broadcast: { $ref: '#/components/schemas/BroadcastId' }
         message: { description: As it was sent }
     RecallFrame:
       description: A notification was removed.
@@ -3547,6 +3729,7 @@ components:
         error:
           description: Short and stable, for programs.
           enum:
+            - backlog_full
             - bad_handshake
             - bad_request
             - draining

@@ -2,10 +2,11 @@ package publishing
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 
 	"herald/broker"
-	"herald/internal/broadcast"
+	"herald/internal/redisx"
 	"herald/notify"
 )
 
@@ -30,10 +31,13 @@ func (p *Publisher) publishBroadcast(ctx context.Context, r *Request) (body []by
 	return body, replayed, err
 }
 
-// Copier returns what Broadcasts publish their copies with. Call it before the first publish.
-func (p *Publisher) Copier() broadcast.Publisher {
+// Copier publishes the copies of broadcasts as their recipients want them.
+type Copier struct{ p *Publisher }
+
+// Copier returns what Broadcasts publish with. Call it before the first publish.
+func (p *Publisher) Copier() Copier {
 	p.direct = new(atomic.Uint64)
-	return copier{p}
+	return Copier{p}
 }
 
 func (p *Publisher) countDirect() {
@@ -42,18 +46,27 @@ func (p *Publisher) countDirect() {
 	}
 }
 
-type copier struct{ p *Publisher }
+// Direct returns how many requests this node has had that were no broadcasts.
+func (c Copier) Direct() uint64 { return c.p.direct.Load() }
 
-func (c copier) Direct() uint64 { return c.p.direct.Load() }
-
-func (c copier) Copy(ctx context.Context, drafts []notify.Draft, copies []broker.Copy) ([]broker.Receipt, error) {
+// Copy is broker.PublishCopies for drafts that are not marked yet.
+func (c Copier) Copy(ctx context.Context, drafts []notify.Draft, copies []broker.Copy) ([]broker.Receipt, error) {
 	if _, err := c.p.mark(ctx, drafts); err != nil {
 		return nil, err
 	}
 	return c.p.Broker.PublishCopies(ctx, drafts, copies)
 }
 
-func (c copier) Mark(ctx context.Context, drafts []notify.Draft) error {
-	_, err := c.p.mark(ctx, drafts)
-	return err
+// Mark sets Skip of ephemeral drafts that their recipients do not want now, by both sources of preferences.
+// After an error some drafts are not marked, and none may be sent.
+func (c Copier) Mark(ctx context.Context, drafts []notify.Draft) error {
+	if _, err := c.p.mark(ctx, drafts); err != nil {
+		return err
+	}
+	for _, err := range c.p.Broker.Preferences().Mark(ctx, drafts) {
+		if errors.Is(err, redisx.ErrUnavailable) { // a damaged record mutes nothing
+			return err
+		}
+	}
+	return nil
 }

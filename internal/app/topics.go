@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"herald/auth"
-	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/topics"
 	"herald/notify"
@@ -24,7 +23,7 @@ func topicMembers(g *Gateway) module.Module {
 		o.AwaitReplicas = g.broker.AwaitReplicas
 	}
 	store := topics.New(g.commands, o)
-	api, guard := topicAPI{store, g.members}, module.Backend(auth.ScopeBroadcast)
+	api, guard := topicAPI{store}, module.Backend(auth.ScopeBroadcast)
 	return module.Module{
 		Routes: []module.Route{
 			{Pattern: "POST /topics/:topic/members", Guard: guard, Handle: ofTopic(api.change), Confirm: true, Slots: module.AllSlots},
@@ -53,10 +52,7 @@ func ofTopic(handle func(r module.Request, topic string) (any, error)) module.Ha
 	}
 }
 
-type topicAPI struct {
-	store *topics.Store
-	nodes *membership.Membership
-}
+type topicAPI struct{ store *topics.Store }
 
 func (a topicAPI) change(r module.Request, topic string) (any, error) {
 	body, err := r.CheckedBody()
@@ -64,9 +60,6 @@ func (a topicAPI) change(r module.Request, topic string) (any, error) {
 		return nil, err
 	}
 	c, err := topics.ParseChange(body)
-	if err == nil && len(c.Add) > 0 {
-		err = a.nodes.RequireFormat(r.Context()) // an older node would erase a user but not the memberships
-	}
 	if err != nil {
 		return nil, err
 	}

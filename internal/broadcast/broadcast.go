@@ -27,7 +27,7 @@ import (
 	"herald/notify"
 )
 
-// Publisher applies the recipients' preferences (publishing.Publisher.Copier).
+// Publisher applies the recipients' preferences (publishing.Copier).
 type Publisher interface {
 	// Copy is broker.PublishCopies for drafts that are not marked yet.
 	Copy(ctx context.Context, drafts []notify.Draft, copies []broker.Copy) ([]broker.Receipt, error)

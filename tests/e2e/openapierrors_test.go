@@ -80,7 +80,7 @@ func refusals(t *testing.T) []refusal {
 		{"BadRequest", "bad_request", backend("POST", "/notify", `{"userId":"42"}`)},
 		{"BadBrowserRequest", "two_users", browser("GET", "/inbox", "", bearer("alice"), bob.Cookie(), g.Origin())},
 		{"Unauthorized", "unauthorized", browser("POST", "/notify", one, "Authorization: Bearer 0123456789abcdef")},
-		{"InsufficientScope", "insufficient_scope", browser("POST", "/notify", one, "Authorization: Bearer 0123456789abcdef-other")},
+		{"InsufficientScope", "insufficient_scope", browser("POST", "/notify/batch", one, "Authorization: Bearer 0123456789abcdef-other")},
 		{"ForeignOrigin", "origin_not_allowed", browser("POST", "/inbox/read", `{"upTo":1}`, bob.Cookie())},
 		{"NotFound", "not_found", backend("DELETE", "/sessions/"+strings.Repeat("0", 64), "")},
 		{"TooLarge", "too_large", backend("POST", "/notify", `{"userId":"42","message":`+text(64<<10+1)+`}`)},
@@ -89,6 +89,13 @@ func refusals(t *testing.T) []refusal {
 		{"PublishConflict", "idempotency_in_progress", running},
 		{"IdempotencyMismatch", "idempotency_mismatch", backend("POST", "/notify", one, key)},
 		{"PublishConflict", "schedule_full", backend("POST", "/notify/batch", `{"notifications":[`+strings.Repeat(later+",", 999)+later+`]}`)},
+		{"OutdatedNode", "outdated_node", func() gatewaytest.Answer {
+			rdb := r.Client()
+			defer rdb.Close()
+			rdb.HSet(t.Context(), "herald:about", "5f2c9d1e7a3b4c60", `{"host":"web-1","listen":"127.0.0.1:3000","version":"0.2.0"}`)
+			rdb.HSet(t.Context(), "herald:nodes", "5f2c9d1e7a3b4c60", 1)
+			return g.Backend("PUT", "/users/42/preferences", `{"muted":["tips"]}`)
+		}},
 		{"OtherError", "method_not_allowed", browser("PUT", "/notify", "")},
 		{"OtherError", "method_not_implemented", browser("BREW", "/notify", "")},
 		{"OtherError", "header_too_large", browser("GET", "/health", "", "Cookie: "+strings.Repeat("x", 32<<10))},
