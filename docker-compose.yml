@@ -18,13 +18,13 @@ x-settings: &settings
   # Written by: go test ./internal/testing/rules -run Generated -update
   # settings: generated
   HERALD_ALLOWED_ORIGINS:
+  HERALD_BROADCAST_BACKLOG:
   HERALD_CONNECT_LIMIT:
   HERALD_CONNECT_RATE:
   HERALD_DEMO:
   HERALD_EVENT_LOOP:
   HERALD_FALLBACK:
   HERALD_IDEMPOTENCY_TTL:
-  HERALD_BROADCAST_BACKLOG:
   HERALD_JANITOR:
   HERALD_JWKS_URL:
   HERALD_JWT_AUDIENCE:

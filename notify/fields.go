@@ -3,6 +3,7 @@ package notify
 import (
 	"errors"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -179,12 +180,12 @@ func fieldIndex(name string) int {
 	return -1
 }
 
-// requestFields returns the names that publishers may send.
-func requestFields() (names []string) {
+// requestFields returns the names that publishers may send. Callers must not change them.
+var requestFields = sync.OnceValue(func() (names []string) {
 	for _, f := range fields {
 		if f.parse != nil {
 			names = append(names, f.name)
 		}
 	}
 	return names
-}
+})

@@ -25,31 +25,26 @@ var (
 	pages         = regexp.MustCompile(`^/$|^/assets/|\.js(\.map)?$`)
 )
 
-// TestOpenAPIHasTheRoutes compares docs/openapi.yaml with the route table. It leaves out pages and
-// scripts, and the methods HEAD and OPTIONS, which follow from the others.
+// TestOpenAPIHasTheRoutes finds the server's routes in docs/openapi.yaml. It leaves out pages and scripts,
+// and the methods HEAD and OPTIONS, which follow from the others. A test of internal/app does the same for
+// the modules, and the reverse.
 func TestOpenAPIHasTheRoutes(t *testing.T) {
-	h := newTestServer(t)
-	var served, described []string
+	h, paths, found := newTestServer(t), description(t).Root.Child("paths"), 0
 	for _, route := range h.app.GetRoutes(true) {
-		if route.Method != "PUT" || pages.MatchString(route.Path) { // no path has PUT, so each answers with Allow
+		if route.Method != "TRACE" || pages.MatchString(route.Path) { // no path has TRACE, so each responds with Allow
 			continue
 		}
-		answer, _ := h.request("PUT", route.Path, "")
-		for method := range strings.SplitSeq(answer.Header.Get("Allow"), ", ") {
-			if method != "HEAD" && method != "OPTIONS" {
-				served = append(served, method+" "+pathParameter.ReplaceAllString(route.Path, "{$1}"))
+		answer, _ := h.request("TRACE", route.Path, "")
+		path := pathParameter.ReplaceAllString(route.Path, "{$1}")
+		for method := range strings.SplitSeq(strings.ToLower(answer.Header.Get("Allow")), ", ") {
+			if found++; method != "head" && method != "options" && !slices.Contains(paths.Child(path).Names(), method) {
+				t.Errorf("docs/openapi.yaml lacks %s %s", method, path)
 			}
 		}
 	}
-	paths := description(t).Root.Child("paths")
-	for _, path := range paths.Names() {
-		for _, method := range paths.Child(path).Names() {
-			if method != "parameters" {
-				described = append(described, strings.ToUpper(method)+" "+path)
-			}
-		}
+	if found < 10 {
+		t.Fatalf("found only %d routes", found)
 	}
-	compare(t, served, described)
 }
 
 var errorCode = regexp.MustCompile(`\b[cC]ode: +"([a-z_]+)"`)

@@ -12,6 +12,16 @@ import (
 // Signal wakes the modules of all nodes.
 func (g *Gateway) Signal() { g.members.Signal() }
 
+// Routes returns the patterns of the modules' routes.
+func (g *Gateway) Routes() (patterns []string) {
+	for _, m := range g.modules {
+		for _, r := range m.Routes {
+			patterns = append(patterns, r.Pattern)
+		}
+	}
+	return patterns
+}
+
 // Announce publishes on a channel of Redis.
 func (g *Gateway) Announce(ctx context.Context, channel, payload string) error {
 	return g.commands.Publish(ctx, channel, payload).Err()

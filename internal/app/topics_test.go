@@ -156,14 +156,14 @@ func announceOldNode(t *testing.T, rdb redis.UniversalClient) {
 	}()
 }
 
-func TestBesideAnOldNodeMembersCanOnlyLeave(t *testing.T) {
+func TestBesideAnOldNodeOnlyStoredBroadcastsToTopicsWork(t *testing.T) {
 	r := redistest.Start(t)
 	g := apptest.Start(t, "REDIS_URL="+r.URL())
-	expectTopics(t, g, "POST /topics/t/members", `{"add":["a","b"]}`, 200, `{"members":2}`)
 	announceOldNode(t, r.Client())
-	expectTopics(t, g, "POST /topics/t/members", `{"add":["c"],"remove":["b"]}`, 409, "elder")
-	expectTopics(t, g, "POST /topics/t/members", `{"remove":["a"]}`, 200, `{"members":1}`)
-	expectTopics(t, g, "DELETE /topics/t", "", 200, "deleted")
+	expectTopics(t, g, "POST /topics/t/members", `{"add":["a","b"]}`, 200, `{"members":2}`)
+	expectTopics(t, g, "POST /notify", `{"topics":["t"],"message":1}`, 200, "broadcast")
+	expectTopics(t, g, "POST /notify", `{"topics":["t"],"message":1,"ephemeral":true}`, 409, "elder")
+	expectTopics(t, g, "POST /notify", `{"everyone":true,"message":1}`, 409, "elder")
 }
 
 func TestChangesOfMembersWaitForReplicas(t *testing.T) {

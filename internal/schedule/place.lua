@@ -22,7 +22,8 @@ for after, when, key, user in string.gmatch(ARGV[2], '(%+?)(%d+),(%d+),([^;]*);'
   local at = after == '+' and now + when or math.max(tonumber(when), now)
   local score = ARGV[3] == '' and math.max(at, ARGV[1] + 1) or now + ARGV[3]
   local own = tonumber(key)
-  local other, id = own % 2 == 1 and own + 1 or own - 1, nil
+  local other = own % 2 == 1 and own + 1 or own - 1
+  local id
   repeat -- the id is taken: accepted in the same µs, or before a clock step back
     id = string.format('%013d-%016d%03d-%s', at, micros, #answer - 2, user)
     micros = micros + 1

@@ -155,7 +155,7 @@ var libraryRules = []rule{
 	{"Prometheus in server/admin only", "packages count with plain integers; one package exports them",
 		place(metrics, "server/admin/"), []file{imports("server/a.go", "github.com/prometheus/client_golang/prometheus")}},
 	{"the Redis client only in packages that own keys", "the package that owns a key defines its commands and its behaviour during an outage",
-		absent(redisClient, "hub", "auth", "notify", "publishing", "stream", "server", "server/admin", "web", "internal/fetch", "internal/recipients", "internal/transport"), []file{imports("server/a.go", "github.com/redis/go-redis/v9")}},
+		absent(redisClient, "hub", "auth", "notify", "publishing", "stream", "server", "server/admin", "web", "internal/fetch", "internal/transport"), []file{imports("server/a.go", "github.com/redis/go-redis/v9")}},
 	{"the environment is read in cmd only", "other packages get their settings as arguments, so tests can set them",
 		environmentIn("cmd/gateway", "internal/testing", "internal/failpoint"), []file{{Path: "broker/a.go", Env: []string{"os.Getenv"}}}},
 }
