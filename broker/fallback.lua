@@ -13,7 +13,7 @@ local function plan(k, user, how, id)
   if CLUSTERED then
     reply = redis.pcall('HSET', KEYS[k + 1], how, id)
   else
-    local list, due = KEYS[k + keysEach - 3], KEYS[k + keysEach - 2] -- the row begins before k
+    local list, due = KEYS[k - firstLog + keysEach - 1], KEYS[k - firstLog + keysEach]
     local entry = ts .. ' ' .. user .. ' ' .. how
     if id ~= ts then
       entry = entry .. ' +' .. string.format('%d', id - ts)

@@ -144,7 +144,7 @@ func (b *Broadcasts) catchUp(ctx context.Context, users []string, paced bool) er
 		return nil
 	}
 	have, failed := b.readAnnounced(ctx, users)
-	for _, r := range list {
+	for n, r := range list {
 		var lacking []string
 		var outdated []revision
 		for i, user := range users {
@@ -152,7 +152,7 @@ func (b *Broadcasts) catchUp(ctx context.Context, users []string, paced bool) er
 			case have[i] == nil:
 			case has && c.id != 0 && c.rev < r.rev:
 				outdated = append(outdated, revision{user, c.id, r})
-			case !has && !r.recalled && !r.audience.Excludes(user):
+			case !has && !r.recalled && !r.audience.Excludes(user) && !r.replacedFor(user, list[n+1:]):
 				lacking = append(lacking, user)
 			}
 		}
@@ -171,6 +171,14 @@ func (b *Broadcasts) catchUp(ctx context.Context, users []string, paced bool) er
 		}
 	}
 	return failed
+}
+
+// replacedFor reports whether a later announcement has the same collapse key. Then this one is outdated, even
+// if the later one was recalled.
+func (r *record) replacedFor(userID string, later []*record) bool {
+	return r.draft.CollapseKey != "" && slices.ContainsFunc(later, func(l *record) bool {
+		return l.draft.CollapseKey == r.draft.CollapseKey && !l.audience.Excludes(userID)
+	})
 }
 
 // announced is a user's copy of an announcement.

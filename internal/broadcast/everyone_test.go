@@ -46,7 +46,10 @@ func TestEveryoneGetsAnAnnouncementOnce(t *testing.T) {
 func TestAnnouncementsAreEditedAndRecalled(t *testing.T) {
 	everywhere(t, func(t *testing.T, n, other node) {
 		here := other.connect("here")
-		id := n.send(`{"everyone":true,"message":"old"}`)
+		n.send(`{"everyone":true,"collapseKey":"k","message":"replaced"}`)
+		here.gets("notification", `"replaced"`)
+		id := n.send(`{"everyone":true,"collapseKey":"k","message":"old"}`)
+		here.gets("recall", "")
 		here.gets("notification", `"old"`)
 		n.has("away", `"old"`)
 

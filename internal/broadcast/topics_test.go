@@ -2,6 +2,9 @@ package broadcast_test
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -296,5 +299,38 @@ func TestABroadcastCostsOneOfTheLimit(t *testing.T) {
 	n.send(`{"everyone":true,"message":1}`)
 	if a := n.Backend("POST", "/notify", `{"topics":["t"],"message":1}`); a.Status != 429 {
 		t.Errorf("the third got %d", a.Status)
+	}
+}
+
+func TestEachCopyHasItsFallbackAndJoinsItsGroup(t *testing.T) {
+	for _, topology := range []redistest.Topology{redistest.OneServer, redistest.Sharded} {
+		calls := make(chan string, 100)
+		backend := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "notification.unacked") {
+				calls <- string(body)
+			}
+		}))
+		t.Cleanup(backend.Close)
+		n := start(t, "REDIS_URL="+redistest.StartTopology(t, topology).URL(), "HERALD_FALLBACK=ruled=1s:acked:webhook",
+			"HERALD_WEBHOOK_URL="+backend.URL, "HERALD_WEBHOOK_SECRET=whsec_0123456789abcdef0123456789abcdef")
+		n.members("add", "t", "ana", "bo")
+		n.ok("POST", "/notify", `{"userId":"ana","group":{"key":"g"},"message":"direct"}`)
+		n.send(`{"topics":["t"],"fallback":{"after":1,"via":["webhook"]},"message":"own"}`)
+		n.send(`{"topics":["t"],"kind":"ruled","message":"ruled"}`)
+		id := n.send(`{"topics":["t"],"fallback":{"after":1},"group":{"key":"g"},"message":"grouped"}`)
+		if s := n.reach(id, broadcast.Done); s.Delivered != 2 {
+			t.Fatalf("the status is %+v", s)
+		}
+		n.has("ana", `"own"`, `"ruled"`, `"grouped"`)
+		await.True(t, "six webhooks arrive", func() bool { return len(calls) == 6 })
+		all := ""
+		for range 6 {
+			all += <-calls
+		}
+		for text, want := range map[string]int{`"ana"`: 3, `"own"`: 2, `"grouped"`: 2, `"count":2`: 1, id: 2} {
+			if got := strings.Count(all, text); got != want {
+				t.Errorf("%s is in %d webhooks, want %d: %s", text, got, want, all)
+			}
+		}
 	}
 }

@@ -20,7 +20,7 @@ func (s *Store) Delete(ctx context.Context, topic string) error {
 		if err := s.unindex(ctx, list); err != nil {
 			return err
 		}
-		_, err := s.drop(ctx, list, s.keys.leaving)
+		_, err := s.drop(ctx, list, s.keys.Leaving)
 		return err
 	}
 	existed := false
