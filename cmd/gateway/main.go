@@ -18,6 +18,8 @@ type cli struct {
 	Healthcheck healthcheckCommand `cmd:"" help:"Check that the gateways on this machine are alive; --listen selects one. Exits with 0 or 1."`
 	Doctor      doctorCommand      `cmd:"" help:"Check Redis and this machine, or a JWT (--token). Exits with 1 if something must be changed."`
 	Explain     explainCommand     `cmd:"" help:"Explain why a user did not get a notification. Needs a gateway on this machine, or --admin-listen."`
+	Export      exportCommand      `cmd:"" help:"Write stored preferences and topic memberships as JSON Lines. Needs REDIS_URL."`
+	Import      importCommand      `cmd:"" help:"Store the preferences and topic memberships of an export. Needs REDIS_URL."`
 	Script      scriptCommand      `cmd:"" help:"Print a Lua script as Redis receives it, with default settings. Without a name, list the scripts."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
@@ -57,11 +59,16 @@ func run(args []string) int {
 	if err := cfg.Check(); err != nil {
 		return complain(err, 2)
 	}
-	if cfg.Command == "doctor" {
+	switch cfg.Command { // these commands need no keys
+	case "doctor":
 		for _, w := range cfg.Warnings {
 			fmt.Fprintln(os.Stderr, "gateway: warning:", w)
 		}
 		return c.Doctor.run(cfg, os.Stdout)
+	case "export":
+		return c.Export.run(cfg)
+	case "import":
+		return c.Import.run(cfg)
 	}
 	if err := cfg.RequireKeys(); err != nil {
 		return complain(err, 2)

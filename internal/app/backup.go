@@ -1,0 +1,71 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"herald/internal/backup"
+	"herald/internal/membership"
+	"herald/internal/redisx"
+)
+
+// backupBudget is the least timeout of a round trip of an export or import, for which no client waits.
+const backupBudget = 10 * time.Second
+
+// ErrEmbedded means that an export or import has no Redis to work on.
+var ErrEmbedded = errors.New("REDIS_URL is not set, and the embedded Redis exists only inside a running gateway, " +
+	"where no other process can reach it: set REDIS_URL to the Redis of your gateways")
+
+// Backup exports and imports the data of the gateways that have the same settings.
+type Backup struct {
+	data  *backup.Backup
+	nodes *membership.Membership
+	close func()
+}
+
+// OpenBackup fails only with ErrEmbedded. progress may be nil. The caller must call Close.
+func OpenBackup(cfg *Config, progress func(backup.Progress)) (*Backup, error) {
+	if cfg.embedded {
+		return nil, ErrEmbedded
+	}
+	o := backup.Options{Keys: redisx.Keyspace{Prefix: cfg.KeyPrefix, DB: cfg.redis.DB}, Budget: max(cfg.RedisTimeout, backupBudget), Progress: progress}
+	c := cfg.connector(cfg.redis, o.Budget)
+	rdb := c.Client()
+	if cfg.WaitReplicas > 0 {
+		// Replicas lag during an import, so they get as long as any round trip.
+		o.AwaitReplicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: cfg.WaitReplicas, Timeout: max(cfg.WaitTimeout, o.Budget), Budget: o.Budget, Keys: o.Keys}).Await
+	}
+	nodes := membership.New(rdb, "import", membership.Options{Keys: o.Keys, Budget: o.Budget})
+	return &Backup{backup.New(rdb, o), nodes, func() { _ = rdb.Close(); c.Close() }}, nil
+}
+
+// Close closes the connections to Redis.
+func (b *Backup) Close() { b.close() }
+
+// Export writes all records to w, and returns a summary for people.
+func (b *Backup) Export(ctx context.Context, w io.Writer) (string, error) {
+	written, err := b.data.Export(ctx, w)
+	return b.data.Describe(written), err
+}
+
+// Import stores the records in r, and returns a summary for people. Its error says what has been stored.
+func (b *Backup) Import(ctx context.Context, r io.Reader) (string, error) {
+	err := b.nodes.RequireFormat(ctx)
+	if _, outdated := errors.AsType[*membership.OutdatedError](err); outdated {
+		err = fmt.Errorf("%w (a node that has crashed counts until a running gateway notices)", err)
+	}
+	var stored backup.Summary
+	if err == nil {
+		stored, err = b.data.Import(ctx, r)
+	}
+	switch {
+	case err == nil:
+		return b.data.Describe(stored), nil
+	case stored == nil:
+		return "", fmt.Errorf("%w; nothing was imported", err)
+	}
+	return "", fmt.Errorf("%w; stored at least %s, and it is safe to import again", err, b.data.Describe(stored))
+}

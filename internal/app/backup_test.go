@@ -1,0 +1,59 @@
+package app_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"herald/internal/app"
+	"herald/internal/testing/apptest"
+	"herald/internal/testing/redistest"
+)
+
+const smallExport = `{"type":"herald","version":1}
+{"type":"member","topic":"t","userId":"ana"}
+{"type":"end","records":1}
+`
+
+func openBackup(t *testing.T, settings ...string) (*app.Backup, error) {
+	cfg, err := app.Parse(nil, settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := app.OpenBackup(cfg, nil)
+	if err == nil {
+		t.Cleanup(b.Close)
+	}
+	return b, err
+}
+
+func TestABackupUsesTheGatewaysSettings(t *testing.T) {
+	settings := []string{"REDIS_URL=" + redistest.StartSentinels(t, 1).URL(), "HERALD_KEY_PREFIX=shop:", "HERALD_WAIT_REPLICAS=1"}
+	b, _ := openBackup(t, settings...)
+	if summary, err := b.Import(t.Context(), strings.NewReader(smallExport)); err != nil || summary != "0 preference documents, 1 membership" {
+		t.Fatalf("imported %q: %v", summary, err)
+	}
+	expectTopics(t, apptest.Start(t, settings...), "GET /users/ana/topics", "", 200, `["t"]`)
+	var out strings.Builder
+	if _, err := b.Export(t.Context(), &out); err != nil || out.String() != smallExport {
+		t.Errorf("exported %s: %v", &out, err)
+	}
+}
+
+func TestNoBackupOfTheEmbeddedRedis(t *testing.T) {
+	if _, err := openBackup(t); !errors.Is(err, app.ErrEmbedded) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestNoImportBesideAnOldNode(t *testing.T) {
+	r := redistest.Start(t)
+	announceOldNode(t, r.Client())
+	b, _ := openBackup(t, "REDIS_URL="+r.URL())
+	if _, err := b.Import(t.Context(), strings.NewReader(smallExport)); err == nil || !strings.Contains(err.Error(), "elder") {
+		t.Errorf("got %v", err)
+	}
+	if summary, err := b.Export(t.Context(), new(strings.Builder)); err != nil || !strings.Contains(summary, " 0 memberships") {
+		t.Errorf("exported %q: %v", summary, err)
+	}
+}

@@ -1,0 +1,92 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// maxLine is the longest line in bytes, the same as for a request's body.
+const maxLine = 1 << 20
+
+// reader validates a file line by line.
+type reader struct {
+	kinds        []kind
+	begun, ended bool // the header and the last line have been read
+	records      int64
+}
+
+// read calls f with each record of a file and its kind. It returns f's error, or one that names the line of
+// the first mistake. The file may be in UTF-16, as Windows PowerShell redirects output.
+func read(file io.Reader, kinds []kind, f func(k *kind, record any) error) error {
+	lines := bufio.NewScanner(transform.NewReader(file, unicode.BOMOverride(transform.Nop)))
+	lines.Buffer(make([]byte, 64<<10), maxLine)
+	r, number := reader{kinds: kinds}, 0
+	for lines.Scan() {
+		if number++; len(bytes.TrimSpace(lines.Bytes())) == 0 {
+			continue
+		}
+		k, record, err := r.parse(lines.Bytes())
+		switch {
+		case err != nil && r.begun && !r.ended && !bytes.HasSuffix(bytes.TrimSpace(lines.Bytes()), []byte("}")):
+			return fmt.Errorf("line %d: %w; the file may be truncated", number, err)
+		case err != nil:
+			return fmt.Errorf("line %d: %w", number, err)
+		case k != nil:
+			if err := f(k, record); err != nil {
+				return err
+			}
+		}
+	}
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return fmt.Errorf("line %d: is longer than 1 MiB", number+1)
+	case err != nil:
+		return fmt.Errorf("line %d: %w", number+1, err)
+	case !r.begun:
+		return errors.New("the file is empty")
+	case !r.ended:
+		return fmt.Errorf(`the file is truncated: {"type":%q} is missing after line %d`, typeEnd, number)
+	}
+	return nil
+}
+
+// parse returns the record in a line; no kind for the header and the last line.
+func (r *reader) parse(text []byte) (*kind, any, error) {
+	l := split(text)
+	name := l.text("type")
+	switch {
+	case r.ended:
+		return nil, nil, fmt.Errorf(`comes after {"type":%q}: import one file at a time`, typeEnd)
+	case !r.begun && name != typeHeader:
+		return nil, nil, fmt.Errorf(`must be {"type":%q,"version":%d}, with which an uncompressed export begins`, typeHeader, version)
+	case l.err != nil:
+		return nil, nil, l.err
+	case !r.begun:
+		if v := l.count("version"); l.err == nil && v != version {
+			return nil, nil, fmt.Errorf("version is %d, but this gateway reads version %d: use the gateway that wrote the file", v, version)
+		}
+		r.begun = true
+		return nil, nil, l.finish()
+	case name == typeEnd:
+		if r.ended = true; l.has("records") {
+			if n := l.count("records"); l.err == nil && n != r.records {
+				return nil, nil, fmt.Errorf("records is %d, but the file has %d: remove this field if you have edited the file", n, r.records)
+			}
+		}
+		return nil, nil, l.finish()
+	}
+	i := slices.IndexFunc(r.kinds, func(k kind) bool { return k.name == name })
+	if i < 0 {
+		return nil, nil, fmt.Errorf("type %.64q is not a record that this gateway knows", name)
+	}
+	r.records++
+	record := r.kinds[i].parse(l)
+	return &r.kinds[i], record, l.finish()
+}
