@@ -57,7 +57,7 @@ func (s *Store) Remove(ctx context.Context, list []Membership) error {
 func (s *Store) Erase(ctx context.Context, userID string) error {
 	return s.walk(ctx, s.keys.Topics(userID), "", func(topics []string) error {
 		list := in(topics, userID)
-		if _, err := s.drop(ctx, list, s.keys.leaving); err != nil {
+		if _, err := s.drop(ctx, list, s.keys.leavingKey); err != nil {
 			return err
 		}
 		return s.Remove(ctx, list)

@@ -20,7 +20,7 @@ func (s *Store) Delete(ctx context.Context, topic string) error {
 		if err := s.unindex(ctx, list); err != nil {
 			return err
 		}
-		_, err := s.drop(ctx, list, s.keys.leaving)
+		_, err := s.drop(ctx, list, s.keys.leavingKey)
 		return err
 	}
 	existed := false
@@ -32,7 +32,7 @@ func (s *Store) Delete(ctx context.Context, topic string) error {
 		return release(userIDs)
 	})
 	if err == nil {
-		err = s.walk(ctx, s.keys.leaving(topic), "", release) // what failed attempts have left
+		err = s.walk(ctx, s.keys.leavingKey(topic), "", release) // what failed attempts have left
 	}
 	if err == nil && existed {
 		s.deleted.Add(1)
@@ -47,7 +47,7 @@ func (s *Store) leave(ctx context.Context, topic string, userIDs []string) error
 	for _, userID := range userIDs {
 		args = append(args, userID)
 	}
-	n, err := leaveScript.Run(ctx, s.rdb, []string{s.keys.Members(topic), s.keys.leaving(topic)}, args...).Uint64()
+	n, err := leaveScript.Run(ctx, s.rdb, []string{s.keys.Members(topic), s.keys.leavingKey(topic)}, args...).Uint64()
 	if err != nil {
 		return redisx.Unavailable("delete a topic", err)
 	}

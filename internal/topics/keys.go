@@ -21,9 +21,9 @@ func (k Keys) Members(topic string) string {
 // and after a failure perhaps others. A broadcast leaves out a user who does not have this key.
 func (k Keys) Topics(userID string) string { return k.UserKey(userID, "topics") }
 
-// leaving is a zset of the former members whose Topics a deletion has yet to update, so that its retry
+// leavingKey is a zset of the former members whose Topics a deletion has yet to update, so that its retry
 // finds them. It lives for leavingLife after the last write.
-func (k Keys) leaving(topic string) string {
+func (k Keys) leavingKey(topic string) string {
 	return k.Key("topic:{" + redisx.Escape(topic) + "}:leaving")
 }
 

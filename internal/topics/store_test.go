@@ -110,7 +110,7 @@ func TestACrashLeavesEveryMemberIndexed(t *testing.T) {
 			if n, err := rdb.Exists(ctx, s.keys.Topics("ana")).Result(); n != 0 || err != nil {
 				t.Errorf("%s, retried after %d steps, left the index (%v)", name, steps, err)
 			}
-			if n, err := rdb.Exists(ctx, s.keys.Members("project:7"), s.keys.leaving("project:7")).Result(); n != 0 || err != nil {
+			if n, err := rdb.Exists(ctx, s.keys.Members("project:7"), s.keys.leavingKey("project:7")).Result(); n != 0 || err != nil {
 				t.Errorf("%s, retried after %d steps, left %d keys of the topic (%v)", name, steps, n, err)
 			}
 		}
