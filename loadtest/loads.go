@@ -26,6 +26,11 @@ func publishing(t scenario.Traffic, setup target.Setup) spec {
 	return spec{run: t.Run, setup: setup}
 }
 
+func withPreferences(t scenario.Traffic) scenario.Traffic {
+	t.Preferences = true
+	return t
+}
+
 // memoryOn returns the spec that measures Redis's memory, for which no request may time out.
 func memoryOn(setup target.Setup) spec {
 	setup.Flags = []string{anyRequests, "--publish-limit=off", "--user-connect-limit=off", "--redis-timeout=10s"}
@@ -43,6 +48,7 @@ var (
 // loads begins with the headline.
 var loads = []load{
 	{"normal", "normal use: key, kind, ttl, an ack each, a quarter read, two gateways", normalUse},
+	{"preferences", "normal use with preferences on every user", publishing(withPreferences(scenario.NormalUse), target.Setup{Nodes: 2})},
 	{"plain", "the best case: no idempotency key, and clients that never ack", specs["publish"]},
 	{"jwt", "publishers send a JWT", publishing(scenario.Traffic{}, target.Setup{Token: true})},
 	{"tls", "the gateway terminates TLS", publishing(scenario.Traffic{}, target.Setup{TLS: true})},
@@ -64,7 +70,7 @@ var loads = []load{
 }
 
 // addsTo names the load that differs from a load by one feature, so that "pair" can show its cost.
-var addsTo = map[string]string{"ack": "plain", "keyed": "plain", "collapse": "plain", "mark": "ack", "fallback": "ack", "cluster-keyed": "cluster"}
+var addsTo = map[string]string{"preferences": "normal", "ack": "plain", "keyed": "plain", "collapse": "plain", "mark": "ack", "fallback": "ack", "cluster-keyed": "cluster"}
 
 // loadNames returns the names of the loads, separated by commas.
 func loadNames() string {

@@ -17,12 +17,13 @@ import (
 // Traffic is Publish with what backends and clients add to it. The cost per message includes all of
 // that, and whatever the gateway leaves undone counts as errors.
 type Traffic struct {
-	Keyed     bool // each request has an idempotency key
-	Described bool // each notification has a kind and a time to live
-	Collapse  bool // each notification replaces the user's previous one
-	Fallback  bool // each notification has a fallback that comes due during the measurement
-	Ack       bool // clients acknowledge each notification
-	ReadEvery int  // clients mark one in this many as read; 0: none
+	Keyed       bool // each request has an idempotency key
+	Described   bool // each notification has a kind and a time to live
+	Collapse    bool // each notification replaces the user's previous one
+	Fallback    bool // each notification has a fallback that comes due during the measurement
+	Ack         bool // clients acknowledge each notification
+	Preferences bool // each user has stored preferences, which the gateway must check and which stop nothing
+	ReadEvery   int  // clients mark one in this many as read; 0: none
 }
 
 // NormalUse is the traffic of a careful backend and of the browser client.
@@ -42,6 +43,14 @@ func Normal(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 
 // fallbackAfter is the delay of the fallbacks.
 const fallbackAfter = time.Second
+
+// preferences returns a typical document. Its quiet hours have just ended, so no run reaches them.
+func preferences(now time.Time) string {
+	const zone = "Europe/Berlin" // one or two hours ahead of UTC
+	hour := now.UTC().Hour()
+	return fmt.Sprintf(`{"muted":["marketing.*","digest"],"channels":{"comment.*":{"email":false,"webpush":true}},`+
+		`"quietHours":{"from":"%02d:00","to":"%02d:00","timezone":%q}}`, (hour+16)%24, hour, zone)
+}
 
 func (t Traffic) template(s *target.Server, message int) []byte {
 	fields := ""
@@ -64,6 +73,11 @@ func (t Traffic) Run(ctx context.Context, st *Env, o Options) (*measure.Run, err
 		return nil, err
 	}
 	defer f.set.Close()
+	if t.Preferences {
+		if _, err := st.toEach(ctx, st.Server.SetPreferences(preferences(time.Now())), 0, o.Users, 1); err != nil {
+			return nil, fmt.Errorf("storing preferences: %w", err)
+		}
+	}
 	if t.Collapse { // so that every measured publish has one to replace, however slow the gateway is
 		if err := f.toEach(ctx, o.Message, 0, o.Users, 1); err != nil {
 			return nil, err

@@ -42,6 +42,12 @@ func (s *Server) NotifyAll(users []int, message []byte) []byte {
 	return wire.Post(s.Addr, "/notify", []byte(body), jsonType, s.Dialect.(*herald).authorization())
 }
 
+// SetPreferences returns a template of a request that changes a user's stored preferences.
+func (s *Server) SetPreferences(document string) []byte {
+	post := wire.Post(s.Addr, "/users/"+wire.AnyUser+"/preferences", []byte(document), jsonType, s.Dialect.(*herald).authorization())
+	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
+}
+
 // Acknowledged reports whether a gateway's receipt of a notification shows an ack.
 func (s *Server) Acknowledged(ctx context.Context, user int, id int64) bool {
 	var receipt struct{ Acknowledged bool }
