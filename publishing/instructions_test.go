@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/broker"
+	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
@@ -74,9 +75,19 @@ func BenchmarkInstructions(b *testing.B) {
 	for range 20 {
 		publish(b, 10, false) // each user's first notification costs more
 	}
-	for i, size := range []int{1, 4, 16, 1, 4, 16} {
-		normal := i >= 3
-		b.Run(fmt.Sprintf("normal=%t/batch=%d", normal, size), func(b *testing.B) {
+	preferences, err := recipients.ParseDocument([]byte(`{"muted":["marketing.*","digest"],"quietHours":{"from":"03:00","to":"03:01","timezone":"Europe/Berlin"}}`))
+	if err != nil {
+		b.Fatal(err)
+	}
+	for i, size := range []int{1, 4, 16, 1, 4, 16, 16} {
+		normal, name := i >= 3, fmt.Sprintf("normal=%t/batch=%d", i >= 3, size)
+		if i == 6 {
+			name = "preferences/batch=16"
+			for user := range 100 {
+				publisher.Preferences().PutEach(b.Context(), []string{strconv.Itoa(user)}, []recipients.Document{preferences})
+			}
+		}
+		b.Run(name, func(b *testing.B) {
 			control(b, "--zero")
 			for b.Loop() {
 				publish(b, size, normal)
