@@ -101,6 +101,7 @@ func TestABadFileChangesNothing(t *testing.T) {
 		{good + ana[:30], "truncated"},
 		{good + `{"type":"end","records":1003}`, "line 1004: records is 1003, but the file has 1002"},
 		{good + end + ana, "line 1005: comes after"},
+		{good + `{"type":"end",}`, "line 1004: is not valid JSON: found '}' at column 15"},
 		{good + `{"type":"fax"}`, `line 1004: type "fax"`},
 		{good + `{"topic":"t"}`, "line 1004: type is missing"},
 		{good + `{"type":"member","topic":"t"}`, "line 1004: userId is missing"},

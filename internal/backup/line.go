@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"herald/notify"
 )
@@ -27,7 +28,8 @@ const maxFields = 32
 // split returns the fields of a JSON object. They are parts of text.
 func split(text []byte) *line {
 	l := new(line)
-	if l.err = notify.CheckJSON(text); l.err != nil { // it says where the mistake is
+	if err := notify.CheckJSON(text); err != nil {
+		l.err = errors.New(strings.Replace(err.Error(), "at line 1, column", "at column", 1)) // read names the line
 		return l
 	}
 	l.err = notify.Members(text, func(name string, value []byte) error {

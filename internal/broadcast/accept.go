@@ -19,14 +19,14 @@ import (
 	"herald/notify"
 )
 
-// MaxAnnouncements is how many broadcasts to everyone may last at the same time. Each contact checks all.
+// MaxAnnouncements is how many broadcasts to everyone may be scheduled or last at the same time. Each contact checks all.
 const MaxAnnouncements = 100
 
 var (
 	// ErrBacklog means that Options.Backlog broadcasts are scheduled or unfinished.
 	ErrBacklog = errors.New("too many broadcasts are scheduled or running")
 	// ErrAnnouncements means that MaxAnnouncements broadcasts to everyone have not ended yet.
-	ErrAnnouncements = fmt.Errorf("%d broadcasts to everyone have not reached the end of their ttl", MaxAnnouncements)
+	ErrAnnouncements = fmt.Errorf("%d broadcasts to everyone are scheduled or have not reached the end of their ttl", MaxAnnouncements)
 
 	errLate = errors.New("it reached Redis too late, and was rejected")
 )

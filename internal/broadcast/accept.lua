@@ -36,6 +36,9 @@ end
 if stored then
   redis.call('HSET', job, 'at', at, unpack(ARGV, 5))
 end
+if mode == EVERYONE then
+  keepLive(at)
+end
 if record then
   redis.call('HSET', record, 'print', fingerprint, 'broadcast', id, 'at', at)
   redis.call('PEXPIRE', record, KEY_LIFE)

@@ -24,6 +24,7 @@ else
 end
 if not j.begun then -- there are no copies
   if message == '' then
+    redis.call('ZREM', live, id)
     finish(j)
   end
   return reply('changed', j.mode, j.rev)

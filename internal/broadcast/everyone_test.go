@@ -102,8 +102,12 @@ func TestAnAnnouncementCostsAbsentUsersNothingAndEnds(t *testing.T) {
 
 func TestAnnouncementsAreBounded(t *testing.T) {
 	n := start(t)
-	for range broadcast.MaxAnnouncements {
+	for range broadcast.MaxAnnouncements / 2 {
 		n.send(`{"everyone":true,"message":1}`)
+		n.send(`{"everyone":true,"delay":"30d","message":2}`)
+	}
+	if got := len(n.inbox("ana")); got != broadcast.MaxAnnouncements/2 {
+		t.Errorf("a user has %d", got)
 	}
 	if a := n.Backend("POST", "/notify", `{"everyone":true,"message":1}`); a.Status != 429 {
 		t.Errorf("one more got %d %s", a.Status, a.Body)
@@ -138,4 +142,15 @@ func TestEphemeralBroadcastsReachConnectedMembers(t *testing.T) {
 			t.Errorf("its status is %d %s", a.Status, a.Body)
 		}
 	})
+}
+
+func TestAnAnnouncementDoesNotReplaceWhatIsNewer(t *testing.T) {
+	redis, clock := redistest.StartWithClock(t)
+	n := start(t, "REDIS_URL="+redis.URL())
+	n.ok("POST", "/notify", `{"userId":"before","collapseKey":"s","message":"older"}`)
+	n.send(`{"everyone":true,"collapseKey":"s","message":"all"}`)
+	clock.Set(time.Second)
+	n.ok("POST", "/notify", `{"userId":"after","collapseKey":"s","message":"newer"}`)
+	n.has("before", `"all"`)
+	n.has("after", `"newer"`)
 }

@@ -13,6 +13,7 @@ import (
 	"herald/broker"
 	"herald/internal/due"
 	"herald/internal/redisx"
+	"herald/internal/topics"
 	"herald/notify"
 )
 
@@ -115,7 +116,7 @@ func (j *job) step(ctx context.Context, known int64, pause string, served []stri
 
 // Renew implements due.Renewer.
 func (j *job) Renew(ctx context.Context) {
-	if _, held, err := j.step(ctx, 0, "", nil); err == nil && !held {
+	if _, held, err := j.step(ctx, j.r.rev, "", nil); err == nil && !held {
 		j.lost.Store(true)
 	}
 }
@@ -215,6 +216,9 @@ func (j *job) noteEnd() {
 // makes sure that nobody else gets one. After an error the page has the members who are left.
 func (j *job) servePage(ctx context.Context) (err error) {
 	r, users := j.r, split(j.r.page)
+	if !j.b.broker.Single() { // or a failover could keep the copies and lose the page, which a recall needs
+		err = j.b.broker.AwaitReplicas(ctx, Slot())
+	}
 	for len(users) > 0 && err == nil {
 		some := users[:min(len(users), stepSize(&r.draft))]
 		if err = j.serve(ctx, some); err == nil {
@@ -276,7 +280,7 @@ func (j *job) fixPage(ctx context.Context) error {
 	r := j.r
 	from := "-"
 	if r.fixing == r.rev && r.fixed != "" {
-		from = "(" + r.fixed
+		from = topics.After(r.fixed)
 	}
 	within, cancel := j.b.budget(ctx)
 	defer cancel()

@@ -30,8 +30,8 @@ func (b *Broadcasts) openKey() string { return b.jobKey("open") }
 // score 0. A job runs when it is first for all its topics. Exists while there are such jobs.
 func (b *Broadcasts) linesKey() string { return b.jobKey("lines") }
 
-// liveKey: zset; id of a broadcast to everyone → when it ends, Unix ms. Lives for the retention after the
-// last one began.
+// liveKey: zset; id of a broadcast to everyone → when it ends, Unix ms. It has scheduled ones too, and lives
+// until the last one ends.
 func (b *Broadcasts) liveKey() string { return b.jobKey("live") }
 
 // copiesKey: zset; the broker.Copy.Key of a user's copies from topics. Lives an hour longer than the log.

@@ -7,6 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redisx"
+	"herald/internal/topics"
 )
 
 // memberReader returns the members of some topics in the order of their ids, each once. Its memory does not
@@ -73,12 +74,11 @@ func (m *memberReader) fill(ctx context.Context, most int) error {
 	defer cancel()
 	pages, sizes := make([]*redis.StringSliceCmd, len(keys)), make([]*redis.IntCmd, len(keys))
 	redisx.PipelineEach(ctx, m.b.rdb, keys, func(p redis.Pipeliner, n int) {
-		from := "(" + m.after
+		last := m.after
 		if users := ahead[short[n]].users; len(users) > 0 {
-			from = "(" + users[len(users)-1]
-		} else if m.after == "" {
-			from = "-"
+			last = users[len(users)-1]
 		}
+		from := topics.After(last)
 		if pages[n] = p.ZRangeByLex(ctx, keys[n], &redis.ZRangeBy{Min: from, Max: "+", Count: int64(each)}); first {
 			sizes[n] = p.ZCard(ctx, keys[n])
 		}

@@ -70,6 +70,13 @@ local function announce(audience, draft, message)
   redis.call('PUBLISH', CHANNEL, id .. ' ' .. digits(now) .. ' ' .. audience .. '\n' .. draft .. message)
 end
 
+-- Lists a broadcast to everyone that begins at a time. A scheduled one is listed too, so that it counts.
+local function keepLive(begins)
+  redis.call('ZREMRANGEBYSCORE', live, '-inf', digits(now))
+  redis.call('ZADD', live, digits(begins + redis.call('HGET', job, 'lasts')), id)
+  redis.call('PEXPIREAT', live, digits(redis.call('ZRANGE', live, -1, -1, 'WITHSCORES')[2] + 1000))
+end
+
 -- Begins a broadcast whose time has come. Returns whether it is a job now; the other modes are finished.
 local function begin(j)
   redis.call('HSET', job, 'begun', digits(now))
@@ -81,9 +88,7 @@ local function begin(j)
     end
     return true
   elseif j.mode == EVERYONE then
-    redis.call('ZREMRANGEBYSCORE', live, '-inf', digits(now))
-    redis.call('ZADD', live, digits(now + redis.call('HGET', job, 'lasts')), id)
-    redis.call('PEXPIRE', live, KEEP)
+    keepLive(now)
     finish(j)
     redis.call('PUBLISH', CHANNEL, '')
   else

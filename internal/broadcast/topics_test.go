@@ -79,6 +79,13 @@ func TestAKeyMakesOneBroadcast(t *testing.T) {
 
 func TestEditAndRecallReachEveryCopy(t *testing.T) {
 	everywhere(t, func(t *testing.T, n, other node) {
+		n.members("add", "dash", "-")
+		dash := n.send(`{"topics":["dash"],"message":1}`)
+		n.reach(dash, broadcast.Done)
+		n.ok("PATCH", "/broadcasts/"+dash, `{"message":2}`)
+		n.reach(dash, broadcast.Done)
+		n.has("-", `2`)
+
 		n.members("add", "t", "ana", "bo")
 		ana := other.connect("ana")
 		id := n.send(`{"topics":["t"],"message":"old"}`)
@@ -165,7 +172,9 @@ func TestAJobPausesBeforeRedisIsFullAndResumes(t *testing.T) {
 	n, redis, id, message := halfway(t, users)
 	n.ok("POST", "/notify", `{"userId":"urgent","message":1}`)
 	behind := n.send(`{"topics":["t"],"except":["u00000"],"message":2}`)
-	for _, user := range []string{"u00001", users[n.status(id).Delivered+1], "u01999", "u02499"} { // served, in the stored page, and later
+	redis.Client().ConfigSet(t.Context(), "maxmemory", "1mb") // the job must not creep on
+	served, _ := logs(t, redis)
+	for _, user := range []string{"u00001", users[served], "u01999", "u02499"} { // served, in the stored page, and later
 		n.ok("DELETE", "/users/"+user, "")
 	}
 	n.Stop()

@@ -35,3 +35,7 @@ func (k Keys) CutMembers(key string) (topic string, ok bool) {
 	topic, ok = redisx.Unescape(strings.TrimSuffix(strings.TrimPrefix(key, k.Key("topic:{")), "}:members"))
 	return topic, ok && k.Members(topic) == key
 }
+
+// After returns the lower bound of a ZRANGEBYLEX for the names after one, or for all after "". It is
+// inclusive, because the embedded Redis takes "(-" and "(+" for the ends of the set.
+func After(name string) string { return "[" + name + "\x00" }

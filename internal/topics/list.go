@@ -84,7 +84,7 @@ func (s *Store) page(ctx context.Context, key, after string, limit int) (Page, e
 func queuePage(ctx context.Context, p redis.Pipeliner, key, after string, limit int) {
 	from := "-"
 	if after != "" {
-		from = "[" + after + "\x00" // the embedded Redis would take "(-" and "(+" for the two ends
+		from = After(after)
 	}
 	p.ZRangeArgs(ctx, redis.ZRangeArgs{Key: key, ByLex: true, Start: from, Stop: "+", Count: int64(limit) + 1})
 }
