@@ -9,7 +9,8 @@ const notification = query.get('notification')?.trim() ?? '';
 
 // Causes that need no action, and those that the user or the backend wanted. All others are faults.
 const fine = new Set(['delivered', 'read', 'archived']);
-const wanted = new Set(['muted', 'quiet_hours', 'scheduled', 'cancelled', 'ephemeral', 'recalled', 'replaced', 'erased', 'offline']);
+const wanted = new Set(['muted', 'quiet_hours', 'scheduled', 'cancelled', 'ephemeral', 'recalled', 'replaced', 'erased', 'offline',
+  'excepted', 'not_member', 'left_out', 'job_waiting', 'job_running', 'awaits_contact', 'announcement_ended']);
 const levelOf = (cause) => (fine.has(cause) ? 'ok' : wanted.has(cause) ? 'none' : 'bad');
 
 const today = new Date().toISOString().slice(0, 10);

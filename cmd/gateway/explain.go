@@ -18,7 +18,7 @@ import (
 // explainCommand is `gateway explain`. It asks a running gateway, so it needs no settings.
 type explainCommand struct {
 	User         string `arg:"" help:"User id."`
-	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, or approximate time such as 2026-01-31T09:30:00Z (default: all recent ones)."`
+	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as 2026-01-31T09:30:00Z (default: all recent ones)."`
 	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
 }
 

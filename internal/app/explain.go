@@ -13,7 +13,7 @@ import (
 // explainer says why a user did not get a notification.
 func explainer(g *Gateway) module.Module {
 	d := explain.Deps{
-		Broker: g.broker, Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask,
+		Broker: g.broker, Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask, Broadcasts: g.broadcasts,
 		Transport: stream.Transport, Browsers: g.push.Browsers,
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
 		RedisStarted: func(ctx context.Context) time.Time {

@@ -24,6 +24,19 @@ const (
 	NeverPublished Cause = "never_published"
 )
 
+// It is a broadcast of which the user has no copy, or none yet.
+const (
+	Excepted          Cause = "excepted"
+	NotMember         Cause = "not_member"
+	LeftOut           Cause = "left_out"
+	JobWaiting        Cause = "job_waiting"
+	JobRunning        Cause = "job_running"
+	JobPaused         Cause = "job_paused"
+	AwaitsContact     Cause = "awaits_contact"
+	AnnouncementEnded Cause = "announcement_ended"
+	UnknownBroadcast  Cause = "unknown_broadcast"
+)
+
 // It was stored, and is gone.
 const (
 	Expired  Cause = "expired"
@@ -64,6 +77,15 @@ var advice = map[Cause]string{
 	Scheduled:      "Wait, or cancel it and publish it now.",
 	OtherUser:      "Compare the user id that your backend publishes to with the one that the page connects as.",
 	NeverPublished: "Compare the id with the answer that the publisher got, and look whether that was an error. A restored backup also lacks newer ids.",
+
+	NotMember:         "Add the user to the topic before you publish. GET /users/<id>/topics lists the user's topics.",
+	LeftOut:           "Check except in the request, and when your backend added the user.",
+	JobWaiting:        "The dashboard shows the jobs before it.",
+	JobRunning:        "The dashboard shows its progress.",
+	JobPaused:         "It resumes by itself. gateway doctor says what is wrong with Redis.",
+	AwaitsContact:     "The user gets it with the next connect, poll or read of the inbox, unless its kind is muted.",
+	AnnouncementEnded: "Publish with a longer ttl to reach users who come less often.",
+	UnknownBroadcast:  "Compare the id with the publisher's response. Ephemeral broadcasts, and those older than the retention, leave no record.",
 
 	Expired:  "Publish with a longer ttl, or without one.",
 	Trimmed:  "Raise HERALD_LOG_LENGTH, or publish less to one user.",

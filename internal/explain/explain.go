@@ -14,6 +14,7 @@ import (
 
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/broadcast"
 	"herald/internal/history"
 	"herald/internal/input"
 	"herald/internal/membership"
@@ -29,6 +30,8 @@ type Deps struct {
 	Schedule *schedule.Scheduler
 	Hub      *hub.Hub
 	History  *history.Log
+
+	Broadcasts *broadcast.Broadcasts // optional
 
 	Transport func(hub.Framing) string // how a client with that framing is connected
 	Problem   func() string            // why this node is not ready; "": it is
@@ -57,6 +60,8 @@ type Answer struct {
 	Kind   string    `json:"kind,omitempty"`
 	At     time.Time `json:"at,omitzero"` // when it was published, or refused
 
+	Broadcast string `json:"broadcast,omitempty"` // of which it is a copy
+
 	Cause  Cause  `json:"cause"`
 	Text   string `json:"text"`             // the cause in a sentence
 	Advice string `json:"advice,omitempty"` // what to do
@@ -70,11 +75,11 @@ func (a Answer) because(c Cause, format string, args ...any) Answer {
 }
 
 // ErrReference refuses a text that names no notification.
-var ErrReference = errors.New("must be the id of a notification or of a scheduled one, or a time with a zone such as 2026-01-31T09:30:00Z")
+var ErrReference = errors.New("must be the id of a notification, a scheduled one or a broadcast, or a time with a zone such as 2026-01-31T09:30:00Z")
 
 // Explain says why the user did not get a notification, or that the user has it. reference is its
-// id, the id of a scheduled one, or about when it was published (RFC 3339). The only error is
-// ErrReference.
+// id, the id of a scheduled one or of a broadcast, or about when it was published (RFC 3339). The only
+// error is ErrReference.
 func (e *Explainer) Explain(ctx context.Context, userID, reference string) (Answer, error) {
 	var a Answer
 	f := e.ask(ctx, userID)
@@ -82,6 +87,8 @@ func (e *Explainer) Explain(ctx context.Context, userID, reference string) (Answ
 	id, err := notify.ParseID(reference)
 	when, noTime := input.Time(reference)
 	switch {
+	case e.Broadcasts != nil && broadcast.ValidID(reference):
+		a, err = e.broadcast(ctx, f, reference)
 	case scheduled:
 		a, err = e.scheduled(ctx, f, reference, at, owner)
 	case err == nil:
@@ -120,11 +127,12 @@ func (e *Explainer) notification(ctx context.Context, f facts, id notify.ID) (An
 // stored explains a notification that the user's log has.
 func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n broker.Notification) Answer {
 	var frame struct {
-		Kind string `json:"kind"`
-		TS   int64  `json:"ts"`
+		Kind      string `json:"kind"`
+		TS        int64  `json:"ts"`
+		Broadcast string `json:"broadcast"`
 	}
 	_ = json.Unmarshal([]byte(n.JSON), &frame) // it is ours
-	a := Answer{UserID: f.userID, ID: id, Kind: frame.Kind, At: time.UnixMilli(frame.TS), Also: f.failedOpen(id)}
+	a := Answer{UserID: f.userID, ID: id, Kind: frame.Kind, At: time.UnixMilli(frame.TS), Broadcast: frame.Broadcast, Also: f.failedOpen(id)}
 	switch {
 	case n.Archived:
 		return a.because(Archived, "The user has archived it%s.", f.receipt(a, n.Acknowledged()))

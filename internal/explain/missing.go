@@ -2,6 +2,7 @@ package explain
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -27,9 +28,40 @@ func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer,
 	case broker.Recalled:
 		return a.because(Recalled, "A backend recalled it at %s.", clock(absent.At)), nil
 	case broker.Replaced:
-		return a.because(Replaced, "The newer notification %d with the same collapse key replaced it at %s.", absent.By, clock(absent.At)), nil
+		return e.replaced(ctx, a, absent)
 	}
 	return e.unknown(ctx, f, a, absent), nil
+}
+
+// replaced explains a notification that a newer one has replaced. Only the newer frame tells whether they
+// shared a group or a collapse key.
+func (e *Explainer) replaced(ctx context.Context, a Answer, absent broker.Absence) (Answer, error) {
+	newer, found, err := e.Broker.Notification(ctx, a.UserID, absent.By)
+	if err != nil {
+		return Answer{}, err
+	}
+	var frame struct{ Group *struct{ Count int } }
+	switch {
+	case !found || json.Unmarshal([]byte(newer.JSON), &frame) != nil:
+		a = a.because(Replaced, "The newer notification %d with the same group or collapse key replaced it at %s, and is gone too.", absent.By, clock(absent.At))
+		a.Advice = "Explain the user without an id to see the newest notifications."
+	case frame.Group != nil:
+		a = a.because(Replaced, "The newer notification %d of the same group replaced it at %s, and counts it among its %d events.", absent.By, clock(absent.At), frame.Group.Count)
+		a.Advice = "Use another group key for events that need an item of their own."
+	default:
+		a = a.because(Replaced, "The newer notification %d with the same collapse key replaced it at %s.", absent.By, clock(absent.At))
+	}
+	return a, nil
+}
+
+// erasedAfter returns the newest erasure of the user after a time, if a node remembers one.
+func (f facts) erasedAfter(at time.Time) (history.Event, bool) {
+	for _, event := range f.events() {
+		if event.What == history.Erased && event.At.After(at) {
+			return event, true
+		}
+	}
+	return history.Event{}, false
 }
 
 // search is how long to look for the user who has a notification.
@@ -40,10 +72,8 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent broke
 	if a.At.After(time.Now().Add(nearby)) {
 		return a.because(NeverPublished, "No notification has this id yet: ids are times, and this one is in the future.")
 	}
-	for _, event := range f.events() {
-		if event.What == history.Erased && event.At.After(a.At) {
-			return a.because(Erased, "All data of the user was erased at %s.", clock(event.At))
-		}
+	if event, ok := f.erasedAfter(a.At); ok {
+		return a.because(Erased, "All data of the user was erased at %s.", clock(event.At))
 	}
 	within, cancel := context.WithTimeout(ctx, search)
 	defer cancel()
