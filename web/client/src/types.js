@@ -17,10 +17,32 @@
  * @property {string} [kind] what the publisher called it
  * @property {string} [traceparent] W3C Trace Context of the publisher
  * @property {string} [collapseKey] it replaces the unread notification with the same key
+ * @property {EventGroup} [group] the events that it stands for; it then also has an opaque `collapseKey`
+ * @property {string} [workspace] absent: it shows in every workspace
+ * @property {string} [broadcast] the id of the broadcast of which it is a copy
  * @property {number} [rev] from 2 on, how often it was published or updated
  * @property {boolean} [read] if it was marked by itself; otherwise the position tells
  * @property {boolean} [archived] likewise
  * @property {Message} message what was published
+ */
+
+/**
+ * The events that one notification stands for.
+ *
+ * @typedef {object} EventGroup
+ * @property {string} key what the publisher called the group
+ * @property {number} count how many events it has
+ * @property {number} actorCount how many distinct actors they have; exact up to 1,000
+ * @property {Actor[]} actors the last three distinct ones, newest first
+ */
+
+/**
+ * Who caused an event of a group.
+ *
+ * @typedef {object} Actor
+ * @property {string} id
+ * @property {string} [name]
+ * @property {string} [avatar] the URL of a picture, as the publisher sent it
  */
 
 /**

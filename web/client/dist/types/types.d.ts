@@ -34,6 +34,18 @@ export type Notification<Message = any> = {
      */
     collapseKey?: string;
     /**
+     * the events that it stands for; it then also has an opaque `collapseKey`
+     */
+    group?: EventGroup;
+    /**
+     * absent: it shows in every workspace
+     */
+    workspace?: string;
+    /**
+     * the id of the broadcast of which it is a copy
+     */
+    broadcast?: string;
+    /**
      * from 2 on, how often it was published or updated
      */
     rev?: number;
@@ -49,6 +61,32 @@ export type Notification<Message = any> = {
      * what was published
      */
     message: Message;
+};
+export type EventGroup = {
+    /**
+     * what the publisher called the group
+     */
+    key: string;
+    /**
+     * how many events it has
+     */
+    count: number;
+    /**
+     * how many distinct actors they have; exact up to 1,000
+     */
+    actorCount: number;
+    /**
+     * the last three distinct ones, newest first
+     */
+    actors: Actor[];
+};
+export type Actor = {
+    id: string;
+    name?: string;
+    /**
+     * the URL of a picture, as the publisher sent it
+     */
+    avatar?: string;
 };
 export type Hello = {
     type: 'hello';
@@ -349,10 +387,30 @@ export type Options = {
  * @property {string} [kind] what the publisher called it
  * @property {string} [traceparent] W3C Trace Context of the publisher
  * @property {string} [collapseKey] it replaces the unread notification with the same key
+ * @property {EventGroup} [group] the events that it stands for; it then also has an opaque `collapseKey`
+ * @property {string} [workspace] absent: it shows in every workspace
+ * @property {string} [broadcast] the id of the broadcast of which it is a copy
  * @property {number} [rev] from 2 on, how often it was published or updated
  * @property {boolean} [read] if it was marked by itself; otherwise the position tells
  * @property {boolean} [archived] likewise
  * @property {Message} message what was published
+ */
+/**
+ * The events that one notification stands for.
+ *
+ * @typedef {object} EventGroup
+ * @property {string} key what the publisher called the group
+ * @property {number} count how many events it has
+ * @property {number} actorCount how many distinct actors they have; exact up to 1,000
+ * @property {Actor[]} actors the last three distinct ones, newest first
+ */
+/**
+ * Who caused an event of a group.
+ *
+ * @typedef {object} Actor
+ * @property {string} id
+ * @property {string} [name]
+ * @property {string} [avatar] the URL of a picture, as the publisher sent it
  */
 /**
  * The position of the user, when a connection opens.
