@@ -1,5 +1,6 @@
 // The dashboard's part about one node and its Redis: polls /stats.json once a second, computes
-// rates from its counters, and draws up to five minutes since the page was opened.
+// rates from its counters, and draws up to five minutes since the page was opened. It also lists
+// the unfinished broadcasts.
 import { bytes, clock, count, element, fill, millis, span } from './format.js';
 import { report } from './nodes.js';
 
@@ -180,6 +181,65 @@ function reportRedis({ redis, sickShards }) {
   ]);
 }
 
+const namedTopics = 3;
+
+// audience names the first topics of a job. <bdi> keeps a right-to-left name from reordering the others.
+function audience({ topics }) {
+  if (!topics) return [element('b', {}, 'everyone')];
+  const more = topics.length - namedTopics;
+  return [...topics.slice(0, namedTopics).map((name) => element('bdi', {}, name)), more > 0 ? element('span', { className: 'soft' }, `and ${more} more`) : ''];
+}
+
+// phase returns a job's label, its level, and what the job does or waits for.
+function phase(job) {
+  if (job.state === 'paused') return ['paused', 'bad', job.reason];
+  if (job.state === 'scheduled') return ['scheduled', 'none', `due ${new Date(job.deliverAt).toLocaleString([], { dateStyle: 'medium', timeStyle: 'long' })}`];
+  if (job.changing) return job.changing === 'recall' ? ['recalling', 'wait', 'removing the copies'] : ['editing', 'wait', 'updating the copies'];
+  if (job.state === 'running' && !job.members) return ['queued', 'none', 'starts after earlier jobs that share a topic'];
+  return [job.state, 'ok', ''];
+}
+
+// progress returns a job's bar and counts. members is an upper bound: it includes the users in
+// except, and counts a member of two topics twice.
+function progress({ id, members, delivered, skipped, failed = 0, changing }) {
+  if (!members) return [];
+  const counts = [`${delivered.toLocaleString()} delivered`, ...counted([['skipped', skipped], ['failed', failed]]).map(([name, n]) => `${n} ${name}`)];
+  return [
+    changing ? '' : element('progress', { max: members, value: delivered + skipped + failed, ariaLabel: `Progress of ${id}` }),
+    element('p', {}, `${counts.join(', ')} of up to ${members.toLocaleString()}`),
+  ];
+}
+
+function jobItem(job) {
+  const [label, level, detail] = phase(job);
+  return element('li', {},
+    element('span', { className: 'level', data: { level } }, label),
+    element('div', {}, element('p', { className: 'topics' }, ...audience(job)), element('code', { className: 'soft' }, job.id)),
+    element('div', {}, ...progress(job), element('p', { className: 'soft' }, detail)));
+}
+
+function showJobs({ broadcasts = [], unfinished = 0, problem }) {
+  const more = unfinished - broadcasts.length;
+  fill($('jobs'), ...broadcasts.map(jobItem));
+  $('jobs').hidden = !broadcasts.length;
+  $('jobs-note').hidden = broadcasts.length > 0 && more <= 0;
+  if (problem) $('jobs-note').textContent = `The jobs cannot be read: ${problem}`;
+  else $('jobs-note').textContent = broadcasts.length ? `and ${more.toLocaleString()} more` : 'None is running or scheduled.';
+  const reasons = new Set(broadcasts.filter((job) => job.state === 'paused').map((job) => job.reason));
+  report('broadcasts', [...reasons].map((reason) => ['Paused broadcast', reason]));
+}
+
+// pollJobs skips a hidden tab, because each request reads Redis and there is no chart to keep filled.
+async function pollJobs() {
+  try {
+    if (!document.hidden) showJobs(await load('/broadcasts.json'));
+  } catch (err) {
+    showJobs({ problem: `this node does not respond (${err.message})` });
+  } finally {
+    setTimeout(pollJobs, second);
+  }
+}
+
 function showState(state, text) {
   $('state').dataset.state = state;
   $('state').textContent = text;
@@ -190,11 +250,15 @@ const drawAll = () => all.forEach((c) => c.draw());
 
 let before = null;
 
+async function load(path) {
+  const answer = await fetch(path, { signal: AbortSignal.timeout(5 * second), cache: 'no-store' });
+  if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
+  return answer.json();
+}
+
 async function poll() {
   try {
-    const answer = await fetch('/stats.json', { signal: AbortSignal.timeout(5 * second), cache: 'no-store' });
-    if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
-    show(await answer.json());
+    show(await load('/stats.json'));
   } catch (err) {
     showState('bad', `this node does not answer (${err.message})`);
   } finally {
@@ -221,3 +285,4 @@ drawAll();
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', drawAll);
 new ResizeObserver(() => all.forEach((c) => c.fit())).observe(document.body);
 poll();
+pollJobs();

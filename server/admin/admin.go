@@ -14,6 +14,7 @@ import (
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
+	"herald/internal/broadcast"
 	"herald/internal/explain"
 	"herald/internal/features"
 	"herald/internal/histogram"
@@ -72,6 +73,7 @@ type Deps struct {
 	Webhooks   *webhook.Sender               // optional
 	Fallback   *fallback.Fallback            // optional
 	Latency    *Latency                      // optional
+	Broadcasts *broadcast.Broadcasts         // optional
 	Explainer  *explain.Explainer
 
 	RedisCalls         func() map[string]histogram.Counts[time.Duration]
@@ -132,6 +134,7 @@ func New(d Deps, o Options) *Admin {
 	mux.HandleFunc("GET /assets/{name}", asset)
 	mux.HandleFunc("GET /stats.json", a.stats)
 	mux.HandleFunc("GET /nodes.json", a.nodes)
+	mux.HandleFunc("GET /broadcasts.json", a.broadcasts)
 	mux.HandleFunc("GET /explain.json", a.explain)
 	mux.HandleFunc("GET /user", userPage)
 	mux.Handle("GET /metrics", metricsHandler(d))
