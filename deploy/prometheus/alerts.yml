@@ -193,6 +193,16 @@ groups:
           description: >-
             Redis is slow or was down, or too many are due at once.
 
+      - alert: HeraldBroadcastPaused
+        expr: sum without (instance) (rate(herald_broadcast_retries_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A broadcast job stays paused
+          description: >-
+            Redis uses 90% of its `maxmemory`, or a shard is down. Later jobs for its topics wait.
+            The dashboard shows the reason.
+
       - alert: HeraldCleaningFails
         expr: increase(herald_janitor_runs_total{result="failed"}[1h]) > 5
         labels: {severity: warning}

@@ -34,6 +34,7 @@ tests:
       - {series: 'herald_fallback_total{outcome="refused"}', values: 5+0x120}
       - {series: 'herald_scheduled_late_seconds_sum', values: 0+9x120}
       - {series: 'herald_scheduled_late_seconds_count', values: 0+10x120}
+      - {series: 'herald_broadcast_retries_total', values: 5+0x120}
       - {series: 'herald_janitor_runs_total{result="failed"}', values: 5+0x120}
       - {series: 'herald_settings_refused', values: 0+0x120}
       - {series: 'go_memstats_heap_inuse_bytes', values: 600+0x120}
@@ -77,6 +78,7 @@ tests:
       - {series: 'herald_fallback_total{outcome="given_up"}', values: 0+1x120}
       - {series: 'herald_scheduled_late_seconds_sum', values: 0+60x120}
       - {series: 'herald_scheduled_late_seconds_count', values: 0+10x120}
+      - {series: 'herald_broadcast_retries_total', values: 0+240x120}
       - {series: 'herald_janitor_runs_total{result="failed"}', values: 0+1x120}
       - {series: 'herald_settings_refused', values: 1+0x120}
       - {series: 'go_memstats_heap_inuse_bytes', values: 800+0x120}
@@ -106,6 +108,7 @@ tests:
           - {labels: '{alertname="HeraldWebhooksLost"}', value: 1}
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
           - {labels: '{alertname="HeraldScheduledLate"}', value: 1}
+          - {labels: '{alertname="HeraldBroadcastPaused"}', value: 1}
           - {labels: '{alertname="HeraldCleaningFails"}', value: 1}
           - {labels: '{alertname="HeraldSettingsRefused"}', value: 1}
           - {labels: '{alertname="HeraldRedisWarning"}', value: 1}
@@ -121,6 +124,26 @@ tests:
         eval_time: 2h
         exp_samples:
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
+
+  - name: a job pauses for five minutes
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x30}
+      - {series: herald_broadcast_retries_total, values: 0+240x5 1200+0x24}
+    promql_expr_test:
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: a paused job moves to another gateway
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x20}
+      - {series: 'herald_broadcast_retries_total{instance="a"}', values: 0+240x9 2160+0x10}
+      - {series: 'herald_broadcast_retries_total{instance="b"}', values: 0+0x9 240+240x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HeraldBroadcastPaused"}', value: 1}
 
   - name: no gateway
     interval: 1m
