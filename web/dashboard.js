@@ -206,7 +206,7 @@ function progress({ id, members, delivered, skipped, failed = 0, changing }) {
   const counts = [`${delivered.toLocaleString()} delivered`, ...counted([['skipped', skipped], ['failed', failed]]).map(([name, n]) => `${n} ${name}`)];
   return [
     changing ? '' : element('progress', { max: members, value: delivered + skipped + failed, ariaLabel: `Progress of ${id}` }),
-    element('p', {}, `${counts.join(', ')} of up to ${members.toLocaleString()}`),
+    element('p', {}, `${counts.join(', ')} · up to ${members.toLocaleString()} members`),
   ];
 }
 

@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 
 	"herald/internal/broadcast"
+	"herald/internal/redisx"
 )
 
 // shownBroadcasts is the most that the dashboard lists.
@@ -18,9 +20,12 @@ func (a *Admin) broadcasts(w http.ResponseWriter, r *http.Request) {
 		Problem    string             `json:"problem,omitempty"` // why they could not be read
 	}{Broadcasts: []broadcast.Status{}}
 	if a.Broadcasts != nil {
-		if list, all, err := a.Broadcasts.Unfinished(r.Context(), shownBroadcasts); err != nil {
+		switch list, all, err := a.Broadcasts.Unfinished(r.Context(), shownBroadcasts); {
+		case errors.Is(err, redisx.ErrUnavailable):
+			body.Problem = "Redis is unavailable" // the page names the cause with the node's state
+		case err != nil:
 			body.Problem = err.Error()
-		} else {
+		default:
 			body.Broadcasts, body.Unfinished = list, all
 		}
 	}

@@ -53,7 +53,7 @@ func TestDashboardShowsBroadcasts(t *testing.T) {
 			p.await("the others", textOf("jobs-note")+` === "and 3 more"`)
 			p.await("the topic as text", fmt.Sprintf(`document.querySelector("#jobs bdi").textContent === %q && !document.querySelector("#jobs bdi *")`, topic))
 			p.await("further topics", jobs+`[1].textContent.includes("and 2 more")`)
-			p.await("the reason and counts", `/\d delivered of up to 2.?500.*maxmemory/.test(`+jobs+`[0].textContent)`)
+			p.await("the reason and counts", `/\d delivered · up to 2.?500 members.*maxmemory/.test(`+jobs+`[0].textContent)`)
 			p.await("the bar", `((bar) => bar.max === 2500 && bar.value > 0 && bar.value < 2500)(document.querySelector("#jobs progress"))`)
 			p.await("the pause among the problems", textOf("verdict")+`.includes("Paused broadcast")`)
 			p.picture("broadcasts-" + scheme + ".png")
@@ -71,7 +71,8 @@ func TestDashboardShowsBroadcasts(t *testing.T) {
 			p.do(chromedp.Navigate(g.AdminURL + "/"))
 			p.await("the jobs again", jobs+`.length === 10`)
 			r.Kill()
-			p.await("that Redis is down", textOf("jobs-note")+`.startsWith("The jobs cannot be read") && `+jobs+`.length === 0`)
+			p.await("that Redis is down", textOf("jobs-note")+` === "The jobs cannot be read: Redis is unavailable" && `+jobs+`.length === 0`)
+			p.await("the node among the problems", textOf("verdict")+`.includes("is not ready")`)
 			p.picture("broadcasts-broken-" + scheme + ".png")
 		})
 	}
