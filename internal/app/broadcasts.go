@@ -24,6 +24,7 @@ var (
 	metricBroadcasts    = module.NewMetric("broadcasts_total", "Broadcasts accepted by this node.", "mode")
 	metricCopies        = module.NewMetric("broadcast_copies_total", "Stored copies of broadcasts that this node has published.", "result")
 	metricPauses        = module.NewMetric("broadcast_pauses_total", "Times that a broadcast job has paused on this node.", "reason")
+	metricPausedRetries = module.NewMetric("broadcast_retries_total", "Failed retries of paused broadcast jobs on this node. It rises while a job stays paused.")
 	metricDropped       = module.NewMetric("broadcasts_dropped_total", "Ephemeral broadcasts that this node could not deliver.")
 	metricAnnouncements = module.NewMetric("announcements", "Broadcasts to everyone that have not ended, as this node knows them.")
 )
@@ -50,6 +51,7 @@ func (s *broadcastSettings) Module(g *Gateway) (module.Module, error) {
 			module.CountEach(m, metricBroadcasts, st.Accepted)
 			module.CountEach(m, metricCopies, st.Copies)
 			module.CountEach(m, metricPauses, st.Pauses)
+			m.Count(metricPausedRetries, st.Retries)
 			m.Count(metricDropped, st.Dropped)
 			m.Gauge(metricAnnouncements, float64(st.Announcements))
 		},

@@ -136,6 +136,7 @@ type Stats struct {
 	Accepted map[string]uint64 // broadcasts, by mode
 	Copies   map[string]uint64 // by result
 	Pauses   map[string]uint64 // of jobs, by reason
+	Retries  uint64            // attempts of paused jobs that have failed again
 	Dropped  uint64            // ephemeral broadcasts that this node could not deliver
 
 	Announcements int // that reach users now
@@ -144,7 +145,7 @@ type Stats struct {
 type counts struct {
 	topics, everyone, ephemeral atomic.Uint64
 	delivered, skipped, failed  atomic.Uint64
-	full, unavailable           atomic.Uint64
+	full, unavailable, retries  atomic.Uint64
 	dropped                     atomic.Uint64
 }
 
@@ -155,7 +156,7 @@ func (b *Broadcasts) Stats() Stats {
 		Accepted: map[string]uint64{modeTopics: c.topics.Load(), modeEveryone: c.everyone.Load(), modeEphemeral: c.ephemeral.Load()},
 		Copies:   map[string]uint64{"delivered": c.delivered.Load(), "skipped": c.skipped.Load(), "failed": c.failed.Load()},
 		Pauses:   map[string]uint64{ReasonMemory: c.full.Load(), ReasonUnavailable: c.unavailable.Load()},
-		Dropped:  c.dropped.Load(), Announcements: len(b.current()),
+		Retries:  c.retries.Load(), Dropped: c.dropped.Load(), Announcements: len(b.current()),
 	}
 }
 

@@ -149,6 +149,7 @@ func (j *job) Work(ctx context.Context) error {
 		j.b.countPause(paused)
 	case paused != "":
 		j.yields = true
+		j.b.counts.retries.Add(1)
 		sleep(ctx, retryPause)
 	}
 	return nil
