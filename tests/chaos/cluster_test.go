@@ -32,10 +32,16 @@ var durable = []string{"--appendonly", "yes", "--appendfsync", "no"}
 // links are the proxies between one gateway and Redis, one for each of its servers.
 type links []*faultproxy.Proxy
 
+// servers are the processes of one Redis.
+type servers interface {
+	Addrs() []string
+	URL() string
+}
+
 // connect returns the links of gateway i, and its REDIS_URL. They have the ports of the servers,
 // on a loopback address of their own. Sentinels and clusters name the servers to their clients:
 // the proxies put that address into their answers.
-func connect(t testing.TB, r *redistest.Server, i int) (url string, list links) {
+func connect(t testing.TB, r servers, i int) (url string, list links) {
 	t.Helper()
 	const real = "127.0.0.1"
 	own := "127.0.0." + strconv.Itoa(2+i)

@@ -1,0 +1,120 @@
+// Package model sends a seeded random sequence of requests about audiences to a gateway, and compares what
+// users then see with a plain model. A failure prints the requests that led to it.
+//
+//	go test ./tests/model -model.seed 7 -model.steps 3000
+package model
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"herald/internal/testing/apptest"
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+var (
+	seed  = flag.Uint64("model.seed", 1, "seed of the sequences")
+	steps = flag.Int("model.steps", 500, "length of each sequence; a fifth of it on the slow embedded Redis")
+)
+
+func TestMain(m *testing.M) { gatewaytest.Main(m, apptest.FasthttpGoroutines()...) }
+
+func TestAudiencesFollowTheModel(t *testing.T) {
+	t.Run("embedded", func(t *testing.T) { walk(t, "", 1, *steps/5) })
+	t.Run("one server", func(t *testing.T) { walk(t, redistest.StartAlone(t).URL(), 2, *steps) })
+	t.Run("cluster", func(t *testing.T) { walk(t, redistest.StartCluster(t, 3, false).URL(), 3, *steps) })
+}
+
+// walker applies each step to the gateway and to the model.
+type walker struct {
+	world
+	t *testing.T
+	g *apptest.Gateway
+	r *rand.Rand
+
+	broadcasts []*broadcast
+	keyed      []keyed
+	trail      []string
+}
+
+func walk(t *testing.T, redisURL string, sequence uint64, steps int) {
+	kinds := filepath.Join(t.TempDir(), "kinds.json")
+	if err := os.WriteFile(kinds, []byte(catalogue), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w := &walker{world: world{users: map[string]*user{}}, t: t, r: rand.New(rand.NewPCG(*seed, sequence))}
+	w.g = apptest.Start(t, "REDIS_URL="+redisURL, "HERALD_KINDS_FILE="+kinds, "HERALD_LOG_LENGTH=100000")
+	var mix []func()
+	for _, s := range []struct {
+		weight int
+		step   func()
+	}{
+		{4, w.changeMembers}, {3, w.changePreferences}, {6, w.publishDirectly}, {6, w.publishToTopics}, {1, w.announce},
+		{2, w.retry}, {3, w.changeBroadcast}, {2, w.changeItem}, {2, w.markRead}, {1, w.remove},
+		{5, func() { w.compareUser(pick(w, names)) }},
+	} {
+		for range s.weight {
+			mix = append(mix, s.step)
+		}
+	}
+	for range steps {
+		pick(w, mix)()
+	}
+	for _, name := range names {
+		w.compareUser(name)
+	}
+	for _, b := range w.broadcasts {
+		w.compareStatus(b)
+	}
+}
+
+func pick[T any](w *walker, list []T) T { return list[w.r.IntN(len(list))] }
+
+// some returns between least and most distinct elements.
+func (w *walker) some(list []string, least, most int) []string {
+	chosen := []string{}
+	for _, i := range w.r.Perm(len(list))[:least+w.r.IntN(most-least+1)] {
+		chosen = append(chosen, list[i])
+	}
+	return chosen
+}
+
+type object = map[string]any
+
+func (w *walker) send(method, path string, body object, header ...string) gatewaytest.Answer {
+	var text []byte
+	if body != nil {
+		text, _ = json.Marshal(body) // strings, numbers and booleans cannot fail
+	}
+	a := w.g.Backend(method, path, string(text), header...)
+	if method != "GET" || strings.Contains(path, "/inbox") {
+		w.trail = append(w.trail, fmt.Sprintf("%s %s %s %s: %d %.80s", method, path, text, header, a.Status, a.Body))
+	}
+	return a
+}
+
+// call sends a request that must succeed, and decodes the response into result unless that is nil.
+func (w *walker) call(method, path string, body object, result any) {
+	w.t.Helper()
+	a := w.send(method, path, body)
+	w.same(method+" "+path, a.Status, http.StatusOK)
+	if result != nil {
+		a.Decode(w.t, result)
+	}
+}
+
+// same compares printed values, so that nil equals empty.
+func (w *walker) same(what string, got, want any) {
+	w.t.Helper()
+	if got, want := fmt.Sprintf("%+v", got), fmt.Sprintf("%+v", want); got != want {
+		w.t.Fatalf("seed %d, after\n%s\n%s:\n got %s\nwant %s", *seed, strings.Join(w.trail, "\n"), what, got, want)
+	}
+}

@@ -1,0 +1,172 @@
+package model
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// catalogue is the operator's; wants has the same rules.
+const catalogue = `[{"kind":"billing.*","label":"Billing","locked":true},{"kind":"tips","label":"Tips","default":{"inbox":false}}]`
+
+// world is what the guides promise, in plain Go.
+type world struct {
+	users         map[string]*user
+	announcements []*broadcast
+}
+
+type user struct {
+	topics    map[string]bool
+	muted     []string
+	inbox     map[string]bool // "inbox" of the channels, by pattern
+	items     []*item
+	announced map[*broadcast]bool
+}
+
+// draft is a publish without its audience.
+type draft struct{ message, kind, workspace, collapseKey, group, actor string }
+
+type item struct {
+	draft
+	read   bool
+	of     *broadcast // nil: a direct publish
+	count  int
+	actors []string // all distinct ones, newest first
+}
+
+type broadcast struct {
+	draft
+	id                 string
+	everyone, recalled bool
+	except             []string
+	delivered, skipped int
+}
+
+func (w *world) user(name string) *user {
+	if w.users[name] == nil {
+		w.users[name] = &user{topics: map[string]bool{}, inbox: map[string]bool{}, announced: map[*broadcast]bool{}}
+	}
+	return w.users[name]
+}
+
+func matches(pattern, kind string) bool {
+	prefix, open := strings.CutSuffix(pattern, "*")
+	return pattern == kind || open && strings.HasPrefix(kind, prefix)
+}
+
+func (u *user) wants(kind string) bool {
+	if matches("billing.*", kind) {
+		return true
+	}
+	if slices.ContainsFunc(u.muted, func(pattern string) bool { return matches(pattern, kind) }) {
+		return false
+	}
+	if on, exact := u.inbox[kind]; exact {
+		return on
+	}
+	wanted, longest := kind != "tips", 0
+	for pattern, on := range u.inbox {
+		if matches(pattern, kind) && len(pattern) > longest {
+			wanted, longest = on, len(pattern)
+		}
+	}
+	return wanted
+}
+
+// receive reports whether the user wanted it.
+func (u *user) receive(d draft, of *broadcast) bool {
+	if !u.wants(d.kind) {
+		return false
+	}
+	fresh := &item{draft: d, of: of}
+	u.items = slices.DeleteFunc(u.items, func(old *item) bool {
+		replaced := !old.read && (d.collapseKey != "" && old.collapseKey == d.collapseKey ||
+			d.group != "" && old.group == d.group && old.workspace == d.workspace)
+		if replaced {
+			fresh.count, fresh.actors = old.count, old.actors
+		}
+		return replaced
+	})
+	if d.group != "" {
+		fresh.count++
+	}
+	if d.actor != "" {
+		fresh.actors = slices.Insert(slices.DeleteFunc(fresh.actors, func(a string) bool { return a == d.actor }), 0, d.actor)
+	}
+	u.items = append(u.items, fresh)
+	return true
+}
+
+func (b *broadcast) reach(name string, u *user) {
+	switch {
+	case b.recalled || slices.Contains(b.except, name):
+	case u.receive(b.draft, b):
+		b.delivered++
+	default:
+		b.skipped++
+	}
+}
+
+// follow applies a broadcast's edit or recall to the user's copy.
+func (u *user) follow(b *broadcast) {
+	u.items = slices.DeleteFunc(u.items, func(it *item) bool { return it.of == b && b.recalled })
+	for _, it := range u.items {
+		if it.of == b {
+			it.message = b.message
+		}
+	}
+}
+
+func (w *world) contact(name string) *user {
+	u := w.user(name)
+	for _, b := range w.announcements {
+		if u.announced[b] {
+			u.follow(b)
+		} else {
+			u.announced[b] = true
+			b.reach(name, u)
+		}
+	}
+	return u
+}
+
+func (w *world) members(topics ...string) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(w.users)) {
+		if slices.ContainsFunc(topics, func(topic string) bool { return w.users[name].topics[topic] }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// filter selects items; empty fields select all.
+type filter struct {
+	workspace string
+	kinds     []string
+}
+
+func (f filter) selects(it *item) bool {
+	return (f.workspace == "" || it.workspace == "" || it.workspace == f.workspace) &&
+		(len(f.kinds) == 0 || slices.ContainsFunc(f.kinds, func(pattern string) bool { return matches(pattern, it.kind) }))
+}
+
+type counts struct {
+	Unread            int
+	Kinds, Workspaces map[string]int
+}
+
+func (u *user) counts(f filter) counts {
+	c := counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
+	for _, it := range u.items {
+		if !it.read {
+			c.Workspaces[it.workspace]++
+			if f.selects(it) {
+				c.Unread++
+				c.Kinds[it.kind]++
+			}
+		}
+	}
+	delete(c.Kinds, "")
+	delete(c.Workspaces, "")
+	return c
+}

@@ -1,0 +1,351 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"herald/internal/testing/await"
+)
+
+var (
+	names      = []string{"ana", "bo", "cy", "di", "jobs", "é:{x}"} // the last two test how keys are made
+	topics     = []string{"project:1", "project:10", "ana"}
+	kinds      = []string{"", "comment.new", "comment.reply", "billing.due", "tips"}
+	patterns   = []string{"*", "comment.*", "comment.new", "billing.*", "tips"}
+	workspaces = []string{"", "acme", "beta"}
+)
+
+func pathOf(name string) string { return "/users/" + url.PathEscape(name) }
+
+func (w *walker) changeMembers() {
+	topic, chosen := pick(w, topics), w.some(names, 2, 5)
+	for i, name := range chosen {
+		w.user(name).topics[topic] = i > 0
+	}
+	var got struct{ Members int }
+	w.call("POST", "/topics/"+topic+"/members", object{"remove": chosen[:1], "add": chosen[1:]}, &got)
+	w.same("members", got.Members, len(w.members(topic)))
+}
+
+func (w *walker) changePreferences() {
+	name, method, channels := pick(w, names), pick(w, []string{"PUT", "PATCH"}), object{}
+	u, body := w.user(name), object{"channels": channels}
+	if method == "PUT" {
+		u.muted, u.inbox = nil, map[string]bool{}
+	}
+	if w.r.IntN(2) == 0 {
+		u.muted = w.some(patterns, 0, 2)
+		body["muted"] = u.muted
+	}
+	for _, pattern := range w.some(patterns, 0, 2) {
+		if method == "PATCH" && w.r.IntN(3) == 0 {
+			channels[pattern] = nil
+			delete(u.inbox, pattern)
+		} else {
+			u.inbox[pattern] = w.r.IntN(3) > 0
+			channels[pattern] = object{"inbox": u.inbox[pattern]}
+		}
+	}
+	w.call(method, pathOf(name)+"/preferences", body, nil)
+}
+
+func (w *walker) newMessage() string { return fmt.Sprint("m", len(w.trail)) }
+
+func (w *walker) newDraft(workspaces []string) (draft, object) {
+	d := draft{message: w.newMessage(), kind: pick(w, kinds), workspace: pick(w, workspaces)}
+	body := object{"message": d.message, "kind": d.kind, "workspace": d.workspace}
+	switch key := pick(w, []string{"k", "k", "l"}); w.r.IntN(4) {
+	case 0:
+		d.collapseKey, body["collapseKey"] = key, key
+	case 1, 2:
+		group := object{"key": key}
+		if d.actor = pick(w, []string{"", "a", "b", "c", "d", "e"}); d.actor != "" {
+			group["actor"] = object{"id": d.actor}
+		}
+		d.group, body["group"] = key, group
+	}
+	maps.DeleteFunc(body, func(_ string, value any) bool { return value == "" })
+	return d, body
+}
+
+type receipt struct {
+	ID                 int64
+	Broadcast, Skipped string
+}
+
+// keyed is a publish that had an idempotency key.
+type keyed struct {
+	header string
+	body   object
+	first  receipt
+}
+
+func (w *walker) publish(body object) (got receipt) {
+	if w.r.IntN(2) == 0 {
+		w.call("POST", "/notify", body, &got)
+		return got
+	}
+	header := "Idempotency-Key: " + w.newMessage()
+	a := w.send("POST", "/notify", body, header)
+	w.same("publish", a.Status, http.StatusOK)
+	a.Decode(w.t, &got)
+	w.keyed = append(w.keyed, keyed{header, body, got})
+	return got
+}
+
+// retry changes nothing in the model.
+func (w *walker) retry() {
+	if len(w.keyed) == 0 {
+		return
+	}
+	k := pick(w, w.keyed)
+	var got receipt
+	a := w.send("POST", "/notify", k.body, k.header)
+	a.Decode(w.t, &got)
+	w.same("retry", []any{a.Status, a.Header.Get("Idempotency-Replay"), got}, []any{http.StatusOK, "true", k.first})
+	other := maps.Clone(k.body)
+	other["message"] = "another"
+	w.same("another request with that key", w.send("POST", "/notify", other, k.header).Status, http.StatusUnprocessableEntity)
+}
+
+func (w *walker) publishDirectly() {
+	d, body := w.newDraft(workspaces)
+	to := w.some(names, 1, 2)
+	if len(to) == 1 {
+		body["userId"] = to[0]
+		w.same("skipped", w.publish(body).Skipped == "muted", !w.user(to[0]).receive(d, nil))
+		return
+	}
+	body["userIds"] = to
+	w.publish(body)
+	for _, name := range to {
+		w.user(name).receive(d, nil)
+	}
+}
+
+func (w *walker) broadcast(d draft, body object) *broadcast {
+	b := &broadcast{draft: d, except: w.some(names, 0, 2)}
+	if len(b.except) > 0 {
+		body["except"] = b.except
+	}
+	b.id = w.publish(body).Broadcast
+	w.broadcasts = append(w.broadcasts, b)
+	return b
+}
+
+func (w *walker) publishToTopics() {
+	d, body := w.newDraft(workspaces)
+	to := w.some(topics, 1, 2)
+	body["topics"] = to
+	b := w.broadcast(d, body)
+	for _, name := range w.members(to...) {
+		b.reach(name, w.user(name))
+	}
+	w.compareStatus(b)
+}
+
+func (w *walker) announce() {
+	if len(w.announcements) == 100 { // the limit
+		return
+	}
+	d, body := w.newDraft([]string{""})
+	body["everyone"] = true
+	b := w.broadcast(d, body)
+	b.everyone, w.announcements = true, append(w.announcements, b)
+	w.compareStatus(b)
+}
+
+func (w *walker) changeBroadcast() {
+	if len(w.broadcasts) == 0 {
+		return
+	}
+	b := pick(w, w.broadcasts[max(0, len(w.broadcasts)-6):]) // older ones have few copies left
+	if len(w.announcements) > 0 && w.r.IntN(4) == 0 {
+		b = pick(w, w.announcements)
+	}
+	switch path, message := "/broadcasts/"+b.id, w.newMessage(); {
+	case w.r.IntN(3) == 0:
+		w.call("DELETE", path, nil, nil)
+		b.recalled = true
+	case b.recalled:
+		w.same("edit after a recall", w.send("PATCH", path, object{"message": message}).Status, http.StatusNotFound)
+	default:
+		w.call("PATCH", path, object{"message": message}, nil)
+		b.message = message
+	}
+	if !b.everyone {
+		for _, u := range w.users {
+			u.follow(b)
+		}
+	}
+	w.compareStatus(b)
+}
+
+// changeItem edits, recalls or reads one item.
+func (w *walker) changeItem() {
+	name := pick(w, names)
+	u, ids := w.compareItems(name, filter{})
+	if len(ids) == 0 {
+		return
+	}
+	i := len(ids) - 1 - w.r.IntN(min(len(ids), 5))
+	switch path := fmt.Sprint(pathOf(name), "/notifications/", ids[i]); w.r.IntN(3) {
+	case 0:
+		w.call("DELETE", path, nil, nil)
+		u.items = slices.Delete(u.items, i, i+1)
+	case 1:
+		if it := u.items[i]; it.of == nil || !it.of.everyone { // the model does not track an announcement's revisions
+			it.message = w.newMessage()
+			w.call("PATCH", path, object{"message": it.message}, nil)
+		}
+	default:
+		w.call("POST", pathOf(name)+"/inbox/state", object{"ids": ids[i : i+1], "read": true}, nil)
+		u.items[i].read = true
+	}
+}
+
+func (w *walker) newFilter() filter { return filter{pick(w, workspaces), w.some(patterns, 0, 2)} }
+
+func (w *walker) markRead() {
+	name, f := pick(w, names), w.newFilter()
+	u, ids := w.compareItems(name, filter{})
+	if len(ids) == 0 {
+		return
+	}
+	body, n := object{}, len(ids)
+	if f.workspace != "" {
+		body["workspace"] = f.workspace
+	}
+	if len(f.kinds) > 0 {
+		body["kinds"] = f.kinds
+	}
+	if len(body) == 0 || w.r.IntN(2) == 0 {
+		n = 1 + w.r.IntN(n)
+		body["upTo"] = ids[n-1]
+	}
+	for _, it := range u.items[:n] {
+		it.read = it.read || f.selects(it)
+	}
+	var got struct{ Unread int }
+	w.call("POST", pathOf(name)+"/inbox/read", body, &got)
+	w.same("unread", got.Unread, u.counts(filter{}).Unread)
+}
+
+// remove erases a user, or deletes a topic.
+func (w *walker) remove() {
+	if w.r.IntN(3) > 0 {
+		name := pick(w, names)
+		w.call("DELETE", pathOf(name), nil, nil)
+		delete(w.users, name)
+		return
+	}
+	topic := pick(w, topics)
+	w.call("DELETE", "/topics/"+topic, nil, nil)
+	for _, u := range w.users {
+		delete(u.topics, topic)
+	}
+}
+
+// compareStatus waits until the broadcast has ended.
+func (w *walker) compareStatus(b *broadcast) {
+	type status struct {
+		State              string
+		Delivered, Skipped int
+	}
+	var got status
+	await.True(w.t, "the end of "+b.id, func() bool {
+		w.call("GET", "/broadcasts/"+b.id, nil, &got)
+		return got.State != "running"
+	})
+	want := status{"done", b.delivered, b.skipped}
+	if b.recalled {
+		want.State = "recalled"
+	}
+	w.same("status of "+b.id, got, want)
+}
+
+func (f filter) query() string {
+	return url.Values{"workspace": {f.workspace}, "kind": f.kinds}.Encode()
+}
+
+// frame is an item as the gateway lists it.
+type frame struct {
+	Message, Kind, Workspace, Broadcast string
+	Read                                bool
+	Group                               struct {
+		Key               string
+		Count, ActorCount int
+		Actors            []struct{ ID string }
+	}
+}
+
+func (it *item) frame() frame {
+	f := frame{Message: it.message, Kind: it.kind, Workspace: it.workspace, Broadcast: cmp.Or(it.of, &broadcast{}).id, Read: it.read}
+	f.Group.Key, f.Group.Count, f.Group.ActorCount = it.group, it.count, len(it.actors)
+	for _, actor := range it.actors[:min(3, len(it.actors))] {
+		f.Group.Actors = append(f.Group.Actors, struct{ ID string }{actor})
+	}
+	return f
+}
+
+// compareItems is a contact. It returns the ids of the selected items.
+func (w *walker) compareItems(name string, f filter) (u *user, ids []int64) {
+	u = w.contact(name)
+	var got, want []frame
+	for _, it := range u.items {
+		if f.selects(it) {
+			want = append(want, it.frame())
+		}
+	}
+	for after := new(int64); after != nil; {
+		var page struct {
+			Items []struct {
+				frame
+				ID   int64
+				Read *bool
+			}
+			Next   *int64
+			Read   int64
+			Unread int
+		}
+		w.call("GET", fmt.Sprintf("%s/inbox?after=%d&%s", pathOf(name), *after, f.query()), nil, &page)
+		for _, it := range page.Items {
+			if it.frame.Read = it.ID <= page.Read; it.Read != nil {
+				it.frame.Read = *it.Read
+			}
+			got, ids = append(got, it.frame), append(ids, it.ID)
+		}
+		if after = page.Next; after == nil {
+			w.same("items of "+name, got, want)
+			w.same("unread of "+name, page.Unread, u.counts(filter{}).Unread)
+		}
+	}
+	return u, ids
+}
+
+func (w *walker) compareUser(name string) {
+	f := w.newFilter()
+	var got counts
+	w.call("GET", pathOf(name)+"/inbox/counts?"+f.query(), nil, &got)
+	w.same("counts of "+name, got, w.contact(name).counts(f))
+	w.compareItems(name, f)
+	u, _ := w.compareItems(name, filter{})
+
+	var stored struct {
+		Topics, Muted []string
+		Channels      map[string]struct{ Inbox bool }
+	}
+	w.call("GET", pathOf(name)+"/topics", nil, &stored)
+	w.call("GET", pathOf(name)+"/preferences", nil, &stored)
+	w.same("topics of "+name, stored.Topics, slices.DeleteFunc(slices.Sorted(maps.Keys(u.topics)), func(t string) bool { return !u.topics[t] }))
+	w.same("muted of "+name, stored.Muted, u.muted)
+	inbox := map[string]bool{}
+	for pattern, channels := range stored.Channels {
+		inbox[pattern] = channels.Inbox
+	}
+	w.same("channels of "+name, inbox, u.inbox)
+}
