@@ -118,7 +118,7 @@ func TestAReleaseCorruptsNoAudience(t *testing.T) {
 		old.call("seen", "POST /inbox/seen", fmt.Sprintf(`{"upTo":%v}`, grouped["id"]), old.token())
 		stop(old)
 		old = on(program, "HERALD_JANITOR=00:00")
-		await.True(t, "the release's janitor has run", func() bool { return old.g.Metric("herald_janitor_runs_total") > 0 })
+		await.True(t, "the release's janitor has run", func() bool { return strings.Contains(old.g.Log(), "janitor is done") })
 		stop(old)
 
 		for _, user := range muting {
