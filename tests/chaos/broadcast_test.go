@@ -89,6 +89,9 @@ func (a *audience) onACluster() (disturb func()) {
 	}
 	return func() {
 		topic := a.topicKey(c)
+		if *long { // earlier users share the slot, and would hold the job up before it gets there
+			a.awaitCopy(29)
+		}
 		move("{"+numbered(a.at(30)+1)+"}", sync.OnceFunc(func() {
 			a.awaitCopy(30)
 			dwell := func() { time.Sleep(20 * time.Millisecond) } // so that requests meet the half-moved slot
