@@ -97,10 +97,11 @@ bench-release: ## normal use and its parts against the last release, in about 15
 	go run ./loadtest pair "$$dir/released" $(if $(LOADS),--loads=$(LOADS))
 
 chaos: deps ## minutes of faults while clients listen; prints the cost of each fault
-	go test -race -count=1 -v -timeout 30m -run 'TestNothing|TestTheChecker' ./tests/chaos -chaos.long
+	go test -race -count=1 -v -timeout 60m -run 'TestNothing|TestTheChecker' ./tests/chaos -chaos.long
 	go test -count=1 -run 'TestAFailoverIsFollowed|TestADeadPrimary' ./internal/redisx -redisx.timed
 	go test -count=1 -run 'TestOfManyRecalled|TestTwoNodesDeliver|TestScheduled(SurvivesKills|OnceThroughKills|ForTheSameSecond)' ./tests/e2e -recalls.long -bulk.long
 	go test -count=1 -run '^TestModel$$' ./broker -long
+	go test -count=1 ./tests/model -model.steps 3000 -model.seed $$(date +%s)
 
 # The length of `make soak`, and the connections, which are fewer if files are limited.
 SOAK        ?= 15m

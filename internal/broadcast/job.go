@@ -43,7 +43,8 @@ type job struct {
 	served  []string      // the page of users with a copy that it stores
 	yields  bool          // it has had its turn, in case all slots of the runner are taken
 
-	lost atomic.Bool
+	lost  atomic.Bool
+	until atomic.Pointer[time.Time] // no other node has the job before this time
 }
 
 // claim implements due.Claim.
@@ -102,10 +103,12 @@ func (j *job) Next(ctx context.Context) (more bool, err error) {
 // step runs step.lua. fields is empty if the record has the known revision.
 func (j *job) step(ctx context.Context, known int64, pause string, served []string, changes ...any) (fields map[string]string, held bool, _ error) {
 	args := append([]any{j.id, j.token, known, pause, strings.Join(served, "\n")}, changes...)
+	until := time.Now().Add(j.b.o.Lease)
 	verdict, reply, err := j.b.eval(ctx, j.b.scripts.step, j.b.keysOf(j.id), args...)
 	if err != nil || verdict != "held" {
 		return nil, false, err
 	}
+	j.until.Store(&until)
 	j.token, fields = reply[0], map[string]string{}
 	for pair := range slices.Chunk(reply[1:], 2) {
 		fields[pair[0]] = pair[1]
@@ -298,6 +301,11 @@ func (j *job) fixPage(ctx context.Context) error {
 			return err
 		}
 	}
+	if redisx.Clustered(j.b.rdb) { // or a member's shard could fail over and lose what the job's shard calls done
+		if err := j.b.broker.AwaitReplicas(ctx, redisx.AllSlots); err != nil {
+			return err
+		}
+	}
 	r.fixing, r.fixed, j.yields = r.rev, users[len(users)-1], true
 	j.changes = append(j.changes, "fixing", r.fixing, "fixed", r.fixed)
 	return nil
@@ -323,5 +331,10 @@ func (j *job) fix(ctx context.Context, users []string) error {
 	if j.r.recalled {
 		size = 0
 	}
-	return j.b.paced(ctx, len(users), size, func() error { return j.b.revise(ctx, list) })
+	return j.b.paced(ctx, len(users), size, func() error {
+		// Redis rejects a change after its deadline, so a node that was suspended cannot undo a later edit.
+		leased, cancel := context.WithDeadline(ctx, *j.until.Load())
+		defer cancel()
+		return j.b.revise(leased, list)
+	})
 }
