@@ -48,7 +48,7 @@ func (f loadFlags) withDefaults(d scenario.Options, runs int) loadFlags {
 	f.WarmUp, f.Duration = cmp.Or(f.WarmUp, d.WarmUp, time.Second), cmp.Or(f.Duration, d.Duration, 5*time.Second)
 	f.Concurrency, f.InFlight = cmp.Or(f.Concurrency, f.Abreast, d.Concurrency, 32), cmp.Or(f.InFlight, d.InFlight, 1)
 	f.Window, f.Churn, f.Slow = cmp.Or(f.Window, d.Window, 4096), cmp.Or(f.Churn, d.Churn, 50), cmp.Or(f.Slow, d.Slow, 10)
-	f.Missed = cmp.Or(f.Missed, 1)
+	f.Missed, f.Members = cmp.Or(f.Missed, 1), cmp.Or(f.Members, d.Members)
 	return f
 }
 
@@ -61,7 +61,10 @@ func (f loadFlags) check() error {
 			return fmt.Errorf("%w: --%s must be at least 1", errUsage, name)
 		}
 	}
-	if max(f.Users, f.Connections) > maxUsers || f.InFlight > maxInFlight || f.Rate < 0 {
+	if f.Members < 0 {
+		return fmt.Errorf("%w: --members must not be negative", errUsage)
+	}
+	if max(f.Users, f.Connections, f.Members) > maxUsers || f.InFlight > maxInFlight || f.Rate < 0 {
 		return fmt.Errorf("%w: at most %d users and %d broadcasts in flight, no negative rate", errUsage, maxUsers, maxInFlight)
 	}
 	return nil

@@ -145,6 +145,9 @@ func (f loadFlags) shown() map[string]string {
 		"users": fmt.Sprint(f.Users), "connections": fmt.Sprint(f.Connections), "publishers": fmt.Sprint(f.Publishers),
 		"message": fmt.Sprintf("%d bytes", f.Message), "warm-up": f.WarmUp.String(), "duration": f.Duration.String(), "runs": fmt.Sprint(f.Runs),
 	}
+	if f.Members > 0 {
+		shown["members"] = fmt.Sprint(f.Members)
+	}
 	if f.Rate > 0 {
 		shown["rate"] = measure.PerSecond.Format(f.Rate)
 	}

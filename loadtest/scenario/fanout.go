@@ -18,25 +18,30 @@ import (
 // Fanout publishes to one user with many sockets: at a fixed rate, or the next
 // message as soon as every socket has one of those in flight.
 func Fanout(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	return st.fanoutTo(ctx, make([]int, o.Connections), st.Server.Notify(st.Server.Addr, wire.Message(o.Message)), o)
+}
+
+// fanoutTo opens a socket for each entry of list, and measures a publish that reaches all of them.
+func (st *Env) fanoutTo(ctx context.Context, list []int, template []byte, o Options) (*measure.Run, error) {
 	run := &measure.Run{}
-	b := newBroadcasts(o.Connections)
-	c, err := st.open(ctx, clients.Options{Delivered: b.delivered}, make([]int, o.Connections))
+	b := newBroadcasts(len(list))
+	c, err := st.open(ctx, clients.Options{Delivered: b.delivered}, list)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	return run, st.fanout(ctx, run, c, b, o)
+	return run, st.fanout(ctx, run, c, b, template, o)
 }
 
 // fanout measures Fanout with open sockets.
-func (st *Env) fanout(ctx context.Context, run *measure.Run, c *clients.Set, b *broadcasts, o Options) error {
+func (st *Env) fanout(ctx context.Context, run *measure.Run, c *clients.Set, b *broadcasts, template []byte, o Options) error {
 	defer st.yieldToServer(o)()
 	caller, err := st.caller(o.InFlight)
 	if err != nil {
 		return err
 	}
 	defer caller.Close()
-	request := st.publication(o.Message, func() int { return 0 })
+	request := stamped(template, func() int { return 0 })
 	var numbers [maxSlots]int64 // of the latest requests; owned by the sender's thread
 	work := clients.Work{
 		Schedule: measure.Schedule{PerSecond: o.Rate},

@@ -9,6 +9,7 @@ import (
 
 	"herald/loadtest/clients"
 	"herald/loadtest/measure"
+	"herald/loadtest/wire"
 )
 
 // Names of the parts of a comparison.
@@ -99,7 +100,7 @@ func (st *Env) manySocketsOfOne(ctx context.Context, o SuiteOptions, done func(s
 	}{{PartFanout1, 1}, {PartFanout4, 4}} {
 		run := &measure.Run{}
 		o.InFlight = part.inFlight
-		if err := st.fanout(ctx, run, c, b, o.Options); err != nil {
+		if err := st.fanout(ctx, run, c, b, st.Server.Notify(st.Server.Addr, wire.Message(o.Message)), o.Options); err != nil {
 			return err
 		}
 		done(part.name, run)

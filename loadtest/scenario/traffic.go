@@ -52,6 +52,17 @@ func preferences(now time.Time) string {
 		`"quietHours":{"from":"%02d:00","to":"%02d:00","timezone":%q}}`, (hour+16)%24, hour, zone)
 }
 
+// storePreferences gives the first n users preferences, if the traffic has any.
+func (t Traffic) storePreferences(ctx context.Context, st *Env, n int) error {
+	if !t.Preferences {
+		return nil
+	}
+	if _, err := st.toEach(ctx, st.Server.SetPreferences(preferences(time.Now())), 0, n, 1); err != nil {
+		return fmt.Errorf("storing preferences: %w", err)
+	}
+	return nil
+}
+
 func (t Traffic) template(s *target.Server, message int) []byte {
 	fields := ""
 	if t.Described {
@@ -73,10 +84,8 @@ func (t Traffic) Run(ctx context.Context, st *Env, o Options) (*measure.Run, err
 		return nil, err
 	}
 	defer f.set.Close()
-	if t.Preferences {
-		if _, err := st.toEach(ctx, st.Server.SetPreferences(preferences(time.Now())), 0, o.Users, 1); err != nil {
-			return nil, fmt.Errorf("storing preferences: %w", err)
-		}
+	if err := t.storePreferences(ctx, st, o.Users); err != nil {
+		return nil, err
 	}
 	if t.Collapse { // so that every measured publish has one to replace, however slow the gateway is
 		if err := f.toEach(ctx, o.Message, 0, o.Users, 1); err != nil {

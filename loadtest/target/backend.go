@@ -34,17 +34,43 @@ func (s *Server) NotifyWith(message []byte, fields string, keyed bool) []byte {
 
 // NotifyAll returns a request to a gateway that publishes one message to all these users.
 func (s *Server) NotifyAll(users []int, message []byte) []byte {
+	return s.Broadcast(`"userIds":`+idList(users)+",", message)
+}
+
+// Broadcast returns a request to a gateway that publishes to the audience that some JSON fields name,
+// each followed by a comma.
+func (s *Server) Broadcast(fields string, message []byte) []byte {
+	return s.post("/notify", `{`+fields+`"message":`+string(message)+`}`)
+}
+
+// AddMembers returns a request to a gateway that adds users to a topic.
+func (s *Server) AddMembers(topic string, users []int) []byte {
+	return s.post("/topics/"+topic+"/members", `{"add":`+idList(users)+`}`)
+}
+
+// Delivered returns how many copies of a broadcast a gateway has stored; 0 if it does not respond.
+func (s *Server) Delivered(ctx context.Context, broadcast string) int64 {
+	var status struct{ Delivered int64 }
+	body, _ := s.get(ctx, s.url()+"/broadcasts/"+broadcast, "Bearer "+s.Dialect.(*herald).key)
+	_ = json.Unmarshal(body, &status)
+	return status.Delivered
+}
+
+func idList(users []int) string {
 	ids := make([]string, len(users))
 	for i, user := range users {
 		ids[i] = wire.UserID(user)
 	}
-	body := `{"userIds":["` + strings.Join(ids, `","`) + `"],"message":` + string(message) + `}`
-	return wire.Post(s.Addr, "/notify", []byte(body), jsonType, s.Dialect.(*herald).authorization())
+	return `["` + strings.Join(ids, `","`) + `"]`
+}
+
+func (s *Server) post(path, body string) []byte {
+	return wire.Post(s.Addr, path, []byte(body), jsonType, s.Dialect.(*herald).authorization())
 }
 
 // SetPreferences returns a template of a request that changes a user's stored preferences.
 func (s *Server) SetPreferences(document string) []byte {
-	post := wire.Post(s.Addr, "/users/"+wire.AnyUser+"/preferences", []byte(document), jsonType, s.Dialect.(*herald).authorization())
+	post := s.post("/users/"+wire.AnyUser+"/preferences", document)
 	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
 }
 
