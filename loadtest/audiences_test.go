@@ -13,6 +13,7 @@ func TestBroadcastLoadsReachTheirAudience(t *testing.T) {
 	silence(t)
 	for name, want := range map[string]map[string]float64{
 		"topic":                 {scenario.Copies: 2500, scenario.Lost: 0, scenario.Errors: 0},
+		"topic-inboxes":         {scenario.Copies: 2500, scenario.Lost: 0, scenario.Errors: 0},
 		"everyone":              {scenario.Copies: 20, scenario.Lost: 0, scenario.AbsentCopies: 0},
 		"ephemeral":             {scenario.Lost: 0, scenario.Duplicates: 0, scenario.Errors: 0},
 		"ephemeral-preferences": {scenario.Lost: 0, scenario.Duplicates: 0, scenario.Errors: 0},

@@ -82,6 +82,18 @@ func (st *Env) broadcast(ctx context.Context, audience string, message int, numb
 	return accepted.Broadcast, err
 }
 
+// TopicWithInboxes is Topic for members who have a notification already, so that no inbox is created.
+func TopicWithInboxes(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if !st.Server.IsGateway() {
+		return nil, errNoTopics
+	}
+	st.phase("creating inboxes", time.Duration(o.Members)*30*time.Microsecond)
+	if _, err := st.byUserIDs(ctx, o); err != nil {
+		return nil, err
+	}
+	return Topic(ctx, st, o)
+}
+
 // Topic publishes once to a topic of Options.Members offline users, and measures how long one other
 // publisher waits meanwhile. A gateway without topics gets the same users by userIds instead, in
 // Options.Publishers requests at a time.
