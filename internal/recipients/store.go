@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/internal/pubsub"
+	"herald/internal/recent"
 	"herald/internal/redisx"
 	"herald/notify"
 )
@@ -157,6 +159,10 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 
 // ReadEach returns what many users want now, in one round trip for each server. Each user has an own error.
 func (s *Store) ReadEach(ctx context.Context, userIDs []string) ([]Choice, []error) {
+	return s.readEach(ctx, userIDs, documentOf)
+}
+
+func (s *Store) readEach(ctx context.Context, userIDs []string, decode func(record string) (Document, error)) ([]Choice, []error) {
 	keys, choices, errs := make([]string, len(userIDs)), make([]Choice, len(userIDs)), make([]error, len(userIDs))
 	for i, userID := range userIDs {
 		keys[i] = s.Keys.Record(userID)
@@ -165,10 +171,8 @@ func (s *Store) ReadEach(ctx context.Context, userIDs []string) ([]Choice, []err
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
-		p, replies := s.rdb.Pipeline(), make([]*redis.StringCmd, len(indexes))
-		for n, i := range indexes {
-			replies[n] = p.Get(ctx, keys[i])
-		}
+		p := s.rdb.Pipeline()
+		reply := s.getEach(ctx, p, keys, indexes)
 		clock := timeScript.Eval(ctx, p, []string{keys[indexes[0]]})
 		_, _ = p.Exec(ctx) // each command has its own error
 		now := time.Now()
@@ -176,12 +180,60 @@ func (s *Store) ReadEach(ctx context.Context, userIDs []string) ([]Choice, []err
 			now = time.Unix(seconds, 0)
 		}
 		for n, i := range indexes {
-			record, err := recordIn(replies[n])
-			d, damaged := documentOf(record)
+			record, err := reply(n)
+			d, damaged := decode(record)
 			choices[i], errs[i] = Choice{d, catalogue, now}, cmp.Or(err, damaged)
 		}
 	})
 	return choices, errs
+}
+
+// getEach queues the reads of some keys. Once p has run, reply returns the record of the nth of indexes. A key
+// of another type counts as no record, as it does for MGET.
+func (s *Store) getEach(ctx context.Context, p redis.Pipeliner, keys []string, indexes []int) (reply func(n int) (string, error)) {
+	if redisx.Clustered(s.rdb) { // where MGET takes only keys of one slot
+		replies := make([]*redis.StringCmd, len(indexes))
+		for n, i := range indexes {
+			replies[n] = p.Get(ctx, keys[i])
+		}
+		return func(n int) (string, error) {
+			if redis.HasErrorPrefix(replies[n].Err(), "WRONGTYPE") {
+				return "", nil
+			}
+			return recordIn(replies[n])
+		}
+	}
+	all := p.MGet(ctx, keys...)
+	return func(n int) (string, error) {
+		if err := all.Err(); err != nil {
+			return "", redisx.Unavailable("read preferences", err)
+		}
+		record, _ := all.Val()[indexes[n]].(string)
+		return record, nil
+	}
+}
+
+// decoded caches documents by their JSON. Ephemeral broadcasts go to the same connected users again and
+// again, and decoding a document costs more than sending a frame.
+var decoded = recent.Map[string, Document]{Life: time.Minute, Most: 20_000}
+
+// maxDecoded is the size of the largest JSON in decoded, which bounds its memory.
+const maxDecoded = 512
+
+// sharedDocumentOf is documentOf for callers that do not change the result.
+func sharedDocumentOf(record string) (Document, error) {
+	text := record[strings.LastIndexByte(record, '\n')+1:]
+	if text == "" || len(text) > maxDecoded {
+		return documentOf(record)
+	}
+	if d, ok := decoded.Get(text); ok {
+		return d, nil
+	}
+	d, err := documentOf(record)
+	if err == nil {
+		decoded.Set(strings.Clone(text), d)
+	}
+	return d, err
 }
 
 // Mark sets Skip and Quiet of drafts that do not pass through the publish script, as that would, and counts
@@ -191,7 +243,7 @@ func (s *Store) Mark(ctx context.Context, drafts []notify.Draft) []error {
 	for i := range drafts {
 		userIDs[i] = drafts[i].UserID
 	}
-	choices, errs := s.ReadEach(ctx, userIDs)
+	choices, errs := s.readEach(ctx, userIDs, sharedDocumentOf)
 	for i, before := range drafts {
 		if d := &drafts[i]; errs[i] == nil {
 			choices[i].Mark(d)
