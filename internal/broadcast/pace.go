@@ -7,27 +7,57 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"herald/internal/redisx"
 	"herald/notify"
 )
 
-// Redis serves nobody else while a script runs, so copies go in small steps, and a node has only one step's
-// weight in flight for all its jobs. A direct publish waits for about that long.
+// Redis serves nobody else while a script runs, so copies go in small steps, and a node has the weight of only
+// stepsInFlight in flight for all its jobs. A direct publish waits for about that long.
 const (
 	copyWeight = 4 << 10 // of a copy with an empty message; also the most memory that Redis takes for it
 	stepWeight = 64 * copyWeight
 
+	// With one, Redis would idle while the gateway reads a reply and prepares the next step.
+	stepsInFlight = 2
+
 	// A step during which this many direct publishes arrive is followed by a pause of restFactor times its
-	// length, so jobs take at most a third of a busy node's Redis time.
+	// length, so jobs take at most a third of a busy node's Redis time. They must come at most busyGap
+	// apart on average, or any stall would make light traffic look busy.
+	busyGap    = time.Millisecond
 	busyFrom   = 8
-	restFactor = 2
+	restFactor = 3*stepsInFlight - 1
 	maxRest    = 100 * time.Millisecond
 )
 
 // stepSize returns how many copies of a draft make a step.
 func stepSize(d *notify.Draft) int { return max(1, stepWeight/(copyWeight+len(d.Message))) }
+
+// overlapped calls step for 0 to n-1, stepsInFlight at a time, and begins no more after an error. It returns
+// how many succeeded before the first that failed, and that one's error.
+func overlapped(n int, step func(i int) error) (done int, _ error) {
+	errs := make([]error, n)
+	var next atomic.Int64
+	var lanes sync.WaitGroup
+	for range min(n, stepsInFlight) {
+		lanes.Go(func() {
+			for i := int(next.Add(1) - 1); i < n; i = int(next.Add(1) - 1) {
+				if errs[i] = step(i); errs[i] != nil {
+					next.Store(int64(n))
+				}
+			}
+		})
+	}
+	lanes.Wait()
+	for i, err := range errs {
+		if err != nil {
+			return i, err
+		}
+	}
+	return n, nil
+}
 
 var errMemory = errors.New("90% of maxmemory is in use")
 
@@ -44,8 +74,8 @@ func (b *Broadcasts) paced(ctx context.Context, n, size int, step func() error) 
 	}
 	began, direct := time.Now(), b.publisher.Direct()
 	err := step()
-	if b.publisher.Direct()-direct >= busyFrom {
-		sleep(ctx, min(restFactor*time.Since(began), maxRest))
+	if took := time.Since(began); b.publisher.Direct()-direct >= max(busyFrom, uint64(took/busyGap)) {
+		sleep(ctx, min(restFactor*took, maxRest))
 	}
 	return err
 }
