@@ -99,7 +99,7 @@ func New(rdb redis.UniversalClient, br *broker.Broker, h *hub.Hub, p Publisher, 
 	}
 	b := &Broadcasts{
 		rdb: rdb, broker: br, hub: h, publisher: p, nodes: nodes, o: o, topics: topics.Keys{Keyspace: o.Keys}, scripts: newScripts(o),
-		clock: redisx.NewClock(), steps: semaphore.NewWeighted(stepWeight), heard: make(chan string, maxHeard),
+		clock: redisx.NewClock(), steps: semaphore.NewWeighted(stepsInFlight * stepWeight), heard: make(chan string, maxHeard),
 	}
 	b.live.wake = make(chan struct{}, 1)
 	b.live.changes.Store(1) // nothing is loaded yet

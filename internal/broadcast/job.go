@@ -213,13 +213,20 @@ func (j *job) noteEnd() {
 
 // servePage gives each member of the stored page a copy. After a recall it only finds out who has one, and
 // makes sure that nobody else gets one. After an error the page has the members who are left.
-func (j *job) servePage(ctx context.Context) (err error) {
+func (j *job) servePage(ctx context.Context) error {
 	r, users := j.r, split(j.r.page)
-	for len(users) > 0 && err == nil {
-		some := users[:min(len(users), stepSize(&r.draft))]
-		if err = j.serve(ctx, some); err == nil {
-			users = users[len(some):]
+	steps := slices.Collect(slices.Chunk(users, stepSize(&r.draft)))
+	receipts := make([][]broker.Receipt, len(steps))
+	done, err := overlapped(len(steps), func(i int) (err error) {
+		if j.lost.Load() {
+			return errLost
 		}
+		receipts[i], err = j.copy(ctx, steps[i])
+		return err
+	})
+	for i, some := range steps[:done] { // a later step that succeeded is counted when it is repeated
+		j.count(some, receipts[i])
+		users = users[len(some):]
 	}
 	if left := strings.Join(users, "\n"); left != r.page {
 		r.page, j.yields = left, true
@@ -231,15 +238,8 @@ func (j *job) servePage(ctx context.Context) (err error) {
 	return err
 }
 
-// serve is one step of servePage.
-func (j *job) serve(ctx context.Context, users []string) error {
-	if j.lost.Load() {
-		return errLost
-	}
-	receipts, err := j.copy(ctx, users)
-	if err != nil {
-		return err
-	}
+// count notes the result of one step of servePage.
+func (j *job) count(users []string, receipts []broker.Receipt) {
 	for i, receipt := range receipts {
 		if receipt.ID != 0 {
 			j.served = append(j.served, users[i])
@@ -248,7 +248,6 @@ func (j *job) serve(ctx context.Context, users []string) error {
 			j.r.add(receipt)
 		}
 	}
-	return nil
 }
 
 // copy publishes the copies of some members. A user who was erased has no topics, and is left out.
