@@ -41,7 +41,13 @@ local function append(k, tail, ttl, former)
   else
     redis.call('XADD', log, id, 'f', frame, 'n', number, 'x', expires or '0')
   end
-  local kept = redis.pcall('HSET', state, 'last', id, 'seq', number)
+  local kept
+  if former.unrecorded then
+    --#settings NO_RECORD
+    kept = redis.pcall('HSET', state, 'last', id, 'seq', number, NO_RECORD, '')
+  else
+    kept = redis.pcall('HSET', state, 'last', id, 'seq', number)
+  end
   if kept ~= 0 and type(kept) == 'table' then
     --#include undo.lua
     if remove(log, id, last) then

@@ -113,7 +113,7 @@ func (c *call) mark() (userKeys, args int) {
 			d := &r.drafts[i]
 			role, here := r.role(i), byte(1)
 			kind, number := kindOf(d)
-			if !c.b.o.IsHere(d.UserID) {
+			if role != roleCopy && !c.b.o.IsHere(d.UserID) { // nobody asks whether a copy's user is online
 				here, userKeys = 0, max(userKeys, keyPresence)
 			}
 			c.marks = append(c.marks, role, kind, admit, here)
@@ -228,7 +228,7 @@ func (c *call) addKeys(r *request, i, userKeys, args int) {
 func (c *call) addTexts(r *request, i, args int) {
 	d := &r.drafts[i]
 	tail, number, fallback := "", "0", ""
-	if r.role(i) != roleFollows || !notify.SameTail(d, &r.drafts[i-1]) {
+	if role := r.role(i); i == 0 || role != roleFollows && role != roleCopy || !notify.SameTail(d, &r.drafts[i-1]) {
 		tail = c.keep(notify.AppendTail(c.buffer, d))
 	}
 	if _, n := kindOf(d); n != 0 {

@@ -2,14 +2,15 @@
 
 -- Returns the kind that a notification has after its user's stored preferences. former is as in append.
 local function prefer(k, a, kind, former)
-  --#settings CLUSTERED RECORD_NAME NO_RECORD QUIET EPHEMERAL MUTED HUSHED
+  --#settings CLUSTERED RECORD_NAME QUIET EPHEMERAL MUTED HUSHED
   local record = false
   if not former[3] then
     -- A single server needs no declaration of the key, which would cost every publish.
     record = redis.call('GET', CLUSTERED and KEYS[k - firstLog + keysEach] or string.sub(KEYS[k], 1, -4) .. RECORD_NAME)
-    if not record and former[1] then -- only a state that exists has an expiry
-      redis.pcall('HSET', KEYS[k + 1], NO_RECORD, '')
-    end
+    former.unrecorded = not record -- append notes that in the state
+  end
+  if not record and optIns == 0 then
+    return kind
   end
   --#include recipients/obey.lua
   local unwanted, quiet = obey(record, shape, 6 + (a - 5) / argsEach * string.byte(shape, 5), now)

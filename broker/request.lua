@@ -1,5 +1,11 @@
 --#include start.lua steps.lua
 
+local findCopy, recordCopy, sharedTail
+if options > 3 then
+  --#include copy.lua
+  findCopy, recordCopy = copied, noteCopy
+end
+
 -- Publishes a request of count notifications, once for each guard. role, kind and here are the marks of
 -- the first one. After an error nothing is stored. Returns a line, and for a replay the record and its
 -- lifetime:
@@ -13,13 +19,14 @@
 local function publish(first, count, role, kind, here)
   --#settings RECORD TICKET COPY
   local k, a = keysEach * (first - 1) + firstLog, argsEach * (first - 1) + 5
-  local guard, value, life
+  local tail, guard, value, life = ARGV[a + 1], nil, nil, nil
   if role >= TICKET then
     --#settings RECORD_LIFE COMMIT_LIFE REPLAY MISMATCH LEFT_OUT
     guard, value, life = KEYS[k - 1], ARGV[a + 2], role > COPY and (role == RECORD and RECORD_LIFE or COMMIT_LIFE)
     if role == COPY then
-      --#include copied.lua
-      local line, renewed = copied(guard, value, KEYS[k - 2])
+      tail = tail ~= '' and tail or sharedTail
+      sharedTail = tail
+      local line, renewed = findCopy(guard, value, KEYS[k - 2])
       if line then
         return line, renewed and guard, renewed
       end
@@ -39,7 +46,7 @@ local function publish(first, count, role, kind, here)
   local outcome, number, online, last
   if count == 1 then
     local frame
-    kind, outcome, frame, last = store(k, a, kind, ARGV[a + 1])
+    kind, outcome, frame, last = store(k, a, kind, tail)
     number, online = announce(k, a, kind, here, outcome, frame, last)
     if shorten and last then
       pcall(shorten, k)
@@ -53,8 +60,7 @@ local function publish(first, count, role, kind, here)
     redis.pcall('HSET', guard, 'print', value, 'answer', '0 ' .. outcome .. ' ' .. number, 'online', online) -- releases skip a word
     redis.pcall('PEXPIRE', guard, life)
   elseif role == COPY then
-    --#include copy.lua
-    noteCopy(guard, value, outcome, number, last)
+    recordCopy(guard, value, outcome, number, last)
   elseif guard then
     redis.call('HDEL', guard, value) -- last, so that a rejected append keeps the ticket
   end

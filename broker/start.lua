@@ -25,7 +25,7 @@
 --       4 how many requests each key of admit has to admit: "12 1 "
 --       then a row for each notification:
 --           user      escaped
---           tail      ends its frame (notify.AppendTail); '' is the tail of the one before it in its request
+--           tail      ends its frame (notify.AppendTail); '' is the tail of the one before it in its job
 --           guard     the fingerprint of the request, the field of the ticket, or the member in the zset
 --           number    the ttl in ms, '0' without one; for SKIP the reason
 --           fallback  the argument how of plan (fallback.lua), or ''

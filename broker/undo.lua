@@ -27,6 +27,7 @@ local function undo(k, id, last, former, ttl)
   if former[1] then
     redis.pcall('HSET', state, 'last', former[1], 'seq', former[2] or '0')
   else
-    redis.pcall('HDEL', state, 'last', 'seq')
+    --#settings NO_RECORD
+    redis.pcall('HDEL', state, 'last', 'seq', NO_RECORD)
   end
 end

@@ -44,7 +44,7 @@ var (
 	keyed     = scenario.Traffic{Keyed: true}
 	cluster   = target.Setup{Shards: 3}
 	patient   = target.Setup{Flags: []string{anyRequests, "--redis-timeout=10s"}}
-	offline   = scenario.Options{Members: 100_000, Publishers: 4}
+	offline   = scenario.Options{Members: 100_000, Publishers: 1}
 	online    = scenario.Options{Users: 10_000}
 )
 
