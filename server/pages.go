@@ -21,8 +21,7 @@ func (s *Server) page(c *fiber.Ctx) error {
 	return c.Send(web.Page(s.o.Demo))
 }
 
-// client is GET /herald.js, /inbox.js, /on-demand.js, /push.js, /herald-sw.js and their source maps:
-// the browser client and what belongs to it, for pages of any site.
+// client is GET /herald.js, /inbox.js and the other web.ClientAssets, for pages of any site.
 func (s *Server) client(c *fiber.Ctx) error {
 	c.Set("Access-Control-Allow-Origin", "*") // a public file, sent without credentials
 	return s.send(c, strings.TrimPrefix(c.Path(), "/"))

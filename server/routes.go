@@ -7,6 +7,7 @@ import (
 	"herald/internal/module"
 	"herald/internal/redisx"
 	"herald/internal/schedule"
+	"herald/web"
 )
 
 // routes mounts the server's own routes and those of the modules.
@@ -46,8 +47,8 @@ func (s *Server) routes() error {
 		on("GET /", module.Anyone, s.page),
 		on("GET /assets/:name", module.Anyone, s.asset),
 	}
-	for _, name := range []string{"/herald.js", "/inbox.js", "/on-demand.js", "/push.js", "/herald-sw.js"} {
-		all = append(all, on("GET "+name, module.Anyone, s.client), on("GET "+name+".map", module.Anyone, s.client))
+	for _, name := range web.ClientAssets() {
+		all = append(all, on("GET /"+name, module.Anyone, s.client))
 	}
 	for _, m := range s.features {
 		for _, r := range m.Routes {

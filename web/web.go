@@ -11,23 +11,37 @@ import (
 	"embed"
 	"encoding/hex"
 	"fmt"
+	"io/fs"
 	"path"
+	"slices"
+	"strings"
 )
 
 //go:embed index.html demo.css demo.js tab.js favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
-//go:embed client/dist/herald.js client/dist/herald.js.map client/dist/inbox.js client/dist/inbox.js.map
-//go:embed client/dist/on-demand.js client/dist/on-demand.js.map
-//go:embed client/dist/push.js client/dist/push.js.map client/dist/herald-sw.js client/dist/herald-sw.js.map
+//go:embed client/dist/*.js client/dist/*.js.map
 //go:embed user.html user.css user.js
 //go:embed vendor/uplot/uPlot.iife.min.js vendor/uplot/uPlot.min.css vendor/uplot/LICENSE
 var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load("client/dist/herald.js", "client/dist/herald.js.map", "client/dist/inbox.js", "client/dist/inbox.js.map",
-	"client/dist/on-demand.js", "client/dist/on-demand.js.map",
-	"client/dist/push.js", "client/dist/push.js.map", "client/dist/herald-sw.js", "client/dist/herald-sw.js.map",
-	"demo.css", "demo.js", "tab.js", "favicon.svg")
+var assets = load(append(clientFiles(), "demo.css", "demo.js", "tab.js", "favicon.svg")...)
+
+// clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
+func clientFiles() []string {
+	names, _ := fs.Glob(files, "client/dist/*") // fails only for a bad pattern
+	return slices.DeleteFunc(names, func(name string) bool {
+		return strings.HasPrefix(path.Base(name), "react.") || strings.HasPrefix(path.Base(name), "core.")
+	})
+}
+
+// ClientAssets returns the names of the assets that pages of any site may load.
+func ClientAssets() (names []string) {
+	for _, name := range clientFiles() {
+		names = append(names, path.Base(name))
+	}
+	return names
+}
 
 // dashboardAssets are served at /assets/<name> of the admin listener, and there only.
 var dashboardAssets = load("dashboard.css", "dashboard.js", "format.js", "nodes.js", "user.css", "user.js", "favicon.svg",

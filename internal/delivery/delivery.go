@@ -38,7 +38,21 @@ type Message struct {
 	Urgency  notify.Urgency
 	TTL      time.Duration // until the notification expires; 0: never
 	Receiver string        // if set, only this receiver gets the message, because its result was Retry
+
+	// Digest is set if the message is about all that a window has collected. ID and Frame are then those of
+	// its newest notification.
+	Digest *Digest
 }
+
+// Digest is what a user has still not dealt with when a window closes.
+type Digest struct {
+	Window notify.ID // identifies the window among the user's; the same in every attempt
+	Frames []string  // newest first; at least one, and at most MaxDigest
+	Count  int       // of all its notifications, also those beyond Frames
+}
+
+// MaxDigest is the most notifications that a digest lists.
+const MaxDigest = 50
 
 // Content is what the publisher has sent.
 type Content struct {
