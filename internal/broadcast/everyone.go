@@ -129,4 +129,3 @@ func (b *Broadcasts) eachConnected(f func(users []string) bool) {
 		f(users)
 	}
 }
-
