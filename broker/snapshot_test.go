@@ -217,12 +217,7 @@ func TestAReaderFollowsASlotThatHasMoved(t *testing.T) {
 	readAll(t, b, "u")
 	source := cluster.Owner(logKey("u"))
 	target := cluster.Primaries[1-slices.Index(cluster.Primaries, source)]
-	id := target.Client().Do(t.Context(), "cluster", "myid").Val()
-	for _, s := range []*redistest.Server{target, source} {
-		if err := s.Client().Do(t.Context(), "cluster", "setslot", redisx.Slot(logKey("u")), "node", id).Err(); err != nil {
-			t.Fatal(err)
-		}
-	}
+	cluster.MoveSlot(t, logKey("u"), target, nil) // an import raises the epoch, so no late gossip takes the slot back
 	fill(t, New(client(t, target.Addr), Options{Budget: patience}), "u", 2)
 	if entries := readAll(t, b, "u"); len(entries) != 2 {
 		t.Errorf("%+v", entries)
