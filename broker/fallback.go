@@ -38,7 +38,12 @@ func Fallbacks(keys redisx.Keyspace) delayed.Keys {
 // planned reports whether a draft will have an entry.
 func planned(d *notify.Draft) bool { return d.Fallback != nil && !d.Ephemeral && d.Skip == 0 }
 
-func laneOf(d *notify.Draft) string { return via.LaneOf(d.Fallback.Via, d.Group != nil) }
+func laneOf(d *notify.Draft) string {
+	if d.Fallback.Digest > 0 { // a 0.2.0 node would drop it
+		return via.SecondLane
+	}
+	return via.LaneOf(d.Fallback.Via, d.Group != nil)
+}
 
 // appendCode appends what begins the entry of a draft.
 func appendCode(dst []byte, d *notify.Draft) []byte {

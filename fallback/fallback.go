@@ -8,6 +8,8 @@
 //
 // A queued channel, such as webhooks, gets the messages of one user that are due together in the order
 // of the notifications' ids. Other channels get them concurrently.
+//
+// Fallbacks with a digest are collected in a window, and sent in one message when it closes (window.go).
 package fallback
 
 import (
@@ -27,6 +29,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/digests"
 	"herald/internal/history"
 	"herald/internal/redisx"
 	"herald/internal/tracing"
@@ -44,7 +47,7 @@ type Deps struct {
 	Push func(ctx context.Context, userID string, n push.Notification, only ...string) ([]push.Outcome, error)
 	// Event tells the backend that a notification is unacknowledged, in an event with the id EventID.
 	// EventTried must be called after each attempt to send it. It is an alternative to
-	// webhook.Sender.Channel in Channels.
+	// webhook.Sender.Channel in Channels. For a digest it is called with each notification that is listed.
 	Event func(ctx context.Context, userID string, id notify.ID, frame json.RawMessage) error
 	// Mark applies the user's preferences as they are now. nil: every user wants everything.
 	Mark func(ctx context.Context, drafts []notify.Draft)
@@ -79,8 +82,9 @@ type Fallback struct {
 	log      *slog.Logger
 	past     *history.Log
 	channels []*channel
-	known    []string                  // names of all registered channels
-	queues   []*delayed.Queue          // one for each of lanes
+	known    []string         // names of all registered channels
+	queues   []*delayed.Queue // one for each of lanes
+	windows  *digests.Store
 	counts   map[string]*atomic.Uint64 // by outcome
 
 	failures redisx.Throttle // of log lines
@@ -108,7 +112,7 @@ const (
 var lanes = []string{via.Lane(via.Original), via.SecondLane}
 
 // patience is how long a fallback is tried after it was due.
-const patience = 24 * time.Hour
+const patience = digests.Patience
 
 const (
 	quietPause   = 15 * time.Minute       // until another look in a user's quiet hours
@@ -135,6 +139,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 	if inbox, ok := d.Inbox.(sifter); ok {
 		o.Queue.Sift = func(ctx context.Context, entries []delayed.Entry) []bool { return f.sift(ctx, inbox, entries) }
 	}
+	f.windows = digests.New(rdb, o.Keys, cmp.Or(o.Queue.Budget, delayed.DefaultBudget))
 	keys := broker.Fallbacks(o.Keys)
 	for _, lane := range lanes {
 		f.queues = append(f.queues, delayed.New(rdb, *keys.In(lane), f.handle, o.Queue))
@@ -159,7 +164,7 @@ func (f *Fallback) Forget(ctx context.Context, userID string) (err error) {
 	for _, q := range f.queues {
 		err = errors.Join(err, q.Forget(ctx, userID))
 	}
-	return err
+	return errors.Join(err, f.windows.Erase(ctx, userID))
 }
 
 // Notice must be called after a notification with a fallback was stored. It never blocks.

@@ -13,6 +13,9 @@ import (
 
 // handle is delayed.Handle.
 func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
+	if w, ok := parseTimer(e); ok {
+		return f.handleTimer(ctx, e, w)
+	}
 	c, ok := f.read(e)
 	if !ok {
 		return nil
@@ -28,11 +31,17 @@ func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
 	var need needs
 	look := func() (err error) { need, err = f.look(ctx, e, &c); return err }
 	var err error
-	if anyQueued(c.channels) {
+	if c.inOrder() {
 		err = f.persist(ctx, look)
 	} else {
 		e.Leave()
 		err = look()
+	}
+	if err == nil && !need.early && c.Digest > 0 {
+		if err = f.collect(ctx, e, c, need); err == nil {
+			f.d.Inbox.DropFallback(ctx, e.UserID, c.reference)
+			return nil
+		}
 	}
 	if err != nil {
 		f.warnDelayed(err)
@@ -68,6 +77,9 @@ func (f *Fallback) read(e delayed.Entry) (c check, ok bool) {
 	return c, ok
 }
 
+// inOrder reports whether the entry takes turns with its user's others.
+func (c check) inOrder() bool { return c.Digest == 0 && anyQueued(c.channels) }
+
 // overdue reports whether it is time to give up.
 func (c check) overdue(e delayed.Entry) bool { return e.Age > c.After+patience }
 
@@ -96,7 +108,7 @@ func (f *Fallback) look(ctx context.Context, e delayed.Entry, c *check) (need ne
 			return needs{}, err
 		}
 	}
-	if anyQueued(c.channels) {
+	if c.inOrder() {
 		if err := e.Rank(ctx, int64(c.id)); err != nil {
 			return need, err
 		}
@@ -181,11 +193,15 @@ func (f *Fallback) warnDelayed(err error) {
 	}
 }
 
+func (f *Fallback) countGivenUp(userID string) {
+	if total := f.counts[givenUp].Add(1); f.failures.Allow() {
+		f.log.Error("fallbacks are given up after a day", "user", userID, "total", total)
+	}
+}
+
 // giveUp records that a receiver was busy for too long, or that a queued channel has not taken the message.
 func (f *Fallback) giveUp(ctx context.Context, e delayed.Entry, c check) {
-	if total := f.counts[givenUp].Add(1); f.failures.Allow() {
-		f.log.Error("fallbacks are given up after a day", "user", e.UserID, "total", total)
-	}
+	f.countGivenUp(e.UserID)
 	need, _ := f.look(ctx, e, &c) // after an error it needs nothing
 	for _, ch := range c.channels {
 		if d, ok := ch.waiting(c.only, need.Notification); ok && (!ch.Queued || slices.Contains(need.channels, ch)) {

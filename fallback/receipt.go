@@ -6,6 +6,7 @@ import (
 
 	"herald/broker"
 	"herald/internal/delivery"
+	"herald/internal/digests"
 	"herald/internal/via"
 	"herald/notify"
 )
@@ -51,10 +52,6 @@ type Attempt struct {
 // Tried records an attempt of a queued channel in the notification's receipt. It ignores attempts
 // without an EventID. If Redis fails, the receipt says that the message is still waiting.
 func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
-	id, ok := delivery.ParseEventID(a.ID)
-	if !ok {
-		return
-	}
 	d := broker.Delivery{Outcome: broker.DeliveryWaiting, Status: a.Status}
 	switch {
 	case a.Sent:
@@ -62,7 +59,11 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	case a.GivenUp:
 		d.Outcome = broker.DeliveryGivenUp
 	}
-	f.record(ctx, a.UserID, id, channel, d)
+	if id, ok := delivery.ParseEventID(a.ID); ok {
+		f.record(ctx, a.UserID, id, channel, d)
+	} else if id, ok := delivery.ParseDigestID(a.ID); ok {
+		f.triedDigest(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d)
+	}
 }
 
 // record adds the outcomes of a channel to a receipt. If Redis fails, only the receipt lacks them.

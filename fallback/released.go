@@ -31,8 +31,18 @@ type eventChannel func(ctx context.Context, userID string, id notify.ID, frame j
 func (eventChannel) Spec() via.Spec { return via.Webhook }
 
 func (send eventChannel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
-	if err := send(ctx, m.UserID, m.ID, json.RawMessage(m.Frame)); err != nil {
-		return nil, err
+	frames := []string{m.Frame}
+	if m.Digest != nil { // the function's signature has no room for one
+		frames = m.Digest.Frames
+	}
+	for _, frame := range slices.Backward(frames) {
+		id := m.ID
+		if m.Digest != nil {
+			id, _, _ = notify.ParseStored(frame)
+		}
+		if err := send(ctx, m.UserID, id, json.RawMessage(frame)); err != nil {
+			return nil, err
+		}
 	}
 	return []delivery.Outcome{{Result: delivery.Sent}}, nil
 }

@@ -44,15 +44,22 @@ func (f *Fallback) reach(ctx context.Context, e delayed.Entry, c check, need nee
 	for _, r := range f.sendAll(ctx, e, c, need, queued, direct) {
 		reached, later = reached || r.reached, append(later, r.later...)
 	}
+	if !reached && len(later) == 0 {
+		f.countUnsent(e, c, need)
+	}
+	return later
+}
+
+// countUnsent counts a fallback that ends without a message.
+func (f *Fallback) countUnsent(e delayed.Entry, c check, need needs) {
 	switch {
-	case reached || len(later) > 0 || c.id == 0:
+	case c.id == 0:
 	case need.cancelled:
 		f.counts[needless].Add(1)
 	default:
 		f.counts[unreached].Add(1)
 		f.remember(e, c, history.Unreached)
 	}
-	return later
 }
 
 // sendAll serves the queued channels first, and then the direct ones concurrently. The entry leaves its
@@ -123,7 +130,18 @@ func (f *Fallback) send(ctx context.Context, e delayed.Entry, c check, ch *chann
 		return r, err
 	}
 	f.record(ctx, e.UserID, c.id, ch.Name, ch.deliveries(outcomes, c.only, n)...)
-	why, anyRefused := "", false
+	var why string
+	why, r.later = f.count(ch, outcomes, e.Age-c.After)
+	if r.reached = why != ""; r.reached {
+		f.remember(e, c, why)
+	}
+	return r, nil
+}
+
+// count counts the outcomes of a message. It returns their label for the history, "" unless a receiver has
+// accepted the message or all have refused it, and the receivers that are busy.
+func (f *Fallback) count(ch *channel, outcomes []delivery.Outcome, overdue time.Duration) (why string, later []retry) {
+	anyRefused := false
 	for _, o := range outcomes {
 		switch o.Result {
 		case delivery.Sent:
@@ -132,17 +150,14 @@ func (f *Fallback) send(ctx context.Context, e delayed.Entry, c check, ch *chann
 		case delivery.Refused:
 			anyRefused = true
 		case delivery.Retry:
-			r.later = append(r.later, retry{ch.Name, o.Receiver, busyPause(o.RetryAfter, e.Age-c.After)})
+			later = append(later, retry{ch.Name, o.Receiver, busyPause(o.RetryAfter, overdue)})
 		}
 	}
-	if anyRefused && why == "" && len(r.later) == 0 {
+	if anyRefused && why == "" && len(later) == 0 {
 		why = ch.Refused.Label
 		f.counts[refused].Add(1)
 	}
-	if r.reached = why != ""; r.reached {
-		f.remember(e, c, why)
-	}
-	return r, nil
+	return why, later
 }
 
 // busyPause returns the time until a busy receiver gets a message again: what it has asked for, or a

@@ -18,6 +18,10 @@ type Fallback struct {
 	Unless string        `json:"Unless"` // FallbackAcked, FallbackSeen or FallbackRead: then nothing is sent
 	Via    []string      `json:"Via"`    // names of channels, such as ViaWebPush and ViaWebhook
 
+	// Digest, if not 0, is 1 s to MaxFallback: how long the fallback may wait for others of its user, to be
+	// sent in one message with them.
+	Digest time.Duration `json:"Digest,omitempty"`
+
 	defaultVia bool // the request had no via
 }
 
@@ -41,11 +45,11 @@ var conditions = []string{FallbackAcked, FallbackSeen, FallbackRead}
 
 const fieldFallback = "fallback"
 
-// parseFallback reads {"after":"60s","unless":"acked","via":["webpush","webhook"]}. Only after is
-// required.
+// parseFallback reads {"after":"60s","unless":"acked","via":["webpush","webhook"],"digest":"1h"}. Only
+// after is required.
 func parseFallback(value []byte) (*Fallback, error) {
 	f := Fallback{Unless: FallbackAcked, Via: via.Original, defaultVia: true}
-	var seen [3]bool
+	var seen [4]bool
 	err := members(value, 2, func(name string, v []byte) (err error) {
 		if isNull(v) {
 			return nil
@@ -61,8 +65,11 @@ func parseFallback(value []byte) (*Fallback, error) {
 			f.Via, err = parseVia(v)
 			f.defaultVia = false
 			return once(&seen[2], name, err)
+		case "digest":
+			f.Digest, err = parseDuration(scalar(v), MaxFallback)
+			return once(&seen[3], name, err)
 		}
-		return unknownField("", name, "after", "unless", "via")
+		return unknownField("", name, "after", "unless", "via", "digest")
 	})
 	if err == nil && f.After == 0 {
 		err = &FieldError{Field: "after", Problem: "is required"}
@@ -119,14 +126,14 @@ func (r FallbackRule) matches(kind string) bool {
 }
 
 // ParseFallbackRules reads a comma-separated list of kind=after:unless:via+via, such as
-// order.*=60s:acked:webpush. The first rule that matches counts.
+// order.*=60s:acked:webpush. A fourth part is the digest. The first rule that matches counts.
 func ParseFallbackRules(text string) (rules []FallbackRule, _ error) {
 	for entry := range strings.SplitSeq(text, ",") {
 		entry = strings.TrimSpace(entry)
 		kind, how, ok := strings.Cut(entry, "=")
 		parts := strings.Split(how, ":")
-		if !ok || len(parts) != 3 {
-			return nil, fmt.Errorf("%q must be kind=after:unless:via, such as order.*=60s:acked:webpush", entry)
+		if !ok || len(parts) != 3 && len(parts) != 4 {
+			return nil, fmt.Errorf("%q must be kind=after:unless:via or kind=after:unless:via:digest, such as order.*=60s:acked:webpush", entry)
 		}
 		r := FallbackRule{Kind: kind, Fallback: Fallback{Unless: parts[1], Via: strings.Split(parts[2], "+")}}
 		var err error
@@ -134,6 +141,11 @@ func ParseFallbackRules(text string) (rules []FallbackRule, _ error) {
 		err = cmp.Or(err, checkWord(r.Unless, conditions))
 		for _, way := range r.Via {
 			err = cmp.Or(err, checkWord(way, via.Names()))
+		}
+		if len(parts) == 4 && err == nil {
+			if r.Digest, err = parseDuration(parts[3], MaxFallback); err != nil {
+				err = fmt.Errorf("the digest %w", err)
+			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", entry, err)
@@ -154,7 +166,7 @@ func FallbackOf(rules []FallbackRule, kind string) *Fallback {
 
 // AppendCode appends a fallback and its notification's urgency in a short form, for Redis: 60a30 means
 // after 60 s, unless acked, via both original channels, urgency 0. Seconds are rounded up. Newer
-// channels follow by name, as in 60a10+email.
+// channels follow by name, as in 60a10+email, and then the seconds of a digest, as in 60a10+email/3600.
 func (f *Fallback) AppendCode(dst []byte, u Urgency) []byte {
 	bits, newer := byte(0), ""
 	for _, way := range f.Via {
@@ -164,12 +176,27 @@ func (f *Fallback) AppendCode(dst []byte, u Urgency) []byte {
 			newer += "+" + way
 		}
 	}
-	dst = strconv.AppendInt(dst, int64((f.After+time.Second-1)/time.Second), 10)
-	return append(append(dst, f.Unless[0], '0'+bits, '0'+byte(u)), newer...)
+	dst = append(append(appendSeconds(dst, f.After), f.Unless[0], '0'+bits, '0'+byte(u)), newer...)
+	if f.Digest > 0 {
+		dst = appendSeconds(append(dst, '/'), f.Digest)
+	}
+	return dst
+}
+
+func appendSeconds(dst []byte, d time.Duration) []byte {
+	return strconv.AppendInt(dst, int64((d+time.Second-1)/time.Second), 10)
 }
 
 // ParseFallbackCode reads what AppendCode has written. Via may name a channel of a later release.
 func ParseFallbackCode(code string) (f Fallback, u Urgency, ok bool) {
+	code, digest, anyDigest := strings.Cut(code, "/")
+	if anyDigest {
+		seconds, err := strconv.Atoi(digest)
+		if err != nil || seconds < 1 || seconds > int(MaxFallback/time.Second) {
+			return f, 0, false
+		}
+		f.Digest = time.Duration(seconds) * time.Second
+	}
 	code, newer, anyNewer := strings.Cut(code, "+")
 	end := len(code) - 3
 	if end < 1 {

@@ -35,10 +35,14 @@ func (c channel) Send(ctx context.Context, m delivery.Message) (list []delivery.
 		only = []string{m.Receiver}
 	}
 	span := c.tracer.Step(tracing.Push, notify.TraceParentOf(m.Frame), time.Now())
-	outcomes, err := c.send(ctx, m.UserID, Notification{
+	n := Notification{
 		ID: m.ID, Kind: content.Kind, Message: content.Message, Urgency: m.Urgency, CollapseKey: content.CollapseKey, TTL: m.TTL,
 		Workspace: content.Workspace, Broadcast: content.Broadcast, Group: content.Group,
-	}, only...)
+	}
+	if m.Digest != nil {
+		n = n.summarize(m.Digest)
+	}
+	outcomes, err := c.send(ctx, m.UserID, n, only...)
 	failure := err
 	for _, o := range outcomes {
 		failure = cmp.Or(failure, o.Err)

@@ -48,6 +48,8 @@ type data struct {
 	Workspace string `json:"workspace,omitempty"`
 	Broadcast string `json:"broadcast,omitempty"`
 	Group     *group `json:"group,omitempty"`
+
+	Digest *summary `json:"digest,omitempty"`
 }
 
 // encode returns the payload for a page of the origin. It shows what <herald-inbox> shows: a text,
@@ -56,7 +58,7 @@ func (n Notification) encode(origin string) []byte {
 	title, body, link := content(n.Message)
 	p := payload{8030, notification{
 		Title: cut(title, maxTitle), Navigate: navigate(origin, link), Tag: n.tag(),
-		Data: data{ID: n.ID, Kind: n.Kind, Workspace: n.Workspace, Broadcast: n.Broadcast},
+		Data: data{ID: n.ID, Kind: n.Kind, Workspace: n.Workspace, Broadcast: n.Broadcast, Digest: n.summary},
 	}}
 	p.addGroup(n.Group, body)
 	p.Notification.Body = cut(body, maxPayload-len(marshal(p))-len(`,"body":""`))

@@ -32,6 +32,8 @@ type Notification struct {
 	Workspace string          // as in the frame
 	Broadcast string          // as in the frame
 	Group     json.RawMessage // as in the frame
+
+	summary *summary // of a digest
 }
 
 // Result says what a push service did with a message.

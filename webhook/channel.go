@@ -20,12 +20,29 @@ type channel struct {
 func (channel) Spec() via.Spec { return via.Webhook }
 
 func (c channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
-	err := c.sender.Send(ctx, Event{
-		Type: Unacked, UserID: m.UserID, ID: delivery.EventID(m.UserID, m.ID), While: c.while(m.UserID),
-		Data: map[string]any{"id": m.ID, "notification": json.RawMessage(m.Frame)},
-	})
+	data := map[string]any{"id": m.ID, "notification": json.RawMessage(m.Frame)}
+	if d := m.Digest; d != nil {
+		data["digest"] = map[string]any{"window": d.Window, "count": d.Count, "notifications": fitting(d.Frames)}
+	}
+	err := c.sender.Send(ctx, Event{Type: Unacked, UserID: m.UserID, ID: m.EventID(), While: c.while(m.UserID), Data: data})
 	if err != nil {
 		return nil, err
 	}
 	return []delivery.Outcome{{Result: delivery.Sent}}, nil
+}
+
+// maxListed is how many bytes of frames a digest's event lists. With small notifications the event then stays
+// below the 100 KB that many web frameworks accept by default.
+const maxListed = 64 << 10
+
+// fitting returns the first frames that fit into maxListed, and at least one.
+func fitting(frames []string) (list []json.RawMessage) {
+	size := 0
+	for _, frame := range frames {
+		if size += len(frame); size > maxListed && len(list) > 0 {
+			break
+		}
+		list = append(list, json.RawMessage(frame))
+	}
+	return list
 }

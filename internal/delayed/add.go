@@ -63,6 +63,17 @@ func (k *Keys) AddDated(ctx context.Context, rdb redis.UniversalClient, list []D
 	return errs
 }
 
+// AddDated adds such an entry, and sees to it that a node handles it. It fails with redisx.ErrUnavailable.
+func (q *Queue) AddDated(ctx context.Context, d Dated) error {
+	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
+	defer cancel()
+	if err := q.keys.AddDated(ctx, q.rdb, []Dated{d})[0]; err != nil {
+		return redisx.Unavailable("add what is due", err)
+	}
+	q.Notice()
+	return nil
+}
+
 // ForgetDated removes entries of a user. It fails with redisx.ErrUnavailable.
 func (k *Keys) ForgetDated(ctx context.Context, rdb redis.UniversalClient, userID string, list []Dated) (err error) {
 	entries := make([]any, len(list))

@@ -88,6 +88,9 @@ type Queue struct {
 	ours   map[string]bool      // guarded by mu: entries that this node handles
 }
 
+// DefaultBudget is the default of Options.Budget.
+const DefaultBudget = 400 * time.Millisecond
+
 const (
 	lookPause   = 100 * time.Millisecond // between two looks at a shard, so that one finds more entries
 	outagePause = 20 * time.Millisecond  // short, so that an entry is removed before another node claims it again
@@ -96,7 +99,7 @@ const (
 // New returns a Queue. Call Run to handle what is due. rdb must not retry.
 func New(rdb redis.UniversalClient, keys Keys, handle Handle, o Options) *Queue {
 	o.Concurrent = cmp.Or(o.Concurrent, 256)
-	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
+	o.Budget = cmp.Or(o.Budget, DefaultBudget)
 	o.Lease = cmp.Or(o.Lease, max(2*time.Second, 5*o.Budget))
 	if o.Pending == 0 { // a node that adds an entry may die before it can tell the others
 		o.Pending = 250 * time.Millisecond

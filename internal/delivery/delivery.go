@@ -46,7 +46,7 @@ type Message struct {
 
 // Digest is what a user has still not dealt with when a window closes.
 type Digest struct {
-	Window notify.ID // identifies the window among the user's; the same in every attempt
+	Window notify.ID // identifies the window among the user's on this channel; the same in every attempt
 	Frames []string  // newest first; at least one, and at most MaxDigest
 	Count  int       // of all its notifications, also those beyond Frames
 }
@@ -94,8 +94,27 @@ type Outcome struct {
 	RetryAfter time.Duration // with Retry: the delay that the service asked for; 0: none
 }
 
-// eventPrefix begins no other id of a webhook event.
-const eventPrefix = "unacked_"
+// These begin no other id of a webhook event.
+const (
+	eventPrefix  = "unacked_"
+	digestPrefix = "digest_"
+)
+
+// EventID returns the id by which a receiver recognizes a repeat of the message, also if a digest lists
+// less by then.
+func (m Message) EventID() string {
+	if m.Digest != nil {
+		return digestPrefix + strings.TrimPrefix(EventID(m.UserID, m.Digest.Window), eventPrefix)
+	}
+	return EventID(m.UserID, m.ID)
+}
+
+// ParseDigestID returns the window that the Message.EventID of a digest is about.
+func ParseDigestID(text string) (window notify.ID, ok bool) {
+	rest, isDigest := strings.CutPrefix(text, digestPrefix)
+	window, ok = ParseEventID(eventPrefix + rest)
+	return window, ok && isDigest
+}
 
 // EventID returns the id by which a receiver recognizes a repeated message. It has only letters,
 // digits and '_'.

@@ -51,6 +51,7 @@ func Run(t *testing.T, start func(t *testing.T) Rig) {
 		"is registered":              isRegistered,
 		"reaches only its user":      reachesOnlyItsUser,
 		"a repeat is recognizable":   repeatIsRecognizable,
+		"a digest":                   digestIsOneMessage,
 		"a busy receiver":            busyReceiver,
 		"a receiver that refuses":    func(t *testing.T, r Rig) { failingReceiver(t, r, delivery.Refused) },
 		"a receiver that is gone":    func(t *testing.T, r Rig) { failingReceiver(t, r, delivery.Gone) },
@@ -128,6 +129,31 @@ func repeatIsRecognizable(t *testing.T, r Rig) {
 	}
 	if got := expect(t, r, to, 1, 1, 2); got[0].Key != got[1].Key || got[1].Key == got[2].Key {
 		t.Errorf("received %q", got)
+	}
+}
+
+// digest returns the message of a window about notifications, newest first.
+func digest(window notify.ID, ids ...notify.ID) delivery.Message {
+	m := message("alice", ids[0])
+	m.Digest = &delivery.Digest{Window: window, Count: len(ids)}
+	for _, id := range ids {
+		m.Digest.Frames = append(m.Digest.Frames, message("alice", id).Frame)
+	}
+	return m
+}
+
+// The window identifies a digest, because a repeat leaves out what the user has read meanwhile.
+func digestIsOneMessage(t *testing.T, r Rig) {
+	to := r.Add("alice")
+	for _, m := range []delivery.Message{digest(1, 3, 2, 1), digest(1, 2), digest(4, 5, 4)} {
+		send(t, r, m, delivery.Sent)
+	}
+	got := expect(t, r, to, 3, 2, 5)
+	if got[0].Key != got[1].Key || got[1].Key == got[2].Key {
+		t.Errorf("the keys are %q, %q and %q; want only the first two to be equal", got[0].Key, got[1].Key, got[2].Key)
+	}
+	if !strings.Contains(got[0].Body, text(2)) || !strings.Contains(got[0].Body, text(1)) || strings.Contains(got[1].Body, text(1)) {
+		t.Errorf("the digests list other notifications than they were given: %q", got)
 	}
 }
 

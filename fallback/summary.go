@@ -1,0 +1,224 @@
+package fallback
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"herald/broker"
+	"herald/internal/delayed"
+	"herald/internal/delivery"
+	"herald/internal/digests"
+	"herald/internal/history"
+	"herald/internal/recipients"
+	"herald/notify"
+)
+
+// summary is one attempt at the message of a window.
+type summary struct {
+	f      *Fallback
+	e      delayed.Entry // the timer
+	window digests.Window
+	ch     *channel
+
+	judged   map[notify.ID]bool
+	listed   []*item // newest first
+	unlisted []*item
+}
+
+// item is a member of a window, with what its user needs of it.
+type item struct {
+	check
+	needs
+	withheld broker.DeliveryOutcome // by the stored preferences
+}
+
+// gather judges the members that it has not seen yet, each as its own fallback would be judged now.
+func (d *summary) gather(ctx context.Context) error {
+	members, err := d.f.windows.Members(ctx, d.window)
+	if err != nil {
+		return err
+	}
+	var needed []*item
+	var drafts []notify.Draft
+	for _, m := range members {
+		c, ok := parse(m.Code)
+		if !ok || d.judged[m.ID] {
+			continue
+		}
+		d.judged[m.ID], c.id, c.channels = true, m.ID, []*channel{d.ch}
+		need, err := d.f.receipt(ctx, d.e.UserID, c)
+		if err != nil {
+			return err
+		}
+		it := &item{check: c, needs: need}
+		if len(need.channels) == 0 {
+			it.JSON, d.unlisted = "", append(d.unlisted, it)
+			continue
+		}
+		needed, drafts = append(needed, it), append(drafts, notify.Draft{UserID: d.e.UserID, Kind: notify.KindOf(need.JSON), Urgency: c.urgency})
+	}
+	if len(needed) == 0 {
+		return nil
+	}
+	return d.obey(ctx, needed, drafts)
+}
+
+// obey lists those of the items that the user's preferences allow.
+func (d *summary) obey(ctx context.Context, items []*item, drafts []notify.Draft) error {
+	var choice *recipients.Choice
+	if inbox, ok := d.f.d.Inbox.(preferring); ok {
+		choices, errs := inbox.Preferences().ReadEach(ctx, []string{d.e.UserID})
+		if errs[0] != nil {
+			return errs[0]
+		}
+		choice = &choices[0]
+	}
+	if d.f.d.Mark != nil {
+		d.f.d.Mark(ctx, drafts)
+	}
+	for i, it := range items {
+		draft := &drafts[i]
+		if choice != nil && draft.Skip == 0 {
+			if choice.Mark(draft); draft.Skip != 0 {
+				it.withheld = deliveryMuted
+			} else if !choice.Allows(draft.Kind, d.ch.Name) {
+				it.withheld = deliveryTurnedOff
+			}
+		}
+		if it.quiet = draft.Quiet; draft.Skip != 0 || it.withheld != "" {
+			d.unlisted = append(d.unlisted, it)
+		} else {
+			d.listed = append(d.listed, it)
+		}
+	}
+	slices.SortFunc(d.listed, func(a, b *item) int { return cmp.Compare(b.id, a.id) })
+	return ctx.Err() // Mark leaves the drafts as they are if ctx ends
+}
+
+// quiet reports whether the message must wait. One urgent notification takes the others along.
+func (d *summary) quiet() bool {
+	return d.ch.Personal && len(d.listed) > 0 && !slices.ContainsFunc(d.listed, func(it *item) bool { return !it.quiet })
+}
+
+func (d *summary) postpone(ctx context.Context) {
+	for _, it := range d.listed {
+		if !slices.ContainsFunc(it.Deliveries, func(r broker.Delivery) bool { return r.Via() == d.ch.Name }) {
+			d.record(ctx, it, d.ch.forAll(deliveryQuiet))
+		}
+	}
+}
+
+func (d *summary) record(ctx context.Context, it *item, deliveries ...broker.Delivery) {
+	d.f.record(ctx, d.e.UserID, it.id, d.ch.Name, deliveries...)
+}
+
+// message is as urgent as the most urgent notification, and lasts as long as the one that lasts longest.
+func (d *summary) message() delivery.Message {
+	newest := d.listed[0]
+	m := delivery.Message{
+		UserID: d.e.UserID, ID: newest.id, Frame: newest.JSON, Urgency: newest.urgency, TTL: newest.TTL,
+		Digest: &delivery.Digest{Window: d.window.ID, Count: len(d.listed)},
+	}
+	for i, it := range d.listed {
+		if i < delivery.MaxDigest {
+			m.Digest.Frames = append(m.Digest.Frames, it.JSON)
+		}
+		if it.urgency == notify.UrgencyHigh || m.Urgency == notify.UrgencyLow {
+			m.Urgency = it.urgency
+		}
+		if m.TTL != 0 && (it.TTL == 0 || it.TTL > m.TTL) {
+			m.TTL = it.TTL
+		}
+	}
+	return m
+}
+
+// everyReceiver stands for all receivers before the first attempt.
+var everyReceiver = []string{""}
+
+// send makes an attempt for the receivers that are waiting, or for all if there was none yet. It returns
+// those that need another, and the longest pause that one of them needs.
+func (d *summary) send(ctx context.Context, receivers []string) (waiting []string, again time.Duration, _ error) {
+	if len(d.listed) == 0 {
+		return nil, 0, nil
+	}
+	first := receivers == nil
+	if first {
+		receivers = everyReceiver
+	}
+	m := d.message()
+	for _, m.Receiver = range receivers {
+		if d.ch.Queued { // first, because the channel may report an attempt at once
+			for _, it := range d.listed {
+				d.record(ctx, it, broker.Delivery{Outcome: broker.DeliveryWaiting})
+			}
+		}
+		outcomes, err := d.ch.Send(ctx, m)
+		if err != nil && len(receivers) == 1 {
+			return nil, 0, err
+		} else if err != nil { // the other receivers must not get it twice
+			waiting, again = append(waiting, m.Receiver), max(again, retryPause)
+			continue
+		}
+		why, later := d.f.count(d.ch, outcomes, d.e.Age)
+		for _, r := range later {
+			waiting, again = append(waiting, r.only), max(again, r.after)
+		}
+		if first && why == "" && len(later) == 0 {
+			why = history.Unreached
+			d.f.counts[unreached].Add(1)
+		}
+		for _, it := range d.listed {
+			d.record(ctx, it, d.ch.deliveries(outcomes, m.Receiver, it.Notification)...)
+			if why != "" {
+				d.f.remember(d.e, it.check, why)
+			}
+		}
+	}
+	return waiting, again, nil
+}
+
+// reportUnlisted counts the members that the message leaves out, and records those that were withheld.
+func (d *summary) reportUnlisted(ctx context.Context) {
+	for _, it := range d.unlisted {
+		d.f.counts[needless].Add(1)
+		if it.withheld != "" {
+			d.f.withhold(ctx, d.e, it.check, d.ch, &it.needs, it.withheld)
+		}
+	}
+}
+
+func (d *summary) giveUp(ctx context.Context, receivers []string) {
+	if len(d.listed) == 0 {
+		return
+	}
+	d.f.countGivenUp(d.e.UserID)
+	if receivers == nil {
+		receivers = everyReceiver
+	}
+	for _, it := range d.listed {
+		for _, receiver := range receivers {
+			if r, ok := d.ch.waiting(receiver, it.Notification); ok {
+				r.Outcome = broker.DeliveryGivenUp
+				d.record(ctx, it, r)
+			}
+		}
+	}
+}
+
+// triedDigest is Tried for the message of a window. It lists the members whose receipts are waiting.
+func (f *Fallback) triedDigest(ctx context.Context, w digests.Window, outcome broker.Delivery) {
+	members, err := f.windows.Members(ctx, w)
+	for i := 0; i < len(members) && err == nil; i++ {
+		var n broker.Notification
+		n, _, err = f.d.Inbox.Notification(ctx, w.UserID, members[i].ID)
+		if slices.ContainsFunc(n.Deliveries, func(d broker.Delivery) bool { return d.Via() == w.Channel && d.Outcome == broker.DeliveryWaiting }) {
+			f.record(ctx, w.UserID, members[i].ID, w.Channel, outcome)
+		}
+	}
+	if err != nil && f.failures.Allow() {
+		f.log.Warn("the outcome of a digest is not recorded", "error", err)
+	}
+}

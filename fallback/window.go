@@ -1,0 +1,132 @@
+package fallback
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"herald/internal/delayed"
+	"herald/internal/delivery"
+	"herald/internal/digests"
+	"herald/internal/via"
+	"herald/notify"
+)
+
+// A fallback with a digest sends nothing when it is due. It joins the user's window on each channel
+// (internal/digests), adds the window's timer to the queue, and only then ends. Both steps can be repeated,
+// and every member adds the same timer, so a window that has something to list always has one.
+//
+// A timer is the entry "digest <channel> <window>", dated with the time at which the window closes. Its text
+// never changes, because a member that added it again would start a second one.
+
+const timerMark = "digest "
+
+func parseTimer(e delayed.Entry) (w digests.Window, ok bool) {
+	rest, ok := strings.CutPrefix(e.Text, timerMark)
+	if !ok {
+		return w, false
+	}
+	name, number, _ := strings.Cut(rest, " ")
+	id, err := notify.ParseID(number)
+	return digests.Window{UserID: e.UserID, Channel: name, ID: id}, err == nil
+}
+
+func (f *Fallback) addTimer(ctx context.Context, w digests.Window, closes int64) error {
+	text := timerMark + w.Channel + " " + strconv.FormatInt(int64(w.ID), 10)
+	return f.queues[slices.Index(lanes, via.SecondLane)].AddDated(ctx, delayed.Dated{UserID: w.UserID, Added: closes, Due: closes, Text: text})
+}
+
+// collect puts a notification into the windows of the channels that the user needs. A channel that fails
+// does not hold back the others.
+func (f *Fallback) collect(ctx context.Context, e delayed.Entry, c check, need needs) (failed error) {
+	if len(need.channels) == 0 {
+		f.countUnsent(e, c, need)
+		return nil
+	}
+	group := ""
+	if c.group {
+		content, _ := delivery.Message{Frame: need.JSON}.Content() // without it the group is not followed
+		group = content.CollapseKey
+	}
+	member := digests.Member{ID: c.id, Code: string(c.AppendCode(nil, c.urgency))}
+	for _, ch := range need.channels {
+		w, closes, err := f.windows.Join(ctx, e.UserID, ch.Name, member, group)
+		if closes != 0 {
+			err = f.addTimer(ctx, w, closes)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// handleTimer is handle for the timer of a window.
+func (f *Fallback) handleTimer(ctx context.Context, e delayed.Entry, w digests.Window) []delayed.Next {
+	e.Leave()
+	again, err := f.closeWindow(ctx, e, w)
+	if err != nil {
+		f.warnDelayed(err)
+		again = retryPause
+	}
+	if again == 0 {
+		return nil
+	}
+	if e.Age > 2*patience { // no node has the channel, or not even giving up has worked
+		f.countGivenUp(e.UserID)
+		return nil
+	}
+	return []delayed.Next{{Text: e.Text, After: again}}
+}
+
+// closeWindow sends a window's message. It returns when to continue, or 0 if the timer has done its work.
+func (f *Fallback) closeWindow(ctx context.Context, e delayed.Entry, w digests.Window) (again time.Duration, _ error) {
+	state, err := f.windows.State(ctx, w)
+	if err != nil || state.Closes == 0 {
+		return 0, err
+	}
+	if state.Closes != e.Added { // a shorter digest has moved the time, and its node may have died before it added the timer
+		return 0, f.addTimer(ctx, w, state.Closes)
+	}
+	i := slices.IndexFunc(f.channels, func(ch *channel) bool { return ch.Name == w.Channel })
+	if i < 0 {
+		return unknownPause, nil // the node that opened the window has the channel
+	}
+	d := &summary{f: f, e: e, window: w, ch: f.channels[i], judged: map[notify.ID]bool{}}
+	if state.Open {
+		if err := f.windows.FollowGroups(ctx, w, state); err != nil {
+			return 0, err
+		}
+	}
+	if err := d.gather(ctx); err != nil {
+		return 0, err
+	}
+	overdue := e.Age > patience
+	if !overdue && d.quiet() { // the window stays open, so that one message follows the quiet hours
+		d.postpone(ctx)
+		return quietPause, nil
+	}
+	if state.Open {
+		if err := f.windows.Seal(ctx, w); err != nil {
+			return 0, err
+		}
+		if err := d.gather(ctx); err != nil { // those that have joined meanwhile
+			return 0, err
+		}
+		if !overdue && d.quiet() {
+			d.postpone(ctx)
+			return quietPause, nil
+		}
+	}
+	var waiting []string
+	if overdue {
+		d.giveUp(ctx, state.Waiting)
+	} else if waiting, again, err = d.send(ctx, state.Waiting); err != nil {
+		return 0, err
+	}
+	if state.Waiting == nil {
+		d.reportUnlisted(ctx)
+	}
+	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting) }) // or the message is sent again
+}

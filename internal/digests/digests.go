@@ -1,0 +1,219 @@
+// Package digests stores which notifications a user's digests are about. Package fallback decides what
+// they list, and sends them.
+//
+// A user has at most one open window for each channel. A notification joins it in one script, and stays a
+// member after the window has ended, so joining again changes nothing. Sealing fixes a window's members;
+// the next notification opens another. A window is named after the notification that opened it.
+//
+// Every method is safe to retry, and fails with redisx.ErrUnavailable.
+package digests
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/inbox"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// Patience is how long the message of a window may be tried after it was due.
+const Patience = 24 * time.Hour
+
+const (
+	// staleAfter is how long an overdue window takes members, as it does in quiet hours. One that joined
+	// later would be given up too soon.
+	staleAfter = Patience - 4*time.Hour
+	// mostFields limits the groups that a user's windows follow. A later event of any other group is left to
+	// its own fallback.
+	mostFields = 1000
+)
+
+//go:embed *.lua
+var luaFiles embed.FS
+
+var (
+	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Defaults: redisx.Settings{"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds()}}
+
+	joinScript   = lua.Script("digest", "join.lua")
+	sealScript   = lua.Script("digest", "seal.lua")
+	settleScript = lua.Script("digest", "settle.lua")
+)
+
+// Store has the windows of all users. It is safe for concurrent use.
+type Store struct {
+	rdb    redis.UniversalClient
+	keys   inbox.Keys
+	budget time.Duration
+}
+
+// New returns a Store. budget is the timeout of one call to Redis.
+func New(rdb redis.UniversalClient, keys redisx.Keyspace, budget time.Duration) *Store {
+	return &Store{rdb, inbox.Keys{Keyspace: keys}, budget}
+}
+
+// windowsKey: hash; "<channel>" → its open window; "<channel> <window>" → when it closes, Unix ms;
+// "<channel> <window> g<collapse key>" → the code of a group's fallback; "<channel> <window> r" → the
+// receivers that wait for another attempt. A window's fields exist until it ends.
+func (s *Store) windowsKey(userID string) string { return s.keys.UserKey(userID, "windows") }
+
+// membersKey: zset; "<channel> <window> <id> <the fallback's code>" → id. Both keys expire when no entry of
+// the queue and no attempt of a queued channel can refer to them any more.
+func (s *Store) membersKey(userID string) string { return s.keys.UserKey(userID, "digested") }
+
+func (s *Store) scriptKeys(userID string) []string {
+	return []string{s.windowsKey(userID), s.membersKey(userID), s.keys.Log(userID)}
+}
+
+// Window identifies a window.
+type Window struct {
+	UserID, Channel string
+	ID              notify.ID
+}
+
+func (w Window) name() string { return w.Channel + " " + strconv.FormatInt(int64(w.ID), 10) }
+
+// Member is a notification in a window.
+type Member struct {
+	ID   notify.ID
+	Code string // of its fallback (notify.Fallback.AppendCode)
+}
+
+// Join adds a notification to the user's open window, which then closes after the fallback's digest at the
+// latest. group is the collapse key of its group, or "". It returns the notification's window and when that
+// closes, in Unix ms by Redis's clock. That is 0 if the window has ended or the notification is gone.
+func (s *Store) Join(ctx context.Context, userID, channel string, m Member, group string) (w Window, closes int64, err error) {
+	return s.join(ctx, Window{UserID: userID, Channel: channel}, m, group)
+}
+
+// join is Join. If w has an ID, the notification joins no other window.
+func (s *Store) join(ctx context.Context, w Window, m Member, group string) (_ Window, closes int64, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	f, _, _ := notify.ParseFallbackCode(m.Code)
+	keep := f.Digest + f.After + 2*Patience + time.Hour
+	only := ""
+	if w.ID != 0 {
+		only = strconv.FormatInt(int64(w.ID), 10)
+	}
+	v, err := joinScript.Run(ctx, s.rdb, s.scriptKeys(w.UserID), w.Channel, int64(m.ID), m.Code, f.Digest.Milliseconds(), keep.Milliseconds(), group, only).Int64Slice()
+	if err != nil || len(v) < 2 {
+		return w, 0, failure("join a digest", err)
+	}
+	w.ID = notify.ID(v[0])
+	return w, v[1], nil
+}
+
+// State is how far a window has got.
+type State struct {
+	Closes  int64    // Unix ms by Redis's clock; 0: it has ended
+	Open    bool     // notifications can still join
+	Waiting []string // after an attempt: the receivers that get another
+
+	groups map[string]string // collapse key → code
+}
+
+// State returns the state of a window.
+func (s *Store) State(ctx context.Context, w Window) (State, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	fields, err := s.rdb.HGetAll(ctx, s.windowsKey(w.UserID)).Result()
+	name := w.name()
+	state := State{Open: w.Channel+" "+fields[w.Channel] == name, groups: map[string]string{}}
+	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
+	if receivers, ok := fields[name+" r"]; ok {
+		state.Waiting = strings.Split(receivers, " ")
+	}
+	for field, code := range fields {
+		if key, ok := strings.CutPrefix(field, name+" g"); ok {
+			state.groups[key] = code
+		}
+	}
+	return state, failure("read a digest", err)
+}
+
+// FollowGroups adds the items that have replaced those of an open window's groups. Their own fallbacks then
+// find that they are members already.
+func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
+	for key, code := range state.groups {
+		id, err := s.newest(ctx, w.UserID, key)
+		if id != 0 {
+			_, _, err = s.join(ctx, w, Member{id, code}, "")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newest returns the newest item of a group, or 0 if the group has started anew without a fallback.
+func (s *Store) newest(ctx context.Context, userID, key string) (notify.ID, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)).Result()
+	if err != nil {
+		return 0, failure("follow a group", err)
+	}
+	id := inbox.CollapsedID(score)
+	about, err := s.rdb.ZRangeByScore(ctx, s.keys.Changes(userID), &redis.ZRangeBy{Min: inbox.GroupScore(id), Max: inbox.GroupScore(id)}).Result()
+	if !slices.ContainsFunc(about, inbox.NamesFallback) {
+		return 0, failure("follow a group", err)
+	}
+	return id, nil
+}
+
+// Members returns the members of a window, newest first, also after it has ended.
+func (s *Store) Members(ctx context.Context, w Window) (list []Member, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	all, err := s.rdb.ZRevRange(ctx, s.membersKey(w.UserID), 0, -1).Result()
+	prefix := w.name() + " "
+	for _, member := range all {
+		if rest, ok := strings.CutPrefix(member, prefix); ok {
+			number, code, _ := strings.Cut(rest, " ")
+			id, _ := notify.ParseID(number) // join.lua wrote it
+			list = append(list, Member{id, code})
+		}
+	}
+	return list, failure("read a digest", err)
+}
+
+// Seal fixes the members of a window.
+func (s *Store) Seal(ctx context.Context, w Window) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	return failure("seal a digest", sealScript.Run(ctx, s.rdb, []string{s.windowsKey(w.UserID)}, w.Channel, int64(w.ID)).Err())
+}
+
+// Settle records which receivers of a sealed window get another attempt. Without any the window ends.
+func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	args := []any{w.name()}
+	if len(waiting) > 0 {
+		args = append(args, strings.Join(waiting, " "))
+	}
+	return failure("settle a digest", settleScript.Run(ctx, s.rdb, s.scriptKeys(w.UserID), args...).Err())
+}
+
+// Erase removes a user's windows.
+func (s *Store) Erase(ctx context.Context, userID string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	return failure("erase digests", s.rdb.Unlink(ctx, s.windowsKey(userID), s.membersKey(userID)).Err())
+}
+
+func failure(operation string, err error) error {
+	if err == nil || errors.Is(err, redis.Nil) {
+		return nil
+	}
+	return redisx.Unavailable(operation, err)
+}

@@ -1,0 +1,60 @@
+-- Adds a notification to a channel's open window, or opens one. One that has joined before stays where it is.
+--
+-- KEYS  1 windows   2 members   3 log
+-- ARGV  1 channel   2 id   3 the fallback's code   4 the digest's length, ms   5 how long the keys are needed, ms
+--       6 the group's collapse key, or ''   7 the only window that it may join, or ''
+-- Returns {window, when it closes}, or {} if the notification is gone or its window has ended.
+
+--#settings MOST_FIELDS STALE_AFTER
+
+local call, windows, members, log = redis.call, KEYS[1], KEYS[2], KEYS[3]
+local channel, id, code, group, only = ARGV[1], ARGV[2], ARGV[3], ARGV[6], ARGV[7]
+local t = call('TIME')
+local now = t[1] * 1000 + math.floor(t[2] / 1000)
+local function digits(n) return string.format('%.0f', n) end
+local function stored(which) return call('XRANGE', log, which .. '-0', which .. '-0')[1] end
+
+for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
+  local its, window = string.match(member, '^(%S+) (%d+)')
+  if its == channel then
+    local closes = call('HGET', windows, channel .. ' ' .. window)
+    return closes and { window, closes } or {}
+  end
+end
+local window = call('HGET', windows, channel)
+if only ~= '' and only ~= window or not stored(id) then
+  return {}
+end
+
+local closes = window and tonumber(call('HGET', windows, channel .. ' ' .. window) or '')
+if not closes or only == '' and now > closes + STALE_AFTER then
+  window, closes = id, now + ARGV[4]
+end
+closes = digits(math.min(closes, now + ARGV[4]))
+local name = channel .. ' ' .. window
+call('HSET', windows, channel, window, name, closes)
+call('ZADD', members, id, name .. ' ' .. id .. ' ' .. code)
+if group ~= '' and call('HLEN', windows) < MOST_FIELDS then
+  call('HSET', windows, name .. ' g' .. group, code)
+end
+for _, key in ipairs({ windows, members }) do
+  if call('PTTL', key) < tonumber(ARGV[5]) then
+    call('PEXPIRE', key, ARGV[5])
+  end
+end
+
+-- A member is needed only while its notification is in the log. Most leave at the log's start. Those that were
+-- recalled or replaced are found by sampling more members than a call adds.
+call('ZREMRANGEBYSCORE', members, '-inf', '(' .. string.match(call('XRANGE', log, '-', '+', 'COUNT', '1')[1][1], '^%d+'))
+local count = call('ZCARD', members)
+if count > 64 then
+  local hash = redis.sha1hex(name .. id)
+  for i = 0, 2 do
+    local rank = digits(tonumber(string.sub(hash, 6 * i + 1, 6 * i + 6), 16) % count)
+    local member = call('ZRANGE', members, rank, rank)[1]
+    if member and not stored(string.match(member, '^%S+ %d+ (%d+)')) then
+      call('ZREM', members, member)
+    end
+  end
+end
+return { window, closes }
