@@ -6,7 +6,7 @@ import (
 
 	"herald/broker"
 	"herald/internal/delivery"
-	"herald/internal/digests"
+	"herald/internal/inbox/digests"
 	"herald/internal/via"
 	"herald/notify"
 )

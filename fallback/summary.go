@@ -9,8 +9,8 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
-	"herald/internal/digests"
 	"herald/internal/history"
+	"herald/internal/inbox/digests"
 	"herald/internal/recipients"
 	"herald/notify"
 )
