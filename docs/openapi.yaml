@@ -446,6 +446,7 @@ paths:
                             after: { type: string, description: 'Seconds with the unit: `600s`' }
                             unless: { enum: [acked, seen, read] }
                             via: { type: array, items: { enum: [webpush, webhook] } }
+                            digest: { type: string, description: As `after` }
                         traceparent: { type: string }
                         broadcast: { $ref: '#/components/schemas/BroadcastId' }
                         message: { description: As it was sent }
@@ -2216,6 +2217,17 @@ webhooks:
                     userId: { $ref: '#/components/schemas/UserId' }
                     id: { $ref: '#/components/schemas/Id' }
                     notification: { $ref: '#/components/schemas/NotificationFrame' }
+                    digest:
+                      description: Only for a digest. `id` and `notification` are then those of its newest item.
+                      type: object
+                      required: [window, count, notifications]
+                      properties:
+                        window: { $ref: '#/components/schemas/Id' }
+                        count: { type: integer, minimum: 1 }
+                        notifications:
+                          description: Newest first; at most 50, as many as fit into 64 KiB, and at least one.
+                          type: array
+                          items: { $ref: '#/components/schemas/NotificationFrame' }
             examples:
               away:
                 value:
@@ -3322,6 +3334,9 @@ components:
           required: [after]
           properties:
             after: { type: [number, string], description: 'Seconds, or with a unit: `1s` to `7d`' }
+            digest:
+              type: [number, string, 'null']
+              description: How long it may wait to be sent in one message with others, `1s` to `7d`.
             unless:
               description: Then nothing is sent. Default `acked`.
               enum: [acked, seen, read, null]

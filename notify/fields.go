@@ -163,11 +163,16 @@ func listedFallback(d *Draft) any {
 	if f == nil {
 		return nil
 	}
+	digest := ""
+	if f.Digest > 0 {
+		digest = strconv.FormatFloat(f.Digest.Seconds(), 'f', -1, 64) + "s"
+	}
 	return struct {
 		After  string   `json:"after"`
 		Unless string   `json:"unless"`
 		Via    []string `json:"via"`
-	}{strconv.FormatFloat(f.After.Seconds(), 'f', -1, 64) + "s", f.Unless, f.Via}
+		Digest string   `json:"digest,omitempty"`
+	}{strconv.FormatFloat(f.After.Seconds(), 'f', -1, 64) + "s", f.Unless, f.Via, digest}
 }
 
 // fieldIndex returns the position of a name in fields, or -1.

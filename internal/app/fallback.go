@@ -10,7 +10,7 @@ import (
 )
 
 type fallbackSettings struct {
-	Fallback string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via, such as order.*=60s:acked:webpush."`
+	Fallback string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest], such as order.*=60s:acked:webpush."`
 
 	fallback []notify.FallbackRule
 }
