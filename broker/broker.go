@@ -44,6 +44,7 @@ type Options struct {
 	States         redis.Scripter // client for State; default the broker's
 	ReadEvents     Events         // tells the backend what users have read; optional
 	ExpiryEvents   Events         // tells the backend what has expired unread; optional. Call ReportExpired
+	ActionEvents   Events         // tells the backend which actions users have taken; optional. It must have the Lua and Key of ReadEvents
 	Log            *slog.Logger   // default: nothing is logged
 
 	Tracer *tracing.Tracer // of the scripts and deliveries of traced publishes; default: none is traced

@@ -13,7 +13,7 @@ import (
 func (o Options) forInbox() inbox.Options {
 	return inbox.Options{
 		LogLength: o.LogLength, LogRetention: o.LogRetention, Budget: o.Budget, States: o.States, Log: o.Log, Keys: o.Keys,
-		ReadEvents: o.ReadEvents, ExpiryEvents: o.ExpiryEvents, Turn: o.Turn, ExpiryPlanned: o.ExpiryPlanned,
+		ReadEvents: o.ReadEvents, ExpiryEvents: o.ExpiryEvents, ActionEvents: o.ActionEvents, Turn: o.Turn, ExpiryPlanned: o.ExpiryPlanned,
 	}
 }
 
@@ -133,6 +133,11 @@ func (b *Broker) MarkSeen(ctx context.Context, userID string, upTo notify.ID) (S
 // Mark marks notifications as read or unread, archived or not.
 func (b *Broker) Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (State, error) {
 	return b.boxes.Mark(ctx, userID, device, m)
+}
+
+// Act records the one action that a user takes on a notification, marks it as read, and tells the user's devices.
+func (b *Broker) Act(ctx context.Context, userID, device string, id notify.ID, action string) (State, error) {
+	return b.boxes.Act(ctx, userID, device, id, action)
 }
 
 // Recall removes a notification, and tells the user's devices.

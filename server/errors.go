@@ -18,6 +18,7 @@ import (
 	"herald/broker"
 	"herald/hub"
 	"herald/internal/broadcast"
+	"herald/internal/inbox"
 	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/redisx"
@@ -32,7 +33,8 @@ type problem struct {
 	status     int
 	code       string // the short, stable error of the body
 	detail     string
-	retryAfter int // seconds; 0: no Retry-After
+	retryAfter int    // seconds; 0: no Retry-After
+	action     string // the one that was taken instead
 }
 
 func (p *problem) Error() string { return p.code + ": " + p.detail }
@@ -72,6 +74,7 @@ func translate(err error) *problem {
 	var full *schedule.FullError
 	var outdated *membership.OutdatedError
 	var running *idempotent.RunningError
+	var taken *inbox.TakenError
 	var httpErr *fiber.Error
 	switch {
 	case errors.As(err, &p):
@@ -106,6 +109,12 @@ func translate(err error) *problem {
 		return &problem{status: 429, code: "backlog_full", detail: err.Error() + " (HERALD_BROADCAST_BACKLOG)", retryAfter: 1}
 	case errors.Is(err, broadcast.ErrAnnouncements):
 		return &problem{status: 429, code: "backlog_full", detail: err.Error(), retryAfter: 60}
+	case errors.Is(err, inbox.ErrGone):
+		return errNoNotification
+	case errors.Is(err, inbox.ErrNoAction):
+		return badRequest("action is not the id of one of the message's actions")
+	case errors.As(err, &taken):
+		return &problem{status: 409, code: "action_taken", detail: taken.Error(), action: taken.Action}
 	case errors.As(err, &outdated):
 		return &problem{status: 409, code: "outdated_node", detail: outdated.Error()}
 	case errors.As(err, &running), errors.Is(err, idempotent.ErrSuperseded), errors.Is(err, schedule.ErrFenced):
@@ -202,7 +211,7 @@ func (s *Server) answerProblem(c *fasthttp.RequestCtx, p *problem) {
 	if p.retryAfter > 0 {
 		c.Response.Header.Set("Retry-After", strconv.Itoa(p.retryAfter))
 	}
-	body := problemBody{Type: "about:blank", Title: http.StatusText(p.status), Status: p.status, Detail: p.detail, Error: p.code}
+	body := problemBody{Type: "about:blank", Title: http.StatusText(p.status), Status: p.status, Detail: p.detail, Error: p.code, Action: p.action}
 	if p.status == http.StatusTooManyRequests {
 		body.RetryAfter = p.retryAfter
 	}
@@ -220,6 +229,7 @@ type problemBody struct {
 	Detail     string `json:"detail"`
 	Error      string `json:"error"`
 	RetryAfter int    `json:"retryAfter,omitempty"` // seconds
+	Action     string `json:"action,omitempty"`
 }
 
 // answerJSON answers with v as JSON.

@@ -280,9 +280,14 @@ func (change inboxChange) respond(c *fiber.Ctx, r reader, device string, body []
 	if err != nil {
 		return err
 	}
-	return answerJSON(c, fiber.StatusOK, struct {
-		Read   notify.ID `json:"read"`
-		Unread int       `json:"unread"`
-		Unseen int       `json:"unseen"`
-	}{state.Read, state.Unread, state.Unseen})
+	return answerJSON(c, fiber.StatusOK, countsOf(state))
 }
+
+// inboxCounts is the response to a change of an inbox.
+type inboxCounts struct {
+	Read   notify.ID `json:"read"`
+	Unread int       `json:"unread"`
+	Unseen int       `json:"unseen"`
+}
+
+func countsOf(s broker.State) inboxCounts { return inboxCounts{s.Read, s.Unread, s.Unseen} }

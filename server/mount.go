@@ -17,7 +17,7 @@ type route struct {
 	module.Route
 	handlers []fiber.Handler
 	stream   bool                         // it has no HEAD: there are no headers to ask for without opening it
-	gone     func(*fiber.Ctx, error) bool // recognizes errors besides 404 that say that something is gone
+	gone     func(*fiber.Ctx, error) bool // recognizes errors besides 404 that say that something is gone or taken
 }
 
 func on(pattern string, guard module.Guard, handlers ...fiber.Handler) route {

@@ -37,6 +37,7 @@ func (s *Server) routes() error {
 		on("POST /inbox/seen", module.Browser, s.ownChange(s.markSeen)),
 		on("POST /inbox/ack", module.Browser, s.acknowledge),
 		on("POST /inbox/state", module.Browser, s.ownChange(s.mark)),
+		on("POST /inbox/action", module.Browser, s.act).confirming().goneIf(actionTaken),
 		on("GET /sessions/current", module.Browser, s.currentSession),
 		on("DELETE /sessions/current", module.Browser, s.logOut).goneIf(s.loggedOut),
 

@@ -38,12 +38,13 @@ const (
 	Unacked = "notification.unacked" // no device has acknowledged a notification in time
 	Read    = "notification.read"    // the user has read notifications; see ScriptEvents
 	Expired = "notification.expired" // notifications have expired unread; see ScriptEvents
+	Action  = "notification.action"  // the user has taken an action of a notification; see ScriptEvents
 	Online  = "user.online"
 	Offline = "user.offline"
 )
 
 // Types are all types of events.
-var Types = []string{Unacked, Read, Expired, Online, Offline}
+var Types = []string{Unacked, Read, Expired, Action, Online, Offline}
 
 // Event is one thing that has happened to a user.
 type Event struct {

@@ -21,11 +21,13 @@ type Events interface {
 	Prepare(ctx context.Context, userID string, within time.Duration) (event string, stored func(context.Context, []string), _ error)
 }
 
+// changeTime returns how long both attempts of change can take.
+func (b *Boxes) changeTime() time.Duration { return 2 * (b.o.Budget + redisx.AnswerTime) }
+
 // changeWithEvent is change for a script that may store an event, whose beginning is its last
 // argument. The script returns n values of its own.
 func (b *Boxes) changeWithEvent(ctx context.Context, e Events, operation, userID string, s *redisx.Script, n int, args ...any) ([]string, error) {
-	attempts := 2 * (b.o.Budget + redisx.AnswerTime) // of change
-	event, stored, err := e.Prepare(ctx, userID, attempts+time.Second)
+	event, stored, err := e.Prepare(ctx, userID, b.changeTime()+time.Second)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ type Options struct {
 	States        redis.Scripter
 	ReadEvents    Events
 	ExpiryEvents  Events
+	ActionEvents  Events
 	Log           *slog.Logger
 	Keys          redisx.Keyspace
 	Turn          func(shard int) int

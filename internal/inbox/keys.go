@@ -35,7 +35,7 @@ func (k Keys) Flags(userID string) string { return k.UserKey(userID, "flags") }
 // does.
 func (k Keys) Changes(userID string) string { return k.UserKey(userID, "changes") }
 
-// Edits is a hash id → frame, of the notifications that were updated. Lives as Flags does.
+// Edits is a hash id → frame, of the notifications that were updated or have an action. Lives as Flags does.
 func (k Keys) Edits(userID string) string { return k.UserKey(userID, "edits") }
 
 // Acks is a hash device → the last steps in which it has acknowledged notifications (steps.lua). Lives

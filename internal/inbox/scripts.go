@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"embed"
 	"strconv"
 	"strings"
@@ -19,7 +20,7 @@ var Lua = &redisx.Lua{Name: "inbox", Files: luaFiles, Defaults: Options{}.Settin
 
 // scripts are those that depend on Options.
 type scripts struct {
-	snapshot, state, stateEach, mark, recall, update, changes, get, follow, reached, ack, expire *redisx.Script
+	snapshot, state, stateEach, mark, recall, update, changes, get, follow, reached, ack, expire, action *redisx.Script
 }
 
 var (
@@ -28,6 +29,7 @@ var (
 		mark: Lua.Script("mark", "mark.lua"), recall: Lua.Script("recall", "recall.lua"), update: Lua.Script("update", "update.lua"),
 		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), reached: Lua.Script("reached", "reached.lua"),
 		ack: Lua.Script("ack", "ack.lua"), expire: Lua.Script("expire", "expire.lua"), follow: Lua.Script("get", "follow.lua"),
+		action: Lua.Script("action", "action.lua"),
 	}
 	indexScript = Lua.Script("log", "index.lua")
 )
@@ -39,6 +41,8 @@ func newScripts(o Options) scripts {
 	}
 	settings["QUEUE_ITEM"] = queueItem(o.ExpiryEvents)
 	s.expire = s.expire.With(settings)
+	settings["QUEUE_ITEM"] = queueItem(cmp.Or(o.ActionEvents, o.ReadEvents))
+	s.action = s.action.With(settings)
 	return s
 }
 

@@ -1,0 +1,65 @@
+-- Changes the marks of an inbox, for a request or an action.
+
+--#include inbox.lua tidy.lua readsteps.lua steps.lua
+--#settings UNMARKED GONE READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
+
+local SET, NEITHER = 49, 45 -- the bytes of the choices '1' and '-'
+
+local function wanted(asked, is)
+  if asked == NEITHER then
+    return is
+  end
+  return asked == SET
+end
+
+-- Returns the mark of a notification.
+local function markFor(read, archived, byPosition)
+  if read == byPosition then
+    return archived and ARCHIVED or UNMARKED
+  elseif archived then
+    return read and ARCHIVED_READ or ARCHIVED_UNREAD
+  end
+  return read and READ or UNREAD
+end
+
+-- Tidies an inbox, marks the notifications that are not gone, and tells the user's devices. The other
+-- arguments and the results are those of change in changeeach.lua.
+local function markAll(box, ids, device, event, asRead, asArchived)
+  local told, marks, steps, news = {}, {}, '', nil
+  tidy(box)
+  for text in string.gmatch(ids, '%d+') do
+    local id = text + 0
+    local mark = markOf(box, id)
+    if not marks[id] and mark ~= GONE and box.first and id >= box.oldest then
+      local wasRead, wasArchived = standing(box, id, mark)
+      local read, archived = wanted(asRead, wasRead), wanted(asArchived, wasArchived)
+      -- A mark proves that the notification exists, which saves loading its message.
+      if (read ~= wasRead or archived ~= wasArchived) and (mark or exists(box, id)) then
+        marks[id] = markFor(read, archived, id <= box.read)
+        if read ~= wasRead and #steps < STEP_BYTES then
+          steps = steps .. step(read and id - 1 or id, id, now)
+        end
+        if event ~= '' and read and not wasRead then
+          news = news and news .. ',' .. text or text
+        end
+        told[#told + 1] = '{"type":"state","id":' .. text .. (read and ',"read":true' or ',"read":false')
+          .. (archived and ',"archived":true' or ',"archived":false')
+      end
+    end
+  end
+  if #told == 0 then
+    return false, counts(box)
+  end
+  insist(box.state)
+  setMarks(box, marks, nextChange(box))
+  saveChanges(box)
+  if steps ~= '' then
+    addSteps(box, device, steps)
+  end
+  local unread, unseen = counts(box)
+  local ending = tail(box.last, unread, unseen)
+  for i = 1, #told do
+    tell(box, told[i] .. ending)
+  end
+  return true, unread, unseen, news and '"ids":[' .. news .. ']'
+end
