@@ -1,11 +1,12 @@
 // The dashboard's part about one node and its Redis: polls /stats.json once a second, computes
-// rates from its counters, and draws up to five minutes since the page was opened. It also lists
-// the unfinished broadcasts.
+// rates from its counters, and draws the last five minutes. The node's own samples supply the time in
+// which the page did not poll. It also lists the unfinished broadcasts.
 import { bytes, clock, count, element, fill, millis, span } from './format.js';
 import { report } from './nodes.js';
 
 const second = 1000;
-const kept = 300; // points of a chart
+const kept = 300; // seconds of a chart
+const longestPause = 10; // seconds between two polls, beyond which the node's samples fill the gap
 const $ = (id) => document.getElementById(id);
 
 // value is a figure of one snapshot; rate of two, per second.
@@ -86,15 +87,18 @@ class Chart {
 
   data() { return [times, ...this.points]; }
 
-  // add shows a snapshot. A line that never had a value has no legend, and a chart of such lines is
-  // hidden: Redis may not tell them.
+  // add appends a snapshot or sample. Without one, it breaks the lines.
   add(now, before) {
-    this.series.forEach(([, figure], i) => {
-      const v = figure(now, before) ?? null;
-      this.points[i].push(v);
-      if (this.points[i].length > kept) this.points[i].shift();
+    this.series.forEach(([, figure], i) => this.points[i].push((now && figure(now, before)) ?? null));
+  }
+
+  // show draws what was added. A line that never had a value has no legend, and a chart of such lines is
+  // hidden: Redis may not tell them.
+  show() {
+    this.points.forEach((points, i) => {
+      const v = points.at(-1);
       this.now[i].firstChild.textContent = v === null ? '–' : this.format(v);
-      this.now[i].hidden = this.points[i].every((p) => p === null);
+      this.now[i].hidden = points.every((p) => p === null);
     });
     const hidden = times.length > 1 && this.now.every((e) => e.hidden);
     if (hidden !== this.place.hidden) {
@@ -256,9 +260,15 @@ async function load(path) {
   return answer.json();
 }
 
+const secondsOf = (time) => Date.parse(time) / second;
+
+// continues reports whether a snapshot follows the last one without a gap, on the same node.
+const continues = (s) => s.startedAt === before.startedAt && secondsOf(s.at) - before.seconds <= longestPause;
+
 async function poll() {
   try {
-    show(await load('/stats.json'));
+    const s = before && await load('/stats.json');
+    show(s && continues(s) ? s : await load('/stats.json?history'));
   } catch (err) {
     showState('bad', `this node does not answer (${err.message})`);
   } finally {
@@ -266,14 +276,43 @@ async function poll() {
   }
 }
 
-function show(s) {
-  const at = Date.parse(s.at) / second;
-  s.elapsed = before ? Math.max(at - before.seconds, 0.001) : 1;
-  s.seconds = at;
-  times.push(at);
-  if (times.length > kept) times.shift();
+// forget removes the points before a time.
+function forget(seconds) {
+  const n = times.filter((t) => t < seconds).length;
+  for (const list of [times, ...all.flatMap((c) => c.points)]) list.splice(0, n);
+}
+
+function addPoint(s) {
+  s.seconds = secondsOf(s.at);
+  s.elapsed = before ? Math.max(s.seconds - before.seconds, 0.001) : 1;
+  if (before && !continues(s)) { // nothing is known about the time in between
+    times.push((before.seconds + s.seconds) / 2);
+    all.forEach((c) => c.add(null));
+  }
+  times.push(s.seconds);
   all.forEach((c) => c.add(s, before));
   before = s;
+}
+
+// chart adds a snapshot and the samples that the page lacks. After a restart the earlier lines stay. They go
+// if a load balancer has chosen a node that was running already, or if the node's clock has stepped back.
+function chart(s) {
+  const at = secondsOf(s.at);
+  if (before && (at < before.seconds || (s.startedAt !== before.startedAt && secondsOf(s.startedAt) < before.seconds))) {
+    forget(Infinity);
+    before = null;
+  }
+  for (const sample of s.history ?? []) {
+    const seconds = secondsOf(sample.at); // a rate over less than a second would be mostly noise
+    if (seconds >= (before?.seconds ?? 0) + 1 && seconds <= at - 1) addPoint({ ...sample, startedAt: s.startedAt });
+  }
+  addPoint(s);
+  forget(at - kept);
+  all.forEach((c) => c.show());
+}
+
+function show(s) {
+  chart(s);
   showState(s.status === 'ok' ? 'ok' : 'bad', s.status === 'ok' ? 'ready' : `not ready: ${s.detail}`);
   $('about').textContent = `version ${s.version}, up ${span(s.uptimeSeconds)}`;
   showTables(s);

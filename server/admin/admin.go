@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"sync"
 	"time"
 
 	"herald/broker"
@@ -111,8 +112,9 @@ type Options struct {
 // Admin is the operators' HTTP server.
 type Admin struct {
 	Deps
-	o    Options
-	http http.Server
+	o       Options
+	http    http.Server
+	history history
 }
 
 // Limits on a connection. There is none on an answer: a profile takes as long as it was
@@ -150,8 +152,16 @@ func New(d Deps, o Options) *Admin {
 	return a
 }
 
-// Serve answers requests on l until Shutdown, and then returns nil.
+// Serve answers requests on l until Shutdown, and then returns nil. Meanwhile it records the history of
+// the dashboard's charts.
 func (a *Admin) Serve(l net.Listener) error {
+	if a.history.recording.CompareAndSwap(false, true) {
+		ctx, stop := context.WithCancel(context.Background())
+		var recorder sync.WaitGroup
+		recorder.Go(func() { a.history.record(ctx, a.sample) })
+		defer recorder.Wait()
+		defer stop()
+	}
 	if err := a.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}

@@ -35,9 +35,16 @@ func asset(w http.ResponseWriter, r *http.Request) {
 }
 
 // stats is GET /stats.json, which the dashboard polls. Counters start with the node; the
-// page computes rates from them.
+// page computes rates from them. ?history adds the recent samples. They share the response, because
+// behind a load balancer a second request could reach another node.
 func (a *Admin) stats(w http.ResponseWriter, r *http.Request) {
-	a.answerJSON(w, r, a.snapshot(r.Context()))
+	var recent []sample
+	if r.URL.Query().Has("history") {
+		recent = a.history.recent() // first, so that none is newer than the snapshot
+	}
+	s := a.snapshot(r.Context())
+	s.History = recent
+	a.answerJSON(w, r, s)
 }
 
 func (a *Admin) answerJSON(w http.ResponseWriter, r *http.Request, answer any) {
@@ -81,6 +88,8 @@ type snapshot struct {
 	Refused  map[string]uint64    `json:"refused"`  // by HTTP status
 
 	Redis redisSnapshot `json:"redis"`
+
+	History []sample `json:"history,omitempty"` // oldest first
 }
 
 // decisions are limiter.Stats.
@@ -112,16 +121,24 @@ func (a *Admin) snapshot(ctx context.Context) snapshot {
 		Received: sub.ForUsers, Foreign: sub.Foreign, Malformed: sub.Malformed, Subscriptions: sub.Subscriptions, Lost: sub.Lost,
 		Followed: sub.Followed, Sharded: sub.Sharded, SickShards: a.Broker.SickShards(),
 		Closed:   closedByCode(hub.Closed),
-		Limiters: map[string]decisions{},
+		Limiters: a.decisions(),
 		Refused:  srv.Refused,
 	}
-	for scope, l := range a.Limits {
-		n.Limiters[scope] = decisions(l.Stats())
-	}
 	st := a.Redis.Fresh(ctx, redisFresh)
-	n.Redis = redisSnapshot{Up: st.Err == nil && !st.Report.At.IsZero(), Embedded: st.Embedded, AgeSeconds: st.Age().Seconds(),
+	n.Redis = redisSnapshot{Up: redisUp(st), Embedded: st.Embedded, AgeSeconds: st.Age().Seconds(),
 		Report: st.Report, Findings: st.Findings, Ratios: st.Ratios, Slow: st.Slow}
 	return n
+}
+
+func redisUp(st redisinfo.Status) bool { return st.Err == nil && !st.Report.At.IsZero() }
+
+// decisions returns those of each limit, by scope.
+func (a *Admin) decisions() map[string]decisions {
+	all := make(map[string]decisions, len(a.Limits))
+	for scope, l := range a.Limits {
+		all[scope] = decisions(l.Stats())
+	}
+	return all
 }
 
 // closedByCode omits the codes that have not occurred.
