@@ -51,7 +51,7 @@ func TestAnActionReachesLiveAndReturningDevices(t *testing.T) {
 
 	fresh := h.connect("u", "?since=0")
 	fresh.next() // hello
-	fresh.wantFrame(t, fmt.Sprintf(`{"type":"notification","id":%d,`, id), details+"}")
+	fresh.wantFrame(t, fmt.Sprintf(`{"type":"notification","id":%d,`, id), details+`,"read":true}`)
 
 	h.wantBody(details+`,"read":true`, "GET", "/inbox", "", h.asUser()...)
 	h.wantBody(details+`,"read":true`, "GET", fmt.Sprint("/users/u/notifications/", id), "")
