@@ -30,6 +30,7 @@ func TestEveryBodyMayHaveAByteOrderMarkAndMistakesHaveAPlace(t *testing.T) {
 		{"POST", "/inbox/seen", upTo, user},
 		{"POST", "/inbox/ack", upTo, user},
 		{"POST", "/inbox/state", fmt.Sprintf(`{"ids":[%d],"read":true}`, id), user},
+		{"POST", "/inbox/action", actionBody(h.publish("42", invitation), "accept"), user},
 		{"POST", "/push/subscriptions", pushtest.Start(t).Subscribe().Subscription, user},
 		{"DELETE", "/push/subscriptions", `{"endpoint":"http://127.0.0.1/a"}`, user},
 	} {
