@@ -58,7 +58,7 @@ func walk(t *testing.T, redisURL string, sequence uint64, steps int) {
 		step   func()
 	}{
 		{4, w.changeMembers}, {3, w.changePreferences}, {6, w.publishDirectly}, {6, w.publishToTopics}, {1, w.announce},
-		{2, w.retry}, {3, w.changeBroadcast}, {2, w.changeItem}, {2, w.markRead}, {1, w.remove},
+		{2, w.retry}, {3, w.changeBroadcast}, {2, w.changeItem}, {2, w.markRead}, {1, w.remove}, {4, w.act},
 		{5, func() { w.compareUser(pick(w, names)) }},
 	} {
 		for range s.weight {

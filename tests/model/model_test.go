@@ -29,6 +29,7 @@ type draft struct{ message, kind, workspace, collapseKey, group, actor string }
 type item struct {
 	draft
 	read   bool
+	action string
 	of     *broadcast // nil: a direct publish
 	count  int
 	actors []string // all distinct ones, newest first

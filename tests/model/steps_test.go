@@ -57,7 +57,7 @@ func (w *walker) newMessage() string { return fmt.Sprint("m", len(w.trail)) }
 
 func (w *walker) newDraft(workspaces []string) (draft, object) {
 	d := draft{message: w.newMessage(), kind: pick(w, kinds), workspace: pick(w, workspaces)}
-	body := object{"message": d.message, "kind": d.kind, "workspace": d.workspace}
+	body := object{"message": messageOf(d.message), "kind": d.kind, "workspace": d.workspace}
 	switch key := pick(w, []string{"k", "k", "l"}); w.r.IntN(4) {
 	case 0:
 		d.collapseKey, body["collapseKey"] = key, key
@@ -172,9 +172,9 @@ func (w *walker) changeBroadcast() {
 		w.call("DELETE", path, nil, nil)
 		b.recalled = true
 	case b.recalled:
-		w.same("edit after a recall", w.send("PATCH", path, object{"message": message}).Status, http.StatusNotFound)
+		w.same("edit after a recall", w.send("PATCH", path, object{"message": messageOf(message)}).Status, http.StatusNotFound)
 	default:
-		w.call("PATCH", path, object{"message": message}, nil)
+		w.call("PATCH", path, object{"message": messageOf(message)}, nil)
 		b.message = message
 	}
 	if !b.everyone {
@@ -200,7 +200,7 @@ func (w *walker) changeItem() {
 	case 1:
 		if it := u.items[i]; it.of == nil || !it.of.everyone { // the model does not track an announcement's revisions
 			it.message = w.newMessage()
-			w.call("PATCH", path, object{"message": it.message}, nil)
+			w.call("PATCH", path, object{"message": messageOf(it.message)}, nil)
 		}
 	default:
 		w.call("POST", pathOf(name)+"/inbox/state", object{"ids": ids[i : i+1], "read": true}, nil)
@@ -274,9 +274,10 @@ func (f filter) query() string {
 
 // frame is an item as the gateway lists it.
 type frame struct {
-	Message, Kind, Workspace, Broadcast string
-	Read                                bool
-	Group                               struct {
+	Message                            struct{ Text string }
+	Kind, Workspace, Broadcast, Action string
+	Read                               bool
+	Group                              struct {
 		Key               string
 		Count, ActorCount int
 		Actors            []struct{ ID string }
@@ -284,7 +285,8 @@ type frame struct {
 }
 
 func (it *item) frame() frame {
-	f := frame{Message: it.message, Kind: it.kind, Workspace: it.workspace, Broadcast: cmp.Or(it.of, &broadcast{}).id, Read: it.read}
+	f := frame{Action: it.action, Kind: it.kind, Workspace: it.workspace, Broadcast: cmp.Or(it.of, &broadcast{}).id, Read: it.read}
+	f.Message.Text = it.message
 	f.Group.Key, f.Group.Count, f.Group.ActorCount = it.group, it.count, len(it.actors)
 	for _, actor := range it.actors[:min(3, len(it.actors))] {
 		f.Group.Actors = append(f.Group.Actors, struct{ ID string }{actor})
