@@ -30,7 +30,7 @@ func TestAReleaseKeepsAnAction(t *testing.T) {
 
 		const details = `"collapseKey":"k","action":` + action + `,"message":`
 		want(old.Do("GET", "/inbox", "", token), `"rev":2,`+details+message+`,"read":true`)
-		want(old.Do("GET", fmt.Sprint("/poll?since=", id), "", token), details+message)
+		want(old.Do("GET", fmt.Sprintf("/poll?since=%v&changed=0&wait=0", id), "", token), details+message)
 		want(old.Backend("PATCH", path, `{"message":"done"}`), `"rev":3`)
 		want(old.Do("POST", "/inbox/state", fmt.Sprintf(`{"ids":[%v],"read":false}`, id), token), `"unread":1`)
 		for _, g := range []*gatewaytest.Gateway{old, today} {
