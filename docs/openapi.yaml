@@ -595,6 +595,7 @@ paths:
                   ts: { $ref: '#/components/schemas/Ts' }
                   expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
                   rev: { $ref: '#/components/schemas/Rev' }
+                  action: { $ref: '#/components/schemas/Action' }
                   collapseKey: { type: string }
                   workspace: { type: string }
                   group: { $ref: '#/components/schemas/Group' }
@@ -1762,6 +1763,74 @@ paths:
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
+  /inbox/action:
+    post:
+      operationId: takeAction
+      tags: [Inbox]
+      summary: Take one of a notification's actions
+      description: |
+        The first action marks the notification as read, and the user's devices get an `update` frame.
+        A repeat changes nothing. An action that the message does not have is 400.
+      security:
+        - jwt: []
+        - session: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id, action]
+              additionalProperties: false
+              properties:
+                id: { $ref: '#/components/schemas/Id' }
+                action: { $ref: '#/components/schemas/Action' }
+            examples:
+              accepted:
+                value: { id: 1764000000018, action: accept }
+              action_taken:
+                value: { id: 1764000000018, action: decline }
+      responses:
+        '200':
+          description: Taken, now or earlier
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, action, read, unread, unseen]
+                properties:
+                  id: { $ref: '#/components/schemas/Id' }
+                  action: { $ref: '#/components/schemas/Action' }
+                  read: { $ref: '#/components/schemas/Id', description: Read up to this id }
+                  unread: { $ref: '#/components/schemas/UnreadCount' }
+                  unseen: { $ref: '#/components/schemas/UnseenCount' }
+              examples:
+                accepted:
+                  value: { id: 1764000000018, action: accept, read: 0, unread: 1, unseen: 1 }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '409':
+          description: '`action_taken`: another action was taken'
+          content:
+            application/problem+json:
+              schema: { $ref: '#/components/schemas/Problem' }
+              examples:
+                action_taken:
+                  value:
+                    type: about:blank
+                    title: Conflict
+                    status: 409
+                    detail: 'another action was taken: "accept"'
+                    error: action_taken
+                    action: accept
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
   /preferences:
     get:
       operationId: getOwnPreferences
@@ -2320,6 +2389,54 @@ webhooks:
                   type: notification.expired
                   timestamp: '2026-05-04T09:30:00.123Z'
                   data: { userId: '42', ids: [1764000000017] }
+      responses:
+        2XX: { $ref: '#/components/responses/EventTaken' }
+
+  notification.action:
+    post:
+      operationId: onNotificationAction
+      tags: [Webhooks]
+      summary: The user has taken an action
+      security: []
+      parameters:
+        - $ref: '#/components/parameters/WebhookId'
+        - $ref: '#/components/parameters/WebhookTimestamp'
+        - $ref: '#/components/parameters/WebhookSignature'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [type, timestamp, data]
+              properties:
+                type: { const: notification.action }
+                timestamp: { $ref: '#/components/schemas/EventTime' }
+                data:
+                  type: object
+                  required: [userId, id, action, notification]
+                  properties:
+                    userId: { $ref: '#/components/schemas/UserId' }
+                    id: { $ref: '#/components/schemas/Id' }
+                    action: { $ref: '#/components/schemas/Action' }
+                    notification: { $ref: '#/components/schemas/NotificationFrame' }
+            examples:
+              accepted:
+                value:
+                  type: notification.action
+                  timestamp: '2026-05-04T09:30:00.123Z'
+                  data:
+                    userId: '42'
+                    id: 1764000000018
+                    action: accept
+                    notification:
+                      type: notification
+                      id: 1764000000018
+                      prev: 1764000000017
+                      ts: 1764000000018
+                      rev: 2
+                      action: accept
+                      message: { title: Join Roadmap, actions: [{ id: accept, label: Accept }] }
       responses:
         2XX: { $ref: '#/components/responses/EventTaken' }
 
@@ -3079,6 +3196,11 @@ components:
       type: integer
       minimum: 0
       maximum: 9007199254740992
+    Action:
+      description: The id of one of a message's `actions`, at most 128 bytes. In a frame, the one that was taken.
+      type: string
+      minLength: 1
+      maxLength: 128
     Prev:
       description: |
         The preceding notification, 0 for the user's first. It may have been recalled, replaced or
@@ -3479,6 +3601,7 @@ components:
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
+        action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
         workspace: { type: string }
         group: { $ref: '#/components/schemas/Group' }
@@ -3555,6 +3678,7 @@ components:
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         rev: { $ref: '#/components/schemas/Rev' }
+        action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
         workspace: { type: string }
         group: { $ref: '#/components/schemas/Group' }
@@ -3595,13 +3719,14 @@ components:
         unread: { $ref: '#/components/schemas/UnreadCount' }
         unseen: { $ref: '#/components/schemas/UnseenCount' }
     UpdateFrame:
-      description: A backend has replaced a notification's message.
+      description: A backend has replaced a notification's message, or the user has taken an action.
       type: object
       required: [type, id, rev, ts, message]
       properties:
         type: { const: update }
         id: { $ref: '#/components/schemas/Id' }
         rev: { $ref: '#/components/schemas/Rev' }
+        action: { $ref: '#/components/schemas/Action' }
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         collapseKey: { type: string }
@@ -3729,6 +3854,7 @@ components:
         error:
           description: Short and stable, for programs.
           enum:
+            - action_taken
             - backlog_full
             - bad_handshake
             - bad_request
@@ -3757,3 +3883,4 @@ components:
             - unsupported_media_type
             - upgrade_required
         retryAfter: { type: integer, minimum: 1, description: 'With 429, seconds' }
+        action: { $ref: '#/components/schemas/Action', description: 'With `action_taken`, the one that was taken' }

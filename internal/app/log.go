@@ -40,8 +40,9 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		LogLength: cfg.LogLength, LogRetention: cfg.LogRetention, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
 		WaitReplicas: cfg.WaitReplicas, WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: broker.Routing(cfg.Routing),
 		ReadEvents: g.scriptEvents(webhook.Read), ExpiryEvents: g.scriptEvents(webhook.Expired), Turn: g.members.Turn,
-		IsHere:    func(userID string) bool { return g.hub.Connections(userID) > 0 },
-		PlannedIn: func(lane string) { g.fallback.NoticeIn(lane) }, ExpiryPlanned: g.members.Signal, Tracer: g.tracer,
+		ActionEvents: g.scriptEvents(webhook.Action),
+		IsHere:       func(userID string) bool { return g.hub.Connections(userID) > 0 },
+		PlannedIn:    func(lane string) { g.fallback.NoticeIn(lane) }, ExpiryPlanned: g.members.Signal, Tracer: g.tracer,
 	})
 	return features.Log(g.broker), nil
 }

@@ -216,6 +216,12 @@ func (e example) run(c *cast, scheme string) {
 		body := documented().Root.Child("paths", "/push/subscriptions", "post", "requestBody", "content", "application/json", "examples", "subscription", "value")
 		c.g.Do("POST", "/push/subscriptions", encode(c.t, body.Value), c.session.Cookie(), c.g.Origin())
 	}
+	if e.path == "/inbox/action" {
+		c.g.Backend("PATCH", c.names.Replace("/users/42/notifications/1764000000018"), `{"message":{"actions":[{"id":"accept"},{"id":"decline"}]}}`)
+		if e.name == "action_taken" {
+			c.g.Do("POST", e.path, c.names.Replace(`{"id":1764000000018,"action":"accept"}`), bearer(c.user))
+		}
+	}
 	for _, p := range e.parameters {
 		value := p.Child("examples", e.name, "value").Value
 		name := p.Child("name").Text()
