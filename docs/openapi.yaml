@@ -320,7 +320,7 @@ paths:
         - apiKey: [publish]
         - jwt: [publish]
       responses:
-        '200': { $ref: '#/components/responses/Preferences' }
+        '200': { $ref: '#/components/responses/StoredPreferences' }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -1771,7 +1771,7 @@ paths:
         - jwt: []
         - session: []
       responses:
-        '200': { $ref: '#/components/responses/Preferences' }
+        '200': { $ref: '#/components/responses/StoredPreferences' }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
@@ -2620,7 +2620,6 @@ components:
             preferences:
               value:
                 muted: ['marketing.*']
-                channels: { 'comment.*': { email: false, webpush: true } }
     PreferencesPatch:
       description: |
         A JSON merge patch (RFC 7396) of the preferences. The type may also be
@@ -2635,8 +2634,8 @@ components:
               channels: { type: [object, 'null'] }
               quietHours: { type: [object, 'null'] }
           examples:
-            patch:
-              value: { channels: { 'comment.*': { email: null } }, quietHours: null }
+            preferences:
+              value: { muted: ['marketing.*'], quietHours: null }
     UpTo:
       required: true
       content:
@@ -2889,7 +2888,14 @@ components:
             preferences:
               value:
                 muted: ['marketing.*']
-                quietHours: { from: '22:00', to: '07:00', timezone: Europe/Berlin }
+    StoredPreferences:
+      description: The document, without its empty fields, and the catalogue if there is one
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Preferences' }
+          examples:
+            none:
+              value: {}
     OutdatedNode:
       description: '`outdated_node`: a running node of an older version would ignore this'
       content:
