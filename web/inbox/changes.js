@@ -11,9 +11,9 @@
 export function followChanges(herald, changed) {
   const offs = [
     herald.on('read', ({upTo}) => changed((n) => (n.id && n.id <= upTo ? undefined : n))),
-    herald.on('frame', ({type, id, read, archived, rev, message}) => changed((n) => {
+    herald.on('frame', ({type, id, read, archived, action, rev, message}) => changed((n) => {
       if (!id || id !== n.id) return n;
-      if (type === 'recall' || read || archived) return undefined;
+      if (type === 'recall' || read || archived || action) return undefined;
       return type === 'update' && rev > (n.rev ?? 0) ? {...n, rev, message} : n;
     })),
   ];

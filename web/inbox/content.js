@@ -1,12 +1,24 @@
 import {h} from './dom.js';
+import {draw} from './rich.js';
 
 /** @typedef {import('herald-client').Notification} Notification */
 
 /**
  * What a notification says.
  *
- * @typedef {{title?: string, text?: string, url?: string}} Content
+ * @typedef {object} Content
+ * @property {string} [title]
+ * @property {string} [text]
+ * @property {string} [url]
+ * @property {string} [avatar] the URL of a person's picture
+ * @property {string} [icon] the URL of a picture, or an emoji
+ * @property {'info'|'success'|'warning'|'error'} [severity]
+ * @property {number} [progress] 0–1
+ * @property {Action[]} [actions] the first two are shown
+ * @property {Notification['group']} [group] whose actors are named
  */
+
+/** @typedef {{id: string, label: string, url?: string}} Action */
 
 /**
  * Draws the notifications of one `kind`: a text, a `Content`, or a node, which the page's own CSS
@@ -16,6 +28,7 @@ import {h} from './dom.js';
  */
 
 const LONGEST = 280; // characters of a message that has no text
+const BUTTONS = 2; // of a notification
 
 /**
  * @param {Notification} n
@@ -25,21 +38,30 @@ const LONGEST = 280; // characters of a message that has no text
 export function contentOf(n, renderers) {
   try {
     const drawn = (Object.hasOwn(renderers, n.kind ?? '') ? renderers[n.kind ?? ''] : renderers['*'])?.(n);
-    return drawn instanceof Node ? drawn : contentIn(drawn ?? n.message);
+    if (drawn instanceof Node) return drawn;
+    if (drawn !== undefined && drawn !== null) return contentIn(drawn, /** @type {Content} */ (drawn).group);
   } catch (err) {
     reportError(err); // it is shown as without the renderer
-    return contentIn(n.message);
   }
+  return contentIn(n.message, n.group);
 }
 
 /**
  * @param {any} said a message, or what a renderer has made of it
+ * @param {Content['group']} group
  * @returns {Content}
  */
-function contentIn(said) {
-  if (typeof said === 'string') return {text: said};
-  const {title, text, body, url} = said ?? {};
-  const content = {title: plain(title), text: plain(text) ?? plain(body), url: plain(url)};
+function contentIn(said, group) {
+  if (typeof said === 'string') return {text: said, group};
+  const {title, text, body, url, avatar, icon, severity, progress, actions} = said ?? {};
+  const content = {
+    title: plain(title), text: plain(text) ?? plain(body), url: plain(url), avatar: plain(avatar), icon: plain(icon),
+    severity: ['info', 'success', 'warning', 'error'].includes(severity) ? severity : undefined,
+    progress: Number.isFinite(progress) ? Math.min(1, Math.max(0, progress)) : undefined,
+    actions: (Array.isArray(actions) ? actions : []).filter((a) => plain(a?.id)).slice(0, BUTTONS)
+      .map((a) => ({id: a.id, label: plain(a.label) ?? a.id, url: plain(a.url)})),
+    group: Array.isArray(group?.actors) ? group : undefined,
+  };
   return content.title ?? content.text ? content : {...content, text: JSON.stringify(said ?? null).slice(0, LONGEST)};
 }
 
@@ -53,29 +75,16 @@ const plain = (value) => (typeof value === 'string' && value ? value : undefined
  * @param {Content|Node} content
  * @param {HTMLElement} host
  * @param {string} name of the slot
- * @returns {{nodes: Node[], own?: HTMLElement}} `own`: what to remove in the end
+ * @param {import('./rich.js').Context} context
+ * @returns {{nodes: Node[], figure?: HTMLElement, own?: HTMLElement}} `figure`: what stands beside the nodes; `own`: what to remove in the end
  */
-export function put(content, host, name) {
-  if (!(content instanceof Node)) return {nodes: draw(content)};
+export function put(content, host, name, context) {
+  if (!(content instanceof Node)) return draw(content, context);
   // A node around the inbox would take the inbox out of the page.
-  if (content.contains(host)) return {nodes: draw({text: textOf(content).slice(0, LONGEST)})};
+  if (content.contains(host)) return draw({text: textOf(content).slice(0, LONGEST)}, context);
   const own = h('div', '', {slot: name}, content);
   host.append(own);
   return {nodes: [h('slot', '', {name})], own};
-}
-
-/**
- * The nodes of a content. A link leads to the web only: `javascript:` would run a publisher's text.
- *
- * @param {Content} content
- */
-function draw({title, text, url}) {
-  const to = url && URL.canParse(url, document.baseURI) ? new URL(url, document.baseURI) : undefined;
-  const head = title ?? text ?? '';
-  const first = to && /^(https?|mailto):$/.test(to.protocol)
-    ? h('a', title ? 'item-title link' : 'item-text link', {href: to.href, dir: 'auto'}, head)
-    : h('p', title ? 'item-title' : 'item-text', {dir: 'auto'}, head);
-  return title && text ? [first, h('p', 'item-text', {dir: 'auto'}, text)] : [first];
 }
 
 /** @param {Content|Node} content */

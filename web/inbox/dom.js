@@ -26,6 +26,19 @@ export function h(tag, part, properties, ...children) {
 export function say(node, text) { if (node.textContent !== text) node.textContent = text; }
 
 /**
+ * Replaces the children. If a link or button had the focus, the one in its place gets it, or else the article.
+ *
+ * @param {HTMLElement} node
+ * @param {Node[]} children
+ */
+export function refill(node, children) {
+  const controls = () => /** @type {HTMLElement[]} */ ([...node.querySelectorAll('a, button:not([hidden])')]);
+  const at = controls().findIndex((control) => control.matches(':focus'));
+  node.replaceChildren(...children);
+  if (at >= 0) (controls()[at] ?? node.closest('article'))?.focus({preventScroll: true});
+}
+
+/**
  * @param {string} tag of SVG
  * @param {Record<string, string>} attributes
  */
@@ -44,4 +57,5 @@ export function icon(d) {
 
 export const BELL = 'M6 10a6 6 0 0 1 12 0c0 5 2 6.5 2 6.5H4S6 15 6 10M10 20a2.2 2.2 0 0 0 4 0';
 export const CROSS = 'M7 7l10 10M17 7L7 17';
+export const CHECK = 'M6 12.5l4 4 8-9';
 export const ARCHIVE = 'M5 6h14v3H5zM6 9v9h12V9M10 13h4';

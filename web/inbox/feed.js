@@ -1,5 +1,5 @@
-import {ARCHIVE, h, icon} from './dom.js';
-import {ago} from './words.js';
+import {ARCHIVE, h, icon, refill, say} from './dom.js';
+import {times} from './words.js';
 
 /**
  * @typedef {import('./list.js').Item} Item
@@ -7,9 +7,17 @@ import {ago} from './words.js';
  * @typedef {object} Drawn
  * @property {Item} [n] absent until it is drawn
  * @property {HTMLElement} node
+ * @property {HTMLElement} day its heading, if it is the first of a day
+ * @property {HTMLElement} content
+ * @property {HTMLButtonElement} more expands the text
  * @property {HTMLTimeElement} time
+ * @property {HTMLButtonElement[]} marks
+ * @property {HTMLElement} [figure]
  * @property {HTMLElement} [own] the renderer's node, in the page's own tree
  */
+
+const SLACK = 6; // px by which tall glyphs may exceed their line
+const TEXTS = '[part~="item-title"], [part~="item-text"]';
 
 /**
  * The list of notifications, as the feed pattern of the WAI-ARIA Authoring Practices: each is an article
@@ -19,6 +27,8 @@ export class Feed {
   node = h('div', 'list', {role: 'feed', onkeydown: (/** @type {KeyboardEvent} */ e) => this.#move(e)});
   #owner;
   #drawn = /** @type {Map<number, Drawn>} */ (new Map());
+  // In the next frame: a button that appears may resize what is observed, which browsers report as an error.
+  #sizes = new ResizeObserver((changed) => requestAnimationFrame(() => this.#offerMore(changed.map(({target}) => target))));
 
   /**
    * @param {object} owner
@@ -40,22 +50,29 @@ export class Feed {
     const {text, mark} = this.#owner;
     this.clear(new Set(items.map((n) => n.id))); // first, so that the others need not move
     let next = this.node.firstElementChild;
+    const clock = times(lang, text('now'));
+    let days = -1;
     items.forEach((n, i) => {
-      const {node, time} = this.#article(n, lang);
+      const {node, day, more, time, marks} = this.#article(n, lang);
+      const age = clock.daysSince(n.ts);
+      day.hidden = age === days;
+      say(day, day.hidden ? '' : clock.day(n.ts));
+      days = age;
+      say(more, more.hidden ? '' : text(more.ariaExpanded === 'true' ? 'less' : 'more'));
       const read = n.read ?? n.id <= readUpTo;
       /** @type {[string, {read?: boolean, archived?: boolean}][]} */
       const acts = [
         read ? ['mark-unread', {read: false}] : ['read', {read: true}],
         view === 'archived' ? ['restore', {archived: false}] : ['archive', {archived: true}],
       ];
-      node.querySelectorAll('button').forEach((button, act) => {
+      marks.forEach((button, act) => {
         const [name, as] = acts[act];
         button.title = text(name);
         button.onclick = () => mark(n.id, as);
       });
       node.setAttribute('part', read ? 'item' : 'item unread');
       node.ariaPosInSet = String(i + 1);
-      time.textContent = ago(n.ts, lang, text('now'));
+      say(time, clock.ago(n.ts));
       if (node === next) next = next.nextElementSibling;
       else this.node.insertBefore(node, next);
     });
@@ -74,14 +91,43 @@ export class Feed {
   #article(n, lang) {
     const name = `n${n.id}`;
     const drawn = this.#drawn.get(n.id) ?? this.#empty(name);
-    if (drawn.n && drawn.n.message === n.message) return drawn;
+    if (drawn.n && drawn.n.message === n.message && drawn.n.action === n.action) return drawn;
     this.#drawn.set(n.id, drawn);
-    drawn.own?.remove();
-    const {nodes, own} = this.#owner.draw(n, name);
-    Object.assign(drawn, {n, own});
+    this.#release(drawn);
+    const {nodes, figure, own} = this.#owner.draw(n, name);
+    Object.assign(drawn, {n, figure, own});
     Object.assign(drawn.time, {dateTime: new Date(n.ts).toISOString(), title: new Date(n.ts).toLocaleString(lang)});
-    drawn.time.parentElement?.replaceChildren(...nodes, drawn.time);
+    if (figure) drawn.content.before(Object.assign(figure, {id: `${name}-figure`}));
+    drawn.node.setAttribute('aria-labelledby', figure ? `${figure.id} ${name}` : name);
+    const after = nodes.map((node) => /** @type {Element} */ (node).matches(TEXTS)).lastIndexOf(true) + 1;
+    if (!after) drawn.more.hidden = true;
+    refill(drawn.content, [...nodes.slice(0, after), drawn.more, ...nodes.slice(after), drawn.time]);
+    for (const text of drawn.content.querySelectorAll(TEXTS)) this.#sizes.observe(text);
     return drawn;
+  }
+
+  /** @param {Drawn} drawn */
+  #release({content, figure, own}) {
+    for (const text of content.querySelectorAll(TEXTS)) this.#sizes.unobserve(text);
+    figure?.remove();
+    own?.remove();
+  }
+
+  /**
+   * Shows "Show more" where text is cut off. All are measured first, so that the page is laid out once.
+   *
+   * @param {Element[]} texts
+   */
+  #offerMore(texts) {
+    const measured = texts.flatMap((text) => {
+      const drawn = this.#drawn.get(Number(text.parentElement?.id.slice(1)));
+      if (!drawn || drawn.more.ariaExpanded === 'true') return [];
+      return {more: drawn.more, cut: [...drawn.content.querySelectorAll(TEXTS)].some((e) => e.scrollHeight > e.clientHeight + SLACK)};
+    });
+    for (const {more, cut} of measured) {
+      more.hidden = !cut;
+      say(more, cut ? this.#owner.text('more') : '');
+    }
   }
 
   /**
@@ -91,11 +137,17 @@ export class Feed {
    * @returns {Drawn}
    */
   #empty(name) {
-    const time = h('time', 'time');
+    const day = h('h3', 'day');
+    const content = h('div', 'content', {id: name});
+    const more = h('button', 'more', {type: 'button', hidden: true, ariaExpanded: 'false', onclick: () => {
+      const whole = content.classList.toggle('whole');
+      more.ariaExpanded = String(whole);
+      say(more, this.#owner.text(whole ? 'less' : 'more'));
+    }});
+    const marks = [h('button', 'read', {type: 'button'}), h('button', 'archive', {type: 'button'}, icon(ARCHIVE))];
     const node = h('article', 'item', {tabIndex: 0, ariaSetSize: '-1', onclick: (/** @type {Event} */ e) => this.#owner.choose(/** @type {Item} */ (drawn.n), e)},
-      h('div', 'content', {id: name}, time), h('button', 'read', {type: 'button'}), h('button', 'archive', {type: 'button'}, icon(ARCHIVE)));
-    node.setAttribute('aria-labelledby', name);
-    const drawn = /** @type {Drawn} */ ({node, time});
+      day, content, ...marks); // a feed may contain only articles, so the heading is inside
+    const drawn = /** @type {Drawn} */ ({node, day, content, more, marks, time: h('time', 'time', {dir: 'auto'})});
     return drawn;
   }
 
@@ -105,10 +157,11 @@ export class Feed {
    * @param {number} id
    */
   #remove(id) {
-    const {node, own} = /** @type {Drawn} */ (this.#drawn.get(id));
+    const drawn = /** @type {Drawn} */ (this.#drawn.get(id));
+    const {node} = drawn;
     const next = node.matches(':focus-within') && (node.nextElementSibling ?? node.previousElementSibling ?? node.closest('[part~="panel"]'));
     node.remove();
-    own?.remove();
+    this.#release(drawn);
     this.#drawn.delete(id);
     if (next) /** @type {HTMLElement} */ (next).focus();
   }
@@ -121,7 +174,7 @@ export class Feed {
     const at = [...all].indexOf(article);
     const to = {ArrowDown: at + 1, PageDown: at + 1, ArrowUp: at - 1, PageUp: at - 1, Home: 0, End: all.length - 1}[e.key];
     if (to !== undefined) this.focus(to);
-    else if (e.key === 'Enter' && e.target === article) (article.querySelector('a') ?? article).click();
+    else if (e.key === 'Enter' && e.target === article) /** @type {HTMLElement} */ (article.querySelector('[part~="link"]') ?? article).click();
     else return;
     e.preventDefault();
   }

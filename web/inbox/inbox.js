@@ -3,10 +3,15 @@ import {followChanges} from './changes.js';
 import {contentOf, put, textOf} from './content.js';
 import {BELL, CROSS, h, icon, say} from './dom.js';
 import {Feed} from './feed.js';
+import {selects} from './filter.js';
 import css from './inbox.css';
 import {languageOf, watchLanguage} from './language.js';
-import {List, nothing, views} from './list.js';
-import {words} from './words.js';
+import {List, nothing} from './list.js';
+import {place} from './place.js';
+import {Settings} from './settings.js';
+import {Tabs} from './tabs.js';
+import {fetchToken} from './token.js';
+import {figureFor, loadWords, wordFor, words} from './words.js';
 
 /**
  * @typedef {import('./content.js').Notification} Notification
@@ -17,9 +22,6 @@ import {words} from './words.js';
 const FRAME = 16; // ms; a burst of notifications is drawn once
 const MINUTE = 60_000; // ms between updates of "3 min. ago"
 const PAUSE = 1_000; // ms between toasts, announcements and sounds in a burst
-const GAP = 8; // px between the bell, the panel and the window's edges
-const MOST = 99; // on the badge
-const ROOM = 360; // px; with less below the bell, the panel may open above it
 
 // Importing the file where there is no page, as servers that render React do, does nothing.
 const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class {});
@@ -28,16 +30,20 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * `<herald-inbox src="/ws">`: a bell with a badge, and a panel with the user's notifications.
  *
  * It fires `notificationclick` with the notification as `detail`, before it marks it as read and
- * follows its link; `preventDefault()` prevents both.
+ * follows its link; `preventDefault()` prevents both. It fires `notificationaction` with
+ * `{notification, action}` once the gateway has stored an action; `preventDefault()` prevents following its link.
  */
 export class HeraldInbox extends Base {
-  static observedAttributes = ['lang', 'inline', 'src', 'token-url',
+  static observedAttributes = ['lang', 'inline', 'src', 'token-url', 'workspace', 'tabs', 'settings',
     ...[...Object.keys(words.en), 'push', 'push-denied', 'push-asked', 'push-failed'].map((name) => `text-${name}`)];
 
   #herald = /** @type {Herald|null|undefined} */ (undefined);
   #own = false; // the element has created the client
   #madeFor = ''; // what #identity was then
   #list = /** @type {List|undefined} */ (undefined);
+  #tally = /** @type {import('./tally.js').Tally|null|undefined} */ (undefined); // null: it is being loaded
+  #listed = ''; // what #scope was when the list was last told
+  #failed = false; // "mark all read" did not work
   #offs = /** @type {(() => void)[]} */ ([]);
   #options = /** @type {import('herald-client').Options} */ ({});
   #renderers = /** @type {Record<string, Renderer>} */ ({});
@@ -59,31 +65,35 @@ export class HeraldInbox extends Base {
   #bell = h('button', 'bell', {type: 'button', ariaHasPopup: 'dialog'}, h('slot', '', {name: 'bell'}, icon(BELL)), this.#badge);
   #readAll = h('button', 'read-all', {type: 'button', className: 'read-all', onclick: () => {
     this.#panel.focus({preventScroll: true}); // the button disappears
-    this.#list?.readAll();
+    this.#failed = false;
+    this.#list?.readAll().catch(() => { this.#failed = true; }).then(() => this.#later());
   }});
   #close = h('button', 'close', {type: 'button', onclick: () => this.hide()}, icon(CROSS));
-  #view = h('select', 'view', {onchange: () => this.#select()},
-    ...views.map((value) => h('option', '', {value, className: `view-${value}`})));
-  #notice = h('span', '');
+  #tabs = new Tabs(() => this.#select());
+  #settings = new Settings(this, () => this.#draw());
+  #notice = h('span', '', {dir: 'auto'});
   #retry = h('button', 'retry', {type: 'button', className: 'retry', onclick: () => this.#again()});
   #owner = {
     text: (/** @type {string} */ name) => this.#text(name),
-    draw: (/** @type {Notification} */ n, /** @type {string} */ name) => put(contentOf(n, this.#renderers), this, name),
+    draw: (/** @type {Notification} */ n, /** @type {string} */ name) => put(contentOf(n, this.#renderers), this, name, {
+      lang: this.#lang, taken: n.action, text: (word, filled) => this.#text(word, filled), act: (action) => this.#act(n, action),
+    }),
     choose: (/** @type {Notification} */ n, /** @type {Event} */ e) => this.#choose(n, e),
     mark: (/** @type {number} */ id, /** @type {{read?: boolean, archived?: boolean}} */ as) => this.#list?.mark(id, as),
   };
   #feed = new Feed(this.#owner);
-  #empty = h('p', 'empty-title');
-  #hint = h('p', 'empty-hint', {className: 'empty-hint'});
+  #empty = h('p', 'empty-title', {dir: 'auto'});
+  #hint = h('p', 'empty-hint', {className: 'empty-hint', dir: 'auto'});
   #instead = h('slot', '', {name: 'empty'}, h('div', 'empty', {}, icon(BELL), this.#empty, this.#hint));
-  #older = h('button', 'older', {type: 'button', onclick: () => this.#more()});
+  #older = h('button', 'older', {type: 'button', dir: 'auto', onclick: () => this.#more()});
   #scroller = h('div', 'scroller', {tabIndex: -1}, this.#feed.node, // in Firefox, Tab would stop here
     this.#instead, this.#older);
+  #title = h('h2', 'title', {id: 'title'});
   #panel = h('div', 'panel', {tabIndex: -1},
-    h('div', 'header', {}, h('slot', '', {name: 'title'}, h('h2', 'title', {id: 'title', className: 'title'})),
-      h('slot', '', {name: 'actions'}), this.#close, this.#view, this.#readAll),
+    h('div', 'header', {}, this.#settings.back, h('slot', '', {name: 'title'}, this.#title),
+      h('slot', '', {name: 'actions'}), this.#readAll, this.#settings.button, this.#close, this.#tabs.node),
     h('div', 'notice', {role: 'status'}, this.#notice, this.#retry),
-    this.#scroller, h('slot', '', {name: 'footer'}));
+    this.#settings.node, this.#scroller, h('slot', '', {name: 'footer'}));
   #said = h('p', 'said', {role: 'status'});
   #toasts = /** @type {import('./toasts.js').Toasts|undefined} */ (undefined);
 
@@ -93,7 +103,7 @@ export class HeraldInbox extends Base {
     const style = new CSSStyleSheet(); // no Content-Security-Policy forbids it
     style.replaceSync(css);
     root.adoptedStyleSheets = [style];
-    for (const named of [this.#panel, this.#view, this.#feed.node]) named.setAttribute('aria-labelledby', 'title');
+    for (const named of [this.#panel, this.#tabs.node, this.#feed.node]) named.setAttribute('aria-labelledby', 'title');
     this.#bell.popoverTargetElement = this.#panel;
     this.#panel.addEventListener('beforetoggle', (e) => this.#toggle(/** @type {ToggleEvent} */ (e).newState === 'open'));
     root.append(this.#bell, this.#panel, this.#said);
@@ -128,6 +138,21 @@ export class HeraldInbox extends Base {
     this.#redraw();
   }
 
+  /** The tabs: `['all', {label: 'Mentions', kinds: ['mention.*']}, 'archived']`. The attribute takes the same as JSON. */
+  get tabs() { return this.#tabs.given; }
+  set tabs(tabs) {
+    this.#tabs.given = tabs;
+    this.#follow();
+    this.#later();
+  }
+
+  /** Limits the list, the badge, toasts and "mark all read" to this workspace, and to what has none. */
+  get workspace() { return this.getAttribute('workspace') || undefined; }
+  set workspace(workspace) {
+    if (workspace) this.setAttribute('workspace', workspace);
+    else this.removeAttribute('workspace');
+  }
+
   /** Whether the panel is shown. */
   get open() { return this.inline || this.#shown; }
 
@@ -143,7 +168,7 @@ export class HeraldInbox extends Base {
 
   connectedCallback() {
     const self = /** @type {any} */ (this);
-    for (const name of ['options', 'renderers', 'herald']) {
+    for (const name of ['options', 'renderers', 'tabs', 'workspace', 'herald']) {
       if (!Object.hasOwn(this, name)) continue;
       const value = self[name];
       delete self[name]; // it was set before the element was defined, and hides the accessor
@@ -160,7 +185,15 @@ export class HeraldInbox extends Base {
     queueMicrotask(() => { if (!this.isConnected) this.#end(); });
   }
 
-  attributeChangedCallback() {
+  /**
+   * @param {string} [name]
+   * @param {string|null} [was]
+   * @param {string|null} [value]
+   */
+  attributeChangedCallback(name, was, value) {
+    if (name === 'tabs') this.#tabs.given = value;
+    if (name === 'workspace' && was !== value) this.#wipe();
+    if (name?.startsWith('text-') && was !== value) this.#redraw();
     this.#panel.popover = this.inline ? null : 'auto';
     this.#panel.role = this.inline ? 'group' : 'dialog';
     this.#translate();
@@ -168,11 +201,14 @@ export class HeraldInbox extends Base {
     this.#later();
   }
 
-  #translate() {
+  async #translate() {
     const lang = languageOf(this);
     if (lang === this.#lang) return;
     this.#lang = lang;
     this.#redraw(); // renderers may have a language too
+    const known = words[lang.split('-')[0]];
+    await loadWords(lang);
+    if (known !== words[this.#lang.split('-')[0]]) this.#redraw();
   }
 
   #redraw() {
@@ -187,6 +223,12 @@ export class HeraldInbox extends Base {
     return JSON.stringify([this.getAttribute('src'), this.getAttribute('token-url'), typeof token === 'function' || token, {user}]);
   }
 
+  /** What the list is to show. */
+  get #scope() {
+    const {view, kinds} = this.#tabs.current;
+    return {view, filter: {workspace: this.workspace, kinds}};
+  }
+
   /**
    * Begins, or begins again as another user. Later, so that a script can set several properties first,
    * and a move within the page ends nothing.
@@ -199,6 +241,7 @@ export class HeraldInbox extends Base {
         this.#end();
       }
       if (!this.#list) this.#begin();
+      else if (this.#listed !== JSON.stringify(this.#scope)) this.#select();
     });
   }
 
@@ -208,7 +251,9 @@ export class HeraldInbox extends Base {
     this.#own = !this.#herald;
     this.#madeFor = this.#identity;
     const herald = this.#herald ??= new Herald(this.getAttribute('src') ?? '/ws', tokens ? {token: () => fetchToken(tokens), ...this.options} : this.options);
-    this.#list = new List(herald, () => this.#later());
+    const scope = this.#scope;
+    this.#listed = JSON.stringify(scope);
+    this.#list = new List(herald, () => this.#later(), scope.filter, scope.view);
     this.#offs = [
       herald.toast((n) => this.#arrive(n)),
       herald.on('clear', () => this.#wipe()),
@@ -227,12 +272,15 @@ export class HeraldInbox extends Base {
     this.#toasts?.clear();
     this.#arrived = [];
     this.#said.textContent = '';
+    this.#failed = false;
     this.#later();
   }
 
   #end() {
     this.#list?.close();
-    this.#list = undefined;
+    this.#tally?.close();
+    this.#list = this.#tally = undefined;
+    this.#settings.close();
     for (const off of this.#offs.splice(0)) off();
     this.#wipe();
     clearInterval(this.#clock);
@@ -249,42 +297,61 @@ export class HeraldInbox extends Base {
 
   /**
    * @param {string} name
-   * @param {string} [filled] replaces the placeholder
+   * @param {string|number} [filled]
    */
-  #text(name, filled = '') {
-    const text = this.getAttribute(`text-${name}`) ?? (words[this.#lang.split('-')[0]] ?? words.en)[name] ?? words.en[name];
-    return text.replace(/{\w+}/, () => filled);
-  }
+  #text(name, filled) { return wordFor(this, this.#lang, name, filled); }
 
   #later() { this.#drawing ||= setTimeout(() => this.#draw(), FRAME); }
 
   #draw() {
     this.#drawing = 0;
     const snapshot = this.#list?.snapshot ?? {...nothing, loading: this.#options.user !== null};
-    const {view, items, unread, unseen, loading, loaded, more} = snapshot;
-    const count = this.#badge.textContent = Math.min(unseen, MOST).toLocaleString(this.#lang) + (unseen > MOST ? '+' : '');
-    this.#badge.hidden = !unseen;
-    this.#bell.ariaLabel = this.#text('title') + (unseen ? `, ${this.#text('new', count)}` : '');
+    const {view, items, unseen, loading, loaded, more} = snapshot;
+    const {workspace} = this;
+    const unread = (/** @type {string[]|undefined} */ kinds) => (workspace || kinds ? this.#tally?.unread(kinds) ?? 0 : snapshot.unread);
+    const figure = (/** @type {number} */ n) => figureFor(n, this.#lang);
+    this.#count(Boolean(workspace) || this.open && this.#tabs.byKind);
+    // The gateway has one "seen" position for all workspaces, so opening one would clear the others' badges.
+    const fresh = workspace ? unread(undefined) : unseen;
+    const count = this.#badge.textContent = figure(fresh);
+    this.#badge.hidden = !fresh;
+    this.#bell.ariaLabel = this.#text('title') + (fresh ? `, ${this.#text('new', count)}` : '');
     this.#offerPush().catch(() => {}); // then there is no switch
     if (!this.open) return;
 
-    if (unseen && !document.hidden && this.checkVisibility()) this.#herald?.seen();
+    if (unseen && !workspace && !document.hidden && this.checkVisibility()) this.#herald?.seen();
     const archived = view === 'archived';
+    const settings = this.#settings.shown;
+    this.#title.className = settings ? 'settings' : 'title';
     this.#older.className = loading ? 'loading' : 'older';
     this.#empty.className = archived ? 'empty-archived' : 'empty';
-    for (const node of this.#panel.querySelectorAll('[class]')) {
+    for (const node of [this.#title, this.#readAll, this.#retry, this.#older, this.#empty, this.#hint]) {
       if (Object.hasOwn(words.en, node.classList[0])) say(node, this.#text(node.classList[0])); // extensions add classes too
     }
-    this.#view.value = view;
+    this.#tabs.draw(this.#scroller, settings, this.#owner.text, (kinds) => (unread(kinds) ? figure(unread(kinds)) : ''));
+    this.#settings.draw(this.#owner.text);
+    this.#scroller.hidden = settings;
     this.#hint.hidden = archived;
     this.#close.ariaLabel = this.#text('close');
-    this.#readAll.hidden = archived || !unread;
+    this.#readAll.hidden = settings || archived || !unread(this.#tabs.current.kinds);
     this.#older.hidden = !more;
     this.#instead.hidden = !(this.#feed.node.hidden = loaded && !items.length);
     this.#warn();
     this.#feed.node.ariaBusy = String(loading);
     this.#feed.draw(snapshot, this.#lang);
     this.#switch?.draw();
+  }
+
+  /** @param {boolean} wanted whether counts by workspace or kind are shown; most pages never load their code */
+  async #count(wanted) {
+    const list = this.#list;
+    if (wanted && list && this.#tally === undefined) {
+      this.#tally = null;
+      const loaded = await import('herald-client/tally').catch(reportError);
+      if (list !== this.#list || !this.#herald) return;
+      this.#tally = loaded && new loaded.Tally(this.#herald, () => this.#later()) || undefined;
+    }
+    this.#tally?.follow(this.workspace, wanted);
   }
 
   /**
@@ -321,16 +388,24 @@ export class HeraldInbox extends Base {
   /** Says what is wrong, if anything is. */
   #warn() {
     const {failed, offline, connection: {state, reason}} = this.#list?.snapshot ?? nothing;
-    const problem = state === 'closed' ? 'closed' : offline ? 'offline' : failed ? 'failed' : '';
+    const problem = state === 'closed' ? 'closed' : offline ? 'offline' : failed || this.#settings.failed ? 'failed' : this.#failed ? 'action-failed' : '';
     say(this.#notice, problem && this.#text(problem));
     this.#notice.title = reason ?? '';
-    this.#retry.hidden = problem === 'offline';
+    this.#retry.hidden = problem === 'offline' || problem === 'action-failed';
   }
 
-  #select() { this.#list?.show(/** @type {import('./list.js').View} */ (this.#view.value)); }
+  #select() {
+    const scope = this.#scope;
+    this.#listed = JSON.stringify(scope);
+    this.#failed = false;
+    this.#scroller.scrollTop = 0;
+    this.#list?.show(scope.view, scope.filter);
+    this.#later();
+  }
 
   #again() {
     if (this.#herald?.state === 'closed') this.#herald.reconnect();
+    else if (this.#settings.failed) this.#settings.show();
     else this.#list?.older();
   }
 
@@ -354,6 +429,22 @@ export class HeraldInbox extends Base {
     if (/** @type {Element} */ (e.target).closest('a')) this.hide();
   }
 
+  /**
+   * Rejects if the gateway has not stored the action. An ephemeral notification has nothing to store it in.
+   *
+   * @param {Notification} n
+   * @param {import('./content.js').Action} action whose `url` is safe
+   */
+  async #act(n, {id, label, url}) {
+    if (n.id) await this.#list?.act(n.id, id);
+    this.#said.textContent = label;
+    this.#toasts?.revise((shown) => (shown === n || n.id && shown.id === n.id ? undefined : shown));
+    const event = new CustomEvent('notificationaction', {detail: {notification: n, action: id}, bubbles: true, composed: true, cancelable: true});
+    if (!this.dispatchEvent(event) || !url) return;
+    this.hide();
+    location.assign(url);
+  }
+
   /** @param {boolean} opens */
   #toggle(opens) {
     this.#shown = opens;
@@ -361,30 +452,24 @@ export class HeraldInbox extends Base {
     this.#placing.abort();
     if (!opens) {
       if (this.#panel.contains(/** @type {ShadowRoot} */ (this.shadowRoot).activeElement)) this.#bell.focus();
+      this.#settings.close();
+      this.#later();
       return;
     }
     this.#toasts?.clear();
-    if (this.#view.value !== 'inbox') this.#select(); // what has been read is still in it
+    if (this.#tabs.current.view !== 'inbox') this.#select(); // what has been read is still in it
     this.#draw();
-    this.#place();
+    const follow = () => place(this.#panel, this.#bell);
+    follow();
     const {signal} = this.#placing = new AbortController();
-    addEventListener('resize', () => this.#place(), {signal});
-    addEventListener('scroll', () => this.#place(), {signal, capture: true, passive: true});
+    addEventListener('resize', follow, {signal});
+    addEventListener('scroll', follow, {signal, capture: true, passive: true});
     this.#panel.addEventListener('toggle', () => this.#panel.focus({preventScroll: true}), {signal, once: true});
-  }
-
-  /** Puts the panel below the bell, or above it where there is more room. */
-  #place() {
-    const {top, bottom, left, right} = this.#bell.getBoundingClientRect();
-    const below = innerHeight - bottom;
-    const under = below >= ROOM || below >= top;
-    const atEnd = left + right > innerWidth;
-    this.#panel.style.cssText = `--_top: ${under ? `${bottom + GAP}px` : 'auto'}; --_bottom: ${under ? 'auto' : `${innerHeight - top + GAP}px`};`
-      + `--_room: ${(under ? below : top) - 2 * GAP}px; --_x: ${atEnd ? right : left}px; --_align: ${Number(atEnd)}`;
   }
 
   /** @param {Notification} n */
   #arrive(n) {
+    if (!selects({workspace: this.workspace}, n)) return;
     this.#arrived.push(n);
     this.#telling ||= setTimeout(() => this.#tell(), Math.max(0, this.#toldAt + PAUSE - Date.now()));
   }
@@ -407,18 +492,6 @@ export class HeraldInbox extends Base {
     if (!this.#toasts) this.#said.after((this.#toasts = new loaded.Toasts(this.#owner)).node);
     this.#toasts.show(arrived);
   }
-}
-
-/**
- * A JWT from the page's server: as text, or as `{"token": …}`.
- *
- * @param {string} url
- */
-async function fetchToken(url) {
-  const answer = await fetch(url, {cache: 'no-store'});
-  if (!answer.ok) throw Object.assign(new Error(`${url} answered ${answer.status}`), {status: answer.status});
-  const text = await answer.text();
-  return /^\s*{/.test(text) ? JSON.parse(text).token : text.trim();
 }
 
 if (globalThis.customElements && !customElements.get('herald-inbox')) customElements.define('herald-inbox', HeraldInbox);

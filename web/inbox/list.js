@@ -1,3 +1,5 @@
+import {selects} from './filter.js';
+
 const PAGE = 20; // notifications fetched at once
 const CHECKED = 100; // notifications fetched at once, to learn which have expired
 const LIVE = 200; // live notifications kept beyond those that were fetched
@@ -10,7 +12,7 @@ const LIVE = 200; // live notifications kept beyond those that were fetched
 
 /** @typedef {{last?: number, oldest?: number, room?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
 
-export const views = /** @type {View[]} */ (['inbox', 'unread', 'archived']);
+/** @typedef {import('./filter.js').Filter} Filter */
 
 /**
  * A stored notification.
@@ -53,6 +55,7 @@ export class List {
   #herald;
   #changed;
   #offs;
+  #filter;
   #user = '';
   #cleared = false; // nothing is shown or fetched until the next connection
   #fetched = 0; // how many of the items were asked for
@@ -68,8 +71,12 @@ export class List {
   /**
    * @param {import('herald-client').Herald<Message>} herald
    * @param {() => void} changed is called after each change
+   * @param {Filter} [filter]
+   * @param {View} [view]
    */
-  constructor(herald, changed) {
+  constructor(herald, changed, filter = {}, view = 'inbox') {
+    this.snapshot = {...nothing, view};
+    this.#filter = filter;
     this.#herald = herald;
     this.#changed = changed;
     this.#offs = [
@@ -99,8 +106,10 @@ export class List {
    * Shows other notifications, or fetches the same ones again.
    *
    * @param {View} view
+   * @param {Filter} [filter] default: as before
    */
-  show(view) {
+  show(view, filter = this.#filter) {
+    this.#filter = filter;
     this.#set({view});
     this.#restart();
   }
@@ -115,8 +124,14 @@ export class List {
     this.#herald.read(id);
   }
 
-  /** Marks everything as read. */
-  readAll() {
+  /** Marks everything that the filter selects as read. With a filter, it rejects if the gateway has not done so. */
+  async readAll() {
+    if (this.#filtered) {
+      const body = JSON.stringify({...this.#filter, upTo: this.snapshot.items[0]?.id});
+      const {ok, status} = await this.#herald.request('inbox/read', {method: 'POST', body});
+      if (!ok) throw new Error(`HTTP ${status}`);
+      return; // a state frame follows for each
+    }
     this.#change({type: 'read', upTo: this.snapshot.items[0]?.id ?? 0});
     this.#herald.readAll();
   }
@@ -132,6 +147,22 @@ export class List {
     this.#herald.mark(id, as);
   }
 
+  /**
+   * Takes an action, and rejects as the client's `act` does. If another was taken, the item then says which.
+   *
+   * @param {number} id
+   * @param {string} action
+   */
+  async act(id, action) {
+    try {
+      await this.#herald.act(id, action);
+      this.#change({type: 'update', id, action, read: true});
+    } catch (err) {
+      if (/** @type {any} */ (err).status === 409 && !this.snapshot.loading && this.snapshot.items.some((n) => n.id === id)) this.#load(id + 1);
+      throw err;
+    }
+  }
+
   /** Fetches the next older page, or the first one again if that has failed. */
   async older() {
     const {items, loading, loaded, more} = this.snapshot;
@@ -139,6 +170,8 @@ export class List {
     if (loading || (loaded && !more)) return;
     await this.#load(loaded ? items.at(-1)?.id : undefined);
   }
+
+  get #filtered() { return Boolean(this.#filter.workspace || this.#filter.kinds); }
 
   /** @param {import('herald-client').Hello} hello */
   #open(hello) {
@@ -171,7 +204,7 @@ export class List {
 
   /** @param {import('herald-client').Notification<Message>[]} [newest] of the inbox, after a gap */
   #restart(newest = []) {
-    const page = /** @type {Item<Message>[]} */ (this.snapshot.view === 'inbox' ? newest : []);
+    const page = /** @type {Item<Message>[]} */ (this.snapshot.view === 'inbox' && !this.#filtered ? newest : []);
     const loaded = page.length > 0;
     const since = this.snapshot.items.filter((n) => n.id > page[0]?.id); // they came while the page was on its way
     this.#request = {};
@@ -226,15 +259,22 @@ export class List {
     }
   }
 
-  /** @param {number} [before] without it: the newest */
-  async #load(before) {
+  /**
+   * @param {number} [before] without it: the newest
+   * @param {number[]} [missing] ids that may have come into view. One page settles all that it spans, so that
+   *   marks in another workspace do not cost a request each.
+   */
+  async #load(before, missing = []) {
     if (this.#cleared) return;
     const request = this.#request = {};
     const {view} = this.snapshot;
+    const {workspace, kinds: kind} = this.#filter;
+    let next = 0;
     this.#set({loading: true, failed: false});
     try {
-      const page = await this.#herald.inbox({limit: PAGE, before, ...(view !== 'inbox' && {[view]: true})});
+      const page = await this.#herald.inbox({limit: PAGE, before, ...(this.#filtered && {workspace, kind}), ...(view !== 'inbox' && {[view]: true})});
       if (request !== this.#request) return;
+      next = page.next ?? 0;
       this.#fetched += page.items.length;
       this.#advance(page.read);
       this.#add(/** @type {Item<Message>[]} */ (page.items), {loading: false, loaded: true, more: page.next !== null});
@@ -243,7 +283,8 @@ export class List {
       if (request === this.#request) this.#set({loading: false, failed: true});
     }
     if (request !== this.#request) return;
-    for (const frame of this.#late.splice(0)) this.#change(frame);
+    const left = [...missing.filter((id) => id < next), ...this.#late.splice(0).filter((frame) => this.#apply(frame)).map(({id}) => id)];
+    if (left.length) this.#load(Math.max(...left) + 1, left);
     if (this.#further) this.older();
   }
 
@@ -254,7 +295,7 @@ export class List {
    * @param {Partial<Snapshot<Message>>} [more]
    */
   #add(added, more = {}) {
-    const byId = new Map([...this.snapshot.items, ...added].map((n) => [n.id, n]));
+    const byId = new Map([...this.snapshot.items, ...added.filter((n) => selects(this.#filter, n))].map((n) => [n.id, n]));
     let items = [...byId.values()].sort((a, b) => b.id - a.id);
     if (items.length > this.#fetched + LIVE) {
       items = items.slice(0, Math.max(PAGE, this.#fetched));
@@ -284,7 +325,13 @@ export class List {
    *
    * @param {{type: string, [member: string]: any}} frame
    */
-  #change(frame) {
+  #change(frame) { if (this.#apply(frame)) this.#load(frame.id + 1); }
+
+  /**
+   * @param {{type: string, [member: string]: any}} frame
+   * @returns {boolean|void} true if the notification must be fetched
+   */
+  #apply(frame) {
     const {type, unread, unseen, last, ...members} = frame;
     const {id, read, archived, rev} = members;
     const {items, view, loading, more} = this.snapshot;
@@ -294,7 +341,7 @@ export class List {
     const leaves = type === 'recall' || (archived ?? view === 'archived') !== (view === 'archived');
     if (leaves) this.#set({items: items.filter((n) => n !== old)});
     else if (old) this.#set({items: items.map((n) => (n === old && !(rev <= (old.rev ?? 0)) ? {...n, ...members} : n))});
-    else if (type === 'state' && !loading && !(read && view === 'unread') && !(more && id < items[items.length - 1]?.id)) this.#load(id + 1);
+    else return type === 'state' && !loading && !(read && view === 'unread') && !(more && id < items[items.length - 1]?.id);
   }
 
   /** @param {Partial<Snapshot<Message>>} change */

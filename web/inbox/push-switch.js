@@ -1,19 +1,13 @@
 import {Push} from 'herald-client/push';
 import {h, say} from './dom.js';
 
-/** What the switch says, by language, as in words.js. */
+/** What the switch says, as in words.js. The other languages are in lang/. */
 export const words = /** @type {Record<string, Record<string, string>>} */ ({
   en: {
     push: 'Notify me when this page is closed',
     'push-denied': 'Your browser blocks notifications from this site. You can allow them in its settings for the site.',
     'push-asked': 'Your browser needs your permission first. Switch this on again to be asked.',
     'push-failed': 'That did not work. Please try again later.',
-  },
-  de: {
-    push: 'Auch ohne offene Seite benachrichtigen',
-    'push-denied': 'Ihr Browser blockiert Mitteilungen dieser Seite. Sie können sie in seinen Einstellungen für die Seite erlauben.',
-    'push-asked': 'Ihr Browser braucht dafür Ihre Erlaubnis. Schalten Sie es noch einmal ein, dann fragt er wieder.',
-    'push-failed': 'Das hat nicht geklappt. Bitte versuchen Sie es später noch einmal.',
   },
 });
 

@@ -1,4 +1,4 @@
-import {CROSS, h, icon} from './dom.js';
+import {CROSS, h, icon, refill} from './dom.js';
 
 /**
  * @typedef {import('./content.js').Notification} Notification
@@ -56,6 +56,7 @@ export class Toasts {
     const {draw, text, choose} = this.#owner;
     const name = `toast${++this.#shown}`;
     let own = /** @type {HTMLElement|undefined} */ (undefined);
+    let figure = /** @type {HTMLElement|undefined} */ (undefined);
     const end = () => {
       node.remove();
       own?.remove();
@@ -68,7 +69,10 @@ export class Toasts {
       own?.remove();
       const drawn = draw(toast.n, name);
       own = drawn.own;
-      content.replaceChildren(...drawn.nodes);
+      figure?.remove();
+      figure = drawn.figure;
+      if (figure) node.prepend(figure);
+      refill(content, drawn.nodes);
       close.ariaLabel = text('close');
     }};
     const wait = (ms = STAYS) => setTimeout(() => (node.matches(':hover, :focus-within') ? wait() : end()), ms);

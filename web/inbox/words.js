@@ -7,7 +7,7 @@ export const words = /** @type {Record<string, Record<string, string>>} */ ({
     title: 'Notifications',
     new: '{n} new',
     'read-all': 'Mark all read',
-    'view-inbox': 'Inbox',
+    'view-inbox': 'All',
     'view-unread': 'Unread',
     'view-archived': 'Archived',
     read: 'Mark as read',
@@ -26,48 +26,117 @@ export const words = /** @type {Record<string, Record<string, string>>} */ ({
     close: 'Close',
     arrived: 'New notification: {text}',
     now: 'now',
-  },
-  de: {
-    title: 'Mitteilungen',
-    new: '{n} neu',
-    'read-all': 'Alle gelesen',
-    'view-inbox': 'Eingang',
-    'view-unread': 'Ungelesen',
-    'view-archived': 'Archiv',
-    read: 'Als gelesen markieren',
-    'mark-unread': 'Als ungelesen markieren',
-    archive: 'Archivieren',
-    restore: 'In den Eingang',
-    older: 'Ältere anzeigen',
-    empty: 'Alles gelesen',
-    'empty-hint': 'Neue Mitteilungen erscheinen hier.',
-    'empty-archived': 'Nichts archiviert',
-    loading: 'Wird geladen …',
-    offline: 'Keine Verbindung. Neuer Versuch …',
-    closed: 'Verbindung getrennt',
-    failed: 'Konnte nicht geladen werden',
-    retry: 'Noch einmal',
-    close: 'Schließen',
-    arrived: 'Neue Mitteilung: {text}',
-    now: 'jetzt',
+    settings: 'Settings',
+    back: 'Back',
+    more: 'Show more',
+    less: 'Show less',
+    info: 'Information',
+    success: 'Success',
+    warning: 'Warning',
+    error: 'Error',
+    progress: 'Progress',
+    'action-taken': 'You have already responded.',
+    'action-failed': 'That did not work. Please try again.',
+    comma: ', ',
+    and: ' and ',
+    'others-one': '{n} other',
+    'others-other': '{n} others',
   },
 });
 
+// Each path is written out, because bundlers follow no others.
+const files = /** @type {Record<string, () => Promise<{default: Record<string, string>}>>} */ ({
+  ar: () => import('herald-client/inbox-ar'),
+  de: () => import('herald-client/inbox-de'),
+  es: () => import('herald-client/inbox-es'),
+  fr: () => import('herald-client/inbox-fr'),
+  ja: () => import('herald-client/inbox-ja'),
+  pt: () => import('herald-client/inbox-pt'),
+  zh: () => import('herald-client/inbox-zh'),
+});
+
+/**
+ * Adds a language to `words`, if there is a file for it. If that cannot be loaded, the texts stay English.
+ *
+ * @param {string} lang a tag such as `pt-BR`
+ */
+export async function loadWords(lang) {
+  const [base] = lang.split('-');
+  try {
+    if (Object.hasOwn(files, base)) words[base] ??= (await files[base]()).default;
+  } catch (err) {
+    reportError(err);
+  }
+}
+
+/**
+ * A text of an element: its attribute, the language's, or the English one.
+ *
+ * @param {Element} element
+ * @param {string} lang
+ * @param {string} name
+ * @param {string|number} [filled] replaces the placeholder; a number also selects the plural form, `<name>-one` and so on
+ */
+export function wordFor(element, lang, name, filled = '') {
+  const counted = typeof filled === 'number';
+  const names = counted ? [`${name}-${new Intl.PluralRules(lang).select(filled)}`, `${name}-other`] : [name];
+  const own = words[lang.split('-')[0]];
+  const found = [...names.map((n) => element.getAttribute(`text-${n}`)), ...names.map((n) => own?.[n]), ...names.map((n) => words.en[n])];
+  return (found.find((text) => typeof text === 'string') ?? '').replace(/{\w+}/, () => filled.toLocaleString(lang));
+}
+
+const MOST = 99; // on the badge and in a tab
+
+/**
+ * @param {number} count
+ * @param {string} lang
+ */
+export const figureFor = (count, lang) => Math.min(count, MOST).toLocaleString(lang) + (count > MOST ? '+' : '');
+
 const MINUTE = 60_000; // ms
+const DAY = 86_400_000; // ms
 const steps = /** @type {[Intl.RelativeTimeFormatUnit, number][]} */ ([['day', 1440], ['hour', 60], ['minute', 1]]);
 
 /**
- * "3 min. ago", and after a week the date.
+ * Words for times in one language. Making a formatter costs far more than using it, and a list has many times.
  *
- * @param {number} ts Unix ms
  * @param {string} lang
  * @param {string} now the word for less than a minute
  */
-export function ago(ts, lang, now) {
-  const minutes = (Date.now() - ts) / MINUTE;
-  if (minutes >= 7 * 1440) return new Date(ts).toLocaleDateString(lang, {day: 'numeric', month: 'short'});
-  for (const [unit, size] of steps) {
-    if (minutes >= size) return new Intl.RelativeTimeFormat(lang, {style: 'short'}).format(-Math.floor(minutes / size), unit);
-  }
-  return now;
+export function times(lang, now) {
+  const relative = new Intl.RelativeTimeFormat(lang, {style: 'short'});
+  const date = new Intl.DateTimeFormat(lang, {day: 'numeric', month: 'short'});
+  const today = new Date();
+  return {
+    /**
+     * "3 min. ago", and after a week the date.
+     *
+     * @param {number} ts Unix ms
+     */
+    ago(ts) {
+      const minutes = (Number(today) - ts) / MINUTE;
+      if (minutes >= 7 * 1440) return date.format(ts);
+      const step = steps.find(([, size]) => minutes >= size);
+      return step ? relative.format(-Math.floor(minutes / step[1]), step[0]) : now;
+    },
+
+    /**
+     * How many midnights have passed. Rounded, because a day may have 23 or 25 hours.
+     *
+     * @param {number} ts
+     */
+    daysSince: (ts) => Math.max(0, Math.round((new Date(today).setHours(0, 0, 0, 0) - new Date(ts).setHours(0, 0, 0, 0)) / DAY)),
+
+    /**
+     * "Today", "Yesterday" or the date.
+     *
+     * @param {number} ts
+     */
+    day(ts) {
+      const days = this.daysSince(ts);
+      const text = days < 2 ? new Intl.RelativeTimeFormat(lang, {numeric: 'auto'}).format(-days, 'day')
+        : new Date(ts).toLocaleDateString(lang, {weekday: 'long', day: 'numeric', month: 'long', year: days > 300 ? 'numeric' : undefined});
+      return text[0].toLocaleUpperCase(lang) + text.slice(1);
+    },
+  };
 }

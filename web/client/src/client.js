@@ -161,11 +161,26 @@ export class Client extends Emitter {
    * @returns {Promise<import('./types.js').Page<Message>>}
    */
   async inbox(query = {}) {
-    const url = this.#gateway.url('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
-    const {status, data, reason} = await this.#gateway.ask(url, await this.#token());
-    if (status !== 200) throw Object.assign(new Error(reason), {status});
-    return data;
+    return this.#ask('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
   }
+
+  /**
+   * Fetches how many notifications are unread, by kind and by workspace.
+   *
+   * @param {Pick<import('./types.js').Query, 'workspace'|'kind'>} [query]
+   * @returns {Promise<{unread: number, kinds: Record<string, number>, workspaces: Record<string, number>}>}
+   */
+  counts(query) { return this.#ask('inbox/counts', query); }
+
+  /**
+   * Takes one of a notification's `actions`, and marks it as read on all devices. Repeating it is harmless.
+   * It rejects with `status` 409 if another action was taken. Without a connection it rejects too, and is not sent later.
+   *
+   * @param {number} id
+   * @param {string} action
+   * @returns {Promise<void>}
+   */
+  async act(id, action) { await this.#ask('inbox/action', {}, {id, action}); }
 
   /**
    * Sends a request to the gateway with the user's credentials.
@@ -234,6 +249,17 @@ export class Client extends Emitter {
    */
   [Symbol.asyncIterator]() {
     return iterate(this, () => this.state === 'closed' && !this.#state.returns && (this.#page.signal.aborted || new Error(this.#state.reason)));
+  }
+
+  /**
+   * @param {string} path
+   * @param {Parameters<Gateway['url']>[1]} query
+   * @param {object} [body] makes it a POST
+   */
+  async #ask(path, query, body) {
+    const {status, data, reason} = await this.#gateway.ask(this.#gateway.url(path, query), await this.#token(), {body});
+    if (status !== 200) throw Object.assign(new Error(reason), {status});
+    return data;
   }
 
   #connect() {

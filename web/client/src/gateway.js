@@ -30,10 +30,11 @@ export class Gateway {
 
   /**
    * @param {string} path
-   * @param {Record<string, string|number|boolean|undefined>} [query]
+   * @param {Record<string, string|string[]|number|boolean|undefined>} [query] an array repeats the parameter
    */
   url(path, query = {}) {
-    const parts = Object.entries(query).filter(([, v]) => v !== undefined).map(([k, v]) => `${k}=${encodeURIComponent(String(v))}`);
+    const parts = Object.entries(query).filter(([, v]) => v !== undefined)
+      .flatMap(([k, v]) => [v].flat().map((one) => `${k}=${encodeURIComponent(String(one))}`));
     parts.unshift(...this.#query.filter((part) => query[part.split('=')[0]] === undefined));
     return `${this.base}/${path}${parts.length ? `?${parts.join('&')}` : ''}`;
   }

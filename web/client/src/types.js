@@ -23,6 +23,7 @@
  * @property {number} [rev] from 2 on, how often it was published or updated
  * @property {boolean} [read] if it was marked by itself; otherwise the position tells
  * @property {boolean} [archived] likewise
+ * @property {string} [action] the id of the action that the user has taken
  * @property {Message} message what was published
  */
 
@@ -158,7 +159,8 @@
  * @property {number} [limit] 1–100, default 50
  * @property {boolean} [unread] only the unread ones, or only the others
  * @property {boolean} [archived] only the archived ones
- * @property {string} [kind] only those of this kind
+ * @property {string|string[]} [kind] only those of these kinds; a final `*` makes one a prefix
+ * @property {string} [workspace] only those of this workspace, and those without one
  */
 
 /**

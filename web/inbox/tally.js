@@ -1,0 +1,103 @@
+import {selects} from './filter.js';
+
+const SETTLE = 100; // ms; a burst of frames costs one request
+const PACE = 3_000; // ms between requests while changes keep coming
+const BURST = 5; // requests before the pace applies
+const PAUSE_MAX = 300_000; // ms, after failures
+
+/**
+ * Unread counts by workspace and kind. Frames carry only the total, so the others are fetched after
+ * a change: one request at a time, and only while somebody can see them.
+ */
+export class Tally {
+  #herald;
+  #changed;
+  #offs;
+  #workspace = /** @type {string|undefined} */ (undefined);
+  #wanted = false;
+  #counts = /** @type {{unread: number, kinds: Record<string, number>}|undefined} */ (undefined);
+  #stale = true;
+  #run = {}; // replaced when a response is no longer wanted
+  #timer = /** @type {any} */ (0); // also set during the request
+  #due = 0; // Date.now() from which the next request is within the pace
+  #pause = 0; // ms, after a failure
+
+  /**
+   * @param {import('herald-client').Herald} herald
+   * @param {() => void} changed
+   */
+  constructor(herald, changed) {
+    this.#herald = herald;
+    this.#changed = changed;
+    const plan = () => this.#plan();
+    const doubt = () => {
+      this.#stale = true;
+      plan();
+    };
+    globalThis.document?.addEventListener('visibilitychange', plan);
+    this.#offs = [
+      () => globalThis.document?.removeEventListener('visibilitychange', plan),
+      herald.on('open', doubt),
+      herald.on('read', doubt),
+      herald.on('gap', doubt),
+      herald.on('frame', ({type, action}) => { if (action || ['state', 'recall', 'counts'].includes(type)) doubt(); }),
+      herald.on('notification', (n) => { if (n.id && selects({workspace: this.#workspace}, n)) doubt(); }),
+      herald.on('clear', () => this.#reset()),
+    ];
+  }
+
+  /**
+   * @param {string|undefined} workspace
+   * @param {boolean} wanted whether anything shows counts that frames do not carry
+   */
+  follow(workspace, wanted) {
+    if (workspace !== this.#workspace) this.#reset();
+    this.#workspace = workspace;
+    this.#wanted = wanted;
+    this.#plan();
+  }
+
+  /**
+   * How many of the workspace's notifications are unread; 0 until that is known.
+   *
+   * @param {string[]} [kinds] default: of any kind
+   */
+  unread(kinds) {
+    if (!kinds || kinds.includes('*')) return this.#workspace ? this.#counts?.unread ?? 0 : this.#herald.unread;
+    return Object.entries(this.#counts?.kinds ?? {}).reduce((sum, [kind, n]) => sum + (selects({kinds}, {kind}) ? n : 0), 0);
+  }
+
+  close() {
+    for (const off of this.#offs.splice(0)) off();
+    this.follow(undefined, false);
+    this.#reset();
+  }
+
+  #reset() {
+    clearTimeout(this.#timer);
+    this.#timer = this.#pause = 0;
+    this.#run = {};
+    this.#counts = undefined;
+    this.#stale = true;
+  }
+
+  #plan() {
+    if (this.#timer || !this.#stale || !this.#wanted || this.#herald.state !== 'open' || globalThis.document?.hidden) return;
+    const now = Date.now();
+    this.#due = Math.min(Math.max(this.#due, now - BURST * PACE), now) + PACE;
+    this.#timer = setTimeout(() => this.#fetch(), Math.max(SETTLE, this.#pause, this.#due - now));
+  }
+
+  async #fetch() {
+    const run = this.#run;
+    this.#stale = false;
+    const counts = await this.#herald.counts({workspace: this.#workspace}).catch(() => undefined);
+    if (run !== this.#run) return;
+    this.#timer = 0;
+    this.#counts = counts ?? this.#counts;
+    this.#stale ||= !counts;
+    this.#pause = counts ? 0 : Math.min(2 * this.#pause || PACE, PAUSE_MAX);
+    this.#changed();
+    this.#plan();
+  }
+}
