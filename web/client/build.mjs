@@ -1,7 +1,7 @@
 // node build.mjs [DIRECTORY]: writes what the package ships to dist/, or to another directory.
 // The result is committed, so that the gateway, which serves the files, builds with Go alone.
 import {execFileSync} from 'node:child_process';
-import {mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {basename, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {build, transform} from 'esbuild';
@@ -12,20 +12,25 @@ const out = process.argv[2] ?? join(here, 'dist');
 /** The inbox imports the client by the package's name. In dist/ and at the gateway they are neighbours. */
 const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /^herald-client/}, ({path}) => ({path: path === 'herald-client' ? './herald.js' : `./${basename(path)}.js`, external: true}));
+  onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
     contents: (await transform(readFileSync(path), {loader: 'css', minify: true})).code, loader: 'text',
   }));
 }};
 
+const panelTexts = Object.fromEntries(readdirSync(join(here, '../inbox/preferences/texts')).filter((name) => name !== 'en.js')
+  .map((name) => [`preferences-${basename(name, '.js')}`, `../inbox/preferences/texts/${name}`]));
+
 const bundle = async (format, entryPoints) => (await build({
   absWorkingDir: here, entryPoints, format,
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
   bundle: true, minify: true, sourcemap: true, target: 'es2022',
-  external: ['react'], plugins: [neighbours],
+  external: ['react', 'react-dom'], plugins: [neighbours],
   banner: {js: '/*! herald-client | MIT */'},
 })).outputFiles;
 const outputFiles = [
   ...await bundle('esm', {herald: 'src/herald.js', core: 'src/core.js', inbox: '../inbox/inbox.js', react: '../inbox/react.js', 'on-demand': '../inbox/on-demand.js', push: 'src/push.js'}),
+  ...await bundle('esm', {preferences: '../inbox/preferences.js', ...panelTexts}),
   ...await bundle('iife', {'herald-sw': 'src/worker.js'}),
 ];
 rmSync(out, {recursive: true, force: true});

@@ -1,0 +1,90 @@
+import {h, say} from '../dom.js';
+
+/** @typedef {import('./rules.js').QuietHours} QuietHours */
+
+const ownZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone?.replace('Etc/Unknown', '') || 'UTC';
+
+/** The switch for quiet hours, and their times and zone. */
+export class Quiet {
+  #text;
+  #save;
+  #hours = /** @type {QuietHours|undefined} */ (undefined); // as drawn
+  #last = /** @type {QuietHours|undefined} */ (undefined); // what the switch brings back
+  #same = false; // the two times, which the gateway would reject
+  #labels = /** @type {Map<string, HTMLElement>} */ (new Map());
+  #switch = h('input', 'quiet-switch', {type: 'checkbox', role: 'switch', onchange: () => this.#toggle()});
+  #from = h('input', 'from', {type: 'time', onchange: () => this.#change()});
+  #to = h('input', 'to', {type: 'time', onchange: () => this.#change()});
+  #zone = h('select', 'timezone', {onchange: () => this.#change()});
+  #problem = h('p', 'quiet-said', {role: 'status'});
+  #fields = h('div', 'quiet-fields', {},
+    h('label', '', {}, this.#label('from'), this.#from), h('label', '', {}, this.#label('to'), this.#to),
+    h('label', '', {}, this.#label('timezone'), this.#zone), this.#problem);
+  node = h('div', 'quiet', {},
+    h('label', 'quiet-label', {}, this.#label('quiet'), this.#switch), h('p', 'quiet-hint', {}, this.#label('quiet-hint')), this.#fields);
+
+  /**
+   * @param {(name: string) => string} text
+   * @param {(hours: QuietHours|null) => void} save
+   */
+  constructor(text, save) {
+    this.#text = text;
+    this.#save = save;
+    // Times that could not be saved must not look as if they were.
+    this.#fields.addEventListener('focusout', ({relatedTarget}) => {
+      if (!this.#fields.contains(/** @type {Node|null} */ (relatedTarget))) this.#fill();
+    });
+  }
+
+  /**
+   * @param {QuietHours|undefined} hours
+   * @param {boolean} loaded
+   */
+  draw(hours, loaded) {
+    for (const [name, node] of this.#labels) say(node, this.#text(name));
+    this.node.hidden = !loaded;
+    this.#last = loaded ? hours ?? this.#last : undefined;
+    this.#fields.hidden = !(this.#switch.checked = Boolean(hours));
+    const drawn = this.#hours;
+    this.#hours = hours;
+    if (hours?.from !== drawn?.from || hours?.to !== drawn?.to || hours?.timezone !== drawn?.timezone) this.#fill();
+    this.#warn();
+  }
+
+  /** @param {string} name of a text */
+  #label(name) {
+    const node = h('span', '');
+    this.#labels.set(name, node);
+    return node;
+  }
+
+  #fill() {
+    const {from = '', to = '', timezone = 'UTC'} = this.#hours ?? {};
+    // Writing even the same value would interrupt a user who is typing.
+    if (this.#from.value !== from) this.#from.value = from;
+    if (this.#to.value !== to.replace('24:', '00:')) this.#to.value = to.replace('24:', '00:');
+    if (!this.#hours) this.#zone.replaceChildren();
+    else if (![...this.#zone.options].some(({value}) => value === timezone)) {
+      const zones = [...new Set([timezone, ownZone(), 'UTC', ...Intl.supportedValuesOf('timeZone')])].sort();
+      this.#zone.replaceChildren(...zones.map((value) => h('option', '', {value}, value.replace(/_/g, ' '))));
+    }
+    this.#zone.value = timezone;
+    this.#same = false;
+    this.#warn();
+  }
+
+  #warn() {
+    this.#to.ariaInvalid = String(this.#same);
+    say(this.#problem, this.#same ? this.#text('quiet-same') : '');
+  }
+
+  #toggle() { this.#save(this.#switch.checked ? this.#last ?? {from: '22:00', to: '07:00', timezone: ownZone()} : null); }
+
+  #change() {
+    const from = this.#from.value;
+    const to = from === '00:00' && this.#to.value === from ? '24:00' : this.#to.value; // the whole day
+    this.#same = from !== '' && from === to;
+    this.#warn();
+    if (from && to && !this.#same) this.#save({from, to, timezone: this.#zone.value});
+  }
+}

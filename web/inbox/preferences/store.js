@@ -1,0 +1,178 @@
+import {merge, rowsOf, switchPatch} from './rules.js';
+
+const TIMEOUT = 10_000; // ms for a request
+
+/**
+ * @typedef {import('./rules.js').Stored} Stored
+ * @typedef {import('./rules.js').Patch} Patch
+ *
+ * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
+ * @property {Stored} preferences including the changes that are being saved
+ * @property {import('./rules.js').Kind[]} kinds the catalogue
+ * @property {import('./rules.js').Row[]} rows
+ * @property {boolean} loaded
+ * @property {boolean} saving
+ * @property {''|'load'|'save'} failed
+ * @property {(Error & {status?: number})|undefined} error why it failed
+ * @property {boolean} offline the client is trying to reconnect
+ * @property {import('herald-client').StateChange} connection
+ */
+
+/** @type {Snapshot} before anything has arrived */
+export const unknown = {
+  preferences: {}, kinds: [], rows: [], loaded: false, saving: false, failed: '', error: undefined, offline: false, connection: {state: 'connecting'},
+};
+
+/** @type {(document: Stored) => Stored} without the fields that only a frame or a GET has */
+const storedIn = ({muted, channels, quietHours}) => merge({}, {muted, channels, quietHours});
+
+/**
+ * One user's preferences, kept up to date, for `<herald-preferences>` and `usePreferences`. A change shows
+ * at once and is undone if it cannot be saved.
+ */
+export class Store {
+  #herald;
+  #changed;
+  #offs;
+  #user = /** @type {string|undefined} */ (undefined);
+  #login = new AbortController(); // ends the requests for that user, sent or queued
+  #stored = /** @type {Stored} */ ({});
+  #frames = 0; // so far
+  // Functions, because a patch must not build on an earlier one that has failed.
+  #pending = /** @type {Set<(stored: Stored) => Patch>} */ (new Set());
+  #queue = /** @type {Promise<unknown>} */ (Promise.resolve());
+
+  snapshot = unknown;
+
+  /**
+   * @param {import('herald-client').Herald} herald
+   * @param {() => void} changed is called after each change
+   */
+  constructor(herald, changed) {
+    this.#herald = herald;
+    this.#changed = changed;
+    this.#offs = [
+      herald.on('state', (connection) => this.#turn(connection)),
+      herald.on('open', () => this.#open()),
+      herald.on('clear', () => this.#clear()),
+      herald.on('preferences', (frame) => {
+        this.#frames++;
+        this.#stored = storedIn(frame);
+        this.#redo();
+      }),
+    ];
+    this.#turn({state: herald.state});
+    if (herald.state === 'open') this.#open();
+  }
+
+  /** Stops following the client. Changes that were already made are still saved, unless the user changes. */
+  close() {
+    this.#changed = () => {};
+    this.#queue.then(() => { for (const off of this.#offs.splice(0)) off(); });
+  }
+
+  /** Reads the preferences again, and resolves to whether that worked. */
+  reload() { return this.#request(); }
+
+  /**
+   * Saves a merge patch, and resolves to whether that worked.
+   *
+   * @param {Patch} patch
+   */
+  update(patch) { return this.#request(() => patch); }
+
+  /**
+   * Switches a channel for a row, and resolves to whether that was saved.
+   *
+   * @param {string} kind
+   * @param {string} channel
+   * @param {boolean} on
+   */
+  setChannel(kind, channel, on) { return this.#request((stored) => switchPatch(stored, this.snapshot.kinds, kind, channel, on)); }
+
+  /** @param {import('herald-client').StateChange} connection */
+  #turn(connection) {
+    const {state} = connection;
+    this.#set({connection, offline: state === 'waiting' || state === 'connecting' && this.snapshot.offline});
+  }
+
+  #open() {
+    if (this.#user !== undefined && this.#user !== this.#herald.userId) this.#clear();
+    this.#user = this.#herald.userId;
+    this.reload(); // frames are not replayed
+  }
+
+  #clear() {
+    this.#login.abort();
+    this.#login = new AbortController();
+    this.#user = undefined;
+    this.#stored = {};
+    this.#pending.clear();
+    this.#set({...unknown, connection: this.snapshot.connection});
+  }
+
+  /**
+   * Sends one request at a time, so that the gateway applies changes in the user's order.
+   *
+   * @param {(stored: Stored) => Patch} [change] without it, the request reads
+   * @returns {Promise<boolean>}
+   */
+  async #request(change) {
+    if (this.#user === undefined) return false;
+    const {signal} = this.#login;
+    if (change) {
+      this.#pending.add(change);
+      this.#redo({failed: '', error: undefined});
+    }
+    return this.#queue = this.#queue.then(async () => {
+      if (signal.aborted) return false;
+      const outcome = await this.#exchange(signal, change).catch((error) => /** @type {Partial<Snapshot>} */ ({failed: change ? 'save' : 'load', error}));
+      if (signal.aborted) return false;
+      if (change) this.#pending.delete(change);
+      this.#redo(outcome);
+      return !outcome.failed;
+    });
+  }
+
+  /**
+   * @param {AbortSignal} login
+   * @param {(stored: Stored) => Patch} [change]
+   * @returns {Promise<Partial<Snapshot>>}
+   */
+  async #exchange(login, change) {
+    const frames = this.#frames;
+    const response = await this.#herald.request('preferences', {
+      signal: AbortSignal.any([login, AbortSignal.timeout(TIMEOUT)]),
+      ...(change && {method: 'PATCH', body: JSON.stringify(change(this.#stored))}),
+    });
+    if (!response.ok) {
+      const problem = await response.json().catch(() => null);
+      throw Object.assign(new Error(problem?.detail || `HTTP ${response.status}`), {status: response.status});
+    }
+    const document = await response.json();
+    login.throwIfAborted();
+    const stored = storedIn(document);
+    // Nothing tells whether the response or a frame that came meanwhile is newer.
+    if (frames !== this.#frames && JSON.stringify(stored) !== JSON.stringify(this.#stored)) this.reload();
+    this.#stored = stored;
+    if (change) return {};
+    return {kinds: document.kinds ?? [], loaded: true, ...(this.snapshot.failed === 'load' && {failed: '', error: undefined})};
+  }
+
+  /**
+   * Applies the pending changes to what is stored.
+   *
+   * @param {Partial<Snapshot>} [fields]
+   */
+  #redo(fields) {
+    const {kinds, loaded} = {...this.snapshot, ...fields};
+    const preferences = [...this.#pending].reduce((stored, change) => merge(stored, change(stored)), this.#stored);
+    this.#set({...fields, preferences, rows: loaded ? rowsOf(preferences, kinds) : [], saving: this.#pending.size > 0});
+  }
+
+  /** @param {Partial<Snapshot>} fields */
+  #set(fields) {
+    this.snapshot = {...this.snapshot, ...fields};
+    this.#changed();
+  }
+}
