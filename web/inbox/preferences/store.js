@@ -40,7 +40,7 @@ export class Store {
   #frames = 0; // so far
   // Functions, because a patch must not build on an earlier one that has failed.
   #pending = /** @type {Set<(stored: Stored) => Patch>} */ (new Set());
-  #queue = /** @type {Promise<unknown>} */ (Promise.resolve());
+  #queue = Promise.resolve(true);
 
   snapshot = unknown;
 
