@@ -37,7 +37,7 @@ export class Settings {
     this.failed = !loaded;
     if (loaded && !this.node.firstChild) {
       const panel = Object.assign(document.createElement('herald-preferences'), {herald: this.#host.herald ?? null});
-      for (const {name, value} of this.#host.attributes) if (/^(push$|text-push)/.test(name)) panel.setAttribute(name, value);
+      for (const {name, value} of this.#host.attributes) if (/^(channels$|push$|text-push)/.test(name)) panel.setAttribute(name, value);
       this.node.append(panel);
     }
     this.#draw();

@@ -1,7 +1,7 @@
 import {selects} from './filter.js';
 
 const SETTLE = 100; // ms; a burst of frames costs one request
-const PACE = 3_000; // ms between requests while changes keep coming
+const PACE = 2_000; // ms between requests while changes keep coming
 const BURST = 5; // requests before the pace applies
 const PAUSE_MAX = 300_000; // ms, after failures
 
