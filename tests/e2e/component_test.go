@@ -73,7 +73,7 @@ func (p *tab) run(script string) {
 // choose shows other notifications in the inbox.
 func (p *tab) choose(view string) {
 	p.t.Helper()
-	p.run(fmt.Sprintf(`(([select]) => { select.value = %q; select.dispatchEvent(new Event("change")); })(%s)`, view, part("view")))
+	p.run(fmt.Sprintf(`%s[["inbox", "unread", "archived"].indexOf(%q)].click()`, part("tab"), view))
 }
 
 // TestInboxByKeyboard follows a user through the list, in each browser.
@@ -105,7 +105,7 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 	p.await("text as text", part("item-text")+`[0].textContent === "<b>is packed</b>"`)
 	p.await("a badge that is cleared, and nothing read", part("badge")+`.length === 0 && `+part("unread")+`.length === 20`)
 	eventually(t, "the look at the gateway", func() bool { return inboxOf(t, g, "alice") == counts{0, 45, 0} })
-	press("Tab", "Tab", "Tab", "Tab") // close, the selection, mark all read, the newest notification
+	press("Tab", "Tab", "Tab", "Tab", "Tab") // mark all read, settings, close, the tabs, the newest notification
 	p.await("the focus on the newest", focused+` === `+part("item")+`[0]`)
 	press("Next", "Next", "Tab", "Tab", "Return") // two down, over its link to its dot
 	p.await("one that is read", part("unread")+`.length === 19 && `+focused+`.title === "Mark as unread"`)
@@ -133,7 +133,7 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 
 	press("Return")
 	p.await("the panel without the toast", focused+`?.role === "dialog" && `+part("toast")+`.length === 0`)
-	press("Tab", "Tab", "Tab", "Return")
+	press("Tab", "Return")
 	p.await("nothing unread", part("unread")+`.length + `+part("badge")+`.length === 0`)
 	eventually(t, "nothing unread at the gateway", func() bool { return inboxOf(t, g, "alice").Unread == 0 })
 	p.run(part("item") + `[4].focus()`)

@@ -70,7 +70,7 @@ export class HeraldInbox extends Base {
   }});
   #close = h('button', 'close', {type: 'button', onclick: () => this.hide()}, icon(CROSS));
   #tabs = new Tabs(() => this.#select());
-  #settings = new Settings(this, () => this.#draw());
+  #settings = new Settings(this, () => this.#draw(), () => this.#onDemand());
   #notice = h('span', '', {dir: 'auto'});
   #retry = h('button', 'retry', {type: 'button', className: 'retry', onclick: () => this.#again()});
   #owner = {

@@ -1,10 +1,23 @@
-// The parts of <herald-inbox> that it loads on demand: toasts, sound and the switch for push messages.
+// The parts of <herald-inbox> that it loads on demand: toasts, sound, settings and the switch for push messages.
 // Most page views need none of them.
 import css from './on-demand.css';
 
 export {pushSwitch} from './push-switch.js';
 export {play} from './sound.js';
 export {Toasts} from './toasts.js';
+
+/**
+ * Returns `<herald-preferences>` with the client and settings of an inbox.
+ *
+ * @param {HTMLElement & {herald: unknown}} inbox
+ */
+export async function preferences(inbox) {
+  const {HeraldPreferences} = await import('herald-client/preferences');
+  // The name may have been defined by another copy of the package.
+  const panel = Object.assign(new (customElements.get('herald-preferences') ?? HeraldPreferences)(), {herald: inbox.herald ?? null});
+  for (const {name, value} of inbox.attributes) if (/^(channels$|push$|text-push)/.test(name)) panel.setAttribute(name, value);
+  return panel;
+}
 
 export const style = new CSSStyleSheet();
 style.replaceSync(css);

@@ -17,12 +17,15 @@ export class Settings {
   failed = false;
   #host;
   #draw;
+  #load;
 
   /**
    * @param {HTMLElement & {herald: unknown}} host
    * @param {() => void} draw draws the inbox at once
+   * @param {() => Promise<typeof import('./on-demand.js')>} load
    */
-  constructor(host, draw) {
+  constructor(host, draw, load) {
+    this.#load = load;
     this.#host = host;
     this.#draw = draw;
   }
@@ -32,14 +35,10 @@ export class Settings {
     this.failed = false;
     this.#draw();
     this.back.focus();
-    const loaded = await import('herald-client/preferences').catch(reportError);
+    const panel = await this.#load().then(({preferences}) => preferences(this.#host)).catch(reportError);
     if (!this.shown) return;
-    this.failed = !loaded;
-    if (loaded && !this.node.firstChild) {
-      const panel = Object.assign(document.createElement('herald-preferences'), {herald: this.#host.herald ?? null});
-      for (const {name, value} of this.#host.attributes) if (/^(channels$|push$|text-push)/.test(name)) panel.setAttribute(name, value);
-      this.node.append(panel);
-    }
+    this.failed = !panel;
+    if (panel) this.node.replaceChildren(panel);
     this.#draw();
   }
 

@@ -21,7 +21,7 @@ function parse(tab) {
   if (label && typeof label === 'string' && Array.isArray(kinds) && kinds.length && kinds.length <= KINDS && kinds.every((k) => k && typeof k === 'string')) {
     return {view: 'inbox', label, kinds: [...kinds]};
   }
-  throw new TypeError(`${JSON.stringify(tab)} is not "all", "unread", "archived" or {label, kinds} with 1 to ${KINDS} kinds`);
+  throw new TypeError(`bad tab ${JSON.stringify(tab)}`);
 }
 
 /** The tabs pattern of the WAI-ARIA Authoring Practices: one stop for Tab, and arrow keys select. */
@@ -46,11 +46,10 @@ export class Tabs {
   set given(tabs) {
     try {
       const given = (tabs && typeof tabs === 'string' ? JSON.parse(tabs) : tabs) || USUAL;
-      if (!Array.isArray(given) || !given.length) throw new TypeError('must be an array of at least one tab');
       // Frameworks set an equal array on each render, and labels change with the language.
       const key = (/** @type {Parsed} */ {view, kinds}) => `${view} ${kinds}`;
       const was = key(this.current);
-      this.#tabs = given.map(parse);
+      this.#tabs = (given.length ? given : USUAL).map(parse);
       this.#given = given;
       this.#at = Math.max(0, this.#tabs.map(key).indexOf(was));
     } catch (err) {
