@@ -50,7 +50,7 @@ func TestRichInboxByKeyboard(t *testing.T) {
 			g.Publish("alice", invitation)
 			p, press := site.startWithKeys(engine, "/inbox.html")
 			p.await("the badge", texts("badge", "4"))
-			p.run(`addEventListener("notificationaction", ({detail}) => { document.title = detail.action + " " + detail.notification.id; }); document.getElementById("before").focus()`)
+			p.run(`addEventListener("notificationaction", ({detail}) => { document.title = detail.action + " " + detail.notification.message.icon; }); document.getElementById("before").focus()`)
 			press("Tab", "Return")
 			p.await("the focus in the dialog", focused+`?.role === "dialog"`)
 			p.await("two buttons", texts("action", "Accept", "Decline"))
@@ -63,7 +63,7 @@ func TestRichInboxByKeyboard(t *testing.T) {
 			p.await("one text that is cut off", texts("more", "Show more"))
 
 			press("Tab", "Tab", "Tab", "Tab", "Tab", "Tab", "Return") // the header's four, the item, its first button
-			p.await("the event and the link", `document.title === "accept 8" && location.hash === "#accepted"`)
+			p.await("the event and the link", `document.title === "accept ✉️" && location.hash === "#accepted"`)
 			eventually(t, "that the invitation is read", func() bool { return inboxOf(t, g, "alice").Unread == 3 })
 			p.await("the focus on the bell", focused+` === `+part("bell")+`[0]`)
 			press("Return")
@@ -99,7 +99,7 @@ func TestActionsOfTheInboxCompleteOnce(t *testing.T) {
 	p.run(theInbox + `.show()`)
 	id := s.g.PublishBody(`{"userId":"alice","message":` + invitation + `}`).ID
 	p.await("buttons, and no link to a script", texts("action", "Accept", "Decline")+` && `+part("action-taken")+`[0]?.localName === "p"`)
-	p.run(pageClient + `.act = () => Promise.reject(new Error("offline")); ` + part("action") + `[0].click(); delete ` + pageClient + `.act`)
+	p.run(`window.client = ` + pageClient + `; client.act = () => Promise.reject(new Error("offline")); ` + part("action") + `[0].click(); delete client.act`)
 	p.await("the failure, and buttons that work again", texts("action-said", "That did not work. Please try again.")+` && !`+part("action")+`[0].ariaDisabled`)
 
 	p.run(`window.late = ` + part("action") + `[0]`)
@@ -188,14 +188,13 @@ func TestPicturesOfTheInbox(t *testing.T) {
 	look("empty")
 
 	s.g.Publish("alice", `"Your weekly report is ready"`)
-	act(t, s.g, "alice", "/inbox/read", `{"upTo":1}`)
-	s.g.Publish("alice", `{"title":"تم نشر الإصدار 2.4","text":"الإصدار الجديد متاح الآن على جميع الخوادم.","severity":"success"}`)
-	act(t, s.g, "alice", "/inbox/read", `{"upTo":2}`)
-	s.g.Publish("alice", `{"title":"Exporting customers.csv","icon":"📦","severity":"info","progress":0.62}`)
+	read := s.g.PublishBody(`{"userId":"alice","message":{"title":"تم نشر الإصدار 2.4","text":"الإصدار الجديد متاح الآن على جميع الخوادم.","severity":"success"}}`).ID
+	act(t, s.g, "alice", "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, read))
+	s.g.Publish("alice", `{"title":"Exporting customers.csv","icon":"⬇️","severity":"info","progress":0.62}`)
 	s.g.Publish("alice", `{"title":"Payment failed","severity":"error","url":"/billing","text":"We could not charge the card ending in 4242 for invoice 2041. We will try again in three days. To keep your workspace active, update your payment method or ask an owner to do so."}`)
 	publishComments(s.g, "post", "Ed", "Di", "Cy", "Bo", "Ana")
 	s.g.Publish("alice", invitation)
-	p.await("the list", part("item")+`.length === 6 && `+part("action")+`.length === 2 && `+part("more")+`.length === 1`)
+	p.await("the list", part("item")+`.length === 6 && `+part("unread")+`.length === 4 && `+part("action")+`.length === 2 && `+part("more")+`.length === 1`)
 	look("light")
 	scheme("dark")
 	look("dark")
@@ -209,6 +208,7 @@ func TestPicturesOfTheInbox(t *testing.T) {
 	p.do(chromedp.EmulateViewport(320, 640))
 	p.run(`Object.assign(document.documentElement, {lang: "fr", dir: "ltr"})`)
 	p.await("French", texts("read-all", "Tout marquer lu"))
+	p.await("a header of one row", part("close")+`[0].offsetTop === `+part("settings")+`[0].offsetTop`)
 	look("320")
 
 	p.do(chromedp.EmulateViewport(480, 840))
