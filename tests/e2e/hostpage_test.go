@@ -29,7 +29,7 @@ func TestHostPageCannotBreakTheInbox(t *testing.T) {
 	p.await("every item, and the error", part("item-text")+`.map((e) => e.textContent.trim()).join() === "nothing,Before,circular,throws,in en" && document.title.includes("a bug of the page")`)
 	p.run(part("title") + `[0].parentNode.className = "of-an-extension"`)
 	for _, c := range []struct{ lang, title, locale string }{
-		{"pt_BR", "Notifications", "pt-BR"}, {"de_AT.UTF-8", "Mitteilungen", "de-AT"}, {"den", "Notifications", "den"},
+		{"pt_BR", "Notificações", "pt-BR"}, {"de_AT.UTF-8", "Mitteilungen", "de-AT"}, {"den", "Notifications", "den"},
 		{" DE ", "Mitteilungen", "de"}, {"{{ lang }}", "Notifications", "en-US"}, {"de-", "Mitteilungen", "de"},
 	} {
 		p.run(fmt.Sprintf(`document.documentElement.lang = %q`, c.lang))
