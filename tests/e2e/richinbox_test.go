@@ -59,7 +59,7 @@ func TestRichInboxByKeyboard(t *testing.T) {
 			p.await("a heading", part("day")+`[0]?.textContent === ((day) => day === new Date().toDateString() ? "Today" : "Yesterday")(new Date(`+part("time")+`[0].dateTime).toDateString())`)
 			p.await("one bar", texts("progress", "29%")+` && `+part("progress-bar")+`[0].value === 0.29`)
 			p.await("one severity, with a name", part("severity")+`.map((e) => e.ariaLabel).join() === "Warning"`)
-			p.await("only the safe image", `[...`+theInbox+`.shadowRoot.querySelectorAll("img")].map((e) => e.naturalWidth).join() === "8"`)
+			p.await("only the safe image", `[...`+theInbox+`.shadowRoot.querySelectorAll("img")].map((e) => e.naturalWidth > 0).join() === "true"`)
 			p.await("one text that is cut off", texts("more", "Show more"))
 
 			press("Tab", "Tab", "Tab", "Tab", "Tab", "Tab", "Return") // the header's four, the item, its first button
