@@ -238,6 +238,10 @@ func TestInboxFollowsEachChange(t *testing.T) {
 	list("delivered", "other", "better")
 }
 
+// goOffline is a false JavaScript condition that tells the page that it is offline. It is repeated until
+// the page believes it, because a gateway on a busy machine may still respond just after Pause.
+const goOffline = `!dispatchEvent(new Event("offline"))`
+
 // TestInboxWithoutAGateway says that there is no connection, and goes on by itself.
 func TestInboxWithoutAGateway(t *testing.T) {
 	t.Parallel()
@@ -247,8 +251,7 @@ func TestInboxWithoutAGateway(t *testing.T) {
 	p.run(`document.querySelector("herald-inbox").show()`)
 	p.await("the notification", part("item")+`.length === 1`)
 	s.g.Pause()
-	p.run(`dispatchEvent(new Event("offline"))`)
-	p.await("the notice", part("notice")+`[0]?.innerText === "No connection. Trying again …"`)
+	p.await("the notice", part("notice")+`[0]?.innerText === "No connection. Trying again …" || `+goOffline)
 	s.g.Continue()
 	s.g.Publish("alice", `{"text":"second"}`)
 	p.run(`dispatchEvent(new Event("online"))`)

@@ -218,8 +218,7 @@ func TestPicturesOfTheInbox(t *testing.T) {
 	look("toast")
 	p.run(theInbox + `.show()`)
 	s.g.Pause()
-	p.run(`dispatchEvent(new Event("offline"))`)
-	p.await("the notice", part("notice")+`.length === 1`)
+	p.await("the notice", part("notice")+`.length === 1 || `+goOffline)
 	look("offline")
 	s.g.Continue()
 }

@@ -103,7 +103,7 @@ function picture(part, url, sign) {
   const node = h('span', part, {ariaHidden: 'true'});
   const src = safe(url, IMAGE);
   // `src` comes last, because it starts the request.
-  if (src) node.append(h('img', '', {alt: '', referrerPolicy: 'no-referrer', loading: 'lazy', onerror: () => node.firstChild?.remove(), src}));
+  if (src) node.append(h('img', '', {alt: '', referrerPolicy: 'no-referrer', onerror: () => node.firstChild?.remove(), src}));
   if (sign) node.dataset.sign = sign;
   else node.append(icon(BELL));
   return node;
