@@ -73,7 +73,7 @@ func (p *tab) run(script string) {
 // choose shows other notifications in the inbox.
 func (p *tab) choose(view string) {
 	p.t.Helper()
-	p.run(fmt.Sprintf(`(([select]) => { select.value = %q; select.dispatchEvent(new Event("change")); })(%s)`, view, part("view")))
+	p.run(fmt.Sprintf(`%s[["inbox", "unread", "archived"].indexOf(%q)].click()`, part("tab"), view))
 }
 
 // TestInboxByKeyboard follows a user through the list, in each browser.
@@ -105,7 +105,7 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 	p.await("text as text", part("item-text")+`[0].textContent === "<b>is packed</b>"`)
 	p.await("a badge that is cleared, and nothing read", part("badge")+`.length === 0 && `+part("unread")+`.length === 20`)
 	eventually(t, "the look at the gateway", func() bool { return inboxOf(t, g, "alice") == counts{0, 45, 0} })
-	press("Tab", "Tab", "Tab", "Tab") // close, the selection, mark all read, the newest notification
+	press("Tab", "Tab", "Tab", "Tab", "Tab") // mark all read, settings, close, the tabs, the newest notification
 	p.await("the focus on the newest", focused+` === `+part("item")+`[0]`)
 	press("Next", "Next", "Tab", "Tab", "Return") // two down, over its link to its dot
 	p.await("one that is read", part("unread")+`.length === 19 && `+focused+`.title === "Mark as unread"`)
@@ -133,7 +133,7 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 
 	press("Return")
 	p.await("the panel without the toast", focused+`?.role === "dialog" && `+part("toast")+`.length === 0`)
-	press("Tab", "Tab", "Tab", "Return")
+	press("Tab", "Return")
 	p.await("nothing unread", part("unread")+`.length + `+part("badge")+`.length === 0`)
 	eventually(t, "nothing unread at the gateway", func() bool { return inboxOf(t, g, "alice").Unread == 0 })
 	p.run(part("item") + `[4].focus()`)
@@ -238,6 +238,10 @@ func TestInboxFollowsEachChange(t *testing.T) {
 	list("delivered", "other", "better")
 }
 
+// goOffline is a false JavaScript condition that tells the page that it is offline. It is repeated until
+// the page believes it, because a gateway on a busy machine may still respond just after Pause.
+const goOffline = `!dispatchEvent(new Event("offline"))`
+
 // TestInboxWithoutAGateway says that there is no connection, and goes on by itself.
 func TestInboxWithoutAGateway(t *testing.T) {
 	t.Parallel()
@@ -247,8 +251,7 @@ func TestInboxWithoutAGateway(t *testing.T) {
 	p.run(`document.querySelector("herald-inbox").show()`)
 	p.await("the notification", part("item")+`.length === 1`)
 	s.g.Pause()
-	p.run(`dispatchEvent(new Event("offline"))`)
-	p.await("the notice", part("notice")+`[0]?.innerText === "No connection. Trying again …"`)
+	p.await("the notice", part("notice")+`[0]?.innerText === "No connection. Trying again …" || `+goOffline)
 	s.g.Continue()
 	s.g.Publish("alice", `{"text":"second"}`)
 	p.run(`dispatchEvent(new Event("online"))`)
