@@ -1,6 +1,8 @@
 import {Herald} from 'herald-client';
 import {createElement, useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore} from 'react';
 import {List, nothing} from './list.js';
+import {Store, unknown} from './preferences/store.js';
+import {render, Slots} from './react-slots.js';
 
 const useBeforePaint = globalThis.document ? useLayoutEffect : useEffect; // on a server, React 18 warns about the first
 
@@ -73,39 +75,103 @@ export function useInbox(herald) {
 }
 
 /**
+ * The user's preferences, and what changes them, for a settings page of your own. A change shows at once
+ * and is undone if it cannot be saved. The functions resolve to whether they succeeded.
+ *
+ * @param {Herald|undefined} herald from `useHerald`
+ */
+export function usePreferences(herald) {
+  const source = useMemo(() => {
+    let store = /** @type {Store|undefined} */ (undefined);
+    return {
+      /** @param {() => void} changed */
+      subscribe(changed) {
+        const mine = store = herald && new Store(herald, changed);
+        return () => mine?.close();
+      },
+      snapshot: () => store?.snapshot ?? unknown,
+      actions: {
+        /** @type {Store['setChannel']} switches a channel for one row, or with `*` for all */
+        setChannel: async (kind, channel, on) => store?.setChannel(kind, channel, on) ?? false,
+        /** @type {Store['update']} saves a JSON merge patch */
+        update: async (patch) => store?.update(patch) ?? false,
+        /** Reads the preferences again. */
+        reload: async () => store?.reload() ?? false,
+      },
+    };
+  }, [herald]);
+  const snapshot = useSyncExternalStore(source.subscribe, source.snapshot, source.snapshot);
+  return useMemo(() => ({...snapshot, ...source.actions}), [snapshot, source]);
+}
+
+/**
+ * @typedef {object} ElementProps
+ * @property {Herald} [herald] undefined until it is there, as `useHerald` returns it
+ * @property {import('herald-client').Options} [options]
+ * @property {import('react').ReactNode} [children]
+ */
+
+/**
  * `<herald-inbox>` as a component. Attributes of the element are props: `src`, `inline`, `lang`, …
  *
- * @param {{
- *   herald?: Herald,
- *   options?: import('herald-client').Options,
- *   renderers?: Record<string, import('./content.js').Renderer>,
+ * @param {ElementProps & {
+ *   renderers?: Record<string, import('./react-slots.js').Renderer>,
  *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void,
- *   children?: import('react').ReactNode,
  *   [attribute: string]: unknown,
- * }} props `herald`: undefined until it is there, as `useHerald` returns it
+ * }} props
  */
 export function HeraldInbox(props) {
-  const {herald, options, renderers, onNotificationClick, ...attributes} = props;
-  const element = useRef(/** @type {any} */ (null));
-  const shares = 'herald' in props;
+  const {renderers, onNotificationClick, children, ...others} = props;
+  const passed = useElement(others);
+  const element = passed.ref;
   useEffect(() => { import('herald-client/inbox'); }, []);
-  useBeforePaint(() => { if (shares) element.current.herald = herald ?? null; }, [shares, herald]);
-  useBeforePaint(() => { element.current.options = options; }, [options]);
   const newest = useRef(renderers);
   useBeforePaint(() => { newest.current = renderers; });
   const kinds = JSON.stringify(Object.keys(renderers ?? {})); // most apps pass a new object each time
   useBeforePaint(() => {
     element.current.renderers = Object.fromEntries(JSON.parse(kinds).map((/** @type {string} */ kind) =>
-      [kind, (/** @type {import('herald-client').Notification} */ n) => newest.current?.[kind]?.(n)]));
+      [kind, (/** @type {import('herald-client').Notification} */ n) => render(newest.current, kind, n)]));
   }, [kinds]);
+  useListener(element, 'notificationclick', onNotificationClick);
+  return createElement('herald-inbox', passed, ...(renderers ? [children, createElement(Slots, {element, renderers})] : [children]));
+}
+
+/**
+ * `<herald-preferences>` as a component. Attributes of the element are props: `src`, `channels`, `lang`, …
+ *
+ * @param {ElementProps & {[attribute: string]: unknown}} props
+ */
+export function HeraldPreferences(props) {
+  useEffect(() => { import('herald-client/preferences'); }, []);
+  return createElement('herald-preferences', useElement(props));
+}
+
+/**
+ * Gives an element its client or options, and returns the other props with a ref.
+ *
+ * @param {ElementProps & {[attribute: string]: unknown}} props
+ */
+function useElement(props) {
+  const {herald, options, ...attributes} = props;
+  const ref = useRef(/** @type {any} */ (null));
+  const shares = 'herald' in props;
+  useBeforePaint(() => { if (shares) ref.current.herald = herald ?? null; }, [shares, herald]);
+  useBeforePaint(() => { ref.current.options = options; }, [options]);
+  return {.../** @type {typeof attributes} */ (Object.fromEntries(Object.entries(attributes).flatMap(attribute))), ref};
+}
+
+/**
+ * @param {{current: any}} element
+ * @param {string} type
+ * @param {(event: any) => void} [listener]
+ */
+function useListener(element, type, listener) {
   useEffect(() => {
     const node = element.current;
-    if (!onNotificationClick) return;
-    node.addEventListener('notificationclick', onNotificationClick);
-    return () => node.removeEventListener('notificationclick', onNotificationClick);
-  }, [onNotificationClick]);
-  const passed = /** @type {typeof attributes} */ (Object.fromEntries(Object.entries(attributes).flatMap(attribute)));
-  return createElement('herald-inbox', {...passed, ref: element});
+    if (!listener) return;
+    node.addEventListener(type, listener);
+    return () => node.removeEventListener(type, listener);
+  }, [listener]);
 }
 
 /**
