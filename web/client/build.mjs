@@ -21,16 +21,19 @@ const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
 const panelTexts = Object.fromEntries(readdirSync(join(here, '../inbox/preferences/texts')).filter((name) => name !== 'en.js')
   .map((name) => [`preferences-${basename(name, '.js')}`, `../inbox/preferences/texts/${name}`]));
 
+const inboxTexts = Object.fromEntries(readdirSync(join(here, '../inbox/lang')).map((name) => [`inbox-${basename(name, '.js')}`, `../inbox/lang/${name}`]));
+
 const bundle = async (format, entryPoints) => (await build({
   absWorkingDir: here, entryPoints, format,
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
   bundle: true, minify: true, sourcemap: true, target: 'es2022',
-  external: ['react', 'react-dom'], plugins: [neighbours],
+  external: ['react'], plugins: [neighbours],
   banner: {js: '/*! herald-client | MIT */'},
 })).outputFiles;
 const outputFiles = [
   ...await bundle('esm', {herald: 'src/herald.js', core: 'src/core.js', inbox: '../inbox/inbox.js', react: '../inbox/react.js', 'on-demand': '../inbox/on-demand.js', push: 'src/push.js'}),
   ...await bundle('esm', {preferences: '../inbox/preferences.js', ...panelTexts}),
+  ...await bundle('esm', {tally: '../inbox/tally.js', ...inboxTexts}),
   ...await bundle('iife', {'herald-sw': 'src/worker.js'}),
 ];
 rmSync(out, {recursive: true, force: true});

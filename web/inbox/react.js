@@ -43,14 +43,15 @@ export function useHerald(url = '/ws', options = {}) {
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
+ * @param {import('./filter.js').Filter} [filter] limits `items` and `readAll()`
  */
-export function useInbox(herald) {
+export function useInbox(herald, {workspace, kinds} = {}) {
   const store = useMemo(() => {
     let list = /** @type {List<Message>|undefined} */ (undefined);
     return {
       /** @param {() => void} changed */
       subscribe(changed) {
-        const mine = list = herald && new List(herald, changed);
+        const mine = list = herald && new List(herald, changed, {workspace, kinds});
         return () => mine?.close();
       },
       snapshot: () => list?.snapshot ?? /** @type {import('./list.js').Snapshot<Message>} */ (nothing),
@@ -61,6 +62,8 @@ export function useInbox(herald) {
         readAll: () => list?.readAll(),
         /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
         mark: (id, as) => list?.mark(id, as),
+        /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
+        act: async (id, action) => (list ? list.act(id, action) : Promise.reject(new Error('There is no client.'))),
         /** The user looks at the list: clears `unseen`. */
         seen: () => herald?.seen(),
         /** @type {List['show']} lists the `inbox`, what is `unread` in it, or what is `archived` */
@@ -69,7 +72,7 @@ export function useInbox(herald) {
         older: () => list?.older(),
       },
     };
-  }, [herald]);
+  }, [herald, workspace, JSON.stringify(kinds)]);
   const snapshot = useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot);
   return useMemo(() => ({...snapshot, ...store.actions}), [snapshot, store]);
 }
@@ -117,11 +120,13 @@ export function usePreferences(herald) {
  * @param {ElementProps & {
  *   renderers?: Record<string, import('./react-slots.js').Renderer>,
  *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void,
+ *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}>) => void,
+ *   tabs?: import('./tabs.js').Tab[]|string,
  *   [attribute: string]: unknown,
  * }} props
  */
 export function HeraldInbox(props) {
-  const {renderers, onNotificationClick, children, ...others} = props;
+  const {renderers, onNotificationClick, onNotificationAction, children, ...others} = props;
   const passed = useElement(others);
   const element = passed.ref;
   useEffect(() => { import('herald-client/inbox'); }, []);
@@ -133,6 +138,7 @@ export function HeraldInbox(props) {
       [kind, (/** @type {import('herald-client').Notification} */ n) => render(newest.current, kind, n)]));
   }, [kinds]);
   useListener(element, 'notificationclick', onNotificationClick);
+  useListener(element, 'notificationaction', onNotificationAction);
   return createElement('herald-inbox', passed, ...(renderers ? [children, createElement(Slots, {element, renderers})] : [children]));
 }
 
@@ -183,7 +189,8 @@ function useListener(element, type, listener) {
  */
 function attribute([name, value]) {
   if (name === 'className') return [['class', value]];
+  if (Array.isArray(value)) return [[name, name === 'tabs' ? JSON.stringify(value) : value.join(' ')]];
   if (typeof value !== 'boolean' || /^(aria|data)-/.test(name)) return [[name, value]];
-  if (name === 'toasts' || name === 'push') return value ? [] : [[name, 'off']];
+  if (name === 'toasts' || name === 'push' || name === 'settings') return value ? [] : [[name, 'off']];
   return value ? [[name, name === 'sound' ? '' : true]] : [];
 }

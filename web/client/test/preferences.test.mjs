@@ -1,15 +1,119 @@
-import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {connected, controlPage, current} from './page.mjs';
+import {readdirSync} from 'node:fs';
+import {test} from 'node:test';
+import {setImmediate as settle} from 'node:timers/promises';
+import {CHANNELS, labelOf, merge, rowsOf, switchPatch} from '../../inbox/preferences/rules.js';
+import {Store} from '../../inbox/preferences/store.js';
 
-controlPage();
+const cell = (rows, kind, channel) => rows.find((row) => row.kind === kind).channels[channel];
 
-test('changed preferences are an event, and leave the counts alone', async () => {
-  const {client} = await connected({}, {unread: 2, unseen: 2});
-  const heard = [];
-  client.on('preferences', (p) => heard.push(p));
-  const frame = {type: 'preferences', muted: ['marketing.*']};
-  current().frame(frame);
-  current().frame({type: 'seen', upTo: 1});
-  assert.deepEqual([heard, client.unread], [[frame], 2]);
+test('the closest pattern decides, and any stored one beats a default', () => {
+  const kinds = [{kind: 'a.*', locked: true}, {kind: 'a.b', locked: false}, {kind: 'a.c'}, {kind: 'd', default: {email: true, webpush: false}}];
+  const rows = rowsOf({muted: ['a*'], channels: {'*': {email: false}, 'a.*': {email: true}, 'a.c*': {email: true}, 'a.c': {email: false}}}, kinds);
+  const on = (kind) => CHANNELS.filter((channel) => cell(rows, kind, channel).on).join();
+  assert.deepEqual(['a.*', 'a.b', 'a.c', 'd', 'a*'].map(on), ['inbox,webpush,email', '', 'inbox,webpush', 'inbox', '']);
+});
+
+test('a checkbox changes its own row and no other, and the first row changes all', () => {
+  let seed = 1;
+  const pick = (from) => from[(seed = seed * 48271 % 2147483647) % from.length];
+  const patterns = ['*', 'a*', 'a', 'a.*', 'a.b', 'a.b*', 'constructor', '__proto__'];
+  const some = () => patterns.filter(() => pick([true, false, false]));
+  const switches = () => ({[pick(CHANNELS)]: pick([true, false])});
+  for (let round = 0; round < 1000; round++) {
+    const kinds = some().map((kind) => ({kind, locked: pick([true, false, undefined, undefined]), default: switches()}));
+    const stored = {muted: some().slice(pick([0, 2])), channels: Object.fromEntries(some().map((kind) => [kind, switches()]))};
+    const before = rowsOf(stored, kinds);
+    const {kind, channels} = pick(before);
+    const channel = pick(CHANNELS);
+    if (channels[channel].disabled) continue;
+    const on = !channels[channel].on;
+    const after = rowsOf(merge(stored, JSON.parse(JSON.stringify(switchPatch(stored, kinds, kind, channel, on)))), kinds);
+    for (const row of after) {
+      const was = cell(before, row.kind, channel);
+      const what = JSON.stringify({stored, kinds, kind, channel, row});
+      if (row.kind === kind || kind === '*' && !was.disabled) assert.equal(row.channels[channel].on, on, what);
+      else if (row.kind !== '*') assert.equal(row.channels[channel].on, was.on, what);
+    }
+  }
+});
+
+test('a label is in the closest language', () => {
+  const label = {fr: 'fr', EN_us: 'en', 'pt-PT': 'pt-PT', 'pt-BR': 'pt-BR', zh: 'zh', 'zh-Hant': 'hant', de: ''};
+  assert.deepEqual(['pt-BR', 'pt', 'zh-Hant-TW', 'zh-CN', 'de'].map((lang) => labelOf({kind: 'k', label}, lang)), ['pt-BR', 'pt-PT', 'hant', 'zh', 'en']);
+  assert.deepEqual([{fr: 'fr'}, {}, '', undefined].map((each) => labelOf({kind: 'k', label: each}, 'de')), ['fr', 'k', 'k', 'k']);
+});
+
+test('each language has every text', async () => {
+  const folder = new URL('../../inbox/preferences/texts/', import.meta.url);
+  const names = async (file) => Object.keys((await import(new URL(file, folder))).default);
+  assert.equal(readdirSync(folder).length, 8);
+  for (const file of readdirSync(folder)) assert.deepEqual(await names(file), await names('en.js'), file);
+});
+
+/** A store that has loaded a document, on a client whose requests wait for `respond`. */
+async function loaded(document) {
+  const listeners = new Map();
+  const requests = [];
+  const herald = {
+    state: 'open', userId: 'alice',
+    on: (name, listener) => (listeners.set(name, listener), () => listeners.delete(name)),
+    request: (_, {body}) => new Promise((resolve) => requests.push({patch: body && JSON.parse(body), resolve})),
+  };
+  const store = new Store(herald, () => {});
+  const respond = async (body, status = 200) => {
+    await settle();
+    const {patch, resolve} = requests.shift();
+    resolve({ok: status === 200, status, json: async () => body});
+    await settle();
+    return patch;
+  };
+  await respond(document);
+  return {store, herald, requests, respond, listeners, emit: (name, value) => listeners.get(name)(value)};
+}
+
+test('a failed change is undone, and the next one does not build on it', async () => {
+  const {store, respond} = await loaded({muted: ['a', 'b']});
+  const saved = ['a', 'b'].map((kind) => store.setChannel(kind, 'inbox', true));
+  assert.equal(store.snapshot.preferences.muted, undefined);
+  await respond({detail: 'Redis is down'}, 503);
+  assert.deepEqual(store.snapshot.preferences.muted, ['a']);
+  assert.deepEqual(await respond({muted: ['a']}), {muted: ['a'], channels: {b: {inbox: true}}});
+  assert.deepEqual(await Promise.all(saved), [false, true]);
+  const {failed, error, saving} = store.snapshot;
+  assert.deepEqual([failed, error.message, error.status, saving], ['save', 'Redis is down', 503, false]);
+});
+
+test('a response that a frame may have overtaken is checked', async () => {
+  const {store, respond, emit} = await loaded({});
+  store.update({muted: ['mine']});
+  await settle();
+  emit('preferences', {type: 'preferences', muted: ['newer']});
+  await respond({muted: ['mine']});
+  assert.equal(await respond({muted: ['newer']}), undefined);
+  assert.deepEqual(store.snapshot.preferences, {muted: ['newer']});
+});
+
+test('the next user gets neither the responses nor the queued changes of the last one', async () => {
+  const {store, herald, requests, respond, emit} = await loaded({});
+  store.update({muted: ['sent']});
+  store.update({muted: ['queued']});
+  await settle();
+  emit('clear');
+  herald.userId = 'bob';
+  emit('open');
+  await respond({muted: ['sent']});
+  assert.deepEqual([store.snapshot.preferences, store.snapshot.loaded], [{}, false]);
+  assert.equal(await respond({}), undefined);
+  assert.deepEqual([store.snapshot.loaded, requests], [true, []]);
+});
+
+test('changes are saved after the panel has closed', async () => {
+  const {store, respond, listeners} = await loaded({});
+  store.update({muted: ['a']});
+  store.update({muted: ['b']});
+  store.close();
+  await respond({muted: ['a']});
+  assert.deepEqual(await respond({muted: ['b']}), {muted: ['b']});
+  assert.equal(listeners.size, 0);
 });

@@ -1,4 +1,5 @@
 import {Herald} from 'herald-client';
+import {fetchToken} from '../token.js';
 
 /**
  * The client of an element: the one that the page shares, or its own for `src`, `token-url` and `options`.
@@ -37,16 +38,8 @@ export class Link {
       this.#own.herald.close();
       this.#own = undefined;
     }
-    if (owns) this.#own ??= {identity, herald: new Herald(src ?? '/ws', tokens ? {token: () => tokenAt(tokens), ...options} : options)};
+    if (owns) this.#own ??= {identity, herald: new Herald(src ?? '/ws', tokens ? {token: () => fetchToken(tokens), ...options} : options)};
     const used = isConnected && this.herald || undefined;
     if (used !== this.#used) this.#changed(this.#used = used);
   }
-}
-
-/** @param {string} url returns a JWT, as text or as `{"token": …}` */
-async function tokenAt(url) {
-  const response = await fetch(url, {cache: 'no-store'});
-  const body = (await response.text()).trim();
-  if (response.ok) return body.startsWith('{') ? JSON.parse(body).token : body;
-  throw Object.assign(new Error(`${url} returned ${response.status}`), {status: response.status});
 }

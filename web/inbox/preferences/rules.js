@@ -109,9 +109,13 @@ export function switchPatch(stored, kinds, kind, channel, on) {
   for (const pattern of lifted) values.set(pattern, false);
   values.set(kind, on);
   const after = reading(merge(stored, patch()), kinds);
-  for (const pattern of before.patterns) {
+  // Rows that would follow get their old value, which narrower rows inherit in turn. So the widest come first.
+  const narrowness = (/** @type {string} */ pattern) => (pattern.endsWith('*') ? pattern.length - 1.5 : pattern.length);
+  for (const pattern of before.patterns.sort((a, b) => narrowness(a) - narrowness(b))) {
     const was = before.allows(pattern, channel);
-    if (pattern !== kind && after.allows(pattern, channel) !== was) values.set(pattern, was);
+    if (pattern === kind || after.allows(pattern, channel) === was) continue;
+    values.set(pattern, was);
+    after.chosen.set(pattern, {[channel]: was});
   }
   return patch();
 }
