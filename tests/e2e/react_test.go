@@ -22,7 +22,7 @@ func TestReactInStrictMode(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("esbuild: %v\n%s", err, out)
 	}
-	if chunks, err := filepath.Glob(filepath.Join(project, "inbox-*.js")); err != nil || len(chunks) != 1 {
+	if chunks, err := filepath.Glob(filepath.Join(project, "inbox-????????.js")); err != nil || len(chunks) != 1 {
 		t.Errorf("the component is not in a chunk that is loaded later: %q, %v", chunks, err)
 	}
 

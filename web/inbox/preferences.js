@@ -134,7 +134,7 @@ export class HeraldPreferences extends Base {
 
     const closed = connection.state === 'closed' || !this.#store && this.options.user === null;
     const state = closed ? 'closed' : offline ? 'offline' : failed === 'load' ? 'failed' : loaded ? '' : 'loading';
-    say(this.#problem, [failed === 'save' && 'save-failed', state].flatMap((name) => (name ? this.#text(name) : [])).join(' '));
+    say(this.#problem, [state, failed === 'save' && 'save-failed'].flatMap((name) => (name ? this.#text(name) : [])).join(' '));
     this.#problem.title = error?.message ?? connection.reason ?? '';
     this.#notice.part.toggle('error', failed === 'save');
     say(this.#retry, this.#text('retry'));
