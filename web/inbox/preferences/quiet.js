@@ -13,9 +13,9 @@ export class Quiet {
   #same = false; // the two times, which the gateway would reject
   #labels = /** @type {Map<string, HTMLElement>} */ (new Map());
   #switch = h('input', 'quiet-switch', {type: 'checkbox', role: 'switch', onchange: () => this.#toggle()});
-  #from = h('input', 'from', {type: 'time', onchange: () => this.#change()});
-  #to = h('input', 'to', {type: 'time', onchange: () => this.#change()});
-  #zone = h('select', 'timezone', {onchange: () => this.#change()});
+  #from = h('input', 'from', {type: 'time'});
+  #to = h('input', 'to', {type: 'time'});
+  #zone = h('select', 'timezone');
   #problem = h('p', 'quiet-said', {role: 'status'});
   #fields = h('div', 'quiet-fields', {},
     h('label', '', {}, this.#label('from'), this.#from), h('label', '', {}, this.#label('to'), this.#to),
@@ -30,6 +30,8 @@ export class Quiet {
   constructor(text, save) {
     this.#text = text;
     this.#save = save;
+    // WebKit fires `change` only when a time field loses the focus, and the panel may be gone by then.
+    for (const field of [this.#from, this.#to, this.#zone]) field.oninput = field.onchange = () => this.#change();
     // Times that could not be saved must not look as if they were.
     this.#fields.addEventListener('focusout', ({relatedTarget}) => {
       if (!this.#fields.contains(/** @type {Node|null} */ (relatedTarget))) this.#fill();
@@ -85,6 +87,8 @@ export class Quiet {
     const to = from === '00:00' && this.#to.value === from ? '24:00' : this.#to.value; // the whole day
     this.#same = from !== '' && from === to;
     this.#warn();
-    if (from && to && !this.#same) this.#save({from, to, timezone: this.#zone.value});
+    const timezone = this.#zone.value;
+    const saved = from === this.#hours?.from && to === this.#hours.to && timezone === (this.#hours.timezone ?? 'UTC');
+    if (from && to && !this.#same && !saved) this.#save({from, to, timezone});
   }
 }
