@@ -59,14 +59,14 @@ export function useInbox(herald, {workspace, kinds} = {}) {
         /** @param {number} id marks it, and all older ones, as read on all devices */
         read: (id) => list?.read(id),
         /** Marks everything as read. */
-        readAll: () => list?.readAll(),
+        readAll: () => void list?.readAll(),
         /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
         mark: (id, as) => list?.mark(id, as),
         /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
         act: async (id, action) => (list ? list.act(id, action) : Promise.reject(new Error('There is no client.'))),
         /** The user looks at the list: clears `unseen`. */
         seen: () => herald?.seen(),
-        /** @type {List['show']} lists the `inbox`, what is `unread` in it, or what is `archived` */
+        /** @type {(view: import('./list.js').View) => void} lists the `inbox`, what is `unread` in it, or what is `archived` */
         show: (view) => list?.show(view),
         /** Fetches the next older page. */
         older: () => list?.older(),
