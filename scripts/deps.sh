@@ -96,4 +96,4 @@ if ! command -v traefik >/dev/null 2>&1; then
 	fi
 fi
 
-packages tests/e2e/node tests/e2e/runtimes ${compare:+loadtest/peers}
+packages tests/e2e/node tests/e2e/runtimes tests/e2e/frameworks ${compare:+loadtest/peers}

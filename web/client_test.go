@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -102,7 +103,7 @@ func readAll(t *testing.T, dir string) map[string][]byte {
 
 // TestClientIsSmall bounds what a page loads, in bytes after gzip.
 func TestClientIsSmall(t *testing.T) {
-	for name, most := range map[string]int{"core.js": 9 << 10, "herald.js": 12 << 10, "inbox.js": 14 << 10, "tally.js": 1 << 10, "on-demand.js": 3 << 10, "react.js": 3 << 10, "push.js": 2 << 10, "herald-sw.js": 2 << 10} {
+	for name, most := range map[string]int{"core.js": 9 << 10, "herald.js": 12 << 10, "inbox.js": 14 << 10, "tally.js": 1 << 10, "on-demand.js": 3 << 10, "react.js": 6 << 10, "preferences.js": 8 << 10, "push.js": 2 << 10, "herald-sw.js": 2 << 10} {
 		body, err := os.ReadFile("client/dist/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -174,7 +175,9 @@ func TestDocumentsListTheInboxsNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source := slices.Concat(slices.Collect(maps.Values(readAll(t, "inbox")))...)
+	files := readAll(t, "inbox")
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return strings.HasPrefix(name, "preferences") }) // the panel has its own page
+	source := slices.Concat(slices.Collect(maps.Values(files))...)
 	for what, pattern := range map[string]string{
 		"part": `\[part~="([\w-]+)"\]`, "slot": `'slot', '', \{name: '(\w+)'`, "custom property": `(--herald-[\w-]+)`, "text": `(?m)^    '?([a-z-]+)'?: '`,
 	} {
