@@ -81,6 +81,26 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      */
     inbox(query?: import('./types.js').Query): Promise<import('./types.js').Page<Message>>;
     /**
+     * Fetches how many notifications are unread, by kind and by workspace.
+     *
+     * @param {Pick<import('./types.js').Query, 'workspace'|'kind'>} [query]
+     * @returns {Promise<{unread: number, kinds: Record<string, number>, workspaces: Record<string, number>}>}
+     */
+    counts(query?: Pick<import('./types.js').Query, 'workspace' | 'kind'>): Promise<{
+        unread: number;
+        kinds: Record<string, number>;
+        workspaces: Record<string, number>;
+    }>;
+    /**
+     * Takes one of a notification's `actions`, and marks it as read on all devices. Repeating it is harmless.
+     * It rejects with `status` 409 if another action was taken. Without a connection it rejects too, and is not sent later.
+     *
+     * @param {number} id
+     * @param {string} action
+     * @returns {Promise<void>}
+     */
+    act(id: number, action: string): Promise<void>;
+    /**
      * Sends a request to the gateway with the user's credentials.
      *
      * @param {string} path such as `push/key`

@@ -34,9 +34,9 @@ export declare class Gateway {
     constructor(env: typeof globalThis, url: string | URL);
     /**
      * @param {string} path
-     * @param {Record<string, string|number|boolean|undefined>} [query]
+     * @param {Record<string, string|string[]|number|boolean|undefined>} [query] an array repeats the parameter
      */
-    url(path: string, query?: Record<string, string | number | boolean | undefined>): string;
+    url(path: string, query?: Record<string, string | string[] | number | boolean | undefined>): string;
     /**
      * A fetch with the user's credentials.
      *

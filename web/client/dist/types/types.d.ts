@@ -58,6 +58,10 @@ export type Notification<Message = any> = {
      */
     archived?: boolean;
     /**
+     * the id of the action that the user has taken
+     */
+    action?: string;
+    /**
      * what was published
      */
     message: Message;
@@ -296,9 +300,13 @@ export type Query = {
      */
     archived?: boolean;
     /**
-     * only those of this kind
+     * only those of these kinds; a final `*` makes one a prefix
      */
-    kind?: string;
+    kind?: string | string[];
+    /**
+     * only those of this workspace, and those without one
+     */
+    workspace?: string;
 };
 export type Page<Message = any> = {
     items: Notification<Message>[];
@@ -393,6 +401,7 @@ export type Options = {
  * @property {number} [rev] from 2 on, how often it was published or updated
  * @property {boolean} [read] if it was marked by itself; otherwise the position tells
  * @property {boolean} [archived] likewise
+ * @property {string} [action] the id of the action that the user has taken
  * @property {Message} message what was published
  */
 /**
@@ -516,7 +525,8 @@ export type Options = {
  * @property {number} [limit] 1–100, default 50
  * @property {boolean} [unread] only the unread ones, or only the others
  * @property {boolean} [archived] only the archived ones
- * @property {string} [kind] only those of this kind
+ * @property {string|string[]} [kind] only those of these kinds; a final `*` makes one a prefix
+ * @property {string} [workspace] only those of this workspace, and those without one
  */
 /**
  * A page of the inbox.

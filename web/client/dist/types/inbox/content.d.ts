@@ -3,6 +3,32 @@ export type Content = {
     title?: string;
     text?: string;
     url?: string;
+    /**
+     * the URL of a person's picture
+     */
+    avatar?: string;
+    /**
+     * the URL of a picture, or an emoji
+     */
+    icon?: string;
+    severity?: 'info' | 'success' | 'warning' | 'error';
+    /**
+     * 0–1
+     */
+    progress?: number;
+    /**
+     * the first two are shown
+     */
+    actions?: Action[];
+    /**
+     * whose actors are named
+     */
+    group?: Notification['group'];
+};
+export type Action = {
+    id: string;
+    label: string;
+    url?: string;
 };
 export type Renderer = (notification: Notification) => Content | string | Node | undefined;
 /**
@@ -18,10 +44,12 @@ export declare function contentOf(n: Notification, renderers: Record<string, Ren
  * @param {Content|Node} content
  * @param {HTMLElement} host
  * @param {string} name of the slot
- * @returns {{nodes: Node[], own?: HTMLElement}} `own`: what to remove in the end
+ * @param {import('./rich.js').Context} context
+ * @returns {{nodes: Node[], figure?: HTMLElement, own?: HTMLElement}} `figure`: what stands beside the nodes; `own`: what to remove in the end
  */
-export declare function put(content: Content | Node, host: HTMLElement, name: string): {
+export declare function put(content: Content | Node, host: HTMLElement, name: string, context: import('./rich.js').Context): {
     nodes: Node[];
+    figure?: HTMLElement;
     own?: HTMLElement;
 };
 /** @param {Content|Node} content */

@@ -5,21 +5,23 @@ export type Drawn = {
      */
     n?: Item;
     node: HTMLElement;
+    /**
+     * its heading, if it is the first of a day
+     */
+    day: HTMLElement;
+    content: HTMLElement;
+    /**
+     * expands the text
+     */
+    more: HTMLButtonElement;
     time: HTMLTimeElement;
+    marks: HTMLButtonElement[];
+    figure?: HTMLElement;
     /**
      * the renderer's node, in the page's own tree
      */
     own?: HTMLElement;
 };
-/**
- * @typedef {import('./list.js').Item} Item
- *
- * @typedef {object} Drawn
- * @property {Item} [n] absent until it is drawn
- * @property {HTMLElement} node
- * @property {HTMLTimeElement} time
- * @property {HTMLElement} [own] the renderer's node, in the page's own tree
- */
 /**
  * The list of notifications, as the feed pattern of the WAI-ARIA Authoring Practices: each is an article
  * that can have the focus, and Page Up and Page Down move it.

@@ -7,7 +7,8 @@ declare const Base: typeof HTMLElement;
  * `<herald-inbox src="/ws">`: a bell with a badge, and a panel with the user's notifications.
  *
  * It fires `notificationclick` with the notification as `detail`, before it marks it as read and
- * follows its link; `preventDefault()` prevents both.
+ * follows its link; `preventDefault()` prevents both. It fires `notificationaction` with
+ * `{notification, action}` once the gateway has stored an action; `preventDefault()` prevents following its link.
  */
 export declare class HeraldInbox extends Base {
     #private;
@@ -25,6 +26,12 @@ export declare class HeraldInbox extends Base {
     /** How to draw the notifications of a kind: `{'order.shipped': (n) => ({title: …})}`. */
     get renderers(): Record<string, import("./content.js").Renderer>;
     set renderers(renderers: Record<string, import("./content.js").Renderer>);
+    /** The tabs: `['all', {label: 'Mentions', kinds: ['mention.*']}, 'archived']`. The attribute takes the same as JSON. */
+    get tabs(): import("./tabs.js").Tab[];
+    set tabs(tabs: import("./tabs.js").Tab[]);
+    /** Limits the list, the badge, toasts and "mark all read" to this workspace, and to what has none. */
+    get workspace(): string | undefined;
+    set workspace(workspace: string | undefined);
     /** Whether the panel is shown. */
     get open(): boolean;
     /** The panel is a part of the page, without a bell. */
@@ -36,6 +43,11 @@ export declare class HeraldInbox extends Base {
     hide(): void;
     connectedCallback(): void;
     disconnectedCallback(): void;
-    attributeChangedCallback(): void;
+    /**
+     * @param {string} [name]
+     * @param {string|null} [was]
+     * @param {string|null} [value]
+     */
+    attributeChangedCallback(name?: string, was?: string | null, value?: string | null): void;
 }
 export {};

@@ -5,13 +5,7 @@ export type Bounds = {
     room?: number;
     expired?: boolean;
 };
-/**
- * What a list shows: `inbox` is what is not archived, `unread` the unread ones of it.
- *
- * @typedef {'inbox'|'unread'|'archived'} View
- */
-/** @typedef {{last?: number, oldest?: number, room?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
-export declare const views: View[];
+export type Filter = import('./filter.js').Filter;
 export type Item<Message = any> = import('herald-client').Notification<Message> & {
     id: number;
 };
@@ -56,6 +50,13 @@ export type Snapshot<Message = any> = {
     connection: import('herald-client').StateChange;
 };
 /**
+ * What a list shows: `inbox` is what is not archived, `unread` the unread ones of it.
+ *
+ * @typedef {'inbox'|'unread'|'archived'} View
+ */
+/** @typedef {{last?: number, oldest?: number, room?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
+/** @typedef {import('./filter.js').Filter} Filter */
+/**
  * A stored notification.
  *
  * @template [Message=any]
@@ -93,24 +94,27 @@ export declare class List<Message = any> {
     /**
      * @param {import('herald-client').Herald<Message>} herald
      * @param {() => void} changed is called after each change
+     * @param {Filter} [filter]
+     * @param {View} [view]
      */
-    constructor(herald: import('herald-client').Herald<Message>, changed: () => void);
+    constructor(herald: import('herald-client').Herald<Message>, changed: () => void, filter?: Filter, view?: View);
     /** Ends it. The client goes on. */
     close(): void;
     /**
      * Shows other notifications, or fetches the same ones again.
      *
      * @param {View} view
+     * @param {Filter} [filter] default: as before
      */
-    show(view: View): void;
+    show(view: View, filter?: Filter): void;
     /**
      * Marks a notification, and all older ones, as read on all devices.
      *
      * @param {number} id
      */
     read(id: number): void;
-    /** Marks everything as read. */
-    readAll(): void;
+    /** Marks everything that the filter selects as read. With a filter, it rejects if the gateway has not done so. */
+    readAll(): Promise<void>;
     /**
      * Marks one notification on all devices.
      *
@@ -121,6 +125,13 @@ export declare class List<Message = any> {
         read?: boolean;
         archived?: boolean;
     }): void;
+    /**
+     * Takes an action, and rejects as the client's `act` does. If another was taken, the item then says which.
+     *
+     * @param {number} id
+     * @param {string} action
+     */
+    act(id: number, action: string): Promise<void>;
     /** Fetches the next older page, or the first one again if that has failed. */
     older(): Promise<void>;
 }

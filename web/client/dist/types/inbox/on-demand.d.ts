@@ -1,4 +1,14 @@
 export { pushSwitch } from './push-switch.js';
 export { play } from './sound.js';
 export { Toasts } from './toasts.js';
+/**
+ * Returns `<herald-preferences>` with the client and settings of an inbox.
+ *
+ * @param {HTMLElement & {herald: unknown}} inbox
+ */
+export declare function preferences(inbox: HTMLElement & {
+    herald: unknown;
+}): Promise<HTMLElement & {
+    herald: {} | null;
+}>;
 export declare const style: CSSStyleSheet;

@@ -1,5 +1,5 @@
 import { Push } from 'herald-client/push';
-/** What the switch says, by language, as in words.js. */
+/** What the switch says, as in words.js. The other languages are in lang/. */
 export declare const words: Record<string, Record<string, string>>;
 /** A switch for Web Push. The browser asks for permission only when the user turns it on. */
 export declare class PushSwitch {

@@ -1,5 +1,6 @@
 import { Herald } from 'herald-client';
 import { List } from './list.js';
+import { Store } from './preferences/store.js';
 /**
  * A client that lives as long as the component. It is undefined while the page is rendered on a server
  * and until the component is mounted.
@@ -18,8 +19,9 @@ export declare function useHerald<Message = any>(url?: string, options?: import(
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
+ * @param {import('./filter.js').Filter} [filter] limits `items` and `readAll()`
  */
-export declare function useInbox<Message = any>(herald: Herald<Message> | undefined): {
+export declare function useInbox<Message = any>(herald: Herald<Message> | undefined, { workspace, kinds }?: import('./filter.js').Filter): {
     view: import("./list.js").View;
     items: import("./list.js").Item<Message>[];
     unread: number;
@@ -34,34 +36,87 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
     /** @param {number} id marks it, and all older ones, as read on all devices */
     read: (id: number) => void | undefined;
     /** Marks everything as read. */
-    readAll: () => void | undefined;
+    readAll: () => undefined;
     /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
     mark: List['mark'];
+    /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
+    act: List['act'];
     /** The user looks at the list: clears `unseen`. */
     seen: () => void | undefined;
-    /** @type {List['show']} lists the `inbox`, what is `unread` in it, or what is `archived` */
-    show: List['show'];
+    /** @type {(view: import('./list.js').View) => void} lists the `inbox`, what is `unread` in it, or what is `archived` */
+    show: (view: import('./list.js').View) => void;
     /** Fetches the next older page. */
     older: () => Promise<void> | undefined;
 };
 /**
- * `<herald-inbox>` as a component. Attributes of the element are props: `src`, `inline`, `lang`, …
+ * The user's preferences, and what changes them, for a settings page of your own. A change shows at once
+ * and is undone if it cannot be saved. The functions resolve to whether they succeeded.
  *
- * @param {{
- *   herald?: Herald,
- *   options?: import('herald-client').Options,
- *   renderers?: Record<string, import('./content.js').Renderer>,
- *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void,
- *   children?: import('react').ReactNode,
- *   [attribute: string]: unknown,
- * }} props `herald`: undefined until it is there, as `useHerald` returns it
+ * @param {Herald|undefined} herald from `useHerald`
  */
-export declare function HeraldInbox(props: {
+export declare function usePreferences(herald: Herald | undefined): {
+    preferences: import("./preferences/store.js").Stored;
+    kinds: import("./preferences/rules.js").Kind[];
+    rows: import("./preferences/rules.js").Row[];
+    loaded: boolean;
+    saving: boolean;
+    failed: '' | 'load' | 'save';
+    error: (Error & {
+        status?: number;
+    }) | undefined;
+    offline: boolean;
+    connection: import('herald-client').StateChange;
+    /** @type {Store['setChannel']} switches a channel for one row, or with `*` for all */
+    setChannel: Store['setChannel'];
+    /** @type {Store['update']} saves a JSON merge patch */
+    update: Store['update'];
+    /** Reads the preferences again. */
+    reload: () => Promise<boolean>;
+};
+export type ElementProps = {
+    /**
+     * undefined until it is there, as `useHerald` returns it
+     */
     herald?: Herald;
     options?: import('herald-client').Options;
-    renderers?: Record<string, import('./content.js').Renderer>;
-    onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void;
     children?: import('react').ReactNode;
+};
+/**
+ * @typedef {object} ElementProps
+ * @property {Herald} [herald] undefined until it is there, as `useHerald` returns it
+ * @property {import('herald-client').Options} [options]
+ * @property {import('react').ReactNode} [children]
+ */
+/**
+ * `<herald-inbox>` as a component. Attributes of the element are props: `src`, `inline`, `lang`, …
+ *
+ * @param {ElementProps & {
+ *   renderers?: Record<string, import('./react-slots.js').Renderer>,
+ *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void,
+ *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}>) => void,
+ *   tabs?: import('./tabs.js').Tab[]|string,
+ *   [attribute: string]: unknown,
+ * }} props
+ */
+export declare function HeraldInbox(props: ElementProps & {
+    renderers?: Record<string, import('./react-slots.js').Renderer>;
+    onNotificationClick?: (event: CustomEvent<import('herald-client').Notification>) => void;
+    onNotificationAction?: (event: CustomEvent<{
+        notification: import('herald-client').Notification;
+        action: string;
+    }>) => void;
+    tabs?: import('./tabs.js').Tab[] | string;
+    [attribute: string]: unknown;
+}): import("react").DOMElement<{
+    children?: import('react').ReactNode;
+    ref: import("react").RefObject<any>;
+}, any>;
+/**
+ * `<herald-preferences>` as a component. Attributes of the element are props: `src`, `channels`, `lang`, …
+ *
+ * @param {ElementProps & {[attribute: string]: unknown}} props
+ */
+export declare function HeraldPreferences(props: ElementProps & {
     [attribute: string]: unknown;
 }): import("react").DOMElement<{
     children?: import('react').ReactNode;

@@ -1,0 +1,75 @@
+export type Stored = import('./rules.js').Stored;
+export type Patch = import('./rules.js').Patch;
+export type Snapshot = {
+    /**
+     * including the changes that are being saved
+     */
+    preferences: Stored;
+    /**
+     * the catalogue
+     */
+    kinds: import('./rules.js').Kind[];
+    rows: import('./rules.js').Row[];
+    loaded: boolean;
+    saving: boolean;
+    failed: '' | 'load' | 'save';
+    /**
+     * why it failed
+     */
+    error: (Error & {
+        status?: number;
+    }) | undefined;
+    /**
+     * the client is trying to reconnect
+     */
+    offline: boolean;
+    connection: import('herald-client').StateChange;
+};
+/**
+ * @typedef {import('./rules.js').Stored} Stored
+ * @typedef {import('./rules.js').Patch} Patch
+ *
+ * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
+ * @property {Stored} preferences including the changes that are being saved
+ * @property {import('./rules.js').Kind[]} kinds the catalogue
+ * @property {import('./rules.js').Row[]} rows
+ * @property {boolean} loaded
+ * @property {boolean} saving
+ * @property {''|'load'|'save'} failed
+ * @property {(Error & {status?: number})|undefined} error why it failed
+ * @property {boolean} offline the client is trying to reconnect
+ * @property {import('herald-client').StateChange} connection
+ */
+/** @type {Snapshot} before anything has arrived */
+export declare const unknown: Snapshot;
+/**
+ * One user's preferences, kept up to date, for `<herald-preferences>` and `usePreferences`. A change shows
+ * at once and is undone if it cannot be saved.
+ */
+export declare class Store {
+    #private;
+    snapshot: Snapshot;
+    /**
+     * @param {import('herald-client').Herald} herald
+     * @param {() => void} changed is called after each change
+     */
+    constructor(herald: import('herald-client').Herald, changed: () => void);
+    /** Stops following the client. Changes that were already made are still saved, unless the user changes. */
+    close(): void;
+    /** Reads the preferences again, and resolves to whether that worked. */
+    reload(): Promise<boolean>;
+    /**
+     * Saves a merge patch, and resolves to whether that worked.
+     *
+     * @param {Patch} patch
+     */
+    update(patch: Patch): Promise<boolean>;
+    /**
+     * Switches a channel for a row, and resolves to whether that was saved.
+     *
+     * @param {string} kind
+     * @param {string} channel
+     * @param {boolean} on
+     */
+    setChannel(kind: string, channel: string, on: boolean): Promise<boolean>;
+}

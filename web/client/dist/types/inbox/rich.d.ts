@@ -1,0 +1,21 @@
+export type Content = import('./content.js').Content;
+export type Action = import('./content.js').Action;
+export type Context = {
+    lang: string;
+    /**
+     * the id of the action that the user has taken
+     */
+    taken?: string;
+    text: (name: string, filled?: number) => string;
+    act: (action: Action) => Promise<void>;
+};
+/**
+ * The nodes of a content, and the figure beside them.
+ *
+ * @param {Content} content
+ * @param {Context} context
+ */
+export declare function draw(content: Content, context: Context): {
+    nodes: (HTMLAnchorElement | HTMLDivElement)[];
+    figure: HTMLDivElement;
+};
