@@ -1,0 +1,140 @@
+package email
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Item is a notification as a template sees it. Its URLs are absolute and safe, or empty.
+type Item struct {
+	Kind, Workspace string
+	Title, Text     string // at least one is set
+	URL, Avatar     string
+	Severity        string // info, success, warning, error or empty
+	SeverityLabel   string // in the user's language
+	Actors          string // "Ana, Bo and 3 others"
+	Actions         []Action
+	Message         map[string]any // as published, if it is an object
+}
+
+// Action is a link. Opening it completes nothing.
+type Action struct{ Label, URL string }
+
+// What is longer is cut, in characters; a longer URL is left out.
+const (
+	maxTitle, maxText, maxName, maxURL = 200, 600, 60, 2000
+
+	maxActions = 2
+)
+
+// item reads a frame. A message is any JSON, so a field of another type counts as absent.
+func item(frame string, w *Words, base *url.URL) (Item, error) {
+	var f struct {
+		Kind, Workspace string
+		Message         json.RawMessage
+		Group           struct {
+			ActorCount int
+			Actors     []struct{ Name, Avatar string }
+		}
+	}
+	if err := json.Unmarshal([]byte(frame), &f); err != nil {
+		return Item{}, fmt.Errorf("a frame of the log: %w", err)
+	}
+	var message any
+	numbers := json.NewDecoder(strings.NewReader(string(f.Message)))
+	numbers.UseNumber() // so that a template prints an order number as it was sent
+	_ = numbers.Decode(&message)
+	m, _ := message.(map[string]any)
+	it := Item{
+		Kind: f.Kind, Workspace: f.Workspace, Message: m,
+		Title: oneLine(stringIn(m["title"]), maxTitle),
+		Text:  clean(cmp.Or(stringIn(m["text"]), stringIn(m["body"]), stringIn(message)), maxText),
+		URL:   safeURL(stringIn(m["url"]), base, "mailto"), Avatar: safeURL(stringIn(m["avatar"]), base),
+	}
+	if it.Title == "" && it.Text == "" {
+		it.Title = w.Untitled
+	}
+	if i := slices.Index(severities, stringIn(m["severity"])); i >= 0 {
+		it.Severity, it.SeverityLabel = severities[i], w.severities[i]
+	}
+	actions, _ := m["actions"].([]any)
+	for _, action := range actions {
+		a, _ := action.(map[string]any)
+		label := oneLine(stringIn(a["label"]), maxName)
+		// Without a URL of its own it leads to the notification's page, where the user can take it.
+		if link := cmp.Or(safeURL(stringIn(a["url"]), base, "mailto"), it.URL); label != "" && link != "" && len(it.Actions) < maxActions {
+			it.Actions = append(it.Actions, Action{label, link})
+		}
+	}
+	var names []string
+	for _, a := range f.Group.Actors {
+		if name := oneLine(a.Name, maxName); name != "" {
+			names = append(names, name)
+		}
+		it.Avatar = cmp.Or(it.Avatar, safeURL(a.Avatar, base))
+	}
+	it.Actors = w.actors(names, f.Group.ActorCount)
+	return it, nil
+}
+
+// actors names up to three actors, or two of more.
+func (w *Words) actors(names []string, total int) string {
+	if len(names) == 0 {
+		return ""
+	}
+	if total > len(names) {
+		names = names[:min(len(names), 2)]
+		names = append(names, w.count(w.others, total-len(names)))
+	}
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return strings.Join(names[:last], w.comma) + w.and + names[last]
+}
+
+func stringIn(v any) string {
+	s, _ := v.(string)
+	return s
+}
+
+// clean cuts a string to most characters. It removes control characters other than line feeds, and those
+// that would change the direction of what follows the string.
+func clean(s string, most int) string {
+	s = strings.TrimSpace(strings.Map(func(r rune) rune {
+		switch {
+		case r == '\t':
+			return ' '
+		case r != '\n' && unicode.IsControl(r), r >= '\u202a' && r <= '\u202e', r >= '\u2066' && r <= '\u2069':
+			return -1
+		}
+		return r
+	}, s))
+	if runes := []rune(s); len(runes) > most {
+		return string(runes[:most-1]) + "…"
+	}
+	return s
+}
+
+func oneLine(s string, most int) string { return clean(strings.Join(strings.Fields(s), " "), most) }
+
+// safeURL resolves a reference against base, which may be nil. It returns "" unless the scheme is http,
+// https or one of more.
+func safeURL(reference string, base *url.URL, more ...string) string {
+	u, err := url.Parse(strings.TrimSpace(reference))
+	if err != nil || *u == (url.URL{}) || len(reference) > maxURL {
+		return ""
+	}
+	if base != nil {
+		u = base.ResolveReference(u)
+	}
+	if web := u.Scheme == "https" || u.Scheme == "http"; web && u.Host != "" || slices.Contains(more, u.Scheme) {
+		return strings.ReplaceAll(u.String(), " ", "%20")
+	}
+	return ""
+}
