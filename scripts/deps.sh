@@ -1,6 +1,6 @@
 #!/bin/sh
 # deps.sh [compare|lint]: installs what the tests need and this machine lacks: Debian
-# packages and Traefik (as root), and the npm packages of the tests and of web/client, in a few minutes.
+# packages, Traefik and mailpit (as root), and the npm packages of the tests and of web/client, in a few minutes.
 # With `compare` also what `make bench-compare` needs: nchan and the npm packages of
 # loadtest/peers. With `lint` only the npm packages that `make lint` needs.
 # Does nothing if nothing is missing. Without root or apt-get it
@@ -79,21 +79,24 @@ if [ -n "$missing$bare" ]; then
 	fi
 fi
 
-# Debian has no Traefik, and conda-forge's is a single file.
-if ! command -v traefik >/dev/null 2>&1; then
-	if ! command -v micromamba >/dev/null 2>&1; then
-		lacking "traefik (no micromamba)"
+# Debian has neither, and conda-forge's are single files.
+for package in traefik=3 mailpit=1; do
+	program=${package%=*}
+	if command -v "$program" >/dev/null 2>&1; then
+		continue
+	elif ! command -v micromamba >/dev/null 2>&1; then
+		lacking "$program (no micromamba)"
 	elif [ "$(id -u)" -ne 0 ]; then
-		lacking "traefik (not root)"
+		lacking "$program (not root)"
 	else
-		echo "deps: installing traefik with micromamba"
-		if quietly micromamba create -y -p "$work/traefik" -c conda-forge traefik=3; then
-			install "$work/traefik/bin/traefik" /usr/local/bin
+		echo "deps: installing $program with micromamba"
+		if quietly micromamba create -y -p "$work/$program" -c conda-forge "$package"; then
+			install "$work/$program/bin/$program" /usr/local/bin
 		else
 			[ -z "${CI:-}" ] || exit 1
-			lacking "traefik (micromamba failed)"
+			lacking "$program (micromamba failed)"
 		fi
 	fi
-fi
+done
 
 packages tests/e2e/node tests/e2e/runtimes ${compare:+loadtest/peers}

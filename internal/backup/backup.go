@@ -68,6 +68,9 @@ type Summary map[string]int64
 func (b *Backup) Describe(s Summary) string {
 	var parts []string
 	for _, k := range b.kinds {
+		if k.optional && s[k.name] == 0 {
+			continue
+		}
 		part := fmt.Sprintf("%d %s", s[k.name], k.noun)
 		if s[k.name] != 1 {
 			part += "s"

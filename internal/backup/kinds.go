@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/redis/go-redis/v9"
@@ -13,8 +14,9 @@ import (
 
 // kind is a type of record.
 type kind struct {
-	name string // the type of its lines
-	noun string // what a summary calls one record
+	name     string // the type of its lines
+	noun     string // what a summary calls one record
+	optional bool   // a summary leaves it out if there is no record
 
 	// owner returns the user or topic whose records a Redis key holds. ok is false for other keys.
 	owner func(key string) (name string, ok bool)
@@ -28,9 +30,11 @@ type kind struct {
 
 // kinds lists all that is exported.
 func kinds(rdb redis.UniversalClient, o Options) []kind {
+	store := recipients.NewStore(rdb, o.Keys, o.Budget)
 	return []kind{
-		preferences(recipients.NewStore(rdb, o.Keys, o.Budget)),
+		preferences(store),
 		members(topics.New(rdb, topics.Options{Keys: o.Keys, Budget: o.Budget, AwaitReplicas: o.AwaitReplicas}), topics.Keys{Keyspace: o.Keys}),
+		contacts(store),
 	}
 }
 
@@ -43,10 +47,7 @@ func preferences(store *recipients.Store) kind {
 	const name = "preferences"
 	return kind{
 		name: name, noun: "preference document",
-		owner: func(key string) (string, bool) {
-			userID, _, ok := store.Keys.CutUserKey(key)
-			return userID, ok && store.Keys.Record(userID) == key
-		},
+		owner: userOf(store, store.Keys.Record),
 		export: func(ctx context.Context, userIDs []string, write func(any) error) error {
 			choices, errs := store.ReadEach(ctx, userIDs)
 			for i, userID := range userIDs {
@@ -71,6 +72,54 @@ func preferences(store *recipients.Store) kind {
 			}
 			return cmp.Or(store.PutEach(ctx, userIDs, documents)...)
 		},
+	}
+}
+
+func contacts(store *recipients.Store) kind {
+	type record struct {
+		Type    string             `json:"type"`
+		UserID  string             `json:"userId"`
+		Contact recipients.Contact `json:"contact"`
+		LinkKey string             `json:"linkKey"`
+	}
+	const name = "contact"
+	return kind{
+		name: name, noun: "contact", optional: true,
+		owner: userOf(store, store.Keys.Contact),
+		export: func(ctx context.Context, userIDs []string, write func(any) error) error {
+			list, err := store.Contacts(ctx, userIDs)
+			for i, c := range list {
+				if c.Email != "" && err == nil { // else it has just been removed
+					err = write(record{name, userIDs[i], c, c.LinkKey})
+				}
+			}
+			return err
+		},
+		parse: func(l *line) any {
+			r := record{UserID: l.id("userId"), Contact: take(l, "contact", recipients.ParseContact)}
+			if l.has("linkKey") {
+				r.Contact.LinkKey = l.text("linkKey")
+				if n := len(r.Contact.LinkKey); l.err == nil && (n < 16 || n > 128) {
+					l.err = errors.New("linkKey must have 16 to 128 bytes")
+				}
+			}
+			return r
+		},
+		store: func(ctx context.Context, records []any) error {
+			userIDs, list := make([]string, len(records)), make([]recipients.Contact, len(records))
+			for i, r := range records {
+				userIDs[i], list[i] = r.(record).UserID, r.(record).Contact
+			}
+			return store.PutContacts(ctx, userIDs, list)
+		},
+	}
+}
+
+// userOf returns a kind.owner for the keys that keyOf names.
+func userOf(store *recipients.Store, keyOf func(userID string) string) func(string) (string, bool) {
+	return func(key string) (string, bool) {
+		userID, _, ok := store.Keys.CutUserKey(key)
+		return userID, ok && keyOf(userID) == key
 	}
 }
 

@@ -32,6 +32,7 @@ type Deps struct {
 	History  *history.Log
 
 	Broadcasts *broadcast.Broadcasts // optional
+	Email      bool                  // this node sends e-mail
 
 	Transport func(hub.Framing) string // how a client with that framing is connected
 	Problem   func() string            // why this node is not ready; "": it is
@@ -143,6 +144,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n broker.
 	}
 	a = e.undelivered(ctx, f, a)
 	a.Also = strings.TrimSpace(a.Also + " " + f.fallback(id))
+	a.Also = strings.TrimSpace(a.Also + " " + e.unmailed(ctx, f, id, n))
 	return a
 }
 

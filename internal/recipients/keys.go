@@ -16,3 +16,6 @@ func (k Keys) Record(userID string) string { return k.UserKey(userID, recordName
 
 // Pattern matches the records of all users (SCAN MATCH). CutUserKey returns the user id in one.
 func (k Keys) Pattern() string { return k.Prefix + "user:{*}:" + recordName }
+
+// Contact is a hash; a user's email, locale and key (Contact). It never expires.
+func (k Keys) Contact(userID string) string { return k.UserKey(userID, "contact") }

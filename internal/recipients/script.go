@@ -17,8 +17,9 @@ var Lua = &redisx.Lua{Name: "recipients", Files: luaFiles, Defaults: redisx.Sett
 }}
 
 var (
-	writeScript = Lua.Script("preferences", "write.lua")
-	timeScript  = Lua.Script("preferences", "time.lua")
+	writeScript   = Lua.Script("preferences", "write.lua")
+	contactScript = Lua.Script("contact", "contact.lua")
+	timeScript    = Lua.Script("preferences", "time.lua")
 )
 
 // The traits of a notification. It has at most one of the first two.

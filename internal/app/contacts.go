@@ -1,0 +1,93 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"herald/auth"
+	"herald/internal/delivery/email"
+	"herald/internal/module"
+	"herald/internal/recipients"
+)
+
+// contactAPI lets backends store users' addresses, and users unsubscribe.
+type contactAPI struct {
+	store  *recipients.Store
+	sender string // the name in HERALD_EMAIL_FROM
+}
+
+func (a contactAPI) module() module.Module {
+	backend := module.Backend(auth.ScopePublish)
+	return module.Module{
+		Routes: []module.Route{
+			{Pattern: "GET /users/:user/contact", Guard: backend, Handle: module.OfUser(a.get)},
+			{Pattern: "PUT /users/:user/contact", Guard: backend, Handle: module.OfUser(a.put)},
+			{Pattern: "DELETE /users/:user/contact", Guard: backend, Handle: module.OfUser(a.delete)},
+			{Pattern: "GET " + email.UnsubscribePath, Guard: module.Anyone, Handle: a.linkPage(email.Ask)},
+			{Pattern: "POST " + email.UnsubscribePath, Guard: module.Anyone, Handle: a.linkPage(email.Done), Confirm: true},
+		},
+		Erase: a.store.EraseContact, EraseStage: module.Sources,
+	}
+}
+
+func (a contactAPI) lookUp(ctx context.Context, userID string) (email.Contact, error) {
+	c, err := a.store.Contact(ctx, userID)
+	return email.Contact(c), err
+}
+
+func (a contactAPI) get(r module.Request, userID string) (any, error) {
+	c, err := a.store.Contact(r.Context(), userID)
+	if err == nil && c.Email == "" {
+		return nil, &module.Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "no contact is stored for this user"}
+	}
+	return c, err
+}
+
+func (a contactAPI) put(r module.Request, userID string) (any, error) {
+	body, err := r.CheckedBody()
+	if err != nil {
+		return nil, err
+	}
+	c, err := recipients.ParseContact(body)
+	if err != nil {
+		return nil, err
+	}
+	return c, a.store.PutContacts(r.Context(), []string{userID}, []recipients.Contact{c})
+}
+
+func (a contactAPI) delete(r module.Request, userID string) (any, error) {
+	return map[string]bool{"deleted": true}, a.store.EraseContact(r.Context(), userID)
+}
+
+// linkPage serves an unsubscribe link; only with email.Done does it change anything. The token is the only
+// credential, because a mail provider's POST has neither a cookie nor an Origin (RFC 8058, 3.1).
+func (a contactAPI) linkPage(success email.Step) module.Handler {
+	return func(r module.Request) (any, error) {
+		var userID, locale string
+		var err error
+		token := strings.Join(r.Query("token"), " ")
+		if limited := r.Guess(token, func() bool {
+			userID, locale, err = email.Contacts(a.lookUp).Verify(r.Context(), token)
+			return errors.Is(err, email.ErrToken)
+		}); limited != nil {
+			return nil, limited
+		}
+		if err == nil && success == email.Done {
+			err = a.store.TurnOff(r.Context(), userID, email.Via.Name)
+		}
+		step, status := success, http.StatusOK
+		if errors.Is(err, email.ErrToken) {
+			step, status = email.Invalid, http.StatusBadRequest
+		} else if err != nil {
+			step, status = email.Failed, http.StatusServiceUnavailable
+		}
+		if userID == "" { // the browser's first language is all that is known
+			locale = strings.Join(r.Header("Accept-Language"), ",") + ","
+			locale = locale[:strings.IndexAny(locale, ",;")]
+		}
+		html, err := email.UnsubscribePage(step, locale, a.sender)
+		return module.Page{Status: status, HTML: html}, err
+	}
+}

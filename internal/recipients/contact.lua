@@ -1,0 +1,12 @@
+-- Stores a user's contact.
+--
+-- KEYS  1 the contact
+-- ARGV  1 the address  2 the locale  3 the link key, '' to keep the one that is there  4 the link key if there is none
+-- Returns 1.
+
+local key = ARGV[3]
+if key == '' then
+  key = redis.call('HGET', KEYS[1], 'key') or ARGV[4]
+end
+redis.call('HSET', KEYS[1], 'email', ARGV[1], 'locale', ARGV[2], 'key', key)
+return 1
