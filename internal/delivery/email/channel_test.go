@@ -1,0 +1,320 @@
+package email
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/mail"
+	"net/textproto"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"herald/internal/delivery"
+	"herald/internal/testing/channeltest"
+	"herald/internal/testing/mailtest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func anyone(_ context.Context, userID string) (Contact, error) {
+	return Contact{Email: userID + "@example.com", LinkKey: "key"}, nil
+}
+
+// rig is a channel whose pauses end only when the test says so.
+type rig struct {
+	*Channel
+	t     *testing.T
+	clock atomic.Int64
+	log   bytes.Buffer
+}
+
+func newRig(t *testing.T, serverURL string, contacts Contacts) *rig {
+	server, err := ParseServer(serverURL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &rig{t: t}
+	r.Channel = New(contacts, Options{
+		Server: server, From: &mail.Address{Name: "Ácme", Address: "notify@example.com"}, PublicURL: app,
+		Connections: 8, Log: slog.New(slog.NewTextHandler(&r.log, nil)),
+	})
+	r.pool.now = func() time.Time { return time.Unix(1, r.clock.Load()) }
+	t.Cleanup(r.Close)
+	return r
+}
+
+func hello(userID string) delivery.Message {
+	return delivery.Message{UserID: userID, ID: 1, Frame: `{"message":"Hello"}`}
+}
+
+func (r *rig) expect(result delivery.Result, status int) delivery.Outcome {
+	r.t.Helper()
+	got, err := r.Send(r.t.Context(), hello("ana"))
+	if err != nil || len(got) != 1 || got[0].Result != result || got[0].Status != status {
+		r.t.Fatalf("%+v, %v; want the result %d with %d", got, err, result, status)
+	}
+	return got[0]
+}
+
+func TestConformance(t *testing.T) {
+	channeltest.Run(t, func(t *testing.T) channeltest.Rig {
+		server := mailtest.Start(t, mailtest.Plain)
+		var known sync.Map
+		var broken atomic.Bool
+		r := newRig(t, server.URL, func(ctx context.Context, userID string) (Contact, error) {
+			if _, ok := known.Load(userID); broken.Load() {
+				return Contact{}, errors.New("no storage")
+			} else if !ok {
+				return Contact{}, nil
+			}
+			return anyone(ctx, userID)
+		})
+		r.longestWait = time.Minute
+		return channeltest.Rig{Channel: r, KeepsReceivers: true, Break: func() { broken.Store(true) }, Add: func(userID string) channeltest.Receiver {
+			known.Store(userID, true)
+			return channeltest.Receiver{
+				Got: func() (got []channeltest.Received) {
+					for _, m := range server.List() {
+						if m.To[0].Address == userID+"@example.com" {
+							got = append(got, channeltest.Received{Key: m.MessageID, Body: server.Read(m).Text})
+						}
+					}
+					return got
+				},
+				Respond: func(result delivery.Result) {
+					if server.Heal(); result != delivery.Sent {
+						server.Fail("Recipient", map[delivery.Result]int{delivery.Retry: 451, delivery.Refused: 554, delivery.Gone: 550}[result], 100)
+					}
+				},
+			}
+		}}
+	})
+}
+
+func TestTLSAndLogin(t *testing.T) {
+	for _, security := range []mailtest.Security{mailtest.StartTLS, mailtest.ImplicitTLS} {
+		server := mailtest.Start(t, security)
+		open := func(serverURL string) *rig {
+			r := newRig(t, serverURL, anyone)
+			r.pool.server.Roots = server.Roots
+			return r
+		}
+		r := open(server.URL)
+		for range 3 {
+			r.expect(delivery.Sent, 250)
+		}
+		if encrypted, err := r.pool.server.Check(t.Context(), "notify@example.com"); !encrypted || err != nil || r.Stats().Connections != 1 {
+			t.Errorf("encrypted: %v, %v, %+v", encrypted, err, r.Stats())
+		}
+		newRig(t, server.URL, anyone).expect(delivery.Retry, 0) // an unknown certificate
+		open(strings.Replace(server.URL, mailtest.Login+"@", "", 1)).expect(delivery.Retry, 530)
+		wrong := open(strings.Replace(server.URL, "s3cret", "wr0ng", 1))
+		wrong.expect(delivery.Retry, 535)
+		if log := wrong.log.String(); !strings.Contains(log, "the login failed") || strings.Contains(log, "wr0ng") || len(server.List()) != 3 {
+			t.Errorf("%d messages; %s", len(server.List()), log)
+		}
+	}
+}
+
+func TestAFailedLoginPauses(t *testing.T) {
+	server := mailtest.Start(t, mailtest.StartTLS)
+	r := newRig(t, server.URL, anyone)
+	r.pool.server.Roots = server.Roots
+	server.Fail("Authentication", 535, 100)
+	for attempt, pause := range []time.Duration{5 * time.Second, 10 * time.Second} {
+		var all sync.WaitGroup
+		for range 20 {
+			all.Go(func() { _, _ = r.Send(t.Context(), hello("bo")) })
+		}
+		all.Wait()
+		if o, st := r.expect(delivery.Retry, 535), r.Stats(); o.RetryAfter != pause || st.FailedLogins != uint64(attempt+1) || !st.Paused {
+			t.Fatalf("%+v, %+v", o, st)
+		}
+		r.clock.Add(int64(pause))
+	}
+	server.Heal()
+	if r.expect(delivery.Sent, 250); r.Stats().Paused {
+		t.Error("it is still paused")
+	}
+}
+
+func TestAConnectionIsReplaced(t *testing.T) {
+	server := mailtest.Start(t, mailtest.Plain)
+	r := newRig(t, server.URL, anyone)
+	r.expect(delivery.Sent, 250)
+	server.Kill()
+	server.Restart()
+	r.expect(delivery.Sent, 250)
+	r.pool.closeIdle(idleTime)
+	r.expect(delivery.Sent, 250)
+	r.clock.Add(int64(idleTime))
+	r.pool.closeIdle(idleTime)
+	if r.expect(delivery.Sent, 250); r.Stats().Connections != 3 {
+		t.Errorf("%+v, want 3 connections", r.Stats())
+	}
+}
+
+func TestHeaders(t *testing.T) {
+	server := mailtest.Start(t, mailtest.Plain)
+	r := newRig(t, server.URL, anyone)
+	own, err := templateOf(map[string]string{"subject.txt": `{{with index .Items 0}}{{if .Message.n}}{{.Message.n.x}}{{end}}{{end}}own`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.SetTemplate(own) // it fails on this message
+	m := hello("ana")
+	m.Frame = `{"message":{"n":1,"title":"Hi\r\nBcc: bo@example.com =?utf-8?q?x?=","text":"a\r\n.\r\nQUIT"}}`
+	if _, err := r.Send(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	summary := server.Await(1)[0]
+	got := server.Read(summary)
+	if summary.Subject != "Hi Bcc: bo@example.com =\u2060?utf-8?q?x?=" || !strings.Contains(got.Text, "a\r\n.\r\nQUIT") || !strings.HasSuffix(summary.MessageID, "@example.com") {
+		t.Errorf("%+v\n%q", summary, got.Text)
+	}
+	for name, want := range map[string]string{
+		"Bcc": "", "Auto-Submitted": "auto-generated", "List-Unsubscribe-Post": "List-Unsubscribe=One-Click",
+		"List-Unsubscribe": "<https://app.example.com/email/unsubscribe?token=" + token("ana", "key") + ">",
+	} {
+		if got.Header.Get(name) != want {
+			t.Errorf("%s: %q, want %q", name, got.Header.Get(name), want)
+		}
+	}
+}
+
+// script runs a server for what mailpit cannot do. reply gets each command's verb, and "." for the end of a
+// message. It returns "" for the usual reply, or "close".
+func script(t *testing.T, reply func(verb string) string) (addr string) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all sync.WaitGroup
+	t.Cleanup(func() { _ = l.Close(); all.Wait() })
+	usual := map[string]string{"EHLO": "250-test\r\n250 AUTH PLAIN LOGIN CRAM-MD5", "DATA": "354 go on", "QUIT": "221 bye"}
+	serve := func(c *textproto.Conn) {
+		defer c.Close()
+		for text := "220 test"; text != "close" && c.PrintfLine("%s", text) == nil; {
+			verb, err := ".", error(nil)
+			if strings.HasPrefix(text, "354") {
+				_, err = c.ReadDotBytes()
+			} else {
+				verb, err = c.ReadLine()
+			}
+			if err != nil {
+				return
+			}
+			verb, _, _ = strings.Cut(verb, " ")
+			text = cmp.Or(reply(verb), usual[verb], "250 ok")
+		}
+	}
+	all.Go(func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			all.Go(func() { serve(textproto.NewConn(conn)) })
+		}
+	})
+	return l.Addr().String()
+}
+
+func TestReplies(t *testing.T) {
+	for _, c := range []struct {
+		verb, reply string
+		result      delivery.Result
+		status      int
+		pauses      bool
+	}{
+		{"MAIL", "451 later", delivery.Retry, 451, false}, {"MAIL", "553 not your domain", delivery.Retry, 553, true},
+		{"RCPT", "452 full", delivery.Retry, 452, false}, {"RCPT", "550 5.1.1 no ana@example.com", delivery.Refused, 550, false},
+		{"RCPT", "421 bye", delivery.Retry, 421, false}, {"RCPT", "530 log in", delivery.Retry, 530, true},
+		{"DATA", "451 later", delivery.Retry, 451, false}, {"DATA", "554 no", delivery.Refused, 554, false},
+		{".", "451 later", delivery.Retry, 451, false}, {".", "552 too big", delivery.Refused, 552, false}, {".", "close", delivery.Retry, 0, false},
+	} {
+		t.Run(c.verb+" "+c.reply, func(t *testing.T) {
+			var done atomic.Bool
+			r := newRig(t, "smtp://"+script(t, func(verb string) string {
+				if verb == c.verb && !done.Swap(true) {
+					return c.reply
+				}
+				return ""
+			}), anyone)
+			if r.expect(c.result, c.status); r.Stats().Paused != c.pauses || strings.Contains(r.log.String(), "ana@") {
+				t.Errorf("%+v; %s", r.Stats(), &r.log)
+			}
+			r.clock.Add(int64(time.Hour))
+			r.expect(delivery.Sent, 250)
+		})
+	}
+}
+
+func TestNoCredentialsWithoutTLS(t *testing.T) {
+	addr := script(t, func(verb string) string {
+		if verb != "EHLO" {
+			t.Errorf("the server got %s", verb)
+		}
+		return ""
+	})
+	newRig(t, "smtp://user:password@"+addr, anyone).expect(delivery.Retry, 0)
+}
+
+func TestSendEndsWithItsContext(t *testing.T) {
+	for _, silent := range []string{"EHLO", "."} {
+		ctx, cancel := context.WithCancel(t.Context())
+		returned := make(chan struct{})
+		r := newRig(t, "smtp://"+script(t, func(verb string) string {
+			if verb == silent {
+				cancel()
+				<-returned
+			}
+			return ""
+		}), anyone)
+		got, _ := r.Send(ctx, hello("ana"))
+		if close(returned); got[0].Result != delivery.Retry || r.Stats().Paused {
+			t.Errorf("%s: %+v, %+v", silent, got, r.Stats())
+		}
+	}
+}
+
+func TestTheRate(t *testing.T) {
+	r := newRig(t, "smtp://"+script(t, func(string) string { return "" }), anyone)
+	waits := []time.Duration{time.Hour, time.Millisecond, 0}
+	r.longestWait, r.o.Admit = time.Minute, func(context.Context) (wait time.Duration) { wait, waits = waits[0], waits[1:]; return wait }
+	if o := r.expect(delivery.Retry, 0); o.RetryAfter != time.Hour || r.Stats().Connections != 0 {
+		t.Errorf("%+v, %+v", o, r.Stats())
+	}
+	if r.expect(delivery.Sent, 250); len(waits) != 0 {
+		t.Error("it was sent before the rate admitted it")
+	}
+}
+
+func TestParseServer(t *testing.T) {
+	for text, want := range map[string]string{
+		"smtp://mail.test": "mail.test:587  ", "smtps://a%40b:p%2F@mail.test/": "mail.test:465 a@b p/", " smtp://a@b:p@[::1]:25\n": "[::1]:25 a@b p",
+		"mail.test:25": "", "smtp://u:hunter2/x@mail.test": "", "smtp://hunter2@mail.test": "", "smtp://mail.test:0": "", "smtp://mail.test?tls=off": "",
+	} {
+		s, err := ParseServer(text)
+		if got := fmt.Sprint(s, " ", s.user, " ", s.password); (err != nil) != (want == "") || err == nil && got != want || strings.Contains(fmt.Sprint(err), "hunter2") {
+			t.Errorf("%q: %q, %v", text, got, err)
+		}
+	}
+}
+
+func FuzzVerify(f *testing.F) {
+	f.Add(token("ana", "key"))
+	f.Add(token("ana", "other"))
+	f.Add("Ym8." + strings.Split(token("ana", "key"), ".")[1])
+	f.Fuzz(func(t *testing.T, given string) {
+		userID, _, err := Contacts(anyone).Verify(t.Context(), given)
+		if err == nil && given != token(userID, "key") || given == token("ana", "key") && userID != "ana" {
+			t.Errorf("%q, %v", userID, err)
+		}
+	})
+}
