@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/mail"
+	"net/textproto"
 	"net/url"
 	"strings"
 	"sync/atomic"
@@ -198,7 +199,9 @@ func (c *Channel) judge(conn *connection, userID string, err error) delivery.Out
 	}
 	switch {
 	case status == statusNeedsLogin || status >= 500 && step == gomail.ErrSMTPMailFrom: // the settings are at fault, not the message
-		conn.quit()
+		if conn.quit(); step != gomail.ErrSMTPMailFrom { // the error would name the recipient
+			err = &textproto.Error{Code: status, Msg: "the server requires a login"}
+		}
 		c.pool.fail(err)
 		return c.later(0, &c.pool.stats.Failed)
 	case status == 0 || status == statusClosing || step == gomail.ErrSMTPData: // go-mail does not reset after DATA
