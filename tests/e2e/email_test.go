@@ -116,7 +116,9 @@ func TestOperatingEmail(t *testing.T) {
 	await.True(t, "the reload", func() bool { return strings.Contains(g.Log(), "a setting is reloaded") })
 	explains := func(id int64, part string) {
 		t.Helper()
-		await.True(t, part, func() bool { return strings.Contains(g.Admin(fmt.Sprintf("/explain.json?user=ana&notification=%d", id)).Body, part) })
+		await.True(t, part, func() bool {
+			return strings.Contains(g.Admin(fmt.Sprintf("/explain.json?user=ana&notification=%d", id)).Body, part)
+		})
 	}
 	explains(publishByEmail(g, "ana"), "No e-mail address is stored")
 	g.Backend("PUT", "/users/ana/contact", anaContact)
