@@ -41,6 +41,8 @@ tags:
     description: The user's stored notifications, for browsers.
   - name: Preferences
     description: What a user wants to get, see [preferences](muting.md).
+  - name: E-mail
+    description: Addresses and unsubscribe links, see [e-mail](email.md).
   - name: Web Push
     description: Browsers that get notifications without an open page.
   - name: Log-in
@@ -307,6 +309,156 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/contact:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    put:
+      operationId: replaceContact
+      tags: [E-mail]
+      summary: Store a user's e-mail address
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/Contact' }
+            examples:
+              german:
+                value: { email: ana@example.com, locale: de }
+      responses:
+        '200':
+          description: The stored contact
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Contact' }
+              examples:
+                german:
+                  value: { email: ana@example.com, locale: de }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    get:
+      operationId: getContact
+      tags: [E-mail]
+      summary: Read a user's e-mail address
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      responses:
+        '200':
+          description: The contact
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Contact' }
+              examples:
+                german:
+                  value: { email: ana@example.com, locale: de }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    delete:
+      operationId: deleteContact
+      tags: [E-mail]
+      summary: Remove a user's e-mail address
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      responses:
+        '200':
+          description: There is no contact any more
+          content:
+            application/json:
+              schema: { type: object, required: [deleted], properties: { deleted: { const: true } } }
+              examples:
+                deleted:
+                  value: { deleted: true }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /email/unsubscribe:
+    parameters:
+      - { name: token, in: query, description: From the link in an e-mail, schema: { type: string } }
+    get:
+      operationId: showUnsubscribe
+      tags: [E-mail]
+      summary: Show the unsubscribe page, without changing anything
+      security: []
+      responses:
+        '200':
+          description: A page with a button
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
+        '400':
+          description: The token is not valid
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
+              examples:
+                missing:
+                  value: <h1>This link is not valid</h1>
+        '503':
+          description: Redis is unavailable
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
+        default: { $ref: '#/components/responses/OtherError' }
+    post:
+      operationId: unsubscribe
+      tags: [E-mail]
+      summary: Turn a user's e-mail off (RFC 8058)
+      security: []
+      responses:
+        '200':
+          description: E-mail is off for all kinds
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
+        '400':
+          description: The token is not valid
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
+              examples:
+                missing:
+                  value: <h1>This link is not valid</h1>
+        '503':
+          description: Redis is unavailable
+          headers:
+            Content-Security-Policy: { schema: { type: string } }
+            Referrer-Policy: { schema: { type: string } }
+          content:
+            text/html:
+              schema: { type: string }
         default: { $ref: '#/components/responses/OtherError' }
 
   /users/{user}/preferences:
@@ -615,6 +767,10 @@ paths:
                       until they are sent.
                     type: array
                     items: { $ref: '#/components/schemas/PushReceipt' }
+                  channels:
+                    type: object
+                    properties:
+                      email: { type: array, items: { $ref: '#/components/schemas/EmailReceipt' } }
                   webhook:
                     description: |
                       What became of the `notification.unacked` of its fallback. `null` until that
@@ -3157,6 +3313,22 @@ components:
               label: { type: [string, object], description: A string or one for each language }
               locked: { type: boolean }
               default: { $ref: '#/components/schemas/Switches' }
+    Contact:
+      type: object
+      required: [email]
+      additionalProperties: false
+      properties:
+        email: { type: string, maxLength: 254 }
+        locale: { type: [string, 'null'], maxLength: 35, description: A language tag }
+    EmailReceipt:
+      type: object
+      required: [outcome, at]
+      properties:
+        subscription: { const: '*', description: Preferences have decided }
+        host: { type: string, description: Of the mail server }
+        outcome: { enum: [sent, waiting, refused, expired, given_up, muted, turned_off, quiet] }
+        status: { type: integer, description: The last SMTP reply code }
+        at: { $ref: '#/components/schemas/OutcomeTime' }
     PushReceipt:
       description: Subscription and host are `*` if preferences have decided for all browsers.
       type: object

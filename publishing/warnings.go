@@ -2,6 +2,7 @@ package publishing
 
 import (
 	"log/slog"
+	"strings"
 	"time"
 
 	"herald/internal/redisx"
@@ -11,8 +12,9 @@ import (
 // warnEvery is the interval between log lines about the same mistake in the configuration.
 const warnEvery = time.Hour
 
-// missingWebhook is why fallbacks cannot go via webhook.
-type missingWebhook struct {
+// missingChannel is why fallbacks cannot go via a channel.
+type missingChannel struct {
+	name    string
 	warning string
 	log     *slog.Logger
 	lines   redisx.Throttle
@@ -22,23 +24,29 @@ type missingWebhook struct {
 // fallback names that way then gets a Receipt.Warning, which is logged once an hour. Call it before
 // the first publish.
 func (p *Publisher) WithoutWebhooks(why string, log *slog.Logger) {
-	p.noWebhook = &missingWebhook{warning: "a fallback via webhook is not sent, because " + why, log: log}
-	p.noWebhook.lines.Every = warnEvery
+	p.WithoutChannel(notify.ViaWebhook, why, log)
+}
+
+// WithoutChannel is WithoutWebhooks for any channel.
+func (p *Publisher) WithoutChannel(name, why string, log *slog.Logger) {
+	m := &missingChannel{name: name, warning: "a fallback via " + name + " is not sent, because " + why, log: log}
+	m.lines.Every = warnEvery
+	p.missing = append(p.missing, m)
 }
 
 // render adds the warnings to the receipts of a request, and encodes the response.
 func (p *Publisher) render(r *Request, receipts []Receipt) ([]byte, error) {
-	if m := p.noWebhook; m != nil {
+	for _, m := range p.missing {
 		for i := range receipts {
 			d := &r.drafts[i]
 			f := d.Fallback
 			if f == nil { // a scheduled notification gets its rule when it is due
 				f = notify.FallbackOf(p.Fallbacks, d.Kind)
 			}
-			if d.Ephemeral || !f.Names(notify.ViaWebhook) {
+			if d.Ephemeral || !f.Names(m.name) {
 				continue
 			}
-			if receipts[i].Warning = m.warning; m.lines.Allow() {
+			if receipts[i].Warning = strings.TrimPrefix(receipts[i].Warning+"; "+m.warning, "; "); m.lines.Allow() {
 				m.log.Warn(m.warning, "client", r.Idempotency.Client)
 			}
 		}

@@ -14,9 +14,16 @@ import (
 // adapt returns the handler of a module's route for Fiber.
 func (s *Server) adapt(r module.Route) fiber.Handler {
 	return func(c *fiber.Ctx) error {
-		switch body, err := r.Handle(fiberRequest{s, c}); {
+		body, err := r.Handle(fiberRequest{s, c})
+		switch page, isPage := body.(module.Page); {
 		case err != nil:
 			return err
+		case isPage:
+			c.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'")
+			c.Set("Referrer-Policy", "no-referrer")
+			c.Set("Content-Type", "text/html; charset=utf-8")
+			c.Set("Cache-Control", "no-store")
+			return c.Status(page.Status).SendString(page.HTML)
 		case body == nil:
 			return c.SendStatus(fiber.StatusNoContent)
 		default:

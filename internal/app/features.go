@@ -31,6 +31,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(tickets),
 		new(pushSettings),
 		FeatureFunc(logins),
+		new(emailSettings),
 		FeatureFunc(topicMembers),
 		FeatureFunc(publisher),
 		FeatureFunc(scheduler),

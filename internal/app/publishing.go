@@ -3,6 +3,7 @@ package app
 import (
 	"time"
 
+	"herald/internal/delivery/email"
 	"herald/internal/features"
 	"herald/internal/module"
 	"herald/patterns/idempotent"
@@ -25,6 +26,9 @@ func publisher(g *Gateway) module.Module {
 		p.Recipients = g.directory
 	}
 	g.warnOfMissingWebhooks(p)
+	if !g.sendsEmail() {
+		g.warnOfMissing(p, email.Via.Name, "HERALD_SMTP_URL is not set")
+	}
 	g.publisher = p
 	return features.Publishing(p)
 }

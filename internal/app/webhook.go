@@ -88,9 +88,14 @@ func (g *Gateway) warnOfMissingWebhooks(p *publishing.Publisher) {
 	if g.webhooks != nil {
 		why = "HERALD_WEBHOOK_EVENTS does not include " + webhook.Unacked
 	}
-	p.WithoutWebhooks(why, g.log)
-	if slices.ContainsFunc(g.cfg.fallback, func(r notify.FallbackRule) bool { return r.Names(notify.ViaWebhook) }) {
-		g.log.Warn("HERALD_FALLBACK names webhook, but " + why)
+	g.warnOfMissing(p, notify.ViaWebhook, why)
+}
+
+// warnOfMissing makes publishes say so if their fallbacks name a channel that is not configured.
+func (g *Gateway) warnOfMissing(p *publishing.Publisher, channel, why string) {
+	p.WithoutChannel(channel, why, g.log)
+	if slices.ContainsFunc(g.cfg.fallback, func(r notify.FallbackRule) bool { return r.Names(channel) }) {
+		g.log.Warn("HERALD_FALLBACK names " + channel + ", but " + why)
 	}
 }
 

@@ -216,6 +216,9 @@ func (e example) run(c *cast, scheme string) {
 		body := documented().Root.Child("paths", "/push/subscriptions", "post", "requestBody", "content", "application/json", "examples", "subscription", "value")
 		c.g.Do("POST", "/push/subscriptions", encode(c.t, body.Value), c.session.Cookie(), c.g.Origin())
 	}
+	if e.path == "/users/{user}/contact" {
+		c.g.Backend("PUT", "/users/"+c.user+"/contact", anaContact)
+	}
 	for _, p := range e.parameters {
 		value := p.Child("examples", e.name, "value").Value
 		name := p.Child("name").Text()

@@ -23,6 +23,8 @@ type Rig struct {
 	Add func(userID string) Receiver
 	// Several is true if a user can have more than one receiver.
 	Several bool
+	// KeepsReceivers is true if only the backend removes receivers. One that is gone then counts as refusing.
+	KeepsReceivers bool
 	// Break makes the channel's storage fail from now on; nil if it has none.
 	Break func()
 }
@@ -191,7 +193,9 @@ func busyReceiver(t *testing.T, r Rig) {
 // A receiver that has refused one message gets the next one. One that is gone does not.
 func failingReceiver(t *testing.T, r Rig, result delivery.Result) {
 	to := r.Add("alice")
-	to.Respond(result)
+	if to.Respond(result); r.KeepsReceivers {
+		result = delivery.Refused
+	}
 	if r.Channel.Spec().Queued { // it learns of the failure only later
 		send(t, r, message("alice", 1), delivery.Sent)
 		return
