@@ -222,6 +222,9 @@ func (e example) run(c *cast, scheme string) {
 			c.g.Do("POST", e.path, c.names.Replace(`{"id":1764000000018,"action":"accept"}`), bearer(c.user))
 		}
 	}
+	if e.path == "/users/{user}/contact" {
+		c.g.Backend("PUT", "/users/"+c.user+"/contact", anaContact)
+	}
 	for _, p := range e.parameters {
 		value := p.Child("examples", e.name, "value").Value
 		name := p.Child("name").Text()
