@@ -1,7 +1,8 @@
-// The demo page: two users beside each other, with buttons that disturb what is between them and
-// the gateway. Everything from the network reaches the page as textContent, never as markup.
+// The demo page: a sample app with the bell, buttons that act as its backend, a second user, and buttons
+// that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
+import {curl, format, notificationPath, scenes} from './scenes.js';
 
 const FLOOD = 500; // notifications to each user
 const BATCH = 100; // in one request
@@ -21,10 +22,10 @@ function el(tag, attributes = {}, ...children) {
 }
 
 // Errors are application/problem+json (RFC 9457): `detail` is meant for people.
-async function call(method, path, body, headers = {}) {
+async function call(method, path, body, headers = {}, send = fetch) {
   let res;
   try {
-    res = await fetch(path, {method, headers: {'Content-Type': 'application/json', ...headers}, body: body && JSON.stringify(body), cache: 'no-store'});
+    res = await send(path, {method, headers: {'Content-Type': 'application/json', ...headers}, body: body && format(body), cache: 'no-store'});
   } catch {
     throw new Error('The gateway can’t be reached.');
   }
@@ -88,12 +89,13 @@ class User {
   got = []; // numbers of the flood that have arrived
   flooded = () => {};
 
-  constructor() {
-    this.node = $('user').content.firstElementChild.cloneNode(true);
+  // Without a node, the user gets a card whose inbox is always open.
+  constructor(node) {
+    this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
+    this.look = node ? {} : {inline: '', push: 'off'};
     this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
-    $('controls').before(this.node);
   }
 
   $(selector) { return this.node.querySelector(selector); }
@@ -119,7 +121,7 @@ class User {
     this.id = id;
     this.herald?.close();
     const herald = this.herald = new Herald(url, {...options, WebSocket: this.socketClass()});
-    const inbox = el('herald-inbox', {inline: '', push: 'off'});
+    const inbox = el('herald-inbox', this.look);
     inbox.herald = herald;
     this.$('.inbox').replaceChildren(inbox);
     herald.on('state', (change) => { if (herald === this.herald) this.show(change); });
@@ -219,6 +221,93 @@ class User {
 
 const users = [];
 
+// --- The app's backend ---
+
+// Adds an entry to the list of requests, with a button that copies its text.
+function showCode(title, text) {
+  const code = el('pre', {}, text);
+  const copy = el('button', {type: 'button', class: 'quiet'}, 'Copy');
+  copy.addEventListener('click', async () => {
+    getSelection().selectAllChildren(code); // pages without HTTPS have no clipboard, except on localhost
+    copy.textContent = await navigator.clipboard?.writeText(text).then(() => 'Copied', () => '') || 'Selected';
+  });
+  return el('li', {}, el('div', {}, el('b', {}, title), copy), code);
+}
+
+// Sends a request of the HTTP API below a demo user's path, where a cookie stands in for the API key.
+// A backend is not affected by a browser's network, so the request also works while that is cut.
+async function request(list, method, path, body, title = `${method} /${path.split('/')[0]}${path.includes('/') ? '/…' : ''}`) {
+  const response = el('p');
+  const entry = showCode(title, curl(method, path, body));
+  entry.append(response);
+  list(entry);
+  const sender = users.find(({herald}) => herald && herald.state !== 'closed');
+  try {
+    if (!sender) throw new Error('Log in first.');
+    const answer = await call(method, sender.path + path, body, {}, realFetch);
+    response.textContent = `200 ${JSON.stringify(answer)}`;
+    return answer;
+  } catch (err) {
+    response.className = 'failed';
+    response.textContent = `${err.status ?? ''} ${err.message}`;
+    throw err;
+  }
+}
+
+let current; // identifies what the list of requests shows
+
+// Empties the list of requests. Returns a function that adds to it until it is emptied again.
+function present(name, about) {
+  const mine = current = {};
+  for (const id of Object.keys(scenes)) $(id).ariaCurrent = String(id === name);
+  $('about').textContent = about;
+  $('about').classList.remove('failed');
+  $('requests').replaceChildren();
+  return (entry) => { if (current === mine) $('requests').append(entry); };
+}
+
+function fail(err) {
+  $('about').textContent = err.message;
+  $('about').classList.add('failed');
+}
+
+function play(name) {
+  const list = present(name, scenes[name].about);
+  return scenes[name].play({userId: users[0].id, request: (...args) => request(list, ...args), preview}).catch(fail);
+}
+
+async function preview() {
+  const [user] = users;
+  if (!user.herald || user.herald.state === 'closed') throw new Error('Log in first.');
+  $('mail-body').replaceChildren(el('iframe', {title: 'The e-mail', src: `${user.path}digest`}));
+  $('mail').showModal();
+}
+
+// Shows both sides of a click on a notification's button: the page's event, and the backend's receipt.
+async function showAction({type, detail}) {
+  const {notification: {id}, action} = detail;
+  const list = present('invitation', 'The page gets an event. The backend reads the receipt, or gets the webhook notification.action.');
+  list(el('li', {}, el('div', {}, el('b', {}, 'The page learns')), el('pre', {}, `${type} ${format({id, action})}`)));
+  await request(list, 'GET', notificationPath(users[0].id, id), undefined, 'The backend learns').catch(fail);
+}
+
+function offerScenes(userId) {
+  $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
+  const bell = () => $('app').querySelector('herald-inbox');
+  for (const name of Object.keys(scenes)) {
+    // A click outside the panel closes it. Whoever had it open wants to see the notification arrive.
+    let wasOpen = false;
+    $(name).addEventListener('pointerdown', () => { wasOpen = bell()?.open; });
+    $(name).addEventListener('click', () => {
+      if (wasOpen) bell().show();
+      wasOpen = false;
+      busy($(name), () => play(name));
+    });
+  }
+  $('app').addEventListener('notificationaction', showAction);
+  $('mail-close').addEventListener('click', () => $('mail').close());
+}
+
 // --- Disturbances ---
 
 function cut() {
@@ -283,14 +372,12 @@ async function flood() {
 // --- The start ---
 
 async function start() {
-  $('stage').hidden = false;
+  $('showcase').hidden = $('stage').hidden = false;
   const [, first = 'alice'] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
   const names = [decodeURIComponent(first)];
   names.push(names[0] === 'bob' ? 'alice' : 'bob');
-  users.push(new User(), new User());
-  const body = JSON.stringify({userId: names[0], message: {text: 'Hello'}}).replaceAll("'", "'\\''");
-  $('curl').textContent = `curl ${location.origin}/notify \\\n  -H "Authorization: Bearer $KEY" \\\n` +
-    `  -H "Content-Type: application/json" \\\n  -d '${body}'`;
+  users.push(new User($('app')), new User());
+  offerScenes(names[0]);
   for (const [id, work] of Object.entries({cut, restart, tabs: openTabs, flood})) {
     $(id).addEventListener('click', () => busy($(id), work));
   }

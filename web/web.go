@@ -17,7 +17,7 @@ import (
 	"strings"
 )
 
-//go:embed index.html demo.css demo.js tab.js favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
+//go:embed index.html demo.css demo.js scenes.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed user.html user.css user.js
 //go:embed vendor/uplot/uPlot.iife.min.js vendor/uplot/uPlot.min.css vendor/uplot/LICENSE
@@ -25,7 +25,7 @@ var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load(append(clientFiles(), "demo.css", "demo.js", "tab.js", "favicon.svg")...)
+var assets = load(append(clientFiles(), "demo.css", "demo.js", "scenes.js", "tab.js", "avatar.svg", "favicon.svg")...)
 
 // clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
 func clientFiles() []string {
@@ -61,7 +61,7 @@ type asset struct {
 // run nothing inline.
 const CSP = "default-src 'self'; base-uri 'none'; frame-ancestors 'none'; form-action 'self'"
 
-// Page is the demo page, text/html in UTF-8: with demo two users beside each other, without
+// Page is the demo page, text/html in UTF-8: with demo a sample app with the bell, without
 // it a form that connects with a JWT. The bytes are shared: the caller must not
 // change them.
 func Page(demo bool) []byte {
