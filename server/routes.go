@@ -71,8 +71,14 @@ func (s *Server) demo(others []route) []route {
 		on("POST "+demoPrefix+"/notify", module.Anyone, s.user, s.notifyOne),
 		on("POST "+demoPrefix+"/notify/batch", module.Anyone, s.user, s.notifyBatch),
 		on("DELETE "+demoPrefix+"/sessions", module.Anyone, s.manage(s.demoLogOutEverywhere)),
+		on("GET "+demoPrefix+"/digest", module.Anyone, s.forUser(s.demoDigest)),
+		on("GET "+demoNotification, module.Anyone, s.user, s.showNotification),
+		on("PATCH "+demoNotification, module.Anyone, s.user, s.updateNotification),
 	}
 	for _, r := range others {
+		if r.Pattern == "GET /preferences" {
+			r.handlers = append([]fiber.Handler{demoCatalogue}, r.handlers...)
+		}
 		if r.forBrowsers() {
 			r.Pattern = r.method() + " " + demoPrefix + r.path()
 			list = append(list, r)

@@ -169,6 +169,8 @@ class User {
     Object.assign(this.$('.send input'), {placeholder: text, ariaLabel: text});
   }
 
+  get loggedIn() { return Boolean(this.herald) && this.herald.state !== 'closed'; }
+
   get other() { return users.find((user) => user !== this); }
 
   show({state, reason = ''}) {
@@ -241,7 +243,7 @@ async function request(list, method, path, body, title = `${method} /${path.spli
   const entry = showCode(title, curl(method, path, body));
   entry.append(response);
   list(entry);
-  const sender = users.find(({herald}) => herald && herald.state !== 'closed');
+  const sender = users.find((user) => user.loggedIn);
   try {
     if (!sender) throw new Error('Log in first.');
     const answer = await call(method, sender.path + path, body, {}, realFetch);
@@ -278,8 +280,17 @@ function play(name) {
 
 async function preview() {
   const [user] = users;
-  if (!user.herald || user.herald.state === 'closed') throw new Error('Log in first.');
-  $('mail-body').replaceChildren(el('iframe', {title: 'The e-mail', src: `${user.path}digest`}));
+  if (!user.loggedIn) throw new Error('Log in first.');
+  const frame = el('iframe', {title: 'The e-mail', src: `${user.path}digest`});
+  frame.addEventListener('load', () => {
+    // The app cannot be framed, so its links open here.
+    for (const link of frame.contentDocument?.links ?? []) {
+      link.target = '_top';
+      link.addEventListener('click', () => $('mail').close());
+    }
+    frame.contentDocument?.addEventListener('keydown', ({key}) => { if (key === 'Escape') $('mail').close(); });
+  });
+  $('mail-body').replaceChildren(frame);
   $('mail').showModal();
 }
 

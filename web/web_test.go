@@ -28,6 +28,8 @@ func TestAsset(t *testing.T) {
 		{"inbox.js.map", "application/json"},
 		{"tab.js", "text/javascript; charset=utf-8"},
 		{"demo.js", "text/javascript; charset=utf-8"},
+		{"scenes.js", "text/javascript; charset=utf-8"},
+		{"avatar.svg", "image/svg+xml"},
 		{"demo.css", "text/css; charset=utf-8"},
 		{"favicon.svg", "image/svg+xml"},
 	} {
@@ -87,7 +89,8 @@ func TestPageSaysWhetherThereIsADemo(t *testing.T) {
 
 // The hooks that tests in a browser hold on to.
 func TestPageKeepsItsHooks(t *testing.T) {
-	for _, id := range strings.Fields(`connect-token connect-submit connect-error cut restart tabs flood result wire`) {
+	for _, id := range strings.Fields(`connect-token connect-submit connect-error cut restart tabs flood result wire
+		mention comments invitation export announcement digest about requests mail mail-close`) {
 		if n := bytes.Count(Page(true), []byte(`id="`+id+`"`)); n != 1 {
 			t.Errorf("#%s occurs %d times", id, n)
 		}

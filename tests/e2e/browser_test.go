@@ -168,8 +168,15 @@ func (p *tab) send(from, text string) {
 	p.await("that it is sent", user(from)+`.querySelector(".send").text.value === ""`)
 }
 
+// openBell opens the user's panel, if it has a bell.
+func (p *tab) openBell(id string) {
+	p.t.Helper()
+	p.await("the inbox of "+id, user(id)+`.querySelector("herald-inbox").show() === undefined`)
+}
+
 func (p *tab) awaitItem(id, text string) {
 	p.t.Helper()
+	p.openBell(id)
 	p.await("notification "+text, items(id, text)+`.length === 1`)
 }
 

@@ -41,6 +41,12 @@ func TestPicturesOfThePages(t *testing.T) {
 			demo.awaitItem("alice", "Gladly")
 			g.PublishBody(`{"userId":"alice","type":"order","message":{"text":"Your parcel is on its way"}}`)
 			demo.awaitItem("alice", "Your parcel is on its way")
+			demo.run(user("alice") + `.querySelector("herald-inbox").herald.readAll()`)
+			demo.play("export", 4)
+			demo.play("comments", 5)
+			demo.play("mention", 1)
+			demo.play("invitation", 1)
+			demo.awaitItem("alice", "Design review")
 			dashboard.await("the first rates", `document.querySelector("#messages .now b").textContent !== "–"`)
 			dashboard.await("figures for people", legible)
 			dashboard.await("nothing about the embedded Redis", `[...document.querySelectorAll(".of-redis")].every((e) => e.getClientRects().length === 0)`)
@@ -50,7 +56,7 @@ func TestPicturesOfThePages(t *testing.T) {
 				page          *tab
 				width, height int64
 			}{
-				"demo-desktop": {demo, 1120, 620}, "demo-phone": {demo, 320, 620},
+				"demo-desktop": {demo, 1200, 720}, "demo-phone": {demo, 320, 620},
 				"user-desktop": {person, 1120, 620}, "user-phone": {person, 320, 620},
 				"dashboard-desktop": {dashboard, 960, 460}, "dashboard-phone": {dashboard, 390, 460},
 			} {

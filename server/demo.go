@@ -1,0 +1,70 @@
+package server
+
+import (
+	"encoding/json"
+
+	"github.com/gofiber/fiber/v2"
+
+	"herald/broker"
+	"herald/internal/delivery"
+	"herald/internal/delivery/email"
+	"herald/notify"
+)
+
+// demoNotification is the backend's path of a notification, below that of the demo user who calls it.
+const demoNotification = "/demo/as/:caller/users/:user/notifications/:id"
+
+// demoKinds is the catalogue of what the demo page publishes. It has no defaults and no locks, because
+// publishes do not consult it.
+const demoKinds = `[{"kind":"mention","label":"Mentions"},{"kind":"comment","label":"Comments"},` +
+	`{"kind":"task","label":"Assigned tasks"},{"kind":"invitation","label":"Invitations"},` +
+	`{"kind":"export","label":"Exports"},{"kind":"announcement","label":"Announcements"}]`
+
+// demoCatalogue adds demoKinds to a response that has no catalogue. Only the demo's own path gets them, so
+// an app that is developed against the same gateway does not show the demo's kinds.
+func demoCatalogue(c *fiber.Ctx) error {
+	if err := c.Next(); err != nil {
+		return err
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(c.Response().Body(), &fields); err != nil || fields["kinds"] != nil {
+		return err
+	}
+	fields["kinds"] = json.RawMessage(demoKinds)
+	return answerJSON(c, fiber.StatusOK, fields)
+}
+
+// digestCSP lets the demo page frame an e-mail, whose styles must be inline. No script runs in it.
+const digestCSP = "default-src 'none'; img-src 'self'; style-src 'unsafe-inline'; base-uri 'none'; " +
+	"frame-ancestors 'self'; form-action 'none'"
+
+// demoDigest shows the user's unread notifications as the default template's e-mail. It sends nothing.
+func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
+	if err := s.openInbox(c, r); err != nil {
+		return err
+	}
+	unread, archived := true, false
+	q := broker.Query{From: notify.MaxID, NewestFirst: true, Limit: delivery.MaxDigest}
+	q.Unread, q.Archived = &unread, &archived
+	page, err := s.Broker.List(s.ctx, r.userID, q)
+	s.chargeRead(r.userID, page.Entries, page.Bytes)
+	if err != nil {
+		return err
+	}
+	c.Set("Content-Security-Policy", digestCSP)
+	c.Set("Referrer-Policy", "no-referrer")
+	c.Set("Cache-Control", "no-store")
+	if len(page.Items) == 0 {
+		return c.SendString("Nothing is unread, so no e-mail would be sent.")
+	}
+	letter := email.Letter{Sender: "Example Team", Count: int(page.State.Unread)}
+	for _, item := range page.Items {
+		letter.Frames = append(letter.Frames, item.JSON)
+	}
+	mail, err := email.Render(letter)
+	if err != nil {
+		return err
+	}
+	c.Set("Content-Type", "text/html; charset=utf-8")
+	return c.SendString(mail.HTML)
+}

@@ -1,0 +1,133 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// play clicks a button of the sample app's backend, and waits until its requests have succeeded.
+func (p *tab) play(scene string, requests int) {
+	p.t.Helper()
+	p.do(click(scene))
+	p.await("the requests of "+scene, fmt.Sprintf(`document.getElementById(%q).matches("[aria-current=true]:not([aria-busy])") &&
+		[...document.querySelectorAll("#requests p")].filter((e) => e.textContent.startsWith("200 ")).length === %d`, scene, requests))
+}
+
+// awaitDigest waits until the preview of the e-mail has that text.
+func (p *tab) awaitDigest(text string) {
+	p.t.Helper()
+	p.await("the e-mail with "+text, fmt.Sprintf(`document.querySelector("#mail[open] iframe").contentDocument.body.innerText.includes(%q)`, text))
+}
+
+// runShown runs the first request that the page shows in a shell, as a reader would.
+func (p *tab) runShown() {
+	p.t.Helper()
+	redistest.Require(p.t, "curl")
+	command, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`document.querySelector("#requests pre").textContent`))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	shell := exec.Command("sh", "-c", command)
+	shell.Env = append(os.Environ(), "KEY="+gatewaytest.Key)
+	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"ok":true`) {
+		p.t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}
+
+// TestScenesOfTheDemo presses each button of the sample app's backend.
+func TestScenesOfTheDemo(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
+	const id = "o'n $HOME/李" // it must survive a path, JSON and a shell
+	p := startBrowser(t, g).openDemo(id)
+	p.run(`window.blocked = []; addEventListener("securitypolicyviolation", (e) => blocked.push(e.blockedURI))`)
+	p.runShown()
+	p.awaitItem(id, "Hello")
+
+	p.play("mention", 1)
+	p.await("the panel, which was open before the click", user(id)+`.querySelector("herald-inbox").open`)
+	p.awaitItem(id, "Bob mentioned you")
+	p.runShown()
+	p.await("the same from the shell", items(id, "Bob mentioned you")+`.length === 2`)
+
+	p.play("comments", 5)
+	p.awaitItem(id, "Frank, Erin")
+	p.awaitUnread(id, 4)
+
+	p.play("export", 4)
+	p.awaitItem(id, "Your export is ready")
+	p.awaitUnread(id, 5)
+
+	p.play("invitation", 1)
+	p.awaitItem(id, "Design review")
+	p.run(`[...` + items(id, "Design review") + `[0].querySelectorAll("button")].find((e) => e.textContent === "Accept").click()`)
+	p.await("what the page learns", `/"action": ?"accept"/.test(document.querySelector("#requests pre").textContent)`)
+	p.await("what the backend learns", `/"action":"accept"/.test(document.querySelector("#requests p").textContent)`)
+
+	p.play("digest", 1)
+	p.awaitDigest("Dave assigned you")
+	p.awaitDigest("6 unread") // without the invitation
+	p.do(click("mail-close"))
+
+	// An announcement expires soon, so its frames are the evidence.
+	for range 2 {
+		p.play("announcement", 1)
+	}
+	p.await("the announcement for the other user", `/bob notification/.test(`+textOf("wire")+`)`)
+	p.await("nothing that the policy blocks", `blocked.length === 0`)
+
+	g.Kill()
+	p.do(click("mention"))
+	p.await("why it failed", textOf("about")+`.includes("can’t be reached")`)
+}
+
+// TestRoutesOfTheDemo: they need the demo's login, and its catalogue is neither the gateway's nor in the
+// way of the operator's.
+func TestRoutesOfTheDemo(t *testing.T) {
+	t.Parallel()
+	const key = "HERALD_API_KEYS=demo:" + gatewaytest.Key
+	start := func(settings ...string) (*gatewaytest.Gateway, string) {
+		g := gatewaytest.Start(t, append(settings, key)...)
+		cookie, _, _ := strings.Cut(g.Do("POST", "/demo/login", `{"userId":"alice"}`, g.Origin()).Header.Get("Set-Cookie"), ";")
+		return g, "Cookie: " + cookie
+	}
+	g, cookie := start()
+	check := func(path, text string, want bool) {
+		t.Helper()
+		if a := g.Do("GET", path, "", cookie); a.Status != 200 || strings.Contains(string(a.Body), text) != want {
+			t.Errorf("%s: %d %s; want %q: %v", path, a.Status, a.Body, text, want)
+		}
+	}
+	check("/demo/as/alice/preferences", `"label":"Mentions"`, true)
+	check("/preferences", "kinds", false)
+	check("/demo/as/alice/digest", "Nothing is unread", true)
+	g.Publish("alice", `{"text":"<script>"}`)
+	check("/demo/as/alice/digest", "&lt;script&gt;", true)
+	if policy := g.Do("GET", "/demo/as/alice/digest", "", cookie).Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none';") {
+		t.Errorf("the e-mail's policy is %q", policy)
+	}
+
+	off := gatewaytest.Start(t, key, "HERALD_DEMO=off")
+	for _, route := range []string{"GET digest", "GET users/alice/notifications/1", "PATCH users/alice/notifications/1"} {
+		method, path, _ := strings.Cut(route, " ")
+		checkProblem(t, g.Do(method, "/demo/as/alice/"+path, "", g.Origin()), 401)
+		checkProblem(t, off.Do(method, "/demo/as/alice/"+path, "", off.Origin()), 404)
+	}
+
+	kinds := filepath.Join(t.TempDir(), "kinds.json")
+	if err := os.WriteFile(kinds, []byte(`[{"kind":"tips","label":"Tips"}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	g, cookie = start("HERALD_KINDS_FILE=" + kinds)
+	check("/demo/as/alice/preferences", `"kinds":[{"kind":"tips","label":"Tips"}]`, true)
+}
