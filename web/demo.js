@@ -274,9 +274,12 @@ function fail(err) {
 }
 
 function play(name) {
+  $('mail').close();
   const list = present(name, scenes[name].about);
   return scenes[name].play({userId: users[0].id, request: (...args) => request(list, ...args), preview}).catch(fail);
 }
+
+function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
 
 async function preview() {
   const [user] = users;
@@ -288,10 +291,10 @@ async function preview() {
       link.target = '_top';
       link.addEventListener('click', () => $('mail').close());
     }
-    frame.contentDocument?.addEventListener('keydown', ({key}) => { if (key === 'Escape') $('mail').close(); });
+    frame.contentDocument?.addEventListener('keydown', closeOnEscape);
   });
   $('mail-body').replaceChildren(frame);
-  $('mail').showModal();
+  $('mail').show();
 }
 
 // Shows both sides of a click on a notification's button: the page's event, and the backend's receipt.
@@ -310,13 +313,14 @@ function offerScenes(userId) {
     let wasOpen = false;
     $(name).addEventListener('pointerdown', () => { wasOpen = bell()?.open; });
     $(name).addEventListener('click', () => {
-      if (wasOpen) bell().show();
+      if (wasOpen && name !== 'digest') bell().show(); // the e-mail replaces the app
       wasOpen = false;
       busy($(name), () => play(name));
     });
   }
   $('app').addEventListener('notificationaction', showAction);
   $('mail-close').addEventListener('click', () => $('mail').close());
+  $('mail').addEventListener('keydown', closeOnEscape);
 }
 
 // --- Disturbances ---
