@@ -10,6 +10,7 @@ const TRIES = 10;
 const LINES = 60; // kept of the wire's log
 const FRAMES = 3;
 const BREAK = 1_000; // ms
+const TABS = ['all', 'unread', {label: 'Mentions', kinds: ['mention']}, 'archived']; // of the app's bell
 
 const $ = (id) => document.getElementById(id);
 const demo = document.body.dataset.demo === 'on';
@@ -92,7 +93,7 @@ class User {
   // Without a node, the user gets a card whose inbox is always open.
   constructor(node) {
     this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
-    this.look = node ? {} : {inline: '', push: 'off'};
+    this.look = node ? {tabs: JSON.stringify(TABS)} : {inline: '', push: 'off'};
     this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
