@@ -93,7 +93,7 @@ class User {
   // Without a node, the user gets a card whose inbox is always open.
   constructor(node) {
     this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
-    this.look = node ? {tabs: JSON.stringify(TABS)} : {inline: '', push: 'off'};
+    this.look = {push: 'off', ...node ? {tabs: JSON.stringify(TABS)} : {inline: ''}};
     this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
@@ -248,11 +248,11 @@ async function request(list, method, path, body, title = `${method} /${path.spli
   try {
     if (!sender) throw new Error('Log in first.');
     const answer = await call(method, sender.path + path, body, {}, realFetch);
-    response.textContent = `200 ${JSON.stringify(answer)}`;
+    response.textContent = `200 ${format(answer.action ? {action: answer.action, ...answer} : answer)}`; // a receipt is long
     return answer;
   } catch (err) {
     response.className = 'failed';
-    response.textContent = `${err.status ?? ''} ${err.message}`;
+    response.textContent = `${err.status ?? ''} ${err.message}`.trim();
     throw err;
   }
 }
@@ -302,7 +302,7 @@ async function preview() {
 async function showAction({type, detail}) {
   const {notification: {id}, action} = detail;
   const list = present('invitation', 'The page gets an event. The backend reads the receipt, or gets the webhook notification.action.');
-  list(el('li', {}, el('div', {}, el('b', {}, 'The page learns')), el('pre', {}, `${type} ${format({id, action})}`)));
+  list(el('li', {}, el('div', {}, el('b', {}, 'The page learns')), el('pre', {}, `${type}\n{notification: {id: ${id}, …}, action: ${JSON.stringify(action)}}`)));
   await request(list, 'GET', notificationPath(users[0].id, id), undefined, 'The backend learns').catch(fail);
 }
 

@@ -71,8 +71,8 @@ func TestScenesOfTheDemo(t *testing.T) {
 	p.play("invitation", 1)
 	p.awaitItem(id, "Design review")
 	p.run(`[...` + items(id, "Design review") + `[0].querySelectorAll("button")].find((e) => e.textContent === "Accept").click()`)
-	p.await("what the page learns", `/"action": ?"accept"/.test(document.querySelector("#requests pre").textContent)`)
-	p.await("what the backend learns", `/"action":"accept"/.test(document.querySelector("#requests p").textContent)`)
+	p.await("what the page learns", `/^notificationaction.*action: "accept"/s.test(document.querySelector("#requests pre").textContent)`)
+	p.await("what the backend learns", `/"action": "accept"/.test(document.querySelector("#requests p").textContent)`)
 
 	p.play("digest", 1)
 	p.awaitDigest("Dave assigned you")
