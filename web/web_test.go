@@ -192,8 +192,7 @@ func TestAssetsWorkUnderTheContentSecurityPolicy(t *testing.T) {
 	all := maps.Clone(assets)
 	maps.Copy(all, dashboardAssets)
 	for name, a := range all {
-		built := func(begins string) bool { return strings.HasPrefix(name, begins) }
-		if slices.ContainsFunc([]string{"uPlot", "herald", "inbox.js", "on-demand.js", "push.js"}, built) {
+		if strings.HasPrefix(name, "uPlot") || slices.Contains(ClientAssets(), name) {
 			continue // minified; tests in a browser run them under the policy
 		}
 		body := a.body
