@@ -24,7 +24,7 @@ func (g *Gateway) Banner() string {
 	var b strings.Builder
 	b.WriteString("Herald is running with an embedded Redis: its data is lost on exit.\nSet REDIS_URL to keep the data and to run several nodes.\n\n")
 	if cfg.demo && option == "" {
-		fmt.Fprintf(&b, "  Demo     %s/   (two users, alice and bob, and buttons that disturb them)\n", base)
+		fmt.Fprintf(&b, "  Demo     %s/   (a sample app with alice's bell, and buttons that notify her)\n", base)
 	}
 	key, where := cfg.demoKey, ""
 	if key == "" {
