@@ -1,7 +1,8 @@
-// The demo page: two users beside each other, with buttons that disturb what is between them and
-// the gateway. Everything from the network reaches the page as textContent, never as markup.
+// The demo page: a sample app with the bell, buttons that act as its backend, a second user, and buttons
+// that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
+import {curl, format, notificationPath, scenes} from './scenes.js';
 
 const FLOOD = 500; // notifications to each user
 const BATCH = 100; // in one request
@@ -9,6 +10,7 @@ const TRIES = 10;
 const LINES = 60; // kept of the wire's log
 const FRAMES = 3;
 const BREAK = 1_000; // ms
+const TABS = ['all', 'unread', {label: 'Mentions', kinds: ['mention']}, 'archived']; // of the app's bell
 
 const $ = (id) => document.getElementById(id);
 const demo = document.body.dataset.demo === 'on';
@@ -21,10 +23,10 @@ function el(tag, attributes = {}, ...children) {
 }
 
 // Errors are application/problem+json (RFC 9457): `detail` is meant for people.
-async function call(method, path, body, headers = {}) {
+async function call(method, path, body, headers = {}, send = fetch) {
   let res;
   try {
-    res = await fetch(path, {method, headers: {'Content-Type': 'application/json', ...headers}, body: body && JSON.stringify(body), cache: 'no-store'});
+    res = await send(path, {method, headers: {'Content-Type': 'application/json', ...headers}, body: body && format(body), cache: 'no-store'});
   } catch {
     throw new Error('The gateway can’t be reached.');
   }
@@ -88,12 +90,13 @@ class User {
   got = []; // numbers of the flood that have arrived
   flooded = () => {};
 
-  constructor() {
-    this.node = $('user').content.firstElementChild.cloneNode(true);
+  // Without a node, the user gets a card whose inbox is always open.
+  constructor(node) {
+    this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
+    this.look = {push: 'off', ...node ? {tabs: JSON.stringify(TABS)} : {inline: ''}};
     this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
-    $('controls').before(this.node);
   }
 
   $(selector) { return this.node.querySelector(selector); }
@@ -119,7 +122,7 @@ class User {
     this.id = id;
     this.herald?.close();
     const herald = this.herald = new Herald(url, {...options, WebSocket: this.socketClass()});
-    const inbox = el('herald-inbox', {inline: '', push: 'off'});
+    const inbox = el('herald-inbox', this.look);
     inbox.herald = herald;
     this.$('.inbox').replaceChildren(inbox);
     herald.on('state', (change) => { if (herald === this.herald) this.show(change); });
@@ -166,6 +169,8 @@ class User {
     const text = `Write to ${this.other?.id}`;
     Object.assign(this.$('.send input'), {placeholder: text, ariaLabel: text});
   }
+
+  get loggedIn() { return Boolean(this.herald) && this.herald.state !== 'closed'; }
 
   get other() { return users.find((user) => user !== this); }
 
@@ -218,6 +223,106 @@ class User {
 }
 
 const users = [];
+
+// --- The app's backend ---
+
+// Adds an entry to the list of requests, with a button that copies its text.
+function showCode(title, text) {
+  const code = el('pre', {}, text);
+  const copy = el('button', {type: 'button', class: 'quiet'}, 'Copy');
+  copy.addEventListener('click', async () => {
+    getSelection().selectAllChildren(code); // pages without HTTPS have no clipboard, except on localhost
+    copy.textContent = await navigator.clipboard?.writeText(text).then(() => 'Copied', () => '') || 'Selected';
+  });
+  return el('li', {}, el('div', {}, el('b', {}, title), copy), code);
+}
+
+// Sends a request of the HTTP API below a demo user's path, where a cookie stands in for the API key.
+// A backend is not affected by a browser's network, so the request also works while that is cut.
+async function request(list, method, path, body, title = `${method} /${path.split('/')[0]}${path.includes('/') ? '/…' : ''}`) {
+  const response = el('p');
+  const entry = showCode(title, curl(method, path, body));
+  entry.append(response);
+  list(entry);
+  const sender = users.find((user) => user.loggedIn);
+  try {
+    if (!sender) throw new Error('Log in first.');
+    const answer = await call(method, sender.path + path, body, {}, realFetch);
+    response.textContent = `200 ${format(answer.action ? {action: answer.action, ...answer} : answer)}`; // a receipt is long
+    return answer;
+  } catch (err) {
+    response.className = 'failed';
+    response.textContent = `${err.status ?? ''} ${err.message}`.trim();
+    throw err;
+  }
+}
+
+let current; // identifies what the list of requests shows
+
+// Empties the list of requests. Returns a function that adds to it until it is emptied again.
+function present(name, about) {
+  const mine = current = {};
+  for (const id of Object.keys(scenes)) $(id).ariaCurrent = String(id === name);
+  $('about').textContent = about;
+  $('about').classList.remove('failed');
+  $('requests').replaceChildren();
+  return (entry) => { if (current === mine) $('requests').append(entry); };
+}
+
+function fail(err) {
+  $('about').textContent = err.message;
+  $('about').classList.add('failed');
+}
+
+function play(name) {
+  $('mail').close();
+  const list = present(name, scenes[name].about);
+  return scenes[name].play({userId: users[0].id, request: (...args) => request(list, ...args), preview}).catch(fail);
+}
+
+function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
+
+async function preview() {
+  const [user] = users;
+  if (!user.loggedIn) throw new Error('Log in first.');
+  const frame = el('iframe', {title: 'The e-mail', src: `${user.path}digest`});
+  frame.addEventListener('load', () => {
+    // The app cannot be framed, so its links open here.
+    for (const link of frame.contentDocument?.links ?? []) {
+      link.target = '_top';
+      link.addEventListener('click', () => $('mail').close());
+    }
+    frame.contentDocument?.addEventListener('keydown', closeOnEscape);
+  });
+  $('mail-body').replaceChildren(frame);
+  $('mail').show();
+}
+
+// Shows both sides of a click on a notification's button: the page's event, and the backend's receipt.
+async function showAction({type, detail}) {
+  const {notification: {id}, action} = detail;
+  const list = present('invitation', 'The page gets an event. The backend reads the receipt, or gets the webhook notification.action.');
+  list(el('li', {}, el('div', {}, el('b', {}, 'The page learns')), el('pre', {}, `${type}\n{notification: {id: ${id}, …}, action: ${JSON.stringify(action)}}`)));
+  await request(list, 'GET', notificationPath(users[0].id, id), undefined, 'The backend learns').catch(fail);
+}
+
+function offerScenes(userId) {
+  $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
+  const bell = () => $('app').querySelector('herald-inbox');
+  for (const name of Object.keys(scenes)) {
+    // A click outside the panel closes it. Whoever had it open wants to see the notification arrive.
+    let wasOpen = false;
+    $(name).addEventListener('pointerdown', () => { wasOpen = bell()?.open; });
+    $(name).addEventListener('click', () => {
+      if (wasOpen && name !== 'digest') bell().show(); // the e-mail replaces the app
+      wasOpen = false;
+      busy($(name), () => play(name));
+    });
+  }
+  $('app').addEventListener('notificationaction', showAction);
+  $('mail-close').addEventListener('click', () => $('mail').close());
+  $('mail').addEventListener('keydown', closeOnEscape);
+}
 
 // --- Disturbances ---
 
@@ -283,14 +388,12 @@ async function flood() {
 // --- The start ---
 
 async function start() {
-  $('stage').hidden = false;
+  $('showcase').hidden = $('stage').hidden = false;
   const [, first = 'alice'] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
   const names = [decodeURIComponent(first)];
   names.push(names[0] === 'bob' ? 'alice' : 'bob');
-  users.push(new User(), new User());
-  const body = JSON.stringify({userId: names[0], message: {text: 'Hello'}}).replaceAll("'", "'\\''");
-  $('curl').textContent = `curl ${location.origin}/notify \\\n  -H "Authorization: Bearer $KEY" \\\n` +
-    `  -H "Content-Type: application/json" \\\n  -d '${body}'`;
+  users.push(new User($('app')), new User());
+  offerScenes(names[0]);
   for (const [id, work] of Object.entries({cut, restart, tabs: openTabs, flood})) {
     $(id).addEventListener('click', () => busy($(id), work));
   }
