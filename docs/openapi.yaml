@@ -597,7 +597,7 @@ paths:
                           properties:
                             after: { type: string, description: 'Seconds with the unit: `600s`' }
                             unless: { enum: [acked, seen, read] }
-                            via: { type: array, items: { enum: [webpush, webhook] } }
+                            via: { type: array, items: { enum: [webpush, webhook, email] } }
                             digest: { type: string, description: As `after` }
                         traceparent: { type: string }
                         broadcast: { $ref: '#/components/schemas/BroadcastId' }
@@ -3641,10 +3641,10 @@ components:
               description: Then nothing is sent. Default `acked`.
               enum: [acked, seen, read, null]
             via:
-              description: Both by default.
+              description: By default `webpush` and `webhook`.
               type: [array, 'null']
               minItems: 1
-              items: { enum: [webpush, webhook] }
+              items: { enum: [webpush, webhook, email] }
         urgency:
           description: '`high` is announced in quiet hours too. Default `normal`.'
           enum: [low, normal, high, null]
