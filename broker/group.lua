@@ -5,6 +5,7 @@
 -- the group's newest item:
 --
 --   'a', the collapse key, and for each actor a space and a digest of the id
+--   'o' and the id of the group's first item, which tells a group from an earlier one with its key
 --   'f' and the id of the event that has planned the group's last fallback, which so finds the newest item
 --   'w', that id, a space, and when the fallback is due. Later events plan none while it exists;
 --        inbox/follow.lua removes it
@@ -44,7 +45,7 @@ local function loadGroup(k, user, name)
   local entry = not read and not archived and entryOf(box, old)
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, old, old))) do
     local sort = string.sub(member, 1, 1)
-    if entry or sort == 'a' then -- a group that has ended keeps its fallback, in case it is marked as unread
+    if entry or sort == 'a' or sort == 'o' then -- a group that has ended keeps its fallback, in case it is marked as unread
       group.before[sort] = member
     end
     if entry then
@@ -86,7 +87,7 @@ end
 local function saveGroup(group)
   --#settings GROUP WIDTH
   local changes, score = group.box.changes, digits(GROUP * WIDTH + group.id)
-  group.members.a = group.tally.digests
+  group.members.a, group.members.o = group.tally.digests, group.members.o or 'o' .. digits(group.id)
   for sort, member in pairs(group.before) do
     if member ~= group.members[sort] then
       redis.call('ZREM', changes, member)

@@ -3,6 +3,7 @@ package fallback
 import (
 	"cmp"
 	"context"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -150,7 +151,11 @@ func (f *Fallback) count(ch *channel, outcomes []delivery.Outcome, overdue time.
 		case delivery.Refused:
 			anyRefused = true
 		case delivery.Retry:
-			later = append(later, retry{ch.Name, o.Receiver, busyPause(o.RetryAfter, overdue)})
+			pause := busyPause(o.RetryAfter, overdue)
+			if least := busyPause(o.RetryAfter, 0); o.Untried { // a backlog that woke together would leave the channel idle in between
+				pause = least + rand.N(min(pause, backlogPause+least)-least+1)
+			}
+			later = append(later, retry{ch.Name, o.Receiver, pause})
 		}
 	}
 	if anyRefused && why == "" && len(later) == 0 {
@@ -159,6 +164,9 @@ func (f *Fallback) count(ch *channel, outcomes []delivery.Outcome, overdue time.
 	}
 	return why, later
 }
+
+// backlogPause bounds how long a message rests that a channel has not tried, beyond what the channel asks for.
+const backlogPause = time.Minute
 
 // busyPause returns the time until a busy receiver gets a message again: what it has asked for, or a
 // minute. The pause grows with the time that the message is overdue.

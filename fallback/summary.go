@@ -180,12 +180,21 @@ func (d *summary) send(ctx context.Context, receivers []string) (waiting []strin
 	return waiting, again, nil
 }
 
-// reportUnlisted counts the members that the message leaves out, and records those that were withheld.
-func (d *summary) reportUnlisted(ctx context.Context) {
+// reportUnlisted counts the members that the first attempt leaves out, and records those that were withheld.
+// For a retry, receivers are those that were waiting.
+func (d *summary) reportUnlisted(ctx context.Context, receivers []string) {
 	for _, it := range d.unlisted {
-		d.f.counts[needless].Add(1)
-		if it.withheld != "" {
+		if receivers == nil {
+			d.f.counts[needless].Add(1)
+		}
+		if it.withheld != "" && receivers == nil {
 			d.f.withhold(ctx, d.e, it.check, d.ch, &it.needs, it.withheld)
+		}
+		for _, receiver := range receivers {
+			if r, ok := d.ch.waiting(receiver, it.Notification); ok && it.withheld != "" {
+				r.Outcome = it.withheld
+				d.record(ctx, it, r)
+			}
 		}
 	}
 }

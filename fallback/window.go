@@ -94,7 +94,7 @@ func (f *Fallback) closeWindow(ctx context.Context, e delayed.Entry, w digests.W
 		return unknownPause, nil // the node that opened the window has the channel
 	}
 	d := &summary{f: f, e: e, window: w, ch: f.channels[i], judged: map[notify.ID]bool{}}
-	if state.Open {
+	if state.Open || slices.Equal(state.Waiting, everyReceiver) { // nobody has the message yet
 		if err := f.windows.FollowGroups(ctx, w, state); err != nil {
 			return 0, err
 		}
@@ -125,8 +125,6 @@ func (f *Fallback) closeWindow(ctx context.Context, e delayed.Entry, w digests.W
 	} else if waiting, again, err = d.send(ctx, state.Waiting); err != nil {
 		return 0, err
 	}
-	if state.Waiting == nil {
-		d.reportUnlisted(ctx)
-	}
+	d.reportUnlisted(ctx, state.Waiting)
 	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting) }) // or the message is sent again
 }

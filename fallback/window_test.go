@@ -245,7 +245,41 @@ func TestADigestHasTheNewestStateOfAGroup(t *testing.T) {
 		o.read(four)
 		o.publish("alice", "without a fallback", `"workspace":"w","group":{"key":"post 9"}`)
 		o.fire(o.timer(), 0)
+
+		o.read(o.due(code, o.publish("alice", "five", group)))
+		o.publish("alice", "for another channel", `"workspace":"w","group":{"key":"post 9"},"fallback":{"after":"1h","via":["webpush"]}`)
+		o.fire(o.timer(), 0)
 	})
+}
+
+func TestARetryFollowsGroupsAndPreferences(t *testing.T) {
+	inOffices(t, func(o *office) {
+		o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) {
+			return []delivery.Outcome{{Result: delivery.Retry, RetryAfter: time.Hour}}, nil
+		}
+		o.due(hourlyCode+via.GroupMark, o.publish("alice", "one", `"group":{"key":"g"},`+hourly))
+		timer := o.timer()
+		o.fire(timer, time.Hour, "one")
+		second := o.publish("alice", "two", `"group":{"key":"g"}`)
+		o.fire(timer, time.Hour, "two")
+		o.must(o.b.Preferences().TurnOff(o.Context(), "alice", "pager"))
+		o.fire(timer, 0)
+		o.expectReceipt(second, ":turned_off")
+	})
+}
+
+func TestABacklogIsSpreadOverAMinute(t *testing.T) {
+	f, seconds := &Fallback{}, map[time.Duration]bool{}
+	for range 1000 {
+		_, later := f.count(&channel{}, []delivery.Outcome{{Result: delivery.Retry, RetryAfter: time.Second, Untried: true}}, time.Hour)
+		if pause := later[0].after; pause < time.Second || pause > time.Second+backlogPause {
+			t.Fatalf("it rests for %v", pause)
+		}
+		seconds[later[0].after/time.Second] = true
+	}
+	if len(seconds) < 30 {
+		t.Errorf("it wakes in only %d different seconds", len(seconds))
+	}
 }
 
 func TestOneDigestFollowsTheQuietHours(t *testing.T) {

@@ -92,6 +92,7 @@ type Outcome struct {
 	Result     Result
 	Status     int           // of the service's response; 0 without one
 	RetryAfter time.Duration // with Retry: the delay that the service asked for; 0: none
+	Untried    bool          // with Retry: the channel has more to send than it may, and has not tried this
 }
 
 // These begin no other id of a webhook event.

@@ -10,5 +10,13 @@ import (
 // GroupScore returns the score of the members of Keys.Changes that describe the group whose newest item has this id.
 func GroupScore(id notify.ID) string { return strconv.FormatInt(sortGroup<<sortBits+int64(id), 10) }
 
-// NamesFallback reports whether such a member says that an event of the group has planned a fallback.
-func NamesFallback(member string) bool { return strings.HasPrefix(member, "f") }
+// GroupOrigin returns the id of the group's first item, given those members; 0 if they do not tell.
+func GroupOrigin(members []string) notify.ID {
+	for _, member := range members {
+		if number, ok := strings.CutPrefix(member, "o"); ok {
+			id, _ := notify.ParseID(number) // broker/group.lua wrote it
+			return id
+		}
+	}
+	return 0
+}

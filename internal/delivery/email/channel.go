@@ -51,6 +51,7 @@ type Channel struct {
 	contacts Contacts
 	template atomic.Pointer[Template]
 	slots    chan struct{} // one for each message that is being sent
+	senders  atomic.Int64  // calls of attempt
 	pool     pool
 
 	longestWait time.Duration
@@ -75,6 +76,8 @@ const (
 	// longestWait is how long a message waits for its turn. After that it is handed back, so that it is not
 	// sent to a user who has read it meanwhile.
 	longestWait = 3 * time.Second
+	// mostWaiting is how many messages wait so. Each holds a handler of the fallbacks, which other channels need too.
+	mostWaiting = 128
 )
 
 // New returns a Channel with the default template. The caller must call Close.
@@ -127,6 +130,10 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 }
 
 func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact) delivery.Outcome {
+	defer c.senders.Add(-1)
+	if c.senders.Add(1) > int64(mostWaiting+cap(c.slots)) {
+		return c.later(0, &c.pool.stats.Postponed)
+	}
 	turn, cancel := context.WithTimeout(ctx, c.longestWait)
 	defer cancel()
 	select {
@@ -176,9 +183,9 @@ func (c *Channel) awaitRate(ctx, turn context.Context) time.Duration {
 // later adds to a counter of the pool's Stats, and asks for a retry after the wait and any pause.
 func (c *Channel) later(wait time.Duration, counter *uint64) delivery.Outcome {
 	c.pool.count(func(*Stats) { *counter++ })
-	o := delivery.Outcome{Result: delivery.Retry, RetryAfter: wait}
+	o := delivery.Outcome{Result: delivery.Retry, RetryAfter: wait, Untried: counter == &c.pool.stats.Postponed}
 	if rest, status := c.pool.paused(); rest > 0 {
-		o.RetryAfter, o.Status = max(wait, rest), status
+		o.RetryAfter, o.Status, o.Untried = max(wait, rest), status, false
 	}
 	return o
 }

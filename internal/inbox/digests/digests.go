@@ -12,7 +12,6 @@ import (
 	"context"
 	"embed"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -60,7 +59,7 @@ func New(rdb redis.UniversalClient, keys redisx.Keyspace, budget time.Duration) 
 }
 
 // windowsKey: hash; "<channel>" → its open window; "<channel> <window>" → when it closes, Unix ms;
-// "<channel> <window> g<collapse key>" → the code of a group's fallback; "<channel> <window> r" → the
+// "<channel> <window> g<collapse key>" → the id and code of a group's member; "<channel> <window> r" → the
 // receivers that wait for another attempt. A window's fields exist until it ends.
 func (s *Store) windowsKey(userID string) string { return s.keys.UserKey(userID, "windows") }
 
@@ -84,6 +83,13 @@ func (w Window) name() string { return w.Channel + " " + strconv.FormatInt(int64
 type Member struct {
 	ID   notify.ID
 	Code string // of its fallback (notify.Fallback.AppendCode)
+}
+
+// parseMember reads "<id> <code>", which join.lua has written.
+func parseMember(text string) Member {
+	number, code, _ := strings.Cut(text, " ")
+	id, _ := notify.ParseID(number)
+	return Member{id, code}
 }
 
 // Join adds a notification to the user's open window, which then closes after the fallback's digest at the
@@ -117,7 +123,7 @@ type State struct {
 	Open    bool     // notifications can still join
 	Waiting []string // after an attempt: the receivers that get another
 
-	groups map[string]string // collapse key → code
+	groups map[string]Member // by collapse key
 }
 
 // State returns the state of a window.
@@ -126,26 +132,26 @@ func (s *Store) State(ctx context.Context, w Window) (State, error) {
 	defer cancel()
 	fields, err := s.rdb.HGetAll(ctx, s.windowsKey(w.UserID)).Result()
 	name := w.name()
-	state := State{Open: w.Channel+" "+fields[w.Channel] == name, groups: map[string]string{}}
+	state := State{Open: w.Channel+" "+fields[w.Channel] == name, groups: map[string]Member{}}
 	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
 	if receivers, ok := fields[name+" r"]; ok {
 		state.Waiting = strings.Split(receivers, " ")
 	}
-	for field, code := range fields {
+	for field, member := range fields {
 		if key, ok := strings.CutPrefix(field, name+" g"); ok {
-			state.groups[key] = code
+			state.groups[key] = parseMember(member)
 		}
 	}
 	return state, failure("read a digest", err)
 }
 
-// FollowGroups adds the items that have replaced those of an open window's groups. Their own fallbacks then
+// FollowGroups adds the items that have replaced those of a window's groups. Their own fallbacks then
 // find that they are members already.
 func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
-	for key, code := range state.groups {
-		id, err := s.newest(ctx, w.UserID, key)
+	for key, m := range state.groups {
+		id, err := s.newest(ctx, w.UserID, key, m.ID)
 		if id != 0 {
-			_, _, err = s.join(ctx, w, Member{id, code}, "")
+			_, _, err = s.join(ctx, w, Member{id, m.Code}, "")
 		}
 		if err != nil {
 			return err
@@ -154,8 +160,8 @@ func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
 	return nil
 }
 
-// newest returns the newest item of a group, or 0 if the group has started anew without a fallback.
-func (s *Store) newest(ctx context.Context, userID, key string) (notify.ID, error) {
+// newest returns the newest item of the group that a member was an item of, or 0 if the key has a new group.
+func (s *Store) newest(ctx context.Context, userID, key string, member notify.ID) (notify.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)).Result()
@@ -164,7 +170,7 @@ func (s *Store) newest(ctx context.Context, userID, key string) (notify.ID, erro
 	}
 	id := inbox.CollapsedID(score)
 	about, err := s.rdb.ZRangeByScore(ctx, s.keys.Changes(userID), &redis.ZRangeBy{Min: inbox.GroupScore(id), Max: inbox.GroupScore(id)}).Result()
-	if !slices.ContainsFunc(about, inbox.NamesFallback) {
+	if origin := inbox.GroupOrigin(about); origin == 0 || origin > member {
 		return 0, failure("follow a group", err)
 	}
 	return id, nil
@@ -178,12 +184,30 @@ func (s *Store) Members(ctx context.Context, w Window) (list []Member, _ error) 
 	prefix := w.name() + " "
 	for _, member := range all {
 		if rest, ok := strings.CutPrefix(member, prefix); ok {
-			number, code, _ := strings.Cut(rest, " ")
-			id, _ := notify.ParseID(number) // join.lua wrote it
-			list = append(list, Member{id, code})
+			list = append(list, parseMember(rest))
 		}
 	}
 	return list, failure("read a digest", err)
+}
+
+// Pending returns by channel when the windows close that have a notification and have not been tried, in Unix ms.
+func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[string]int64, error) {
+	within, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	score := strconv.FormatInt(int64(id), 10)
+	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: score, Max: score}).Result()
+	closes := map[string]int64{}
+	for _, member := range members {
+		channel, rest, _ := strings.Cut(member, " ")
+		state, err := s.State(ctx, Window{userID, channel, parseMember(rest).ID})
+		if err != nil {
+			return nil, err
+		}
+		if state.Closes != 0 && state.Waiting == nil {
+			closes[channel] = state.Closes
+		}
+	}
+	return closes, failure("read a digest", err)
 }
 
 // Seal fixes the members of a window.

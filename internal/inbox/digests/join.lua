@@ -21,21 +21,23 @@ for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
     return closes and { window, closes } or {}
   end
 end
-local window = call('HGET', windows, channel)
-if only ~= '' and only ~= window or not stored(id) then
+local window = only ~= '' and only or call('HGET', windows, channel)
+local closes = window and tonumber(call('HGET', windows, channel .. ' ' .. window) or '')
+if only ~= '' and not closes or not stored(id) then
   return {}
 end
 
-local closes = window and tonumber(call('HGET', windows, channel .. ' ' .. window) or '')
 if not closes or only == '' and now > closes + STALE_AFTER then
   window, closes = id, now + ARGV[4]
 end
 closes = digits(math.min(closes, now + ARGV[4]))
 local name = channel .. ' ' .. window
-call('HSET', windows, channel, window, name, closes)
+if only == '' then -- which may be sealed
+  call('HSET', windows, channel, window, name, closes)
+end
 call('ZADD', members, id, name .. ' ' .. id .. ' ' .. code)
 if group ~= '' and call('HLEN', windows) < MOST_FIELDS then
-  call('HSET', windows, name .. ' g' .. group, code)
+  call('HSET', windows, name .. ' g' .. group, id .. ' ' .. code)
 end
 for _, key in ipairs({ windows, members }) do
   if call('PTTL', key) < tonumber(ARGV[5]) then
