@@ -26,7 +26,7 @@ const inboxTexts = Object.fromEntries(readdirSync(join(here, '../inbox/lang')).m
 const bundle = async (format, entryPoints) => (await build({
   absWorkingDir: here, entryPoints, format,
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
-  bundle: true, minify: true, sourcemap: true, target: 'es2022',
+  bundle: true, minify: true, sourcemap: true, target: 'es2022', charset: format === 'esm' ? 'utf8' : 'ascii', // modules are always UTF-8
   external: ['react'], plugins: [neighbours],
   banner: {js: '/*! herald-client | MIT */'},
 })).outputFiles;

@@ -139,12 +139,12 @@ export class Feed {
   #empty(name) {
     const day = h('h3', 'day');
     const content = h('div', 'content', {id: name});
-    const more = h('button', 'more', {type: 'button', hidden: true, ariaExpanded: 'false', onclick: () => {
+    const more = h('button', 'more', {hidden: true, ariaExpanded: 'false', onclick: () => {
       const whole = content.classList.toggle('whole');
       more.ariaExpanded = String(whole);
       say(more, this.#owner.text(whole ? 'less' : 'more'));
     }});
-    const marks = [h('button', 'read', {type: 'button'}), h('button', 'archive', {type: 'button'}, icon(ARCHIVE))];
+    const marks = [h('button', 'read', {}), h('button', 'archive', {}, icon(ARCHIVE))];
     const node = h('article', 'item', {tabIndex: 0, ariaSetSize: '-1', onclick: (/** @type {Event} */ e) => this.#owner.choose(/** @type {Item} */ (drawn.n), e)},
       day, content, ...marks); // a feed may contain only articles, so the heading is inside
     const drawn = /** @type {Drawn} */ ({node, day, content, more, marks, time: h('time', 'time', {dir: 'auto'})});

@@ -62,17 +62,17 @@ export class HeraldInbox extends Base {
 
   // The shadow tree. A class is the name of the element's text.
   #badge = h('span', 'badge', {ariaHidden: 'true'});
-  #bell = h('button', 'bell', {type: 'button', ariaHasPopup: 'dialog'}, h('slot', '', {name: 'bell'}, icon(BELL)), this.#badge);
-  #readAll = h('button', 'read-all', {type: 'button', className: 'read-all', onclick: () => {
+  #bell = h('button', 'bell', {ariaHasPopup: 'dialog'}, h('slot', '', {name: 'bell'}, icon(BELL)), this.#badge);
+  #readAll = h('button', 'read-all', {className: 'read-all', onclick: () => {
     this.#panel.focus({preventScroll: true}); // the button disappears
     this.#failed = false;
     this.#list?.readAll().catch(() => { this.#failed = true; }).then(() => this.#later());
   }});
-  #close = h('button', 'close', {type: 'button', onclick: () => this.hide()}, icon(CROSS));
+  #close = h('button', 'close', {onclick: () => this.hide()}, icon(CROSS));
   #tabs = new Tabs(() => this.#select());
   #settings = new Settings(this, () => this.#draw(), () => this.#onDemand());
   #notice = h('span', '', {dir: 'auto'});
-  #retry = h('button', 'retry', {type: 'button', className: 'retry', onclick: () => this.#again()});
+  #retry = h('button', 'retry', {className: 'retry', onclick: () => this.#again()});
   #owner = {
     text: (/** @type {string} */ name) => this.#text(name),
     draw: (/** @type {Notification} */ n, /** @type {string} */ name) => put(contentOf(n, this.#renderers), this, name, {
@@ -85,7 +85,7 @@ export class HeraldInbox extends Base {
   #empty = h('p', 'empty-title', {dir: 'auto'});
   #hint = h('p', 'empty-hint', {className: 'empty-hint', dir: 'auto'});
   #instead = h('slot', '', {name: 'empty'}, h('div', 'empty', {}, icon(BELL), this.#empty, this.#hint));
-  #older = h('button', 'older', {type: 'button', dir: 'auto', onclick: () => this.#more()});
+  #older = h('button', 'older', {dir: 'auto', onclick: () => this.#more()});
   #scroller = h('div', 'scroller', {tabIndex: -1}, this.#feed.node, // in Firefox, Tab would stop here
     this.#instead, this.#older);
   #title = h('h2', 'title', {id: 'title'});

@@ -126,7 +126,7 @@ function buttons(actions, {taken, text, act}) {
   const said = h('p', 'action-said', {role: 'alert', dir: 'auto'});
   // Not `disabled`, which would take the focus away.
   const busy = (/** @type {'true'|null} */ is) => { for (const button of all) button.ariaDisabled = is; };
-  const all = actions.map((action, i) => h('button', i ? 'action' : 'action primary', {type: 'button', dir: 'auto', onclick: async (/** @type {Event} */ e) => {
+  const all = actions.map((action, i) => h('button', i ? 'action' : 'action primary', {dir: 'auto', onclick: async (/** @type {Event} */ e) => {
     e.stopPropagation(); // a toast would end before the response
     if (all[i].ariaDisabled) return;
     busy('true');

@@ -5,8 +5,8 @@ const BACK = 'M14 6l-6 6 6 6';
 
 /** The button that shows `<herald-preferences>` in place of the list, and the one that leads back. */
 export class Settings {
-  button = h('button', 'settings', {type: 'button', onclick: () => this.show()}, icon(SLIDERS));
-  back = h('button', 'back', {type: 'button', onclick: () => {
+  button = h('button', 'settings', {onclick: () => this.show()}, icon(SLIDERS));
+  back = h('button', 'back', {onclick: () => {
     this.close();
     this.#draw();
     this.button.focus();

@@ -73,7 +73,7 @@ export class Tabs {
     while (node.children.length > tabs.length) node.lastChild?.remove();
     tabs.forEach(({view, label, kinds}, i) => {
       const button = /** @type {HTMLElement} */ (node.children[i] ?? node.appendChild(
-        h('button', '', {type: 'button', role: 'tab', id: `tab${i}`, onclick: () => this.#select(i)}, h('bdi', ''), ' ', h('span', 'count'))));
+        h('button', '', {role: 'tab', id: `tab${i}`, onclick: () => this.#select(i)}, h('bdi', ''), ' ', h('span', 'count'))));
       const selected = i === this.#at;
       button.setAttribute('part', selected ? 'tab selected' : 'tab');
       button.setAttribute('aria-controls', panel.id);
