@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"herald/internal/explain"
+	"herald/internal/inbox/digests"
 	"herald/internal/module"
 	"herald/sessions"
 	"herald/stream"
@@ -14,7 +15,7 @@ import (
 func explainer(g *Gateway) module.Module {
 	d := explain.Deps{
 		Broker: g.broker, Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask, Broadcasts: g.broadcasts,
-		Transport: stream.Transport, Browsers: g.push.Browsers, Email: g.sendsEmail(),
+		Transport: stream.Transport, Browsers: g.push.Browsers, Email: g.sendsEmail(), Digests: digests.New(g.commands, g.keys, g.budget),
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
 		RedisStarted: func(ctx context.Context) time.Time {
 			r := g.sampler.Fresh(ctx, time.Second).Report

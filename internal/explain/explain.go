@@ -16,6 +16,7 @@ import (
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/history"
+	"herald/internal/inbox/digests"
 	"herald/internal/input"
 	"herald/internal/membership"
 	"herald/internal/recipients"
@@ -32,6 +33,7 @@ type Deps struct {
 	History  *history.Log
 
 	Broadcasts *broadcast.Broadcasts // optional
+	Digests    *digests.Store        // optional
 	Email      bool                  // this node sends e-mail
 
 	Transport func(hub.Framing) string // how a client with that framing is connected
@@ -145,6 +147,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n broker.
 	a = e.undelivered(ctx, f, a)
 	a.Also = strings.TrimSpace(a.Also + " " + f.fallback(id))
 	a.Also = strings.TrimSpace(a.Also + " " + e.unmailed(ctx, f, id, n))
+	a.Also = strings.TrimSpace(a.Also + " " + e.digests(ctx, f.userID, id))
 	return a
 }
 

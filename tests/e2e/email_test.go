@@ -123,6 +123,8 @@ func TestOperatingEmail(t *testing.T) {
 	explains(publishByEmail(g, "ana"), "No e-mail address is stored")
 	g.Backend("PUT", "/users/ana/contact", anaContact)
 
+	explains(g.PublishBody(`{"userId":"ana","message":1,"fallback":{"after":1,"via":["email"],"digest":"1h"}}`).ID, "It is in a digest via email")
+
 	server.Fail("Recipient", 550, 100)
 	id := publishByEmail(g, "ana")
 	awaitEmailReceipt(t, g, id, `"outcome":"refused","status":550`)

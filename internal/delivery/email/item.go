@@ -18,6 +18,7 @@ type Item struct {
 	Severity        string // info, success, warning, error or empty
 	SeverityLabel   string // in the user's language
 	Actors          string // "Ana, Bo and 3 others"
+	Progress        string // "62%"
 	Actions         []Action
 	Message         map[string]any // as published, if it is an object
 }
@@ -62,6 +63,10 @@ func item(frame string, w *Words, base *url.URL) (Item, error) {
 	if i := slices.Index(severities, stringIn(m["severity"])); i >= 0 {
 		it.Severity, it.SeverityLabel = severities[i], w.severities[i]
 	}
+	if number, ok := m["progress"].(json.Number); ok {
+		done, _ := number.Float64()
+		it.Progress = fmt.Sprintf("%.0f%%", 100*min(max(done, 0), 1))
+	}
 	actions, _ := m["actions"].([]any)
 	for _, action := range actions {
 		a, _ := action.(map[string]any)
@@ -77,6 +82,9 @@ func item(frame string, w *Words, base *url.URL) (Item, error) {
 			names = append(names, name)
 		}
 		it.Avatar = cmp.Or(it.Avatar, safeURL(a.Avatar, base))
+	}
+	if icon := stringIn(m["icon"]); strings.Contains(icon, "/") { // otherwise it is a symbol
+		it.Avatar = cmp.Or(it.Avatar, safeURL(icon, base))
 	}
 	it.Actors = w.actors(names, f.Group.ActorCount)
 	return it, nil

@@ -59,6 +59,13 @@ Unsubscribe: https://n.example.com/u
 	}
 }
 
+func TestProgressAndIcon(t *testing.T) {
+	r := mustRender(t, Letter{Frames: []string{`{"message":{"title":"Export","progress":0.62,"icon":"/box.png"}}`}, Count: 1, AppURL: app})
+	if !strings.Contains(r.Text, "Export\n62%\n") || !strings.Contains(r.HTML, ">62%<") || !strings.Contains(r.HTML, `src="https://app.example.com/box.png"`) {
+		t.Errorf("%s\n%s", r.Text, r.HTML)
+	}
+}
+
 func TestTheSubjectOfOneNotification(t *testing.T) {
 	for message, want := range map[string]string{
 		`"Hello"`: "Hello", `{"title":"T","text":"x"}`: "T", `{"title":7,"text":"x"}`: "x", `{"order":7}`: "New notification", `null`: "New notification",
