@@ -67,6 +67,8 @@ paths:
       security:
         - apiKey: [publish]
         - jwt: [publish]
+        - apiKey: [broadcast]
+        - jwt: [broadcast]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Traceparent'
@@ -896,7 +898,7 @@ paths:
                 add: { type: [array, 'null'], maxItems: 10000, items: { $ref: '#/components/schemas/GivenUserId' } }
                 remove: { type: [array, 'null'], maxItems: 10000, items: { $ref: '#/components/schemas/GivenUserId' } }
             examples:
-              both:
+              example:
                 value: { add: ['42', '7'], remove: ['9'] }
       responses:
         '200':

@@ -61,7 +61,7 @@ func (s *emailSettings) Checks(c *Config) []config.Check {
 		}),
 		config.That("HERALD_EMAIL_FROM", func() (err error) {
 			if o.From, err = mail.ParseAddress(s.EmailFrom); err != nil && s.EmailFrom+s.SMTPURL != "" {
-				return errors.New(`must be the sender of e-mails, such as notify@example.com or "Acme, Inc." <notify@example.com>`)
+				return errors.New(`must be the sender of e-mails, such as notify@example.com, or a name and the address in angle brackets`)
 			}
 			return nil
 		}),

@@ -112,6 +112,8 @@ func (o operation) schemes() (names []string) {
 	for _, alternative := range o.Child("security").Elements() {
 		names = append(names, alternative.Names()...)
 	}
+	slices.Sort(names)
+	names = slices.Compact(names)
 	if len(names) == 0 {
 		return []string{"none"}
 	}
@@ -188,10 +190,11 @@ func newCast(t *testing.T, g *gatewaytest.Gateway, user string) *cast {
 	second := g.PublishBody(fmt.Sprintf(`{"userId":%q,"message":{"text":"Your parcel is on its way"},"kind":"order.shipped"}`, user)).ID
 	scheduled := later(t, g, "/notify", fmt.Sprintf(`{"userId":%q,"message":{"text":"Your table is ready"},"delay":3600}`, user)).Scheduled
 	session := g.CreateSession(user)
+	g.Backend("POST", "/topics/project:"+user+"/members", fmt.Sprintf(`{"add":[%q,"7"]}`, user))
 	var job struct{ Broadcast string }
 	g.Backend("POST", "/notify", `{"topics":["project:7"],"message":1,"delay":3600}`).Decode(t, &job)
 	return &cast{t, g, user, session, strings.NewReplacer(
-		"06445a3c2f1e40a1b2c3d4", job.Broadcast,
+		"06445a3c2f1e40a1b2c3d4", job.Broadcast, "project:7", "project:"+user,
 		"1769852100000-1764000000017123456-42", scheduled, "1764000000017", itoa(first), "1764000000018", itoa(second),
 		"6c1f0f9a8b7c6d5e4f3a2b1c0d9e8f7a5f1d0d3b7c1e4a6f9b2c8d7e6f5a4b3c", session.Handle,
 		`"42"`, `"`+user+`"`, "/42", "/"+user,
@@ -285,7 +288,7 @@ func (c *cast) credentials(o operation, scheme string, query url.Values) []strin
 func (o operation) scope(scheme string) (scope string) {
 	for _, alternative := range o.Child("security").Elements() {
 		for _, one := range alternative.Child(scheme).Elements() {
-			scope = one.Text()
+			scope = strings.TrimSpace(scope + " " + one.Text())
 		}
 	}
 	return scope

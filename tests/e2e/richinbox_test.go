@@ -68,6 +68,7 @@ func TestRichInboxByKeyboard(t *testing.T) {
 			p.await("the focus on the bell", focused+` === `+part("bell")+`[0]`)
 			press("Return")
 			p.await("the action that was taken", focused+`?.role === "dialog" && `+texts("action-taken", "Accept")+` && `+texts("action"))
+			p.await("the text, measured again", texts("more", "Show more"))
 			p.run(part("more") + `[0].focus()`)
 			press("Return")
 			p.await("the whole text", texts("more", "Show less")+` && `+part("item-text")+`.every((e) => e.scrollHeight < e.clientHeight + 6)`)
