@@ -81,6 +81,10 @@ func (b *bulk) adopt(raw net.Conn, from net.Addr, early []byte) {
 	if c.returned() {
 		return
 	}
+	if b.server.leaving.Load() && c.end() { // Shutdown may have ended before add, and then nobody would close it
+		c.giveBack(nil)
+		return
+	}
 	if err := conn.Start(c); err != nil { // such as too many descriptors in the kernel's event loops
 		c.giveBack(nil)
 	}
@@ -241,6 +245,14 @@ func (c *bulkConn) End() {
 	} else {
 		c.bulk.remove(c)
 	}
+}
+
+// end serves no further request, unless one is waiting for its answer.
+func (c *bulkConn) end() (ended bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.over = c.over || !c.busy
+	return !c.busy
 }
 
 func (c *bulkConn) returned() bool {

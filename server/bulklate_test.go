@@ -1,0 +1,44 @@
+package server
+
+import (
+	"errors"
+	"io"
+	"net"
+	"testing"
+	"time"
+
+	"herald/internal/transport"
+)
+
+// fasthttp no longer counts a connection that it has handed over, so Shutdown may end before the adoption.
+func TestAConnectionAdoptedAfterShutdownIsClosed(t *testing.T) {
+	h := newTestServer(t)
+	if h.bulk.engine == nil {
+		t.Skip("there are no event loops")
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if l, err = transport.Listen(l); err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	raw, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := h.Shutdown(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	h.bulk.adopt(raw, client.LocalAddr(), nil)
+	_ = client.SetReadDeadline(time.Now().Add(time.Minute))
+	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("reading gave %v, want the end", err)
+	}
+}
