@@ -177,15 +177,3 @@ func (b *Broadcasts) warn(ctx context.Context, text string, err error) {
 		b.o.Log.Warn(text, "error", err)
 	}
 }
-
-// sleep reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

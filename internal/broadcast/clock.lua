@@ -1,5 +1,4 @@
-local clock = redis.call('TIME')
-local now = clock[1] * 1000 + math.floor(clock[2] / 1000)
+--#include inbox/clock.lua
 
 local function digits(n) return string.format('%d', n) end
 

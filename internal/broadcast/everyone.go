@@ -108,7 +108,7 @@ func (b *Broadcasts) serveConnected(ctx context.Context) {
 				return ctx.Err() == nil
 			})
 		}
-		if err != nil && sleep(ctx, time.Second) {
+		if err != nil && redisx.Sleep(ctx, time.Second) {
 			b.warn(ctx, "announcements are delayed", err)
 			b.wakeConnected()
 		}

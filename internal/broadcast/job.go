@@ -154,7 +154,7 @@ func (j *job) Work(ctx context.Context) error {
 	case paused != "":
 		j.yields = true
 		j.b.counts.retries.Add(1)
-		sleep(ctx, retryPause)
+		redisx.Sleep(ctx, retryPause)
 	}
 	return nil
 }
@@ -307,7 +307,7 @@ func (j *job) fixPage(ctx context.Context) error {
 			return err
 		}
 	}
-	if redisx.Clustered(j.b.rdb) { // or a member's shard could fail over and lose what the job's shard calls done
+	if !j.b.broker.Single() { // or a member's shard could fail over and lose what the job's shard calls done
 		if err := j.b.broker.AwaitReplicas(ctx, redisx.AllSlots); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (b *Broadcasts) paced(ctx context.Context, n, size int, step func() error) 
 	began, direct := time.Now(), b.publisher.Direct()
 	err := step()
 	if took := time.Since(began); b.publisher.Direct()-direct >= max(busyFrom, uint64(took/busyGap)) {
-		sleep(ctx, min(restFactor*took, maxRest))
+		redisx.Sleep(ctx, min(restFactor*took, maxRest))
 	}
 	return err
 }

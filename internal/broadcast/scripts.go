@@ -6,13 +6,14 @@ import (
 	"errors"
 	"time"
 
+	"herald/internal/inbox"
 	"herald/internal/redisx"
 )
 
 //go:embed *.lua
 var luaFiles embed.FS
 
-var lua = &redisx.Lua{Name: "broadcast", Files: luaFiles, Defaults: settings(Options{})}
+var lua = &redisx.Lua{Name: "broadcast", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: settings(Options{})}
 
 var (
 	acceptScript = lua.Script("broadcast", "accept.lua")

@@ -154,7 +154,7 @@ func (b *Broadcasts) Change(ctx context.Context, id string, message []byte) (Sta
 			return Status{}, err
 		}
 		waits := r.applied < rev && (r.recalled || r.paused == "")
-		if !waits || time.Now().After(until) || !sleep(ctx, pause) {
+		if !waits || time.Now().After(until) || !redisx.Sleep(ctx, pause) {
 			return r.status(), nil
 		}
 	}

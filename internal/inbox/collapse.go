@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"encoding/json"
 	"strings"
 
 	"herald/notify"
@@ -13,11 +12,8 @@ func CollapseName(key string) string {
 	if key == "" {
 		return ""
 	}
-	var quoted strings.Builder
-	encoder := json.NewEncoder(&quoted)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(key) // a string cannot fail
-	return unicodeEscapes.Replace(quoted.String()[1 : quoted.Len()-len("\"\n")])
+	quoted := jsonString(key)
+	return unicodeEscapes.Replace(quoted[1 : len(quoted)-1])
 }
 
 var unicodeEscapes = strings.NewReplacer(`\\`, `\u005c`, `\"`, `\u0022`)

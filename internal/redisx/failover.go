@@ -72,7 +72,7 @@ func (p *primary) listen(ctx context.Context, sentinel *redis.SentinelClient, ne
 	for ctx.Err() == nil {
 		m, err := events.ReceiveMessage(ctx)
 		if err != nil {
-			sleep(ctx, reconnect)
+			Sleep(ctx, reconnect)
 			continue
 		}
 		if !slices.Contains(strings.Fields(m.Payload), p.c.t.Primary) {

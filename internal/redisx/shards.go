@@ -140,5 +140,5 @@ type Move struct{ wait time.Duration }
 // 32 ms. It reports false if the time until would be over.
 func (m *Move) Wait(ctx context.Context, until time.Time) bool {
 	m.wait = min(max(2*m.wait, time.Millisecond), 32*time.Millisecond)
-	return time.Until(until) > m.wait && sleep(ctx, m.wait)
+	return time.Until(until) > m.wait && Sleep(ctx, m.wait)
 }

@@ -82,11 +82,7 @@ func (s *Store) page(ctx context.Context, key, after string, limit int) (Page, e
 
 // queuePage asks for one name too many, which tells pageOf that there is another page.
 func queuePage(ctx context.Context, p redis.Pipeliner, key, after string, limit int) {
-	from := "-"
-	if after != "" {
-		from = After(after)
-	}
-	p.ZRangeArgs(ctx, redis.ZRangeArgs{Key: key, ByLex: true, Start: from, Stop: "+", Count: int64(limit) + 1})
+	p.ZRangeArgs(ctx, redis.ZRangeArgs{Key: key, ByLex: true, Start: After(after), Stop: "+", Count: int64(limit) + 1})
 }
 
 func pageOf(cmd redis.Cmder, limit int) Page {
