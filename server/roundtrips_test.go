@@ -64,6 +64,18 @@ func (s *scripts) take() (kinds []string) {
 	return kinds
 }
 
+// count returns how many scripts ran on keys with the prefix. The node runs others in the background.
+func (s *scripts) count(prefix string) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, key := range s.keys {
+		if strings.HasPrefix(key, prefix) {
+			n++
+		}
+	}
+	return n
+}
+
 func TestWhatAConnectAsksOfRedis(t *testing.T) {
 	t.Parallel()
 	most := limiter.Limit{N: 1000, Per: time.Minute}
@@ -99,7 +111,7 @@ func TestAFilteredInboxTakesFewRoundTrips(t *testing.T) {
 	if _, body := h.request("GET", "/users/u/inbox?before=&kind=rare&limit=1", ""); !strings.Contains(body, `"kind":"rare"`) {
 		t.Error(body)
 	}
-	if len(asked.keys) != 2 { // the state, and storing the index
-		t.Errorf("%d scripts were run", len(asked.keys))
+	if n := asked.count("user:{u}:"); n != 2 { // the state, and storing the index
+		t.Errorf("%d scripts were run", n)
 	}
 }
