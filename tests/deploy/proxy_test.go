@@ -243,7 +243,10 @@ func TestNginxBodyLimits(t *testing.T) {
 	if a.Status != 413 || a.Header.Get("Content-Type") != "application/problem+json" || !strings.Contains(a.Body, `"status":413`) {
 		t.Errorf("2 MiB: %d %s %s", a.Status, a.Header.Get("Content-Type"), a.Body)
 	}
-	if sizes := got.all(); !slices.Equal(sizes, []int64{1<<20 + 1}) {
+	if a := do(t, client(t, "127.0.0.1"), "POST", n.URL()+"/topics/a/members", strings.Repeat(" ", 4<<20+1), nil); a.Status != 200 {
+		t.Errorf("4 MiB and a byte of members are the gateway's to reject, nginx responded %d", a.Status)
+	}
+	if sizes := got.all(); !slices.Equal(sizes, []int64{1<<20 + 1, 4<<20 + 1}) {
 		t.Errorf("the gateway got bodies of %v bytes", sizes)
 	}
 }
