@@ -175,6 +175,17 @@ groups:
           description: >-
             Your endpoint is down or too slow. The log has the last error.
 
+      - alert: HeraldEmailPaused
+        # The gauge alone would stay at 1 after another gateway has sent everything.
+        expr: herald_email_paused == 1 and ignoring (result) increase(herald_email_attempts_total{result="failed"}[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: E-mail cannot be sent
+          description: >-
+            The mail server is down, or rejects the login or the sender. The log has the error.
+            Messages wait for up to a day.
+
       - alert: HeraldFallbackFailed
         expr: sum without (outcome) (increase(herald_fallback_total{outcome=~"given_up|refused"}[1h])) > 0
         labels: {severity: warning}

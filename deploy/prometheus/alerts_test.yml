@@ -76,6 +76,8 @@ tests:
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="dropped"}', values: 0+1x120}
       - {series: 'herald_fallback_total{outcome="unreached"}', values: 0+9x120}
       - {series: 'herald_fallback_total{outcome="given_up"}', values: 0+1x120}
+      - {series: 'herald_email_paused', values: 1+0x120}
+      - {series: 'herald_email_attempts_total{result="failed"}', values: 0+1x120}
       - {series: 'herald_scheduled_late_seconds_sum', values: 0+60x120}
       - {series: 'herald_scheduled_late_seconds_count', values: 0+10x120}
       - {series: 'herald_broadcast_retries_total', values: 0+240x120}
@@ -106,6 +108,7 @@ tests:
           - {labels: '{alertname="HeraldPreferencesUnknown"}', value: 1}
           - {labels: '{alertname="HeraldWebhookDisabled"}', value: 1}
           - {labels: '{alertname="HeraldWebhooksLost"}', value: 1}
+          - {labels: '{alertname="HeraldEmailPaused"}', value: 1}
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
           - {labels: '{alertname="HeraldScheduledLate"}', value: 1}
           - {labels: '{alertname="HeraldBroadcastPaused"}', value: 1}
@@ -124,6 +127,15 @@ tests:
         eval_time: 2h
         exp_samples:
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
+
+  - name: another gateway sends the e-mail after one failure
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x60}
+      - {series: herald_email_paused, values: 0 1+0x59}
+      - {series: 'herald_email_attempts_total{result="failed"}', values: 0 1+0x59}
+    promql_expr_test:
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
 
   - name: a job pauses for five minutes
     interval: 1m

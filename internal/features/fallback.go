@@ -5,7 +5,7 @@ import (
 	"herald/internal/module"
 )
 
-var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notifications on this node. needless: the user had it in time, or has muted it; pushed, told: push messages and events; unreached: nowhere to send to; refused: by push services, for each browser; given_up: nothing could be done for a day.", "outcome")
+var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notifications on this node. needless: the user had it in time, or has muted it; pushed, told, emailed: push messages, events and e-mails; unreached: nowhere to send to; refused: by push services, for each browser; given_up: nothing could be done for a day.", "outcome")
 
 // Fallback reaches users who do not get a notification in time. f may be nil.
 func Fallback(f *fallback.Fallback) module.Module {
