@@ -35,7 +35,16 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 	@if command -v node >/dev/null; then node --test --test-reporter=dot web/client/test/*.test.mjs; \
 	else echo "node is not installed: the tests of web/client did not run"; fi
 
-test: deps lint windows race ## install missing tools, lint, run every test
+# With the flags of a release, the linters, the tests, the image and the archive share one compilation.
+test race windows lint: export CGO_ENABLED := 0
+test race windows lint: export GOFLAGS := -trimpath $(shell go env GOFLAGS)
+
+# Installing mostly waits for the network and the disk, so the linters run meanwhile.
+test: ## install missing tools, lint, run every test
+	@scripts/deps.sh lint
+	@scripts/deps.sh & installing=$$!; $(MAKE) --no-print-directory lint windows; linted=$$?; \
+	wait $$installing && exit $$linted
+	@$(MAKE) --no-print-directory race
 
 # -count=1: results depend on programs that the test cache does not see. -vet=off: lint has run
 # it. By default the race detector makes every process sleep for a second before it exits.
@@ -45,8 +54,8 @@ race: ## every test under the race detector
 		"-race -vet=off -count=1 -p $(PACKAGES) -timeout $(TIMEOUT) $(LONGEST) ./..." \
 		"-vet=off -count=1 -p 1 -timeout $(TIMEOUT) $(WITHOUT_RACE)"
 
-windows: ## check that the gateway compiles for Windows
-	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/gateway
+windows: ## check that the gateway compiles for Windows, without the optimiser
+	GOOS=windows GOARCH=amd64 go build -gcflags='all=-N -l -dwarf=false' -ldflags=-w -o /dev/null ./cmd/gateway
 
 lint: ## gofmt, oxlint, tsc, go vet, staticcheck, govulncheck
 	@unformatted=$$(find . -name node_modules -prune -o -name '*.go' -print | xargs gofmt -l) && \

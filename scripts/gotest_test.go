@@ -121,3 +121,13 @@ func TestGotest(t *testing.T) {
 		})
 	}
 }
+
+// `make test` turns cgo off. The race detector needs it, and what a test builds must not inherit that.
+func TestGotestGivesCgoOnlyToTheRaceDetector(t *testing.T) {
+	t.Setenv("CGO_ENABLED", "0")
+	out, code := runGotest(t, []string{"-race -count=1 ./..."}, []string{`import ("os"; "testing")
+func TestCgo(t *testing.T) { if v := os.Getenv("CGO_ENABLED"); v != "0" { t.Errorf("CGO_ENABLED=%s", v) } }`})
+	if code != 0 {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}

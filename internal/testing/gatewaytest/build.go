@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -89,7 +90,11 @@ func BuildProgram(t testing.TB, pkg string, flags ...string) string {
 	hash.Write([]byte(strings.Join(flags, " ")))
 	return produce(t, fmt.Sprintf("%s-%x", path.Base(pkg), hash.Sum64()), func(file string) error {
 		args := append([]string{"build", "-buildvcs=false", "-o", file}, flags...)
-		return runGo(exec.Command("go", append(args, "herald/"+pkg)...))
+		cmd := exec.Command("go", append(args, "herald/"+pkg)...)
+		if slices.Contains(flags, "-race") {
+			cmd.Env = append(os.Environ(), "CGO_ENABLED=1") // `make test` turns it off
+		}
+		return runGo(cmd)
 	})
 }
 

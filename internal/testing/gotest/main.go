@@ -58,7 +58,7 @@ type run struct {
 
 func (r *run) execute(arguments []string) {
 	r.tests = map[[2]string]*test{}
-	cmd := exec.Command("go", append([]string{"test", "-json"}, arguments...)...)
+	cmd := goTest(arguments)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err == nil {
@@ -81,6 +81,17 @@ func (r *run) execute(arguments []string) {
 		}
 	}
 	r.err = cmd.Wait()
+}
+
+// goTest returns the command for a run. The race detector needs cgo, so it gets that even with
+// CGO_ENABLED=0, but the programs that its tests build do not.
+func goTest(arguments []string) *exec.Cmd {
+	if os.Getenv("CGO_ENABLED") != "0" || !slices.Contains(arguments, "-race") {
+		return exec.Command("go", append([]string{"test", "-json"}, arguments...)...)
+	}
+	cmd := exec.Command("go", append([]string{"test", "-json", "-exec", "env CGO_ENABLED=0"}, arguments...)...)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
+	return cmd
 }
 
 func (r *run) test(pkg, name string) *test {
