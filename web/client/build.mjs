@@ -42,6 +42,11 @@ for (const {path, text} of outputFiles) {
   // The directive of React Server Components shares the banner's line, so the source map stays right.
   writeFileSync(join(out, basename(path)), basename(path) === 'react.js' ? `"use client";${text}` : text);
 }
+// The SDK for backends has its own directory, which the gateway does not embed. It is not minified, for readable stack traces.
+await build({
+  absWorkingDir: here, entryPoints: ['src/server/index.ts'], outfile: join(out, 'server/index.js'),
+  bundle: true, format: 'esm', target: 'es2022', banner: {js: '/*! herald-client | MIT */'},
+});
 for (const [project, types] of [['.', 'types'], ['../inbox', 'types/inbox']]) {
   execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '-p', project, '--outDir', join(out, types)], {cwd: here, stdio: 'inherit'});
 }

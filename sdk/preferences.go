@@ -1,0 +1,67 @@
+package sdk
+
+import "context"
+
+// Preferences say what a user wants to get.
+type Preferences struct {
+	Muted      []string                   `json:"muted,omitzero"`
+	Channels   map[string]map[string]bool `json:"channels,omitzero"` // by kind pattern and channel
+	QuietHours *QuietHours                `json:"quietHours,omitzero"`
+	Kinds      []Kind                     `json:"kinds,omitzero"` // the catalogue; writes ignore it
+}
+
+// QuietHours are between two times of day, such as "22:00".
+type QuietHours struct {
+	From     string `json:"from"`
+	To       string `json:"to"`
+	Timezone string `json:"timezone,omitzero"`
+}
+
+// Kind is an entry of HERALD_KINDS_FILE.
+type Kind struct {
+	Kind    string          `json:"kind"`
+	Label   any             `json:"label,omitzero"` // a string, or a map[string]any by language
+	Locked  bool            `json:"locked,omitzero"`
+	Default map[string]bool `json:"default,omitzero"`
+}
+
+// GetPreferences returns a user's stored preferences.
+func (c *Client) GetPreferences(ctx context.Context, userID string) (Preferences, error) {
+	return call[Preferences](ctx, c, to("GET", "users", userID, "preferences"), nil)
+}
+
+// SetPreferences replaces a user's stored preferences.
+func (c *Client) SetPreferences(ctx context.Context, userID string, p Preferences) (Preferences, error) {
+	return call[Preferences](ctx, c, to("PUT", "users", userID, "preferences"), p)
+}
+
+// UpdatePreferences applies a JSON merge patch, in which nil removes a field.
+func (c *Client) UpdatePreferences(ctx context.Context, userID string, patch map[string]any) (Preferences, error) {
+	return call[Preferences](ctx, c, to("PATCH", "users", userID, "preferences"), patch)
+}
+
+// InvalidatePreferences invalidates what the gateway has cached from HERALD_RECIPIENTS_URL.
+func (c *Client) InvalidatePreferences(ctx context.Context, userID string) error {
+	return c.do(ctx, to("DELETE", "users", userID, "preferences", "cache"), nil)
+}
+
+// Contact is where a user gets e-mail.
+type Contact struct {
+	Email  string `json:"email"`
+	Locale string `json:"locale,omitzero"`
+}
+
+// GetContact returns a user's e-mail address.
+func (c *Client) GetContact(ctx context.Context, userID string) (Contact, error) {
+	return call[Contact](ctx, c, to("GET", "users", userID, "contact"), nil)
+}
+
+// SetContact stores a user's e-mail address.
+func (c *Client) SetContact(ctx context.Context, userID string, contact Contact) (Contact, error) {
+	return call[Contact](ctx, c, to("PUT", "users", userID, "contact"), contact)
+}
+
+// DeleteContact removes a user's e-mail address.
+func (c *Client) DeleteContact(ctx context.Context, userID string) error {
+	return c.do(ctx, to("DELETE", "users", userID, "contact"), nil)
+}

@@ -1,0 +1,91 @@
+package sdk
+
+import (
+	"context"
+	"iter"
+	"net/url"
+	"time"
+)
+
+// AddMembers adds any number of users to a topic, and returns its number of members.
+func (c *Client) AddMembers(ctx context.Context, topic string, userIDs []string) (int, error) {
+	return c.changeMembers(ctx, topic, "add", userIDs)
+}
+
+// RemoveMembers removes any number of users from a topic, and returns its number of members.
+func (c *Client) RemoveMembers(ctx context.Context, topic string, userIDs []string) (int, error) {
+	return c.changeMembers(ctx, topic, "remove", userIDs)
+}
+
+func (c *Client) changeMembers(ctx context.Context, topic, field string, userIDs []string) (members int, _ error) {
+	for _, chunk := range chunks(distinct(userIDs), 10_000) {
+		response, err := call[struct{ Members int }](ctx, c, to("POST", "topics", topic, "members"), map[string]any{field: chunk})
+		if err != nil {
+			return 0, err
+		}
+		members = response.Members
+	}
+	return members, nil
+}
+
+// ListMembers lists the user ids of a topic's members.
+func (c *Client) ListMembers(ctx context.Context, topic string) iter.Seq2[string, error] {
+	r := to("GET", "topics", topic, "members")
+	r.query = url.Values{"limit": {"1000"}}
+	return list(ctx, c, r, func(p struct{ UserIDs []string }) []string { return p.UserIDs })
+}
+
+// ListTopics lists a user's topics.
+func (c *Client) ListTopics(ctx context.Context, userID string) iter.Seq2[string, error] {
+	r := to("GET", "users", userID, "topics")
+	r.query = url.Values{"limit": {"1000"}}
+	return list(ctx, c, r, func(p struct{ Topics []string }) []string { return p.Topics })
+}
+
+// DeleteTopic removes all of a topic's members.
+func (c *Client) DeleteTopic(ctx context.Context, topic string) error {
+	return c.do(ctx, to("DELETE", "topics", topic), nil)
+}
+
+// Broadcast is the status of a publish to topics or everyone.
+type Broadcast struct {
+	ID         string    `json:"id"`
+	State      string    `json:"state"` // "scheduled", "running", "paused", "done" or "recalled"
+	Delivered  int       `json:"delivered"`
+	Skipped    int       `json:"skipped"`
+	Failed     int       `json:"failed,omitzero"`
+	Topics     []string  `json:"topics,omitzero"`
+	Everyone   bool      `json:"everyone,omitzero"`
+	Members    int       `json:"members,omitzero"`
+	Reason     string    `json:"reason,omitzero"`   // why it is paused
+	Changing   string    `json:"changing,omitzero"` // "edit" or "recall", until that has reached every copy
+	DeliverAt  time.Time `json:"deliverAt"`
+	FinishedAt time.Time `json:"finishedAt,omitzero"`
+	ExpiresAt  time.Time `json:"expiresAt,omitzero"`
+}
+
+// BroadcastList has up to 100 unfinished broadcasts.
+type BroadcastList struct {
+	Broadcasts []Broadcast `json:"broadcasts"`
+	Unfinished int         `json:"unfinished"` // how many there are in all
+}
+
+// ListBroadcasts returns the unfinished broadcasts.
+func (c *Client) ListBroadcasts(ctx context.Context) (BroadcastList, error) {
+	return call[BroadcastList](ctx, c, to("GET", "broadcasts"), nil)
+}
+
+// GetBroadcast returns the status of the broadcast that Receipt.Broadcast names.
+func (c *Client) GetBroadcast(ctx context.Context, id string) (Broadcast, error) {
+	return call[Broadcast](ctx, c, to("GET", "broadcasts", id), nil)
+}
+
+// UpdateBroadcast replaces the message of every copy.
+func (c *Client) UpdateBroadcast(ctx context.Context, id string, message any) error {
+	return c.do(ctx, to("PATCH", "broadcasts", id), Notification{Message: message})
+}
+
+// RecallBroadcast stops a broadcast, and recalls every copy.
+func (c *Client) RecallBroadcast(ctx context.Context, id string) error {
+	return c.do(ctx, to("DELETE", "broadcasts", id), nil)
+}

@@ -1,0 +1,511 @@
+/*! herald-client | MIT */
+
+// src/server/bytes.ts
+var utf8 = (text) => new TextEncoder().encode(text);
+var base64 = (bytes) => btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join(""));
+function fromBase64(text) {
+  try {
+    return Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
+  } catch {
+    return new Uint8Array();
+  }
+}
+var hmacKey = (secret, bits) => crypto.subtle.importKey("raw", secret, { name: "HMAC", hash: `SHA-${bits}` }, false, ["sign"]);
+
+// src/server/error.ts
+var HeraldError = class extends Error {
+  name = "HeraldError";
+  /** The HTTP status, or 0 without a response. It is 200 if only some recipients or items failed. */
+  status;
+  /** The gateway's `error`, or `network`, `cancelled`, `unexpected_response` or `invalid_webhook`. */
+  code;
+  /** For people. */
+  detail;
+  /** Whether the same call may succeed later. */
+  retryable;
+  /** The seconds that the gateway asked to wait. */
+  retryAfter;
+  /** Of a publish. Repeat the call with this key, and nobody gets the notification twice. */
+  idempotencyKey;
+  /** Of a publish: the results so far, in order. Those after them are unknown. */
+  partial;
+  constructor(code, detail, more = {}) {
+    super(`${code}: ${detail}`, "cause" in more ? { cause: more.cause } : {});
+    this.status = more.status ?? 0;
+    this.code = code;
+    this.detail = detail;
+    this.retryable = more.retryable ?? false;
+    this.retryAfter = more.retryAfter;
+  }
+};
+
+// src/server/chunks.ts
+var MAX_RECIPIENTS = 1e3;
+var MAX_VOLUME = 8 << 20;
+var MAX_ITEMS_BYTES = (1 << 20) - '{"notifications":[]}'.length;
+function chunks(list, size) {
+  return Array.from({ length: Math.ceil(list.length / size) }, (_, i) => list.slice(i * size, (i + 1) * size));
+}
+function distinct(ids) {
+  if (!Array.isArray(ids)) throw new TypeError("userIds must be an array");
+  return [...new Map(ids.map((id) => [String(id), id])).values()];
+}
+function split(notification, item, chunkSize) {
+  const { userIds, ...rest } = notification;
+  const size = utf8(JSON.stringify(rest)).length;
+  if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {
+    return [{ item, json: JSON.stringify(notification), recipients: 1, volume: size }];
+  }
+  return chunks(distinct(userIds), Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size)))).map((ids) => ({ item, json: JSON.stringify({ userIds: ids, ...rest }), recipients: ids.length, volume: size * ids.length }));
+}
+function pack(pieces, chunkSize) {
+  const batches = [];
+  let [recipients, volume, bytes] = [Infinity, 0, 0];
+  for (const piece of pieces) {
+    const size = utf8(piece.json).length + 1;
+    if (size > MAX_ITEMS_BYTES) throw new HeraldError("too_large", `notifications[${piece.item}] is larger than a request may be; nothing was sent`);
+    [recipients, volume, bytes] = [recipients + piece.recipients, volume + piece.volume, bytes + size];
+    if (recipients > chunkSize || volume > MAX_VOLUME || bytes > MAX_ITEMS_BYTES) {
+      batches.push([]);
+      [recipients, volume, bytes] = [piece.recipients, piece.volume, size];
+    }
+    batches[batches.length - 1].push(piece);
+  }
+  return batches;
+}
+
+// src/server/publish.ts
+var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
+function notify(transport, chunkSize, notification, options) {
+  const path2 = options.waitForAckMs ? `/notify?wait=ack&timeout=${Math.ceil(options.waitForAckMs)}ms` : "/notify";
+  const requests = split(notification, 0, chunkSize).map(({ json, recipients }) => ({ path: path2, body: json, cost: recipients }));
+  return publish(transport, requests, options, join);
+}
+function notifyBatch(transport, chunkSize, notifications, options) {
+  const pieces = notifications.flatMap((notification, i) => split(notification, i, chunkSize));
+  const requests = pack(pieces, chunkSize).map((batch) => ({
+    path: "/notify/batch",
+    body: `{"notifications":[${batch.map((piece) => piece.json).join(",")}]}`,
+    cost: batch.reduce((sum, piece) => sum + piece.recipients, 0)
+  }));
+  return publish(transport, requests, options, (responses) => {
+    const { results = [], warnings } = join(responses);
+    const items = notifications.map(() => []);
+    results.forEach((result, i) => {
+      const { item } = pieces[i];
+      if (result.error) result.error = result.error.replace(/^notifications\[\d+]/, `notifications[${item}]`);
+      items[item].push(result);
+    });
+    if (results.length < pieces.length) items.length = (pieces[results.length - 1]?.item ?? -1) + 1;
+    return { ok: true, results: items.map(join), ...warnings && { warnings } };
+  });
+}
+async function publish(transport, requests, options, merge) {
+  const { idempotencyKey = crypto.randomUUID(), traceparent = "", signal, waitForAckMs } = options;
+  if (typeof idempotencyKey !== "string" || !idempotencyKey) throw new TypeError("idempotencyKey must be a string, and not empty");
+  const trace = /^[!-~]+$/.test(traceparent) && { traceparent };
+  const responses = [];
+  try {
+    for (const [i, request] of requests.entries()) {
+      const check = (response) => {
+        if (typeof response.ok !== "boolean") throw new HeraldError("unexpected_response", "the response is no receipt; check the URL", { status: 200 });
+        responses[i] = response;
+        const missed = failures(response).find((error) => TEMPORARY.includes(error));
+        if (missed) throw new HeraldError(missed, "some recipients were not served", { status: 200, retryable: true });
+      };
+      const headers = { "idempotency-key": await chunkKey(idempotencyKey, i), ...trace };
+      await transport.send({ method: "POST", ...request, headers, signal, waitMs: waitForAckMs, check });
+    }
+    const receipt = merge(responses);
+    const [rejected] = failures(receipt);
+    if (rejected) throw new HeraldError(/^\w+$/.test(rejected) ? rejected : "bad_request", `not everything was published: ${rejected}`, { status: 200 });
+    return receipt;
+  } catch (error) {
+    if (error instanceof HeraldError) {
+      error.idempotencyKey = idempotencyKey;
+      if (responses.length > 0) error.partial = { ...merge(responses), ok: false };
+    }
+    throw error;
+  }
+}
+async function chunkKey(key, chunk) {
+  if (chunk === 0 && /^[!#-~]{1,255}$/.test(key)) return key;
+  const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(`${chunk}:${key}`)));
+  return Array.from(hash, (b) => b.toString(16).padStart(2, "0")).join("");
+}
+function failures({ error, results = [] }) {
+  return [...error ? [error] : [], ...results.flatMap(failures)];
+}
+function join(parts) {
+  if (parts.length === 1) return parts[0];
+  const error = parts.find((part) => part.error)?.error;
+  const warnings = [...new Set(parts.flatMap((part) => part.warnings ?? []))];
+  return { ok: !error, ...error && { error }, results: parts.flatMap((part) => part.results ?? []), ...warnings.length > 0 && { warnings } };
+}
+
+// src/server/transport.ts
+var RETRY_MS = 3e4;
+var RATE_LIMITED_RETRY_MS = 18e4;
+var RETRY_STATUSES = [408, 429, 502, 503, 504];
+var Transport = class {
+  #url;
+  #apiKey;
+  #options;
+  constructor(options) {
+    const url = URL.canParse(options.url) ? new URL(options.url) : void 0;
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+      throw new TypeError("url must be an http or https URL without credentials, query or fragment");
+    }
+    this.#url = url.origin + url.pathname.replace(/\/+$/, "");
+    this.#apiKey = String(options.apiKey ?? "").trim();
+    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError("apiKey must be printable ASCII without spaces, and not empty");
+    if (!((options.retryForMs ?? 0) >= 0)) throw new TypeError("retryForMs must not be negative");
+    if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError("timeoutMs must be positive");
+    this.#options = { ...options };
+  }
+  async send(call) {
+    const started = performance.now();
+    let budget = this.#options.retryForMs ?? RETRY_MS;
+    let maybeDone = false;
+    for (let backoff = 100; ; backoff = Math.min(2 * backoff, 5e3)) {
+      try {
+        return await this.#attempt(call);
+      } catch (error) {
+        if (!(error instanceof HeraldError)) throw error;
+        if (maybeDone && call.method === "DELETE" && error.code === "not_found") return void 0;
+        maybeDone ||= !hadNoEffect(error);
+        if (!error.retryable || call.once && maybeDone) throw error;
+        if (error.status === 429) budget = this.#options.retryForMs ?? RATE_LIMITED_RETRY_MS;
+        const wait = 1e3 * (error.retryAfter ?? 0) + backoff * (1 + Math.random()) / 2;
+        if (performance.now() - started + wait > budget) throw error;
+        await sleep(wait, call.signal);
+        if (call.signal?.aborted) throw cancelled(call.signal, error);
+      }
+    }
+  }
+  async #attempt(call) {
+    const [response, text] = await this.#exchange(call);
+    const json = parseObject(text);
+    if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
+    call.check?.(json);
+    return json;
+  }
+  async #exchange({ method, path: path2, body, headers, signal, waitMs = 0 }) {
+    if (signal?.aborted) throw cancelled(signal);
+    const { fetch = globalThis.fetch, timeoutMs = 1e4 } = this.#options;
+    const attempt = new AbortController();
+    const abort = () => attempt.abort();
+    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, 2 ** 31 - 1));
+    signal?.addEventListener("abort", abort);
+    try {
+      const response = await fetch(this.#url + path2, {
+        method,
+        body,
+        signal: attempt.signal,
+        redirect: "manual",
+        // the key goes only to the configured URL
+        headers: { authorization: `Bearer ${this.#apiKey}`, ...body && { "content-type": "application/json" }, ...headers }
+      });
+      return [response, await response.text()];
+    } catch (cause) {
+      if (signal?.aborted) throw cancelled(signal);
+      const why = attempt.signal.aborted ? "timeout" : causes(cause).map((e) => e.message || e.code).join(": ");
+      throw new HeraldError("network", `no complete response from ${this.#url}: ${why}`, { retryable: true, cause });
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+};
+function failure({ status, ok, headers }, problem, cost) {
+  const known = typeof problem?.error === "string" && typeof problem.detail === "string";
+  const code = known ? String(problem.error) : "unexpected_response";
+  const detail = known ? String(problem.detail) : `status ${status} without the gateway's JSON; check the URL, as redirects are not followed`;
+  if (status === 429 && cost > Number(headers.get("x-ratelimit-limit") ?? Infinity)) {
+    return new HeraldError(code, `${detail}; lower chunkSize`, { status });
+  }
+  const cut = ok && headers.get("content-type")?.startsWith("application/json");
+  const retryable = cut || RETRY_STATUSES.includes(status) || code === "idempotency_in_progress";
+  return new HeraldError(code, detail, { status, retryable, retryAfter: secondsToWait(headers.get("retry-after") ?? "") });
+}
+function secondsToWait(header2) {
+  if (/^\d+$/.test(header2)) return Number(header2);
+  const at = header2.endsWith("GMT") ? Date.parse(header2) : NaN;
+  return Number.isNaN(at) ? void 0 : Math.max(0, (at - Date.now()) / 1e3);
+}
+function hadNoEffect(error) {
+  const unconnected = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|client error \(Connect\)/;
+  return error.status === 429 || causes(error.cause).some((e) => unconnected.test(`${e.code} ${e.message}`));
+}
+function causes(error, depth = 4) {
+  return depth > 0 && error instanceof Error ? [error, ...causes(error.cause, depth - 1)] : [];
+}
+function cancelled(signal, last) {
+  return new HeraldError("cancelled", `the call was cancelled${last ? ` after ${last.message}` : ""}`, { cause: signal.reason });
+}
+function parseObject(text) {
+  try {
+    const value = JSON.parse(text);
+    return value && typeof value === "object" && !Array.isArray(value) ? value : void 0;
+  } catch {
+    return void 0;
+  }
+}
+function sleep(ms, signal) {
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, signal?.aborted ? 0 : Math.min(ms, 2 ** 31 - 1));
+    signal?.addEventListener("abort", wake);
+  });
+}
+
+// src/server/client.ts
+var Herald = class {
+  #transport;
+  #chunkSize;
+  constructor(options) {
+    this.#transport = new Transport(options);
+    this.#chunkSize = options.chunkSize ?? MAX_RECIPIENTS;
+    if (!Number.isInteger(this.#chunkSize) || this.#chunkSize < 1 || this.#chunkSize > MAX_RECIPIENTS) throw new TypeError("chunkSize must be 1 to 1000");
+  }
+  /** Publishes a notification once. It succeeds only if all recipients were served. */
+  async notify(notification, options = {}) {
+    return notify(this.#transport, this.#chunkSize, notification, options);
+  }
+  /** Publishes any number of notifications to users. If one is invalid, it publishes the others and then fails. */
+  async notifyBatch(notifications, options = {}) {
+    return notifyBatch(this.#transport, this.#chunkSize, notifications, options);
+  }
+  /** Returns a notification, and who has it. */
+  async getNotification(userId, id, options) {
+    return this.#send("GET", path`/users/${userId}/notifications/${id}`, options);
+  }
+  /** Replaces a notification's message. */
+  async updateNotification(userId, id, message, options) {
+    await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message });
+  }
+  async recallNotification(userId, id, options) {
+    await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);
+  }
+  /** Lists a user's scheduled notifications in the order of delivery. */
+  async *listScheduled(userId, options) {
+    for await (const page of this.#pages(path`/users/${userId}/scheduled`, { limit: 100 }, options)) yield* page.scheduled;
+  }
+  async cancelScheduled(id, options) {
+    await this.#send("DELETE", path`/scheduled/${id}`, options);
+  }
+  /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
+  async *listInbox(userId, filter = {}, options) {
+    const { kinds, workspace, unread, archived, after, before = after === void 0 ? "" : void 0 } = filter;
+    const query = { kind: kinds, workspace, unread, archived, after, before, limit: 100 };
+    for await (const page of this.#pages(path`/users/${userId}/inbox`, query, options)) {
+      yield* page.items.map((item) => ({ read: item.id <= page.read, archived: false, ...item }));
+    }
+  }
+  async countInbox(userId, { kinds, workspace } = {}, options) {
+    return this.#send("GET", path`/users/${userId}/inbox/counts` + search({ kind: kinds, workspace }), options);
+  }
+  async markRead(userId, selection, options) {
+    return this.#send("POST", path`/users/${userId}/inbox/read`, options, selection);
+  }
+  /** Marks notifications as read, unread or archived. */
+  async markNotifications(userId, marks, options) {
+    return this.#sendChunks(path`/users/${userId}/inbox/state`, marks.ids, 100, (ids) => ({ ...marks, ids }), options);
+  }
+  async getPreferences(userId, options) {
+    return this.#send("GET", path`/users/${userId}/preferences`, options);
+  }
+  async setPreferences(userId, preferences, options) {
+    return this.#send("PUT", path`/users/${userId}/preferences`, options, preferences);
+  }
+  async updatePreferences(userId, patch, options) {
+    return this.#send("PATCH", path`/users/${userId}/preferences`, options, patch);
+  }
+  /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
+  async invalidatePreferences(userId, options) {
+    await this.#send("DELETE", path`/users/${userId}/preferences/cache`, options);
+  }
+  async getContact(userId, options) {
+    return this.#send("GET", path`/users/${userId}/contact`, options);
+  }
+  async setContact(userId, contact, options) {
+    return this.#send("PUT", path`/users/${userId}/contact`, options, contact);
+  }
+  async deleteContact(userId, options) {
+    await this.#send("DELETE", path`/users/${userId}/contact`, options);
+  }
+  /** Adds any number of users to a topic, and returns its number of members. */
+  async addMembers(topic, userIds, options) {
+    return this.#changeMembers(topic, "add", userIds, options);
+  }
+  /** Removes any number of users from a topic, and returns its number of members. */
+  async removeMembers(topic, userIds, options) {
+    return this.#changeMembers(topic, "remove", userIds, options);
+  }
+  async *listMembers(topic, options) {
+    for await (const page of this.#pages(path`/topics/${topic}/members`, { limit: 1e3 }, options)) yield* page.userIds;
+  }
+  async *listTopics(userId, options) {
+    for await (const page of this.#pages(path`/users/${userId}/topics`, { limit: 1e3 }, options)) yield* page.topics;
+  }
+  async deleteTopic(topic, options) {
+    await this.#send("DELETE", path`/topics/${topic}`, options);
+  }
+  /** Returns the unfinished broadcasts. */
+  async listBroadcasts(options) {
+    return this.#send("GET", "/broadcasts", options);
+  }
+  async getBroadcast(id, options) {
+    return this.#send("GET", path`/broadcasts/${id}`, options);
+  }
+  /** Replaces the message of every copy. */
+  async updateBroadcast(id, message, options) {
+    await this.#send("PATCH", path`/broadcasts/${id}`, options, { message });
+  }
+  /** Stops a broadcast, and recalls every copy. */
+  async recallBroadcast(id, options) {
+    await this.#send("DELETE", path`/broadcasts/${id}`, options);
+  }
+  /** Logs a user in. It is not retried once the gateway may have received it. */
+  async createSession(userId, data, options) {
+    return this.#transport.send({ method: "POST", path: "/sessions", body: JSON.stringify({ userId, data }), once: true, signal: options?.signal });
+  }
+  /** Replaces fields of a session's data. `null` removes one. */
+  async updateSession(handle, data, options) {
+    return this.#send("PATCH", path`/sessions/${handle}`, options, { data });
+  }
+  async listSessions(userId, options) {
+    return (await this.#send("GET", path`/users/${userId}/sessions`, options)).sessions;
+  }
+  async revokeSession(handle, options) {
+    await this.#send("DELETE", path`/sessions/${handle}`, options);
+  }
+  /** Logs a user out everywhere. */
+  async revokeSessions(userId, options) {
+    await this.#send("DELETE", path`/users/${userId}/sessions`, options);
+  }
+  async listPushSubscriptions(userId, options) {
+    return (await this.#send("GET", path`/users/${userId}/push/subscriptions`, options)).subscriptions;
+  }
+  async removePushSubscription(userId, id, options) {
+    await this.#send("DELETE", path`/users/${userId}/push/subscriptions/${id}`, options);
+  }
+  async removePushSubscriptions(userId, options) {
+    await this.#send("DELETE", path`/users/${userId}/push/subscriptions`, options);
+  }
+  async getPresence(userId, options) {
+    return this.#send("GET", path`/users/${userId}/presence`, options);
+  }
+  /** Returns the presence of any number of users, in order and without duplicates. */
+  async queryPresence(userIds, options) {
+    const all = [];
+    for (const chunk of chunks(distinct(userIds), MAX_RECIPIENTS)) {
+      all.push(...(await this.#send("POST", "/presence", options, { userIds: chunk })).results);
+    }
+    return all;
+  }
+  /** Closes a user's connections, and removes all that is stored for the user. */
+  async eraseUser(userId, options) {
+    await this.#send("DELETE", path`/users/${userId}`, options);
+  }
+  #send(method, target, options, body) {
+    return this.#transport.send({ method, path: target, body: JSON.stringify(body), signal: options?.signal });
+  }
+  /** Posts at least one request, and returns the last response. */
+  async #sendChunks(target, list, size, body, options) {
+    const [first = [], ...rest] = chunks(list, size);
+    let response = await this.#send("POST", target, options, body(first));
+    for (const chunk of rest) response = await this.#send("POST", target, options, body(chunk));
+    return response;
+  }
+  async #changeMembers(topic, field, userIds, options) {
+    const body = (chunk) => ({ [field]: chunk });
+    return (await this.#sendChunks(path`/topics/${topic}/members`, distinct(userIds), 1e4, body, options)).members;
+  }
+  async *#pages(target, query, options) {
+    const cursor = query.before === void 0 ? "after" : "before";
+    for (; ; ) {
+      const page = await this.#send("GET", target + search(query), options);
+      yield page;
+      if (page.next == null) return;
+      query = { ...query, [cursor]: page.next };
+    }
+  }
+};
+function path(parts, ...values) {
+  return String.raw(parts, ...values.map((value) => {
+    if (value === "" || !["string", "number"].includes(typeof value)) throw new HeraldError("bad_request", "an id or topic is empty");
+    if (value === "." || value === "..") throw new HeraldError("bad_request", `fetch cannot send "${value}" in a path`);
+    return encodeURIComponent(value);
+  }));
+}
+function search(query) {
+  const pairs = Object.entries(query).flatMap(([name, values]) => [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(value)}`));
+  return pairs.length > 0 ? `?${pairs.join("&")}` : "";
+}
+
+// src/server/token.ts
+var ENTRY = /^([\w.~+/@=-]+)=((?:HS|RS|PS|ES)(?:256|384|512)|EdDSA):(.*)$/s;
+async function userToken(keys, userId, { ttlSeconds = 3600, claims } = {}) {
+  const { kid, alg, secret } = signingKey(String(keys ?? "").trim());
+  if (!Number.isSafeInteger(userId) && (typeof userId !== "string" || !userId)) throw new TypeError("userId must be an integer or a string, and not empty");
+  if (!(Number.isFinite(ttlSeconds) && ttlSeconds > 0)) throw new TypeError("ttlSeconds must be positive");
+  const iat = Math.floor(Date.now() / 1e3);
+  const payload = { ...claims, sub: String(userId), iat, exp: iat + Math.ceil(ttlSeconds) };
+  const signed = [{ alg, typ: "JWT", kid }, payload].map((part) => base64url(utf8(JSON.stringify(part)))).join(".");
+  const signature = await crypto.subtle.sign("HMAC", await hmacKey(utf8(secret), alg.slice(2)), utf8(signed));
+  return `${signed}.${base64url(new Uint8Array(signature))}`;
+}
+function signingKey(keys) {
+  let key = { alg: "HS256", secret: keys };
+  if (ENTRY.test(keys)) {
+    const found = keys.split(/[,\n]/).map((entry) => ENTRY.exec(entry.trim())).find((match) => match?.[2].startsWith("HS"));
+    if (!found) throw new TypeError("the keys have no HMAC key, such as k1=HS256:secret");
+    key = { kid: found[1], alg: found[2], secret: found[3] };
+    if (key.secret.startsWith("@")) throw new TypeError("the HMAC key names a file: pass the secret itself");
+  }
+  if (utf8(key.secret).length < 32) throw new TypeError("the HMAC secret must have at least 32 bytes");
+  return key;
+}
+var base64url = (bytes) => base64(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+
+// src/server/webhook.ts
+async function verifyWebhook(secrets, body, headers, { toleranceSeconds = 300 } = {}) {
+  const keys = String(secrets ?? "").trim().split(/[,\s]+/).map((secret) => fromBase64(secret.replace(/^whsec_/, "")));
+  if (keys.some((key) => key.length < 24)) throw new TypeError("a webhook secret must be whsec_ and the base64 of at least 24 bytes");
+  if (typeof body !== "string" && typeof body?.byteLength !== "number") throw new TypeError("body must be the raw string or bytes, not parsed JSON");
+  const [id, timestamp, signatures] = ["id", "timestamp", "signature"].map((name) => header(headers, `webhook-${name}`));
+  if (!id || !signatures || !/^\d{1,15}$/.test(timestamp)) throw invalid("webhook-id, webhook-timestamp or webhook-signature is missing or malformed");
+  if (!(Math.abs(Date.now() / 1e3 - Number(timestamp)) <= toleranceSeconds)) throw invalid("webhook-timestamp is too far from now");
+  const [prefix, bytes] = [utf8(`${id}.${timestamp}.`), typeof body === "string" ? utf8(body) : new Uint8Array(body)];
+  const signed = new Uint8Array(prefix.length + bytes.length);
+  signed.set(prefix);
+  signed.set(bytes, prefix.length);
+  if (!await isSigned(signed, keys, signatures.split(" "))) throw invalid("no signature matches");
+  const event = parseObject(new TextDecoder().decode(bytes));
+  if (!event) throw invalid("the body is not a JSON object");
+  return { ...event, id };
+}
+async function isSigned(content, keys, signatures) {
+  for (const key of keys) {
+    const expected = new Uint8Array(await crypto.subtle.sign("HMAC", await hmacKey(key, "256"), content));
+    if (signatures.some((text) => text.startsWith("v1,") && equalInConstantTime(fromBase64(text.slice(3)), expected))) return true;
+  }
+  return false;
+}
+var equalInConstantTime = (a, b) => a.length === b.length && a.reduce((bits, byte, i) => bits | byte ^ b[i], 0) === 0;
+function header(headers, name) {
+  const value = typeof headers.get === "function" ? headers.get(name) : Object.entries(headers).find(([key]) => key.toLowerCase() === name)?.[1];
+  return [value ?? ""].flat().join(" ");
+}
+var invalid = (detail) => new HeraldError("invalid_webhook", detail);
+export {
+  Herald,
+  HeraldError,
+  userToken,
+  verifyWebhook
+};

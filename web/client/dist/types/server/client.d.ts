@@ -1,0 +1,81 @@
+import type { NotifyOptions } from './publish.js';
+import type { Broadcast, BroadcastList, Contact, Counts, InboxCounts, InboxItem, Marks, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId } from './schema.js';
+import type { CallOptions, Options } from './transport.js';
+export interface Selection {
+    /** This workspace, and notifications without one. */
+    workspace?: string;
+    /** A final `*` makes a prefix. */
+    kinds?: readonly string[];
+}
+export interface InboxFilter extends Selection {
+    unread?: boolean;
+    /** Lists the archived notifications instead of the others. */
+    archived?: boolean;
+    /** Lists those after this id, oldest first. 0 lists all. */
+    after?: number;
+    /** Lists those before this id. */
+    before?: number;
+}
+/** A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError. */
+export declare class Herald {
+    #private;
+    constructor(options: Options);
+    /** Publishes a notification once. It succeeds only if all recipients were served. */
+    notify(notification: Notification, options?: NotifyOptions): Promise<Receipt>;
+    /** Publishes any number of notifications to users. If one is invalid, it publishes the others and then fails. */
+    notifyBatch(notifications: readonly Notification[], options?: Omit<NotifyOptions, 'waitForAckMs'>): Promise<Receipt>;
+    /** Returns a notification, and who has it. */
+    getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus>;
+    /** Replaces a notification's message. */
+    updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void>;
+    recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void>;
+    /** Lists a user's scheduled notifications in the order of delivery. */
+    listScheduled(userId: UserId, options?: CallOptions): AsyncGenerator<ScheduledNotification, void>;
+    cancelScheduled(id: string, options?: CallOptions): Promise<void>;
+    /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
+    listInbox(userId: UserId, filter?: InboxFilter, options?: CallOptions): AsyncGenerator<InboxItem, void>;
+    countInbox(userId: UserId, { kinds, workspace }?: Selection, options?: CallOptions): Promise<InboxCounts>;
+    markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts>;
+    /** Marks notifications as read, unread or archived. */
+    markNotifications(userId: UserId, marks: Marks, options?: CallOptions): Promise<Counts>;
+    getPreferences(userId: UserId, options?: CallOptions): Promise<Preferences>;
+    setPreferences(userId: UserId, preferences: Preferences, options?: CallOptions): Promise<Preferences>;
+    updatePreferences(userId: UserId, patch: PreferencesPatch, options?: CallOptions): Promise<Preferences>;
+    /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
+    invalidatePreferences(userId: UserId, options?: CallOptions): Promise<void>;
+    getContact(userId: UserId, options?: CallOptions): Promise<Contact>;
+    setContact(userId: UserId, contact: Contact, options?: CallOptions): Promise<Contact>;
+    deleteContact(userId: UserId, options?: CallOptions): Promise<void>;
+    /** Adds any number of users to a topic, and returns its number of members. */
+    addMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number>;
+    /** Removes any number of users from a topic, and returns its number of members. */
+    removeMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number>;
+    listMembers(topic: string, options?: CallOptions): AsyncGenerator<string, void>;
+    listTopics(userId: UserId, options?: CallOptions): AsyncGenerator<string, void>;
+    deleteTopic(topic: string, options?: CallOptions): Promise<void>;
+    /** Returns the unfinished broadcasts. */
+    listBroadcasts(options?: CallOptions): Promise<BroadcastList>;
+    getBroadcast(id: string, options?: CallOptions): Promise<Broadcast>;
+    /** Replaces the message of every copy. */
+    updateBroadcast(id: string, message: unknown, options?: CallOptions): Promise<void>;
+    /** Stops a broadcast, and recalls every copy. */
+    recallBroadcast(id: string, options?: CallOptions): Promise<void>;
+    /** Logs a user in. It is not retried once the gateway may have received it. */
+    createSession(userId: UserId, data?: Record<string, unknown> | null, options?: CallOptions): Promise<Session & {
+        sessionId: string;
+    }>;
+    /** Replaces fields of a session's data. `null` removes one. */
+    updateSession(handle: string, data: Record<string, unknown>, options?: CallOptions): Promise<Session>;
+    listSessions(userId: UserId, options?: CallOptions): Promise<Session[]>;
+    revokeSession(handle: string, options?: CallOptions): Promise<void>;
+    /** Logs a user out everywhere. */
+    revokeSessions(userId: UserId, options?: CallOptions): Promise<void>;
+    listPushSubscriptions(userId: UserId, options?: CallOptions): Promise<PushSubscription[]>;
+    removePushSubscription(userId: UserId, id: string, options?: CallOptions): Promise<void>;
+    removePushSubscriptions(userId: UserId, options?: CallOptions): Promise<void>;
+    getPresence(userId: UserId, options?: CallOptions): Promise<Presence>;
+    /** Returns the presence of any number of users, in order and without duplicates. */
+    queryPresence(userIds: readonly UserId[], options?: CallOptions): Promise<Presence[]>;
+    /** Closes a user's connections, and removes all that is stored for the user. */
+    eraseUser(userId: UserId, options?: CallOptions): Promise<void>;
+}

@@ -1,0 +1,10 @@
+export { Herald } from './client.js';
+export type { InboxFilter, Selection } from './client.js';
+export { HeraldError } from './error.js';
+export type { NotifyOptions } from './publish.js';
+export type * from './schema.js';
+export { userToken } from './token.js';
+export type { TokenOptions } from './token.js';
+export type { CallOptions, Options } from './transport.js';
+export { verifyWebhook } from './webhook.js';
+export type { WebhookHeaders, WebhookOptions } from './webhook.js';

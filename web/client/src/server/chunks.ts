@@ -1,0 +1,54 @@
+// Splitting by the gateway's limits. A chunk's idempotency key comes from its position, so changing
+// where chunks end breaks the retries that span an upgrade of the SDK.
+import {utf8} from './bytes.js';
+import {HeraldError} from './error.js';
+import type {Notification, UserId} from './schema.js';
+
+export const MAX_RECIPIENTS = 1000;
+const MAX_VOLUME = 8 << 20; // messages times their recipients
+const MAX_ITEMS_BYTES = (1 << 20) - '{"notifications":[]}'.length;
+
+/** A notification for as many of its users as one request takes. */
+export interface Piece {
+  /** The notification's position in its batch. */
+  item: number;
+  json: string;
+  recipients: number;
+  volume: number;
+}
+
+export function chunks<T>(list: readonly T[], size: number): T[][] {
+  return Array.from({length: Math.ceil(list.length / size)}, (_, i) => list.slice(i * size, (i + 1) * size));
+}
+
+export function distinct(ids: readonly UserId[]): UserId[] {
+  if (!Array.isArray(ids)) throw new TypeError('userIds must be an array');
+  return [...new Map(ids.map((id) => [String(id), id])).values()];
+}
+
+export function split(notification: Notification, item: number, chunkSize: number): Piece[] {
+  const {userIds, ...rest} = notification;
+  const size = utf8(JSON.stringify(rest)).length; // more than the message and group, which count
+  if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {
+    return [{item, json: JSON.stringify(notification), recipients: 1, volume: size}];
+  }
+  return chunks(distinct(userIds), Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size))))
+    .map((ids) => ({item, json: JSON.stringify({userIds: ids, ...rest}), recipients: ids.length, volume: size * ids.length}));
+}
+
+/** Fills batches in order. */
+export function pack(pieces: Piece[], chunkSize: number): Piece[][] {
+  const batches: Piece[][] = [];
+  let [recipients, volume, bytes] = [Infinity, 0, 0];
+  for (const piece of pieces) {
+    const size = utf8(piece.json).length + 1;
+    if (size > MAX_ITEMS_BYTES) throw new HeraldError('too_large', `notifications[${piece.item}] is larger than a request may be; nothing was sent`);
+    [recipients, volume, bytes] = [recipients + piece.recipients, volume + piece.volume, bytes + size];
+    if (recipients > chunkSize || volume > MAX_VOLUME || bytes > MAX_ITEMS_BYTES) {
+      batches.push([]);
+      [recipients, volume, bytes] = [piece.recipients, piece.volume, size];
+    }
+    batches[batches.length - 1].push(piece);
+  }
+  return batches;
+}

@@ -1,0 +1,262 @@
+import {chunks, distinct, MAX_RECIPIENTS} from './chunks.js';
+import {HeraldError} from './error.js';
+import {notify, notifyBatch} from './publish.js';
+import type {NotifyOptions} from './publish.js';
+import type {
+  Broadcast, BroadcastList, Contact, Counts, InboxCounts, InboxItem, Marks, Notification, NotificationStatus, Preferences,
+  PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId,
+} from './schema.js';
+import {Transport} from './transport.js';
+import type {CallOptions, Options} from './transport.js';
+
+export interface Selection {
+  /** This workspace, and notifications without one. */
+  workspace?: string;
+  /** A final `*` makes a prefix. */
+  kinds?: readonly string[];
+}
+
+export interface InboxFilter extends Selection {
+  unread?: boolean;
+  /** Lists the archived notifications instead of the others. */
+  archived?: boolean;
+  /** Lists those after this id, oldest first. 0 lists all. */
+  after?: number;
+  /** Lists those before this id. */
+  before?: number;
+}
+
+type Page<T> = T & {next: string | number | null};
+type Query = Record<string, string | number | boolean | readonly string[] | undefined>;
+
+/** A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError. */
+export class Herald {
+  readonly #transport: Transport;
+  readonly #chunkSize: number;
+
+  constructor(options: Options) {
+    this.#transport = new Transport(options);
+    this.#chunkSize = options.chunkSize ?? MAX_RECIPIENTS;
+    if (!Number.isInteger(this.#chunkSize) || this.#chunkSize < 1 || this.#chunkSize > MAX_RECIPIENTS) throw new TypeError('chunkSize must be 1 to 1000');
+  }
+
+  /** Publishes a notification once. It succeeds only if all recipients were served. */
+  async notify(notification: Notification, options: NotifyOptions = {}): Promise<Receipt> {
+    return notify(this.#transport, this.#chunkSize, notification, options);
+  }
+
+  /** Publishes any number of notifications to users. If one is invalid, it publishes the others and then fails. */
+  async notifyBatch(notifications: readonly Notification[], options: Omit<NotifyOptions, 'waitForAckMs'> = {}): Promise<Receipt> {
+    return notifyBatch(this.#transport, this.#chunkSize, notifications, options);
+  }
+
+  /** Returns a notification, and who has it. */
+  async getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus> {
+    return this.#send('GET', path`/users/${userId}/notifications/${id}`, options);
+  }
+
+  /** Replaces a notification's message. */
+  async updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void> {
+    await this.#send('PATCH', path`/users/${userId}/notifications/${id}`, options, {message});
+  }
+
+  async recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/notifications/${id}`, options);
+  }
+
+  /** Lists a user's scheduled notifications in the order of delivery. */
+  async *listScheduled(userId: UserId, options?: CallOptions): AsyncGenerator<ScheduledNotification, void> {
+    for await (const page of this.#pages<{scheduled: ScheduledNotification[]}>(path`/users/${userId}/scheduled`, {limit: 100}, options)) yield* page.scheduled;
+  }
+
+  async cancelScheduled(id: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/scheduled/${id}`, options);
+  }
+
+  /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
+  async *listInbox(userId: UserId, filter: InboxFilter = {}, options?: CallOptions): AsyncGenerator<InboxItem, void> {
+    const {kinds, workspace, unread, archived, after, before = after === undefined ? '' : undefined} = filter;
+    const query = {kind: kinds, workspace, unread, archived, after, before, limit: 100};
+    for await (const page of this.#pages<{items: InboxItem[]; read: number}>(path`/users/${userId}/inbox`, query, options)) {
+      yield* page.items.map((item) => ({read: item.id <= page.read, archived: false, ...item}));
+    }
+  }
+
+  async countInbox(userId: UserId, {kinds, workspace}: Selection = {}, options?: CallOptions): Promise<InboxCounts> {
+    return this.#send('GET', path`/users/${userId}/inbox/counts` + search({kind: kinds, workspace}), options);
+  }
+
+  async markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts> {
+    return this.#send('POST', path`/users/${userId}/inbox/read`, options, selection);
+  }
+
+  /** Marks notifications as read, unread or archived. */
+  async markNotifications(userId: UserId, marks: Marks, options?: CallOptions): Promise<Counts> {
+    return this.#sendChunks(path`/users/${userId}/inbox/state`, marks.ids, 100, (ids) => ({...marks, ids}), options);
+  }
+
+  async getPreferences(userId: UserId, options?: CallOptions): Promise<Preferences> {
+    return this.#send('GET', path`/users/${userId}/preferences`, options);
+  }
+
+  async setPreferences(userId: UserId, preferences: Preferences, options?: CallOptions): Promise<Preferences> {
+    return this.#send('PUT', path`/users/${userId}/preferences`, options, preferences);
+  }
+
+  async updatePreferences(userId: UserId, patch: PreferencesPatch, options?: CallOptions): Promise<Preferences> {
+    return this.#send('PATCH', path`/users/${userId}/preferences`, options, patch);
+  }
+
+  /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
+  async invalidatePreferences(userId: UserId, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/preferences/cache`, options);
+  }
+
+  async getContact(userId: UserId, options?: CallOptions): Promise<Contact> {
+    return this.#send('GET', path`/users/${userId}/contact`, options);
+  }
+
+  async setContact(userId: UserId, contact: Contact, options?: CallOptions): Promise<Contact> {
+    return this.#send('PUT', path`/users/${userId}/contact`, options, contact);
+  }
+
+  async deleteContact(userId: UserId, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/contact`, options);
+  }
+
+  /** Adds any number of users to a topic, and returns its number of members. */
+  async addMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number> {
+    return this.#changeMembers(topic, 'add', userIds, options);
+  }
+
+  /** Removes any number of users from a topic, and returns its number of members. */
+  async removeMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number> {
+    return this.#changeMembers(topic, 'remove', userIds, options);
+  }
+
+  async *listMembers(topic: string, options?: CallOptions): AsyncGenerator<string, void> {
+    for await (const page of this.#pages<{userIds: string[]}>(path`/topics/${topic}/members`, {limit: 1000}, options)) yield* page.userIds;
+  }
+
+  async *listTopics(userId: UserId, options?: CallOptions): AsyncGenerator<string, void> {
+    for await (const page of this.#pages<{topics: string[]}>(path`/users/${userId}/topics`, {limit: 1000}, options)) yield* page.topics;
+  }
+
+  async deleteTopic(topic: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/topics/${topic}`, options);
+  }
+
+  /** Returns the unfinished broadcasts. */
+  async listBroadcasts(options?: CallOptions): Promise<BroadcastList> {
+    return this.#send('GET', '/broadcasts', options);
+  }
+
+  async getBroadcast(id: string, options?: CallOptions): Promise<Broadcast> {
+    return this.#send('GET', path`/broadcasts/${id}`, options);
+  }
+
+  /** Replaces the message of every copy. */
+  async updateBroadcast(id: string, message: unknown, options?: CallOptions): Promise<void> {
+    await this.#send('PATCH', path`/broadcasts/${id}`, options, {message});
+  }
+
+  /** Stops a broadcast, and recalls every copy. */
+  async recallBroadcast(id: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/broadcasts/${id}`, options);
+  }
+
+  /** Logs a user in. It is not retried once the gateway may have received it. */
+  async createSession(userId: UserId, data?: Record<string, unknown> | null, options?: CallOptions): Promise<Session & {sessionId: string}> {
+    return this.#transport.send({method: 'POST', path: '/sessions', body: JSON.stringify({userId, data}), once: true, signal: options?.signal});
+  }
+
+  /** Replaces fields of a session's data. `null` removes one. */
+  async updateSession(handle: string, data: Record<string, unknown>, options?: CallOptions): Promise<Session> {
+    return this.#send('PATCH', path`/sessions/${handle}`, options, {data});
+  }
+
+  async listSessions(userId: UserId, options?: CallOptions): Promise<Session[]> {
+    return (await this.#send<{sessions: Session[]}>('GET', path`/users/${userId}/sessions`, options)).sessions;
+  }
+
+  async revokeSession(handle: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/sessions/${handle}`, options);
+  }
+
+  /** Logs a user out everywhere. */
+  async revokeSessions(userId: UserId, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/sessions`, options);
+  }
+
+  async listPushSubscriptions(userId: UserId, options?: CallOptions): Promise<PushSubscription[]> {
+    return (await this.#send<{subscriptions: PushSubscription[]}>('GET', path`/users/${userId}/push/subscriptions`, options)).subscriptions;
+  }
+
+  async removePushSubscription(userId: UserId, id: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/push/subscriptions/${id}`, options);
+  }
+
+  async removePushSubscriptions(userId: UserId, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/push/subscriptions`, options);
+  }
+
+  async getPresence(userId: UserId, options?: CallOptions): Promise<Presence> {
+    return this.#send('GET', path`/users/${userId}/presence`, options);
+  }
+
+  /** Returns the presence of any number of users, in order and without duplicates. */
+  async queryPresence(userIds: readonly UserId[], options?: CallOptions): Promise<Presence[]> {
+    const all: Presence[] = [];
+    for (const chunk of chunks(distinct(userIds), MAX_RECIPIENTS)) {
+      all.push(...(await this.#send<{results: Presence[]}>('POST', '/presence', options, {userIds: chunk})).results);
+    }
+    return all;
+  }
+
+  /** Closes a user's connections, and removes all that is stored for the user. */
+  async eraseUser(userId: UserId, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}`, options);
+  }
+
+  #send<T>(method: string, target: string, options?: CallOptions, body?: unknown): Promise<T> {
+    return this.#transport.send({method, path: target, body: JSON.stringify(body), signal: options?.signal});
+  }
+
+  /** Posts at least one request, and returns the last response. */
+  async #sendChunks<T, E>(target: string, list: readonly E[], size: number, body: (chunk: E[]) => unknown, options?: CallOptions): Promise<T> {
+    const [first = [], ...rest] = chunks(list, size);
+    let response = await this.#send<T>('POST', target, options, body(first));
+    for (const chunk of rest) response = await this.#send<T>('POST', target, options, body(chunk));
+    return response;
+  }
+
+  async #changeMembers(topic: string, field: string, userIds: readonly UserId[], options?: CallOptions): Promise<number> {
+    const body = (chunk: UserId[]) => ({[field]: chunk});
+    return (await this.#sendChunks<{members: number}, UserId>(path`/topics/${topic}/members`, distinct(userIds), 10_000, body, options)).members;
+  }
+
+  async *#pages<T>(target: string, query: Query, options?: CallOptions): AsyncGenerator<Page<T>, void> {
+    const cursor = query.before === undefined ? 'after' : 'before';
+    for (;;) {
+      const page = await this.#send<Page<T>>('GET', target + search(query), options);
+      yield page;
+      if (page.next == null) return;
+      query = {...query, [cursor]: page.next};
+    }
+  }
+}
+
+/** Percent-encodes the values of a template, and rejects those that would name another route. */
+function path(parts: TemplateStringsArray, ...values: (string | number)[]): string {
+  return String.raw(parts, ...values.map((value) => {
+    if (value === '' || !['string', 'number'].includes(typeof value)) throw new HeraldError('bad_request', 'an id or topic is empty');
+    // The URL standard resolves these segments, even if they are percent-encoded.
+    if (value === '.' || value === '..') throw new HeraldError('bad_request', `fetch cannot send "${value}" in a path`);
+    return encodeURIComponent(value);
+  }));
+}
+
+function search(query: Query): string {
+  const pairs = Object.entries(query).flatMap(([name, values]) => [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(value)}`));
+  return pairs.length > 0 ? `?${pairs.join('&')}` : '';
+}

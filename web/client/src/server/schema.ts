@@ -1,0 +1,290 @@
+// The JSON of docs/openapi.yaml. tests/sdk compares the fields with it.
+
+/** 1–128 bytes without control characters. A number means its decimal string. */
+export type UserId = string | number;
+/** Seconds, or a string such as `10m` or `1d`. */
+export type Duration = number | string;
+
+/** What to publish. It needs exactly one of `userId`, `userIds`, `topics` and `everyone`. */
+export interface Notification {
+  userId?: UserId;
+  /** Any number of users. Duplicates are dropped. */
+  userIds?: readonly UserId[];
+  topics?: readonly string[];
+  everyone?: boolean;
+  /** Up to 1,000 users whom `topics` or `everyone` leaves out. */
+  except?: readonly UserId[];
+  /** Any JSON up to 64 KiB. The inbox shows `title`, `text`, `url`, `actions` and more. */
+  message: unknown;
+  kind?: string;
+  ttl?: Duration;
+  /** Only for open connections, and not stored. */
+  ephemeral?: boolean;
+  workspace?: string;
+  /** Replaces the user's unread notification with the same key. */
+  collapseKey?: string;
+  group?: GroupEvent;
+  fallback?: Fallback;
+  urgency?: 'low' | 'normal' | 'high';
+  deliverAt?: Date | string;
+  delay?: Duration;
+}
+
+/** How to reach a user who does not have a notification in time. */
+export interface Fallback {
+  after: Duration;
+  unless?: 'acked' | 'seen' | 'read';
+  via?: readonly ('webpush' | 'webhook' | 'email')[];
+  digest?: Duration;
+}
+
+/** Counts a notification in the user's unread item with the same key. */
+export interface GroupEvent {
+  key: string;
+  actor?: Actor;
+}
+
+export interface Actor {
+  id: UserId;
+  name?: string;
+  avatar?: string;
+}
+
+export interface Group {
+  key: string;
+  count: number;
+  actorCount: number;
+  /** The last three, newest first. */
+  actors: Actor[];
+}
+
+/** The result of a publish, of an item of a batch, or for one of several users. */
+export interface Receipt {
+  ok: boolean;
+  /** In the `results` of a notification with `userIds`. */
+  userId?: string;
+  id?: number;
+  nodes?: number;
+  online?: boolean;
+  skipped?: 'muted' | 'quiet';
+  /** The id for `cancelScheduled`. */
+  scheduled?: string;
+  deliverAt?: string;
+  /** The id for `getBroadcast`. */
+  broadcast?: string;
+  /** With `waitForAckMs`. */
+  acknowledged?: boolean;
+  failedOpen?: boolean;
+  warnings?: string[];
+  error?: string;
+  /** One for each user or item, in order. */
+  results?: Receipt[];
+}
+
+/** A notification as its user gets it. Times are Unix ms. */
+export interface InboxItem {
+  type: 'notification';
+  id: number;
+  prev: number;
+  ts: number;
+  expiresAt?: number;
+  rev?: number;
+  action?: string;
+  collapseKey?: string;
+  workspace?: string;
+  group?: Group;
+  kind?: string;
+  traceparent?: string;
+  broadcast?: string;
+  message: unknown;
+  read?: boolean;
+  archived?: boolean;
+}
+
+/** A notification, and who has it. */
+export interface NotificationStatus extends InboxItem {
+  acknowledged: boolean;
+  devices: DeviceReceipt[];
+  push: Delivery[];
+  webhook: Delivery | null;
+  channels?: Record<string, Delivery[]>;
+}
+
+/** What a device has done with a notification. Times are Unix ms. */
+export interface DeviceReceipt {
+  device: string;
+  written: boolean;
+  writtenAt?: number;
+  acknowledged: boolean;
+  acknowledgedAt?: number;
+  hidden?: boolean;
+  read: boolean;
+  readAt?: number;
+}
+
+/** The outcome of a fallback by push, webhook or e-mail. */
+export interface Delivery {
+  outcome: string;
+  at: number;
+  status?: number;
+  subscription?: string;
+  host?: string;
+}
+
+export interface ScheduledNotification {
+  id: string;
+  deliverAt: string;
+  message: unknown;
+  kind?: string;
+  ttl?: number;
+  ephemeral?: boolean;
+  collapseKey?: string;
+  workspace?: string;
+  group?: GroupEvent;
+  urgency?: 'low' | 'high';
+  fallback?: Fallback;
+  traceparent?: string;
+  broadcast?: string;
+}
+
+/** Numbers of unread notifications. */
+export interface InboxCounts {
+  unread: number;
+  kinds: Record<string, number>;
+  workspaces: Record<string, number>;
+}
+
+/** What to mark as read. It needs at least one field. */
+export interface ReadSelection {
+  upTo?: number;
+  workspace?: string;
+  kinds?: readonly string[];
+}
+
+/** Marks for any number of notifications. It needs `read` or `archived`. */
+export interface Marks {
+  ids: readonly number[];
+  read?: boolean;
+  archived?: boolean;
+}
+
+/** An inbox after marking. */
+export interface Counts {
+  /** Read up to this id. */
+  read: number;
+  unread: number;
+  unseen: number;
+}
+
+export interface Preferences {
+  muted?: readonly string[];
+  /** On or off, by kind pattern and channel. */
+  channels?: Record<string, Record<string, boolean>>;
+  quietHours?: QuietHours;
+  /** The catalogue. Writes ignore it. */
+  kinds?: Kind[];
+}
+
+/** A JSON merge patch: `null` removes. */
+export interface PreferencesPatch {
+  muted?: readonly string[] | null;
+  channels?: Record<string, Record<string, boolean | null> | null> | null;
+  quietHours?: Partial<QuietHours> | null;
+}
+
+export interface QuietHours {
+  from: string;
+  to: string;
+  timezone?: string;
+}
+
+export interface Kind {
+  kind: string;
+  label?: string | Record<string, string>;
+  locked?: boolean;
+  default?: Record<string, boolean>;
+}
+
+export interface Contact {
+  email: string;
+  locale?: string;
+}
+
+export interface Broadcast {
+  id: string;
+  state: 'scheduled' | 'running' | 'paused' | 'done' | 'recalled';
+  delivered: number;
+  skipped: number;
+  failed?: number;
+  topics?: string[];
+  everyone?: boolean;
+  members?: number;
+  reason?: string;
+  changing?: 'edit' | 'recall';
+  deliverAt: string;
+  finishedAt?: string;
+  expiresAt?: string;
+}
+
+export interface BroadcastList {
+  /** Up to 100. */
+  broadcasts: Broadcast[];
+  /** How many there are in all. */
+  unfinished: number;
+}
+
+export interface Session {
+  /** The secret for the cookie. Only `createSession` returns it. */
+  sessionId?: string;
+  handle: string;
+  userId: string;
+  createdAt: string;
+  lastUsedAt: string;
+  expiresAt: string;
+  absoluteExpiresAt: string;
+  data?: Record<string, unknown>;
+}
+
+export interface PushSubscription {
+  id: string;
+  host: string;
+  origin?: string;
+  session?: string;
+  renewedAt: string;
+}
+
+export interface Presence {
+  /** Only from `queryPresence`. */
+  userId?: string;
+  online?: boolean;
+  connections?: number;
+  nodes?: number;
+  /** Instead of the presence, if the user's shard of a Redis Cluster is down. */
+  error?: string;
+}
+
+export interface WebhookEvent {
+  /** The `webhook-id`, which stays the same when the gateway retries. */
+  id: string;
+  type: 'notification.unacked' | 'notification.read' | 'notification.expired' | 'notification.action' | 'user.online' | 'user.offline';
+  timestamp: string;
+  data: WebhookData;
+}
+
+/** The event's type decides which fields are present. */
+export interface WebhookData {
+  userId: string;
+  id?: number;
+  ids?: number[];
+  upTo?: number;
+  count?: number;
+  action?: string;
+  notification?: InboxItem;
+  digest?: Digest;
+}
+
+export interface Digest {
+  window: number;
+  count: number;
+  notifications: InboxItem[];
+}

@@ -1,0 +1,174 @@
+import {HeraldError} from './error.js';
+
+export interface Options {
+  /** The gateway, such as `http://127.0.0.1:3000`. It may have a path. */
+  url: string | URL;
+  /** An API key, or a JWT with scopes. */
+  apiKey: string;
+  /**
+   * No retry of a request starts later than this after its first attempt; 0 turns retries off.
+   * The default is 30 s, or 3 minutes once the request has been rate-limited.
+   */
+  retryForMs?: number;
+  /** Of one attempt. The default is 10 s. */
+  timeoutMs?: number;
+  /** The most recipients in one request, by default 1,000. Keep it within HERALD_PUBLISH_LIMIT. */
+  chunkSize?: number;
+  /** Replaces the global fetch. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+export interface CallOptions {
+  /** Ends the call with the code `cancelled`. */
+  signal?: AbortSignal;
+}
+
+export interface Call<T> extends CallOptions {
+  method: string;
+  path: string;
+  /** JSON, so that all attempts send the same bytes. */
+  body?: string;
+  headers?: Record<string, string>;
+  /** A second request would have a second effect. */
+  once?: boolean;
+  /** Of the publish limit. */
+  cost?: number;
+  /** How long the gateway may hold the response back. */
+  waitMs?: number;
+  /** Throws a HeraldError if a 2xx response is no success. */
+  check?: (response: T) => void;
+}
+
+const RETRY_MS = 30_000;
+const RATE_LIMITED_RETRY_MS = 180_000;
+const RETRY_STATUSES = [408, 429, 502, 503, 504];
+
+/** Sends requests, and retries them where that is safe. */
+export class Transport {
+  readonly #url: string;
+  readonly #apiKey: string;
+  readonly #options: Options;
+
+  constructor(options: Options) {
+    // The messages repeat no value: a URL may have a password, and arguments get swapped.
+    const url = URL.canParse(options.url) ? new URL(options.url) : undefined;
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+      throw new TypeError('url must be an http or https URL without credentials, query or fragment');
+    }
+    this.#url = url.origin + url.pathname.replace(/\/+$/, '');
+    this.#apiKey = String(options.apiKey ?? '').trim();
+    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError('apiKey must be printable ASCII without spaces, and not empty');
+    if (!((options.retryForMs ?? 0) >= 0)) throw new TypeError('retryForMs must not be negative');
+    if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError('timeoutMs must be positive');
+    this.#options = {...options};
+  }
+
+  async send<T>(call: Call<T>): Promise<T> {
+    const started = performance.now();
+    let budget = this.#options.retryForMs ?? RETRY_MS;
+    let maybeDone = false;
+    for (let backoff = 100; ; backoff = Math.min(2 * backoff, 5000)) {
+      try {
+        return await this.#attempt(call);
+      } catch (error) {
+        if (!(error instanceof HeraldError)) throw error;
+        // An earlier attempt has deleted it, and its response was lost.
+        if (maybeDone && call.method === 'DELETE' && error.code === 'not_found') return undefined as T;
+        maybeDone ||= !hadNoEffect(error);
+        if (!error.retryable || (call.once && maybeDone)) throw error;
+        if (error.status === 429) budget = this.#options.retryForMs ?? RATE_LIMITED_RETRY_MS;
+        const wait = 1000 * (error.retryAfter ?? 0) + backoff * (1 + Math.random()) / 2;
+        if (performance.now() - started + wait > budget) throw error;
+        await sleep(wait, call.signal);
+        if (call.signal?.aborted) throw cancelled(call.signal, error);
+      }
+    }
+  }
+
+  async #attempt<T>(call: Call<T>): Promise<T> {
+    const [response, text] = await this.#exchange(call);
+    const json = parseObject(text);
+    if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
+    call.check?.(json as T);
+    return json as T;
+  }
+
+  async #exchange<T>({method, path, body, headers, signal, waitMs = 0}: Call<T>): Promise<[Response, string]> {
+    if (signal?.aborted) throw cancelled(signal);
+    const {fetch = globalThis.fetch, timeoutMs = 10_000} = this.#options;
+    const attempt = new AbortController();
+    const abort = () => attempt.abort();
+    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, 2 ** 31 - 1));
+    signal?.addEventListener('abort', abort);
+    try {
+      const response = await fetch(this.#url + path, {
+        method, body, signal: attempt.signal,
+        redirect: 'manual', // the key goes only to the configured URL
+        headers: {authorization: `Bearer ${this.#apiKey}`, ...(body && {'content-type': 'application/json'}), ...headers},
+      });
+      return [response, await response.text()];
+    } catch (cause) {
+      if (signal?.aborted) throw cancelled(signal);
+      const why = attempt.signal.aborted ? 'timeout' : causes(cause).map((e) => e.message || e.code).join(': ');
+      throw new HeraldError('network', `no complete response from ${this.#url}: ${why}`, {retryable: true, cause});
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', abort);
+    }
+  }
+}
+
+function failure({status, ok, headers}: Response, problem: Record<string, unknown> | undefined, cost: number): HeraldError {
+  const known = typeof problem?.error === 'string' && typeof problem.detail === 'string';
+  const code = known ? String(problem.error) : 'unexpected_response';
+  // Another server's body is not repeated, because it may echo the request's headers.
+  const detail = known ? String(problem.detail) : `status ${status} without the gateway's JSON; check the URL, as redirects are not followed`;
+  if (status === 429 && cost > Number(headers.get('x-ratelimit-limit') ?? Infinity)) {
+    return new HeraldError(code, `${detail}; lower chunkSize`, {status});
+  }
+  const cut = ok && headers.get('content-type')?.startsWith('application/json');
+  const retryable = cut || RETRY_STATUSES.includes(status) || code === 'idempotency_in_progress';
+  return new HeraldError(code, detail, {status, retryable, retryAfter: secondsToWait(headers.get('retry-after') ?? '')});
+}
+
+function secondsToWait(header: string): number | undefined {
+  if (/^\d+$/.test(header)) return Number(header);
+  const at = header.endsWith('GMT') ? Date.parse(header) : NaN;
+  return Number.isNaN(at) ? undefined : Math.max(0, (at - Date.now()) / 1000);
+}
+
+/** Whether the request was rejected, or no connection was made. Runtimes report that differently. */
+function hadNoEffect(error: HeraldError): boolean {
+  const unconnected = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|client error \(Connect\)/;
+  return error.status === 429 || causes(error.cause).some((e) => unconnected.test(`${e.code} ${e.message}`));
+}
+
+function causes(error: unknown, depth = 4): (Error & {code?: string})[] {
+  return depth > 0 && error instanceof Error ? [error, ...causes(error.cause, depth - 1)] : [];
+}
+
+function cancelled(signal: AbortSignal, last?: HeraldError): HeraldError {
+  return new HeraldError('cancelled', `the call was cancelled${last ? ` after ${last.message}` : ''}`, {cause: signal.reason});
+}
+
+export function parseObject(text: string): Record<string, unknown> | undefined {
+  try {
+    const value = JSON.parse(text);
+    return value && typeof value === 'object' && !Array.isArray(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Resolves early if the signal is aborted. */
+function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, signal?.aborted ? 0 : Math.min(ms, 2 ** 31 - 1));
+    signal?.addEventListener('abort', wake);
+  });
+}

@@ -1,0 +1,55 @@
+import {fromBase64, hmacKey, utf8} from './bytes.js';
+import {HeraldError} from './error.js';
+import type {WebhookEvent} from './schema.js';
+import {parseObject} from './transport.js';
+
+/** The headers of a fetch Request, or of a Node request. */
+export type WebhookHeaders = {get(name: string): string | null} | Record<string, string | string[] | undefined>;
+
+export interface WebhookOptions {
+  /** How far the webhook's time may be from now. The default is five minutes. */
+  toleranceSeconds?: number;
+}
+
+/**
+ * Returns the event of an authentic webhook, and otherwise throws a HeraldError with the code
+ * `invalid_webhook`. `secrets` is the value of HERALD_WEBHOOK_SECRET: one or several, separated by
+ * commas. `body` must be exactly what was received.
+ */
+export async function verifyWebhook(
+  secrets: string, body: string | Uint8Array | ArrayBuffer, headers: WebhookHeaders, {toleranceSeconds = 300}: WebhookOptions = {},
+): Promise<WebhookEvent> {
+  const keys = String(secrets ?? '').trim().split(/[,\s]+/).map((secret) => fromBase64(secret.replace(/^whsec_/, '')));
+  if (keys.some((key) => key.length < 24)) throw new TypeError('a webhook secret must be whsec_ and the base64 of at least 24 bytes');
+  if (typeof body !== 'string' && typeof body?.byteLength !== 'number') throw new TypeError('body must be the raw string or bytes, not parsed JSON');
+  const [id, timestamp, signatures] = ['id', 'timestamp', 'signature'].map((name) => header(headers, `webhook-${name}`));
+  if (!id || !signatures || !/^\d{1,15}$/.test(timestamp)) throw invalid('webhook-id, webhook-timestamp or webhook-signature is missing or malformed');
+  if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= toleranceSeconds)) throw invalid('webhook-timestamp is too far from now');
+
+  const [prefix, bytes] = [utf8(`${id}.${timestamp}.`), typeof body === 'string' ? utf8(body) : new Uint8Array(body)];
+  const signed = new Uint8Array(prefix.length + bytes.length);
+  signed.set(prefix);
+  signed.set(bytes, prefix.length);
+  if (!await isSigned(signed, keys, signatures.split(' '))) throw invalid('no signature matches');
+  const event = parseObject(new TextDecoder().decode(bytes));
+  if (!event) throw invalid('the body is not a JSON object');
+  return {...event, id} as WebhookEvent;
+}
+
+async function isSigned(content: BufferSource, keys: BufferSource[], signatures: string[]): Promise<boolean> {
+  for (const key of keys) {
+    // Signing once, instead of verifying each signature, bounds the work for a long header.
+    const expected = new Uint8Array(await crypto.subtle.sign('HMAC', await hmacKey(key, '256'), content));
+    if (signatures.some((text) => text.startsWith('v1,') && equalInConstantTime(fromBase64(text.slice(3)), expected))) return true;
+  }
+  return false;
+}
+
+const equalInConstantTime = (a: Uint8Array, b: Uint8Array) => a.length === b.length && a.reduce((bits, byte, i) => bits | (byte ^ b[i]), 0) === 0;
+
+function header(headers: WebhookHeaders, name: string): string {
+  const value = typeof headers.get === 'function' ? headers.get(name) : Object.entries(headers).find(([key]) => key.toLowerCase() === name)?.[1];
+  return [value ?? ''].flat().join(' ');
+}
+
+const invalid = (detail: string) => new HeraldError('invalid_webhook', detail);
