@@ -1,0 +1,17 @@
+"""A client for the backend routes of a Herald gateway. The JSON's types are in `schema`."""
+
+from ._client import Herald
+from ._error import HeraldError
+from ._token import user_token
+from ._webhook import verify_webhook
+from .schema import Notification, Receipt, WebhookEvent
+
+__all__ = [
+    "Herald",
+    "HeraldError",
+    "Notification",
+    "Receipt",
+    "WebhookEvent",
+    "user_token",
+    "verify_webhook",
+]

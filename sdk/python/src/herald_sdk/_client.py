@@ -1,0 +1,313 @@
+from __future__ import annotations
+
+import math
+import ssl
+import threading
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from typing import Any, cast
+from urllib.parse import quote, urlencode
+
+from . import schema
+from ._chunks import MAX_RECIPIENTS, chunks, distinct, pack, split
+from ._error import HeraldError
+from ._json import encode
+from ._publish import join, join_batch, publish
+from ._transport import Call, Transport
+from .schema import Notification, Receipt, UserId
+
+
+class Herald:
+    """A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError.
+
+    It keeps no connections, so threads and forked processes can share it.
+    """
+
+    def __init__(
+        self,
+        url: str,
+        api_key: str,
+        *,
+        retry_for: float | None = None,
+        timeout: float = 10,
+        chunk_size: int = MAX_RECIPIENTS,
+        cancel: threading.Event | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+    ) -> None:
+        """
+        Args:
+            url: The gateway, such as http://127.0.0.1:3000. It may have a path.
+            api_key: An API key, or a JWT with scopes.
+            retry_for: No retry of a request starts later than this many seconds after its first
+                attempt; 0 turns retries off. The default is 30, or 180 once the request has been
+                rate-limited.
+            timeout: The seconds to wait for a connection, and for each read or write.
+            chunk_size: The most recipients in one request. Keep it within HERALD_PUBLISH_LIMIT.
+            cancel: While it is set, calls end with the code `cancelled` before their next attempt.
+            ssl_context: For a private certificate authority, or a client certificate.
+        """
+        self._transport = Transport(url, api_key, retry_for, timeout, cancel, ssl_context)
+        if not 1 <= chunk_size <= MAX_RECIPIENTS:
+            raise ValueError("chunk_size must be 1 to 1000")
+        self._chunk_size = chunk_size
+
+    def notify(
+        self,
+        notification: Notification,
+        *,
+        idempotency_key: str | None = None,
+        wait_for_ack: float = 0,
+        traceparent: str | None = None,
+    ) -> Receipt:
+        """Publishes a notification once. It succeeds only if all recipients were served.
+
+        Args:
+            idempotency_key: Makes it safe to repeat the whole call, for example after a crash.
+                The default is a random key.
+            wait_for_ack: Waits up to this many seconds, at most 30, for a device to acknowledge
+                it. Needs one userId.
+            traceparent: W3C trace context, which travels with the notification.
+        """
+        path = "/notify"
+        if wait_for_ack > 0:
+            path += f"?wait=ack&timeout={math.ceil(wait_for_ack * 1000)}ms"
+        calls = [
+            Call("POST", path, piece.json, cost=piece.recipients, wait=max(0, wait_for_ack))
+            for piece in split(notification, 0, self._chunk_size)
+        ]
+        return publish(self._transport, calls, join, idempotency_key, traceparent)
+
+    def notify_batch(
+        self,
+        notifications: Iterable[Notification],
+        *,
+        idempotency_key: str | None = None,
+        traceparent: str | None = None,
+    ) -> Receipt:
+        """Publishes any number of notifications to users, and returns a result for each.
+
+        If one is invalid, it publishes the others and then fails.
+        """
+        items = list(notifications)
+        pieces = [p for i, item in enumerate(items) for p in split(item, i, self._chunk_size)]
+        calls = []
+        for batch in pack(pieces, self._chunk_size):
+            body = b'{"notifications":[%s]}' % b",".join(piece.json for piece in batch)
+            cost = sum(piece.recipients for piece in batch)
+            calls.append(Call("POST", "/notify/batch", body, cost=cost))
+        merge = partial(join_batch, len(items), pieces)
+        return publish(self._transport, calls, merge, idempotency_key, traceparent)
+
+    def get_notification(self, user_id: UserId, id: int) -> schema.NotificationStatus:
+        """Returns a notification, and who has it."""
+        path = _path("users", user_id, "notifications", id)
+        return cast(schema.NotificationStatus, self._send("GET", path))
+
+    def update_notification(self, user_id: UserId, id: int, message: Any) -> None:
+        """Replaces a notification's message."""
+        self._send("PATCH", _path("users", user_id, "notifications", id), {"message": message})
+
+    def recall_notification(self, user_id: UserId, id: int) -> None:
+        self._send("DELETE", _path("users", user_id, "notifications", id))
+
+    def list_scheduled(self, user_id: UserId) -> Iterator[schema.ScheduledNotification]:
+        """Lists a user's scheduled notifications in the order of delivery."""
+        for page in self._pages(_path("users", user_id, "scheduled"), limit=100):
+            yield from page["scheduled"]
+
+    def cancel_scheduled(self, id: str) -> None:
+        self._send("DELETE", _path("scheduled", id))
+
+    def list_inbox(
+        self,
+        user_id: UserId,
+        *,
+        workspace: str | None = None,
+        kinds: Sequence[str] | None = None,
+        unread: bool | None = None,
+        archived: bool | None = None,
+        after: int | None = None,
+        before: int | None = None,
+    ) -> Iterator[schema.InboxItem]:
+        """Lists a user's notifications, newest first unless `after` is given (0 lists all).
+
+        Each has `read` and `archived`. A final * of a kind makes a prefix.
+        """
+        for page in self._pages(
+            _path("users", user_id, "inbox"),
+            workspace=workspace,
+            kind=kinds,
+            unread=unread,
+            archived=archived,
+            after=after,
+            before="" if after is None and before is None else before,
+            limit=100,
+        ):
+            for item in page["items"]:
+                item.setdefault("read", item["id"] <= page["read"])
+                item.setdefault("archived", False)
+                yield item
+
+    def count_inbox(
+        self, user_id: UserId, *, workspace: str | None = None, kinds: Sequence[str] | None = None
+    ) -> schema.InboxCounts:
+        query = _search({"workspace": workspace, "kind": kinds})
+        path = _path("users", user_id, "inbox", "counts") + query
+        return cast(schema.InboxCounts, self._send("GET", path))
+
+    def mark_read(self, user_id: UserId, selection: schema.ReadSelection) -> schema.Counts:
+        path = _path("users", user_id, "inbox", "read")
+        return cast(schema.Counts, self._send("POST", path, selection))
+
+    def mark_notifications(self, user_id: UserId, marks: schema.Marks) -> schema.Counts:
+        """Marks notifications as read, unread or archived."""
+        path = _path("users", user_id, "inbox", "state")
+        for ids in chunks(list(marks["ids"]), 100) or [[]]:
+            counts: schema.Counts = self._send("POST", path, {**marks, "ids": ids})
+        return counts
+
+    def get_preferences(self, user_id: UserId) -> schema.Preferences:
+        return cast(schema.Preferences, self._send("GET", _path("users", user_id, "preferences")))
+
+    def set_preferences(
+        self, user_id: UserId, preferences: schema.Preferences
+    ) -> schema.Preferences:
+        path = _path("users", user_id, "preferences")
+        return cast(schema.Preferences, self._send("PUT", path, preferences))
+
+    def update_preferences(
+        self, user_id: UserId, patch: schema.PreferencesPatch
+    ) -> schema.Preferences:
+        path = _path("users", user_id, "preferences")
+        return cast(schema.Preferences, self._send("PATCH", path, patch))
+
+    def invalidate_preferences(self, user_id: UserId) -> None:
+        """Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL."""
+        self._send("DELETE", _path("users", user_id, "preferences", "cache"))
+
+    def get_contact(self, user_id: UserId) -> schema.Contact:
+        return cast(schema.Contact, self._send("GET", _path("users", user_id, "contact")))
+
+    def set_contact(self, user_id: UserId, contact: schema.Contact) -> schema.Contact:
+        return cast(schema.Contact, self._send("PUT", _path("users", user_id, "contact"), contact))
+
+    def delete_contact(self, user_id: UserId) -> None:
+        self._send("DELETE", _path("users", user_id, "contact"))
+
+    def add_members(self, topic: str, user_ids: Iterable[UserId]) -> int:
+        """Adds any number of users to a topic, and returns its number of members."""
+        return self._change_members(topic, "add", user_ids)
+
+    def remove_members(self, topic: str, user_ids: Iterable[UserId]) -> int:
+        """Removes any number of users from a topic, and returns its number of members."""
+        return self._change_members(topic, "remove", user_ids)
+
+    def list_members(self, topic: str) -> Iterator[str]:
+        for page in self._pages(_path("topics", topic, "members"), limit=1000):
+            yield from page["userIds"]
+
+    def list_topics(self, user_id: UserId) -> Iterator[str]:
+        for page in self._pages(_path("users", user_id, "topics"), limit=1000):
+            yield from page["topics"]
+
+    def delete_topic(self, topic: str) -> None:
+        self._send("DELETE", _path("topics", topic))
+
+    def list_broadcasts(self) -> schema.BroadcastList:
+        """Returns the unfinished broadcasts."""
+        return cast(schema.BroadcastList, self._send("GET", "/broadcasts"))
+
+    def get_broadcast(self, id: str) -> schema.Broadcast:
+        return cast(schema.Broadcast, self._send("GET", _path("broadcasts", id)))
+
+    def update_broadcast(self, id: str, message: Any) -> None:
+        """Replaces the message of every copy."""
+        self._send("PATCH", _path("broadcasts", id), {"message": message})
+
+    def recall_broadcast(self, id: str) -> None:
+        """Stops a broadcast, and recalls every copy."""
+        self._send("DELETE", _path("broadcasts", id))
+
+    def create_session(
+        self, user_id: UserId, data: Mapping[str, Any] | None = None
+    ) -> schema.Session:
+        """Logs a user in. It is not retried once the gateway may have received it."""
+        call = Call("POST", "/sessions", encode({"userId": user_id, "data": data}), once=True)
+        return cast(schema.Session, self._transport.send(call))
+
+    def update_session(self, handle: str, data: Mapping[str, Any]) -> schema.Session:
+        """Replaces fields of a session's data. None removes one."""
+        return cast(schema.Session, self._send("PATCH", _path("sessions", handle), {"data": data}))
+
+    def list_sessions(self, user_id: UserId) -> list[schema.Session]:
+        return list(self._send("GET", _path("users", user_id, "sessions"))["sessions"])
+
+    def revoke_session(self, handle: str) -> None:
+        self._send("DELETE", _path("sessions", handle))
+
+    def revoke_sessions(self, user_id: UserId) -> None:
+        """Logs a user out everywhere."""
+        self._send("DELETE", _path("users", user_id, "sessions"))
+
+    def list_push_subscriptions(self, user_id: UserId) -> list[schema.PushSubscription]:
+        path = _path("users", user_id, "push", "subscriptions")
+        return list(self._send("GET", path)["subscriptions"])
+
+    def remove_push_subscription(self, user_id: UserId, id: str) -> None:
+        self._send("DELETE", _path("users", user_id, "push", "subscriptions", id))
+
+    def remove_push_subscriptions(self, user_id: UserId) -> None:
+        self._send("DELETE", _path("users", user_id, "push", "subscriptions"))
+
+    def get_presence(self, user_id: UserId) -> schema.Presence:
+        return cast(schema.Presence, self._send("GET", _path("users", user_id, "presence")))
+
+    def query_presence(self, user_ids: Iterable[UserId]) -> list[schema.Presence]:
+        """Returns the presence of any number of users, in order and without duplicates."""
+        return [
+            presence
+            for ids in chunks(distinct(user_ids), MAX_RECIPIENTS)
+            for presence in self._send("POST", "/presence", {"userIds": ids})["results"]
+        ]
+
+    def erase_user(self, user_id: UserId) -> None:
+        """Closes a user's connections, and removes all that is stored for the user."""
+        self._send("DELETE", _path("users", user_id))
+
+    def _send(self, method: str, path: str, body: object = None) -> Any:
+        return self._transport.send(Call(method, path, None if body is None else encode(body)))
+
+    def _change_members(self, topic: str, field: str, user_ids: Iterable[UserId]) -> int:
+        path = _path("topics", topic, "members")
+        for ids in chunks(distinct(user_ids), 10_000) or [[]]:
+            members: int = self._send("POST", path, {field: ids})["members"]
+        return members
+
+    def _pages(self, path: str, **query: object) -> Iterator[Any]:
+        cursor = "after" if query.get("before") is None else "before"
+        while True:
+            page = self._send("GET", path + _search(query))
+            yield page
+            if page.get("next") is None:
+                return
+            query[cursor] = page["next"]
+
+
+def _path(*segments: UserId) -> str:
+    path = ""
+    for segment in segments:
+        if segment is None or segment == "":  # it would name another route, or the user "None"
+            raise HeraldError("bad_request", "an id or topic is empty")
+        text = quote(str(segment), safe="")
+        path += "/" + (text.replace(".", "%2E") if text in (".", "..") else text)
+    return path
+
+
+def _search(query: Mapping[str, object]) -> str:
+    given = {
+        name: str(value).lower() if isinstance(value, bool) else value
+        for name, value in query.items()
+        if value is not None
+    }
+    text = urlencode(given, doseq=True)
+    return f"?{text}" if text else ""

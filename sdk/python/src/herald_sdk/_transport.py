@@ -1,0 +1,165 @@
+from __future__ import annotations
+
+import random
+import re
+import socket
+import ssl
+import threading
+import time
+import urllib.request
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from email.utils import mktime_tz, parsedate_tz
+from http.client import HTTPException, HTTPResponse, IncompleteRead
+from typing import Any, Callable
+from urllib.parse import urlsplit
+
+from ._error import HeraldError
+from ._json import parse_object
+
+_RETRY_SECONDS = 30
+_RATE_LIMITED_RETRY_SECONDS = 180
+_RETRY_STATUSES = (408, 429, 502, 503, 504)
+PRINTABLE = re.compile(r"[!-~]+")
+
+
+@dataclass
+class Call:
+    method: str
+    path: str
+    body: bytes | None = None
+    headers: Mapping[str, str] = field(default_factory=dict)
+    once: bool = False
+    """A second request would have a second effect."""
+    cost: int = 0
+    """Of the publish limit."""
+    wait: float = 0
+    """How long the gateway may hold the response back."""
+    check: Callable[[Any], None] | None = None
+    """Raises a HeraldError if a 2xx response is no success."""
+
+
+class Transport:
+    """Sends requests, and retries them where that is safe."""
+
+    def __init__(
+        self,
+        url: str,
+        api_key: str,
+        retry_for: float | None,
+        timeout: float,
+        cancel: threading.Event | None,
+        ssl_context: ssl.SSLContext | None,
+    ) -> None:
+        # The messages repeat no value: a URL may have a password, and arguments get swapped.
+        self._url = (url or "").strip().rstrip("/")
+        self._api_key = (api_key or "").strip()
+        if not _is_gateway_url(self._url):
+            raise ValueError(
+                "url must be an http or https URL without credentials, query or fragment"
+            )
+        if not PRINTABLE.fullmatch(self._api_key):
+            raise ValueError("api_key must be printable ASCII without spaces, and not empty")
+        if retry_for is not None and not retry_for >= 0:
+            raise ValueError("retry_for must not be negative")
+        if not timeout > 0:
+            raise ValueError("timeout must be positive")
+        self._retry_for = retry_for
+        self._timeout = timeout
+        self._cancel = cancel or threading.Event()
+        # It has no handler for redirects, so the key goes only to the configured URL.
+        self._opener = urllib.request.OpenerDirector()
+        self._opener.add_handler(urllib.request.ProxyHandler())
+        self._opener.add_handler(urllib.request.HTTPHandler())
+        if self._url.lower().startswith("https:"):
+            context = ssl_context or ssl.create_default_context()
+            self._opener.add_handler(urllib.request.HTTPSHandler(context=context))
+
+    def send(self, call: Call) -> Any:
+        started = time.monotonic()
+        budget: float = _RETRY_SECONDS
+        backoff = 0.1
+        maybe_done = False
+        last = ""
+        while not self._cancel.is_set():
+            try:
+                return self._attempt(call)
+            except HeraldError as error:
+                if maybe_done and call.method == "DELETE" and error.code == "not_found":
+                    return None  # an earlier attempt has deleted it, and its response was lost
+                maybe_done = maybe_done or not _had_no_effect(error)
+                if self._retry_for is not None:
+                    budget = self._retry_for
+                elif error.status == 429:
+                    budget = _RATE_LIMITED_RETRY_SECONDS
+                wait = (error.retry_after or 0) + random.uniform(backoff / 2, backoff)
+                too_late = time.monotonic() - started + wait > budget
+                if not error.retryable or (call.once and maybe_done) or too_late:
+                    raise
+                last = f" after {error}"
+            self._cancel.wait(wait)
+            backoff = min(2 * backoff, 5)
+        raise HeraldError("cancelled", f"the call was cancelled{last}")
+
+    def _attempt(self, call: Call) -> Any:
+        headers = {"Authorization": f"Bearer {self._api_key}", **call.headers}
+        if call.body is not None:
+            headers["Content-Type"] = "application/json"
+        url = self._url + call.path
+        request = urllib.request.Request(url, call.body, headers, method=call.method)
+        try:
+            with self._opener.open(request, timeout=self._timeout + call.wait) as response:
+                delimited = response.length is not None or response.chunked
+                body = response.read()
+            if not body and not delimited:  # http.client takes a cut for the end of the headers
+                raise IncompleteRead(body)
+        except (OSError, HTTPException) as cause:
+            why = cause if isinstance(cause, OSError) else type(cause).__name__
+            detail = f"no complete response from {self._url}: {why}"
+            raise HeraldError("network", detail, retryable=True) from cause
+        json = parse_object(body)
+        if response.status // 100 != 2 or json is None:
+            raise _failure(response, json or {}, call.cost)
+        if call.check:
+            call.check(json)
+        return json
+
+
+def _is_gateway_url(url: str) -> bool:
+    try:
+        parts = urlsplit(url)
+        valid = parts.scheme in ("http", "https") and parts.hostname and parts.port != 0
+    except ValueError:
+        return False
+    return bool(valid and "@" not in parts.netloc and re.fullmatch(r"[!$->@-~]+", url))
+
+
+def _failure(response: HTTPResponse, problem: dict[str, Any], cost: int) -> HeraldError:
+    status, code, detail = response.status, problem.get("error"), problem.get("detail")
+    if not isinstance(code, str) or not isinstance(detail, str):
+        # Another server's body is not repeated, because it may echo the request's headers.
+        code = "unexpected_response"
+        detail = (
+            f"status {status} without the gateway's JSON; "
+            "check the URL, as redirects are not followed"
+        )
+    limit = response.headers.get("X-RateLimit-Limit", "")
+    if status == 429 and limit.isdecimal() and cost > int(limit):
+        return HeraldError(code, f"{detail}; lower chunk_size", status=status)
+    cut = status // 100 == 2 and response.headers.get_content_type() == "application/json"
+    retryable = cut or status in _RETRY_STATUSES or code == "idempotency_in_progress"
+    retry_after = _seconds_to_wait(response.headers.get("Retry-After", "").strip())
+    return HeraldError(code, detail, status=status, retryable=retryable, retry_after=retry_after)
+
+
+def _seconds_to_wait(header: str) -> float | None:
+    if header.isdecimal():
+        return float(header)
+    date = parsedate_tz(header)
+    return max(0, mktime_tz(date) - time.time()) if date and date[0] <= 9999 else None
+
+
+def _had_no_effect(error: HeraldError) -> bool:
+    """Whether the request was rejected, or no connection was made."""
+    reason = getattr(error.__cause__, "reason", None)
+    return error.status == 429 or isinstance(reason, (ConnectionRefusedError, socket.gaierror))

@@ -1,0 +1,354 @@
+"""The JSON of docs/openapi.yaml, with its field names. tests/sdk compares the fields with it.
+
+A class whose name begins with an underscore holds the required fields of another, because
+Python 3.9 has no NotRequired.
+"""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any, Literal, Optional, TypedDict, Union
+
+UserId = Union[str, int]
+"""1-128 bytes without control characters. A number means its decimal string."""
+Duration = Union[int, str, timedelta]
+"""Seconds, a timedelta, or a string such as "10m" or "1d"."""
+
+
+class _Actor(TypedDict):
+    id: UserId
+
+
+class Actor(_Actor, total=False):
+    name: str
+    avatar: str
+
+
+class _GroupEvent(TypedDict):
+    key: str
+
+
+class GroupEvent(_GroupEvent, total=False):
+    """Counts a notification in the user's unread item with the same key."""
+
+    actor: Actor
+
+
+class Group(TypedDict):
+    key: str
+    count: int
+    actorCount: int
+    actors: list[Actor]
+
+
+class _Fallback(TypedDict):
+    after: Duration
+
+
+class Fallback(_Fallback, total=False):
+    """How to reach a user who does not have a notification in time."""
+
+    unless: Literal["acked", "seen", "read"]
+    via: Sequence[Literal["webpush", "webhook", "email"]]
+    digest: Duration
+
+
+class _Message(TypedDict):
+    message: Any
+
+
+_Except = TypedDict("_Except", {"except": Sequence[UserId]}, total=False)
+
+
+class Notification(_Message, _Except, total=False):
+    """What to publish. It needs exactly one of userId, userIds, topics and everyone."""
+
+    userId: UserId
+    userIds: Sequence[UserId]
+    """Any number of users. Duplicates are dropped."""
+    topics: Sequence[str]
+    everyone: bool
+    kind: str
+    ttl: Duration
+    ephemeral: bool
+    workspace: str
+    collapseKey: str
+    group: GroupEvent
+    fallback: Fallback
+    urgency: Literal["low", "normal", "high"]
+    deliverAt: Union[datetime, str]
+    """A datetime needs a time zone."""
+    delay: Duration
+
+
+class _Receipt(TypedDict):
+    ok: bool
+
+
+class Receipt(_Receipt, total=False):
+    """The result of a publish, of an item of a batch, or for one of several users."""
+
+    userId: str
+    id: int
+    nodes: int
+    online: bool
+    skipped: Literal["muted", "quiet"]
+    scheduled: str
+    deliverAt: str
+    broadcast: str
+    acknowledged: bool
+    failedOpen: bool
+    warnings: list[str]
+    error: str
+    results: list["Receipt"]
+
+
+class _InboxItem(_Message):
+    type: Literal["notification"]
+    id: int
+    prev: int
+    ts: int
+
+
+class InboxItem(_InboxItem, total=False):
+    """A notification as its user gets it. Times are Unix ms."""
+
+    expiresAt: int
+    rev: int
+    action: str
+    collapseKey: str
+    workspace: str
+    group: Group
+    kind: str
+    traceparent: str
+    broadcast: str
+    read: bool
+    archived: bool
+
+
+class _DeviceReceipt(TypedDict):
+    device: str
+    written: bool
+    acknowledged: bool
+    read: bool
+
+
+class DeviceReceipt(_DeviceReceipt, total=False):
+    """What a device has done with a notification. Times are Unix ms."""
+
+    writtenAt: int
+    acknowledgedAt: int
+    hidden: bool
+    readAt: int
+
+
+class _Delivery(TypedDict):
+    outcome: str
+    at: int
+
+
+class Delivery(_Delivery, total=False):
+    """The outcome of a fallback by push, webhook or e-mail."""
+
+    status: int
+    subscription: str
+    host: str
+
+
+class _NotificationStatus(InboxItem):
+    acknowledged: bool
+    devices: list[DeviceReceipt]
+    push: list[Delivery]
+    webhook: Optional[Delivery]
+
+
+class NotificationStatus(_NotificationStatus, total=False):
+    """A notification, and who has it."""
+
+    channels: dict[str, list[Delivery]]
+
+
+class _ScheduledNotification(_Message):
+    id: str
+    deliverAt: str
+
+
+class ScheduledNotification(_ScheduledNotification, total=False):
+    kind: str
+    ttl: int
+    ephemeral: bool
+    collapseKey: str
+    workspace: str
+    group: GroupEvent
+    urgency: Literal["low", "high"]
+    fallback: Fallback
+    traceparent: str
+    broadcast: str
+
+
+class InboxCounts(TypedDict):
+    """Numbers of unread notifications."""
+
+    unread: int
+    kinds: dict[str, int]
+    workspaces: dict[str, int]
+
+
+class ReadSelection(TypedDict, total=False):
+    """What to mark as read. It needs at least one field."""
+
+    upTo: int
+    workspace: str
+    kinds: Sequence[str]
+
+
+class _Marks(TypedDict):
+    ids: Sequence[int]
+
+
+class Marks(_Marks, total=False):
+    """Marks for any number of notifications. It needs read or archived."""
+
+    read: bool
+    archived: bool
+
+
+class Counts(TypedDict):
+    """An inbox after marking. It is read up to the id `read`."""
+
+    read: int
+    unread: int
+    unseen: int
+
+
+_Times = TypedDict("_Times", {"from": str, "to": str})
+
+
+class QuietHours(_Times, total=False):
+    timezone: str
+
+
+class _Kind(TypedDict):
+    kind: str
+
+
+class Kind(_Kind, total=False):
+    label: Union[str, dict[str, str]]
+    locked: bool
+    default: dict[str, bool]
+
+
+class Preferences(TypedDict, total=False):
+    muted: Sequence[str]
+    channels: dict[str, dict[str, bool]]
+    """On or off, by kind pattern and channel."""
+    quietHours: QuietHours
+    kinds: list[Kind]
+    """The catalogue. Writes ignore it."""
+
+
+class PreferencesPatch(TypedDict, total=False):
+    """A JSON merge patch: None removes."""
+
+    muted: Optional[Sequence[str]]
+    channels: Optional[Mapping[str, Optional[Mapping[str, Optional[bool]]]]]
+    quietHours: Optional[Mapping[str, Optional[str]]]
+
+
+class _Contact(TypedDict):
+    email: str
+
+
+class Contact(_Contact, total=False):
+    locale: str
+
+
+class _Broadcast(TypedDict):
+    id: str
+    state: Literal["scheduled", "running", "paused", "done", "recalled"]
+    delivered: int
+    skipped: int
+    deliverAt: str
+
+
+class Broadcast(_Broadcast, total=False):
+    failed: int
+    topics: list[str]
+    everyone: bool
+    members: int
+    reason: str
+    changing: Literal["edit", "recall"]
+    finishedAt: str
+    expiresAt: str
+
+
+class BroadcastList(TypedDict):
+    """Up to 100 unfinished broadcasts, and how many there are in all."""
+
+    broadcasts: list[Broadcast]
+    unfinished: int
+
+
+class _Session(TypedDict):
+    handle: str
+    userId: str
+    createdAt: str
+    lastUsedAt: str
+    expiresAt: str
+    absoluteExpiresAt: str
+
+
+class Session(_Session, total=False):
+    sessionId: str
+    """The secret for the cookie. Only create_session returns it."""
+    data: dict[str, Any]
+
+
+class _PushSubscription(TypedDict):
+    id: str
+    host: str
+    renewedAt: str
+
+
+class PushSubscription(_PushSubscription, total=False):
+    origin: str
+    session: str
+
+
+class Presence(TypedDict, total=False):
+    userId: str
+    """Only from query_presence."""
+    online: bool
+    connections: int
+    nodes: int
+    error: str
+    """Instead of the presence, if the user's shard of a Redis Cluster is down."""
+
+
+class Digest(TypedDict):
+    window: int
+    count: int
+    notifications: list[InboxItem]
+
+
+class _WebhookData(TypedDict):
+    userId: str
+
+
+class WebhookData(_WebhookData, total=False):
+    """The event's type decides which fields are present."""
+
+    id: int
+    ids: list[int]
+    upTo: int
+    count: int
+    action: str
+    notification: InboxItem
+    digest: Digest
+
+
+class WebhookEvent(TypedDict):
+    id: str
+    """The webhook-id, which stays the same when the gateway retries."""
+    type: str
+    timestamp: str
+    data: WebhookData
