@@ -123,7 +123,7 @@ func (l *link) write(d Direction, to *net.TCPConn, next piece) bool {
 		return false
 	}
 	if d == ToClient {
-		next.bytes = l.rename(next.bytes)
+		next = l.shorten(piece{bytes: l.rename(next.bytes), err: next.err})
 	}
 	if _, err := to.Write(next.bytes); err != nil {
 		l.cut()
@@ -138,6 +138,18 @@ func (l *link) write(d Direction, to *net.TCPConn, next piece) bool {
 		l.cut() // a reset is passed on as one
 	}
 	return false
+}
+
+// shorten makes some pieces the last of their half, for CutReplies.
+func (l *link) shorten(next piece) piece {
+	p := l.p
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cutOneIn == 0 || len(next.bytes) == 0 || p.chance.IntN(p.cutOneIn) > 0 {
+		return next
+	}
+	ends := []error{io.EOF, net.ErrClosed}
+	return piece{bytes: next.bytes[:p.chance.IntN(len(next.bytes))], err: ends[p.chance.IntN(len(ends))]}
 }
 
 func (l *link) rename(reply []byte) []byte {

@@ -42,6 +42,7 @@ type Proxy struct {
 	changed  chan struct{} // guarded by mu: closed, and replaced, when dark has changed
 	chance   *rand.Rand    // guarded by mu: the same in every run
 	drops    drops         // guarded by mu
+	cutOneIn int           // guarded by mu: of the server's pieces; 0: none
 	renamed  [2]string     // guarded by mu: what replies name, and what the client gets instead
 	ended    bool          // guarded by mu: Close was called
 
@@ -99,7 +100,7 @@ func (p *Proxy) SetTarget(target string) {
 func (p *Proxy) Pass() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.drops = drops{}
+	p.drops, p.cutOneIn = drops{}, 0
 	p.setLocked(0, slowness{})
 }
 
@@ -215,6 +216,14 @@ func (p *Proxy) DropReplies(n int, pattern string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.drops = drops{left: n, pattern: pattern}
+}
+
+// CutReplies forwards only a part, possibly none, of one in n pieces from the server, and then ends
+// their connections, some with FIN and some with RST. The choices are random, from a fixed seed.
+func (p *Proxy) CutReplies(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cutOneIn = n
 }
 
 // Rename replaces a text in everything that the server sends on new and open connections by

@@ -393,6 +393,28 @@ func TestDropReplies(t *testing.T) {
 	talk(t, s, dial(t, p), "stored 2")
 }
 
+func TestCutReplies(t *testing.T) {
+	const hello = "a reply that is cut somewhere"
+	p := Start(t, startTarget(t, hello, nil).addr)
+	p.CutReplies(1)
+	lengths, resets := map[int]bool{}, map[bool]bool{}
+	for range 20 {
+		c, err := net.Dial("tcp", p.Addr)
+		var got []byte
+		if err == nil { // a reset may overtake the end of the dial
+			got, err = io.ReadAll(c)
+			_ = c.Close()
+		}
+		if !strings.HasPrefix(hello, string(got)) || len(got) == len(hello) {
+			t.Fatalf("got %q, %v", got, err)
+		}
+		lengths[len(got)], resets[errors.Is(err, syscall.ECONNRESET)] = true, true
+	}
+	if len(lengths) < 3 || len(resets) != 2 {
+		t.Errorf("lengths %v, resets %v", lengths, resets)
+	}
+}
+
 // TestRename: a server that names itself leads its clients to a proxy on another address.
 func TestRename(t *testing.T) {
 	s := startServer(t, "")

@@ -54,7 +54,7 @@ def split(notification: Notification, item: int, chunk_size: int) -> list[Piece]
     ):
         return [Piece(item, encode(notification), 1, size)]
     return [
-        Piece(item, encode({"userIds": ids, **rest}), len(ids), size * len(ids))
+        Piece(item, encode(dict(rest, userIds=ids)), len(ids), size * len(ids))
         for ids in chunks(distinct(users), max(1, min(chunk_size, _MAX_VOLUME // size)))
     ]
 

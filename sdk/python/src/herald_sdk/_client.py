@@ -163,7 +163,7 @@ class Herald:
         """Marks notifications as read, unread or archived."""
         path = _path("users", user_id, "inbox", "state")
         for ids in chunks(list(marks["ids"]), 100) or [[]]:
-            counts: schema.Counts = self._send("POST", path, {**marks, "ids": ids})
+            counts: schema.Counts = self._send("POST", path, dict(marks, ids=ids))
         return counts
 
     def get_preferences(self, user_id: UserId) -> schema.Preferences:

@@ -1,0 +1,62 @@
+package sdk_test
+
+import (
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// scenarios is what every SDK does. Those of one SDK share a gateway, so each has its own users.
+var scenarios = []struct {
+	name    string
+	run     func(*scene)
+	runtime bool // it depends on fetch or WebCrypto, so it also runs on Deno and Bun
+}{
+	{"with responses cut at random, 1000 sends arrive exactly once", cutResponses, false},
+	{"with responses cut at random, chunks arrive exactly once", cutChunks, true},
+	{"every operation, parameter and field is covered", everyRoute, true},
+	{"temporary failures are retried with the same bytes", temporaryFailures, false},
+	{"Retry-After is honoured within the budget", retryAfter, false},
+	{"a request over the publish limit fails at once", overTheLimit, false},
+	{"a silent gateway times out", silentGateway, true},
+	{"a call can be cancelled", cancellation, true},
+	{"only safe requests are repeated", safeRepeats, true},
+	{"redirects are not followed", redirects, true},
+	{"a Cluster with a shard down", shardDown, false},
+	{"own keys make whole calls repeatable", ownKeys, false},
+	{"publishes are split by every limit", publishChunks, false},
+	{"a batch reports invalid items", invalidItems, false},
+	{"members, presence and marks are split", otherChunks, false},
+	{"lists are paged", paging, false},
+	{"any id fits into a path", oddNames, true},
+	{"errors are typed", typedErrors, false},
+	{"bad options are rejected without repeating them", badOptions, true},
+	{"user tokens", tokens, true},
+	{"webhooks of a gateway", gatewayWebhooks, false},
+	{"webhooks of the reference library", libraryWebhooks, true},
+}
+
+func TestScenarios(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	for _, language := range languages {
+		t.Run(language.name, func(t *testing.T) {
+			redis := redistest.Start(t)
+			g := gatewaytest.Start(t, gatewaytest.Settings(redis.URL(), "HERALD_PUSH_HOSTS=127.0.0.1",
+				"HERALD_JWT_KEYS=k1=HS256:"+gatewaytest.JWTSecret+",k2==HS512:"+longSecret)...)
+			drive := language.start(t)
+			for _, scenario := range scenarios {
+				if language.brief && !scenario.runtime {
+					continue
+				}
+				t.Run(scenario.name, func(t *testing.T) {
+					t.Parallel()
+					s := newScene(t, drive, g)
+					s.fetch = language.fetch
+					scenario.run(s)
+				})
+			}
+		})
+	}
+}

@@ -1,0 +1,31 @@
+// Runs the calls of tests/sdk with the TypeScript SDK: one line of JSON in, and one out.
+import process from 'node:process';
+import {createInterface} from 'node:readline';
+import {inspect} from 'node:util';
+import * as sdk from '../../../web/client/dist/server/index.js';
+
+const ms = (seconds) => (seconds === undefined ? undefined : seconds * 1000);
+const running = new Map();
+
+async function run({client, method, args, options}, signal) {
+  if (method in sdk) return sdk[method](...args, {ttlSeconds: options.ttl, claims: options.claims, toleranceSeconds: options.tolerance});
+  const herald = new sdk.Herald({...client, retryForMs: ms(client.retryFor), timeoutMs: ms(client.timeout)});
+  if (method === 'print') return inspect(herald, {showHidden: true, depth: 9}) + JSON.stringify(herald);
+  const filter = ['listInbox', 'countInbox'].includes(method) ? [options] : [];
+  const result = await herald[method](...args, ...filter, {...options, waitForAckMs: ms(options.waitForAck), signal});
+  if (!result?.[Symbol.asyncIterator]) return result;
+  const items = [];
+  for await (const item of result) if (items.push(item) === options.take) break;
+  return items;
+}
+
+createInterface({input: process.stdin}).on('line', async (line) => {
+  const call = JSON.parse(line);
+  if (call.cancel) return running.get(call.id)?.abort();
+  running.set(call.id, new AbortController());
+  const reply = await run(call, running.get(call.id).signal).then((result) => ({result}), (error) => ({
+    error: {...(error instanceof sdk.HeraldError ? error : {code: error instanceof TypeError ? 'usage' : 'bug'}), text: inspect(error, {depth: 9})},
+  }));
+  running.delete(call.id);
+  process.stdout.write(`${JSON.stringify({id: call.id, ...reply})}\n`);
+});
