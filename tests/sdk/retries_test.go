@@ -173,24 +173,17 @@ func cancellation(s *scene) {
 }
 
 func safeRepeats(s *scene) {
-	s.proxy.DropReplies(1, "HTTP/1.1 201")
-	s.fails("network", "createSession", "safe", nil)
-	s.sent(1)
 	s.stub(problem(503, "unavailable"))
 	s.fails("unavailable", "createSession", "safe", nil)
 	s.sent(1)
 	s.stub(problem(429, "rate_limited"))
-	handle := s.ok("createSession", "safe", nil).at("handle").v
+	s.ok("createSession", "safe", nil)
 	s.sent(2)
-	s.ok("listSessions", "safe").is(list{obj{}, obj{}})
-	s.sent(1)
-
-	s.proxy.DropReplies(1, "HTTP/1.1 200")
-	s.ok("revokeSession", handle)
-	s.sent(2)
-	s.fails("not_found", "revokeSession", handle)
+	s.stub(problem(504, ""))
+	s.ok("recallNotification", "safe", 1)
 	s.stub(problem(429, "rate_limited"))
-	s.fails("not_found", "revokeSession", handle)
+	s.fails("not_found", "recallNotification", "safe", 1)
+	s.sent(4)
 
 	// A request that found no listener is retried: only a retry is still there to be cancelled.
 	closed := faultproxy.Start(s.T, s.proxy.Addr)
@@ -200,6 +193,24 @@ func safeRepeats(s *scene) {
 	s.cancelWhen(func() bool {
 		return s.drive(s.Context(), call{Client: refused, Method: "getPresence", Args: list{"safe"}, Options: obj{}}).Error != nil
 	}, func() { s.fails("cancelled", "createSession", "safe", nil) })
+}
+
+// lostResponses begins each case on a reused connection, where HTTP clients may repeat a request by
+// themselves.
+func lostResponses(s *scene) {
+	if s.language == "Deno" {
+		s.Skip("Deno's fetch does repeat it, as docs/sdks.md says")
+	}
+	s.ok("getPresence", "lost")
+	s.proxy.DropReplies(1, "HTTP/1.1 201")
+	s.fails("network", "createSession", "lost", nil)
+	handle := s.ok("listSessions", "lost").is(list{obj{}}).at("0.handle").v
+	s.sent(3)
+
+	s.proxy.DropReplies(1, "HTTP/1.1 200")
+	s.ok("revokeSession", handle)
+	s.sent(2)
+	s.fails("not_found", "revokeSession", handle)
 }
 
 func redirects(s *scene) {
@@ -231,10 +242,10 @@ func shardDown(s *scene) {
 	s.client["retryFor"] = 0
 	var err value
 	await.True(s.T, "the other shards serve", func() bool { // on a busy machine they may miss a deadline
-		err = s.fails("unavailable", "notify", one, with{"idempotencyKey": "one"})
+		err = value{s.T, s.try("notify", one, with{"idempotencyKey": "one"}).Error}
 		return contains(err.at("partial").v, obj{"ok": false, "results": results})
 	})
-	err.is(obj{"status": 200, "retryable": true, "idempotencyKey": "one"})
+	err.is(obj{"code": "unavailable", "status": 200, "retryable": true, "idempotencyKey": "one"})
 	s.ok("queryPresence", users).says("error:unavailable")
 
 	// The batch is retried until the shard is back.
@@ -245,7 +256,10 @@ func shardDown(s *scene) {
 	await.True(s.T, "a retry", func() bool { return s.count() >= 2 })
 	down.Restart()
 	r := <-replied
-	value{s.T, list{r.Error, r.Result}}.at("1.results.0.results.*.ok").is(slices.Repeat(list{true}, len(users)))
+	if r.Error != nil {
+		s.Fatal(r.Error)
+	}
+	value{s.T, r.Result}.at("results.0.results.*.ok").is(slices.Repeat(list{true}, len(users)))
 	if s.keysOf(s.sent(-1)) != 1 {
 		s.Error("the retries have several keys")
 	}

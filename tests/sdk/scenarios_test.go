@@ -22,6 +22,7 @@ var scenarios = []struct {
 	{"a silent gateway times out", silentGateway, true},
 	{"a call can be cancelled", cancellation, true},
 	{"only safe requests are repeated", safeRepeats, true},
+	{"a lost response creates no second session, and fails no deletion", lostResponses, true},
 	{"redirects are not followed", redirects, true},
 	{"a Cluster with a shard down", shardDown, false},
 	{"own keys make whole calls repeatable", ownKeys, false},
@@ -53,7 +54,7 @@ func TestScenarios(t *testing.T) {
 				t.Run(scenario.name, func(t *testing.T) {
 					t.Parallel()
 					s := newScene(t, drive, g)
-					s.fetch = language.fetch
+					s.language, s.fetch = language.name, language.fetch
 					scenario.run(s)
 				})
 			}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/gatewaytest"
 )
@@ -25,11 +26,12 @@ import (
 // scene is one scenario with one SDK.
 type scene struct {
 	*testing.T
-	drive  driver
-	fetch  bool
-	ctx    context.Context
-	client obj               // the options of the SDK's client
-	proxy  *faultproxy.Proxy // between the SDK and the recorder
+	drive    driver
+	language string
+	fetch    bool
+	ctx      context.Context
+	client   obj               // the options of the SDK's client
+	proxy    *faultproxy.Proxy // between the SDK and the recorder
 
 	mu       sync.Mutex
 	g        *gatewaytest.Gateway // changed only by use
@@ -82,7 +84,31 @@ func (s *scene) record(r request, transport http.RoundTripper) http.Handler {
 		return stub
 	}
 	target := must(url.Parse(s.g.URL))
-	return &httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
+	return &httputil.ReverseProxy{Transport: patient{transport, r.body}, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
+}
+
+// patient hides the 503 with which a gateway on a busy machine sheds load, so that scenarios can count
+// their requests.
+type patient struct {
+	http.RoundTripper
+	body string
+}
+
+func (p patient) RoundTrip(r *http.Request) (response *http.Response, err error) {
+	await.Within(time.Minute, func() bool {
+		r = r.Clone(r.Context())
+		if r.Body != nil {
+			r.Body = io.NopCloser(strings.NewReader(p.body))
+		}
+		if response, err = p.RoundTripper.RoundTrip(r); err != nil || response.StatusCode != http.StatusServiceUnavailable {
+			return true
+		}
+		body, _ := io.ReadAll(response.Body)
+		_ = response.Body.Close()
+		response.Body = io.NopCloser(bytes.NewReader(body))
+		return !bytes.Contains(body, []byte(`"overloaded"`))
+	})
+	return response, err
 }
 
 // use replaces the shared gateway by one with other settings.

@@ -69,6 +69,7 @@ class Transport:
         self._cancel = cancel or threading.Event()
         # It has no handler for redirects, so the key goes only to the configured URL.
         self._opener = urllib.request.OpenerDirector()
+        self._opener.addheaders = [("User-Agent", "herald-sdk")]  # some CDNs block urllib's
         self._opener.add_handler(urllib.request.ProxyHandler())
         self._opener.add_handler(urllib.request.HTTPHandler())
         if self._url.lower().startswith("https:"):

@@ -190,7 +190,7 @@ var Transport = class {
     call.check?.(json);
     return json;
   }
-  async #exchange({ method, path: path2, body, headers, signal, waitMs = 0 }) {
+  async #exchange({ method, path: path2, body, headers, signal, once, waitMs = 0 }) {
     if (signal?.aborted) throw cancelled(signal);
     const { fetch = globalThis.fetch, timeoutMs = 1e4 } = this.#options;
     const attempt = new AbortController();
@@ -204,6 +204,8 @@ var Transport = class {
         signal: attempt.signal,
         redirect: "manual",
         // the key goes only to the configured URL
+        ...(once || method === "DELETE") && { keepalive: false },
+        // or Bun repeats it unseen if a reused connection breaks
         headers: { authorization: `Bearer ${this.#apiKey}`, ...body && { "content-type": "application/json" }, ...headers }
       });
       return [response, await response.text()];

@@ -93,7 +93,7 @@ export class Transport {
     return json as T;
   }
 
-  async #exchange<T>({method, path, body, headers, signal, waitMs = 0}: Call<T>): Promise<[Response, string]> {
+  async #exchange<T>({method, path, body, headers, signal, once, waitMs = 0}: Call<T>): Promise<[Response, string]> {
     if (signal?.aborted) throw cancelled(signal);
     const {fetch = globalThis.fetch, timeoutMs = 10_000} = this.#options;
     const attempt = new AbortController();
@@ -104,6 +104,7 @@ export class Transport {
       const response = await fetch(this.#url + path, {
         method, body, signal: attempt.signal,
         redirect: 'manual', // the key goes only to the configured URL
+        ...((once || method === 'DELETE') && {keepalive: false}), // or Bun repeats it unseen if a reused connection breaks
         headers: {authorization: `Bearer ${this.#apiKey}`, ...(body && {'content-type': 'application/json'}), ...headers},
       });
       return [response, await response.text()];
