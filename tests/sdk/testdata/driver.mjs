@@ -2,14 +2,15 @@
 import process from 'node:process';
 import {createInterface} from 'node:readline';
 import {inspect} from 'node:util';
-import * as sdk from '../../../web/client/dist/server/index.js';
+import {Herald, HeraldError, userToken, verifyWebhook} from '../../../web/client/dist/server/index.js';
 
 const ms = (seconds) => (seconds === undefined ? undefined : seconds * 1000);
+const functions = {userToken, verifyWebhook};
 const running = new Map();
 
 async function run({client, method, args, options}, signal) {
-  if (method in sdk) return sdk[method](...args, {ttlSeconds: options.ttl, claims: options.claims, toleranceSeconds: options.tolerance});
-  const herald = new sdk.Herald({...client, retryForMs: ms(client.retryFor), timeoutMs: ms(client.timeout)});
+  if (method in functions) return functions[method](...args, {ttlSeconds: options.ttl, claims: options.claims, toleranceSeconds: options.tolerance});
+  const herald = new Herald({...client, retryForMs: ms(client.retryFor), timeoutMs: ms(client.timeout)});
   if (method === 'print') return inspect(herald, {showHidden: true, depth: 9}) + JSON.stringify(herald);
   const filter = ['listInbox', 'countInbox'].includes(method) ? [options] : [];
   const result = await herald[method](...args, ...filter, {...options, waitForAckMs: ms(options.waitForAck), signal});
@@ -24,7 +25,7 @@ createInterface({input: process.stdin}).on('line', async (line) => {
   if (call.cancel) return running.get(call.id)?.abort();
   running.set(call.id, new AbortController());
   const reply = await run(call, running.get(call.id).signal).then((result) => ({result}), (error) => ({
-    error: {...(error instanceof sdk.HeraldError ? error : {code: error instanceof TypeError ? 'usage' : 'bug'}), text: inspect(error, {depth: 9})},
+    error: {...(error instanceof HeraldError ? error : {code: error instanceof TypeError ? 'usage' : 'bug'}), text: inspect(error, {depth: 9})},
   }));
   running.delete(call.id);
   process.stdout.write(`${JSON.stringify({id: call.id, ...reply})}\n`);
