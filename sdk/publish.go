@@ -95,7 +95,7 @@ func (c *Client) publish(ctx context.Context, requests []request, o NotifyOption
 		return Receipt{}, err
 	}
 	for i, r := range requests {
-		r.method, r.header = "POST", http.Header{"Idempotency-Key": {chunkKey(key, i)}}
+		r.method, r.header = "POST", http.Header{"Idempotency-Key": {keyOfChunk(key, i)}}
 		if printable(o.Traceparent) { // the gateway too ignores an invalid one
 			r.header.Set("Traceparent", o.Traceparent)
 		}
@@ -127,8 +127,8 @@ func (c *Client) publish(ctx context.Context, requests []request, o NotifyOption
 	return receipt, nil
 }
 
-// chunkKey returns the key itself for the first chunk, if a header can carry it unchanged.
-func chunkKey(key string, chunk int) string {
+// keyOfChunk returns the key itself for the first chunk, if a header can carry it unchanged.
+func keyOfChunk(key string, chunk int) string {
 	if chunk == 0 && printable(key) && len(key) <= 255 && !strings.Contains(key, `"`) {
 		return key
 	}
