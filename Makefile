@@ -48,10 +48,11 @@ race: ## every test under the race detector
 windows: ## check that the gateway compiles for Windows
 	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/gateway
 
-lint: ## gofmt, oxlint, tsc, go vet, staticcheck, govulncheck
+lint: ## gofmt, oxlint, tsc, ruff, mypy, go vet, staticcheck, govulncheck
 	@unformatted=$$(find . -name node_modules -prune -o -name '*.go' -print | xargs gofmt -l) && \
 		{ [ -z "$$unformatted" ] || { echo "not gofmt'd:" $$unformatted; exit 1; }; }
 	scripts/jslint.sh
+	scripts/pylint.sh
 	go vet ./...
 	go vet -tags failpoints $$(grep -rl --include='*.go' --exclude-dir=node_modules '^//go:build failpoints' . | xargs dirname | sort -u)
 	go run $(STATICCHECK) ./...

@@ -2,7 +2,7 @@
 # deps.sh [compare|lint]: installs what the tests need and this machine lacks: Debian
 # packages, Traefik and mailpit (as root), and the npm packages of the tests and of web/client, in a few minutes.
 # With `compare` also what `make bench-compare` needs: nchan and the npm packages of
-# loadtest/peers. With `lint` only the npm packages that `make lint` needs.
+# loadtest/peers. With `lint` only what `make lint` needs: npm packages, ruff and mypy.
 # Does nothing if nothing is missing. Without root or apt-get it
 # prints what it could not install and succeeds, unless CI is set.
 set -eu
@@ -43,6 +43,19 @@ packages() {
 }
 
 packages scripts/lint web/client
+# Debian has no ruff. Delete the directory after changing a version.
+linters=$PWD/scripts/lint/.python
+if [ -x "$linters/bin/mypy" ] && [ -x "$linters/bin/ruff" ]; then
+	:
+elif ! command -v micromamba >/dev/null 2>&1; then
+	lacking "ruff and mypy (no micromamba)"
+else
+	echo "deps: installing ruff and mypy with micromamba"
+	if ! quietly micromamba create -y -p "$linters" -c conda-forge ruff=0.16 mypy=1; then
+		[ -z "${CI:-}" ] || exit 1
+		lacking "ruff and mypy (micromamba failed)"
+	fi
+fi
 [ "${1:-}" != lint ] || exit 0
 
 missing=
@@ -52,6 +65,7 @@ done
 command -v xvfb-run >/dev/null 2>&1 || missing="$missing xvfb xauth"
 command -v xdotool >/dev/null 2>&1 || missing="$missing xdotool"
 ls /usr/lib/*/webkit2gtk-4.*/MiniBrowser >/dev/null 2>&1 || missing="$missing libwebkit2gtk-4.1-0"
+/usr/bin/python3 -c 'import pip, setuptools, wheel' 2>/dev/null || missing="$missing python3-pip python3-setuptools python3-wheel"
 command -v luacheck >/dev/null 2>&1 || missing="$missing lua-check"
 command -v systemd-analyze >/dev/null 2>&1 || missing="$missing systemd"
 [ -z "$compare" ] || [ -e /usr/lib/nginx/modules/ngx_nchan_module.so ] || missing="$missing libnginx-mod-nchan"

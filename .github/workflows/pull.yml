@@ -17,6 +17,8 @@ jobs:
         with: {go-version-file: go.mod}
       - uses: actions/setup-node@v4
         with: {node-version: 22}
+      - uses: mamba-org/setup-micromamba@v2 # for ruff and mypy
+        with: {init-shell: none}
       - run: scripts/deps.sh lint
       - run: make lint
       - run: make windows
