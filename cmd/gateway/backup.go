@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"golang.org/x/term"
 
 	"herald/internal/app"
 )
@@ -27,8 +26,16 @@ type importCommand struct {
 	File string `arg:"" optional:"" default:"-" env:"-" help:"File to read (default: standard input)."`
 }
 
+const backupHelp = `Needs REDIS_URL. Run it with the gateway's settings, which "gateway serve --help" lists.`
+
+// Help implements kong.HelpProvider.
+func (exportCommand) Help() string { return backupHelp }
+
+// Help implements kong.HelpProvider.
+func (importCommand) Help() string { return backupHelp }
+
 func (c exportCommand) run(cfg *app.Config) int {
-	showsLines := c.File == "-" && term.IsTerminal(int(os.Stdout.Fd())) // a bar would garble them
+	showsLines := c.File == "-" && onTerminal(os.Stdout) // a bar would garble them
 	return runBackup(cfg, "Exported", !showsLines, func(b *app.Backup) (summary string, err error) {
 		if c.File == "-" {
 			return b.Export(context.Background(), os.Stdout)
@@ -46,7 +53,7 @@ func (c exportCommand) run(cfg *app.Config) int {
 func (c importCommand) run(cfg *app.Config) int {
 	return runBackup(cfg, "Imported", true, func(b *app.Backup) (string, error) {
 		if c.File == "-" {
-			if term.IsTerminal(int(os.Stdin.Fd())) {
+			if onTerminal(os.Stdin) {
 				return "", errors.New("name a file, or pipe an export to standard input")
 			}
 			return b.Import(context.Background(), os.Stdin)
@@ -64,7 +71,7 @@ func (c importCommand) run(cfg *app.Config) int {
 func runBackup(cfg *app.Config, verb string, withBar bool, work func(*app.Backup) (summary string, _ error)) int {
 	redis.SetLogger(redisLog{newLog(cfg)})
 	bar := progressBar{to: io.Discard}
-	if withBar && term.IsTerminal(int(os.Stderr.Fd())) {
+	if withBar && onTerminal(os.Stderr) {
 		bar.to = os.Stderr
 	}
 	b, err := app.OpenBackup(cfg, bar.show)

@@ -21,6 +21,11 @@ type doctorCommand struct {
 	Token *string `env:"-" placeholder:"TOKEN|-|@FILE" help:"Explain why a JWT is accepted or rejected. Use - for standard input or @file, because other users can read command lines."`
 }
 
+// Help implements kong.HelpProvider.
+func (doctorCommand) Help() string {
+	return `Run it with the gateway's settings, which "gateway serve --help" lists. Exits with 1 if something must be changed.`
+}
+
 // run prints the diagnosis and returns the exit code: 0 if no change is required, 1 if
 // one is, 2 for a bad setting.
 func (d doctorCommand) run(cfg *app.Config, w io.Writer) int {

@@ -22,6 +22,11 @@ type explainCommand struct {
 	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
 }
 
+// Help implements kong.HelpProvider.
+func (explainCommand) Help() string {
+	return "Needs a gateway on this machine, or --admin-listen."
+}
+
 // explainTimeout is longer than a gateway takes to ask the others and to search Redis.
 const explainTimeout = 10 * time.Second
 

@@ -38,7 +38,7 @@ func TestMessagesThatAPersonMeets(t *testing.T) {
 		"--origins=https://a.b": "unknown flag --origins: did you mean --allowed-origins?",
 		"doctor --jsom":         "unknown flag --jsom: did you mean --json?",
 		"--json":                "unknown flag --json: it belongs to gateway doctor",
-		"--nonsense-of-mine":    "unknown flag --nonsense-of-mine; gateway --help lists them",
+		"--nonsense-of-mine":    "unknown flag --nonsense-of-mine; gateway serve --help lists them",
 		"doctr":                 "unexpected argument doctr, did you mean doctor?",
 	} {
 		if err := parse(cfg, strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {

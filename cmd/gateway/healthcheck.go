@@ -28,6 +28,11 @@ type healthcheckCommand struct {
 	Ready bool `name:"ready" env:"-" help:"Check readiness instead of liveness."`
 }
 
+// Help implements kong.HelpProvider.
+func (healthcheckCommand) Help() string {
+	return "--listen selects one of them. Exits with 0 or 1."
+}
+
 // record is the file that a running gateway leaves in a runtime directory. Its healthcheck and
 // `gateway explain` find the address there, because flags of another process are invisible to it. The
 // gateway holds the file (system.Hold), so the record of a dead process does not count.

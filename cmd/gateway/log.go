@@ -16,8 +16,11 @@ import (
 )
 
 func newLog(cfg *app.Config) *slog.Logger {
-	text := cfg.LogFormat == "text" || cfg.LogFormat == "auto" && isTerminal(os.Stderr)
-	return logTo(os.Stderr, text, cfg.Level)
+	return logTo(os.Stderr, logsText(cfg), cfg.Level)
+}
+
+func logsText(cfg *app.Config) bool {
+	return cfg.LogFormat == "text" || cfg.LogFormat == "auto" && onTerminal(os.Stderr)
 }
 
 func logTo(w io.Writer, text bool, level slog.Leveler) *slog.Logger {
@@ -63,11 +66,6 @@ func durationAsText(_ []string, a slog.Attr) slog.Attr {
 		a.Value = slog.StringValue(a.Value.Duration().String())
 	}
 	return a
-}
-
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // takeStandardLog makes lines of log out of what libraries write with the standard library's package

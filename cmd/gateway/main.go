@@ -12,23 +12,29 @@ import (
 	"herald/internal/config"
 )
 
-// cli has the commands. The settings are those of package app.
+// cli has the commands. The settings are those of package app, and package config describes the tags
+// shows and reads.
 type cli struct {
-	Serve       struct{}           `cmd:"" default:"1" help:"Run the gateway (the default command)."`
-	Healthcheck healthcheckCommand `cmd:"" help:"Check that the gateways on this machine are alive; --listen selects one. Exits with 0 or 1."`
-	Doctor      doctorCommand      `cmd:"" help:"Check Redis and this machine, or a JWT (--token). Exits with 1 if something must be changed."`
-	Explain     explainCommand     `cmd:"" help:"Explain why a user did not get a notification. Needs a gateway on this machine, or --admin-listen."`
-	Export      exportCommand      `cmd:"" help:"Write stored preferences and topic memberships as JSON Lines. Needs REDIS_URL."`
-	Import      importCommand      `cmd:"" help:"Store the preferences and topic memberships of an export. Needs REDIS_URL."`
-	Script      scriptCommand      `cmd:"" help:"Print a Lua script as Redis receives it, with default settings. Without a name, list the scripts."`
+	Serve       serveCommand       `cmd:"" default:"1" shows:"*" help:"Run the gateway (the default command)."`
+	Send        sendCommand        `cmd:"" reads:"api-keys*" help:"Send a notification to a user or a topic."`
+	Tail        tailCommand        `cmd:"" reads:"api-keys*" help:"Print a user's notifications as they arrive."`
+	Token       tokenCommand       `cmd:"" reads:"jwt-*" shows:"jwt-keys*" help:"Print a JWT for a user."`
+	Explain     explainCommand     `cmd:"" shows:"admin-listen" help:"Explain why a user did not get a notification."`
+	Doctor      doctorCommand      `cmd:"" shows:"redis-url*" help:"Check Redis and this machine, or a JWT."`
+	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
+	Export      exportCommand      `cmd:"" shows:"redis-url*" help:"Write stored preferences and topic memberships as JSON Lines."`
+	Import      importCommand      `cmd:"" shows:"redis-url*" help:"Store the preferences and topic memberships of an export."`
+	Script      scriptCommand      `cmd:"" help:"Print a Lua script as Redis receives it."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
 
-const description = `Herald, a self-hosted real-time notification gateway.
+const description = `Flags:
+  -h, --help       Show this help, or that of a command.
+      --version    Print the version and exit.
 
-Browsers connect over WebSocket or SSE, backends POST notifications, and any
-number of nodes share only Redis. Every flag is also an environment
-variable: --publish-limit is HERALD_PUBLISH_LIMIT.`
+Herald is a self-hosted notification gateway that needs only Redis.
+Run "gateway" for a demo, "gateway serve --help" for the settings, and
+"gateway <command> --help" for the arguments of a command.`
 
 func main() { os.Exit(run(os.Args[1:])) }
 
@@ -42,6 +48,12 @@ func run(args []string) int {
 		return complain(err, 2)
 	}
 	switch cfg.Command { // these commands need no checked settings
+	case "send":
+		return c.Send.run(cfg)
+	case "tail":
+		return c.Tail.run(cfg)
+	case "token":
+		return c.Token.run(cfg)
 	case "script":
 		return c.Script.run(os.Stdout)
 	case "explain":

@@ -13,6 +13,11 @@ type scriptCommand struct {
 	Name string `arg:"" optional:"" env:"-" help:"The script to print, such as broker/publish."`
 }
 
+// Help implements kong.HelpProvider.
+func (scriptCommand) Help() string {
+	return "The script has the default settings. Without a name, the command lists the scripts."
+}
+
 // run prints one script, or the names of all, and returns the exit code.
 func (c scriptCommand) run(out io.Writer) int {
 	scripts := redisx.Scripts()

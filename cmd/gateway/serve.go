@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
@@ -14,6 +15,14 @@ import (
 	"herald/internal/processors"
 	"herald/internal/reclaim"
 )
+
+// serveCommand is `gateway serve`. Its flags are the settings.
+type serveCommand struct{}
+
+// Help implements kong.HelpProvider.
+func (serveCommand) Help() string {
+	return "Every flag is also an environment variable: --publish-limit is HERALD_PUBLISH_LIMIT."
+}
 
 // serve runs a gateway until a signal stops it, and returns the exit code. SIGHUP goes to hangups.
 func serve(cfg *app.Config, hangups chan<- os.Signal) int {
@@ -30,7 +39,9 @@ func serve(cfg *app.Config, hangups chan<- os.Signal) int {
 	if err != nil {
 		return complain(err, 1)
 	}
-	fmt.Print(g.Banner())
+	if cfg.RedisURL == "" || onTerminal(os.Stdout) && logsText(cfg) { // a service's output stays a plain log
+		fmt.Print(g.Banner(invocation(os.Args[0])))
+	}
 	removeRecord := leaveRecord(g, cfg)
 	tellSystemd(g, stateReady) // the listeners are open
 	err = g.Run(ctx)
@@ -42,6 +53,17 @@ func serve(cfg *app.Config, hangups chan<- os.Signal) int {
 	}
 	log.Info("stopped")
 	return 0
+}
+
+// invocation returns what a user types to run the program that was started as name.
+func invocation(name string) string {
+	if strings.Contains(name, "go-build") { // go run may delete this file
+		return "go run ./cmd/gateway"
+	}
+	if strings.Contains(name, " ") {
+		return `"` + name + `"`
+	}
+	return name
 }
 
 // processFeatures returns the features that affect the whole process, so only this program may have them.

@@ -7,31 +7,47 @@ import (
 	"herald/internal/listen"
 )
 
-// Banner tells a new user the demo's address and a command that publishes. It is empty unless the embedded
-// Redis is used.
-func (g *Gateway) Banner() string {
+// Banner tells a user the addresses of the demo and the dashboard, and commands that publish. program is
+// how the user runs the gateway. The only secret in it is the demo's generated key.
+func (g *Gateway) Banner(program string) string {
 	cfg, addr := g.cfg, g.listeners[0].Addr()
-	if !cfg.embedded {
-		return ""
-	}
-	base, option := "http://"+listen.Dialable(addr.String()), ""
+	base, socket := "http://"+listen.Dialable(addr.String()), ""
 	switch {
 	case addr.Network() == "unix":
-		base, option = "http://localhost", "--unix-socket "+addr.String()+" "
+		base, socket = "http://localhost", addr.String()
 	case cfg.certificate != nil:
 		base = "https://" + listen.Dialable(addr.String())
 	}
 	var b strings.Builder
-	b.WriteString("Herald is running with an embedded Redis: its data is lost on exit.\nSet REDIS_URL to keep the data and to run several nodes.\n\n")
-	if cfg.demo && option == "" {
-		fmt.Fprintf(&b, "  Demo     %s/   (a sample app with alice's bell, and buttons that notify her)\n", base)
+	if cfg.embedded {
+		b.WriteString("Herald is running with an embedded Redis: its data is lost on exit.\nSet REDIS_URL to keep the data and to run several nodes.\n\n")
+	} else {
+		fmt.Fprintf(&b, "Herald is listening on %s.\n\n", g.publicText())
 	}
-	key, where := cfg.demoKey, ""
+	if cfg.demo && socket == "" {
+		fmt.Fprintf(&b, "  Demo       %s/   (a sample app with alice's bell)\n", base)
+	}
+	if admin := g.AdminAddr(); admin != "" {
+		fmt.Fprintf(&b, "  Dashboard  http://%s/\n", listen.Dialable(admin))
+	}
+	if len(cfg.APIKeys) > 0 {
+		b.WriteString(publishCommands(program, base, socket, cfg.demoKey))
+	}
+	return b.String() + "\n"
+}
+
+// publishCommands returns two commands that notify alice. socket is the path of a Unix socket, or "".
+func publishCommands(program, base, socket, key string) string {
+	url, option, where := base, "", ""
+	if socket != "" {
+		url, option = "unix:"+socket, "--unix-socket "+socket+" "
+	}
 	if key == "" {
-		key, where = "$SECRET", "   (set SECRET to a secret of HERALD_API_KEYS first)"
+		key, where = "$SECRET", "    (set SECRET to a secret of HERALD_API_KEYS first)"
 	}
-	fmt.Fprintf(&b, "  Publish%s\n", where)
-	fmt.Fprintf(&b, "    curl -sS %s-X POST %s/notify -H \"Authorization: Bearer %s\" -H 'Content-Type: application/json' \\\n"+
-		"      -d '{\"userId\":\"alice\",\"message\":{\"text\":\"Hello, Alice\"}}'\n\n", option, base, key)
-	return b.String()
+	return fmt.Sprintf("  Publish%s\n"+
+		"    %s send alice \"Hello, Alice\" \\\n      --url %s --api-key %s\n"+
+		"  or\n"+
+		"    curl -sS %s-X POST %s/notify \\\n      -H \"Authorization: Bearer %[4]s\" \\\n      -H 'Content-Type: application/json' \\\n"+
+		"      -d '{\"userId\":\"alice\",\"message\":{\"text\":\"Hello, Alice\"}}'\n", where, program, url, key, option, base)
 }

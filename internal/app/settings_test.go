@@ -134,7 +134,7 @@ func TestLinksOfKubernetesAndDockerAreIgnoredAndTyposRefused(t *testing.T) {
 		"HERALD_LISTN": "HERALD_LISTEN", "HERALD_PUBLISH_LIMITS": "HERALD_PUBLISH_LIMIT", "HERALD_PORT": "HERALD_LISTEN",
 		"HERALD_ORIGINS": "HERALD_ALLOWED_ORIGINS", "HERALD_REDIS_URL": "REDIS_URL", "HERALD_API_KEY": "HERALD_API_KEYS", "HERALD_JWT_SECRET": "HERALD_JWT_KEYS",
 		"HERALD_UNKOWN": "HERALD_UNKNOWN", "HERALD_LISTEN_FILE": "HERALD_LISTEN has no form _FILE", "HERALD_API_KEY_FILE": "HERALD_API_KEYS_FILE",
-		"HERALD_NAME": "HERALD_", "HERALD_ENV_PATH": "no such setting", "HERALD_ADMIN_PORT": "HERALD_ADMIN_LISTEN", "HERALD_XYZ": "no such setting; gateway --help",
+		"HERALD_NAME": "HERALD_", "HERALD_ENV_PATH": "no such setting", "HERALD_ADMIN_PORT": "HERALD_ADMIN_LISTEN", "HERALD_XYZ": "no such setting; gateway serve --help",
 	} {
 		got := unknownVariables(t, all, name+"=3000")
 		if len(got) != 1 || !strings.HasPrefix(got[0], name+": ") || !strings.Contains(got[0], value) {

@@ -7,6 +7,12 @@
 //   - secret: it can also be given as a file, in <NAME>_FILE, and no message repeats its value
 //   - file: it can also be given as a file, but is not a secret
 //   - reload: a module applies the file when it changes (module.Reload)
+//
+// Every command accepts the flags of all settings. Two tags of a command list settings, as patterns of
+// flag names separated by spaces:
+//
+//   - shows: its help lists these settings; without the tag, none
+//   - reads: it ignores all other HERALD_* variables, even invalid or unknown ones
 package config
 
 import (
@@ -19,7 +25,7 @@ import (
 
 // Program describes the command line around the settings. The zero value has only settings.
 type Program struct {
-	Description string
+	Description string // printed below the list of commands, without wrapping
 	Version     string
 	Commands    any // pointer to a struct with kong's commands and further flags
 }
@@ -30,7 +36,8 @@ type Settings struct {
 	Warnings []string // about the settings, for the log
 
 	parser     *kong.Kong
-	restore    []func() // each puts a struct back as New got it
+	command    *kong.Node // nil if the program has no commands
+	restore    []func()   // each puts a struct back as New got it
 	environ    map[string]string
 	flagged    map[string]bool     // names of the flags on the command line
 	files      []*settingFile      // of the settings with the tag secret or file
@@ -79,7 +86,7 @@ func (s *Settings) Read(args, environ []string) error {
 // Load reads the settings' files, and warns of variables and values that look like mistakes. With
 // strict, an unknown HERALD_* variable is an error.
 func (s *Settings) Load(strict bool) error {
-	if s.Warnings = unknownVariables(s.parser, s.environ); len(s.Warnings) > 0 && strict {
+	if s.Warnings = unknownVariables(s.parser, s.environ); len(s.Warnings) > 0 && strict && !readsFew(s.command) {
 		return errors.New(s.Warnings[0])
 	}
 	public, err := s.readFiles()

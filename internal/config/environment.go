@@ -31,9 +31,9 @@ func noSetting(name string, known []string) string {
 		return base + " has no form _FILE: set the value itself"
 	}
 	if near := nearest(strings.TrimPrefix(name, "HERALD_"), known, "HERALD_"); near != "" {
-		return "there is no such setting, the nearest is " + near + "; gateway --help lists them"
+		return "there is no such setting, the nearest is " + near + "; gateway serve --help lists them"
 	}
-	return "there is no such setting; gateway --help lists them"
+	return "there is no such setting; gateway serve --help lists them"
 }
 
 // misnamedVariables returns a warning for each variable that is a setting but for its case, or for what
@@ -90,6 +90,9 @@ const refusedEmpty = "HERALD_SESSION_PREFIX"
 // files and charts write ${NAME:-} for that, and an env file from Windows adds a carriage return.
 func (s *Settings) readVariables() error {
 	for _, flag := range s.Flags() {
+		if readsFew(s.command) && !names(s.command, "reads", flag) {
+			continue
+		}
 		for _, name := range flag.Envs {
 			value, ok := s.environ[name]
 			if !ok || strings.Trim(value, "\r\n") == "" && name != refusedEmpty {
@@ -169,8 +172,8 @@ func nearest(name string, known []string, prefix string) string {
 }
 
 // nearestFlag returns the flag and the one that it resembles most. kong takes the first
-// letter of -listen for a flag, so nearestFlag looks for the whole word in args.
-func nearestFlag(app *kong.Kong, args []string, flag string) string {
+// letter of -listen for a flag, so nearestFlag looks for the whole word in args. command may be nil.
+func nearestFlag(app *kong.Kong, command *kong.Node, args []string, flag string) string {
 	if !strings.HasPrefix(flag, "--") {
 		for _, arg := range args {
 			if !strings.HasPrefix(arg, "--") && strings.HasPrefix(arg, "-") && strings.Contains(arg, flag[1:]) {
@@ -179,20 +182,47 @@ func nearestFlag(app *kong.Kong, args []string, flag string) string {
 			}
 		}
 	}
+	if owners := commandsWith(app, flag); len(owners) > 0 {
+		return flag + ": it belongs to " + strings.Join(owners, ", ")
+	}
 	var known []string
-	for _, node := range append(app.Model.Children, app.Model.Node) {
-		for _, f := range node.Flags {
-			if "--"+f.Name == flag {
-				return fmt.Sprintf("%s: it belongs to gateway %s", flag, node.Name)
-			}
-			known = append(known, upper(f.Name))
-		}
+	for _, f := range flagsFor(app, command) {
+		known = append(known, upper(f.Name))
 	}
 	near := nearest(strings.TrimPrefix(upper(strings.TrimLeft(flag, "-")), "HERALD_"), known, "")
-	if near == "" {
-		return flag + "; gateway --help lists them"
+	switch {
+	case near != "":
+		return fmt.Sprintf("%s: did you mean --%s?", flag, strings.ToLower(strings.ReplaceAll(near, "_", "-")))
+	case command == nil:
+		return flag + "; gateway serve --help lists them"
+	case len(command.Positional) > 0:
+		return flag + "; gateway " + command.Name + " --help lists them, and an argument that starts with - needs -- before it"
 	}
-	return fmt.Sprintf("%s: did you mean --%s?", flag, strings.ToLower(strings.ReplaceAll(near, "_", "-")))
+	return flag + "; gateway " + command.Name + " --help lists them"
+}
+
+// commandsWith returns the commands that have a flag of their own, such as --json.
+func commandsWith(app *kong.Kong, flag string) (commands []string) {
+	for _, node := range app.Model.Children {
+		if slices.ContainsFunc(node.Flags, func(f *kong.Flag) bool { return "--"+f.Name == flag }) {
+			commands = append(commands, "gateway "+node.Name)
+		}
+	}
+	slices.Sort(commands)
+	return commands
+}
+
+// flagsFor returns the flags that are worth suggesting for a command, which may be nil.
+func flagsFor(app *kong.Kong, command *kong.Node) (flags []*kong.Flag) {
+	if command != nil {
+		flags = slices.Clone(command.Flags)
+	}
+	for _, f := range app.Model.Flags {
+		if !readsFew(command) || f == app.Model.HelpFlag || names(command, "shows", f) {
+			flags = append(flags, f)
+		}
+	}
+	return flags
 }
 
 func upper(flag string) string { return strings.ToUpper(strings.ReplaceAll(flag, "-", "_")) }

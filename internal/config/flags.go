@@ -24,7 +24,7 @@ func (s *Settings) newParser(p Program, structs []any) *kong.Kong {
 		kong.KindMapper(reflect.Bool, boolean{}),
 		kong.KindMapper(reflect.Int, kong.MapperFunc(decodeInt)),
 		kong.KindMapper(reflect.String, kong.MapperFunc(decodeText)),
-		kong.PostBuild(s.addFileFlags), kong.ValueFormatter(helpWithVariable),
+		kong.PostBuild(s.addFileFlags), kong.ValueFormatter(helpWithVariable), kong.Help(printHelp),
 		kong.Vars{"version": p.Version}, kong.ConfigureHelp(kong.HelpOptions{WrapUpperBound: 110}))
 	for _, flag := range allFlags(app) {
 		flag.Tag.Envs = nil
@@ -38,7 +38,10 @@ type grammar struct {
 }
 
 // BeforeResolve is called by kong after it has set the defaults, and before it applies the flags.
-func (g *grammar) BeforeResolve() error { return g.settings.readVariables() }
+func (g *grammar) BeforeResolve(ctx *kong.Context) error {
+	g.settings.command = ctx.Selected()
+	return g.settings.readVariables()
+}
 
 func helpWithVariable(v *kong.Value) string {
 	if v.Flag == nil {
@@ -65,6 +68,18 @@ func popText(ctx *kong.DecodeContext) (string, error) {
 	}
 	text = strings.TrimPrefix(text, "\ufeff") // of $(cat file)
 	return strings.TrimSpace(text), Unquoted(text)
+}
+
+// Verbatim is an argument that is taken as it is, with its quotes and the space around it.
+type Verbatim struct {
+	Text  string
+	Given bool
+}
+
+// Decode implements kong.MapperValue.
+func (v *Verbatim) Decode(ctx *kong.DecodeContext) error {
+	*v = Verbatim{Text: fmt.Sprint(ctx.Scan.Pop().Value), Given: true}
+	return nil
 }
 
 // Unquoted refuses quotes around a value. A shell removes them; docker run --env-file does not.
@@ -164,16 +179,28 @@ var (
 	notChoice   = regexp.MustCompile(`^must be one of (.+) but got (".*")$`)
 	unknownFlag = regexp.MustCompile(`^unknown flag (--?[^ ,]+)`)
 	notArgument = regexp.MustCompile(`^unexpected argument ([^ ,]+)`)
+
+	missingArgument = regexp.MustCompile(`^expected "<([a-z]+)>`)
 )
 
 // plainly rewrites an error of kong for people who do not know kong, with the setting's variable
 // in front. It repeats no value of a secret.
 func plainly(app *kong.Kong, args []string, err error) error {
 	text := err.Error()
+	var command *kong.Node
+	if failed, ok := errors.AsType[*kong.ParseError](err); ok && failed.Context != nil {
+		command = failed.Context.Selected()
+	}
 	if m := unknownFlag.FindStringSubmatch(text); m != nil {
-		return errors.New("unknown flag " + nearestFlag(app, args, m[1]))
+		return errors.New("unknown flag " + nearestFlag(app, command, args, m[1]))
+	}
+	if m := missingArgument.FindStringSubmatch(text); m != nil && command != nil {
+		return fmt.Errorf("%s needs a %s: see gateway %[1]s --help", command.Name, m[1])
 	}
 	if m := notArgument.FindStringSubmatch(text); m != nil {
+		if command != nil && len(command.Positional) > 0 {
+			text += ": put an argument that has spaces in quotes"
+		}
 		if _, err := parseSwitch(m[1]); err == nil {
 			text += ": a switch takes its value with =, as in --strict=" + m[1]
 		}

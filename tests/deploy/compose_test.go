@@ -132,16 +132,16 @@ func TestComposeBuildsNoTagTwice(t *testing.T) {
 // settingsOfProgram are the variables that the program knows.
 func settingsOfProgram(t *testing.T) []string {
 	t.Helper()
-	help, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "--help").CombinedOutput()
+	help, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "serve", "--help").CombinedOutput()
 	if err != nil {
-		t.Fatalf("gateway --help: %v\n%s", err, help)
+		t.Fatalf("gateway serve --help: %v\n%s", err, help)
 	}
 	var names []string
 	for _, m := range regexp.MustCompile(`\(\$([A-Z_]+)\)`).FindAllStringSubmatch(string(help), -1) {
 		names = append(names, m[1])
 	}
 	if len(names) < 20 {
-		t.Fatalf("gateway --help names only %v", names)
+		t.Fatalf("gateway serve --help names only %v", names)
 	}
 	return names
 }
@@ -164,7 +164,7 @@ func TestComposePassesEverySettingOn(t *testing.T) {
 		}
 		for variable := range p.Services[name].Environment {
 			if variable != "GOMEMLIMIT" && !slices.Contains(names, variable) { // Go's own
-				t.Errorf("%s: gateway --help does not know %s", name, variable)
+				t.Errorf("%s: gateway serve --help does not know %s", name, variable)
 			}
 		}
 	}

@@ -123,7 +123,7 @@ func TestTheSystemdUnitsFitTheGateway(t *testing.T) {
 // defaultDrain is how long a gateway may take to stop, by the defaults of its settings.
 func defaultDrain(t *testing.T) (drain time.Duration) {
 	t.Helper()
-	help, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "--help").Output()
+	help, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "serve", "--help").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,6 +45,9 @@ func TestFlags(t *testing.T) {
 					continue
 				}
 				listed := flagsOf(t, today, command)
+				if name == "gateway" { // every command accepts the settings, but only serve lists them all
+					maps.Copy(listed, flagsOf(t, today, "serve"))
+				}
 				for f, was := range flags {
 					if tried[f] {
 						continue
@@ -154,7 +157,7 @@ func flagsOf(t *testing.T, program, command string) map[string]listedFlag {
 			flags[name] = listedFlag{flags[name].value, append(flags[name].variables, m[1])}
 		}
 	}
-	if len(flags) < 2 {
+	if _, ok := flags["--help"]; !ok {
 		t.Fatalf("no flags in\n%s", help)
 	}
 	delete(flags, "")

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"golang.org/x/term"
+)
+
+func onTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
+
+// printable returns text as one line that cannot control a terminal: control characters appear as
+// escapes such as \n and \x1b.
+func printable(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
+			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+// note tells the user something on standard error.
+func note(format string, a ...any) {
+	fmt.Fprintln(os.Stderr, printable(fmt.Sprintf(format, a...)))
+}
+
+// jsonLine returns v as compact JSON and a line break.
+func jsonLine(v any) ([]byte, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return b.Bytes(), err
+}
+
+// printJSON writes v as one line. It escapes all control characters, because a pipe may end at a terminal.
+func printJSON(w io.Writer, v any) error {
+	line, err := jsonLine(v)
+	if err == nil {
+		_, err = controlEscaper{w}.Write(line)
+	}
+	return err
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/app"
+	"herald/internal/config"
+	"herald/internal/duration"
+	"herald/internal/redisinfo"
+)
+
+// tokenCommand is `gateway token`.
+type tokenCommand struct {
+	User config.Verbatim `arg:"" help:"User id."`
+	TTL  time.Duration   `name:"ttl" env:"-" default:"1h" help:"How long the token is valid, from 1s to 366d."`
+}
+
+// Help implements kong.HelpProvider.
+func (tokenCommand) Help() string {
+	return "The token is signed with the first HMAC key of HERALD_JWT_KEYS, and has the claims that " +
+		"the other HERALD_JWT_* settings require. No gateway needs to run.\n\n  TOKEN=$(gateway token ana)"
+}
+
+// run prints the token and returns the exit code: 2 for a bad argument or setting.
+func (c tokenCommand) run(cfg *app.Config) int {
+	now := time.Now()
+	token, err := c.issue(cfg, now)
+	if err != nil {
+		return complain(err, 2)
+	}
+	if _, err := fmt.Println(token); err != nil {
+		return complain(err, 1)
+	}
+	if onTerminal(os.Stdout) {
+		note(`Valid for %s until %s. Send it as "Authorization: Bearer <token>".`, c.User.Text, now.Add(c.TTL).Format(time.DateTime))
+	}
+	return 0
+}
+
+// issue returns a token that a gateway with the same settings accepts.
+func (c tokenCommand) issue(cfg *app.Config, now time.Time) (string, error) {
+	if err := checkName("the user id", c.User.Text); err != nil {
+		return "", err
+	}
+	if c.TTL < time.Second || c.TTL > 366*duration.Day {
+		return "", errors.New("--ttl: must be from 1s to 366d")
+	}
+	if err := cfg.Check(); err != nil {
+		return "", err
+	}
+	key, err := firstHMACKey(cfg.JWTKeys)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", cfg.NameOf("HERALD_JWT_KEYS"), err)
+	}
+	claims := requiredClaims(cfg)
+	claims[cmp.Or(cfg.JWTUserClaim, "sub")] = c.User.Text // the gateway tries a path as a plain name first
+	claims["iat"], claims["exp"] = now.Unix(), now.Add(c.TTL+time.Second-1).Unix()
+	token := key.sign(claims)
+	for _, f := range app.DiagnoseToken(cfg, token).Findings {
+		if f.Level == redisinfo.Fail {
+			return "", fmt.Errorf("the HERALD_JWT_* settings would reject this user's token: %s: %s", f.Name, f.Text)
+		}
+	}
+	return token, nil
+}
+
+// requiredClaims returns the claims that checked settings demand of every token. A claim with several
+// required values is an array.
+func requiredClaims(cfg *app.Config) map[string]any {
+	values := map[string][]string{}
+	for entry := range strings.SplitSeq(cfg.JWTRequire, ",") {
+		if name, value, ok := strings.Cut(strings.TrimSpace(entry), "="); ok {
+			values[name] = append(values[name], value)
+		}
+	}
+	for name, accepted := range map[string]string{"iss": cfg.JWTIssuer, "aud": cfg.JWTAudience} {
+		list := strings.Split(accepted, ",")
+		present := slices.ContainsFunc(list, func(v string) bool { return slices.Contains(values[name], strings.TrimSpace(v)) })
+		if accepted != "" && !present {
+			values[name] = append(values[name], strings.TrimSpace(list[0]))
+		}
+	}
+	claims := map[string]any{}
+	for name, list := range values {
+		if claims[name] = list; len(list) == 1 {
+			claims[name] = list[0]
+		}
+	}
+	return claims
+}
+
+type hmacKey struct {
+	id, alg string
+	secret  []byte
+}
+
+var (
+	hmacEntry  = regexp.MustCompile(`(?s)^([^:]+)=(HS\d+):(.+)$`)
+	hmacHashes = map[string]func() hash.Hash{"HS256": sha256.New, "HS384": sha512.New384, "HS512": sha512.New}
+)
+
+// firstHMACKey reads checked entries of HERALD_JWT_KEYS as auth.ParseJWTKeys does, which keeps its
+// secrets to itself.
+func firstHMACKey(entries []string) (hmacKey, error) {
+	for _, entry := range entries {
+		m := hmacEntry.FindStringSubmatch(strings.TrimSpace(entry))
+		if m == nil {
+			continue
+		}
+		secret := m[3]
+		if name, inFile := strings.CutPrefix(secret, "@"); inFile {
+			content, err := config.ReadAgain(name)
+			if err != nil {
+				return hmacKey{}, err
+			}
+			secret = strings.TrimSuffix(strings.TrimSuffix(string(content), "\n"), "\r")
+		}
+		return hmacKey{id: m[1], alg: m[2], secret: []byte(secret)}, nil
+	}
+	return hmacKey{}, errors.New("there is no HMAC key to sign with; give this command and the gateway the same one, such as k1=HS256:<32 or more random characters>")
+}
+
+// sign returns the compact JWS of the claims (RFC 7515, section 7.1).
+func (k hmacKey) sign(claims map[string]any) string {
+	encode := base64.RawURLEncoding.EncodeToString
+	header, _ := json.Marshal(map[string]string{"alg": k.alg, "kid": k.id, "typ": "JWT"}) // strings and integers: cannot fail
+	payload, _ := json.Marshal(claims)
+	signed := encode(header) + "." + encode(payload)
+	mac := hmac.New(hmacHashes[k.alg], k.secret)
+	mac.Write([]byte(signed))
+	return signed + "." + encode(mac.Sum(nil))
+}
