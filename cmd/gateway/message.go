@@ -32,8 +32,9 @@ func readInput(r io.Reader) ([]byte, error) {
 var (
 	lineBreak = regexp.MustCompile(`\r\n?`)
 	// meantAsJSON matches the start of an object, or of an array of objects, also as shells and editors
-	// spoil it: with other quotes, with none, or with a comment. It does not match "{name} has joined".
-	meantAsJSON = regexp.MustCompile(`^['\s\x{a0}]*(\[\s*)?\{[\s\x{a0}]*(["'“”„‘\\#]|/[/*]|[\w$-]+\s*:|$)`)
+	// spoil it: with other quotes, with none, with comments, or in a Markdown fence. It does not match
+	// "{name} has joined".
+	meantAsJSON = regexp.MustCompile(`^(\s*(//.*\n|/\*(?s:.*?)\*/|\x60{3}json\n))*['\s\x{a0}]*(\[\s*)?\{[\s\x{a0}]*(["'“”„‘\\#]|/[/*]|[\w$-]+\s*:|$)`)
 )
 
 // messageOf returns a JSON object or array as it is, and anything else as {"text":…}. With asText,

@@ -26,19 +26,21 @@ func TestWhatIsJSONAndWhatIsText(t *testing.T) {
 		}
 	}
 	for given, want := range map[string]string{
-		`{"text":"hi"`:         "the end of the text at line 1, column 13",
-		"{\n  \"a\": 1,\n}":    "line 3, column 1",
-		`{text:hi}`:            "column 2",
-		`{'text':'hi'}`:        "straight double quotes",
-		`{“text”:“hi”}`:        "straight double quotes",
-		`'{"text":"hi"}'`:      "column 1",
-		`{\"text\":\"hi\"}`:    "column 2",
-		"{ // note\n}":         "no comments",
-		`[{"a":1},]`:           "remove the comma",
-		"{\"a\":1}\n{\"a\":2}": "line 2, column 1",
-		" \n":                  "is empty",
-		"caf\xe9":              "not UTF-8",
-		"h\x00i\x00":           "not UTF-8",
+		`{"text":"hi"`:            "the end of the text at line 1, column 13",
+		"{\n  \"a\": 1,\n}":       "line 3, column 1",
+		`{text:hi}`:               "column 2",
+		`{'text':'hi'}`:           "straight double quotes",
+		`{“text”:“hi”}`:           "straight double quotes",
+		`'{"text":"hi"}'`:         "column 1",
+		`{\"text\":\"hi\"}`:       "column 2",
+		"{ // note\n}":            "no comments",
+		"// note\n{\"a\":1}":      "no comments",
+		"```json\n{\"a\":1}\n```": "line 1, column 1",
+		`[{"a":1},]`:              "remove the comma",
+		"{\"a\":1}\n{\"a\":2}":    "line 2, column 1",
+		" \n":                     "is empty",
+		"caf\xe9":                 "not UTF-8",
+		"h\x00i\x00":              "not UTF-8",
 	} {
 		if got, err := messageOf([]byte(given), false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %s, %v; want the error %q", given, got, err, want)

@@ -54,7 +54,7 @@ func (f remoteFlags) open(cfg *app.Config, scopes ...string) (r remote, err erro
 	}
 	o := sdk.Options{HTTPClient: &http.Client{Transport: transport}, RetryFor: -1}
 	if r.once, err = sdk.New(base, key, o); err != nil {
-		return r, fmt.Errorf("check --url and %s: %s", r.keySource, strings.TrimPrefix(err.Error(), "herald: "))
+		return r, fmt.Errorf("%s: check %s and --url, such as http://127.0.0.1:3000", strings.TrimPrefix(err.Error(), "herald: "), r.keySource)
 	}
 	o.RetryFor = retryFor
 	r.patient, err = sdk.New(base, key, o)
@@ -116,11 +116,16 @@ func (f remoteFlags) key(cfg *app.Config, scopes []string) (secret, source strin
 }
 
 // failure returns an error of the SDK with its fields, and any other with only Detail.
-func failure(err error) *sdk.Error {
-	if e, ok := errors.AsType[*sdk.Error](err); ok {
-		return e
+func failure(err error) sdk.Error {
+	e, ok := errors.AsType[*sdk.Error](err)
+	if !ok {
+		return sdk.Error{Detail: err.Error()}
 	}
-	return &sdk.Error{Detail: err.Error()}
+	short := *e
+	if e.Code == "network" {
+		short.Detail = "no response: " + app.Cause(err).Error()
+	}
+	return short
 }
 
 // unreachable says why no request reached the gateway, or returns "" if one may have.
@@ -144,7 +149,7 @@ func (r remote) complain(err error) int {
 	switch {
 	case text != "":
 	case !e.Retryable && (e.Code == "unexpected_response" || e.Status == http.StatusNotFound):
-		text = fmt.Sprintf("%s responds with status %d, but not as a gateway does: --url needs its public address", r.url, e.Status)
+		text = fmt.Sprintf("%s responds with status %d, but not as a gateway does: --url needs its public address, with the right scheme", r.url, e.Status)
 	case e.Status == http.StatusUnauthorized:
 		text = fmt.Sprintf("the gateway at %s rejects the key from %s (%s): use a secret of its HERALD_API_KEYS", r.url, r.keySource, e.Detail)
 	case e.Status == http.StatusForbidden:
