@@ -246,6 +246,7 @@ func TestCLITailChangesNothingAndSurvivesARestart(t *testing.T) {
 		}
 	}
 
+	front.Refuse() // another test may get the port of a
 	a.Kill()
 	tail.err.await(t, "retrying")
 	for i := range 230 { // several pages, with archived notifications in each
@@ -254,6 +255,7 @@ func TestCLITailChangesNothingAndSurvivesARestart(t *testing.T) {
 		}
 	}
 	front.SetTarget(b.Addr())
+	front.Pass()
 	tail.out.await(t, want[len(want)-1])
 	publish(b)
 	tail.out.await(t, want[len(want)-1])
