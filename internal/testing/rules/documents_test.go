@@ -165,7 +165,7 @@ var noSettings = []string{"HERALD_LISTN", "HERALD_OF_TOMORROW", "HERALD_PORT", "
 func TestDocumentsAndHelpNameTheSameSettings(t *testing.T) {
 	known := settings(gatewayHelp(t))
 	if len(known) < 10 {
-		t.Fatalf("gateway --help names only %v", known)
+		t.Fatalf("gateway serve --help names only %v", known)
 	}
 	text := document(t, "README.md")
 	for _, name := range documents {
@@ -178,7 +178,7 @@ func TestDocumentsAndHelpNameTheSameSettings(t *testing.T) {
 		t.Errorf("neither README.md nor docs/ names %s", name)
 	}
 	for _, name := range missing(documented, append(known, noSettings...)) {
-		t.Errorf("README.md or docs/ names %s, which gateway --help lacks", name)
+		t.Errorf("README.md or docs/ names %s, which gateway serve --help lacks", name)
 	}
 }
 

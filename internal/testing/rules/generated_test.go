@@ -122,7 +122,7 @@ var (
 	angle     = regexp.MustCompile(`[\w:]*<[^<>]+>|\S*\w\*\S*`)
 )
 
-// settingsPage is the list of docs/settings.md: each flag of `gateway --help` that
+// settingsPage is the list of docs/settings.md: each flag of `gateway serve --help` that
 // has a variable, below the heading of its group, with the default that a placeholder
 // hides in the help.
 func settingsPage(help string, defaults map[string]string) (string, error) {
@@ -255,9 +255,9 @@ func TestSettingsPage(t *testing.T) {
 
 func gatewayHelp(t *testing.T) string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "--help").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), gatewaytest.Build(t), "serve", "--help").CombinedOutput()
 	if err != nil {
-		t.Fatalf("gateway --help: %v\n%s", err, out)
+		t.Fatalf("gateway serve --help: %v\n%s", err, out)
 	}
 	return string(out)
 }

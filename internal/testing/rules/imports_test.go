@@ -114,7 +114,7 @@ var packageRules = []struct {
 	{"internal/machine", slices.Concat(tools, []string{"internal/redisinfo"}), "the doctor examines the machine without a gateway", "hub"},
 	{"internal/app", slices.Concat(base, tools, parts, composites, modules, []string{"server", "server/admin", "internal/config", "internal/listen", "internal/machine", "internal/backup"}),
 		"it wires the gateway, for the program and for tests", "cmd/gateway"},
-	{"cmd/gateway", slices.Concat(base, tools, []string{"internal/app", "internal/config", "internal/listen", "internal/module", "internal/explain", "internal/redisinfo", "internal/backup"}),
+	{"cmd/gateway", slices.Concat(base, tools, []string{"internal/app", "internal/config", "internal/listen", "internal/module", "internal/explain", "internal/redisinfo", "internal/backup", "sdk"}),
 		"it has flags, signals and subcommands; the features are in internal/app", "server"},
 	{"loadtest", slices.Concat(base, []string{"web"}), "a load generator must not share bugs with the gateway that it measures", "hub"},
 	{"internal/testing", base, "test helpers meet the program over the network", "server"},
