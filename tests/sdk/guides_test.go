@@ -1,0 +1,225 @@
+package sdk_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// backendGuides must each show their example with the SDKs. Any other page may.
+var backendGuides = []string{
+	"actions", "broadcasts", "email", "fallbacks", "grouping", "muting", "publishing", "receipts",
+	"scheduling", "topics", "updating", "webhooks", "workspaces",
+}
+
+var sdkExample = regexp.MustCompile(`(?s)<details><summary>In TypeScript, Python and Go</summary>.*?</details>`)
+
+// A guideProgram runs the examples of all pages in one language.
+type guideProgram struct {
+	fence string
+	file  string
+	head  string // declares what the examples use
+	each  string // formats a page's name and its example
+	tail  string
+	run   func(t *testing.T, dir string) *exec.Cmd
+}
+
+var guidePrograms = []guideProgram{{
+	fence: "ts", file: "main.mts",
+	head: `import {Herald, verifyWebhook} from 'herald-client/server';
+declare const process: {env: Record<string, string>};
+const {url, key, secret, body} = process.env;
+const headers: Record<string, string> = JSON.parse(process.env.headers);
+const herald = new Herald({url, apiKey: key, timeoutMs: 120_000});
+`,
+	each: "console.log('# %s');\n{\n%s\n}\n",
+	run: func(t *testing.T, dir string) *exec.Cmd {
+		modules := filepath.Join(dir, "node_modules")
+		if err := cmp.Or(os.Mkdir(modules, 0o700), os.Symlink(must(filepath.Abs("../../web/client")), filepath.Join(modules, "herald-client"))); err != nil {
+			t.Fatal(err)
+		}
+		tsc := installed(t, "../../web/client/node_modules/.bin/tsc")
+		outputOf(t, commandIn(t, dir, tsc, "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "main.mts"))
+		return commandIn(t, dir, redistest.Require(t, "node"), "main.mjs")
+	},
+}, {
+	fence: "python", file: "main.py",
+	head: `import json, os
+from herald_sdk import Herald, verify_webhook
+secret, body, headers = os.environ["secret"], os.environ["body"], json.loads(os.environ["headers"])
+herald = Herald(os.environ["url"], os.environ["key"], timeout=120)
+`,
+	each: "print('# %s')\nif True:\n%s\n",
+	run:  func(t *testing.T, dir string) *exec.Cmd { return pythonIn(t, dir, "main.py") },
+}, {
+	fence: "go", file: "main.go",
+	head: `package main
+import ("context"; "encoding/json"; "fmt"; "net/http"; "os"; "time"; "herald/sdk")
+func check(err error) { if err != nil { panic(err) } }
+func main() {
+ctx, secret, body, headers := context.Background(), os.Getenv("secret"), []byte(os.Getenv("body")), http.Header{}
+var fields map[string]string
+check(json.Unmarshal([]byte(os.Getenv("headers")), &fields))
+for name, value := range fields { headers.Set(name, value) }
+herald, err := sdk.New(os.Getenv("url"), os.Getenv("key"), sdk.Options{Timeout: 2 * time.Minute})
+check(err)
+`,
+	each: "fmt.Println(\"# %s\")\ncheck(func() error {\n%s\n}())\n",
+	tail: "}\n",
+	run: func(t *testing.T, dir string) *exec.Cmd {
+		outputOf(t, exec.Command(redistest.Require(t, "go"), "build", "-o", filepath.Join(dir, "main"), filepath.Join(dir, "main.go")))
+		return commandIn(t, dir, "./main")
+	},
+}}
+
+// TestGuides runs the SDK examples of the guides against a gateway. They must succeed, and all
+// languages must send the same requests and print the same.
+func TestGuides(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	var first []string
+	for _, p := range guidePrograms {
+		t.Run(p.fence, func(t *testing.T) {
+			dir := t.TempDir()
+			save(t, dir, p.file, p.source(t))
+			cmd := p.run(t, dir)
+			s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
+			cmd.Env = slices.Concat(cmd.Env, signedWebhook(), []string{"url=http://" + s.proxy.Addr, "key=" + gatewaytest.Key})
+			did := strings.Split(strings.ToLower(outputOf(t, cmd)), "\n") // Python prints False
+			for _, r := range s.sent(-1) {
+				did = append(did, r.inAnyLanguage())
+			}
+			did = slices.Compact(did) // a busy gateway causes retries
+			if !slices.Contains(did, "evt_1 user.online 42") {
+				t.Errorf("no example printed the webhook:\n%s", strings.Join(did, "\n"))
+			}
+			if first == nil {
+				first = did
+			} else if !slices.Equal(did, first) {
+				t.Errorf("it did:\n%s\n\nThe first language did:\n%s", strings.Join(did, "\n"), strings.Join(first, "\n"))
+			}
+		})
+	}
+}
+
+func (p guideProgram) source(t *testing.T) string {
+	source := p.head
+	for _, file := range must(filepath.Glob("../../docs/*.md")) {
+		name := strings.TrimSuffix(filepath.Base(file), ".md")
+		examples := sdkExample.FindAllString(guide(name), -1)
+		if len(examples) == 0 && slices.Contains(backendGuides, name) {
+			t.Errorf("%s has no example with the SDKs", file)
+		}
+		for _, example := range examples {
+			code := fenced(t, example, p.fence, 1)[0]
+			source += fmt.Sprintf(p.each, name, "  "+strings.ReplaceAll(code, "\n", "\n  "))
+		}
+	}
+	return source + p.tail
+}
+
+// signedWebhook returns the variables of a request that the official library has signed.
+func signedWebhook() []string {
+	const body = `{"type":"user.online","timestamp":"2026-05-04T09:30:00.123Z","data":{"userId":"42"}}`
+	now := time.Now()
+	headers := must(json.Marshal(obj{
+		"webhook-id": "evt_1", "webhook-timestamp": strconv.FormatInt(now.Unix(), 10),
+		"webhook-signature": must(must(standardwebhooks.NewWebhook(webhookSecret)).Sign("evt_1", now, []byte(body))),
+	}))
+	return []string{"secret=" + webhookSecret, "body=" + body, "headers=" + string(headers)}
+}
+
+var (
+	generatedID  = regexp.MustCompile(`/[0-9a-f]{13,}[^/]*$`)
+	generatedKey = regexp.MustCompile(`^[0-9A-Za-z_-]{22,}$`)
+	durationText = regexp.MustCompile(`"(\d+)([smhd])"`)
+	unitSeconds  = map[string]int{"s": 1, "m": 60, "h": 3600, "d": 86400}
+)
+
+// inAnyLanguage describes a request without generated values, and with durations in seconds.
+func (r request) inAnyLanguage() string {
+	var body any
+	_ = json.Unmarshal([]byte(cmp.Or(r.body, "null")), &body) // the recorder has validated it
+	sorted := durationText.ReplaceAllStringFunc(string(must(json.Marshal(body))), func(text string) string {
+		m := durationText.FindStringSubmatch(text)
+		return strconv.Itoa(must(strconv.Atoi(m[1])) * unitSeconds[m[2]])
+	})
+	return fmt.Sprintln(r.method, generatedID.ReplaceAllString(r.url.Path, "/ID"), r.url.Query(),
+		generatedKey.ReplaceAllString(r.key(), "KEY"), sorted)
+}
+
+// TestTheGatewayAsATestDouble runs the tests of docs/testing.md.
+func TestTheGatewayAsATestDouble(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	dir := t.TempDir()
+	save(t, dir, "test_notifications.py", fenced(t, guide("testing"), "python", 1)[0])
+	gatewaytest.WriteScript(t, filepath.Join(dir, "gateway"),
+		fmt.Sprintf("#!/bin/sh\nRUNTIME_DIRECTORY='%s' exec '%s'\n", dir, gatewaytest.Build(t)))
+	cmd := pythonIn(t, dir, "-m", "unittest")
+	cmd.Env = append(cmd.Env, "PATH="+dir, "REDIS_URL=the app's own, which the gateway must not get")
+	if out := outputOf(t, cmd); !strings.Contains(out, "Ran 2 tests") || strings.Contains(out, "Warning") {
+		t.Errorf("want two tests and no warning:\n%s", out)
+	}
+}
+
+func guide(name string) string { return string(must(os.ReadFile("../../docs/" + name + ".md"))) }
+
+// fenced returns the n code blocks of a language in Markdown.
+func fenced(t *testing.T, text, language string, n int) (blocks []string) {
+	t.Helper()
+	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
+		blocks = append(blocks, m[1])
+	}
+	if len(blocks) != n {
+		t.Fatalf("%d blocks of %s, want %d:\n%s", len(blocks), language, n, text)
+	}
+	return blocks
+}
+
+func save(t *testing.T, dir, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// commandIn returns a command whose environment has only PATH, and so no proxy.
+func commandIn(t *testing.T, dir, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return cmd
+}
+
+// pythonIn returns a Python that can import the SDK.
+func pythonIn(t *testing.T, dir string, args ...string) *exec.Cmd {
+	cmd := commandIn(t, dir, python(t), append([]string{"-B"}, args...)...)
+	cmd.Env = append(cmd.Env, "PYTHONPATH="+must(filepath.Abs("../../sdk/python/src")))
+	return cmd
+}
+
+// outputOf runs a command that must succeed.
+func outputOf(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}

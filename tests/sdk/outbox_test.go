@@ -1,0 +1,88 @@
+package sdk_test
+
+import (
+	"io"
+	"net/http"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"herald/internal/testing/await"
+	"herald/internal/testing/childtest"
+	"herald/internal/testing/gatewaytest"
+)
+
+// TestOutbox runs the code of docs/outbox.md through each failure that the page names.
+func TestOutbox(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	dir, code := t.TempDir(), fenced(t, guide("outbox"), "python", 2)
+	save(t, dir, "outbox.py", code[0])
+	save(t, dir, "shop.py", code[1])
+	s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
+	s.allowInvalid()
+
+	app := func(script string) string {
+		t.Helper()
+		const head = "import outbox, shop, sqlite3, unittest\ndb = outbox.connect('shop.db')\n"
+		return strings.TrimSpace(outputOf(t, pythonIn(t, dir, "-c", head+script)))
+	}
+	pending := func() string {
+		return app("print(*db.execute('SELECT count(*) FROM outbox WHERE error IS NULL').fetchone())")
+	}
+	relay := func() *exec.Cmd {
+		cmd := pythonIn(t, dir, "outbox.py", "shop.db")
+		cmd.Env = append(cmd.Env, "GATEWAY_URL=http://"+s.proxy.Addr, "GATEWAY_KEY="+gatewaytest.Key)
+		return cmd
+	}
+
+	app(`
+db.execute("CREATE TABLE shipments (order_id INTEGER PRIMARY KEY)")
+shop.ship(db, 1, "ana")
+with unittest.TestCase().assertRaises(sqlite3.IntegrityError):  # rolls back after notify
+    shop.ship(db, 1, "ana")
+with unittest.TestCase().assertRaises(sqlite3.IntegrityError), db:
+    outbox.notify(db, userId="ana", message="x" * 2**20)
+shop.ship(db, 2, "")
+shop.ship(db, 3, "ana")`)
+
+	s.proxy.Refuse()
+	first := relay()
+	_, lines := childtest.Start(t, first)
+	if !lines.Scan() || !strings.Contains(lines.Text(), "will retry") {
+		t.Fatalf("without a gateway, the relay printed %q", lines.Text())
+	}
+	s.stub(problem(401, "unauthorized"), problem(503, "unavailable"),
+		func(w http.ResponseWriter, _ *http.Request) { // as on a Cluster without one of its shards
+			_, _ = io.WriteString(w, `{"ok":false,"error":"unavailable","results":[]}`)
+		},
+		func(_ http.ResponseWriter, r *http.Request) { // the relay dies between sending and deleting
+			_, _ = s.g.Try("POST", "/notify", string(must(io.ReadAll(r.Body))),
+				gatewaytest.BearerKey, "Idempotency-Key: "+r.Header.Get("Idempotency-Key"))
+			_ = first.Process.Kill()
+		})
+	s.proxy.Pass()
+	for lines.Scan() {
+		t.Log(lines.Text())
+	}
+	_ = first.Wait()
+	s.stored("ana").is(list{"Order 1 has shipped"})
+	if n := pending(); n != "3" {
+		t.Fatalf("%s rows are pending after the crash, want all 3", n)
+	}
+
+	second := relay()
+	childtest.Start(t, second)
+	t.Cleanup(func() { _ = second.Wait() })
+	drained := func() { await.True(t, "no row to be pending", func() bool { return pending() == "0" }) }
+	drained()
+	s.stub(problem(409, "schedule_full"))
+	app(`shop.ship(db, 4, "ana"); shop.ship(db, 5, "ana")`) // the first reuses the id of a deleted row
+	drained()
+
+	s.stored("ana").is(list{"Order 1 has shipped", "Order 3 has shipped", "Order 5 has shipped"})
+	left := app(`print(db.execute("SELECT json_extract(body, '$.message'), json_extract(error, '$.error') FROM outbox ORDER BY id").fetchall())`)
+	if want := "[('Order 2 has shipped', 'bad_request'), ('Order 4 has shipped', 'schedule_full')]"; left != want {
+		t.Errorf("the table has %s, want %s", left, want)
+	}
+}
