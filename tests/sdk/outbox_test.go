@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/childtest"
@@ -57,8 +58,11 @@ shop.ship(db, 3, "ana")`)
 			_, _ = io.WriteString(w, `{"ok":false,"error":"unavailable","results":[]}`)
 		},
 		func(_ http.ResponseWriter, r *http.Request) { // the relay dies between sending and deleting
-			_, _ = s.g.Try("POST", "/notify", string(must(io.ReadAll(r.Body))),
-				gatewaytest.BearerKey, "Idempotency-Key: "+r.Header.Get("Idempotency-Key"))
+			body, key := string(must(io.ReadAll(r.Body))), "Idempotency-Key: "+r.Header.Get("Idempotency-Key")
+			await.Within(time.Minute, func() bool {
+				a, _ := s.g.Try("POST", "/notify", body, gatewaytest.BearerKey, key)
+				return a.Status == http.StatusOK
+			})
 			_ = first.Process.Kill()
 		})
 	s.proxy.Pass()
@@ -76,13 +80,15 @@ shop.ship(db, 3, "ana")`)
 	t.Cleanup(func() { _ = second.Wait() })
 	drained := func() { await.True(t, "no row to be pending", func() bool { return pending() == "0" }) }
 	drained()
+	app(`shop.ship(db, 4, "ana")`) // reuses the id of a deleted row
+	drained()
 	s.stub(problem(409, "schedule_full"))
-	app(`shop.ship(db, 4, "ana"); shop.ship(db, 5, "ana")`) // the first reuses the id of a deleted row
+	app(`shop.ship(db, 5, "ana")`)
 	drained()
 
-	s.stored("ana").is(list{"Order 1 has shipped", "Order 3 has shipped", "Order 5 has shipped"})
+	s.stored("ana").is(list{"Order 1 has shipped", "Order 3 has shipped", "Order 4 has shipped"})
 	left := app(`print(db.execute("SELECT json_extract(body, '$.message'), json_extract(error, '$.error') FROM outbox ORDER BY id").fetchall())`)
-	if want := "[('Order 2 has shipped', 'bad_request'), ('Order 4 has shipped', 'schedule_full')]"; left != want {
+	if want := "[('Order 2 has shipped', 'bad_request'), ('Order 5 has shipped', 'schedule_full')]"; left != want {
 		t.Errorf("the table has %s, want %s", left, want)
 	}
 }
