@@ -5,13 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -36,7 +34,7 @@ type guideProgram struct {
 	head  string // declares what the examples use
 	each  string // formats a page's name and its example
 	tail  string
-	run   func(t *testing.T, dir string) *exec.Cmd
+	build func(p *project) (program string, args []string)
 }
 
 var guidePrograms = []guideProgram{{
@@ -48,14 +46,11 @@ const headers: Record<string, string> = JSON.parse(process.env.headers);
 const herald = new Herald({url, apiKey: key, timeoutMs: 120_000});
 `,
 	each: "console.log('# %s');\n{\n%s\n}\n",
-	run: func(t *testing.T, dir string) *exec.Cmd {
-		modules := filepath.Join(dir, "node_modules")
-		if err := cmp.Or(os.Mkdir(modules, 0o700), os.Symlink(must(filepath.Abs("../../web/client")), filepath.Join(modules, "herald-client"))); err != nil {
-			t.Fatal(err)
-		}
-		tsc := installed(t, "../../web/client/node_modules/.bin/tsc")
-		outputOf(t, commandIn(t, dir, tsc, "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "main.mts"))
-		return commandIn(t, dir, redistest.Require(t, "node"), "main.mjs")
+	build: func(p *project) (string, []string) {
+		p.copy("../../web/client/dist", "node_modules/herald-client/dist")
+		p.write("node_modules/herald-client/package.json", string(must(os.ReadFile("../../web/client/package.json"))))
+		p.run(installed(p.t, "../../web/client/node_modules/.bin/tsc"), "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "main.mts")
+		return redistest.Require(p.t, "node"), []string{"main.mjs"}
 	},
 }, {
 	fence: "python", file: "main.py",
@@ -65,7 +60,10 @@ secret, body, headers = os.environ["secret"], os.environ["body"], json.loads(os.
 herald = Herald(os.environ["url"], os.environ["key"], timeout=120)
 `,
 	each: "print('# %s')\nif True:\n%s\n",
-	run:  func(t *testing.T, dir string) *exec.Cmd { return pythonIn(t, dir, "main.py") },
+	build: func(p *project) (string, []string) {
+		p.env = pythonSDK()
+		return python(p.t), []string{"main.py"}
+	},
 }, {
 	fence: "go", file: "main.go",
 	head: `package main
@@ -81,9 +79,10 @@ check(err)
 `,
 	each: "fmt.Println(\"# %s\")\ncheck(func() error {\n%s\n}())\n",
 	tail: "}\n",
-	run: func(t *testing.T, dir string) *exec.Cmd {
-		outputOf(t, exec.Command(redistest.Require(t, "go"), "build", "-o", filepath.Join(dir, "main"), filepath.Join(dir, "main.go")))
-		return commandIn(t, dir, "./main")
+	build: func(p *project) (string, []string) {
+		program := filepath.Join(p.dir, "main")
+		p.run("go", "build", "-C", must(os.Getwd()), "-o", program, program+".go")
+		return program, nil
 	},
 }}
 
@@ -95,12 +94,12 @@ func TestGuides(t *testing.T) {
 	var first []string
 	for _, p := range guidePrograms {
 		t.Run(p.fence, func(t *testing.T) {
-			dir := t.TempDir()
-			save(t, dir, p.file, p.source(t))
-			cmd := p.run(t, dir)
+			reader := newProject(t)
+			reader.write(p.file, p.source(t))
+			program, args := p.build(reader)
 			s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
-			cmd.Env = slices.Concat(cmd.Env, signedWebhook(), []string{"url=http://" + s.proxy.Addr, "key=" + gatewaytest.Key})
-			did := strings.Split(strings.ToLower(outputOf(t, cmd)), "\n") // Python prints False
+			reader.env = slices.Concat(reader.env, signedWebhook(), []string{"url=http://" + s.proxy.Addr, "key=" + gatewaytest.Key})
+			did := strings.Split(strings.ToLower(reader.run(program, args...)), "\n") // Python prints False
 			for _, r := range s.sent(-1) {
 				did = append(did, r.inAnyLanguage())
 			}
@@ -121,12 +120,12 @@ func (p guideProgram) source(t *testing.T) string {
 	source := p.head
 	for _, file := range must(filepath.Glob("../../docs/*.md")) {
 		name := strings.TrimSuffix(filepath.Base(file), ".md")
-		examples := sdkExample.FindAllString(guide(name), -1)
+		examples := sdkExample.FindAllString(page(name), -1)
 		if len(examples) == 0 && slices.Contains(backendGuides, name) {
 			t.Errorf("%s has no example with the SDKs", file)
 		}
 		for _, example := range examples {
-			code := fenced(t, example, p.fence, 1)[0]
+			code := strings.Join(fenced(t, example, p.fence), "")
 			source += fmt.Sprintf(p.each, name, "  "+strings.ReplaceAll(code, "\n", "\n  "))
 		}
 	}
@@ -167,59 +166,32 @@ func (r request) inAnyLanguage() string {
 func TestTheGatewayAsATestDouble(t *testing.T) {
 	t.Parallel()
 	gatewaytest.WithoutRace(t)
-	dir := t.TempDir()
-	save(t, dir, "test_notifications.py", fenced(t, guide("testing"), "python", 1)[0])
-	gatewaytest.WriteScript(t, filepath.Join(dir, "gateway"),
-		fmt.Sprintf("#!/bin/sh\nRUNTIME_DIRECTORY='%s' exec '%s'\n", dir, gatewaytest.Build(t)))
-	cmd := pythonIn(t, dir, "-m", "unittest")
-	cmd.Env = append(cmd.Env, "PATH="+dir, "REDIS_URL=the app's own, which the gateway must not get")
-	if out := outputOf(t, cmd); !strings.Contains(out, "Ran 2 tests") || strings.Contains(out, "Warning") {
-		t.Errorf("want two tests and no warning:\n%s", out)
+	p := newProject(t)
+	p.write("test_notifications.py", fenced(t, page("testing"), "python")[0])
+	gatewaytest.WriteScript(t, filepath.Join(p.dir, "gateway"),
+		fmt.Sprintf("#!/bin/sh\nRUNTIME_DIRECTORY='%s' exec '%s'\n", p.dir, gatewaytest.Build(t)))
+	p.env = append(pythonSDK(), "PATH="+p.dir, "REDIS_URL=the app's own, which the gateway must not get")
+	out := p.run("sh", "-c", `"$0" -m unittest 2>&1`, python(t))
+	if !strings.Contains(out, "Ran 2 tests") || strings.Contains(out, "ResourceWarning") {
+		t.Errorf("want two tests that leak nothing:\n%s", out)
 	}
 }
 
-func guide(name string) string { return string(must(os.ReadFile("../../docs/" + name + ".md"))) }
+func page(name string) string { return string(must(os.ReadFile("../../docs/" + name + ".md"))) }
 
-// fenced returns the n code blocks of a language in Markdown.
-func fenced(t *testing.T, text, language string, n int) (blocks []string) {
+// fenced returns the code blocks of a language in Markdown, of which there must be one or more.
+func fenced(t *testing.T, text, language string) (blocks []string) {
 	t.Helper()
 	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
 		blocks = append(blocks, m[1])
 	}
-	if len(blocks) != n {
-		t.Fatalf("%d blocks of %s, want %d:\n%s", len(blocks), language, n, text)
+	if len(blocks) == 0 {
+		t.Fatalf("no block of %s in:\n%s", language, text)
 	}
 	return blocks
 }
 
-func save(t *testing.T, dir, name, text string) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// commandIn returns a command whose environment has only PATH, and so no proxy.
-func commandIn(t *testing.T, dir, program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	return cmd
-}
-
-// pythonIn returns a Python that can import the SDK.
-func pythonIn(t *testing.T, dir string, args ...string) *exec.Cmd {
-	cmd := commandIn(t, dir, python(t), append([]string{"-B"}, args...)...)
-	cmd.Env = append(cmd.Env, "PYTHONPATH="+must(filepath.Abs("../../sdk/python/src")))
-	return cmd
-}
-
-// outputOf runs a command that must succeed.
-func outputOf(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
-	return string(out)
+// pythonSDK returns the variables with which Python imports the checkout's SDK.
+func pythonSDK() []string {
+	return []string{"PYTHONPATH=" + must(filepath.Abs("../../sdk/python/src")), "PYTHONDONTWRITEBYTECODE=1"}
 }

@@ -17,23 +17,23 @@ import (
 func TestOutbox(t *testing.T) {
 	t.Parallel()
 	gatewaytest.WithoutRace(t)
-	dir, code := t.TempDir(), fenced(t, guide("outbox"), "python", 2)
-	save(t, dir, "outbox.py", code[0])
-	save(t, dir, "shop.py", code[1])
+	p, code := newProject(t), fenced(t, page("outbox"), "python")
+	p.write("outbox.py", code[0])
+	p.write("shop.py", code[1])
 	s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
 	s.allowInvalid()
 
 	app := func(script string) string {
 		t.Helper()
 		const head = "import outbox, shop, sqlite3, unittest\ndb = outbox.connect('shop.db')\n"
-		return strings.TrimSpace(outputOf(t, pythonIn(t, dir, "-c", head+script)))
+		return strings.TrimSpace(p.run(python(t), "-c", head+script))
 	}
 	pending := func() string {
 		return app("print(*db.execute('SELECT count(*) FROM outbox WHERE error IS NULL').fetchone())")
 	}
 	relay := func() *exec.Cmd {
-		cmd := pythonIn(t, dir, "outbox.py", "shop.db")
-		cmd.Env = append(cmd.Env, "GATEWAY_URL=http://"+s.proxy.Addr, "GATEWAY_KEY="+gatewaytest.Key)
+		cmd := exec.CommandContext(t.Context(), python(t), "outbox.py", "shop.db")
+		cmd.Dir, cmd.Env = p.dir, []string{"GATEWAY_URL=http://" + s.proxy.Addr, "GATEWAY_KEY=" + gatewaytest.Key}
 		return cmd
 	}
 
