@@ -16,7 +16,7 @@ import (
 	"herald/sdk"
 )
 
-func guide() string { return string(must(os.ReadFile("../../docs/sdks.md"))) }
+func guide() string { return page("sdks") }
 
 // afterTheGuide uses the token and the webhook handler of the guide's JavaScript.
 const afterTheGuide = `
@@ -33,17 +33,14 @@ func TestCodeOfTheGuide(t *testing.T) {
 	t.Parallel()
 	gatewaytest.WithoutRace(t)
 	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), "HERALD_API_KEYS=shop:0123456789abcdef")...)
-	code := func(language, more string) string {
-		var all string
-		for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(guide(), -1) {
-			all += m[1]
-		}
+	code := func(t *testing.T, language, more string) string {
+		all := strings.Join(fenced(t, guide(), language), "")
 		return strings.ReplaceAll(all+more, "http://127.0.0.1:3000", g.URL)
 	}
 
 	t.Run("TypeScript", func(t *testing.T) {
 		p := newProject(t)
-		p.write("main.mjs", code("js", afterTheGuide))
+		p.write("main.mjs", code(t, "js", afterTheGuide))
 		p.copy("../../web/client/dist/server", "node_modules/herald-client/dist/server")
 		p.write("node_modules/herald-client/package.json", string(must(os.ReadFile("../../web/client/package.json"))))
 		p.env = []string{"HERALD_JWT_KEYS=k1=HS256:" + gatewaytest.JWTSecret, "HERALD_WEBHOOK_SECRET=" + webhookSecret,
@@ -53,7 +50,7 @@ func TestCodeOfTheGuide(t *testing.T) {
 
 	t.Run("Go", func(t *testing.T) {
 		p := newProject(t)
-		p.write("main.go", code("go", ""))
+		p.write("main.go", code(t, "go", ""))
 		p.prints("order.shipped\n", "go", "run", "-C", must(os.Getwd()), filepath.Join(p.dir, "main.go"))
 	})
 
@@ -72,7 +69,7 @@ func TestCodeOfTheGuide(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(p.dir, "site/herald_sdk/py.typed")); err != nil {
 			t.Error(err)
 		}
-		p.prints("order.shipped\n", python(t), "-c", code("python", ""))
+		p.prints("order.shipped\n", python(t), "-c", code(t, "python", ""))
 	})
 }
 
