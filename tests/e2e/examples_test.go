@@ -1,133 +1,393 @@
 package e2e
 
 import (
-	"io/fs"
+	"fmt"
+	"io"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
 )
 
-// TestExamples starts each example with its one command, orders something on its page, and sees the
-// notification in the inbox.
-func TestExamples(t *testing.T) {
+const teamDir = "../../examples/team"
+
+// TestTeamAppHasLittleNotificationCode holds the example to what its README says.
+func TestTeamAppHasLittleNotificationCode(t *testing.T) {
 	t.Parallel()
-	gatewaytest.WithoutRace(t)
-	needs := map[string]string{"python": "python3", "go": "go", "express": "redis-server", "react": "node"}
-	program := gatewaytest.Build(t)
-	b := startBrowser(t, nil)
-	for name, need := range needs {
-		redistest.Require(t, need)
-		redistest.Require(t, "curl")
-		t.Run(name, func(t *testing.T) {
-			p := (&browser{t: t, ctx: b.ctx}).openAt(startExample(t, name, program))
-			p.await("a connection", `document.querySelector("herald-inbox")?.herald?.state === "open"`)
-			p.run(`document.querySelector("button").click()`)
-			p.await("the badge", `document.querySelector("herald-inbox")?.shadowRoot !== null && `+part("badge")+`[0]?.textContent === "1"`)
-			p.run(`document.querySelector("herald-inbox").show()`)
-			p.await("the notification", part("item-title")+`[0]?.textContent === "Thank you"`)
-		})
+	files, err := filepath.Glob(teamDir + "/*.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var callers []string
+	for _, name := range files {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// start.js only waits for the gateway to be ready.
+		if !regexp.MustCompile(`'herald-client|\bfetch\(`).Match(text) || filepath.Base(name) == "start.js" {
+			continue
+		}
+		callers = append(callers, filepath.Base(name))
+		lines := slices.Collect(strings.Lines(string(text)))
+		if len(lines) >= 60 {
+			t.Errorf("%s has %d lines, with blank ones and comments", name, len(lines))
+		}
+		for i, line := range lines {
+			if len(line) > 100+len("\n") {
+				t.Errorf("%s:%d is wider than 100 columns", name, i+1)
+			}
+		}
+	}
+	if !slices.Equal(callers, []string{"notifications.js"}) {
+		t.Errorf("files that call the gateway: %q", callers)
+	}
+	data, err := os.ReadFile(teamDir + "/data.js")
+	if found := regexp.MustCompile(`(?i)notif|inbox|unread|announce|preference`).Find(data); err != nil || found != nil {
+		t.Errorf("the app's tables mention %q: %v", found, err)
 	}
 }
 
-// startExample runs start.sh in a copy of the folder, with the npm packages of the tests, and returns
-// the page's address.
-func startExample(t *testing.T, name, program string) string {
+// teamApp is examples/team with its gateway, as `npm start` runs them.
+type teamApp struct {
+	t                     *testing.T
+	url, gateway, mailbox string
+}
+
+func startTeamApp(t *testing.T, env ...string) *teamApp {
 	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, own{os.DirFS("../../examples")}); err != nil {
-		t.Fatal(err)
-	}
-	if name == "go" {
-		run(t, filepath.Join(dir, name), "go", "list", "-export", ".") // compiles it, which may take long the first time
-	}
-	if _, err := os.Stat(filepath.Join(dir, name, "package.json")); err == nil {
-		linkPackages(t, filepath.Join(dir, name, "node_modules"))
-	}
-	var ports []string
-	for range 3 {
+	gatewaytest.WithoutRace(t)
+	tool(t, teamDir+"/node_modules/herald-client")
+	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/start.js")
+	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, "HERALD_AUTH_TIMEOUT=20s", "GATEWAY=" + gatewaytest.Build(t)})
+	urls := map[string]string{}
+	for _, name := range []string{"PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
 		port, err := redistest.FreePort()
 		if err != nil {
 			t.Fatal(err)
 		}
-		ports = append(ports, strconv.Itoa(port))
+		cmd.Env = append(cmd.Env, fmt.Sprint(name, "=", port))
+		urls[name] = fmt.Sprint("http://127.0.0.1:", port)
 	}
-	cmd := exec.Command("sh", filepath.Join(dir, "start.sh"), name)
-	cmd.Env = append(os.Environ(), patientWithRedis, "GATEWAY="+program, "GATEWAY_PORT="+ports[0], "PORT="+ports[1], "REDIS_PORT="+ports[2])
-	output, err := os.Create(filepath.Join(dir, "output"))
+	output, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd.Stdout, cmd.Stderr = output, output
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // as a terminal, Ctrl-C reaches all of them
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	ended := make(chan struct{})
+	go func() { defer close(ended); _ = cmd.Wait() }()
 	t.Cleanup(func() {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGINT)
-		_ = cmd.Wait() // 130
+		_ = cmd.Process.Signal(syscall.SIGINT) // only to start.js, which must stop the others
+		<-ended
+		defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 		_ = output.Close()
 		if text, err := os.ReadFile(output.Name()); t.Failed() && err == nil {
-			t.Logf("start.sh %s printed\n%s", name, text)
+			t.Logf("start.js printed\n%s", text)
+		}
+		for name, url := range urls {
+			eventually(t, name+" to close", func() bool { return textAt(url) == "" })
 		}
 	})
-	url := "http://127.0.0.1:" + ports[1] + "/"
-	eventually(t, "the page of "+name, func() bool {
-		resp, err := http.Get(url)
-		if err != nil {
-			return false
+	eventually(t, "the app", func() bool {
+		select {
+		case <-ended:
+			t.Fatal("start.js has exited")
+		default:
 		}
-		_ = resp.Body.Close()
-		return resp.StatusCode == http.StatusOK
+		return textAt(urls["PORT"]) != ""
 	})
-	return url
+	return &teamApp{t, urls["PORT"], urls["GATEWAY_PORT"], urls["MAILBOX_PORT"]}
 }
 
-// own is a folder without what npm has installed there.
-type own struct{ fs.FS }
-
-func (o own) ReadDir(name string) ([]fs.DirEntry, error) {
-	list, err := fs.ReadDir(o.FS, name)
-	kept := list[:0]
-	for _, e := range list {
-		if e.Name() != "node_modules" {
-			kept = append(kept, e)
-		}
+// textAt returns the body at a URL, or "" if nothing responds.
+func textAt(url string) string {
+	resp, err := http.Get(url)
+	if err != nil {
+		return ""
 	}
-	return kept, err
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body)
+	return string(text)
 }
 
-// linkPackages makes a node_modules from the packages of these tests and herald-client.
-func linkPackages(t *testing.T, dir string) {
-	t.Helper()
-	installed := tool(t, "node/node_modules")
-	list, err := os.ReadDir(installed)
+// A colleague uses the app without a browser.
+type colleague struct {
+	*teamApp
+	client *http.Client
+}
+
+func (a *teamApp) login(user string) colleague {
+	a.t.Helper()
+	jar, _ := cookiejar.New(nil) // fails only with options
+	c := colleague{a, &http.Client{Jar: jar}}
+	c.submit("/login", "user", user)
+	return c
+}
+
+// request returns the status and body after redirects.
+func (c colleague) request(method, url, origin, body string) (int, string) {
+	c.t.Helper()
+	req, err := http.NewRequest(method, url, strings.NewReader(body))
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	if err := os.CopyFS(filepath.Join(dir, "herald-client/dist"), os.DirFS("../../web/client/dist")); err != nil {
-		t.Fatal(err)
+	if origin != "" {
+		req.Header.Set("Origin", origin)
 	}
-	for _, e := range list {
-		if !strings.HasPrefix(e.Name(), ".") {
-			err = os.Symlink(filepath.Join(installed, e.Name()), filepath.Join(dir, e.Name()))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	manifest, err := os.ReadFile("../../web/client/package.json")
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, "herald-client/package.json"), manifest, 0o600)
-	}
+	resp, err := c.client.Do(req)
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return resp.StatusCode, string(text)
+}
+
+func (c colleague) submit(path, field, value string) {
+	c.t.Helper()
+	status, page := c.request("POST", c.url+path, c.url, url.Values{field: {value}}.Encode())
+	if status != http.StatusOK || strings.Contains(page, "notice bad") {
+		c.t.Fatalf("POST %s: %d\n%s", path, status, page)
+	}
+}
+
+func (c colleague) get(url string) string {
+	c.t.Helper()
+	_, text := c.request("GET", url, "", "")
+	return text
+}
+
+func (c colleague) inbox() string { return c.get(c.gateway + "/inbox") }
+
+// teamPage is the app in a browser.
+type teamPage struct{ *tab }
+
+// follow clicks a link or a form's button, and waits for the next page.
+func (p teamPage) follow(selector string) {
+	p.t.Helper()
+	p.run(fmt.Sprintf(`window.old = true; setTimeout(() => document.querySelector(%q).click())`, selector))
+	p.await("the page after "+selector, `!window.old && document.readyState === "complete" &&
+		(location.pathname === "/login" || document.querySelector("herald-inbox").herald.state === "open")`)
+}
+
+func (p teamPage) write(text string) {
+	p.t.Helper()
+	p.run(fmt.Sprintf(`document.getElementById("text").value = %q`, text))
+	p.follow("#text + button")
+}
+
+func (p teamPage) awaitIn(selector, text string) {
+	p.t.Helper()
+	p.await(text+" in "+selector, fmt.Sprintf(`document.querySelector(%q).innerText.includes(%q)`, selector, text))
+}
+
+// item opens the bell, waits for the only item with that text, and returns an expression for it.
+func (p teamPage) item(text string) string {
+	p.t.Helper()
+	p.run(`document.querySelector("herald-inbox").show()`)
+	found := fmt.Sprintf(`%s.filter((e) => e.textContent.includes(%q))`, part("item"), text)
+	p.await("the item "+text, found+`.length === 1`)
+	return found + "[0]"
+}
+
+func (p teamPage) press(item, label string) {
+	p.t.Helper()
+	p.run(fmt.Sprintf(`[...%s.querySelectorAll("button")].find((e) => e.textContent === %q).click()`, p.item(item), label))
+}
+
+// look checks accessibility and width, and saves a picture.
+func (p teamPage) look(name, scheme string, width int64) {
+	p.t.Helper()
+	p.do(chromedp.EmulateViewport(width, 720))
+	media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
+	if _, err := chromedp.Call(p.ctx, emulation.SetEmulatedMedia, media); err != nil {
+		p.t.Fatal(err)
+	}
+	for _, found := range p.axe() {
+		p.t.Errorf("%s: %s", name, found)
+	}
+	p.await("no sideways scrolling of "+name, `document.documentElement.scrollWidth <= innerWidth`)
+	p.picture("team-" + name + ".png")
+}
+
+// TestTeamApp goes through the features that examples/README.md lists.
+func TestTeamApp(t *testing.T) {
+	t.Parallel()
+	redistest.Require(t, "mailpit")
+	mail := mailtest.Start(t, mailtest.Plain)
+	app := startTeamApp(t, "HERALD_SMTP_URL="+mail.URL, "EMAIL_AFTER=1s", "EMAIL_DIGEST=10s")
+	ben, cleo, dev := app.login("ben"), app.login("cleo"), app.login("dev")
+
+	t.Run("guards", func(t *testing.T) { checkTeamGuards(t, app) })
+
+	// Ana has not logged in, so what the sample data has sent her is unread.
+	var digest mailtest.Message
+	eventually(t, "Ana's digest", func() bool {
+		list := mail.List()
+		i := slices.IndexFunc(list, func(m mailtest.Summary) bool { return m.To[0].Address == "ana@example.com" })
+		if i >= 0 {
+			digest = mail.Read(list[i])
+		}
+		return i >= 0
+	})
+	for _, want := range []string{"Ben invited you to Roadmap", "launch on Thursday", "five interviews", app.url + "/projects/launch"} {
+		if !strings.Contains(digest.HTML, want) {
+			t.Errorf("the digest lacks %q:\n%s", want, digest.Text)
+		}
+	}
+
+	p := teamPage{startBrowser(t, nil).openAt(app.url)}
+	p.look("login", "light", 1100)
+	p.follow("[value=ana]")
+	p.awaitText("badge", "2")
+
+	// Grouped comments. The other workspace's comment is only counted in the switcher.
+	p.item("Ben, Cleo and 1 other")
+	p.awaitIn("nav", "1 unread")
+	p.await("Acme's two items", part("item")+`.length === 2`)
+	p.look("bell", "light", 1100)
+	p.follow(`nav [href$=orbit]`)
+	p.item("five interviews")
+	p.await("Orbit's one item", part("item")+`.length === 1`)
+	p.awaitIn("nav", "2 unread")
+	p.follow(`nav [href$=acme]`)
+
+	// Accept reaches the app only through the webhook.
+	if page := ben.get(app.url + "/projects/roadmap"); !strings.Contains(page, "Ana (invited)") {
+		t.Fatalf("Ana is not invited:\n%s", page)
+	}
+	p.press("Ben invited you to Roadmap", "Accept")
+	p.awaitIn("#projects", "Roadmap")
+	p.follow(`[href="/projects/roadmap"]`)
+
+	// A project's topic: live, as text, not to the author, and not to others.
+	const markup = `<img src=x onerror="window.ran=1"> & 'ü' </p>`
+	cleo.submit("/projects/roadmap/comment", "text", markup)
+	p.awaitIn("#comments", markup)
+	p.item(markup)
+	p.run(`document.querySelector("herald-inbox").hide()`)
+	p.write("Glad to be here. " + strings.Repeat("long", 40))
+	eventually(t, "Ana's comment for Ben", func() bool { return strings.Contains(ben.inbox(), "Glad to be here") })
+	p.item(markup) // her own comment has not replaced it
+	if inbox := dev.inbox(); strings.Contains(inbox, "Roadmap") {
+		t.Errorf("Dev is no member of Roadmap: %s", inbox)
+	}
+	p.run(`document.querySelector("herald-inbox").hide(); document.getElementById("user").value = "eli"`)
+	p.follow(".invite button")
+	p.awaitIn("#members", "Eli (invited)")
+	p.look("project-dark", "dark", 1100)
+	p.look("project-phone", "light", 320)
+
+	// Preferences. A topic keeps its order, so the later event shows that the comment was skipped.
+	p.run(`document.querySelector("herald-inbox").show()`)
+	p.run(part("settings") + `[0].click()`)
+	comments := `document.querySelector("herald-inbox").shadowRoot.querySelector("herald-preferences").shadowRoot.querySelector("[name=inbox][value=comment]")`
+	p.await("the settings", comments+`.checked`)
+	p.run(comments + `.click()`)
+	ana := app.login("ana")
+	eventually(t, "the saved preference", func() bool { return strings.Contains(ana.get(app.gateway+"/preferences"), `"comment":{"inbox":false`) })
+	p.look("settings-phone", "dark", 390)
+	ben.submit("/projects/roadmap/comment", "text", "Ana has muted this")
+	ben.submit("/projects/roadmap/invite", "user", "dev")
+	invitation := regexp.MustCompile(`"id":(\d+)`).FindStringSubmatch(dev.inbox())[1]
+	if status, body := dev.request("POST", app.gateway+"/inbox/action", app.url, `{"action":"accept","id":`+invitation+`}`); status != http.StatusOK {
+		t.Fatalf("Dev accepts: %d %s", status, body)
+	}
+	eventually(t, "the later event", func() bool { return strings.Contains(ana.inbox(), "Dev joined Roadmap") })
+	if inbox := ana.inbox(); strings.Contains(inbox, "has muted this") {
+		t.Errorf("a muted comment has arrived: %s", inbox)
+	}
+
+	p.follow(`[action$=leave] button`)
+	p.await("that Roadmap is gone", `!document.getElementById("projects").innerText.includes("Roadmap")`)
+	if topics := ana.get(app.url + "/projects/roadmap"); !strings.Contains(topics, "Page not found") {
+		t.Errorf("Ana still sees Roadmap:\n%s", topics)
+	}
+
+	// An announcement reaches even a user without a project, who has never logged in.
+	p.write("The office is closed on Friday.")
+	p.awaitIn(".notice", "was sent")
+	other := teamPage{p.openAt(app.url)}
+	other.item("The office is closed")
+	p.follow(".account button")
+	other.await("that the logout clears the other tab", part("item")+`.length === 0 && document.querySelector("herald-inbox").herald.state === "closed"`)
+	other.follow(`nav a`)
+	other.follow("[value=eli]")
+	other.item("The office is closed")
+	other.press("Ana invited you to Roadmap", "Decline")
+	eventually(t, "the word to Ana", func() bool { return strings.Contains(ana.inbox(), "Eli declined") })
+	if page := ben.get(app.url + "/projects/roadmap"); strings.Contains(page, "Eli (invited)") || !strings.Contains(page, `<option value="eli">`) {
+		t.Errorf("Eli has declined:\n%s", page)
+	}
+	other.run(`document.querySelector("herald-inbox").hide()`)
+	other.look("empty", "dark", 1100)
+}
+
+func checkTeamGuards(t *testing.T, app *teamApp) {
+	here := *app
+	here.t = t
+	dev := here.login("dev")
+	for _, c := range []struct {
+		path, origin, body string
+		status             int
+		says               string
+	}{
+		{"/projects/launch/comment", "http://other.example", "text=forged", 403, "another site"},
+		{"/projects/launch/comment", "", "text=forged", 403, "another site"},
+		{"/login", "null", "user=ana", 403, "another site"},
+		{"/login", app.url, "user=nobody", 400, "no such user"},
+		{"/projects/roadmap/comment", app.url, "text=forged", 404, "not found"},
+		{"/workspaces/acme/announce", app.url, "text=forged", 200, "You cannot do that"},
+		{"/projects/launch/invite", app.url, "user=ben", 200, "You cannot do that"},
+		{"/projects/launch/comment", app.url, "text=+", 200, "between 1 and 1000"},
+		{"/projects/launch/comment", app.url, "text=" + strings.Repeat("forged", 200), 200, "between 1 and 1000"},
+		{"/projects/launch/comment", app.url, "text=" + strings.Repeat("forged", 30000), 413, "too large"},
+		{"/webhook", "", `{"type":"notification.action","data":{"userId":"ana","action":"accept"}}`, 401, ""},
+	} {
+		status, page := dev.request("POST", app.url+c.path, c.origin, c.body)
+		if status != c.status || !strings.Contains(page, c.says) {
+			t.Errorf("POST %s from %q: %d, want %d and %q\n%s", c.path, c.origin, status, c.status, c.says, page)
+		}
+	}
+	if page := dev.get(app.url + "/projects/launch"); strings.Contains(page, "forged") {
+		t.Errorf("a rejected comment was saved:\n%s", page)
+	}
+}
+
+// TestTeamAppShowsItsEmail: without an SMTP server of the reader's, start.js runs mailpit or its stand-in.
+func TestTeamAppShowsItsEmail(t *testing.T) {
+	t.Parallel()
+	const quick = "EMAIL_DIGEST=1s"
+	t.Run("mailpit", func(t *testing.T) {
+		redistest.Require(t, "mailpit")
+		app := startTeamApp(t, "EMAIL_AFTER=1s", quick)
+		eventually(t, "an e-mail", func() bool { return strings.Contains(textAt(app.mailbox+"/api/v1/messages"), `"Address":"ana@example.com"`) })
+	})
+	t.Run("stand-in", func(t *testing.T) {
+		app := startTeamApp(t, "EMAIL_AFTER=1s", quick, "PATH="+t.TempDir())
+		text := strings.Repeat("Grüße=", 30) // encoded, over several lines
+		app.login("ben").submit("/projects/roadmap/comment", "text", text)
+		eventually(t, "an e-mail", func() bool { return strings.Contains(textAt(app.mailbox), text) })
+	})
 }

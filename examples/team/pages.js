@@ -1,0 +1,151 @@
+// The HTML. public/page.js keeps the elements with data-live up to date.
+import { invitationsTo, projectsOf, users, workspacesOf } from './data.js';
+import { html } from './html.js';
+import { gatewayUrl, mailboxUrl } from './settings.js';
+import { MAX_TEXT } from './team.js';
+/** @import { Project, User, Workspace } from './data.js' */
+/** @import { Html } from './html.js' */
+
+/** @typedef {keyof typeof notices} Notice */
+const notices = {
+  announced: 'Your announcement was sent.',
+  invited: 'Your invitation was sent.',
+  length: `Please write between 1 and ${MAX_TEXT} characters.`,
+  forbidden: 'You cannot do that.',
+  unavailable: 'Notifications are unavailable, so that did not work. Please try again.',
+  unannounced: 'Your comment was saved, but notifications are unavailable and nobody was told.',
+};
+
+/** @param {string | null} key from the URL */
+function notice(key) {
+  const text = Object.entries(notices).find(([name]) => name === key)?.[1];
+  const good = key === 'announced' || key === 'invited';
+  return text && html`<p class="notice ${good ? 'good' : 'bad'}" role="alert">${text}</p>`;
+}
+
+/** @param {User} user */
+const avatar = (user) => html`<span class="avatar hue-${[...users.values()].indexOf(user) % 5}"
+  aria-hidden="true">${[...user.name][0]}</span>`;
+
+/** @param {number} n @param {string} noun */
+const count = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`;
+
+/** @param {string} title @param {Html} body */
+const page = (title, body) => html`<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${title} · Teamwork</title>
+<link rel="icon" href="data:,">
+<link rel="stylesheet" href="/style.css">
+${body}
+</html>`;
+
+export const login = () => page('Log in', html`
+<main class="card alone">
+  <h1>Log in to Teamwork</h1>
+  <p class="soft">This example has no passwords. Use a private window to be two people at once.</p>
+  <form class="people" method="post" action="/login">
+    ${[...users.values()].map((user) => html`<button name="user" value="${user.id}">
+      ${avatar(user)} <b>${user.name}</b>
+      <span class="soft">${workspacesOf(user).map((w) => w.name).join(', ')}</span>
+    </button>`)}
+  </form>
+</main>`);
+
+/** @param {string} message */
+export const failure = (message) => page(message, html`
+<main class="card alone"><h1>${message}</h1><p><a href="/">Go to the start page</a></p></main>`);
+
+/**
+ * @param {{ user: User, workspace: Workspace, project?: Project, said: string | null }} view
+ * @param {Html} content
+ */
+function layout({ user, workspace, project, said }, content) {
+  return page((project ?? workspace).name, html`
+<script type="module" src="${gatewayUrl}/inbox.js"></script>
+<script type="module" src="/page.js"></script>
+<header>
+  <b class="brand">Teamwork</b>
+  <nav aria-label="Workspaces">
+    ${workspacesOf(user).map((w) => html`<a href="/workspaces/${w.id}"
+      aria-current="${String(w === workspace)}">${w.name}
+      ${w !== workspace && html`<span class="unread" data-workspace="${w.id}" hidden></span>`}</a>`)}
+  </nav>
+  <herald-inbox src="${gatewayUrl}" workspace="${workspace.id}" channels="inbox email" push="off">
+  </herald-inbox>
+  <form class="account" method="post" action="/logout">
+    ${avatar(user)} <span id="me">${user.name}</span> <button class="quiet">Log out</button>
+  </form>
+</header>
+<main>${notice(said)}${content}</main>
+${mailboxUrl && html`<footer class="soft">
+  Unread notifications become a digest in <a href="${mailboxUrl}">the test mailbox</a>.
+</footer>`}`);
+}
+
+/** @param {User} user @param {Workspace} workspace @param {string | null} said */
+export function workspace(user, workspace, said) {
+  const projects = projectsOf(user, workspace);
+  return layout({ user, workspace, said }, html`
+<h1>Your projects in ${workspace.name}</h1>
+<div id="projects" class="projects" data-live>
+  ${projects.map((project) => html`<a class="card" href="/projects/${project.id}">
+    <h2>${project.name}</h2>
+    <p class="soft">
+      ${count(project.members.size, 'member')} · ${count(project.comments.length, 'comment')}
+    </p>
+    <p class="faces">${[...project.members].map(avatar)}</p>
+  </a>`)}
+  ${!projects.length && html`<p class="empty">No projects yet. Invitations arrive in the bell.</p>`}
+</div>
+${user.admin && html`<form class="card" method="post" action="/workspaces/${workspace.id}/announce">
+  <label for="text">Announce something to everyone, in all workspaces</label>
+  <textarea id="text" name="text" dir="auto" required maxlength="${MAX_TEXT}"></textarea>
+  <button>Announce</button>
+</form>`}`);
+}
+
+/** @param {User} user @param {Project} project @param {string | null} said */
+export function project(user, project, said) {
+  const { id, workspace, members, comments } = project;
+  const others = [...workspace.members].filter((other) => !members.has(other));
+  return layout({ user, workspace, project, said }, html`
+<p class="back"><a href="/workspaces/${workspace.id}">All projects</a></p>
+<h1>${project.name}</h1>
+<div class="columns">
+  <section class="card">
+    <h2>Comments</h2>
+    <div id="comments" data-live>
+      ${comments.map(({ author, text }) => html`<article>
+        ${avatar(author)} <div><b>${author.name}</b><p dir="auto">${text}</p></div>
+      </article>`)}
+      ${!comments.length && html`<p class="empty">No comments yet.</p>`}
+    </div>
+    <form method="post" action="/projects/${id}/comment">
+      <label for="text">Add a comment</label>
+      <textarea id="text" name="text" dir="auto" required maxlength="${MAX_TEXT}"></textarea>
+      <button>Comment</button>
+    </form>
+  </section>
+  <section id="members" class="card" data-live>
+    <h2>Members</h2>
+    <ul>
+      ${[...members].map((member) => html`<li>${avatar(member)} ${member.name}</li>`)}
+      ${invitationsTo(project).map(({ to }) => html`<li class="soft">
+        ${avatar(to)} ${to.name} (invited)
+      </li>`)}
+    </ul>
+    ${others.length > 0 && html`<form class="invite" method="post" action="/projects/${id}/invite">
+      <label for="user">Invite a colleague</label>
+      <select id="user" name="user">
+        ${others.map((other) => html`<option value="${other.id}">${other.name}</option>`)}
+      </select>
+      <button>Invite</button>
+    </form>`}
+    <form method="post" action="/projects/${id}/leave">
+      <button class="quiet">Leave this project</button>
+    </form>
+  </section>
+</div>`);
+}

@@ -1,0 +1,159 @@
+// The routes, the login and the guards.
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { projects, sessions, users, workspaces, workspacesOf } from './data.js';
+import * as notify from './notifications.js';
+import * as pages from './pages.js';
+import { seed } from './seed.js';
+import { appUrl, gatewayUrl } from './settings.js';
+import * as team from './team.js';
+/** @import { IncomingMessage } from 'node:http' */
+/** @import { User } from './data.js' */
+/** @import { Html } from './html.js' */
+/** @import { Notice } from './pages.js' */
+
+/** @typedef {{ status: number, headers?: Record<string, string>, body?: string | Buffer }} Reply */
+
+const MAX_BODY = 128 * 1024;
+const FILES = new Map([['/style.css', 'text/css'], ['/page.js', 'text/javascript']]);
+const COOKIE = `Path=/; HttpOnly; SameSite=Lax${appUrl.startsWith('https:') ? '; Secure' : ''}`;
+const HEADERS = {
+  'Cache-Control': 'no-store',
+  'Content-Security-Policy': `default-src 'self' ${gatewayUrl} ${gatewayUrl.replace('http', 'ws')}`
+    + "; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
+  'X-Content-Type-Options': 'nosniff',
+};
+
+/** @param {Html} page @returns {Reply} */
+const show = (page, status = 200) =>
+  ({ status, headers: { 'Content-Type': 'text/html; charset=utf-8' }, body: page.source });
+
+/** @param {string} path @param {Record<string, string>} [headers] @returns {Reply} */
+const redirect = (path, headers) =>
+  ({ status: 303, headers: { Location: appUrl + path, ...headers } });
+
+const notFound = () => show(pages.failure('Page not found'), 404);
+
+/**
+ * Waits for a form's work, then returns to a page that says how it went.
+ * @param {string} path @param {Promise<void>} work @param {Notice} [success]
+ */
+async function submit(path, work, success) {
+  try {
+    await work;
+    return redirect(success ? `${path}?notice=${success}` : path);
+  } catch (error) {
+    if (!(error instanceof team.Problem)) throw error;
+    if (error.cause) console.error(String(error.cause));
+    return redirect(`${path}?notice=${error.notice}`);
+  }
+}
+
+/** @param {User} user @param {string} method @param {URL} url @param {URLSearchParams} form */
+function routeUser(user, method, url, form) {
+  const [, table, id = '', ...rest] = url.pathname.split('/');
+  const route = [method, ...rest].join(' ');
+  const said = url.searchParams.get('notice');
+  const text = form.get('text') ?? '';
+
+  const workspace = table === 'workspaces' ? workspaces.get(id) : undefined;
+  if (workspace?.members.has(user)) {
+    const path = `/workspaces/${id}`;
+    if (route === 'GET') return show(pages.workspace(user, workspace, said));
+    if (route === 'POST announce') return submit(path, team.announce(user, text), 'announced');
+  }
+
+  const project = table === 'projects' ? projects.get(id) : undefined;
+  if (project?.members.has(user)) {
+    const path = `/projects/${id}`;
+    if (route === 'GET') return show(pages.project(user, project, said));
+    if (route === 'POST comment') return submit(path, team.comment(project, user, text));
+    if (route === 'POST invite') {
+      return submit(path, team.invite(project, user, form.get('user') ?? ''), 'invited');
+    }
+    if (route === 'POST leave') {
+      return submit(`/workspaces/${project.workspace.id}`, team.leave(project, user));
+    }
+  }
+  return notFound();
+}
+
+/** @param {IncomingMessage} request @returns {Promise<Buffer | undefined>} nothing if too large */
+async function bodyOf(request) {
+  const chunks = [];
+  let size = 0;
+  for await (const chunk of request) {
+    size += chunk.length;
+    if (size <= MAX_BODY) chunks.push(chunk);
+  }
+  return size <= MAX_BODY ? Buffer.concat(chunks) : undefined;
+}
+
+/** @param {IncomingMessage} request @returns {Promise<Reply>} */
+async function route(request) {
+  const { method = 'GET', headers, url: target = '' } = request;
+  if (!target.startsWith('/')) return notFound();
+  const url = new URL(appUrl + target);
+  const route = `${method} ${url.pathname}`;
+  const body = await bodyOf(request);
+  if (!body) return show(pages.failure('That request is too large'), 413);
+
+  if (route === 'POST /webhook') { // signed, so it needs no Origin
+    let response;
+    try {
+      response = await notify.responseIn(body, headers);
+    } catch {
+      return { status: 401 };
+    }
+    if (response) await team.respond(response); // if it throws, the gateway retries
+    return { status: 204 };
+  }
+
+  // Against CSRF: browsers name the site that has submitted a form.
+  if (method !== 'GET' && headers.origin !== appUrl) {
+    return show(pages.failure('That form belongs to another site'), 403);
+  }
+
+  const form = new URLSearchParams(body.toString());
+  const session = headers.cookie?.match(/(?:^|; *)team_session=([\w-]+)/)?.[1] ?? '';
+  const user = sessions.get(session);
+
+  const type = FILES.get(url.pathname);
+  if (method === 'GET' && type) {
+    const file = await readFile(new URL(`public${url.pathname}`, import.meta.url));
+    return { status: 200, headers: { 'Content-Type': type }, body: file };
+  }
+  if (route === 'GET /me') { // "who am I", which is also the gateway's HERALD_AUTH_URL
+    if (!user) return { status: 401 };
+    const me = JSON.stringify({ userId: user.id, name: user.name });
+    return { status: 200, headers: { 'Content-Type': 'application/json' }, body: me };
+  }
+  if (route === 'GET /login') return show(pages.login());
+  if (route === 'POST /login') { // your app checks a password here
+    const chosen = users.get(form.get('user') ?? '');
+    if (!chosen) return show(pages.failure('There is no such user'), 400);
+    const id = randomBytes(32).toString('base64url');
+    sessions.delete(session);
+    sessions.set(id, chosen);
+    return redirect('/', { 'Set-Cookie': `team_session=${id}; ${COOKIE}` });
+  }
+
+  if (!user) return redirect('/login');
+  if (route === 'POST /logout') {
+    sessions.delete(session);
+    notify.loggedOut(user).catch(console.error); // a logout must not wait for the gateway
+    return redirect('/login', { 'Set-Cookie': `team_session=; Max-Age=0; ${COOKIE}` });
+  }
+  if (route === 'GET /') return redirect(`/workspaces/${workspacesOf(user)[0].id}`);
+  return routeUser(user, method, url, form);
+}
+
+await seed();
+createServer(async (request, response) => {
+  const { status, headers, body } = await route(request).catch((error) => {
+    console.error(error);
+    return show(pages.failure('Something went wrong'), 500);
+  });
+  response.writeHead(status, { ...HEADERS, ...headers }).end(body);
+}).listen(Number(new URL(appUrl).port), '127.0.0.1', () => console.log(`Open ${appUrl}/`));
