@@ -24,7 +24,7 @@ function notice(key) {
 }
 
 /** @param {User} user */
-const avatar = (user) => html`<span class="avatar hue-${[...users.values()].indexOf(user) % 5}"
+const avatar = (user) => html`<span class="avatar hue-${[...users.values()].indexOf(user) % 6}"
   aria-hidden="true">${[...user.name][0]}</span>`;
 
 /** @param {number} n @param {string} noun */
@@ -70,7 +70,8 @@ function layout({ user, workspace, project, said }, content) {
   <nav aria-label="Workspaces">
     ${workspacesOf(user).map((w) => html`<a href="/workspaces/${w.id}"
       aria-current="${String(w === workspace)}">${w.name}
-      ${w !== workspace && html`<span class="unread" data-workspace="${w.id}" hidden></span>`}</a>`)}
+      ${w !== workspace && html`<span class="unread" data-workspace="${w.id}" hidden></span>`}
+    </a>`)}
   </nav>
   <herald-inbox src="${gatewayUrl}" workspace="${workspace.id}" channels="inbox email" push="off">
   </herald-inbox>

@@ -1,4 +1,4 @@
-// Sample data. Ana starts with a few notifications, and Eli with none.
+// Sample data. Ana starts with a few notifications, and Finn with none.
 import { projects, users, workspaces } from './data.js';
 import { saveAddress } from './notifications.js';
 import { comment, invite, join } from './team.js';
@@ -35,14 +35,16 @@ export async function seed() {
   const cleo = await addUser('Cleo');
   const dev = await addUser('Dev');
   const eli = await addUser('Eli');
+  const finn = await addUser('Finn');
 
-  const acme = addWorkspace('acme', 'Acme', [ana, ben, cleo, dev, eli]);
+  const acme = addWorkspace('acme', 'Acme', [ana, ben, cleo, dev, eli, finn]);
   const orbit = addWorkspace('orbit', 'Orbit Labs', [ana, ben, cleo]);
-  const launch = await addProject(acme, 'launch', 'Website launch', [ana, ben, cleo, dev]);
+  const launch = await addProject(acme, 'launch', 'Website launch', [ana, ben, cleo, dev, eli]);
   const roadmap = await addProject(acme, 'roadmap', 'Roadmap', [ben, cleo]);
   const research = await addProject(orbit, 'research', 'User research', [ana, cleo]);
 
   await comment(research, cleo, 'The notes from all five interviews are ready.');
+  await comment(launch, eli, 'The new photos are in the shared folder.');
   await comment(launch, dev, 'Staging is up to date. Please try the new sign-up form.');
   await comment(launch, cleo, 'It works on my phone. The pricing page needs one more pass.');
   await comment(launch, ben, 'I can do that today. Shall we launch on Thursday?');

@@ -73,7 +73,7 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 	gatewaytest.WithoutRace(t)
 	tool(t, teamDir+"/node_modules/herald-client")
 	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/start.js")
-	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, "HERALD_AUTH_TIMEOUT=20s", "GATEWAY=" + gatewaytest.Build(t)})
+	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, "GATEWAY=" + gatewaytest.Build(t)})
 	urls := map[string]string{}
 	for _, name := range []string{"PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
 		port, err := redistest.FreePort()
@@ -263,7 +263,7 @@ func TestTeamApp(t *testing.T) {
 	p.awaitText("badge", "2")
 
 	// Grouped comments. The other workspace's comment is only counted in the switcher.
-	p.item("Ben, Cleo and 1 other")
+	p.item("Ben, Cleo and 2 others")
 	p.awaitIn("nav", "1 unread")
 	p.await("Acme's two items", part("item")+`.length === 2`)
 	p.look("bell", "light", 1100)
@@ -293,9 +293,9 @@ func TestTeamApp(t *testing.T) {
 	if inbox := dev.inbox(); strings.Contains(inbox, "Roadmap") {
 		t.Errorf("Dev is no member of Roadmap: %s", inbox)
 	}
-	p.run(`document.querySelector("herald-inbox").hide(); document.getElementById("user").value = "eli"`)
+	p.run(`document.querySelector("herald-inbox").hide(); document.getElementById("user").value = "finn"`)
 	p.follow(".invite button")
-	p.awaitIn("#members", "Eli (invited)")
+	p.awaitIn("#members", "Finn (invited)")
 	p.look("project-dark", "dark", 1100)
 	p.look("project-phone", "light", 320)
 
@@ -321,8 +321,8 @@ func TestTeamApp(t *testing.T) {
 
 	p.follow(`[action$=leave] button`)
 	p.await("that Roadmap is gone", `!document.getElementById("projects").innerText.includes("Roadmap")`)
-	if topics := ana.get(app.url + "/projects/roadmap"); !strings.Contains(topics, "Page not found") {
-		t.Errorf("Ana still sees Roadmap:\n%s", topics)
+	if page := ana.get(app.url + "/projects/roadmap"); !strings.Contains(page, "Page not found") {
+		t.Errorf("Ana still sees Roadmap:\n%s", page)
 	}
 
 	// An announcement reaches even a user without a project, who has never logged in.
@@ -333,12 +333,12 @@ func TestTeamApp(t *testing.T) {
 	p.follow(".account button")
 	other.await("that the logout clears the other tab", part("item")+`.length === 0 && document.querySelector("herald-inbox").herald.state === "closed"`)
 	other.follow(`nav a`)
-	other.follow("[value=eli]")
+	other.follow("[value=finn]")
 	other.item("The office is closed")
 	other.press("Ana invited you to Roadmap", "Decline")
-	eventually(t, "the word to Ana", func() bool { return strings.Contains(ana.inbox(), "Eli declined") })
-	if page := ben.get(app.url + "/projects/roadmap"); strings.Contains(page, "Eli (invited)") || !strings.Contains(page, `<option value="eli">`) {
-		t.Errorf("Eli has declined:\n%s", page)
+	eventually(t, "the word to Ana", func() bool { return strings.Contains(ana.inbox(), "Finn declined") })
+	if page := ben.get(app.url + "/projects/roadmap"); strings.Contains(page, "Finn (invited)") || !strings.Contains(page, `<option value="finn">`) {
+		t.Errorf("Finn has declined:\n%s", page)
 	}
 	other.run(`document.querySelector("herald-inbox").hide()`)
 	other.look("empty", "dark", 1100)
