@@ -164,7 +164,7 @@ func (c Credentials) Deciding() (value string, short bool) {
 
 // OnlySession returns the session id if one session cookie is the only credential.
 func (c Credentials) OnlySession() (id string, ok bool) {
-	if len(c.Cookies) != 1 || c.Cookies[0].Err != nil || c.Bearer.Present || c.Query.Present || c.Subprotocol.Present {
+	if len(c.Cookies) != 1 || c.Cookies[0].Err != nil || c.HasToken() {
 		return "", false
 	}
 	return c.Cookies[0].Value, true

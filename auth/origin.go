@@ -200,7 +200,7 @@ var (
 // Admit returns nil if a request from this source is allowed, given how it was
 // authenticated. The errors are those of Check.
 func (o Origins) Admit(method Method, rule OriginRule, from Source) error {
-	byCookie := method == MethodSession
+	byCookie := method == MethodSession || method == MethodLogin
 	if len(from.Origin) > 0 {
 		err := o.Check(from.Origin, from.Self)
 		if err == nil && byCookie && Opaque(from.Origin[0]) {

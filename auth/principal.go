@@ -19,6 +19,7 @@ type Method string
 // The methods.
 const (
 	MethodSession Method = "session" // a session cookie
+	MethodLogin   Method = "login"   // cookies that the app has recognized
 	MethodJWT     Method = "jwt"     // a JSON Web Token, in any place of the request
 	MethodAPIKey  Method = "apikey"  // a configured API key
 )
@@ -29,7 +30,7 @@ type Principal struct {
 	Name          string // what is logged and rate-limited: the API key's name, else the user id
 	Method        Method
 	Scopes        Scopes    // what it may do besides being UserID; none for sessions
-	SessionHandle string    // the session's handle, never its secret id; empty for the other methods
+	SessionHandle string    // the session's handle or the hash of a login's cookies, never a secret; empty for the other methods
 	Expires       time.Time // when the credential expires; zero: never
 	Key           KeyHash   // the key that signed the JWT; 0 for the other methods
 	Guessed       bool      // the request also had a session id that was not found, and might be a guess

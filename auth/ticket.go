@@ -164,7 +164,7 @@ func (t *Tickets) Issue(p Principal) string {
 // request has other credentials, which then decide: a client may have logged in as another user
 // since. The cookie of the ticket's own session is no such credential.
 func (t *Tickets) Admit(ticket Credential, others Credentials) (_ Principal, ok bool) {
-	if !ticket.Present || ticket.Err != nil || others.Bearer.Present || others.Query.Present || others.Subprotocol.Present {
+	if !ticket.Present || ticket.Err != nil || others.HasToken() {
 		return Principal{}, false
 	}
 	p, ok := t.verify(ticket.Value)

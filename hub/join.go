@@ -36,7 +36,7 @@ func (h *Hub) add(s *Socket, authenticated time.Time) (replaced *Socket, err err
 	if h.draining.Load() { // under the lock that Drain takes to list the sockets
 		return nil, ErrDraining
 	}
-	if s.Session != "" && h.revokedSince(s.Session, authenticated) {
+	if s.Session != "" && (h.revokedSince(s.Session, authenticated) || h.revokedSince(everySessionOf(s.UserID), authenticated)) {
 		return nil, ErrRevoked
 	}
 	u := sh.users[s.UserID]

@@ -26,6 +26,15 @@ func (h *Hub) Revoke(userID string, sessions []string) {
 // joins: what proves the user may still be valid.
 func (h *Hub) RevokeAll(userID string) { h.revoke(userID, func(*Socket) bool { return true }) }
 
+// RevokeSessions is Revoke for every session of the user.
+func (h *Hub) RevokeSessions(userID string) {
+	h.Revoke(userID, []string{everySessionOf(userID)})
+	h.revoke(userID, func(s *Socket) bool { return s.Session != "" })
+}
+
+// everySessionOf is remembered in place of a handle, which has no space.
+func everySessionOf(userID string) string { return "user " + userID }
+
 func (h *Hub) revoke(userID string, which func(*Socket) bool) {
 	list := h.userSockets(userID, which, (*Socket).cutLocked)
 	if len(list) < h.fanMin {

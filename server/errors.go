@@ -19,6 +19,7 @@ import (
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/inbox"
+	"herald/internal/login"
 	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/redisx"
@@ -53,6 +54,7 @@ var (
 	errBusy          = &problem{status: 503, code: "overloaded", detail: "this node gets more requests to publish than it can handle; nothing of this request was stored", retryAfter: 1}
 	errNotSubscribed = &problem{status: 503, code: "unavailable", detail: "this node has lost its subscription to Redis", retryAfter: 1}
 	errUnavailable   = &problem{status: 503, code: "unavailable", detail: "Redis is not available", retryAfter: 1}
+	errNoApp         = &problem{status: 503, code: "unavailable", detail: "the app did not say who is logged in (HERALD_AUTH_URL); the log of this node has the details", retryAfter: 1}
 	errFull          = &problem{status: 503, code: "unavailable", detail: "Redis is out of memory (maxmemory) and stores nothing new", retryAfter: 1}
 	errForbidden     = &problem{status: 503, code: "unavailable", detail: "Redis does not have or permit a command that this request needs; gateway doctor names it", retryAfter: 1}
 	errUnconfirmed   = &problem{status: 503, code: "unconfirmed", detail: "too few Redis replicas confirmed this request in time (HERALD_WAIT_REPLICAS); it may have taken effect, and a failover may undo it: retry it", retryAfter: 1}
@@ -121,6 +123,8 @@ func translate(err error) *problem {
 		return errRunning
 	case errors.Is(err, broker.ErrMismatch), errors.Is(err, idempotent.ErrMismatch):
 		return &problem{status: 422, code: "idempotency_mismatch", detail: "this Idempotency-Key was used before with another request"}
+	case errors.Is(err, login.ErrUnavailable):
+		return errNoApp
 	case isOverload(err):
 		return busyFor(err)
 	case errors.Is(err, redisx.ErrUnavailable), errors.Is(err, auth.ErrUnavailable), errors.Is(err, idempotent.ErrUnavailable):

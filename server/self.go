@@ -26,7 +26,7 @@ func (s *Server) currentSession(c *fiber.Ctx) error {
 		return errNoSession
 	}
 	m, ok := s.Sessions.(SessionManager)
-	if !ok {
+	if !ok || v.Method == auth.MethodLogin {
 		return answerJSON(c, fiber.StatusOK, showForeign(v))
 	}
 	session, err := m.Peek(s.ctx, v.SessionHandle)
@@ -45,13 +45,15 @@ type foreignSession struct {
 
 func showForeign(v visitor) foreignSession {
 	shown := foreignSession{Handle: v.SessionHandle, UserID: v.UserID}
-	if !v.Expires.IsZero() {
+	if !v.Expires.IsZero() && v.Method != auth.MethodLogin { // only the app knows when its login ends
 		shown.ExpiresAt = &v.Expires
 	}
 	return shown
 }
 
 var errNoSession = &problem{status: 404, code: "not_found", detail: "these credentials are a token, not a session"}
+
+var errAppLogin = &problem{status: 409, code: "foreign_sessions", detail: "this login is the app's (HERALD_AUTH_URL): log out there"}
 
 // logOut is DELETE /sessions/current: it revokes the session and deletes the cookie. If the
 // request has several session cookies, it revokes all of their sessions: they are the same
@@ -70,6 +72,9 @@ func (s *Server) logOut(c *fiber.Ctx) error {
 	}
 	if v.SessionHandle == "" {
 		return errNoSession
+	}
+	if v.Method == auth.MethodLogin {
+		return errAppLogin
 	}
 	return s.manage(func(c *fiber.Ctx, m features.Logins) error {
 		revoked := 0

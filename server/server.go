@@ -20,6 +20,7 @@ import (
 	"herald/hub"
 	"herald/internal/features"
 	"herald/internal/history"
+	"herald/internal/login"
 	"herald/internal/module"
 	"herald/internal/redisinfo"
 	"herald/internal/redisx"
@@ -54,7 +55,8 @@ type Deps struct {
 	Redis     *redisinfo.Sampler
 	Webhooks  *webhook.Sender // nil if none are sent
 	Fallback  *fallback.Fallback
-	History   *history.Log // nil: refusals are not remembered
+	History   *history.Log   // nil: refusals are not remembered
+	Logins    *login.Checker // nil without HERALD_AUTH_URL
 
 	// Written returns to which devices of a user a notification was written, and when, as far as the
 	// nodes remember. Optional.
@@ -76,7 +78,7 @@ func (d Deps) modules() []module.Module {
 		return d.Modules
 	}
 	return []module.Module{
-		features.Sessions(d.Sessions, d.Push), features.Connections(d.EraseOnNodes), features.Push(d.Push, d.Sessions),
+		features.Sessions(d.Sessions, d.Push, nil), features.Connections(d.EraseOnNodes), features.Push(d.Push, d.Sessions, d.Logins),
 		features.Schedule(d.Schedule), features.Publishing(d.Publisher), features.Fallback(d.Fallback), features.Log(d.Broker),
 		features.Webhooks(d.Webhooks), features.Presence(d.Presence), {Erase: d.EraseShared},
 	}
@@ -162,8 +164,11 @@ func New(d Deps, o Options) (*Server, error) {
 		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions},
-		stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked})
+	so := stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked}
+	if d.Logins != nil {
+		so.CheckLogin = features.CheckLogin(d.Logins, d.Push)
+	}
+	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions}, so)
 	s.app = fiber.New(fiber.Config{
 		StrictRouting: true, CaseSensitive: true,
 		// A buffer is held only while a request is read, not by idle connections.

@@ -184,6 +184,9 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 	}
 	a.SetPrincipal(v.Principal)
 	a.CheckedAt = v.since
+	if v.Method == auth.MethodLogin {
+		a.Cookies = auth.CookieHeader(values(c, "Cookie"))
+	}
 	if draining {
 		return a, errDraining
 	}

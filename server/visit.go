@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
+	"herald/internal/login"
 	"herald/limiter"
 )
 
@@ -39,7 +41,7 @@ func (s *Server) visit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		v.ticket = ticket.Value
 	} else {
 		var err error
-		if p, err = s.prove(c, creds, over != plainHTTP); err != nil {
+		if p, err = s.prove(c, creds, rule, over != plainHTTP); err != nil {
 			if ticket.Present && errors.Is(err, auth.ErrNoCredentials) {
 				err = auth.ErrTicket
 			}
@@ -111,24 +113,31 @@ func (s *Server) offered(c *fiber.Ctx, over transportKind) (creds auth.Credentia
 	return creds, auth.Ticket(queryValues(c, "ticket"), protocols)
 }
 
-// prove checks credentials. An address that keeps sending bad ones gets 429, and bad ones that
-// it repeats are not checked again (limiter.Refusals).
-func (s *Server) prove(c *fiber.Ctx, creds auth.Credentials, stream bool) (auth.Principal, error) {
+// prove checks credentials, and asks the app if none decides. An address that keeps sending bad ones
+// gets 429, and bad ones that it repeats are not checked again (limiter.Refusals).
+func (s *Server) prove(c *fiber.Ctx, creds auth.Credentials, rule auth.OriginRule, stream bool) (auth.Principal, error) {
 	addr := s.clientIP(c)
-	subject := limiter.Subject(addr)
-	if s.Refused.Over(subject) {
+	subject, cookies := limiter.Subject(addr), s.appCookies(c, creds)
+	over := s.Refused.Over(subject)
+	if over {
 		// A short session id is not looked up then. What else the request has may be good.
 		long := creds.WithoutShort()
-		if value, _ := long.Deciding(); value != "" {
+		if value, _ := long.Deciding(); value != "" || cookies != "" {
 			creds = long
 		}
 	}
 	deciding, short := creds.Deciding()
+	deciding = cmp.Or(cookies, deciding)
 	if d, known := s.Refused.Known(subject, deciding, short); known {
 		s.refusedByLimit(addr)
 		return auth.Principal{}, s.limited(c, d)
 	}
 	p, err := s.Auth.Authenticate(s.ctx, creds)
+	if cookies != "" && (errors.Is(err, auth.ErrCredentials) || errors.Is(err, auth.ErrNoCredentials)) {
+		guessed := short && auth.MayBeLate(err)
+		p, err = s.askApp(c, cookies, rule, login.Caller{Address: subject, Suspect: over}, err)
+		p.Guessed = guessed && !errors.Is(err, auth.ErrCredentials) // which is counted below
+	}
 	if stream && auth.MayBeLate(err) && !s.Refused.Over(subject) {
 		p, err = s.lookAgain(creds, err)
 	}

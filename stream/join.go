@@ -17,8 +17,9 @@ import (
 // stream is one client's connection, whatever its transport.
 type stream struct {
 	// Static once served.
-	s    *Streams
-	sock *hub.Socket
+	s       *Streams
+	sock    *hub.Socket
+	cookies *string // Admission.Cookies; nil if there are none
 
 	expires atomic.Int64  // Unix ns of the last known expiry of the credentials; 0: never
 	key     atomic.Uint64 // the auth.KeyHash of the token that last proved the client
@@ -59,7 +60,7 @@ func (st *stream) enter(a Admission, r receiver) bool {
 		r.refuse(notify.CloseExpired, 0)
 		return false
 	}
-	if (st.s.polled != nil || a.ByTicket) && a.Session != "" {
+	if (st.s.polled != nil || a.ByTicket) && a.Session != "" && st.cookies == nil {
 		st.s.checks.add(st.sock) // its session may have ended before the socket could be found
 	}
 	return true

@@ -3,7 +3,6 @@ package stream
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -13,8 +12,13 @@ import (
 	"herald/sessions"
 )
 
-// Run looks sessions of open connections up again, in one goroutine, until ctx ends.
+// Run looks sessions of open connections up again until ctx ends.
 func (s *Streams) Run(ctx context.Context) {
+	var logins sync.WaitGroup
+	defer logins.Wait()
+	for i := 0; s.o.CheckLogin != nil && i < loginChecks; i++ {
+		logins.Go(func() { s.logins.run(ctx, nil, nil) })
+	}
 	var tick <-chan time.Time
 	if s.polled != nil {
 		t := time.NewTicker(s.o.SessionCheck)
@@ -30,6 +34,7 @@ func (s *Streams) Recheck() { s.recheckAll(func(*hub.Socket) {}) }
 
 func (s *Streams) recheckAll(each func(*hub.Socket)) {
 	s.Hub.WithSession(recheckBatch, func(batch []*hub.Socket) bool {
+		batch = slices.DeleteFunc(batch, hasLogin)
 		for _, sock := range batch {
 			each(sock)
 		}
@@ -50,26 +55,29 @@ func (s *Streams) poll() {
 // for the connections that these users have opened with it. It never blocks.
 func (s *Streams) SessionChanged(handle string, userIDs []string) {
 	for _, userID := range userIDs {
-		s.checks.add(s.Hub.OfSession(userID, handle)...)
+		s.checks.add(slices.DeleteFunc(s.Hub.OfSession(userID, handle), hasLogin)...)
 	}
 }
 
 // Expired is the hub's Options.OnExpiry: it closes the socket, or looks its session
 // up, which may have been extended since.
 func (s *Streams) Expired(sock *hub.Socket) {
-	if sock.Session == "" {
+	switch {
+	case sock.Session == "":
 		sock.Close(notify.CloseExpired, 0)
-		return
+	case hasLogin(sock):
+		s.logins.add(sock)
+	default:
+		s.checks.add(sock)
 	}
-	s.checks.add(sock)
 }
 
-// recheck looks up the sessions of open sockets, many in one round trip. While Redis
-// is down the sockets stay open and wait for the lookup.
+// recheck is a queue of sockets whose credentials must be looked up again. They stay open while they
+// wait. Several goroutines may run it.
 type recheck struct {
 	// Static after construction.
-	sessions Sessions
-	log      *slog.Logger
+	batch int                                       // the most sockets of one check
+	check func(context.Context, []*hub.Socket) bool // false: the lookup has failed, so the next one can wait
 
 	mu      sync.Mutex
 	waiting []*hub.Socket // guarded by mu
@@ -79,8 +87,8 @@ type recheck struct {
 // recheckBatch is how many sessions are looked up in one round trip.
 const recheckBatch = 500
 
-func newRecheck(s Sessions, log *slog.Logger) *recheck {
-	return &recheck{sessions: s, log: log, wake: make(chan struct{}, 1)}
+func newRecheck(batch int, check func(context.Context, []*hub.Socket) bool) *recheck {
+	return &recheck{batch: batch, check: check, wake: make(chan struct{}, 1)}
 }
 
 // add never blocks.
@@ -102,7 +110,7 @@ func (r *recheck) signal() {
 func (r *recheck) take() (batch []*hub.Socket, more bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	n := min(len(r.waiting), recheckBatch)
+	n := min(len(r.waiting), r.batch)
 	batch = r.waiting[:n:n]
 	if r.waiting = r.waiting[n:]; len(r.waiting) == 0 {
 		r.waiting = nil
@@ -126,7 +134,7 @@ func (r *recheck) run(ctx context.Context, tick <-chan time.Time, poll func()) {
 		if more {
 			r.signal()
 		}
-		if r.check(ctx, batch) {
+		if len(batch) == 0 || r.check(ctx, batch) {
 			pause = 0
 			continue
 		}
@@ -140,14 +148,14 @@ func (r *recheck) run(ctx context.Context, tick <-chan time.Time, poll func()) {
 	}
 }
 
-// check looks a batch up. Sockets whose sessions could not be read are queued again. It returns
+// checkSessions looks a batch up. Sockets whose sessions could not be read are queued again. It returns
 // false if these are the whole batch.
-func (r *recheck) check(ctx context.Context, batch []*hub.Socket) bool {
+func (s *Streams) checkSessions(ctx context.Context, batch []*hub.Socket) bool {
 	refs := make([]sessions.Ref, len(batch))
 	for i, sock := range batch {
 		refs[i] = sessions.Ref{Handle: sock.Session, UserID: sock.UserID}
 	}
-	expiries, err := r.sessions.Expiries(ctx, refs)
+	expiries, err := s.Sessions.Expiries(ctx, refs)
 	var partial *sessions.PartialError
 	var again []*hub.Socket
 	if errors.As(err, &partial) {
@@ -168,9 +176,9 @@ func (r *recheck) check(ctx context.Context, batch []*hub.Socket) bool {
 		return true
 	}
 	if ctx.Err() == nil {
-		r.log.Warn("sessions of open connections cannot be checked", "sessions", len(again), "error", err)
+		s.o.Log.Warn("sessions of open connections cannot be checked", "sessions", len(again), "error", err)
 	}
-	r.add(again...)
+	s.checks.add(again...)
 	return len(again) < len(batch)
 }
 

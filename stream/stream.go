@@ -82,6 +82,9 @@ type Options struct {
 	// Ticket returns a resume ticket for an authenticated client, "" if it gets none. Default:
 	// tickets are not renewed.
 	Ticket func(auth.Principal) string
+	// CheckLogin returns until when the cookies of a connection prove its user; auth.ErrCredentials if
+	// they no longer do. Required if an Admission has Cookies.
+	CheckLogin func(ctx context.Context, userID, cookies string) (time.Time, error)
 	// Contact is called after users have joined the hub, and before their logs are read. Default: nothing.
 	Contact func(ctx context.Context, userIDs ...string)
 	// Turn waits until a user's next frame that needs Redis may be handled, or ctx ends. waited is
@@ -99,6 +102,7 @@ type Streams struct {
 	o       Options
 	polled  PolledSessions // nil: the store announces when a session ends
 	checks  *recheck
+	logins  *recheck
 	removed removedKeys
 	parsers parsers
 
@@ -137,7 +141,8 @@ func New(d Deps, o Options) *Streams {
 	}
 	s := &Streams{Deps: d, o: o, resumes: histogram.New(0, 1, 10, 100, 1000, 10_000)}
 	s.polled, _ = d.Sessions.(PolledSessions)
-	s.checks = newRecheck(d.Sessions, o.Log)
+	s.checks = newRecheck(recheckBatch, s.checkSessions)
+	s.logins = newRecheck(1, s.checkLogin)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.firstChange = inbox.Needs{OnlyCounts: true, NoHurry: true}.Context(s.ctx)
 	s.laterChange = inbox.Needs{OnlyCounts: true}.Context(s.ctx)
@@ -162,6 +167,7 @@ func (s *Streams) Close(ctx context.Context) error {
 type Admission struct {
 	UserID    string
 	Session   string       // handle of the session that authenticated the client; "" for a token
+	Cookies   string       // the Cookie header if the app's login admitted the client; a secret
 	Expires   time.Time    // when the credentials expire; zero: never
 	Key       auth.KeyHash // of the token
 	CheckedAt time.Time    // when the check of the credentials began: a later revocation refuses the join
@@ -230,6 +236,9 @@ type opening struct {
 func (s *Streams) begin(conn transport.Conn, out hub.Transport, head []byte, a Admission, f hub.Framing, r receiver) *opening {
 	st := r.base()
 	st.s = s
+	if a.Cookies != "" {
+		st.cookies = new(a.Cookies)
+	}
 	st.sock = s.Hub.NewSocket(a.UserID, a.Session, f, out)
 	st.sock.SetDeadline(a.until)
 	st.sock.Data, st.sock.Resumed = st, a.Resuming

@@ -34,7 +34,10 @@ func (s *Streams) Pinged(sock *hub.Socket) {
 // principal is what the client's credentials prove while its connection is open.
 func (st *stream) principal() auth.Principal {
 	p := auth.Principal{Method: auth.MethodJWT, UserID: st.sock.UserID, SessionHandle: st.sock.Session, Key: auth.KeyHash(st.key.Load())}
-	if p.SessionHandle != "" {
+	switch {
+	case st.cookies != nil:
+		p.Method = auth.MethodLogin
+	case p.SessionHandle != "":
 		p.Method = auth.MethodSession
 	}
 	if st.expires.Load() != 0 {

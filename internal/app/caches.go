@@ -22,13 +22,19 @@ func cacheModule[T any](g *Gateway, name string, c *cache.Cache[T], clients ...*
 		st := c.Stats()
 		return st.Hits + st.Stale, st.Misses
 	}
-	m := features.Cache(name, c.Stats)
-	m.Channels, m.Subscribed = map[string]func(string){c.Channel(): c.Filled}, c.Resubscribed
+	m := sharedCache(name, c)
 	m.Close = func() {
 		c.Close()
 		for _, client := range clients {
 			client.Close()
 		}
 	}
+	return m
+}
+
+// sharedCache is cacheModule without clients, and without warnings of a low hit ratio.
+func sharedCache[T any](name string, c *cache.Cache[T]) module.Module {
+	m := features.Cache(name, c.Stats)
+	m.Channels, m.Subscribed, m.Close = map[string]func(string){c.Channel(): c.Filled}, c.Resubscribed, c.Close
 	return m
 }

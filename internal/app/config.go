@@ -23,6 +23,7 @@ type Config struct {
 	logSettings
 	connectionSettings
 	sessionSettings
+	loginSettings
 	tokenSettings
 	keySettings
 	fallbackSettings

@@ -26,6 +26,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(online),
 		new(recipientSettings),
 		&c.sessionSettings,
+		&c.loginSettings,
 		&c.tokenSettings,
 		&c.keySettings,
 		FeatureFunc(tickets),

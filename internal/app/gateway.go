@@ -28,6 +28,7 @@ import (
 	"herald/internal/config"
 	"herald/internal/explain"
 	"herald/internal/history"
+	"herald/internal/login"
 	"herald/internal/membership"
 	"herald/internal/module"
 	"herald/internal/recipients"
@@ -88,7 +89,8 @@ type Gateway struct {
 	presence      *presence.Tracker
 	directory     *recipients.Directory // nil without HERALD_RECIPIENTS_URL
 	sessions      sessionStore
-	jwks          []*auth.JWKS // of HERALD_JWKS_URL and HERALD_OIDC_ISSUER
+	logins        *login.Checker // nil without HERALD_AUTH_URL
+	jwks          []*auth.JWKS   // of HERALD_JWKS_URL and HERALD_OIDC_ISSUER
 	credentials   *credentials
 	resume        *auth.Tickets
 	push          *push.Sender

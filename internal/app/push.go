@@ -56,7 +56,7 @@ func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 		o.Foreign = g.findForeign
 	}
 	g.push = push.New(g.commands, fetch.GuardedDialer(o.Hosts.Loopback()).DialContext, o)
-	m := features.Push(g.push, g.sessions.store)
+	m := features.Push(g.push, g.sessions.store, g.logins)
 	m.Delivery = push.NewChannel(g.push.Send, g.tracer)
 	return m, nil
 }

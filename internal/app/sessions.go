@@ -187,7 +187,12 @@ func (g *Gateway) foreignSessions(c sessionConfig) module.Module {
 }
 
 // logins serves the sessions' API. It comes after push, because a revocation ends push subscriptions.
-func logins(g *Gateway) module.Module { return features.Sessions(g.sessions.store, g.push) }
+func logins(g *Gateway) module.Module {
+	if g.logins != nil {
+		return features.Sessions(g.sessions.store, g.push, g.endLogins)
+	}
+	return features.Sessions(g.sessions.store, g.push, nil)
+}
 
 // lookup converts a session for package auth.
 func lookup(find func(context.Context, string) (sessions.Session, error)) auth.SessionLookup {

@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"herald/auth"
+	"herald/internal/login"
 	"herald/internal/module"
 	"herald/push"
 	"herald/stream"
 )
 
-// Push lets browsers subscribe to Web Push, and backends manage the subscriptions.
-func Push(sender *push.Sender, store stream.Sessions) module.Module {
-	api, backend := pushAPI{sender, store}, module.Backend(auth.ScopeSessions)
+// Push lets browsers subscribe to Web Push, and backends manage the subscriptions. logins may be nil.
+func Push(sender *push.Sender, store stream.Sessions, logins *login.Checker) module.Module {
+	api, backend := pushAPI{sender, store, logins}, module.Backend(auth.ScopeSessions)
 	return module.Module{
 		Run: sender.Run, Close: sender.Close, Revoked: sender.Revoked,
 		Routes: []module.Route{
@@ -32,6 +33,7 @@ func Push(sender *push.Sender, store stream.Sessions) module.Module {
 type pushAPI struct {
 	sender   *push.Sender
 	sessions stream.Sessions
+	logins   *login.Checker
 }
 
 // key returns what PushManager.subscribe takes as applicationServerKey.
@@ -53,7 +55,7 @@ func (a pushAPI) subscribe(r module.Request) (any, error) {
 	}
 	sub.Login = a.login(r)
 	err = a.sender.Subscribe(r.Context(), r.Principal().UserID, sub)
-	return nil, cmp.Or(a.confirmLogin(r.Context(), r.Principal()), err) // after an error it may be stored too
+	return nil, cmp.Or(a.confirmLogin(r), err) // after an error it may be stored too
 }
 
 func (a pushAPI) unsubscribe(r module.Request) (any, error) {

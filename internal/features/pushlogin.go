@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"herald/auth"
+	"herald/internal/login"
 	"herald/internal/module"
 	"herald/push"
 	"herald/sessions"
@@ -42,18 +43,30 @@ func (a pushAPI) login(r module.Request) push.Login {
 }
 
 // confirmLogin ends the subscriptions of a session that was revoked while it subscribed.
-func (a pushAPI) confirmLogin(ctx context.Context, v auth.Principal) error {
-	m, ok := a.sessions.(SessionManager)
-	if !ok || v.SessionHandle == "" {
-		return nil
-	}
-	if _, err := m.Peek(ctx, v.SessionHandle); !errors.Is(err, sessions.ErrNotFound) {
+func (a pushAPI) confirmLogin(r module.Request) error {
+	ctx, v := r.Context(), r.Principal()
+	if ended, err := a.hasEnded(r); !ended {
 		return err
 	}
 	if err := a.sender.End(ctx, v.UserID, func(sub push.Subscription) bool { return sub.Login.Session == v.SessionHandle }); err != nil {
 		return err
 	}
 	return fmt.Errorf("%w: the session has ended", auth.ErrCredentials)
+}
+
+// hasEnded looks up the request's session or login again.
+func (a pushAPI) hasEnded(r module.Request) (bool, error) {
+	v := r.Principal()
+	if v.Method == auth.MethodLogin {
+		now, err := a.logins.Lookup(r.Context(), auth.CookieHeader(r.Header("Cookie")), login.Caller{})
+		return errors.Is(err, auth.ErrNoLogin) || err == nil && now.UserID != v.UserID, err
+	}
+	m, ok := a.sessions.(SessionManager)
+	if !ok || v.SessionHandle == "" {
+		return false, nil
+	}
+	_, err := m.Peek(r.Context(), v.SessionHandle)
+	return errors.Is(err, sessions.ErrNotFound), err
 }
 
 // endPush calls revoke, and ends subscriptions before and after it. Before, because a retry no longer finds

@@ -17,10 +17,11 @@ import (
 )
 
 // Sessions lets backends manage the sessions in store. The routes that set or delete the cookie are
-// the server's.
-func Sessions(store stream.Sessions, sender *push.Sender) module.Module {
+// the server's. endLogins ends what the gateway knows of a user's logins in the app; nil if it asks no app.
+func Sessions(store stream.Sessions, sender *push.Sender, endLogins func(ctx context.Context, userID string) error) module.Module {
 	backend := module.Backend(auth.ScopeSessions)
 	l, foreign := NewLogins(store, sender)
+	l.Push, l.endLogins = sender, endLogins
 	m := module.Module{Routes: []module.Route{
 		{Pattern: "POST /sessions", Guard: backend, Handle: l.create, Status: http.StatusCreated, Confirm: true, Slots: l.slotsOfBody},
 		{Pattern: "PATCH /sessions/:handle", Guard: backend, Handle: l.update, Slots: l.slotsOfHandle},
@@ -32,10 +33,13 @@ func Sessions(store stream.Sessions, sender *push.Sender) module.Module {
 		for i := range m.Routes {
 			m.Routes[i].Handle = func(module.Request) (any, error) { return nil, foreign }
 		}
-		return m
+	}
+	if endLogins != nil {
+		revokeUser := &m.Routes[len(m.Routes)-1]
+		revokeUser.Handle, revokeUser.Slots = module.OfUser(l.RevokeUser), module.AllSlots // cached logins are in any slot
 	}
 	m.EraseStage, m.Erase = module.Credentials, func(ctx context.Context, userID string) error {
-		_, err := l.RevokeAll(ctx, userID)
+		_, err := l.revokeUser(ctx, userID)
 		return err
 	}
 	return m
@@ -62,6 +66,8 @@ type SessionSlots interface {
 type Logins struct {
 	SessionManager
 	Push *push.Sender
+
+	endLogins func(ctx context.Context, userID string) error // may be nil
 }
 
 var errForeign = &module.Problem{Status: 409, Code: "foreign_sessions", Detail: "sessions are kept by another program here (HERALD_SESSION_FORMAT): create, change, list and end them there"}
@@ -72,7 +78,7 @@ func NewLogins(store stream.Sessions, sender *push.Sender) (Logins, error) {
 	if !ok {
 		return Logins{}, errForeign
 	}
-	return Logins{m, sender}, nil
+	return Logins{SessionManager: m, Push: sender}, nil
 }
 
 // SessionBody is a session as the API shows it: its handle, never its secret.
@@ -172,10 +178,21 @@ func (l Logins) End(ctx context.Context, handle string) error {
 func (l Logins) RevokeUser(r module.Request, userID string) (any, error) {
 	n := 0
 	err := l.endPush(r.Context(), userID, func(sub push.Subscription) bool { return !sub.Login.Token }, func() (err error) {
-		n, err = l.RevokeAll(r.Context(), userID)
+		n, err = l.revokeUser(r.Context(), userID)
 		return err
 	})
 	return RevokedBody{n}, err
+}
+
+// revokeUser returns how many of the gateway's own sessions it has ended.
+func (l Logins) revokeUser(ctx context.Context, userID string) (n int, err error) {
+	if l.SessionManager != nil {
+		n, err = l.RevokeAll(ctx, userID)
+	}
+	if err == nil && l.endLogins != nil {
+		err = l.endLogins(ctx, userID)
+	}
+	return n, err
 }
 
 func (l Logins) list(r module.Request, userID string) (any, error) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"sync/atomic"
@@ -33,6 +34,10 @@ type Options struct {
 	Timeout  time.Duration // from the request to the last byte of the response; default 3 s
 	MaxBytes int64         // of a document; default 64 KiB
 	Most     int           // concurrent requests, further ones wait; default 32
+
+	// Cookies says that requests carry users' cookies. A proxy is then used only for https, where it
+	// cannot read them, and a response's headers may be large enough to set new ones.
+	Cookies bool
 }
 
 // Client gets documents. It is safe for concurrent use.
@@ -57,7 +62,11 @@ func New(o Options) *Client {
 	if o.Most <= 0 {
 		o.Most = 32
 	}
-	return &Client{o: o, slots: make(chan struct{}, o.Most), http: newHTTP(o.Timeout, o.Most)}
+	c := &Client{o: o, slots: make(chan struct{}, o.Most), http: newHTTP(o.Timeout, o.Most)}
+	if o.Cookies {
+		forCookies(c.http.Transport.(*http.Transport))
+	}
+	return c
 }
 
 // newHTTP returns a client for the operator's URLs that follows no redirects.
@@ -92,10 +101,34 @@ func (c *Client) Get(ctx context.Context, address string) ([]byte, error) {
 
 // GetNow is Get for a caller that limits its requests itself. It neither waits nor returns ErrAway.
 func (c *Client) GetNow(ctx context.Context, address string) ([]byte, error) {
+	resp, err := c.Request(ctx, address, nil)
+	switch {
+	case err != nil:
+		return nil, err
+	case resp.Status == http.StatusNotFound || resp.Status == http.StatusNoContent:
+		return nil, ErrNotFound
+	case resp.Status != http.StatusOK:
+		return nil, fmt.Errorf("answered with status %d", resp.Status)
+	case resp.Cut:
+		return nil, fmt.Errorf("answered with more than %d bytes", c.o.MaxBytes)
+	}
+	return resp.Body, nil
+}
+
+// Response is what Request returns.
+type Response struct {
+	Status int
+	Body   []byte
+	Cut    bool // the body is longer than Options.MaxBytes, and this is its beginning
+}
+
+// Request is GetNow with further headers, for a caller that interprets the status itself.
+func (c *Client) Request(ctx context.Context, address string, header http.Header) (Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, errors.New("not a valid address")
+		return Response{}, errors.New("not a valid address")
 	}
+	maps.Copy(req.Header, header)
 	req.Header.Set("Accept", "application/json")
 	if c.o.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.o.Token)
@@ -103,24 +136,16 @@ func (c *Client) GetNow(ctx context.Context, address string) ([]byte, error) {
 	resp, err := c.http.Do(req)
 	if err != nil {
 		c.unanswered.Add(1)
-		return nil, withoutAddress(err)
+		return Response{}, withoutAddress(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, c.o.MaxBytes+1))
 	if err != nil {
 		c.unanswered.Add(1)
-		return nil, err
+		return Response{}, err
 	}
 	c.unanswered.Store(0)
-	switch {
-	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusNoContent:
-		return nil, ErrNotFound
-	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("answered with status %d", resp.StatusCode)
-	case int64(len(body)) > c.o.MaxBytes:
-		return nil, fmt.Errorf("answered with more than %d bytes", c.o.MaxBytes)
-	}
-	return body, nil
+	return Response{resp.StatusCode, body, int64(len(body)) > c.o.MaxBytes}, nil
 }
 
 // withoutAddress keeps a possibly secret address out of logs.

@@ -45,6 +45,18 @@ func transport(dial dialFunc, proxy func(*http.Request) (*url.URL, error), looku
 	return t
 }
 
+// forCookies applies Options.Cookies.
+func forCookies(t *http.Transport) {
+	proxyOf := t.Proxy
+	t.Proxy = func(r *http.Request) (*url.URL, error) {
+		if r.URL.Scheme != "https" {
+			return nil, nil
+		}
+		return proxyOf(r)
+	}
+	t.MaxResponseHeaderBytes = 64 << 10
+}
+
 // proxyRefusal names the proxy as the cause. The error of net/http is only the text of the status.
 func proxyRefusal(_ context.Context, proxy *url.URL, _ *http.Request, resp *http.Response) error {
 	if resp.StatusCode == http.StatusOK {

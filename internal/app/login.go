@@ -1,0 +1,89 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"herald/internal/config"
+	"herald/internal/features"
+	"herald/internal/fetch"
+	"herald/internal/login"
+	"herald/internal/membership"
+	"herald/internal/module"
+	"herald/internal/redisinfo"
+	"herald/patterns/cache"
+)
+
+type loginSettings struct {
+	AuthURL      string         `name:"auth-url" placeholder:"URL" help:"Your app's route that says who is logged in. It gets the request's cookies if no token or session decides."`
+	AuthUserPath *string        `placeholder:"PATH" help:"Path of the user id in that route's JSON, such as user.id (default userId)."`
+	AuthTTL      *time.Duration `name:"auth-ttl" placeholder:"60s" help:"How long its response is cached, and how often open connections are checked again, 1s to 24h (default 60s)."`
+}
+
+func (s *loginSettings) userPath() string   { return given(s.AuthUserPath, "userId") }
+func (s *loginSettings) ttl() time.Duration { return given(s.AuthTTL, time.Minute) }
+
+// Checks implements Checker.
+func (s *loginSettings) Checks(c *Config) []config.Check {
+	if s.AuthURL == "" && (s.AuthUserPath != nil || s.AuthTTL != nil) {
+		c.Warn("HERALD_AUTH_USER_PATH and HERALD_AUTH_TTL have no effect without HERALD_AUTH_URL")
+	}
+	return []config.Check{
+		config.IfSet("HERALD_AUTH_URL", s.AuthURL, fetch.CheckURL),
+		config.That("HERALD_AUTH_USER_PATH", func() error { return userPath(s.userPath()) }),
+		config.That("HERALD_AUTH_TTL", func() error { return config.Within(s.ttl(), time.Second, 24*time.Hour) }),
+	}
+}
+
+// findings says for the doctor how the app responds to a request without cookies.
+func (s *loginSettings) findings() []redisinfo.Finding {
+	if s.AuthURL == "" {
+		return nil
+	}
+	app := login.NewApp(s.AuthURL, s.userPath())
+	defer app.Close()
+	f := redisinfo.Finding{Name: "login", Text: "HERALD_AUTH_URL says that nobody is logged in without cookies"}
+	if err := app.Probe(context.Background()); err != nil {
+		f.Level, f.Text = redisinfo.Warn, "HERALD_AUTH_URL: "+err.Error() // the doctor may run where the app cannot be reached
+		f.Advice = "without cookies the route should respond with 401, or with JSON that has no user id; a redirect is fine if it leads to the login page"
+	}
+	return []redisinfo.Finding{f}
+}
+
+// Module sets g.logins.
+func (s *loginSettings) Module(g *Gateway) (module.Module, error) {
+	if s.AuthURL == "" {
+		return module.Module{}, nil
+	}
+	app := login.NewApp(s.AuthURL, s.userPath())
+	g.logins = login.New(app, g.commands, login.Options{
+		TTL: s.ttl(), Budget: g.budget, Keys: g.keys, Log: g.log, Cache: cacheOptions(g, cache.Options[login.Result]{}),
+	})
+	g.members.Answer(loggedOutQuestion, func(_ context.Context, userID []byte) ([]byte, error) {
+		g.hub.RevokeSessions(string(userID))
+		return nil, nil
+	})
+	m := features.AppLogins(g.logins)
+	m.Close = app.Close
+	g.add(m)
+	return sharedCache("login", g.logins.Cache), nil // its hit ratio is not watched: each check of a connection misses
+}
+
+// loggedOutQuestion makes the nodes close the connections that a user has opened with cookies.
+const loggedOutQuestion = "logged-out"
+
+// endLogins makes all nodes ask the app about a user again. The cache comes first, or a client could
+// return with a cached result.
+func (g *Gateway) endLogins(ctx context.Context, userID string) error {
+	if err := g.logins.Forget(ctx, userID); err != nil {
+		return err
+	}
+	for _, a := range g.members.Ask(ctx, loggedOutQuestion, []byte(userID)) {
+		if a.Err != nil && !errors.Is(a.Err, membership.ErrOld) { // such a node admits nobody by the app's login
+			return fmt.Errorf("%w: %s: %w", features.ErrSilentNode, a.Node, a.Err)
+		}
+	}
+	return nil
+}

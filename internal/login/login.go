@@ -1,0 +1,136 @@
+// Package login finds out whose cookies a request has by passing them to the app's "who am I" route
+// (HERALD_AUTH_URL). All nodes share the results in Redis, under the SHA-256 of the Cookie header.
+// The header itself goes only to the app.
+package login
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/auth"
+	"herald/internal/redisx"
+	"herald/patterns/cache"
+	"herald/sessions"
+)
+
+// ErrUnavailable means that the app has not said whether a user is logged in.
+var ErrUnavailable = errors.New("the app's login cannot be checked")
+
+const (
+	// timeout limits a caller's wait, the wait for a turn at the app, and the request to the app. A
+	// lookup that outlasts its caller goes on, so a retry finds its result.
+	timeout = 5 * time.Second
+	// longestLoad is a wait for a turn and a request.
+	longestLoad = 2 * timeout
+	// refusalTTL is short because some apps keep the cookie when a user logs in, and a page tries for
+	// 5 s. It also bounds the keys that made-up cookies cause.
+	refusalTTL = 2 * time.Second
+)
+
+// Options configures a Checker. The zero value works.
+type Options struct {
+	TTL    time.Duration // how long a result holds; default 60 s
+	Budget time.Duration // timeout of one call to Redis; default 400 ms
+	Keys   redisx.Keyspace
+	Log    *slog.Logger // default: discarded
+
+	// Cache has the budget, prefixes and log of the cache. New sets its lifetimes.
+	Cache cache.Options[Result]
+}
+
+// Result is what is cached of a logged-in user.
+type Result struct {
+	UserID string `json:"userId"`
+	Until  int64  `json:"until"` // when the app must be asked again; Unix ms by the clock of the node that asked
+}
+
+// Checker looks logins up. It is safe for concurrent use.
+type Checker struct {
+	// Cache must be subscribed and closed by the owner.
+	Cache *cache.Cache[Result]
+
+	app      *App
+	rdb      redis.UniversalClient
+	o        Options
+	turns    turns
+	outcomes outcomes
+}
+
+// New returns a Checker. It contacts neither the app nor Redis.
+func New(app *App, rdb redis.UniversalClient, o Options) *Checker {
+	o.TTL, o.Budget = cmp.Or(o.TTL, time.Minute), cmp.Or(o.Budget, 400*time.Millisecond)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	co := o.Cache
+	co.TTL, co.NotFoundTTL, co.Stale = o.TTL, min(o.TTL, refusalTTL), -1
+	co.Jitter = -1 // Result.Until must be the end of the entry
+	co.LoadTimeout, co.Lease, co.Wait = longestLoad, longestLoad+time.Second, timeout-time.Second
+	c := &Checker{Cache: cache.New(rdb, "login", co), app: app, rdb: rdb, o: o}
+	c.turns.init()
+	c.outcomes.init(o.Log)
+	return c
+}
+
+// Lookup returns the login that a Cookie header proves. Its handle is the header's SHA-256, and it
+// expires when the app must be asked again. The error is auth.ErrNoLogin or ErrUnavailable.
+func (c *Checker) Lookup(ctx context.Context, header string, from Caller) (auth.Principal, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	handle := sessions.Handle(header)
+	r, err := c.Cache.Get(ctx, handle, func(ctx context.Context) (Result, error) { return c.load(ctx, header, handle, from) })
+	if u, ok := errors.AsType[*unlisted](err); ok {
+		r, err = u.Result, nil
+	}
+	switch {
+	case errors.Is(err, cache.ErrNotFound):
+		return auth.Principal{}, auth.ErrNoLogin
+	case err != nil:
+		return auth.Principal{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	left := min(time.Until(time.UnixMilli(r.Until)), c.o.TTL) // the other node's clock may be ahead
+	return auth.Principal{UserID: r.UserID, Name: r.UserID, Method: auth.MethodLogin, SessionHandle: handle, Expires: time.Now().Add(left)}, nil
+}
+
+// unlisted is a result that Forget could not find. It is an error so that the cache does not store it.
+type unlisted struct{ Result }
+
+func (*unlisted) Error() string { return "the login is not in its user's list" }
+
+// load asks the app, and asks again if the user's logins were forgotten meanwhile.
+func (c *Checker) load(ctx context.Context, header, handle string, from Caller) (Result, error) {
+	until := time.Now().Add(c.o.TTL) // the cache counts from here too
+	leave, err := c.turns.take(ctx, from)
+	if err != nil {
+		c.outcomes.note(busy, err)
+		return Result{}, err
+	}
+	defer leave()
+	for {
+		began := time.Now()
+		userID, o, err := c.app.ask(ctx, header)
+		c.outcomes.note(o, err)
+		switch {
+		case o == failed:
+			return Result{}, err
+		case o != admitted:
+			return Result{}, cache.ErrNotFound
+		}
+		r := Result{userID, until.UnixMilli()}
+		listed, outdated := c.list(ctx, userID, handle, began)
+		switch {
+		case outdated:
+		case listed:
+			return r, nil
+		default:
+			return Result{}, &unlisted{r}
+		}
+	}
+}
+
+// Outcomes counts this node's lookups that missed the cache, by the label of the metric.
+func (c *Checker) Outcomes() map[string]uint64 { return c.outcomes.counts() }

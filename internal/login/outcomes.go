@@ -1,0 +1,71 @@
+package login
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"herald/internal/redisx"
+)
+
+// outcome is how a lookup at the app has ended.
+type outcome int
+
+const (
+	admitted outcome = iota
+	refused
+	redirected
+	noID
+	unreadable
+	failed
+	busy
+)
+
+const notLoggedIn = "HERALD_AUTH_URL names no user, so the request got 401"
+
+var outcomeTexts = [...]struct {
+	label, warning, advice string
+	normal                 bool // many apps respond so to a visitor who is not logged in
+}{
+	admitted: {label: "admitted"},
+	refused:  {label: "refused"},
+	redirected: {"redirected", notLoggedIn,
+		"redirects are not followed: if this visitor was logged in, check the URL's scheme and final slash, and the app's redirect to HTTPS", true},
+	noID:       {"no_id", notLoggedIn, "if this visitor was logged in, check HERALD_AUTH_USER_PATH", true},
+	unreadable: {"unreadable", notLoggedIn, "the route must respond with JSON that has the user id at HERALD_AUTH_USER_PATH", false},
+	failed:     {"failed", "HERALD_AUTH_URL has failed", "requests get 503, and open connections stay", false},
+	busy:       {"busy", "too many lookups are queued for HERALD_AUTH_URL", "make the route faster, or raise HERALD_AUTH_TTL", false},
+}
+
+// outcomes counts outcomes, and warns of each at most once a minute.
+type outcomes struct {
+	log  *slog.Logger
+	each [len(outcomeTexts)]struct {
+		count atomic.Uint64
+		due   redisx.Throttle
+	}
+}
+
+func (s *outcomes) init(log *slog.Logger) {
+	s.log = log
+	for i := range s.each {
+		s.each[i].due.Every = time.Minute
+	}
+}
+
+// note no longer warns of a normal outcome once a user was admitted, which proves the settings right.
+func (s *outcomes) note(o outcome, cause error) {
+	n, text := s.each[o].count.Add(1), outcomeTexts[o]
+	if cause == nil || text.normal && s.each[admitted].count.Load() > 0 || !s.each[o].due.Allow() {
+		return
+	}
+	s.log.Warn(text.warning, "error", cause, "times", n, "advice", text.advice)
+}
+
+func (s *outcomes) counts() map[string]uint64 {
+	counts := map[string]uint64{}
+	for i, text := range outcomeTexts {
+		counts[text.label] = s.each[i].count.Load()
+	}
+	return counts
+}

@@ -1,0 +1,35 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/gofiber/fiber/v2"
+
+	"herald/auth"
+	"herald/internal/login"
+)
+
+// This file admits users by the app's own login (HERALD_AUTH_URL).
+
+// appCookies returns the Cookie header if the app may be asked about it, otherwise "". A token decides
+// even if it is bad, so that its client gets a new one.
+func (s *Server) appCookies(c *fiber.Ctx, creds auth.Credentials) string {
+	if s.Logins == nil || creds.HasToken() {
+		return ""
+	}
+	return auth.CookieHeader(values(c, "Cookie"))
+}
+
+// askApp looks up the cookies of a request that has no live session; refused says why. The Origin is
+// checked first, so that other sites cannot cause requests to the app.
+func (s *Server) askApp(c *fiber.Ctx, cookies string, rule auth.OriginRule, from login.Caller, refused error) (auth.Principal, error) {
+	if err := s.o.Origins.Admit(auth.MethodLogin, rule, s.source(c)); err != nil {
+		return auth.Principal{}, err
+	}
+	p, err := s.Logins.Lookup(s.ctx, cookies, from)
+	if errors.Is(err, auth.ErrNoLogin) && auth.MayBeLate(refused) {
+		err = fmt.Errorf("%w, and %w", err, refused)
+	}
+	return p, err
+}

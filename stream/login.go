@@ -1,0 +1,49 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"herald/auth"
+	"herald/hub"
+	"herald/notify"
+)
+
+// A connection that the app's login admitted expires when the cached result does. So the cache's age and
+// the interval of checks do not add up.
+
+const (
+	loginChecks = 16              // concurrent checks
+	loginRetry  = 2 * time.Second // the average pause after a connection's check has failed
+)
+
+// hasLogin reports whether the app's login has admitted a socket.
+func hasLogin(sock *hub.Socket) bool {
+	st, ok := sock.Data.(*stream)
+	return ok && st.cookies != nil
+}
+
+// checkLogin closes a connection whose login has ended or is another user's. It returns false if that is
+// not known; the connection then stays open.
+func (s *Streams) checkLogin(ctx context.Context, batch []*hub.Socket) bool {
+	sock := batch[0]
+	if sock.Ended() {
+		return true
+	}
+	st := sock.Data.(*stream)
+	until, err := s.o.CheckLogin(ctx, sock.UserID, *st.cookies)
+	switch {
+	case errors.Is(err, auth.ErrCredentials):
+		sock.Close(notify.CloseRevoked, 0)
+	case err != nil:
+		st.setExpiry(time.Now().Add(loginRetry/2 + rand.N(loginRetry)))
+		return false
+	case time.Until(until) <= 0: // the app is slow, or another node's clock is behind
+		st.setExpiry(time.Now().Add(time.Second))
+	default:
+		st.setExpiry(until)
+	}
+	return true
+}
