@@ -43,7 +43,7 @@ export const invited = ({ id, project, from, to }) => herald.notify({
 
 /** @param {Invitation} invitation @param {boolean} accepted */
 export const responded = ({ project, to }, accepted) => herald.notify({
-  topics: [project.id], workspace: project.workspace.id, kind: 'member',
+  topics: [project.id], workspace: project.workspace.id, kind: 'member', fallback,
   message: { title: `${to.name} ${accepted ? 'joined' : 'declined to join'} ${project.name}` },
 });
 

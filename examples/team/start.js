@@ -25,7 +25,10 @@ function fail(message) {
 
 /** @param {string} program @param {string[]} args @param {Record<string, string>} [settings] */
 function run(program, args, settings) {
-  const child = spawn(program, args, { env: { ...env, ...settings }, stdio: 'inherit' });
+  const output = args[0] === 'serve' ? 'ignore' : 'inherit'; // hides the gateway's banner
+  const child = spawn(program, args, {
+    env: { ...env, ...settings }, stdio: ['ignore', output, 'inherit'],
+  });
   child.on('error', (error) => fail(`Cannot start ${program}: ${error.message}`));
   child.on('exit', () => fail(`${[program, ...args].join(' ')} has stopped.`));
   children.push(child);
@@ -44,7 +47,7 @@ async function address(variable, usual) {
   return `127.0.0.1:${port}`;
 }
 
-const app = await address('PORT', 4000);
+const app = await address('APP_PORT', 4000);
 const gateway = await address('GATEWAY_PORT', 4001);
 const key = randomBytes(24).toString('hex');
 const webhookSecret = `whsec_${randomBytes(32).toString('base64')}`;
@@ -69,7 +72,7 @@ if (!env.HERALD_SMTP_URL) {
   console.log(`E-mails appear at ${env.MAILBOX_URL}`);
 }
 
-run(program, ['--listen', gateway, '--admin-listen', 'off', '--demo', 'off'], {
+run(program, ['serve', '--listen', gateway, '--admin-listen', 'off', '--demo', 'off'], {
   REDIS_URL: '', // the embedded Redis, which forgets everything when the app does
   HERALD_API_KEYS: `team:${key}`,
   HERALD_AUTH_URL: `http://${app}/me`,

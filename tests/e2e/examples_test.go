@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
+	"herald/internal/testing/childtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
@@ -75,7 +76,7 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/start.js")
 	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, "GATEWAY=" + gatewaytest.Build(t)})
 	urls := map[string]string{}
-	for _, name := range []string{"PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
+	for _, name := range []string{"APP_PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
 		port, err := redistest.FreePort()
 		if err != nil {
 			t.Fatal(err)
@@ -112,9 +113,9 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 			t.Fatal("start.js has exited")
 		default:
 		}
-		return textAt(urls["PORT"]) != ""
+		return textAt(urls["APP_PORT"]) != ""
 	})
-	return &teamApp{t, urls["PORT"], urls["GATEWAY_PORT"], urls["MAILBOX_PORT"]}
+	return &teamApp{t, urls["APP_PORT"], urls["GATEWAY_PORT"], urls["MAILBOX_PORT"]}
 }
 
 // textAt returns the body at a URL, or "" if nothing responds.
@@ -148,6 +149,9 @@ func (c colleague) request(method, url, origin, body string) (int, string) {
 	req, err := http.NewRequest(method, url, strings.NewReader(body))
 	if err != nil {
 		c.t.Fatal(err)
+	}
+	if strings.HasPrefix(body, "{") {
+		req.Header.Set("Content-Type", "application/json")
 	}
 	if origin != "" {
 		req.Header.Set("Origin", origin)
@@ -310,7 +314,7 @@ func TestTeamApp(t *testing.T) {
 	p.look("settings-phone", "dark", 390)
 	ben.submit("/projects/roadmap/comment", "text", "Ana has muted this")
 	ben.submit("/projects/roadmap/invite", "user", "dev")
-	invitation := regexp.MustCompile(`"id":(\d+)`).FindStringSubmatch(dev.inbox())[1]
+	invitation := regexp.MustCompile(`"id":(\d+)`).FindStringSubmatch(dev.get(app.gateway + "/inbox?kind=invitation"))[1]
 	if status, body := dev.request("POST", app.gateway+"/inbox/action", app.url, `{"action":"accept","id":`+invitation+`}`); status != http.StatusOK {
 		t.Fatalf("Dev accepts: %d %s", status, body)
 	}
@@ -336,7 +340,10 @@ func TestTeamApp(t *testing.T) {
 	other.follow("[value=finn]")
 	other.item("The office is closed")
 	other.press("Ana invited you to Roadmap", "Decline")
-	eventually(t, "the word to Ana", func() bool { return strings.Contains(ana.inbox(), "Finn declined") })
+	eventually(t, "the word to Roadmap", func() bool { return strings.Contains(ben.inbox(), "Finn declined") })
+	if inbox := ana.inbox(); strings.Contains(inbox, "Finn declined") {
+		t.Errorf("Ana has left Roadmap: %s", inbox)
+	}
 	if page := ben.get(app.url + "/projects/roadmap"); strings.Contains(page, "Finn (invited)") || !strings.Contains(page, `<option value="finn">`) {
 		t.Errorf("Finn has declined:\n%s", page)
 	}
@@ -372,6 +379,39 @@ func checkTeamGuards(t *testing.T, app *teamApp) {
 	}
 	if page := dev.get(app.url + "/projects/launch"); strings.Contains(page, "forged") {
 		t.Errorf("a rejected comment was saved:\n%s", page)
+	}
+}
+
+// TestTeamAppWithoutItsGateway: the app stays usable, and says what has not worked.
+func TestTeamAppWithoutItsGateway(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	tool(t, teamDir+"/node_modules/herald-client")
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=team:"+gatewaytest.Key)
+	port, err := redistest.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	app := &teamApp{t: t, url: fmt.Sprint("http://127.0.0.1:", port)}
+	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/server.js")
+	cmd.Env = []string{"APP_URL=" + app.url, "GATEWAY_URL=" + g.URL, "GATEWAY_KEY=" + gatewaytest.Key, "WEBHOOK_SECRET=unused", "EMAIL_AFTER=1h", "EMAIL_DIGEST=1h"}
+	cmd.Stderr = t.Output()
+	_, lines := childtest.Start(t, cmd)
+	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	if !lines.Scan() { // it prints its address when it listens
+		t.Fatal("server.js has exited")
+	}
+	g.Kill()
+
+	ben := app.login("ben")
+	if _, page := ben.request("POST", app.url+"/projects/roadmap/comment", app.url, "text=Anyone"); !strings.Contains(page, "nobody was told") || !strings.Contains(page, "Anyone") {
+		t.Errorf("after a comment:\n%s", page)
+	}
+	if _, page := ben.request("POST", app.url+"/projects/roadmap/leave", app.url, ""); !strings.Contains(page, "did not work") || !strings.Contains(page, "Roadmap") {
+		t.Errorf("after leaving:\n%s", page)
+	}
+	if _, page := ben.request("POST", app.url+"/logout", app.url, ""); !strings.Contains(page, "Log in to") {
+		t.Errorf("after the logout:\n%s", page)
 	}
 }
 
