@@ -12,8 +12,8 @@ const notices = {
   invited: 'Your invitation was sent.',
   length: `Please write between 1 and ${MAX_TEXT} characters.`,
   forbidden: 'You cannot do that.',
-  unavailable: 'Notifications are unavailable, so that did not work. Please try again.',
-  unannounced: 'Your comment was saved, but notifications are unavailable and nobody was told.',
+  unavailable: 'Notifications are unavailable, so that may not have worked. Please try again.',
+  unannounced: 'Your comment was saved, but the others may not have been notified.',
 };
 
 /** @param {string | null} key from the URL */

@@ -63,8 +63,8 @@ export async function invite(project, from, userId) {
   }
   const id = invitationsTo(project).find((i) => i.to === to)?.id ?? randomUUID();
   const invitation = { id, project, from, to };
-  await notify.invited(invitation).catch(failWith('unavailable'));
   invitations.set(id, invitation);
+  await notify.invited(invitation).catch(failWith('unavailable'));
 }
 
 /**

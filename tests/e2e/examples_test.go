@@ -404,10 +404,10 @@ func TestTeamAppWithoutItsGateway(t *testing.T) {
 	g.Kill()
 
 	ben := app.login("ben")
-	if _, page := ben.request("POST", app.url+"/projects/roadmap/comment", app.url, "text=Anyone"); !strings.Contains(page, "nobody was told") || !strings.Contains(page, "Anyone") {
+	if _, page := ben.request("POST", app.url+"/projects/roadmap/comment", app.url, "text=Anyone"); !strings.Contains(page, "may not have been notified") || !strings.Contains(page, "Anyone") {
 		t.Errorf("after a comment:\n%s", page)
 	}
-	if _, page := ben.request("POST", app.url+"/projects/roadmap/leave", app.url, ""); !strings.Contains(page, "did not work") || !strings.Contains(page, "Roadmap") {
+	if _, page := ben.request("POST", app.url+"/projects/roadmap/leave", app.url, ""); !strings.Contains(page, "may not have worked") || !strings.Contains(page, "Roadmap") {
 		t.Errorf("after leaving:\n%s", page)
 	}
 	if _, page := ben.request("POST", app.url+"/logout", app.url, ""); !strings.Contains(page, "Log in to") {
