@@ -85,6 +85,7 @@ run(program, ['serve', '--listen', gateway, '--admin-listen', 'off', '--demo', '
   HERALD_EMAIL_APP_URL: `http://${app}`,
   HERALD_PUBLIC_URL: `http://${gateway}`,
   HERALD_LOG_LEVEL: 'warn',
+  HERALD_DRAIN_DELAY: '0s',
   HERALD_DRAIN: '0s',
 });
 const ready = () => fetch(`http://${gateway}/health/ready`).then(({ ok }) => ok, () => false);

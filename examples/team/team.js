@@ -23,7 +23,7 @@ const failWith = (notice) => (cause) => {
 
 /** @param {string} input */
 function checked(input) {
-  const text = input.replaceAll('\r\n', '\n').trim();
+  const text = input.replace(/\r\n?/g, '\n').trim();
   if (!text || text.length > MAX_TEXT) throw new Problem('length');
   return text;
 }
