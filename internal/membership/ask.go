@@ -122,7 +122,7 @@ func (m *Membership) withoutStopped(ctx context.Context, answers []Answer) []Ans
 
 // askOthers publishes a question. It returns what is known of each node until it answers.
 func (m *Membership) askOthers(ctx context.Context, q question) map[string]Answer {
-	names := m.living()
+	names := m.livingNow(ctx)
 	if len(names) == 0 {
 		return nil
 	}
@@ -195,6 +195,21 @@ func (m *Membership) living() (names []string) {
 	defer m.mu.Unlock()
 	for name, p := range m.others {
 		if !p.dead {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// livingNow is living with the nodes that have joined since the last heartbeat, which may have clients
+// already. Without Redis these are left out.
+func (m *Membership) livingNow(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
+	defer cancel()
+	all := m.rdb.HGetAll(ctx, m.nodesKey()).Val()
+	names := m.living()
+	for name, count := range all {
+		if name != signalField && count != deadMark && identity(name) != m.node && !m.Dead(name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -166,3 +166,18 @@ func TestDeadNodesAreLost(t *testing.T) {
 		t.Error("a node is lost for ever")
 	}
 }
+
+func TestANodeIsAskedBeforeItsFirstHeartbeatIsSeen(t *testing.T) {
+	server := redistest.Start(t)
+	o := Options{Every: time.Hour, Patience: 2 * time.Minute}
+	var nodes []*node
+	for _, name := range []string{"a", "b"} {
+		n := joinWith(t, client(t, server.Addr), name, o)
+		n.subscribe(t, server.Addr)
+		await.True(t, name+" to join", func() bool { return n.signals.Load() > 0 })
+		nodes = append(nodes, n)
+	}
+	if got := nodes[0].Ask(t.Context(), "who", nil); len(got) != 2 || string(got[1].Body) != "b " {
+		t.Errorf("answers %+v", got)
+	}
+}
