@@ -474,6 +474,21 @@ func TestJoinRefuses(t *testing.T) {
 	}
 }
 
+func TestRevokeSessionsRefusesEarlierJoinsOfThatUser(t *testing.T) {
+	h := newHub(t, Options{})
+	before := time.Now()
+	h.RevokeSessions("a")
+	for _, c := range []struct {
+		user, session string
+		since         time.Time
+		want          error
+	}{{"a", "s1", before, ErrRevoked}, {"a", "", before, nil}, {"b", "s2", before, nil}, {"a", "s1", time.Now().Add(time.Millisecond), nil}} {
+		if err := h.Join(h.NewSocket(c.user, c.session, line, newPipe()), c.since); err != c.want {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 // Concurrent joins do not exceed the limits of a node or of a user.
 func TestConcurrentJoinsRespectTheLimits(t *testing.T) {
 	for name, o := range map[string]Options{"node": {MaxSockets: 3, MaxPerUser: -1}, "user": {MaxPerUser: 3, RefuseNew: true}} {

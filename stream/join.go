@@ -17,9 +17,8 @@ import (
 // stream is one client's connection, whatever its transport.
 type stream struct {
 	// Static once served.
-	s       *Streams
-	sock    *hub.Socket
-	cookies *string // Admission.Cookies; nil if there are none
+	s    *Streams
+	sock *hub.Socket
 
 	expires atomic.Int64  // Unix ns of the last known expiry of the credentials; 0: never
 	key     atomic.Uint64 // the auth.KeyHash of the token that last proved the client
@@ -27,7 +26,7 @@ type stream struct {
 
 	ticketed uint32 // owned by the hub's wheel: Unix s when the client got its last ticket; 0: with hello
 
-	requests atomic.Pointer[requests] // allocated with the first request
+	requests atomic.Pointer[requests] // allocated with the first request, or for Admission.Cookies
 }
 
 func (st *stream) base() *stream { return st }
@@ -60,7 +59,7 @@ func (st *stream) enter(a Admission, r receiver) bool {
 		r.refuse(notify.CloseExpired, 0)
 		return false
 	}
-	if (st.s.polled != nil || a.ByTicket) && a.Session != "" && st.cookies == nil {
+	if (st.s.polled != nil || a.ByTicket) && a.Session != "" && a.Cookies == "" {
 		st.s.checks.add(st.sock) // its session may have ended before the socket could be found
 	}
 	return true

@@ -22,7 +22,14 @@ const (
 // hasLogin reports whether the app's login has admitted a socket.
 func hasLogin(sock *hub.Socket) bool {
 	st, ok := sock.Data.(*stream)
-	return ok && st.cookies != nil
+	return ok && st.cookies() != ""
+}
+
+func (st *stream) cookies() string {
+	if q := st.requests.Load(); q != nil {
+		return q.cookies
+	}
+	return ""
 }
 
 // checkLogin closes a connection whose login has ended or is another user's. It returns false if that is
@@ -33,7 +40,7 @@ func (s *Streams) checkLogin(ctx context.Context, batch []*hub.Socket) bool {
 		return true
 	}
 	st := sock.Data.(*stream)
-	until, err := s.o.CheckLogin(ctx, sock.UserID, *st.cookies)
+	until, err := s.o.CheckLogin(ctx, sock.UserID, st.cookies())
 	switch {
 	case errors.Is(err, auth.ErrCredentials):
 		sock.Close(notify.CloseRevoked, 0)

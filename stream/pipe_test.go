@@ -166,6 +166,8 @@ type node struct {
 
 	tokens  map[string]auth.Principal
 	tickets func(auth.Principal) string // nil: there are none
+
+	login func(cookies string) (time.Time, error) // guarded by mu
 }
 
 // newNode must be called in a synctest bubble.
@@ -178,7 +180,7 @@ func newNode(t *testing.T) *node {
 		OnPing:     func(s *hub.Socket) { n.streams.Pinged(s) },
 	})
 	n.cork = n.hub.NewCork()
-	n.streams = New(Deps{Hub: n.hub, Broker: n, Tokens: n, Sessions: n}, Options{Ticket: n.ticket})
+	n.streams = New(Deps{Hub: n.hub, Broker: n, Tokens: n, Sessions: n}, Options{Ticket: n.ticket, CheckLogin: n.checkLogin})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { n.streams.Run(ctx); close(done) }()

@@ -196,7 +196,7 @@ func (st *stream) applyExpiry(expires time.Time) {
 			expires = soon
 		}
 		st.setExpiry(expires)
-	case time.Now().Add(clockSlack).Before(st.expiry()):
+	case st.expires.Load() == 0, time.Now().Add(clockSlack).Before(st.expiry()):
 		st.sock.Close(notify.CloseRevoked, 0)
 	default:
 		st.sock.Close(notify.CloseExpired, 0)

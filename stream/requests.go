@@ -54,6 +54,8 @@ type requests struct {
 	waiting work // guarded by mu
 
 	acks pendingAcks
+
+	cookies string // static: Admission.Cookies, here so that other streams stay small
 }
 
 type work struct {

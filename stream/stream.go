@@ -237,7 +237,7 @@ func (s *Streams) begin(conn transport.Conn, out hub.Transport, head []byte, a A
 	st := r.base()
 	st.s = s
 	if a.Cookies != "" {
-		st.cookies = new(a.Cookies)
+		st.requests.Store(&requests{cookies: a.Cookies})
 	}
 	st.sock = s.Hub.NewSocket(a.UserID, a.Session, f, out)
 	st.sock.SetDeadline(a.until)

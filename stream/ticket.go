@@ -35,7 +35,7 @@ func (s *Streams) Pinged(sock *hub.Socket) {
 func (st *stream) principal() auth.Principal {
 	p := auth.Principal{Method: auth.MethodJWT, UserID: st.sock.UserID, SessionHandle: st.sock.Session, Key: auth.KeyHash(st.key.Load())}
 	switch {
-	case st.cookies != nil:
+	case st.cookies() != "":
 		p.Method = auth.MethodLogin
 	case p.SessionHandle != "":
 		p.Method = auth.MethodSession

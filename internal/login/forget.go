@@ -39,8 +39,8 @@ func (c *Checker) list(ctx context.Context, userID, handle string, began time.Ti
 	if err != nil || len(reply) != 2 {
 		return false, false
 	}
-	ago := reply[1] // rounded by up to 1 ms
-	return reply[0] == 1, ago >= 0 && ago <= time.Since(began).Milliseconds()+1
+	ago := time.Duration(reply[1]) * time.Microsecond // an age, so no clocks are compared
+	return reply[0] == 1, ago >= 0 && ago <= time.Since(began)
 }
 
 // Forget removes a user's logins from the cache, including those that any node is looking up. It works

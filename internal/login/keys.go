@@ -3,7 +3,7 @@ package login
 import "herald/sessions"
 
 // listKey: zset; the handles of a user's cached logins, and the member "forgotten", each scored by the
-// time it was added (Unix ms). Members and the key expire after listLife. The name has the SHA-256 of
+// time it was added (Unix µs). Members and the key expire after listLife. The name has the SHA-256 of
 // the user id, because the key outlasts an erasure.
 func (c *Checker) listKey(userID string) string {
 	return c.o.Keys.Key("logins:" + sessions.Handle(userID))

@@ -5,7 +5,7 @@
 -- ARGV[2]  lifetime of members, ms
 -- ARGV[3]  the most members
 --
--- Returns {1 if it is listed, else 0; ms since forget.lua ran, or -1}.
+-- Returns {1 if it is listed, else 0; µs since forget.lua ran, or -1}.
 
 local list, handle, life, most = KEYS[1], ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
 

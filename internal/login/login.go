@@ -101,6 +101,11 @@ type unlisted struct{ Result }
 
 func (*unlisted) Error() string { return "the login is not in its user's list" }
 
+// maxAsks limits the requests of one lookup.
+const maxAsks = 3
+
+var errOutdated = errors.New("the user's sessions were revoked during each request")
+
 // load asks the app, and asks again if the user's logins were forgotten meanwhile.
 func (c *Checker) load(ctx context.Context, header, handle string, from Caller) (Result, error) {
 	until := time.Now().Add(c.o.TTL) // the cache counts from here too
@@ -110,7 +115,7 @@ func (c *Checker) load(ctx context.Context, header, handle string, from Caller) 
 		return Result{}, err
 	}
 	defer leave()
-	for {
+	for range maxAsks {
 		began := time.Now()
 		userID, o, err := c.app.ask(ctx, header)
 		c.outcomes.note(o, err)
@@ -130,6 +135,8 @@ func (c *Checker) load(ctx context.Context, header, handle string, from Caller) 
 			return Result{}, &unlisted{r}
 		}
 	}
+	c.outcomes.note(failed, errOutdated)
+	return Result{}, errOutdated
 }
 
 // Outcomes counts this node's lookups that missed the cache, by the label of the metric.

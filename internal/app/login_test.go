@@ -1,0 +1,46 @@
+package app_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"herald/internal/app"
+	"herald/internal/redisinfo"
+)
+
+func TestLoginSettings(t *testing.T) {
+	const url = "HERALD_AUTH_URL=http://127.0.0.1:8000/me"
+	for _, bad := range []string{"HERALD_AUTH_URL=/me", "HERALD_AUTH_URL=http://a:b@127.0.0.1/", "HERALD_AUTH_USER_PATH=user..id", "HERALD_AUTH_TTL=0s", "HERALD_AUTH_TTL=25h"} {
+		name, _, _ := strings.Cut(bad, "=")
+		if _, err := app.Parse(nil, []string{url, bad}); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: %v", bad, err)
+		}
+	}
+	if c, err := app.Parse(nil, []string{"HERALD_AUTH_TTL=5s"}); err != nil || !strings.Contains(fmt.Sprint(c.Warnings), "without HERALD_AUTH_URL") {
+		t.Errorf("a TTL without a URL: %v", err)
+	}
+	if c, err := app.Parse(nil, []string{url, "REDIS_URL=redis://127.0.0.1:6379"}); err != nil || c.RequireKeys() != nil {
+		t.Errorf("the URL alone is not enough: %v", err)
+	}
+}
+
+func TestTheDoctorCallsTheLoginRoute(t *testing.T) {
+	for body, want := range map[string]string{"null": "nobody is logged in", `{"userId":0}`: "names a user", "<html>": "not with JSON"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) }))
+		defer server.Close()
+		c, err := app.Parse(nil, []string{"HERALD_AUTH_URL=" + server.URL})
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := app.Diagnose(c).Findings
+		if !slices.ContainsFunc(found, func(f redisinfo.Finding) bool {
+			return strings.Contains(f.Text, want) && (f.Level == redisinfo.Warn) == (body != "null")
+		}) {
+			t.Errorf("%s: %v", body, found)
+		}
+	}
+}

@@ -1,0 +1,21 @@
+"""Login and logout. The test appends docs/login.md."""
+
+import json
+
+from django.contrib import auth
+from django.http import HttpResponse
+from django.urls import path
+
+
+def log_in(request):
+    user = auth.authenticate(request, **json.loads(request.body))
+    auth.login(request, user)
+    return HttpResponse(json.dumps({"user": {"id": str(user.pk)}}))
+
+
+def log_out(request):
+    auth.logout(request)
+    return HttpResponse()
+
+
+urlpatterns = [path("login", log_in), path("logout", log_out)]
