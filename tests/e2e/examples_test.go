@@ -422,7 +422,9 @@ func TestTeamAppShowsItsEmail(t *testing.T) {
 	t.Run("mailpit", func(t *testing.T) {
 		redistest.Require(t, "mailpit")
 		app := startTeamApp(t, "EMAIL_AFTER=1s", quick)
-		eventually(t, "an e-mail", func() bool { return strings.Contains(textAt(app.mailbox+"/api/v1/messages"), `"Address":"ana@example.com"`) })
+		eventually(t, "an e-mail", func() bool {
+			return strings.Contains(textAt(app.mailbox+"/api/v1/messages"), `"Address":"ana@example.com"`)
+		})
 	})
 	t.Run("stand-in", func(t *testing.T) {
 		app := startTeamApp(t, "EMAIL_AFTER=1s", quick, "PATH="+t.TempDir())
