@@ -42,7 +42,7 @@ packages() {
 	done
 }
 
-packages scripts/lint web/client
+packages scripts/lint web/client examples/team
 [ "${1:-}" != lint ] || exit 0
 
 missing=

@@ -98,7 +98,12 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
-			runPage(t, list)
+			r := runPage(t, list)
+			if check := pagesInABrowser[filepath.Base(name)]; check != nil {
+				t.Run("in a browser", func(t *testing.T) {
+					check(r, startBrowser(t, nil, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*")))
+				})
+			}
 		})
 	}
 	if found < 10 {
@@ -189,18 +194,17 @@ func runPage(t *testing.T, list []block) *reader {
 	return r
 }
 
-// TestThePageOfTheDocumentsInABrowser: the page that docs/browser.md writes shows what the
-// last command publishes.
-func TestThePageOfTheDocumentsInABrowser(t *testing.T) {
-	t.Parallel()
-	redistest.Require(t, "chromium")
-	text, err := os.ReadFile("../../docs/browser.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := runPage(t, blocks(string(text)))
-	b := startBrowser(t, nil, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*"))
-	b.openAt(r.addresses.Replace("http://127.0.0.1:3401/")).await("the notification", `document.getElementById("list").innerText === "Hello, page"`)
+// pagesInABrowser are the documents that end with a web page, and what that page then shows.
+var pagesInABrowser = map[string]func(*reader, *browser){
+	"browser.md": func(r *reader, b *browser) {
+		b.openAt(r.addresses.Replace("http://127.0.0.1:3401/")).await("the notification", `document.getElementById("list").innerText === "Hello, page"`)
+	},
+	"getting-started.md": func(r *reader, b *browser) {
+		p := b.openAt(r.addresses.Replace("http://127.0.0.1:3800/"))
+		p.awaitText("badge", "3")
+		p.run(part("bell") + `[0].click()`)
+		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*is paid.*Welcome to the shop/) !== null`)
+	},
 }
 
 func newReader(t *testing.T) *reader {
