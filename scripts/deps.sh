@@ -42,7 +42,7 @@ packages() {
 	done
 }
 
-packages scripts/lint web/client
+packages scripts/lint web/client examples/team
 # Debian has no ruff. Delete the directory after changing a version.
 linters=$PWD/scripts/lint/.python
 if [ -x "$linters/bin/mypy" ] && [ -x "$linters/bin/ruff" ]; then
