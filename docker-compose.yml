@@ -18,6 +18,9 @@ x-settings: &settings
   # Written by: go test ./internal/testing/rules -run Generated -update
   # settings: generated
   HERALD_ALLOWED_ORIGINS:
+  HERALD_AUTH_TTL:
+  HERALD_AUTH_URL:
+  HERALD_AUTH_USER_PATH:
   HERALD_BROADCAST_BACKLOG:
   HERALD_CONNECT_LIMIT:
   HERALD_CONNECT_RATE:

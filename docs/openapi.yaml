@@ -1341,7 +1341,8 @@ paths:
       summary: Log a user out everywhere
       description: |
         Closes the connections of all the user's sessions with 4002, and ends the push subscriptions
-        that were not made with a JWT.
+        that were not made with a JWT. With `HERALD_AUTH_URL` it also clears the user's cached logins
+        and closes their connections, and is never 409. `revoked` does not count those.
       security:
         - apiKey: [sessions]
         - jwt: [sessions]
@@ -2223,7 +2224,8 @@ paths:
       summary: Show the session of the cookie
       description: |
         404 for a JWT. If another program keeps the sessions, only `handle`, `userId` and `expiresAt`
-        are there, without the last if the session never expires.
+        are there, without the last if the session never expires or is a login of
+        `HERALD_AUTH_URL`.
       security:
         - session: []
       responses:
@@ -2254,7 +2256,8 @@ paths:
       summary: Log out
       description: |
         Revokes the sessions of all session cookies in the request, and closes their connections on
-        every node with 4002. Their push subscriptions end. 404 for a JWT.
+        every node with 4002. Their push subscriptions end. 404 for a JWT, and 409 for a login of
+        `HERALD_AUTH_URL`.
       security:
         - session: []
       responses:
@@ -2700,7 +2703,8 @@ components:
       name: sid
       description: |
         The `sessionId` of a session. `HERALD_SESSION_COOKIE` names the cookie. Methods that change
-        something need an allowed Origin beside it.
+        something need an allowed Origin beside it. With `HERALD_AUTH_URL`, any cookies that the app
+        recognizes count as a session.
     tokenInUrl:
       type: apiKey
       in: query
@@ -3199,7 +3203,9 @@ components:
                   (version 0.2.0 on web-1, 127.0.0.1:3000)
                 error: outdated_node
     ForeignSessions:
-      description: '`foreign_sessions`: another program keeps the sessions (`HERALD_SESSION_FORMAT`)'
+      description: |
+        `foreign_sessions`: another program keeps the sessions (`HERALD_SESSION_FORMAT`,
+        `HERALD_AUTH_URL`).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -3286,8 +3292,9 @@ components:
                 retryAfter: 60
     Unavailable:
       description: |
-        `unavailable`: Redis does not respond, or cannot store. `overloaded`: too many requests or
-        connections. `draining`: the node shuts down. Of a publish nothing is stored, unless only
+        `unavailable`: Redis does not respond, or cannot store, or `HERALD_AUTH_URL` has failed.
+        `overloaded`: too many requests or connections.
+        `draining`: the node shuts down. Of a publish nothing is stored, unless only
         Redis's reply was lost. `unconfirmed`: with `HERALD_WAIT_REPLICAS`, too few replicas
         confirmed the change in time. It may have taken effect: retry it.
       headers:

@@ -57,6 +57,7 @@ command -v systemd-analyze >/dev/null 2>&1 || missing="$missing systemd"
 [ -z "$compare" ] || [ -e /usr/lib/nginx/modules/ngx_nchan_module.so ] || missing="$missing libnginx-mod-nchan"
 # Without the packages that Debian recommends with them, such as another daemon.
 bare=
+[ -d /usr/lib/python3/dist-packages/django ] || bare=" python3-django"
 for program in prometheus haproxy caddy; do
 	command -v "$program" >/dev/null 2>&1 || bare="$bare $program"
 done
@@ -99,4 +100,4 @@ for package in traefik=3 mailpit=1; do
 	fi
 done
 
-packages tests/e2e/node tests/e2e/runtimes tests/e2e/frameworks ${compare:+loadtest/peers}
+packages tests/e2e/node tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth ${compare:+loadtest/peers}

@@ -108,7 +108,7 @@ var settingGroups = []struct {
 	{"Addresses and Redis", []string{"REDIS_", "HERALD_REDIS_", "HERALD_LISTEN", "HERALD_TLS_", "HERALD_ADMIN_", "HERALD_STRICT", "HERALD_KEY_PREFIX", "HERALD_ROUTING", "HERALD_WAIT_", "HERALD_LOCK_", "HERALD_JANITOR"}},
 	{"Credentials", []string{"HERALD_API_", "HERALD_JWT_", "HERALD_JWKS_", "HERALD_OIDC_", "HERALD_ALLOWED_", "HERALD_REQUIRE_", "HERALD_TRUSTED_", "HERALD_PROXY_"}},
 	{"Limits", []string{"HERALD_PUBLISH_", "HERALD_CONNECT_", "HERALD_USER_CONNECT_", "HERALD_USER_REQUEST_", "HERALD_TOO_MANY", "HERALD_MAX_", "HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_"}},
-	{"Sessions", []string{"HERALD_SESSION_"}},
+	{"Sessions", []string{"HERALD_SESSION_", "HERALD_AUTH_"}},
 	{"Preferences", []string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"}},
 	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_WEBHOOK_"}},
 	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
