@@ -21,7 +21,7 @@ func newTracer(node string, log *slog.Logger) (*tracing.Tracer, error) {
 	if scheme, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(endpoint)), "://"); scheme != "http" && scheme != "https" {
 		log.Warn("OTEL_EXPORTER_OTLP_ENDPOINT must begin with http:// or https://, without quotes")
 	}
-	return tracing.New(tracing.Options{Version: programVersion(), Node: node, Log: log})
+	return tracing.New(tracing.Options{Version: programVersion(), Node: node, Log: log, Getenv: os.Getenv})
 }
 
 // otelWord returns the value of a variable that is one of some words, in lower case and without what an

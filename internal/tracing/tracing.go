@@ -1,6 +1,5 @@
 // Package tracing exports OpenTelemetry spans of publishes: the request, the script that stores its
-// notifications, and each way on which they reach a user. The standard OTEL_* variables configure it;
-// the library reads them.
+// notifications, and each way on which they reach a user. The standard OTEL_* variables configure it.
 package tracing
 
 import (
@@ -12,7 +11,7 @@ import (
 	"github.com/go-logr/logr"
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	semconv "go.opentelemetry.io/otel/semconv/v1.45.0"
@@ -26,6 +25,10 @@ type Options struct {
 	Version string
 	Node    string       // unique among the running gateways
 	Log     *slog.Logger // gets at most one error in ten seconds. Required
+
+	// Getenv returns the exporter's variables, OTEL_EXPORTER_OTLP_*. The library reads the others
+	// from the process. Required
+	Getenv func(string) string
 }
 
 // Tracer exports spans over HTTP. It is safe for concurrent use. A nil Tracer exports none.
@@ -43,7 +46,11 @@ func New(o Options) (*Tracer, error) {
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
 		failures.Do(func() { o.Log.Warn("tracing failed", "error", err) })
 	}))
-	exporter, err := otlptracehttp.New(context.Background())
+	to, err := variables{o.Getenv, o.Log}.destination()
+	if err != nil {
+		return nil, fmt.Errorf("export traces: %w", err)
+	}
+	exporter, err := otlptrace.New(context.Background(), newUploader(to, o.Version))
 	if err != nil {
 		return nil, fmt.Errorf("export traces: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -24,7 +25,7 @@ const (
 
 func newTracer(t *testing.T, log *slog.Logger) *tracing.Tracer {
 	t.Helper()
-	tracer, err := tracing.New(tracing.Options{Version: "1.2.3", Node: "n", Log: log})
+	tracer, err := tracing.New(tracing.Options{Version: "1.2.3", Node: "n", Log: log, Getenv: os.Getenv})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +144,7 @@ func benchmarkPublish(b *testing.B, header bool) {
 	b.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", tracetest.Start(b).URL)
 	b.Setenv("OTEL_TRACES_SAMPLER", "parentbased_traceidratio")
 	b.Setenv("OTEL_TRACES_SAMPLER_ARG", "0.01")
-	tracer, err := tracing.New(tracing.Options{Log: slog.New(slog.DiscardHandler)})
+	tracer, err := tracing.New(tracing.Options{Log: slog.New(slog.DiscardHandler), Getenv: os.Getenv})
 	if err != nil {
 		b.Fatal(err)
 	}

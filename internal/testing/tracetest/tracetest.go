@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	common "go.opentelemetry.io/proto/otlp/common/v1"
+	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
 	"herald/internal/testing/await"
@@ -63,7 +63,7 @@ func (c *Collector) take(r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	var request collector.ExportTraceServiceRequest
+	var request otlp.TracesData // as ExportTraceServiceRequest, whose package imports gRPC
 	if err := proto.Unmarshal(text, &request); err != nil {
 		return err
 	}
