@@ -26,6 +26,6 @@ for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64; do
 done | sort -u | while read -r path version dir; do
 	[ -z "$path" ] || notice "$path $version" "$dir"
 done
-for dir in web/vendor/*/; do
+for dir in web/third_party/*/; do
 	notice "${dir%/}" "${dir%/}"
 done

@@ -20,7 +20,7 @@ import (
 //go:embed index.html demo.css demo.js scenes.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed user.html user.css user.js
-//go:embed vendor/uplot/uPlot.iife.min.js vendor/uplot/uPlot.min.css vendor/uplot/LICENSE
+//go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
@@ -45,7 +45,7 @@ func ClientAssets() (names []string) {
 
 // dashboardAssets are served at /assets/<name> of the admin listener, and there only.
 var dashboardAssets = load("dashboard.css", "dashboard.js", "format.js", "nodes.js", "user.css", "user.js", "favicon.svg",
-	"vendor/uplot/uPlot.iife.min.js", "vendor/uplot/uPlot.min.css")
+	"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css")
 
 var dashboard, user = mustRead("dashboard.html"), mustRead("user.html")
 

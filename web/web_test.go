@@ -63,7 +63,7 @@ func TestDashboardAsset(t *testing.T) {
 			t.Errorf("Asset(%q) is served", name)
 		}
 	}
-	for _, name := range []string{"", "LICENSE", "vendor/uplot/uPlot.min.css", "dashboard.html", "demo.js", "herald.js"} {
+	for _, name := range []string{"", "LICENSE", "third_party/uplot/uPlot.min.css", "dashboard.html", "demo.js", "herald.js"} {
 		if _, _, _, ok := DashboardAsset(name); ok {
 			t.Errorf("DashboardAsset(%q) is served", name)
 		}
@@ -72,7 +72,7 @@ func TestDashboardAsset(t *testing.T) {
 
 // An MIT licence goes along with what it covers.
 func TestVendoredLibraryHasItsLicence(t *testing.T) {
-	if licence := mustRead("vendor/uplot/LICENSE"); !bytes.Contains(licence, []byte("MIT License")) {
+	if licence := mustRead("third_party/uplot/LICENSE"); !bytes.Contains(licence, []byte("MIT License")) {
 		t.Errorf("%s", licence)
 	}
 }
