@@ -8,7 +8,6 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redisx"
 	"herald/limiter"
 )
 
@@ -18,14 +17,14 @@ func Example() {
 		panic(err)
 	}
 	defer server.Close()
-	rdb := redis.NewClient(redisx.Configure(&redis.Options{Addr: server.Addr()}, 0))
+	rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), MaxRetries: -1, ContextTimeoutEnabled: true})
 	defer rdb.Close()
 
 	limit, err := limiter.ParseLimit("2/1m")
 	if err != nil {
 		panic(err)
 	}
-	requests := limiter.New(redisx.New(rdb), "api", limit, limiter.Options{Budget: 10 * time.Second})
+	requests := limiter.New(rdb, "api", limit, limiter.Options{Budget: 10 * time.Second})
 	for range 3 {
 		d := requests.Allow(context.Background(), "shop", 1)
 		fmt.Println(d.Allowed, d.Remaining)

@@ -1,10 +1,11 @@
 #!/bin/sh
 # release.sh VERSION: builds dist/herald_VERSION_OS_ARCH.tar.gz for each platform, with the
-# gateway, its systemd units, openapi.yaml, README.md, LICENSE and THIRD_PARTY_NOTICES. Beside each
+# gateway, its systemd units, openapi.yaml, the licences and the manual (manual.sh). Beside each
 # is a list of its Go modules, herald_VERSION_OS_ARCH.cdx.json (CycloneDX), and dist/SHA256SUMS has
 # the checksums of all. For releases that no workflow of GitHub signs (SECURITY.md), SIGNING_KEY=FILE
 # signs those with an SSH key, and BUILDER=URI adds herald_VERSION.provenance.json (provenance.sh).
-# Two runs on one commit and Go release give equal archives. Needs GNU tar.
+# PLATFORMS="linux/amd64 …" builds only those, and SBOM=off omits the lists, whose tool is downloaded.
+# Two runs on one commit and Go release give equal archives. Needs GNU tar and GNU sed.
 set -eu
 cd "$(dirname "$0")/.."
 version=$1
@@ -15,20 +16,22 @@ trap 'rm -rf "$work"' EXIT
 
 rm -rf dist
 mkdir dist
-for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64; do
+scripts/manual.sh "$work/manual"
+for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}; do
 	os=${platform%/*} arch=${platform#*/}
 	name=herald_${version}_${os}_${arch}
-	mkdir "$work/$name"
+	cp -R "$work/manual" "$work/$name"
 	echo "release: $name"
 	GOOS=$os GOARCH=$arch CGO_ENABLED=0 go build -trimpath -buildvcs=false \
 		-ldflags "-s -X main.version=$version" -o "$work/$name/gateway" ./cmd/gateway
-	go run $sbom bin -json -std -noserial -notimestamp -version "$version" -output "dist/$name.cdx.json" "$work/$name/gateway"
-	cp README.md LICENSE THIRD_PARTY_NOTICES docs/openapi.yaml deploy/systemd/* "$work/$name"
+	[ "${SBOM:-}" = off ] ||
+		go run $sbom bin -json -std -noserial -notimestamp -version "$version" -output "dist/$name.cdx.json" "$work/$name/gateway"
+	cp docs/openapi.yaml deploy/systemd/* "$work/$name"
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@$time" -cf - "$name" |
 		gzip -9n >"dist/$name.tar.gz"
 done
 [ -z "${BUILDER:-}" ] || (cd dist && sha256sum -- *.tar.gz) |
 	scripts/provenance.sh "$version" "$(git rev-parse HEAD)" >"dist/herald_$version.provenance.json"
-(cd dist && sha256sum ./*.tar.gz ./*.json | sed 's| \./| |' >SHA256SUMS)
+(cd dist && sha256sum herald_* >SHA256SUMS)
 cat dist/SHA256SUMS
 [ -z "${SIGNING_KEY:-}" ] || ssh-keygen -q -Y sign -n herald-release -f "$SIGNING_KEY" dist/SHA256SUMS

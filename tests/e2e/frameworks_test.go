@@ -14,7 +14,8 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// TestProductionBuilds builds three apps from the packed package, and uses each in a browser.
+// TestProductionBuilds builds a Next.js and a Vue app from the packed package, and uses each in a browser.
+// tests/install builds React with Vite.
 func TestProductionBuilds(t *testing.T) {
 	t.Parallel()
 	gatewaytest.WithoutRace(t)
@@ -32,7 +33,6 @@ func TestProductionBuilds(t *testing.T) {
 		name, builder, output string
 		check                 func(*tab, *gatewaytest.Gateway)
 	}{
-		{"vite", "vite/bin/vite.js", "dist", checkReactApp},
 		{"next", "next/dist/bin/next", "out", checkReactApp},
 		{"vue", "vite/bin/vite.js", "dist", checkVueApp},
 	} {
