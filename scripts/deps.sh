@@ -45,6 +45,9 @@ packages() {
 packages scripts/lint web/client
 [ "${1:-}" != lint ] || exit 0
 
+# tests/install takes the dependencies of Herald's module from this cache.
+quietly go mod download || [ -z "${CI:-}" ]
+
 missing=
 for program in redis-server nginx chromium firefox-esr; do    # each is the name of its package, too
 	command -v "$program" >/dev/null 2>&1 || missing="$missing $program"

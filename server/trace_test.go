@@ -2,6 +2,7 @@ package server
 
 import (
 	"log/slog"
+	"os"
 	"testing"
 
 	"herald/internal/testing/tracetest"
@@ -13,7 +14,7 @@ import (
 func TestABusyBackendIsTraced(t *testing.T) {
 	collector := tracetest.Start(t)
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", collector.URL)
-	tracer, err := tracing.New(tracing.Options{Log: slog.New(slog.DiscardHandler)})
+	tracer, err := tracing.New(tracing.Options{Log: slog.New(slog.DiscardHandler), Getenv: os.Getenv})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -72,7 +72,7 @@ var packageRules = []struct {
 	{"internal/redisx", []string{"internal/histogram", "internal/failpoint"}, "sending a command to Redis does not depend on its purpose", "broker"},
 	{"internal/due", []string{"internal/redisx"}, "waking a node does not depend on what is due", "internal/schedule"},
 	{"internal/delayed", []string{"internal/redisx", "internal/due"}, "a queue does not depend on what its entries mean", "notify"},
-	{"internal/tracing", nil, "a span does not depend on what it describes", "notify"},
+	{"internal/tracing", []string{"internal/fetch"}, "a span does not depend on what it describes", "notify"},
 	{"internal/system", nil, "the operating system does not depend on the program", "notify"},
 	{"internal/handshake", []string{"auth"}, "a handshake does not depend on the HTTP server or the stream", "stream"},
 	{"internal/processors", []string{"internal/system"}, "processors are counted without knowing who needs them", "hub"},
