@@ -68,7 +68,7 @@ done
 command -v xvfb-run >/dev/null 2>&1 || missing="$missing xvfb xauth"
 command -v xdotool >/dev/null 2>&1 || missing="$missing xdotool"
 ls /usr/lib/*/webkit2gtk-4.*/MiniBrowser >/dev/null 2>&1 || missing="$missing libwebkit2gtk-4.1-0"
-/usr/bin/python3 -c 'import pip, setuptools, wheel' 2>/dev/null || missing="$missing python3-pip python3-setuptools python3-wheel"
+/usr/bin/python3 -c 'import setuptools, pip, wheel' 2>/dev/null || missing="$missing python3-pip python3-setuptools python3-wheel"
 command -v luacheck >/dev/null 2>&1 || missing="$missing lua-check"
 command -v systemd-analyze >/dev/null 2>&1 || missing="$missing systemd"
 [ -z "$compare" ] || [ -e /usr/lib/nginx/modules/ngx_nchan_module.so ] || missing="$missing libnginx-mod-nchan"
