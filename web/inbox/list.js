@@ -75,7 +75,7 @@ export class List {
    * @param {View} [view]
    */
   constructor(herald, changed, filter = {}, view = 'inbox') {
-    this.snapshot = {...nothing, view};
+    this.snapshot = {...nothing, view, connection: {state: herald.state}};
     this.#filter = filter;
     this.#herald = herald;
     this.#changed = changed;

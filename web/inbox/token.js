@@ -7,5 +7,5 @@ export async function fetchToken(url) {
   const answer = await fetch(url, {cache: 'no-store'});
   if (!answer.ok) throw Object.assign(new Error(`${url} answered ${answer.status}`), {status: answer.status});
   const text = await answer.text();
-  return /^\s*{/.test(text) ? JSON.parse(text).token : text.trim();
+  return /^\s*{/.test(text) ? JSON.parse(text).token : text;
 }

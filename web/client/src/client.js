@@ -7,7 +7,7 @@ import {iterate} from './iterator.js';
 import {Marks} from './marks.js';
 import {followPage} from './page.js';
 import {Revisions} from './revisions.js';
-import {expiry} from './token.js';
+import {expiry, trimmed} from './token.js';
 import {changedBefore} from './transports.js';
 
 const REMEMBERED = 256; // ids kept to recognise what a log that lost its end repeats
@@ -388,8 +388,8 @@ export class Client extends Emitter {
    */
   async #token(fresh) {
     const {token} = this.#options;
-    if (typeof token !== 'function') return token;
-    if (fresh || !(expiry(this.#jwt) > Date.now() + 30_000)) this.#jwt = await token();
+    if (typeof token !== 'function') return trimmed(token);
+    if (fresh || !(expiry(this.#jwt) > Date.now() + 30_000)) this.#jwt = trimmed(await token());
     return this.#jwt;
   }
 

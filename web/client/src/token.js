@@ -11,3 +11,10 @@ export function expiry(token) {
     return NaN;
   }
 }
+
+/**
+ * Removes the line break that a file or a command leaves.
+ *
+ * @param {string|undefined} token
+ */
+export const trimmed = (token) => (typeof token === 'string' ? token.trim() : token);

@@ -393,6 +393,13 @@ test('a token function that fails is asked again after a wait', async () => {
   assert.equal(world.sockets.length, 1);
 });
 
+for (const token of ['a.b.c\n', async () => ' a.b.c\r\n']) {
+  test(`a token's line break, as in a file, is ignored: ${typeof token}`, async () => {
+    await start({token});
+    assert.deepEqual(current()?.protocols, ['herald.v1', 'bearer.a.b.c']);
+  });
+}
+
 test('a token that cannot be a subprotocol closes, saying so', async () => {
   const run = await start({token: 'not a token'});
   assert.deepEqual([run.state().state, run.state().reason], ['closed', 'bad subprotocol']);

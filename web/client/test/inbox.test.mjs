@@ -273,3 +273,8 @@ test('ttls are checked only when an expiry was due, one check at a time, and aga
   await settled();
   assert.deepEqual(ids(list), [5, 4, 3, 2]);
 });
+
+test('a list of a client that is closed already says so', () => {
+  const client = Object.assign(new Client(0), {state: 'closed'});
+  assert.equal(new List(client, () => {}).snapshot.connection.state, 'closed');
+});
