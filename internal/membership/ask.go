@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"herald/internal/redisx"
 )
@@ -18,8 +19,9 @@ const (
 	MaxArgs = 4 << 10  // bytes of a question's arguments
 	MaxBody = 64 << 10 // bytes of an answer
 
-	maxQuestions = 16  // that a node answers at the same time; more are not answered
-	maxNodes     = 256 // answers that wait to be read; more are lost
+	maxQuestions = 16   // that a node answers at the same time
+	maxWaiting   = 1024 // questions that wait for that, such as a burst of logouts; more are not answered
+	maxNodes     = 256  // answers that wait to be read; more are lost
 )
 
 var (
@@ -29,7 +31,7 @@ var (
 	ErrOld = errors.New("the node's version is too old to answer")
 )
 
-// Function answers a question for this node. ctx ends after Options.Patience.
+// Function answers a question for this node. ctx ends Options.Patience after the question arrived.
 type Function func(ctx context.Context, args []byte) (body []byte, err error)
 
 // Answer is one node's answer.
@@ -57,8 +59,11 @@ type asking struct {
 
 // question and answer are what the nodes publish.
 type (
-	question struct{ node, number, name, args string }
-	answer   struct{ node, verdict, body string }
+	question struct {
+		node, number, name, args string
+		heard                    time.Time // by this node
+	}
+	answer struct{ node, verdict, body string }
 )
 
 // Verdicts of an answer.
@@ -69,7 +74,7 @@ const (
 )
 
 func newAsking() asking {
-	return asking{functions: map[string]Function{}, heard: make(chan question, maxQuestions), awaits: map[string]chan answer{}}
+	return asking{functions: map[string]Function{}, heard: make(chan question, maxWaiting), awaits: map[string]chan answer{}}
 }
 
 // Answer registers the function that answers a question for this node. question is a word. Call
@@ -97,7 +102,7 @@ func (m *Membership) Ask(ctx context.Context, name string, args []byte) []Answer
 	defer cancel()
 	number, answers := m.expect()
 	defer m.forgetQuestion(number)
-	others := m.askOthers(ctx, question{m.node, number, name, string(args)})
+	others := m.askOthers(ctx, question{node: m.node, number: number, name: name, args: string(args)})
 	own := Answer{Node: m.Name(), About: m.o.About, Self: true}
 	own.Body, own.Err = m.answerHere(ctx, name, args)
 	collect(ctx, answers, others)
@@ -257,7 +262,7 @@ func (m *Membership) hearQuestion(payload string) {
 		return
 	}
 	select {
-	case m.asking.heard <- question{words[0], words[1], words[2], words[3]}:
+	case m.asking.heard <- question{words[0], words[1], words[2], words[3], time.Now()}:
 	default:
 	}
 }
@@ -295,7 +300,7 @@ func (m *Membership) answerOthers(ctx context.Context) {
 // answer answers the question of another node. If Redis does not take the answer, the other node
 // counts this one as silent.
 func (m *Membership) answer(ctx context.Context, q question) {
-	ctx, cancel := context.WithTimeout(ctx, m.o.Patience)
+	ctx, cancel := context.WithDeadline(ctx, q.heard.Add(m.o.Patience))
 	defer cancel()
 	verdict := answered
 	body, err := m.answerHere(ctx, q.name, []byte(q.args))

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -180,4 +182,29 @@ func TestANodeIsAskedBeforeItsFirstHeartbeatIsSeen(t *testing.T) {
 	if got := nodes[0].Ask(t.Context(), "who", nil); len(got) != 2 || string(got[1].Body) != "b " {
 		t.Errorf("answers %+v", got)
 	}
+}
+
+// A backend may log out or erase many users at once, and each is a question.
+func TestABurstOfQuestionsIsAnswered(t *testing.T) {
+	m := New(client(t, miniredis.RunT(t).Addr()), "a", Options{Budget: time.Minute, Patience: time.Minute})
+	var inTime, late atomic.Int32
+	m.Answer("burst", func(ctx context.Context, _ []byte) ([]byte, error) {
+		if ctx.Err() != nil { // slow work ends at once, so that a backlog does not delay new questions
+			late.Add(1)
+		} else {
+			inTime.Add(1)
+		}
+		return nil, nil
+	})
+	const burst = 300
+	m.asking.heard <- question{node: "b", name: "burst", heard: time.Now().Add(-time.Hour)}
+	for range burst {
+		m.hearQuestion("b 1 burst ana")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	var answering sync.WaitGroup
+	defer answering.Wait()
+	defer cancel()
+	answering.Go(func() { m.answerOthers(ctx) })
+	await.True(t, "all to be answered", func() bool { return inTime.Load() == burst && late.Load() == 1 })
 }
