@@ -40,7 +40,7 @@ type Options struct {
 	Keys   redisx.Keyspace
 	Log    *slog.Logger // default: discarded
 
-	// Cache has the budget, prefixes and log of the cache. New sets its lifetimes.
+	// Cache has the prefixes and log of the cache. New sets its budget and lifetimes.
 	Cache cache.Options[Result]
 }
 
@@ -67,6 +67,7 @@ func New(app *App, rdb redis.UniversalClient, o Options) *Checker {
 	o.TTL, o.Budget = cmp.Or(o.TTL, time.Minute), cmp.Or(o.Budget, 400*time.Millisecond)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	co := o.Cache
+	co.Budget = o.Budget // with less, a storm that slows Redis would reach the app
 	co.TTL, co.NotFoundTTL, co.Stale = o.TTL, min(o.TTL, refusalTTL), -1
 	co.Jitter = -1 // Result.Until must be the end of the entry
 	co.LoadTimeout, co.Lease, co.Wait = longestLoad, longestLoad+time.Second, timeout-time.Second

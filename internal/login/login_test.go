@@ -13,10 +13,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"go.uber.org/goleak"
 
 	"herald/auth"
 	"herald/internal/testing/await"
+	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/redistest"
 	"herald/patterns/cache"
 	"herald/sessions"
@@ -34,7 +36,7 @@ func startApp(t *testing.T, path string, h http.HandlerFunc) *App {
 
 func newChecker(t *testing.T, r *redistest.Server, app *App) *Checker {
 	rdb := r.Client()
-	c := New(app, rdb, Options{TTL: time.Hour, Budget: time.Minute, Cache: cache.Options[Result]{Budget: time.Minute}})
+	c := New(app, rdb, Options{TTL: time.Hour, Budget: time.Minute})
 	t.Cleanup(func() { c.Cache.Close(); _ = rdb.Close() })
 	return c
 }
@@ -228,5 +230,24 @@ func TestASlowAppIsUnavailable(t *testing.T) {
 	}))
 	if _, err := c.Lookup(ctx, "a=1", Caller{}); !errors.Is(err, ErrUnavailable) || errors.Is(err, auth.ErrCredentials) {
 		t.Error(err)
+	}
+}
+
+// In a storm Redis is slow, and a cache that gave up early would pass the storm on to the app.
+func TestTheCacheWaitsForRedisAsLongAsASessionLookup(t *testing.T) {
+	slow := faultproxy.Start(t, redistest.StartAlone(t).Addr)
+	slow.Delay(2*time.Millisecond, 2*time.Millisecond)
+	rdb := redis.NewClient(&redis.Options{Addr: slow.Addr, MaxRetries: -1, ContextTimeoutEnabled: true})
+	defer rdb.Close()
+	var calls atomic.Int32
+	c := New(startApp(t, "userId", func(w http.ResponseWriter, _ *http.Request) {
+		calls.Add(1)
+		fmt.Fprint(w, `{"userId":"ana"}`)
+	}), rdb, Options{Budget: time.Minute, Cache: cache.Options[Result]{Budget: time.Millisecond}})
+	defer c.Cache.Close()
+	for range 2 {
+		if _, err := c.Lookup(t.Context(), "a=1", Caller{}); err != nil || calls.Load() != 1 {
+			t.Fatalf("%d requests, %v", calls.Load(), err)
+		}
 	}
 }
