@@ -18,7 +18,7 @@ func (s *Server) appCookies(c *fiber.Ctx, creds auth.Credentials) string {
 	if s.Logins == nil || creds.HasToken() {
 		return ""
 	}
-	return auth.CookieHeader(values(c, "Cookie"))
+	return login.CookieHeader(values(c, "Cookie"))
 }
 
 // askApp looks up the cookies of a request that has no live session; refused says why. The Origin is

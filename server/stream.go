@@ -11,6 +11,7 @@ import (
 	"herald/auth"
 	"herald/internal/duration"
 	"herald/internal/history"
+	"herald/internal/login"
 	"herald/internal/transport"
 	"herald/notify"
 	"herald/stream"
@@ -185,7 +186,7 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 	a.SetPrincipal(v.Principal)
 	a.CheckedAt = v.since
 	if v.Method == auth.MethodLogin {
-		a.Cookies = auth.CookieHeader(values(c, "Cookie"))
+		a.Cookies = login.CookieHeader(values(c, "Cookie"))
 	}
 	if draining {
 		return a, errDraining

@@ -58,7 +58,7 @@ func (a pushAPI) confirmLogin(r module.Request) error {
 func (a pushAPI) hasEnded(r module.Request) (bool, error) {
 	v := r.Principal()
 	if v.Method == auth.MethodLogin {
-		now, err := a.logins.Lookup(r.Context(), auth.CookieHeader(r.Header("Cookie")), login.Caller{})
+		now, err := a.logins.Lookup(r.Context(), login.CookieHeader(r.Header("Cookie")), login.Caller{})
 		return errors.Is(err, auth.ErrNoLogin) || err == nil && now.UserID != v.UserID, err
 	}
 	m, ok := a.sessions.(SessionManager)
