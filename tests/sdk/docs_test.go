@@ -57,7 +57,7 @@ func TestCodeOfTheGuide(t *testing.T) {
 	// It installs from a git URL, without a network.
 	t.Run("Python", func(t *testing.T) {
 		p, git := newProject(t), redistest.Require(t, "git")
-		if exec.Command(python(t), "-c", "import pip, setuptools, wheel").Run() != nil {
+		if exec.Command(python(t), "-c", "import setuptools, pip, wheel").Run() != nil { // setuptools fails after pip
 			redistest.Missing(t, "pip, setuptools or wheel is not installed: run `make deps`")
 		}
 		p.env = []string{"GIT_CONFIG_GLOBAL=/dev/null", "PYTHONPATH=site"}
