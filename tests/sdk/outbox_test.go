@@ -20,6 +20,7 @@ func TestOutbox(t *testing.T) {
 	p, code := newProject(t), fenced(t, page("outbox"), "python")
 	p.write("outbox.py", code[0])
 	p.write("shop.py", code[1])
+	p.env = pythonSDK()
 	s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
 	s.allowInvalid()
 
@@ -33,7 +34,7 @@ func TestOutbox(t *testing.T) {
 	}
 	relay := func() *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), python(t), "outbox.py", "shop.db")
-		cmd.Dir, cmd.Env = p.dir, []string{"GATEWAY_URL=http://" + s.proxy.Addr, "GATEWAY_KEY=" + gatewaytest.Key}
+		cmd.Dir, cmd.Env = p.dir, append(pythonSDK(), "GATEWAY_URL=http://"+s.proxy.Addr, "GATEWAY_KEY="+gatewaytest.Key)
 		return cmd
 	}
 
@@ -42,18 +43,12 @@ db.execute("CREATE TABLE shipments (order_id INTEGER PRIMARY KEY)")
 shop.ship(db, 1, "ana")
 with unittest.TestCase().assertRaises(sqlite3.IntegrityError):  # rolls back after notify
     shop.ship(db, 1, "ana")
-with unittest.TestCase().assertRaises(sqlite3.IntegrityError), db:
-    outbox.notify(db, userId="ana", message="x" * 2**20)
 shop.ship(db, 2, "")
 shop.ship(db, 3, "ana")`)
 
-	s.proxy.Refuse()
 	first := relay()
-	_, lines := childtest.Start(t, first)
-	if !lines.Scan() || !strings.Contains(lines.Text(), "will retry") {
-		t.Fatalf("without a gateway, the relay printed %q", lines.Text())
-	}
 	s.stub(problem(401, "unauthorized"), problem(503, "unavailable"),
+		problem(200, ""), // a proxy's page
 		func(w http.ResponseWriter, _ *http.Request) { // as on a Cluster without one of its shards
 			_, _ = io.WriteString(w, `{"ok":false,"error":"unavailable","results":[]}`)
 		},
@@ -65,7 +60,10 @@ shop.ship(db, 3, "ana")`)
 			})
 			_ = first.Process.Kill()
 		})
-	s.proxy.Pass()
+	_, lines := childtest.Start(t, first)
+	if !lines.Scan() || !strings.Contains(lines.Text(), "will retry") {
+		t.Fatalf("with a rejected key, the relay printed %q", lines.Text())
+	}
 	for lines.Scan() {
 		t.Log(lines.Text())
 	}
@@ -84,11 +82,17 @@ shop.ship(db, 3, "ana")`)
 	drained()
 	s.stub(problem(409, "schedule_full"))
 	app(`shop.ship(db, 5, "ana")`)
+	app(`
+with db:
+    outbox.notify(db, userId="ben", message="x" * 70000)
+    outbox.notify(db, userIds="ben", message="no list")
+    outbox.notify(db, userId="ben", message="я" * 30000)  # too large if it is escaped`)
 	drained()
+	s.stored("ben").is(list{strings.Repeat("я", 30000)})
 
 	s.stored("ana").is(list{"Order 1 has shipped", "Order 3 has shipped", "Order 4 has shipped"})
-	left := app(`print(db.execute("SELECT json_extract(body, '$.message'), json_extract(error, '$.error') FROM outbox ORDER BY id").fetchall())`)
-	if want := "[('Order 2 has shipped', 'bad_request'), ('Order 5 has shipped', 'schedule_full')]"; left != want {
+	left := app(`print(db.execute("SELECT substr(json_extract(body, '$.message'), 1, 7), substr(error, 1, 13) FROM outbox ORDER BY id").fetchall())`)
+	if want := "[('Order 2', 'bad_request: '), ('Order 5', 'schedule_full'), ('xxxxxxx', 'too_large: me'), ('no list', 'user ids must')]"; left != want {
 		t.Errorf("the table has %s, want %s", left, want)
 	}
 }
