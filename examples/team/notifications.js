@@ -1,13 +1,13 @@
 // All that the backend does about notifications. Herald stores them, so the app has no table.
 import { Herald, verifyWebhook } from 'herald-client/server';
-import { apiKey, emailAfter, emailDigest, gatewayUrl, webhookSecret } from './settings.js';
+import { apiKey, emailTimes, gatewayUrl, timeoutMs, webhookSecret } from './settings.js';
 /** @import { Invitation, Project, User } from './data.js' */
 /** @import { Fallback, WebhookHeaders } from 'herald-client/server' */
 
-// Someone is waiting for a page, so the retries end early.
-const herald = new Herald({ url: gatewayUrl, apiKey, retryForMs: 2000 });
+// Someone is waiting for a page, so an attempt and the retries end early.
+const herald = new Herald({ url: gatewayUrl, apiKey, timeoutMs, retryForMs: 2000 });
 /** @type {Fallback} */
-const fallback = { after: emailAfter, unless: 'read', via: ['email'], digest: emailDigest };
+const fallback = { ...emailTimes, unless: 'read', via: ['email'] };
 const actions = [{ id: 'accept', label: 'Accept' }, { id: 'decline', label: 'Decline' }];
 
 /** @param {User} user */
@@ -53,7 +53,7 @@ export const responded = ({ project, to }, accepted) => herald.notify({
  */
 export async function responseIn(body, headers) {
   const { type, data } = await verifyWebhook(webhookSecret, body, headers);
-  if (type !== 'notification.action' || data.notification?.kind !== 'invitation') return;
+  if (type !== 'notification.action' || data.notification.kind !== 'invitation') return;
   const { invitationId } = /** @type {{ invitationId: string }} */ (data.notification.message);
   return { invitationId, userId: data.userId, accepted: data.action === 'accept' };
 }

@@ -24,7 +24,11 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-const teamDir = "../../examples/team"
+const (
+	teamDir = "../../examples/team"
+	// patientWithGateway lets the app start on a busy machine.
+	patientWithGateway = "GATEWAY_TIMEOUT_MS=120000"
+)
 
 // TestTeamAppHasLittleNotificationCode holds the example to what its README says.
 func TestTeamAppHasLittleNotificationCode(t *testing.T) {
@@ -74,7 +78,7 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 	gatewaytest.WithoutRace(t)
 	tool(t, teamDir+"/node_modules/herald-client")
 	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/start.js")
-	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, "GATEWAY=" + gatewaytest.Build(t)})
+	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, patientWithGateway, "GATEWAY=" + gatewaytest.Build(t)})
 	urls := map[string]string{}
 	for _, name := range []string{"APP_PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
 		port, err := redistest.FreePort()
@@ -394,7 +398,7 @@ func TestTeamAppWithoutItsGateway(t *testing.T) {
 	}
 	app := &teamApp{t: t, url: fmt.Sprint("http://127.0.0.1:", port)}
 	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/server.js")
-	cmd.Env = []string{"APP_URL=" + app.url, "GATEWAY_URL=" + g.URL, "GATEWAY_KEY=" + gatewaytest.Key, "WEBHOOK_SECRET=unused", "EMAIL_AFTER=1h", "EMAIL_DIGEST=1h"}
+	cmd.Env = []string{"APP_URL=" + app.url, "GATEWAY_URL=" + g.URL, "GATEWAY_KEY=" + gatewaytest.Key, "WEBHOOK_SECRET=unused", "EMAIL_AFTER=1h", "EMAIL_DIGEST=1h", patientWithGateway}
 	cmd.Stderr = t.Output()
 	_, lines := childtest.Start(t, cmd)
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })

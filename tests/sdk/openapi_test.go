@@ -190,7 +190,7 @@ func TestTypesHaveTheDescribedFields(t *testing.T) {
 		},
 		"TypeScript": func(*testing.T) map[string][]string {
 			types, text := map[string][]string{}, string(must(os.ReadFile("../../web/client/dist/types/server/schema.d.ts")))
-			for _, m := range regexp.MustCompile(`(?s)export interface (\w+)(?: extends (\w+))? \{(.*?)\n\}`).FindAllStringSubmatch(text, -1) {
+			for _, m := range regexp.MustCompile(`(?s)interface (\w+?)(?:Of<.*?>)?(?: extends (\w+))? \{(.*?)\n\}`).FindAllStringSubmatch(text, -1) {
 				types[m[1]] = slices.Clone(types[m[2]])
 				for _, field := range regexp.MustCompile(`(?m)^    (\w+)\??:`).FindAllStringSubmatch(m[3], -1) {
 					types[m[1]] = append(types[m[1]], field[1])

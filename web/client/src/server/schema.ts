@@ -161,7 +161,7 @@ export interface ReadSelection {
   kinds?: readonly string[];
 }
 
-/** Marks for any number of notifications. It needs `read` or `archived`. */
+/** Marks for one or more notifications. It needs `read` or `archived`. */
 export interface Marks {
   ids: readonly number[];
   read?: boolean;
@@ -263,12 +263,19 @@ export interface Presence {
   error?: string;
 }
 
-export interface WebhookEvent {
+/** Checking `type` tells the compiler which fields `data` has. */
+export type WebhookEvent =
+  | WebhookEventOf<'notification.unacked', 'id' | 'notification'>
+  | WebhookEventOf<'notification.action', 'id' | 'notification' | 'action'>
+  | WebhookEventOf<'notification.expired', 'ids'>
+  | WebhookEventOf<'notification.read' | 'user.online' | 'user.offline', never>;
+
+interface WebhookEventOf<Type, Present extends keyof WebhookData> {
   /** The `webhook-id`, which stays the same when the gateway retries. */
   id: string;
-  type: 'notification.unacked' | 'notification.read' | 'notification.expired' | 'notification.action' | 'user.online' | 'user.offline';
+  type: Type;
   timestamp: string;
-  data: WebhookData;
+  data: WebhookData & Required<Pick<WebhookData, Present>>;
 }
 
 /** The event's type decides which fields are present. */
