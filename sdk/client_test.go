@@ -44,11 +44,24 @@ func TestJSONPassesThrough(t *testing.T) {
 	if again, _ := json.Marshal(receipt); err != nil || receipt.ID != 17 || string(again) != response {
 		t.Errorf("got %s, %v", again, err)
 	}
+	receipt.ID = 18
+	if changed, _ := json.Marshal(receipt); string(changed) != `{"ok":true,"id":18}` {
+		t.Errorf("after a change: %s", changed)
+	}
 
 	n.Message = json.RawMessage("{")
 	_, err = c.Notify(t.Context(), n, NotifyOptions{})
 	if e, ok := errors.AsType[*Error](err); !ok || e.Code != "bad_request" {
 		t.Errorf("invalid JSON: %v", err)
+	}
+}
+
+func TestSessionDataKeepsItsDigits(t *testing.T) {
+	const data = `{"account":1234567890123456789}`
+	c := clientOf(t, func(*http.Request) (int, string) { return 201, `{"data":` + data + `}` })
+	session, err := c.CreateSession(t.Context(), "ana", nil)
+	if got, _ := json.Marshal(session.Data); err != nil || string(got) != data {
+		t.Errorf("got %s, %v", got, err)
 	}
 }
 

@@ -215,7 +215,7 @@ func (c *Client) MarkRead(ctx context.Context, userID string, s ReadSelection) (
 	return call[Counts](ctx, c, to("POST", "users", userID, "inbox", "read"), s)
 }
 
-// Marks are marks for any number of notifications. They need Read or Archived.
+// Marks are marks for one or more notifications. They need Read or Archived.
 type Marks struct {
 	IDs      []int64 `json:"ids"`
 	Read     *bool   `json:"read,omitzero"`

@@ -3,6 +3,7 @@ package sdk
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"strconv"
 	"time"
 )
@@ -17,7 +18,8 @@ type Notification struct {
 	Topics   []string `json:"topics,omitempty"`
 	Everyone bool     `json:"everyone,omitzero"`
 	Except   []string `json:"except,omitempty"` // up to 1,000 users whom Topics or Everyone leaves out
-	// Message is encoded as JSON, up to 64 KiB. Use json.RawMessage for JSON that you have already.
+	// Message is encoded as JSON, up to 64 KiB. Use json.RawMessage for JSON that you have already,
+	// and for null.
 	Message     any         `json:"message,omitzero"`
 	Kind        string      `json:"kind,omitzero"`
 	TTL         Duration    `json:"ttl,omitzero"`
@@ -35,7 +37,7 @@ type Notification struct {
 type Fallback struct {
 	After  Duration `json:"after"`
 	Unless string   `json:"unless,omitzero"` // "acked" (default), "seen" or "read"
-	Via    []string `json:"via,omitempty"`   // "webpush", "webhook" or "email"
+	Via    []string `json:"via,omitzero"`    // "webpush", "webhook" or "email"
 	Digest Duration `json:"digest,omitzero"`
 }
 
@@ -94,22 +96,23 @@ type Receipt struct {
 	Error        string    `json:"error,omitzero"`
 	Results      []Receipt `json:"results,omitzero"` // one for each user or item, in order
 
-	received []byte // nil after a change by this package
+	received string
 }
 
 type receiptFields Receipt
 
 // UnmarshalJSON reads a response, and keeps it for MarshalJSON.
 func (r *Receipt) UnmarshalJSON(b []byte) error {
-	*r = Receipt{received: bytes.Clone(b)}
+	*r = Receipt{received: string(b)}
 	return json.Unmarshal(b, (*receiptFields)(r))
 }
 
 // MarshalJSON returns the gateway's response, including fields that are zero or that this package
-// does not know. It ignores your changes to a Receipt that was received.
+// does not know. A Receipt that was changed is encoded from its fields.
 func (r Receipt) MarshalJSON() ([]byte, error) {
-	if r.received != nil {
-		return r.received, nil
+	var original Receipt
+	if original.UnmarshalJSON([]byte(r.received)) == nil && reflect.DeepEqual(original, r) {
+		return []byte(r.received), nil
 	}
 	return json.Marshal(receiptFields(r))
 }

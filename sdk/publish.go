@@ -67,9 +67,7 @@ func (c *Client) NotifyBatch(ctx context.Context, notifications []Notification, 
 		all, items, known := join(responses), make([][]Receipt, len(notifications)), 0
 		for i, result := range all.Results[:min(len(all.Results), len(pieces))] {
 			item := pieces[i].item
-			if result.Error != "" {
-				result.Error, result.received = itemName.ReplaceAllString(result.Error, fmt.Sprintf("notifications[%d]", item)), nil
-			}
+			result.Error = itemName.ReplaceAllString(result.Error, fmt.Sprintf("notifications[%d]", item))
 			items[item], known = append(items[item], result), item+1
 		}
 		if len(all.Results) < len(pieces) {
@@ -90,7 +88,7 @@ func (c *Client) publish(ctx context.Context, requests []request, o NotifyOption
 	fail := func(err *Error) (Receipt, error) {
 		if err.IdempotencyKey = key; len(responses) > 0 {
 			err.Partial = new(merge(responses))
-			err.Partial.OK, err.Partial.received = false, nil
+			err.Partial.OK = false
 		}
 		return Receipt{}, err
 	}

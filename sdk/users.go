@@ -2,20 +2,21 @@ package sdk
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 )
 
 // Session is a user's login.
 type Session struct {
-	SessionID         string         `json:"sessionId,omitzero"` // the cookie's secret; only from CreateSession
-	Handle            string         `json:"handle"`
-	UserID            string         `json:"userId"`
-	CreatedAt         time.Time      `json:"createdAt"`
-	LastUsedAt        time.Time      `json:"lastUsedAt"`
-	ExpiresAt         time.Time      `json:"expiresAt"`
-	AbsoluteExpiresAt time.Time      `json:"absoluteExpiresAt"`
-	Data              map[string]any `json:"data,omitzero"`
+	SessionID         string          `json:"sessionId,omitzero"` // the cookie's secret; only from CreateSession
+	Handle            string          `json:"handle"`
+	UserID            string          `json:"userId"`
+	CreatedAt         time.Time       `json:"createdAt"`
+	LastUsedAt        time.Time       `json:"lastUsedAt"`
+	ExpiresAt         time.Time       `json:"expiresAt"`
+	AbsoluteExpiresAt time.Time       `json:"absoluteExpiresAt"`
+	Data              json.RawMessage `json:"data,omitzero"`
 }
 
 // CreateSession logs a user in. data may be nil. It is not retried once the gateway may have received

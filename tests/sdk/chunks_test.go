@@ -130,6 +130,7 @@ func paging(s *scene) {
 	s.ok("listScheduled", "paged").at("*.message").is(messages[:101])
 	slices.Reverse(messages)
 	s.ok("listInbox", "paged", with{"kinds": kinds}).at("*.message").is(messages)
+	s.ok("listInbox", "paged", with{"kinds": kinds, "before": nil, "after": nil}).at("*.message").is(messages)
 	s.ok("listInbox", "nobody").is(list{})
 
 	s.sent(-1)

@@ -133,6 +133,9 @@ func oddNames(s *scene) {
 	s.sent(-1)
 	s.fails("bad_request", "removePushSubscription", "a/b", "") // it must not remove all
 	s.fails("bad_request", "listInbox", "")
+	if s.fetch { // a number that has lost digits names another user
+		s.fails("bad_request", "eraseUser", 1234567890123456789).at("detail").says("string")
+	}
 	s.sent(0)
 }
 
@@ -141,6 +144,8 @@ func typedErrors(s *scene) {
 	s.fails("bad_request", "notify", obj{"userId": "errors"}).is(obj{"status": 400, "detail": "message is required", "retryable": false, "partial": nil}).
 		at("text").says("bad_request: message is required")
 	s.fails("bad_request", "notify", obj{"userId": "errors", "userIds": list{}, "message": 1})
+	// No channel must not become the default channels.
+	s.fails("bad_request", "notify", obj{"userId": "errors", "message": 1, "fallback": obj{"after": 60, "via": list{}}})
 	s.fails("too_large", "notify", to("errors", strings.Repeat("x", 70_000))).is(obj{"status": 413})
 	s.fails("not_found", "recallNotification", "errors", 1).is(obj{"status": 404})
 	for _, body := range []string{"<html>", "{}", "[]"} { // of another server
@@ -151,7 +156,7 @@ func typedErrors(s *scene) {
 	s.fails("unauthorized", "notify", to("errors", 1)).is(obj{"status": 401, "detail": "unknown API key"})
 	s.client["apiKey"] = gatewaytest.Token(gatewaytest.Claims{"sub": "job", "scope": "online", "exp": time.Now().Add(time.Hour).Unix()})
 	s.fails("insufficient_scope", "notify", to("errors", 1)).is(obj{"status": 403})
-	s.sent(9)
+	s.sent(10)
 
 	s.client["url"] = fmt.Sprint(s.client["url"], "behind/a/proxy/")
 	s.fails("not_found", "getPresence", "errors")

@@ -206,7 +206,7 @@ class _Marks(TypedDict):
 
 
 class Marks(_Marks, total=False):
-    """Marks for any number of notifications. It needs read or archived."""
+    """Marks for one or more notifications. It needs read or archived."""
 
     read: bool
     archived: bool

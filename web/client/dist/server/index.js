@@ -302,7 +302,8 @@ var Herald = class {
   }
   /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
   async *listInbox(userId, filter = {}, options) {
-    const { kinds, workspace, unread, archived, after, before = after === void 0 ? "" : void 0 } = filter;
+    const { kinds, workspace, unread, archived, after } = filter;
+    const before = filter.before ?? (after == null ? "" : void 0);
     const query = { kind: kinds, workspace, unread, archived, after, before, limit: 100 };
     for await (const page of this.#pages(path`/users/${userId}/inbox`, query, options)) {
       yield* page.items.map((item) => ({ read: item.id <= page.read, archived: false, ...item }));
@@ -441,6 +442,7 @@ var Herald = class {
 function path(parts, ...values) {
   return String.raw(parts, ...values.map((value) => {
     if (value === "" || !["string", "number"].includes(typeof value)) throw new HeraldError("bad_request", "an id or topic is empty");
+    if (typeof value === "number" && !Number.isSafeInteger(value)) throw new HeraldError("bad_request", "an id must be a string, or an integer below 2^53");
     if (value === "." || value === "..") throw new HeraldError("bad_request", `fetch cannot send "${value}" in a path`);
     return encodeURIComponent(value);
   }));

@@ -75,7 +75,8 @@ export class Herald {
 
   /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
   async *listInbox(userId: UserId, filter: InboxFilter = {}, options?: CallOptions): AsyncGenerator<InboxItem, void> {
-    const {kinds, workspace, unread, archived, after, before = after === undefined ? '' : undefined} = filter;
+    const {kinds, workspace, unread, archived, after} = filter;
+    const before = filter.before ?? (after == null ? '' : undefined);
     const query = {kind: kinds, workspace, unread, archived, after, before, limit: 100};
     for await (const page of this.#pages<{items: InboxItem[]; read: number}>(path`/users/${userId}/inbox`, query, options)) {
       yield* page.items.map((item) => ({read: item.id <= page.read, archived: false, ...item}));
@@ -250,6 +251,8 @@ export class Herald {
 function path(parts: TemplateStringsArray, ...values: (string | number)[]): string {
   return String.raw(parts, ...values.map((value) => {
     if (value === '' || !['string', 'number'].includes(typeof value)) throw new HeraldError('bad_request', 'an id or topic is empty');
+    // It has lost digits, and would name another user.
+    if (typeof value === 'number' && !Number.isSafeInteger(value)) throw new HeraldError('bad_request', 'an id must be a string, or an integer below 2^53');
     // The URL standard resolves these segments, even if they are percent-encoded.
     if (value === '.' || value === '..') throw new HeraldError('bad_request', `fetch cannot send "${value}" in a path`);
     return encodeURIComponent(value);
