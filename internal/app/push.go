@@ -2,6 +2,9 @@ package app
 
 import (
 	"context"
+	"crypto/ecdh"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"strings"
 	"time"
@@ -52,6 +55,12 @@ func (s *pushSettings) findings() []redisinfo.Finding {
 func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 	o := s.options
 	o.Budget, o.Keys, o.Log = g.budget, g.keys, g.log
+	if g.cfg.embedded && s.VAPIDKey == "" { // nothing outlasts the process, so a warning to back the key up would mislead
+		var err error
+		if o.Key, err = passingKey(); err != nil {
+			return module.Module{}, err
+		}
+	}
 	if g.sessions.foreign != nil {
 		o.Foreign = g.findForeign
 	}
@@ -59,6 +68,15 @@ func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 	m := features.Push(g.push, g.sessions.store, g.logins)
 	m.Delivery = push.NewChannel(g.push.Send, g.tracer)
 	return m, nil
+}
+
+// passingKey returns a VAPID key that is stored nowhere.
+func passingKey() (push.Key, error) {
+	k, err := ecdh.P256().GenerateKey(rand.Reader)
+	if err != nil {
+		return push.Key{}, err
+	}
+	return push.ParseKey(base64.RawURLEncoding.EncodeToString(k.Bytes()))
 }
 
 // findForeign is push.Options.Foreign.

@@ -91,3 +91,17 @@ func TestAVAPIDSubjectThatAppleRejectsIsNamed(t *testing.T) {
 		t.Errorf("doctor, exit code %d: %s", code, out)
 	}
 }
+
+func TestTheEmbeddedRedisNeedsNoBackupOfTheVAPIDKey(t *testing.T) {
+	t.Parallel()
+	gatewaytest.WithoutRace(t)
+	g := gatewaytest.Start(t, gatewaytest.Settings("")...)
+	user := "Authorization: Bearer " + gatewaytest.UserToken("ana")
+	if key := expectGet(t, g, "/push/key", 200, user).Body; len(key) < 87 || key != expectGet(t, g, "/push/key", 200, user).Body {
+		t.Errorf("the key is %s, or has changed", key)
+	}
+	g.Stop()
+	if strings.Contains(g.Log(), "VAPID") {
+		t.Errorf("the log: %s", g.Log())
+	}
+}
