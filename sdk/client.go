@@ -46,9 +46,11 @@ func New(gatewayURL, apiKey string, o Options) (*Client, error) {
 	u, err := url.Parse(gatewayURL)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(gatewayURL, "?#"):
-		return nil, errors.New("herald: the URL must be an http or https URL without credentials, query or fragment")
+		return nil, errors.New("herald: the URL must begin with http:// or https://, and have no credentials, query or fragment")
+	case apiKey == "":
+		return nil, errors.New("herald: the API key is missing")
 	case !printable(apiKey):
-		return nil, errors.New("herald: the API key must be printable ASCII without spaces, and not empty")
+		return nil, errors.New("herald: the API key must be printable ASCII without spaces")
 	case o.Timeout < 0:
 		return nil, errors.New("herald: Timeout must be positive")
 	case o.ChunkSize < 0 || o.ChunkSize > maxRecipients:

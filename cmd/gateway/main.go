@@ -22,8 +22,8 @@ type cli struct {
 	Explain     explainCommand     `cmd:"" shows:"admin-listen" help:"Explain why a user did not get a notification."`
 	Doctor      doctorCommand      `cmd:"" shows:"redis-url*" help:"Check Redis and this machine, or a JWT."`
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
-	Export      exportCommand      `cmd:"" shows:"redis-url*" help:"Write stored preferences and topic memberships as JSON Lines."`
-	Import      importCommand      `cmd:"" shows:"redis-url*" help:"Store the preferences and topic memberships of an export."`
+	Export      exportCommand      `cmd:"" shows:"redis-url*" help:"Write preferences, contacts and memberships as JSON Lines."`
+	Import      importCommand      `cmd:"" shows:"redis-url*" help:"Store the preferences, contacts and memberships of an export."`
 	Script      scriptCommand      `cmd:"" help:"Print a Lua script as Redis receives it."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }

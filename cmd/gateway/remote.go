@@ -54,7 +54,11 @@ func (f remoteFlags) open(cfg *app.Config, scopes ...string) (r remote, err erro
 	}
 	o := sdk.Options{HTTPClient: &http.Client{Transport: transport}, RetryFor: -1}
 	if r.once, err = sdk.New(base, key, o); err != nil {
-		return r, fmt.Errorf("%s: check %s and --url, such as http://127.0.0.1:3000", strings.TrimPrefix(err.Error(), "herald: "), r.keySource)
+		culprit := "--url"
+		if _, keyErr := sdk.New("http://localhost", key, o); keyErr != nil {
+			culprit, err = r.keySource, keyErr
+		}
+		return r, fmt.Errorf("%s: %s", culprit, strings.TrimPrefix(err.Error(), "herald: "))
 	}
 	o.RetryFor = retryFor
 	r.patient, err = sdk.New(base, key, o)

@@ -206,6 +206,8 @@ func TestCLISend(t *testing.T) {
 		{[]string{"cleo", `{"text":hi}`}, 2, "line 1, column 9"},
 		{[]string{"cleo", strings.Repeat("a", 70_000)}, 2, "65536"},
 		{[]string{"cleo", "hi", "--url", "ftp://x"}, 2, "--url"},
+		{[]string{"cleo", "hi", "--url", "localhost:3000"}, 2, "--url: the URL must begin with http://"},
+		{[]string{"cleo", "hi", "--api-key", "two words"}, 2, "--api-key: the API key must"},
 		{[]string{"cleo", "hi", "--api-key", "0123456789abcdef-wrong"}, 1, "rejects the key from --api-key"},
 		{[]string{"cleo", "hi", "--api-key", "0123456789abcdef-reader"}, 1, "scope publish"},
 		{[]string{"cleo", "hi", "--url", g.AdminURL}, 1, "public address"},

@@ -58,8 +58,10 @@ class Transport:
             raise ValueError(
                 "url must be an http or https URL without credentials, query or fragment"
             )
+        if not self._api_key:
+            raise ValueError("api_key is missing")
         if not PRINTABLE.fullmatch(self._api_key):
-            raise ValueError("api_key must be printable ASCII without spaces, and not empty")
+            raise ValueError("api_key must be printable ASCII without spaces")
         if retry_for is not None and not retry_for >= 0:
             raise ValueError("retry_for must not be negative")
         if not timeout > 0:

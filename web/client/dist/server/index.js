@@ -152,13 +152,15 @@ var Transport = class {
   #apiKey;
   #options;
   constructor(options) {
+    if (typeof options !== "object") throw new TypeError("pass one object: new Herald({url, apiKey})");
     const url = URL.canParse(options.url) ? new URL(options.url) : void 0;
     if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
       throw new TypeError("url must be an http or https URL without credentials, query or fragment");
     }
     this.#url = url.origin + url.pathname.replace(/\/+$/, "");
     this.#apiKey = String(options.apiKey ?? "").trim();
-    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError("apiKey must be printable ASCII without spaces, and not empty");
+    if (!this.#apiKey) throw new TypeError("apiKey is missing");
+    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError("apiKey must be printable ASCII without spaces");
     if (!((options.retryForMs ?? 0) >= 0)) throw new TypeError("retryForMs must not be negative");
     if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError("timeoutMs must be positive");
     this.#options = { ...options };

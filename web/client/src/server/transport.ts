@@ -50,6 +50,7 @@ export class Transport {
   readonly #options: Options;
 
   constructor(options: Options) {
+    if (typeof options !== 'object') throw new TypeError('pass one object: new Herald({url, apiKey})');
     // The messages repeat no value: a URL may have a password, and arguments get swapped.
     const url = URL.canParse(options.url) ? new URL(options.url) : undefined;
     if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
@@ -57,7 +58,8 @@ export class Transport {
     }
     this.#url = url.origin + url.pathname.replace(/\/+$/, '');
     this.#apiKey = String(options.apiKey ?? '').trim();
-    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError('apiKey must be printable ASCII without spaces, and not empty');
+    if (!this.#apiKey) throw new TypeError('apiKey is missing');
+    if (!/^[!-~]+$/.test(this.#apiKey)) throw new TypeError('apiKey must be printable ASCII without spaces');
     if (!((options.retryForMs ?? 0) >= 0)) throw new TypeError('retryForMs must not be negative');
     if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError('timeoutMs must be positive');
     this.#options = {...options};
