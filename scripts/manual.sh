@@ -1,6 +1,6 @@
 #!/bin/sh
 # manual.sh DIRECTORY: creates the documentation of a release archive, whose reader has the
-# program but no source. It copies the pages, deploy/ and the licences, and in each page
+# program but no source. It copies the pages, deploy/, the Python SDK and the licences, and in each page
 #   - omits the lines from <!-- checkout: begin --> to <!-- checkout: end -->,
 #   - calls ./gateway where a checkout runs or builds it,
 #   - says above the other commands that they need a checkout,
@@ -11,7 +11,7 @@ mkdir "$1"
 to=$(cd "$1" && pwd -P)
 cd "$(dirname "$0")/.."
 git ls-files -z README.md CHANGELOG.md SECURITY.md LICENSE THIRD_PARTY_NOTICES docs deploy \
-	internal/delivery/email/template | xargs -0 cp --parents -t "$to"
+	internal/delivery/email/template sdk/python ':!deploy/Dockerfile' | xargs -0 cp --parents -t "$to"
 cd "$to"
 
 find . -name '*.md' | while read -r page; do

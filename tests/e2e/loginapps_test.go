@@ -25,7 +25,7 @@ type integration struct {
 
 var (
 	namedCode      = regexp.MustCompile("(?ms)^```(?:python|js)\n(?:#|//) (\\S+)\n(.*?)^```$")
-	commandSetting = regexp.MustCompile(`(?m)^ *(HERALD_\w+=\S+) \\$`)
+	commandSetting = regexp.MustCompile(`(?m)^ *(HERALD_(?:AUTH|ALLOWED)_\w+=\S+) \\$`)
 )
 
 func integrationOf(t *testing.T, heading string) integration {

@@ -30,6 +30,7 @@ func testGateway(t *testing.T, r repository) {
 			`"$REPOSITORY/scripts/release.sh" `+tag+` && cp "$REPOSITORY"/dist/* .`)
 		dir := strings.TrimSpace(r.run(t, downloads, "{\n"+unpack+"} >&2\npwd"))
 		r.run(t, dir, `ls herald.service herald.socket openapi.yaml LICENSE THIRD_PARTY_NOTICES docs/install.md
+			ls sdk/python/src/herald_sdk/__init__.py # for docs/getting-started.md
 			[ "$(./gateway --version)" = `+tag+` ]`)
 		checkManual(t, dir)
 
