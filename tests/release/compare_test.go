@@ -16,6 +16,15 @@ type shape struct{ value any }
 // must be equal, except inside a shape.
 func missing(path string, old, today any) []string { return differences(path, old, today, true) }
 
+// fromSteadyFinding makes the finding on persistence the example of a list of findings. It always has
+// advice here, whereas the first, on the round trip, has some only on a busy machine.
+func fromSteadyFinding(list []any) []any {
+	return list[max(0, slices.IndexFunc(list, func(item any) bool {
+		fields, _ := item.(map[string]any)
+		return fields["name"] == "persistence"
+	})):]
+}
+
 func differences(path string, old, today any, exact bool) (list []string) {
 	if s, ok := today.(shape); ok {
 		today = s.value
@@ -44,6 +53,7 @@ func differences(path string, old, today any, exact bool) (list []string) {
 	case []any:
 		today := today.([]any)
 		if !exact {
+			old, today = fromSteadyFinding(old), fromSteadyFinding(today)
 			old = old[:min(len(old), len(today), 1)]
 		} else if len(old) != len(today) {
 			return changed
