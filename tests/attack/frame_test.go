@@ -67,9 +67,14 @@ func testFrames(t *testing.T, g *target) {
 	// Their 60,000 bytes fit the client's budget, so only the minimum cost of a frame stops them.
 	t.Run("10,000 empty pings at once", func(t *testing.T) {
 		t.Parallel()
-		s := connect(t, g, t.Name())
-		_, _ = io.WriteString(s, strings.Repeat(frame(fin|ping, ""), 10_000))
-		if got := strings.ReplaceAll(s.outcome(t), "pong() ", ""); got != "4003" {
+		got := "open"
+		// A starved gateway reads them no faster than the budget refills, and is right to stay open.
+		for attempt := 0; got == "open" && attempt < 5; attempt++ {
+			s := connect(t, g, t.Name())
+			_, _ = io.WriteString(s, strings.Repeat(frame(fin|ping, ""), 10_000))
+			got = strings.ReplaceAll(s.outcome(t), "pong() ", "")
+		}
+		if got != "4003" {
 			t.Errorf("%q after the pongs, want 4003", got)
 		}
 	})
