@@ -20,7 +20,7 @@ VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev
 LDFLAGS  := -s -X main.version=$(VERSION)
 
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
-LONGEST := ./tests/e2e ./tests/chaos ./broker ./web ./tests/release ./server ./tests/deploy ./tests/attack
+LONGEST := ./tests/e2e ./tests/chaos ./broker ./web ./tests/release ./server ./tests/deploy ./tests/install ./loadtest ./tests/attack ./tests/sdk
 # Packages that also run without the race detector: internal/transport compiles other code under it.
 WITHOUT_RACE := ./internal/transport ./stream ./server
 # Packages that are tested at once. Tests of processes often wait, so this exceeds the two cores.

@@ -173,7 +173,7 @@ func TestARollbackStartsWithSettingsOfANewerVersion(t *testing.T) {
 // A setting that may hold a secret has the tag, and with it a file form.
 func TestEverySecretHasAFileForm(t *testing.T) {
 	known := map[string]bool{ // no secrets, or names of files and servers
-		"HERALD_JWKS_URL": true, "HERALD_RECIPIENTS_URL": true, "HERALD_WEBHOOK_URL": true, "HERALD_KEY_PREFIX": true, "HERALD_REDIS_KEY": true, "HERALD_TLS_KEY": true,
+		"HERALD_AUTH_URL": true, "HERALD_JWKS_URL": true, "HERALD_RECIPIENTS_URL": true, "HERALD_WEBHOOK_URL": true, "HERALD_KEY_PREFIX": true, "HERALD_REDIS_KEY": true, "HERALD_TLS_KEY": true,
 		"HERALD_PUBLIC_URL": true, "HERALD_EMAIL_APP_URL": true, // every e-mail shows them
 	}
 	names := variables()

@@ -292,7 +292,7 @@ func tellsTheCommandLine(t *testing.T, g lossy, dir string) {
 		{[]string{admin, "cli", "yesterday"}, 2, "notification must be"},
 		{[]string{admin, "nobody"}, 0, "Herald knows nothing of this user"},
 		{[]string{"--admin-listen=127.0.0.1:1", "cli", id}, 1, "--admin-listen"},
-		{[]string{admin}, 2, "<user>"},
+		{[]string{admin}, 2, "explain needs a user"},
 	} {
 		code, out := runExplain(t, row.args)
 		if code != row.code || !strings.Contains(out, row.want) {
