@@ -200,13 +200,13 @@ func (c *Cache[V]) Get(ctx context.Context, key string, load Loader[V]) (v V, er
 		return v, cmp.Or(ctx.Err(), context.DeadlineExceeded)
 	}
 	if err != nil || f.state == absent { // the error may be due to this caller's deadline, so the flight asks again
-		return c.join(ctx, key, flight[V]{load: load, want: anyEntry})
+		return c.join(ctx, key, flight[V]{load: load, want: anyEntry}, time.Now())
 	}
 	v, err = c.decode(f.content)
 	switch {
 	case err != nil && !errors.Is(err, ErrNotFound):
 		c.failed("decode an entry", err)
-		return c.join(ctx, key, flight[V]{load: load, want: noEntry})
+		return c.join(ctx, key, flight[V]{load: load, want: noEntry}, time.Now())
 	case f.state == fresh:
 		c.counters.hits.Add(1)
 	default:
@@ -222,7 +222,7 @@ func (c *Cache[V]) GetWithin(ctx context.Context, key string, age time.Duration,
 	if err := checkKey(key); err != nil {
 		return v, err
 	}
-	return c.join(ctx, key, flight[V]{load: load, want: youngerThan(age)})
+	return c.join(ctx, key, flight[V]{load: load, want: youngerThan(age)}, time.Now())
 }
 
 // Delete removes key. A load in progress still answers its callers, but its result is

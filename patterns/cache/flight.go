@@ -18,6 +18,10 @@ type answer[V any] struct {
 	v      V
 	err    error
 	loaded bool // by this process, or by another while this one waited
+
+	// A caller that joined after this time must ask again, because the value may have expired while
+	// the flight was stalled. It is zero for what is never stored.
+	until time.Time
 }
 
 // The pause between polls for another process's load, in case its message is lost. It
@@ -27,8 +31,9 @@ const (
 	maxPause   = 640 * time.Millisecond
 )
 
-// join waits for the flight of key and starts one if there is none.
-func (c *Cache[V]) join(ctx context.Context, key string, f flight[V]) (v V, err error) {
+// join waits for the flight of key and starts one if there is none. A flight that began after the
+// caller arrived always serves it.
+func (c *Cache[V]) join(ctx context.Context, key string, f flight[V], arrived time.Time) (v V, err error) {
 	k, isNew := c.flights.join(key, f.want)
 	if isNew {
 		go func() {
@@ -37,6 +42,9 @@ func (c *Cache[V]) join(ctx context.Context, key string, f flight[V]) (v V, err 
 		}()
 	}
 	a := k.wait(ctx)
+	if !a.until.IsZero() && arrived.After(a.until) {
+		return c.join(ctx, key, f, arrived)
+	}
 	if a.loaded {
 		c.counters.misses.Add(1)
 	} else {
@@ -69,6 +77,7 @@ func (c *Cache[V]) loadLeased(ctx context.Context, key string, f flight[V]) answ
 	token, patience, waited := newToken(), time.Now().Add(c.o.Wait), false
 	for pause := c.poll; ; pause = min(2*pause, max(c.poll, maxPause)) {
 		woken, leave := c.waiters.wait(key) // before acquire, or a message in between would be missed
+		asked := time.Now()
 		found, err := c.acquire(ctx, key, token, f.want)
 		left := time.Until(patience)
 		switch {
@@ -95,7 +104,7 @@ func (c *Cache[V]) loadLeased(ctx context.Context, key string, f flight[V]) answ
 			leave()
 			v, err := c.decode(found.content)
 			if err == nil || errors.Is(err, ErrNotFound) {
-				return answer[V]{v, err, waited}
+				return answer[V]{v, err, waited, asked}
 			}
 			c.failed("decode an entry", err)
 			f.want = noEntry

@@ -23,15 +23,17 @@ func (e *PanicError) Error() string {
 // loadAlone loads without a lease, and so without storing the result.
 func (c *Cache[V]) loadAlone(ctx context.Context, load Loader[V]) answer[V] {
 	v, err := c.call(ctx, load)
-	return answer[V]{v, err, true}
+	return answer[V]{v: v, err: err, loaded: true}
 }
 
 // fill loads under a lease, stores the result and ends the lease. After a failure no
 // process loads the key again during backoff.
 func (c *Cache[V]) fill(ctx context.Context, l lease, load Loader[V], backoff time.Duration) answer[V] {
 	v, err := c.call(ctx, load)
+	a := answer[V]{v: v, err: err, loaded: true}
 	switch {
 	case err == nil:
+		a.until = time.Now().Add(c.o.TTL)
 		content, failed := c.encode(v)
 		if failed != nil {
 			c.warn("encode a value", failed)
@@ -40,11 +42,12 @@ func (c *Cache[V]) fill(ctx context.Context, l lease, load Loader[V], backoff ti
 		}
 		c.store(ctx, l, content, c.o.TTL, c.o.Stale)
 	case errors.Is(err, ErrNotFound) && c.o.NotFoundTTL > 0:
+		a.until = time.Now().Add(c.o.NotFoundTTL)
 		c.store(ctx, l, []byte{kindNotFound}, c.o.NotFoundTTL, min(c.o.Stale, c.o.NotFoundTTL))
 	default:
 		c.release(ctx, l, backoff)
 	}
-	return answer[V]{v, err, true}
+	return a
 }
 
 // call runs a loader on a separate goroutine, so that its panic or runtime.Goexit ends
