@@ -2,19 +2,15 @@ package main
 
 import (
 	"cmp"
-	"crypto/hmac"
-	"crypto/sha256"
-	"crypto/sha512"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 
 	"herald/internal/app"
 	"herald/internal/config"
@@ -68,7 +64,12 @@ func (c tokenCommand) issue(cfg *app.Config, now time.Time) (string, error) {
 	claims := requiredClaims(cfg)
 	claims[cmp.Or(cfg.JWTUserClaim, "sub")] = c.User.Text // the gateway tries a path as a plain name first
 	claims["iat"], claims["exp"] = now.Unix(), now.Add(c.TTL+time.Second-1).Unix()
-	token := key.sign(claims)
+	unsigned := jwt.NewWithClaims(jwt.GetSigningMethod(key.alg), jwt.MapClaims(claims))
+	unsigned.Header["kid"] = key.id
+	token, err := unsigned.SignedString(key.secret)
+	if err != nil {
+		return "", err
+	}
 	for _, f := range app.DiagnoseToken(cfg, token).Findings {
 		if f.Level == redisinfo.Fail {
 			return "", fmt.Errorf("the HERALD_JWT_* settings would reject this user's token: %s: %s", f.Name, f.Text)
@@ -107,10 +108,7 @@ type hmacKey struct {
 	secret  []byte
 }
 
-var (
-	hmacEntry  = regexp.MustCompile(`(?s)^([^:]+)=(HS\d+):(.+)$`)
-	hmacHashes = map[string]func() hash.Hash{"HS256": sha256.New, "HS384": sha512.New384, "HS512": sha512.New}
-)
+var hmacEntry = regexp.MustCompile(`(?s)^([^:]+)=(HS\d+):(.+)$`)
 
 // firstHMACKey reads checked entries of HERALD_JWT_KEYS as auth.ParseJWTKeys does, which keeps its
 // secrets to itself.
@@ -131,15 +129,4 @@ func firstHMACKey(entries []string) (hmacKey, error) {
 		return hmacKey{id: m[1], alg: m[2], secret: []byte(secret)}, nil
 	}
 	return hmacKey{}, errors.New("there is no HMAC key to sign with; give this command and the gateway the same one, such as k1=HS256:<32 or more random characters>")
-}
-
-// sign returns the compact JWS of the claims (RFC 7515, section 7.1).
-func (k hmacKey) sign(claims map[string]any) string {
-	encode := base64.RawURLEncoding.EncodeToString
-	header, _ := json.Marshal(map[string]string{"alg": k.alg, "kid": k.id, "typ": "JWT"}) // strings and integers: cannot fail
-	payload, _ := json.Marshal(claims)
-	signed := encode(header) + "." + encode(payload)
-	mac := hmac.New(hmacHashes[k.alg], k.secret)
-	mac.Write([]byte(signed))
-	return signed + "." + encode(mac.Sum(nil))
 }
