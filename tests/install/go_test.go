@@ -15,7 +15,7 @@ import (
 func testGo(t *testing.T, checkout repository) {
 	// The module gets a cache of its own, because the tag has other files in every run. Its
 	// dependencies come from the usual cache, and these flags find them compiled, as in testGateway.
-	r := checkout.with("GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0",
+	r := checkout.with("GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw -trimpath", "CGO_ENABLED=0",
 		"GOPROXY=file://"+strings.TrimSpace(checkout.run(t, top, "go env GOMODCACHE"))+"/cache/download")
 	commands, program := documented(t, "The Go packages", "sh", 2), documented(t, "The Go packages", "go", 1)[0]
 	g := gatewaytest.Start(t, gatewaytest.Settings("", "REDIS_URL", "HERALD_API_KEYS=shop:0123456789abcdef")...)

@@ -75,7 +75,7 @@ directory = *
 	// In a git hook, GIT_DIR and its like would point every command at the checkout.
 	r.env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	r.env = append(r.env, "GIT_CONFIG_GLOBAL="+filepath.Join(host, "gitconfig"), "GIT_CONFIG_NOSYSTEM=1",
-		"GOPROXY=off", "GOFLAGS=-buildvcs=auto", "GOWORK=off", "REPOSITORY="+r.dir)
+		"GOPROXY=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=auto", "GOWORK=off", "REPOSITORY="+r.dir)
 	r.run(t, top, `git init -q -b main "$REPOSITORY"
 		git ls-files -z | tar -c --null --ignore-failed-read -T - | tar -x -C "$REPOSITORY"
 		cd "$REPOSITORY"
