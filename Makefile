@@ -36,9 +36,12 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 	else echo "node is not installed: the tests of web/client did not run"; fi
 
 # With the flags of a release, the linters, the tests, the image and the archive share one compilation.
-# Without debug information and with fewer garbage collections, it takes a third less CPU.
+# It needs no debug information. Without inlining, our packages compile in half the time, because each
+# has wrappers for all of go-redis's methods (docs/install.md). A test of limiter counts allocations
+# that inlining removes.
+FAST_COMPILER := -gcflags=all=-dwarf=false "-gcflags=herald/...=-dwarf=false -l" -gcflags=herald/limiter=-dwarf=false "-toolexec=env GOGC=400"
 test race windows lint: export CGO_ENABLED := 0
-test race windows lint: export GOFLAGS := -trimpath -gcflags=all=-dwarf=false "-toolexec=env GOGC=400" $(shell go env GOFLAGS)
+test race windows lint: export GOFLAGS := -trimpath $(FAST_COMPILER) $(shell go env GOFLAGS)
 
 # Installing mostly waits for the network and the disk, so the linters run meanwhile.
 test: ## install missing tools, lint, run every test
