@@ -122,12 +122,11 @@ func testFloods(t *testing.T, g *target) {
 			_ = s.Close()
 			<-written
 			// TCP may lose the close frame, because the client still sends.
-			end, want := got[strings.LastIndexByte(got, ' ')+1:], "4003"
-			if name == "zero-length fragments" {
-				want = "1009"
-			}
-			if end != want && end != "4102" && end != "closed" {
-				t.Errorf("it ended with %s, want %s", end, want)
+			end := got[strings.LastIndexByte(got, ' ')+1:]
+			// Fragments also exceed a message's size. That comes first, unless one read has the whole budget.
+			tooBig := name == "zero-length fragments" && end == "1009"
+			if !tooBig && end != "4003" && end != "4102" && end != "closed" {
+				t.Errorf("it ended with %s, want 4003", end)
 			}
 		})
 	}
