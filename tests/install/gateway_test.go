@@ -34,7 +34,7 @@ func testGateway(t *testing.T, r repository) {
 			[ "$(./gateway --version)" = `+tag+` ]`)
 		checkManual(t, dir)
 
-		readme := blocks(read(t, filepath.Join(dir, "README.md")), "sh")
+		readme := gatewaytest.CodeBlocks(read(t, filepath.Join(dir, "README.md")), "sh")
 		if len(readme) < 2 || readme[0] != start || strings.Contains(strings.Join(readme, ""), "checkout") {
 			t.Fatalf("the README has %q, want %q first and nothing that needs a checkout", readme, start)
 		}
@@ -48,7 +48,7 @@ func testGateway(t *testing.T, r repository) {
 		if !strings.HasSuffix(version, "-"+commit[:12]+"\n") {
 			t.Errorf("the version is %q at commit %s", version, commit)
 		}
-		r.followReadme(t, dir, start, blocks(read(t, top+"/README.md"), "sh")[1:2])
+		r.followReadme(t, dir, start, gatewaytest.CodeBlocks(read(t, top+"/README.md"), "sh")[1:2])
 	})
 }
 
@@ -112,7 +112,7 @@ func checkManual(t *testing.T, dir string) {
 		if strings.Contains(page, "go run ./cmd/gateway") || strings.Contains(page, "<!-- checkout:") {
 			t.Errorf("%s is written for a checkout", name)
 		}
-		for _, block := range blocks(page, "sh") {
+		for _, block := range gatewaytest.CodeBlocks(page, "sh") {
 			if block == "" || needsSource.MatchString(block) && !strings.HasPrefix(block, "# In a checkout") {
 				t.Errorf("%s has a command that does not work in the archive: %q", name, block)
 			}

@@ -52,13 +52,13 @@ var options = regexp.MustCompile(`\b(?:limiter|sessions|cache|lock|idempotent)\.
 func testPatterns(t *testing.T, r repository, get string) {
 	server, dir := redistest.StartAlone(t), t.TempDir()
 	sections := strings.Split(read(t, top+"/docs/patterns.md"), "\n## ")
-	connect, examples := blocks(sections[1], "go")[0], sections[2:]
+	connect, examples := gatewaytest.CodeBlocks(sections[1], "go")[0], sections[2:]
 	write(t, filepath.Join(dir, "redis.go"), strings.ReplaceAll(connect, "127.0.0.1:6379", server.Addr))
 	// They become one program, because each would take seconds to compile and link.
 	write(t, filepath.Join(dir, "main.go"), "package main\nimport \"os\"\nvar mains = map[string]func(){}\nfunc main() { mains[os.Args[1]]() }\n")
 	for i, example := range examples {
-		programs := blocks(example, "go")
-		if len(programs) != 1 || len(blocks(example, "text")) != 2 {
+		programs := gatewaytest.CodeBlocks(example, "go")
+		if len(programs) != 1 || len(gatewaytest.CodeBlocks(example, "text")) != 2 {
 			t.Fatalf("want one program and two outputs in: %s", example)
 		}
 		program := options.ReplaceAllString(programs[0], "${0}Budget: 10e9, ") // a busy machine exceeds the defaults
@@ -69,7 +69,7 @@ func testPatterns(t *testing.T, r repository, get string) {
 	for output, state := range []string{"with Redis", "without Redis"} {
 		for i, example := range examples {
 			title, _, _ := strings.Cut(example, "\n")
-			if got, want := r.run(t, dir, fmt.Sprint("./examples ", i)), blocks(example, "text")[output]; got != want {
+			if got, want := r.run(t, dir, fmt.Sprint("./examples ", i)), gatewaytest.CodeBlocks(example, "text")[output]; got != want {
 				t.Errorf("%s, %s, prints:\n%sThe page says:\n%s", title, state, got, want)
 			}
 		}

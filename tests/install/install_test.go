@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -108,21 +107,13 @@ func (r repository) run(t *testing.T, dir, script string) string {
 	return string(out)
 }
 
-// blocks returns the code blocks in a language, such as sh.
-func blocks(markdown, language string) (list []string) {
-	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(markdown, -1) {
-		list = append(list, m[1])
-	}
-	return list
-}
-
 // documented returns the code blocks under a heading of docs/install.md. Their number must be n, so
 // that a new one cannot go untested.
 func documented(t *testing.T, heading, language string, n int) []string {
 	t.Helper()
 	_, section, _ := strings.Cut(read(t, top+"/docs/install.md"), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	list := blocks(section, language)
+	list := gatewaytest.CodeBlocks(section, language)
 	if len(list) != n {
 		t.Fatalf("%q has %d blocks of %s, want %d", heading, len(list), language, n)
 	}

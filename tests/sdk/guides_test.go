@@ -180,11 +180,9 @@ func TestTheGatewayAsATestDouble(t *testing.T) {
 func page(name string) string { return string(must(os.ReadFile("../../docs/" + name + ".md"))) }
 
 // fenced returns the code blocks of a language in Markdown, of which there must be one or more.
-func fenced(t *testing.T, text, language string) (blocks []string) {
+func fenced(t *testing.T, text, language string) []string {
 	t.Helper()
-	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
-		blocks = append(blocks, m[1])
-	}
+	blocks := gatewaytest.CodeBlocks(text, language)
 	if len(blocks) == 0 {
 		t.Fatalf("no block of %s in:\n%s", language, text)
 	}
