@@ -212,12 +212,14 @@ func TestPagesAreNarrow(t *testing.T) {
 
 var destination = regexp.MustCompile(`\]\([^)]*\)`)
 
+var externalLink = regexp.MustCompile(`\]\(https?://`)
+
 // widths names the lines of prose, and the tables, that are too wide.
 func widths(text string) (wide []string) {
 	for line := range strings.Lines(fence.ReplaceAllString(text, "")) {
 		line = strings.TrimRight(line, "\n")
 		if !strings.HasPrefix(line, "|") {
-			if n := len([]rune(line)); n > maxWidth && !strings.Contains(line, "](http") {
+			if n := len([]rune(line)); n > maxWidth && !externalLink.MatchString(line) {
 				wide = append(wide, fmt.Sprintf("%d columns: %s", n, line))
 			}
 			continue
