@@ -85,7 +85,15 @@ func (r *Repairer) User(userID string) {
 
 // All queues a comparison of every local user with the log, and a repair of those who
 // missed something. It never blocks.
+//
+// Without users, as at the start, it queues nothing. Whoever joins later reads the state later, and the
+// comparison would send that state a second time.
 func (r *Repairer) All() {
+	empty := true
+	r.local.UserIDs(func(string) bool { empty = false; return false })
+	if empty {
+		return
+	}
 	r.mu.Lock()
 	r.sweep = true
 	r.deafSinceLocked(r.b.bus.DeafSince())

@@ -152,3 +152,19 @@ func TestUsersComparedLaterAlsoLearnWhatChanged(t *testing.T) {
 		t.Errorf("missed changes since %d, forgotten before anybody was compared", before)
 	}
 }
+
+// A client that connects after the subscription has missed nothing, however late the repairer runs.
+func TestANodeWithoutUsersHasNothingToCompare(t *testing.T) {
+	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
+	local := &behind{}
+	r := NewRepairer(b, local)
+	r.All()
+	local.users = []string{"42"}
+	if _, _, queued := r.next(); queued {
+		t.Error("a user who came later is compared with the log")
+	}
+	r.All()
+	if _, sweep, _ := r.next(); !sweep {
+		t.Error("a user who was there is not compared with the log")
+	}
+}
