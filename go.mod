@@ -2,6 +2,9 @@ module herald
 
 go 1.26.8
 
+// `make test` installs npm packages while the linters run, and ./... fails on a directory that vanishes.
+ignore node_modules
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/MicahParks/jwkset v0.11.4
