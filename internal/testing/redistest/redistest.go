@@ -147,13 +147,24 @@ func reservePort() (port int, reservation io.Closer, err error) {
 		if reservation, err = net.ListenPacket("unixgram", "@redistest-port-"+strconv.Itoa(port)); err != nil {
 			continue
 		}
-		var l net.Listener
-		if l, err = net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err == nil {
-			return port, reservation, l.Close()
+		if err = tryPort(port); err == nil {
+			return port, reservation, nil
 		}
 		_ = reservation.Close()
 	}
 	return 0, nil, fmt.Errorf("free port: %w", err)
+}
+
+// tryPort fails if the port is in use. It holds off forks: a child that another test forked meanwhile
+// would keep listening there until it has executed its program.
+func tryPort(port int) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	if err != nil {
+		return err
+	}
+	return l.Close()
 }
 
 // ownPort is FreePort until the test ends.
