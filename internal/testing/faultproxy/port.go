@@ -66,3 +66,12 @@ func listen(addr string) (net.Listener, error) {
 	}}
 	return c.Listen(context.Background(), "tcp", addr)
 }
+
+// stopListening closes l. It shuts the socket down first, because a child that another test has forked
+// keeps it open until it has executed its program.
+func stopListening(l net.Listener) {
+	if raw, err := l.(*net.TCPListener).SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { _ = unix.Shutdown(int(fd), unix.SHUT_RDWR) })
+	}
+	_ = l.Close()
+}

@@ -166,7 +166,7 @@ func (p *Proxy) setLocked(dark Direction, slow slowness) {
 
 func (p *Proxy) stopListeningLocked() {
 	if p.listener != nil {
-		_ = p.listener.Close()
+		stopListening(p.listener)
 		p.listener = nil
 	}
 }

@@ -270,6 +270,19 @@ func TestRefuse(t *testing.T) {
 	c.ends(syscall.ECONNRESET)
 }
 
+func TestRefuseWhileAChildHasTheListener(t *testing.T) {
+	p := Start(t, startServer(t, "").addr)
+	inherited, err := p.listener.(*net.TCPListener).File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer inherited.Close()
+	p.Refuse()
+	if _, err := net.Dial("tcp", p.Addr); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("dial: %v, want refused", err)
+	}
+}
+
 func TestNobodyElseGetsARefusedPort(t *testing.T) {
 	p := Start(t, "127.0.0.1:1")
 	p.Refuse()
