@@ -267,8 +267,16 @@ func (g *Gateway) Kill() {
 	<-g.exited
 }
 
-// Pause suspends the process (SIGSTOP): connections stay open, nothing answers.
-func (g *Gateway) Pause() { g.signal(syscall.SIGSTOP) }
+// Pause suspends the process (SIGSTOP) and returns when it has stopped: connections stay open, nothing
+// answers.
+func (g *Gateway) Pause() {
+	g.t.Helper()
+	g.signal(syscall.SIGSTOP)
+	// One thread takes the signal. Until that one gets a CPU, the others keep serving.
+	if err := unix.Waitid(unix.P_PID, g.PID(), nil, unix.WSTOPPED|unix.WNOWAIT, nil); err != nil {
+		g.t.Fatalf("wait until the gateway has stopped: %v", err)
+	}
+}
 
 // Hangup sends SIGHUP.
 func (g *Gateway) Hangup() { g.signal(syscall.SIGHUP) }
