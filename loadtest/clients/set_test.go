@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/faultproxy"
 	"herald/loadtest/loop"
 	"herald/loadtest/measure"
 	"herald/loadtest/wire"
@@ -197,13 +198,9 @@ func TestRefusedUpgrades(t *testing.T) {
 }
 
 func TestConnectionRefused(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	_ = l.Close()
-	c := newSet(t, addr, false, Options{})
+	closed := faultproxy.Start(t, "")
+	closed.Refuse()
+	c := newSet(t, closed.Addr, false, Options{})
 	if a := c.Connect(t.Context(), ConnectPlan{Users: list(5)}); a.Failed != 5 || a.Err == nil {
 		t.Errorf("%+v", a)
 	}

@@ -200,13 +200,22 @@ func (t *tail) String() string {
 	return strings.TrimSpace(string(t.b))
 }
 
-// freeAddress returns an address on 127.0.0.1 with a free port.
+// freeAddress returns an address on 127.0.0.1 for a server that is about to start. A socket that never
+// listens holds the port meanwhile, so that the kernel picks it for nobody else. The server can bind it
+// because both set SO_REUSEADDR.
 func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("reserve a port: %w", err)
 	}
-	return l.Addr().String(), l.Close()
+	time.AfterFunc(patience, func() { _ = syscall.Close(fd) })
+	reuseErr := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+	bindErr := syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+	name, err := syscall.Getsockname(fd)
+	if err := errors.Join(reuseErr, bindErr, err); err != nil {
+		return "", fmt.Errorf("reserve a port: %w", err)
+	}
+	return fmt.Sprint("127.0.0.1:", name.(*syscall.SockaddrInet4).Port), nil
 }
 
 func accepts(addr string) bool {

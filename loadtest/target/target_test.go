@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -133,6 +134,23 @@ func TestBareEnvironment(t *testing.T) {
 			t.Errorf("bare %t: %q, %v", bare, line, err)
 		}
 		p.stop()
+	}
+}
+
+// Linux picks among about 7,000 ports, so without a reservation some of these would be equal.
+func TestAFreeAddressIsReserved(t *testing.T) {
+	seen := map[string]bool{}
+	for range 500 {
+		addr, err := freeAddress()
+		if err != nil || seen[addr] {
+			t.Fatalf("%s after %d others: %v", addr, len(seen), err)
+		}
+		seen[addr] = true
+		l, err := net.Listen("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = l.Close()
 	}
 }
 
