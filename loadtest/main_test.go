@@ -260,10 +260,9 @@ func silence(t *testing.T) {
 // Each scenario runs against a new gateway, from the command line to the exit code and
 // the report files.
 func TestEndToEnd(t *testing.T) {
-	program := builtGateway(t)
+	program := patientGateway(t, builtGateway(t), "")
 	silence(t)
 	small := []string{"--program=" + program, "--quiet", "--runs=1", "--users=20", "--connections=20", "--publishers=2", "--warm-up=50ms", "--duration=300ms"}
-	patient := "--program=" + patientGateway(t, program, "")
 	sound := func(load string) []string {
 		return []string{"load", load, "--rate=200", "--max-lost=0", "--max-duplicates=0", "--max-errors=0", "--min-rate=1"}
 	}
@@ -299,9 +298,6 @@ func TestEndToEnd(t *testing.T) {
 			}
 			dir := t.TempDir()
 			files := []string{"--json=" + filepath.Join(dir, "r.json"), "--html=" + filepath.Join(dir, "r.html")}
-			if c.args[0] == "load" {
-				files = append(files, patient)
-			}
 			if code := run(slices.Concat(c.args, small, files)); code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
@@ -327,13 +323,10 @@ func TestEndToEnd(t *testing.T) {
 
 // The costs that "nodes" writes are in the form that "plan" reads.
 func TestNodesWritesCosts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts gateways")
-	}
-	redistest.Require(t, "redis-server")
+	program := patientGateway(t, builtGateway(t), "")
 	silence(t)
 	file := filepath.Join(t.TempDir(), "costs.json")
-	if code := run([]string{"nodes", "--gateways=1,2", "--users=40", "--rate=100", "--runs=1", "--duration=500ms", "--quiet", "--costs=" + file}); code != 0 {
+	if code := run([]string{"nodes", "--program=" + program, "--gateways=1,2", "--users=40", "--rate=100", "--runs=1", "--duration=500ms", "--quiet", "--costs=" + file}); code != 0 {
 		t.Fatalf("exit code %d", code)
 	}
 	text, err := os.ReadFile(file)
