@@ -17,8 +17,8 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// otherProxies are the configurations for proxies beside nginx. Only addresses and TLS differ from
-// what ships.
+// otherProxies are the configurations for proxies beside nginx. Only addresses, TLS and timeouts differ
+// from what ships.
 var otherProxies = map[string]func(t *testing.T, addr, gateway string){
 	"haproxy": func(t *testing.T, addr, gateway string) {
 		file := shipped(t, "haproxy.cfg", []substitution{
@@ -38,6 +38,7 @@ var otherProxies = map[string]func(t *testing.T, addr, gateway string){
 	"traefik": func(t *testing.T, addr, gateway string) {
 		file := shipped(t, "traefik.yml", []substitution{
 			{"Host(`notify.example.com`)", "(Host(`127.0.0.1`) || Host(`app.example`))", 2}, {"tls: {}", "", 2}, {"127.0.0.1:3000", gateway, 1},
+			{"timeout: 1s}", "timeout: 1m}", 1}, // one late health check would take the only gateway out
 		})
 		runServer(t, exec.Command(redistest.Require(t, "traefik"), "--global.checkNewVersion=false",
 			"--providers.file.filename="+file, "--entryPoints.websecure.address="+addr), addr)

@@ -235,7 +235,10 @@ func TestNginxHidesTheOperatorsPages(t *testing.T) {
 func TestNginxBodyLimits(t *testing.T) {
 	t.Parallel()
 	var got record[int64]
-	n := startNginx(t, backend(t, func(_ http.ResponseWriter, r *http.Request) { got.add(r.ContentLength) }))
+	n := startNginx(t, backend(t, func(_ http.ResponseWriter, r *http.Request) {
+		size, _ := io.Copy(io.Discard, r.Body) // else the server resets the connection while nginx may still be sending
+		got.add(size)
+	}))
 	if a := do(t, client(t, "127.0.0.1"), "POST", n.URL()+"/notify", strings.Repeat(" ", 1<<20+1), nil); a.Status != 200 {
 		t.Errorf("1 MiB and a byte is the gateway's to refuse, nginx answered %d", a.Status)
 	}
