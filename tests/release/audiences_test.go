@@ -3,6 +3,7 @@ package release
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,8 @@ func TestAReleaseCorruptsNoAudience(t *testing.T) {
 		if !r.Before("0.2.1") {
 			return // it knows audiences
 		}
-		env := gatewaytest.Settings(redistest.StartAlone(t).URL(), "HERALD_JANITOR=off", "HERALD_PING=5m")
+		server := redistest.StartAlone(t)
+		env := gatewaytest.Settings(server.URL(), "HERALD_JANITOR=off", "HERALD_PING=5m")
 		on := func(program string, more ...string) *player {
 			s := &stage{release: r, program: program, settings: env}
 			s.g = s.launch(t, more...)
@@ -77,7 +79,11 @@ func TestAReleaseCorruptsNoAudience(t *testing.T) {
 		inbox("ana", "[before announced]")
 		comment("a")
 
-		old := on(program)
+		old, rdb := on(program), server.Client()
+		await.True(t, "a heartbeat of both nodes", func() bool { // a node may be ready before its first
+			fields := rdb.HKeys(t.Context(), "herald:nodes").Val()
+			return len(slices.DeleteFunc(fields, func(field string) bool { return field == "!signals" })) == 2
+		})
 		needEveryNode := [][2]string{
 			{"PUT /users/cy/preferences", `{"muted":["*"]}`},
 			{"PATCH /users/cy/preferences", `{"muted":["*"]}`},
