@@ -213,8 +213,8 @@ func TestARunningJobCanBeEdited(t *testing.T) {
 
 func TestARunningJobCanBeRecalledInAFullRedis(t *testing.T) {
 	n, redis, id, _ := halfway(t, names("u", 2500))
+	redis.Client().ConfigSet(t.Context(), "maxmemory", "1mb") // before counting: the job must not creep on
 	had, _ := logs(t, redis)
-	redis.Client().ConfigSet(t.Context(), "maxmemory", "1mb")
 	n.ok("DELETE", "/broadcasts/"+id, "")
 	if s := n.reach(id, broadcast.Recalled); s.Delivered != had || s.Skipped != 0 {
 		t.Errorf("the status is %+v, after %d copies", s, had)
