@@ -91,6 +91,7 @@ func TestAnAnnouncementCostsAbsentUsersNothingAndEnds(t *testing.T) {
 	n.Stop()
 	clock.Set(30 * time.Minute)
 	n = start(t, "REDIS_URL="+redis.URL())
+	n.send(`{"topics":["nobody"],"message":1}`) // the node goes by its own clock until a script has told it the time of Redis
 	ends := n.status(id).ExpiresAt
 	if got := n.inbox("later"); len(got) != 1 || time.UnixMilli(got[0].ExpiresAt).Sub(ends).Abs() > time.Minute {
 		t.Errorf("after half its time a user gets %+v, want an end at %v", got, ends)
