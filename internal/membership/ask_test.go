@@ -40,17 +40,18 @@ func (n *node) subscribe(t *testing.T, addr string) {
 }
 
 // reachable starts nodes that hear each other. Each answers who with its name and the arguments,
-// and fail with an error.
+// and fail with an error. They send no further heartbeats, so none is taken for dead when it is slow.
 func reachable(t *testing.T, addr string, keys redisx.Keyspace, names ...string) (nodes []*node) {
 	t.Helper()
 	for _, name := range names {
-		n := joinWith(t, client(t, addr), name, Options{Keys: keys, About: About{Host: "host-of-" + name, Version: "1"}, Patience: 2 * time.Minute})
+		n := joinWith(t, client(t, addr), name, Options{Every: time.Hour, Keys: keys, About: About{Host: "host-of-" + name, Version: "1"}, Patience: 2 * time.Minute})
 		nodes = append(nodes, n)
 		n.subscribe(t, addr)
+		await.True(t, name+" to join", func() bool { return n.signals.Load() > 0 })
 	}
-	await.True(t, "the nodes to see each other", func() bool {
-		return !slices.ContainsFunc(nodes, func(n *node) bool { return len(n.living()) != len(names)-1 })
-	})
+	for _, n := range nodes {
+		beat(t, n.Membership)
+	}
 	return nodes
 }
 
@@ -132,8 +133,12 @@ func hosts(lost []About) (list []string) {
 func TestDeadNodesAreLost(t *testing.T) {
 	addr := redistest.Start(t).Addr
 	direct := client(t, addr)
-	nodes := reachable(t, addr, redisx.Keyspace{}, "a", "b", "c")
-	a, paused, stopped := nodes[0], nodes[1], nodes[2]
+	start := func(name string) *node {
+		n := joinWith(t, client(t, addr), name, Options{About: About{Host: "host-of-" + name}})
+		await.True(t, name+" to join", func() bool { return n.signals.Load() > 0 })
+		return n
+	}
+	a, paused, stopped := start("a"), start("b"), start("c")
 	direct.HSet(t.Context(), a.aboutKey(), "killed", `{"host":"host-of-killed"}`)
 	direct.HSet(t.Context(), a.nodesKey(), "killed", 7) // its count does not move
 	lostAre := func(want ...string) func() bool {

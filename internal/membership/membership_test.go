@@ -51,6 +51,14 @@ func joinWith(t *testing.T, rdb redis.UniversalClient, name string, o Options) *
 	return n
 }
 
+// beat sends one heartbeat. Any goroutine may call it.
+func beat(t *testing.T, m *Membership) {
+	t.Helper()
+	if _, err := m.beat(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 func client(t *testing.T, addr string) *redis.Client {
 	rdb := redis.NewClient(redisx.Configure(&redis.Options{Addr: addr}, time.Minute))
 	t.Cleanup(func() { _ = rdb.Close() })
@@ -86,11 +94,16 @@ func TestNodesShareTheirWorkAndTakeItOver(t *testing.T) {
 // A killed node says nothing. Its count stops.
 func TestASilentNodeIsDead(t *testing.T) {
 	addr := redistest.Start(t).Addr
-	a := join(t, client(t, addr), "a")
+	signals := 0
+	a := New(client(t, addr), "a", Options{Every: every, Budget: time.Minute, Signalled: func() { signals++ }})
 	client(t, addr).HSet(t.Context(), a.nodesKey(), "b", 7)
-	await.True(t, "b to be seen", func() bool { return a.Turn(1) == 1 && a.signals.Load() == 1 })
-	await.True(t, "b to be dead", func() bool { return a.Dead("b") })
-	await.True(t, "a look at what b has left", func() bool { return a.signals.Load() == 2 })
+	if beat(t, a); a.Turn(1) != 1 || signals != 1 {
+		t.Fatalf("b is not seen: turn %d, %d signals", a.Turn(1), signals)
+	}
+	await.True(t, "b to be dead", func() bool { beat(t, a); return a.Dead("b") })
+	if signals != 2 {
+		t.Errorf("%d signals, want a second one for a look at what b has left", signals)
+	}
 	if dead := a.Leftovers(); len(dead) != 1 || dead[0] != "b" || a.Turn(1) != 0 {
 		t.Errorf("leftovers %q", dead)
 	}
@@ -120,23 +133,24 @@ func TestAPausedNodeTakesANewName(t *testing.T) {
 // While Redis does not answer, no node is heard, and none is dead.
 func TestAnOutageOfRedisKillsNoNode(t *testing.T) {
 	server := redistest.Start(t)
-	a, b := join(t, client(t, server.Addr), "a"), join(t, client(t, server.Addr), "b")
-	await.True(t, "b to be seen", func() bool { return a.Turn(1) == 1 && b.Turn(0) == 1 })
-	server.Stop()
-	time.Sleep(3 * silentBeats * every) // the length of the outage
-	beats := func(n *node) int64 {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		return n.beats
+	// The test sends the heartbeats: a node that is slow while Redis answers is rightly taken for dead.
+	o := Options{Every: every, Budget: time.Minute}
+	a, b := New(client(t, server.Addr), "a", o), New(client(t, server.Addr), "b", o)
+	for _, m := range []*Membership{a, b, a} {
+		beat(t, m)
 	}
-	beforeA, beforeB := beats(a), beats(b)
+	server.Stop()
+	var held sync.WaitGroup
+	held.Go(func() { beat(t, a) })
+	time.Sleep(3 * silentBeats * every) // the length of the outage
 	server.Continue()
-	await.True(t, "three heartbeats of each node", func() bool {
-		if a.Dead("b") || b.Dead("a") {
-			t.Fatal("a node is dead after an outage of Redis")
+	held.Wait()
+	for _, m := range []*Membership{b, a, b, a, b} {
+		if a.Dead("b") || b.Dead("a") || a.Turn(1) != 1 || b.Turn(0) != 1 {
+			t.Fatal("a node is dead or not seen after an outage of Redis")
 		}
-		return beats(a) >= beforeA+3 && beats(b) >= beforeB+3
-	})
+		beat(t, m)
+	}
 	if a.Name() != "a" || b.Name() != "b" {
 		t.Errorf("new names %s, %s", a.Name(), b.Name())
 	}
