@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redisx"
+	"herald/internal/testing/await"
 	"herald/internal/testing/childtest"
 	"herald/internal/testing/redistest"
 )
@@ -271,7 +272,7 @@ func TestFailingLoadersRunOneAtATime(t *testing.T) {
 func TestSuspendedLoaderStoresNothing(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
-	holder := startHelper(t, server)
+	holder := startHelper(t, server, "_LEASE")
 	asked, answer := make(chan struct{}), make(chan struct{})
 	old, _ := backend(t, func(w http.ResponseWriter, _ *http.Request) {
 		close(asked)
@@ -285,10 +286,17 @@ func TestSuspendedLoaderStoresNothing(t *testing.T) {
 	holder.Stop()
 	close(answer)
 	o := helperOptions
+	o.Lease = patience
 	c := newCache(t, server.Client(), o)
 	load := func(ctx context.Context) (string, error) { return fetch(ctx, current) }
-	if v, err := c.Get(t.Context(), "k", load); v != "new" || err != nil { // after the lease has ended
-		t.Fatalf("%q, %v", v, err)
+	answers := make(chan map[string]int, 1)
+	go func() { answers <- crowd(t.Context(), c, 1, load) }()
+	await.True(t, "a wait for the holder", func() bool { return c.Stats().Waits == 1 })
+	if ended := server.Client().Del(t.Context(), "lock:{cache:test:k}").Val(); ended != 1 {
+		t.Fatal("the holder has no lease to end")
+	}
+	if got := receive(t, "the load after the lease", answers); got["new <nil>"] != 1 {
+		t.Fatalf("%v", got)
 	}
 	holder.Continue()
 	holder.await("busy")
