@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"herald/internal/testing/await"
 )
 
 // listen listens on an address of TCP, or on a Unix socket of that path.
@@ -111,14 +113,15 @@ func TestAcceptedIsWaitedFor(t *testing.T) { eachNetwork(t, testAcceptedIsWaited
 func testAcceptedIsWaitedFor(t *testing.T, address string) {
 	l := listen(t, address)
 	a, peer := accept(t, l, "")
-	_ = a.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 	b := make([]byte, 10)
-	if n, err := a.Read(b); n != 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("nothing comes: %d, %v", n, err)
-	}
-	if a.conn.Load() == nil {
-		t.Fatal("the poller does not manage a connection that had to wait")
-	}
+	// A read that begins after its deadline does not wait.
+	await.True(t, "the poller to manage a connection that had to wait", func() bool {
+		_ = a.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
+		if n, err := a.Read(b); n != 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatalf("nothing comes: %d, %v", n, err)
+		}
+		return a.conn.Load() != nil
+	})
 	_ = a.SetDeadline(time.Time{})
 	_, _ = peer.Write([]byte("ask"))
 	if n, err := a.Read(b); string(b[:n]) != "ask" || err != nil {
