@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"runtime"
@@ -9,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"herald/broker"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
+	"herald/sessions"
 )
 
 // While Redis hangs, publishes and logins are refused and open streams stay open. No
@@ -19,10 +22,27 @@ func TestOutage(t *testing.T) {
 	t.Parallel()
 	srv := redistest.Start(t)
 	h := newTestServer(t, withRedis(srv.Addr), withLog(100), withBudget(400*time.Millisecond))
-	c := h.connect("42", "")
-	c.next()
+	// A busy machine exceeds that budget also while Redis is well. So what must succeed is waited
+	// for, or has a budget of its own.
+	patient := srv.Client()
+	h.store = sessions.New(patient, sessions.Options{Budget: time.Minute})
 	cookie := h.cookie("42")
-	h.publish("42", `"before"`)
+	var c *wsClient
+	await.True(t, "a stream", func() bool {
+		var err error
+		if c, err = h.dial(cookie, ""); err != nil {
+			return false
+		}
+		_, hello, _ := c.Read(t.Context())
+		return bytes.Contains(hello, []byte(`"hello"`))
+	})
+	publish := func(message string) {
+		await.True(t, "a publish that Redis takes", func() bool {
+			resp, _ := h.request("POST", "/notify", `{"userId":"42","message":`+message+`}`)
+			return resp.StatusCode == 200
+		})
+	}
+	publish(`"before"`)
 	c.expect(`"before"`)
 	calm := busy()
 
@@ -52,12 +72,9 @@ func TestOutage(t *testing.T) {
 
 	srv.Continue()
 	// What is refused until Redis has answered something is not delivered.
-	await.True(t, "a publish that Redis takes", func() bool {
-		resp, _ := h.request("POST", "/notify", `{"userId":"42","message":"after"}`)
-		return resp.StatusCode == 200
-	})
+	publish(`"after"`)
 	c.expect(`"after"`)
-	if s, err := h.Broker.State(t.Context(), "42"); err != nil || s.Unread != 2 {
+	if s, err := broker.New(patient, broker.Options{Budget: time.Minute}).State(t.Context(), "42"); err != nil || s.Unread != 2 {
 		t.Errorf("state %+v, %v", s, err)
 	}
 }

@@ -301,13 +301,21 @@ func (h *testServer) connect(user, query string) *wsClient {
 
 func (h *testServer) connectWith(cookie, query string) *wsClient {
 	h.t.Helper()
-	header := http.Header{"Cookie": {cookie}, "Origin": {h.url}}
-	c, _, err := websocket.Dial(h.t.Context(), h.url+"/ws"+query, &websocket.DialOptions{HTTPHeader: header})
+	c, err := h.dial(cookie, query)
 	if err != nil {
 		h.t.Fatal(err)
 	}
+	return c
+}
+
+func (h *testServer) dial(cookie, query string) (*wsClient, error) {
+	header := http.Header{"Cookie": {cookie}, "Origin": {h.url}}
+	c, _, err := websocket.Dial(h.t.Context(), h.url+"/ws"+query, &websocket.DialOptions{HTTPHeader: header})
+	if err != nil {
+		return nil, err
+	}
 	h.t.Cleanup(func() { _ = c.CloseNow() })
-	return &wsClient{h.t, c}
+	return &wsClient{h.t, c}, nil
 }
 
 type frame struct {
