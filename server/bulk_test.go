@@ -66,6 +66,7 @@ func plainRequest(user string) string { return request("", `{"userId":"`+user+`"
 
 func (b *backend) send(text string) {
 	b.t.Helper()
+	_ = b.conn.SetDeadline(time.Now().Add(time.Minute)) // for each request, however many a test sends
 	if _, err := io.WriteString(b.conn, text); err != nil {
 		b.t.Fatal(err)
 	}
