@@ -263,9 +263,8 @@ func TestDisturbancesOfTheDemo(t *testing.T) {
 	p := startBrowser(t, g).openDemo("alice")
 	p.do(click("tabs"))
 	p.await("three more tabs", `[...document.querySelectorAll("#frames iframe")].filter((f) => f.contentDocument.body?.innerText.includes("0 unread")).length === 3`)
-	if n := g.Metric("herald_connections"); n != 2 {
-		t.Errorf("%v connections of two users", n)
-	}
+	// A new tab may connect by itself, until it has found the others.
+	eventually(t, "one connection of each user", func() bool { return g.Metric("herald_connections") == 2 })
 	p.do(click("cut"))
 	p.awaitState("alice", "waiting")
 	p.send("bob", "one")
@@ -275,10 +274,12 @@ func TestDisturbancesOfTheDemo(t *testing.T) {
 	p.awaitItem("alice", "two")
 	p.await("the other tabs", `[...document.querySelectorAll("#frames iframe")].every((f) => f.contentDocument.body.innerText.includes("2 unread"))`)
 
-	p.run(`new MutationObserver(() => { window.wereClosed ||= [...document.querySelectorAll(".pill")].every((e) => e.dataset.state !== "open"); })
+	// One user may be back before the other's connection has closed.
+	p.run(`window.wereClosed = new Set();
+		new MutationObserver(() => document.querySelectorAll('.user .pill:not([data-state="open"])').forEach((e) => wereClosed.add(e.closest(".user").ariaLabel)))
 		.observe(document.body, {subtree: true, attributeFilter: ["data-state"]})`)
 	p.do(click("restart"))
-	p.await("closed connections", `window.wereClosed === true`)
+	p.await("closed connections", `wereClosed.has("alice") && wereClosed.has("bob")`)
 	p.awaitState("alice", "open")
 	p.awaitState("bob", "open")
 	p.do(click("flood"))
