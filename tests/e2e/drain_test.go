@@ -31,7 +31,8 @@ func TestDrain(t *testing.T) {
 	}
 
 	g.Terminate()
-	g.AwaitNotReady()
+	// Even without a delay, the node turns unready before it refuses streams.
+	eventually(t, "the first goodbye", func() bool { return g.Metric(`herald_connections_closed_total{code="4101"}`) > 0 })
 	checkDraining(t, g)
 	for _, s := range append(sockets, mute) {
 		before := s.expectClose(t, 4101)
