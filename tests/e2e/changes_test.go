@@ -136,6 +136,7 @@ func TestABackendChangesItsMind(t *testing.T) {
 	}
 	checkProblem(t, a.Backend("PATCH", path(wrong), `{"message":1}`), 404)
 
+	awaitAnnouncements(t, a, "alice")
 	// A client that had both when it left learns what has changed, without a gap.
 	back, _ := connect(t, a, dialOptions{path: fmt.Sprint("/ws?since=", typo), header: []string{bearer("alice")}})
 	if m := back.expect(t, "recall"); m.ID != wrong {

@@ -104,6 +104,7 @@ func TestADeviceThatMissedTooManyChangesFetchesTheInbox(t *testing.T) {
 		list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ids[i:i+100]), "[]"), " ", ",")
 		act(t, g, "alice", "/inbox/state", `{"ids":[`+list+`],"read":true}`)
 	}
+	awaitAnnouncements(t, g, "alice")
 	s, _ := connect(t, g, dialOptions{path: fmt.Sprint("/ws?since=", last), header: []string{bearer("alice")}})
 	if m := s.first(t, "gap"); m.After != 0 || m.Next != last+1 {
 		t.Errorf("got %s", m.raw)

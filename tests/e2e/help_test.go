@@ -64,6 +64,15 @@ func publishAgain(t *testing.T, g *gatewaytest.Gateway, userID, message string) 
 	return r.ID
 }
 
+// awaitAnnouncements returns when the gateway has handled all that was announced for the user so far.
+// A connection that opens earlier may get those changes too, beside the ones that it resumes.
+func awaitAnnouncements(t *testing.T, g *gatewaytest.Gateway, userID string) {
+	t.Helper()
+	witness := connectAs(t, g, userID)
+	g.PublishBody(`{"userId":"` + userID + `","message":"last","ephemeral":true}`)
+	witness.first(t, "notification")
+}
+
 // headroom is the time that a test gives itself for a few requests before something ends or is due: a
 // token, a session, a delay. A busy machine may stall for seconds.
 const headroom = 8 * time.Second
