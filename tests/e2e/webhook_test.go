@@ -119,9 +119,13 @@ func TestWebhooksOfUsersWhoComeAndGo(t *testing.T) {
 	if health := b.Do("GET", "/health", "").Body; !strings.Contains(health, `"webhook":{"status":"ok"}`) {
 		t.Errorf("/health: %s", health)
 	}
-	if sent := a.Metric(`herald_outbox_items_total{outbox="webhook",outcome="added"}`); sent < 1 || a.Metric("herald_webhook_disabled") != 0 {
-		t.Errorf("%v events in the metrics", sent)
-	}
+	eventually(t, "the event in the metrics", func() bool { // it can be sent before it is counted
+		return a.Metric(`herald_outbox_items_total{outbox="webhook",outcome="added"}`) >= 1
+	})
+	checkMetric(t, a, "herald_webhook_disabled", 0)
+	// The node notes the event after it has queued it, and user.offline follows only one that is noted.
+	rdb := r.Client()
+	eventually(t, "the note of the event", func() bool { return len(rdb.Keys(t.Context(), "user:*:reported").Val()) == 1 })
 	a.Kill() // the other gateway notices that the user is gone
 	expectLine(t, lines, "user.offline auth0|1")
 }
