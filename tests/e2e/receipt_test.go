@@ -112,9 +112,8 @@ func TestAReceiptOfARequestWithAToken(t *testing.T) {
 	id := g.Publish("alice", `1`).ID
 	s.expect(t, "notification")
 	_ = s.conn.Close()
-	eventually(t, "the connection to be gone", func() bool {
-		return strings.Contains(g.Backend("GET", "/users/alice/presence", "").Body, `"online":false`)
-	})
+	eventually(t, "the connection to be gone", func() bool { return g.Metric("herald_connections") == 0 })
+	eventually(t, "its record, which follows", func() bool { return len(receiptOf(t, g, "alice", id).Devices) > 0 })
 	act(t, g, "alice", "/inbox/state", fmt.Sprintf(`{"ids":[%d],"read":true}`, id))
 	shown := g.Backend("GET", fmt.Sprint("/users/alice/notifications/", id), "").Body
 	for _, want := range []string{
