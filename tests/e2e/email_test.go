@@ -66,9 +66,11 @@ func TestUnsubscribeOnAnotherNode(t *testing.T) {
 	first := gatewaytest.Start(t, gatewaytest.Settings(redis.URL(), mailSettings(server)...)...)
 	first.Backend("PUT", "/users/ana/contact", anaContact)
 	awaitEmailReceipt(t, first, publishByEmail(first, "ana"), `"outcome":"sent","status":250`)
+	const emailed = `herald_fallback_total{outcome="emailed"}`
+	await.True(t, "the count, which follows the receipt", func() bool { return first.Metric(emailed) > 0 })
 	m := server.Read(server.Await(1)[0])
 	link := strings.TrimPrefix(strings.Trim(m.Header.Get("List-Unsubscribe"), "<>"), mailOrigin)
-	if !strings.Contains(m.Text, "Abbestellen: "+mailOrigin+link) || !strings.Contains(m.HTML, mailOrigin+"/a") || first.Metric(`herald_fallback_total{outcome="emailed"}`) != 1 {
+	if !strings.Contains(m.Text, "Abbestellen: "+mailOrigin+link) || !strings.Contains(m.HTML, mailOrigin+"/a") || first.Metric(emailed) != 1 {
 		t.Errorf("%+v", m)
 	}
 	first.Backend("PUT", "/users/ana/contact", `{"email":"new@example.com","locale":"de"}`)
