@@ -41,6 +41,10 @@ func TestJanitorCleansOnceOverAllNodes(t *testing.T) {
 	if !await.Within(patience, func() bool { return sum(`herald_janitor_runs_total{result="done"}`) >= 1 }) {
 		t.Fatalf("nobody cleans:\n%s\n%s", nodes[0].Log(), nodes[1].Log())
 	}
+	voter := voters[0].Client()
+	eventually(t, "today's marker, which is the last step of a run", func() bool {
+		return voter.Exists(ctx, "cron:janitor:"+time.Now().UTC().Format(time.DateOnly)).Val() == 1
+	})
 	for _, series := range []string{
 		`herald_janitor_runs_total{result="done"}`, `herald_janitor_removed_total{kind="session_handles"}`,
 		`herald_janitor_removed_total{kind="presence_notes"}`, `herald_janitor_removed_total{kind="logs"}`,
@@ -54,9 +58,6 @@ func TestJanitorCleansOnceOverAllNodes(t *testing.T) {
 	}
 	if log := nodes[0].Log() + nodes[1].Log(); strings.Count(log, "janitor is done") != 1 || strings.Count(log, `"quorum":2`) != 2 {
 		t.Errorf("logged:\n%s", log)
-	}
-	if n := voters[0].Client().Exists(ctx, "cron:janitor:"+time.Now().UTC().Format(time.DateOnly)).Val(); n != 1 {
-		t.Error("no marker of today")
 	}
 	publishes := nodes[0].Publish("bob", "1")
 	if publishes.ID == 0 {
