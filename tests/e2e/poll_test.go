@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 
 	"herald/internal/testing/gatewaytest"
@@ -34,13 +35,15 @@ func TestPolling(t *testing.T) {
 		t.Fatalf("the first poll: %+v", first)
 	}
 	const total = 300
-	go func() {
+	var publishing sync.WaitGroup
+	defer publishing.Wait() // the last notification may arrive before its response
+	publishing.Go(func() {
 		for i := range total {
 			if _, err := a.Try("POST", "/notify", fmt.Sprintf(`{"userId":"alice","message":%d}`, i), gatewaytest.BearerKey); err != nil {
 				t.Error(err)
 			}
 		}
-	}()
+	})
 	var got []string
 	for last, nodes := int64(0), []*gatewaytest.Gateway{a, b}; len(got) < total; {
 		p := poll(t, nodes[len(got)%2], "?since="+itoa(last), bearer("alice"))
