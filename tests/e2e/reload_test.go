@@ -162,6 +162,7 @@ func TestNoSecretAndNoMessageIsLogged(t *testing.T) {
 	g, _ := node(t, "HERALD_LOG_LEVEL=debug", "HERALD_LOG_REQUESTS=on")
 	session, token := g.CreateSession("42"), gatewaytest.UserToken("42")
 	const message, wrong, title = "a-very-private-message", "wrong-secret-0123456789", "a-private-title"
+	ticketFrom(t, []string{bearer("other")}, g) // a node is ready before it issues tickets
 	s, hello := connect(t, g, dialOptions{path: "/ws?token=" + token})
 	g.PublishBody(`{"userId":"42","message":{"text":"` + message + `","title":"` + title + `"}}`)
 	s.expect(t, "notification")
