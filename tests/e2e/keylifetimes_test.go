@@ -38,7 +38,8 @@ func TestOnlyTheVAPIDKeyOutlivesItsUsers(t *testing.T) {
 		g = gatewaytest.Start(t, settings...)
 		eventually(t, "the queues to be empty", func() bool {
 			lasting = slices.DeleteFunc(rdb.Keys(t.Context(), "*").Val(), func(key string) bool {
-				return strings.HasPrefix(key, pending) || rdb.PTTL(t.Context(), key).Val() != -1
+				// A key that has just gone stays listed: its work may have moved to one that KEYS has not seen.
+				return strings.HasPrefix(key, pending) || rdb.PTTL(t.Context(), key).Val() >= 0
 			})
 			return slices.Equal(lasting, []string{"push:vapid"})
 		})
