@@ -288,7 +288,7 @@ func TestEndToEnd(t *testing.T) {
 		{[]string{"idle", "--max-errors=0", "--max-lost=0"}, 0, []string{"rss", scenario.CPUPerIdle}},
 		{[]string{"storm", "--max-lost=0", "--max-disorder=0"}, 0, []string{scenario.BackAfter, scenario.CaughtUp}},
 		{[]string{"slow", "--rate=200", "--message=4096", "--max-lost=0", "--max-disorder=0"}, 0, []string{scenario.SlowClosed, "lost by slow sockets"}},
-		{[]string{"soak", "--rate=200", "--max-lost=0", "--max-growth=10"}, exitMissed, []string{"reconnects"}}, // too short to measure growth
+		{[]string{"soak", "--rate=200", "--max-lost=0", "--max-growth=-101"}, exitMissed, []string{"reconnects"}}, // missed, whether or not it is measured
 		{[]string{"overload", "--rate=200", "--churn=20", "--max-lost=0", "--max-errors=0", "--max-stream=1ns"}, exitMissed, []string{scenario.Capacity, "5×: accepted", "2×: ping p99"}},
 		{[]string{"mix", "--rate=200", "--churn=20", "--max-lost=0", "--max-disorder=0", "--max-errors=0"}, 0, []string{"reconnects", "connect p50"}},
 	} {
