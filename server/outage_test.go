@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"runtime"
@@ -10,7 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/broker"
+	"herald/internal/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/sessions"
@@ -24,7 +28,8 @@ func TestOutage(t *testing.T) {
 	h := newTestServer(t, withRedis(srv.Addr), withLog(100), withBudget(400*time.Millisecond))
 	// A busy machine exceeds that budget also while Redis is well. So what must succeed is waited
 	// for, or has a budget of its own.
-	patient := srv.Client()
+	patient := redis.NewClient(redisx.Configure(&redis.Options{Addr: srv.Addr}, time.Minute))
+	defer patient.Close()
 	h.store = sessions.New(patient, sessions.Options{Budget: time.Minute})
 	cookie := h.cookie("42")
 	var c *wsClient
@@ -33,16 +38,18 @@ func TestOutage(t *testing.T) {
 		if c, err = h.dial(cookie, ""); err != nil {
 			return false
 		}
-		_, hello, _ := c.Read(t.Context())
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		_, hello, _ := c.Read(ctx)
 		return bytes.Contains(hello, []byte(`"hello"`))
 	})
 	publish := func(message string) {
 		await.True(t, "a publish that Redis takes", func() bool {
-			resp, _ := h.request("POST", "/notify", `{"userId":"42","message":`+message+`}`)
+			resp, _ := h.request("POST", "/notify", `{"userId":"42","message":"`+message+`"}`, "Idempotency-Key", message)
 			return resp.StatusCode == 200
 		})
 	}
-	publish(`"before"`)
+	publish("before")
 	c.expect(`"before"`)
 	calm := busy()
 
@@ -72,7 +79,7 @@ func TestOutage(t *testing.T) {
 
 	srv.Continue()
 	// What is refused until Redis has answered something is not delivered.
-	publish(`"after"`)
+	publish("after")
 	c.expect(`"after"`)
 	if s, err := broker.New(patient, broker.Options{Budget: time.Minute}).State(t.Context(), "42"); err != nil || s.Unread != 2 {
 		t.Errorf("state %+v, %v", s, err)
