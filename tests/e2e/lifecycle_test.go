@@ -34,9 +34,9 @@ func TestStartWhileRedisIsDown(t *testing.T) {
 	}
 	checkProblem(t, g.Do("GET", "/health/redis", ""), 503)
 	r.Restart()
-	g.AwaitReady()
+	g.AwaitRecovery()
 	s := connectAs(t, g, "alice")
-	publishAgain(t, g, "alice", "1")
+	g.Publish("alice", "1")
 	s.expect(t, "notification")
 }
 

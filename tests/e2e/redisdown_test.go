@@ -96,6 +96,7 @@ func TestWhileRedisIsAway(t *testing.T) {
 			// The Redis client's pool, once it has failed to dial often, tries again only each second.
 			publishAgain(t, g, "bob", "1")
 			say("publish", "200 %.0f ms after Redis answers again", ms(time.Since(ended)))
+			g.AwaitRecovery()
 			eventually(t, "a fresh canary", func() bool { return canaryAge() < 1 })
 			id := publishAgain(t, g, "alice", `"after"`)
 			if m := open.expect(t, "notification"); m.ID != id || m.Prev != before {

@@ -107,7 +107,7 @@ func TestARedisThatCannotServeIsReportedAndNoStreamHangs(t *testing.T) {
 				return
 			}
 			end()
-			g.AwaitReady()
+			g.AwaitRecovery()
 			connectAs(t, g, "alice")
 		})
 	}
@@ -131,7 +131,7 @@ func TestAReadOnlyRedisTurnsAServingNodeRed(t *testing.T) {
 	if err := admin.Do(t.Context(), "REPLICAOF", "NO", "ONE").Err(); err != nil {
 		t.Fatal(err)
 	}
-	g.AwaitReady()
+	g.AwaitRecovery()
 	g.Publish("alice", `"after"`)
 	open.expect(t, "notification")
 }

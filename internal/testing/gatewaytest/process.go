@@ -191,6 +191,17 @@ func (g *Gateway) AwaitReady() {
 	g.await("is ready", func() bool { return g.Ready() == http.StatusOK })
 }
 
+// AwaitRecovery is AwaitReady after Redis was unreachable. It also waits for go-redis's two pools, of
+// pipelines and of single commands: one whose dials have failed often tries again only once a second.
+func (g *Gateway) AwaitRecovery() {
+	g.t.Helper()
+	g.AwaitReady()
+	g.await("reaches Redis", func() bool {
+		return g.Backend("POST", "/presence", `{"userIds":["nobody","nobody else"]}`).Status == http.StatusOK &&
+			g.Backend("GET", "/users/nobody/sessions", "").Status == http.StatusOK
+	})
+}
+
 // AwaitNotReady waits until /health/ready answers 503.
 func (g *Gateway) AwaitNotReady() {
 	g.t.Helper()
