@@ -149,7 +149,8 @@ fuzz: ## every fuzz target for FUZZTIME each
 # Packages whose tests depend on how Redis behaves. REDIS_TOPOLOGY is for gateways, which get a
 # REDIS_URL: the tests of other packages start the cluster that they need, or speak to one server.
 COMPAT ?= $(if $(REDIS_TOPOLOGY),./tests/e2e,$(REDIS_PACKAGES))
-REDIS_PACKAGES := ./broker ./internal/inbox ./internal/pubsub ./internal/janitor ./internal/redisx ./internal/schedule ./limiter ./patterns/... ./presence ./publishing ./sessions/... ./tests/e2e
+REDIS_PACKAGES := ./broker ./internal/inbox ./internal/pubsub ./internal/janitor ./internal/redisx ./internal/schedule ./limiter ./patterns/... ./presence ./publishing ./sessions/... ./tests/e2e \
+	./fallback ./internal/backup ./internal/broadcast ./internal/delayed ./internal/login ./internal/membership ./internal/outbox ./internal/topics ./tests/model
 
 compat: ## the tests that depend on Redis, on REDIS_SERVER=/path (default: Valkey), REDIS_TOPOLOGY=cluster
 	@builds=$$(mktemp -d); trap 'rm -rf "$$builds"' EXIT; export GATEWAYTEST_BUILDS="$$builds"; \
