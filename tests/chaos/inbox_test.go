@@ -224,15 +224,16 @@ func (p *player) look(ctx context.Context) error {
 		var list []string
 		var now page
 		for _, archived := range []string{"true", "false"} {
-			now = page{}
-			a, err := p.ask(ctx, "GET", "/inbox?after=0&limit=100&archived="+archived, "")
-			if err == nil {
-				err = json.Unmarshal([]byte(a.Body), &now)
+			for more := true; more; more = now.Next != 0 {
+				a, err := p.ask(ctx, "GET", fmt.Sprintf("/inbox?after=%d&limit=100&archived=%s", now.Next, archived), "")
+				if now = (page{}); err == nil {
+					err = json.Unmarshal([]byte(a.Body), &now)
+				}
+				if err != nil {
+					return err
+				}
+				list = append(list, now.show()...)
 			}
-			if err != nil {
-				return err
-			}
-			list = append(list, now.show()...)
 		}
 		slices.Sort(list)
 		list = append(list, fmt.Sprintf("last %d, read %d, %d unread, %d unseen", now.Last, now.Read, now.Unread, now.Unseen))

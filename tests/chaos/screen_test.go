@@ -164,6 +164,7 @@ type page struct {
 	}
 	Last, Read     notify.ID
 	Unread, Unseen int
+	Next           notify.ID // 0 on the last page
 }
 
 func (p page) show() (list []string) {
