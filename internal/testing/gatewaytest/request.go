@@ -34,6 +34,9 @@ func (a Answer) Decode(t testing.TB, v any) {
 // accepts any certificate: a test of certificates looks at them itself.
 func newClient(t testing.TB) *http.Client {
 	transport := &http.Transport{MaxIdleConnsPerHost: 256, DisableCompression: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	// The transport keeps spare connections. A gateway closes one that has sent nothing for 10 s, and a
+	// POST that takes it just then is not repeated.
+	transport.IdleConnTimeout = 5 * time.Second
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{
 		Transport: transport, Timeout: patience,
