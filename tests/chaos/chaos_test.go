@@ -54,7 +54,11 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 // times. Each run is a subtest, so that its processes end before the next one starts.
 func untilStruck(t *testing.T, struck func(*testing.T) bool) (ok bool) {
 	for n := 1; n <= 3 && !ok && !t.Failed(); n++ {
-		t.Run(fmt.Sprint("run ", n), func(t *testing.T) { ok = struck(t) })
+		var run *testing.T
+		t.Run(fmt.Sprint("run ", n), func(t *testing.T) { run = t; ok = struck(t) })
+		if run != nil && run.Skipped() { // nil: -run has left it out
+			t.Skip("its scenario was skipped")
+		}
 	}
 	return ok
 }
