@@ -46,8 +46,8 @@ func TestNothingOfABroadcastIsMissedOrRepeated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallelUnlessLong(t)
-			if !untilStruck(t, func(t *testing.T) bool {
-				a := &audience{t: t, users: 3000, slow: 15 * time.Millisecond}
+			if !untilStruck(t, func(t *testing.T, repeated int) bool {
+				a := &audience{t: t, users: 3000, slow: time.Duration(1+repeated) * 15 * time.Millisecond}
 				if *long {
 					a.users, a.slow = 102_040, 0 // of whom 100,000 are members
 				}

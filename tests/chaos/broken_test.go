@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -39,8 +40,10 @@ func TestTheCheckerCatches(t *testing.T) {
 			parallelUnlessLong(t)
 			s := scenarioNamed(t, b.scenario)
 			s.settings = append(slices.Clip(s.settings), "GATEWAY_FAILPOINT="+string(b.mistake))
+			s.struck = nil // the mistake may hide the usual effect
 			var rec recording
-			if !untilStruck(t, func(t *testing.T) bool {
+			if !untilStruck(t, func(t *testing.T, repeated int) bool {
+				s.name = fmt.Sprint(b.scenario, " ", repeated) // other choices
 				rec = perform(t, s, program, brokenSize)
 				broken := check(rec.events, rec.Promise)
 				t.Logf("%d violations of %v, such as\n%s", len(broken), rulesOf(broken), digest(broken))

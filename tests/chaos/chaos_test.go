@@ -27,13 +27,7 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 		for _, s := range scenarios {
 			t.Run(s.name, func(t *testing.T) {
 				parallelUnlessLong(t)
-				var r row
-				if !untilStruck(t, func(t *testing.T) bool {
-					r = judge(t, perform(t, s, program, z))
-					return s.struck == nil || s.struck(r)
-				}) {
-					t.Errorf("seed %d: this was not the disaster it should have been", seed)
-				}
+				r := judge(t, perform(t, s, program, z))
 				mu.Lock()
 				defer mu.Unlock()
 				rows[s.name] = r
@@ -50,12 +44,13 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 	fmt.Fprintf(t.Output(), "seed %d\n%s\n", seed, legend)
 }
 
-// untilStruck repeats a scenario whose fault had no effect, which is a matter of timing, at most three
-// times. Each run is a subtest, so that its processes end before the next one starts.
-func untilStruck(t *testing.T, struck func(*testing.T) bool) (ok bool) {
-	for n := 1; n <= 3 && !ok && !t.Failed(); n++ {
+// untilStruck starts a test again whose fault had no effect, which is a matter of timing. The test
+// varies its fault with the number of repetitions. Each run is a subtest, so that its processes
+// end before the next one starts.
+func untilStruck(t *testing.T, struck func(t *testing.T, repeated int) bool) (ok bool) {
+	for n := 0; n <= mostRepeats && !ok && !t.Failed(); n++ {
 		var run *testing.T
-		t.Run(fmt.Sprint("run ", n), func(t *testing.T) { run = t; ok = struck(t) })
+		t.Run(fmt.Sprint("run ", n+1), func(t *testing.T) { run = t; ok = struck(t, n) })
 		if run != nil && run.Skipped() { // nil: -run has left it out
 			t.Skip("its scenario was skipped")
 		}

@@ -185,8 +185,8 @@ func (c *cluster) newest(user string) int64 {
 	return n
 }
 
-// writeLogDown adds each user's log in Redis to the history.
-func (c *cluster) writeLogDown(users []string) {
+// logs returns the entries of each user's log in Redis.
+func (c *cluster) logs(users []string) (list []event) {
 	c.t.Helper()
 	for _, user := range users {
 		entries, err := c.admin.XRange(context.Background(), "user:{"+user+"}:log", "-", "+").Result()
@@ -194,9 +194,10 @@ func (c *cluster) writeLogDown(users []string) {
 			c.t.Fatalf("log of %s: %v", user, err)
 		}
 		for _, e := range entries {
-			c.h.add(logged(user, e))
+			list = append(list, logged(user, e))
 		}
 	}
+	return list
 }
 
 func logged(user string, entry redis.XMessage) event {

@@ -16,12 +16,12 @@ const (
 	silentRed     = 3500 * time.Millisecond
 )
 
-// lasting scales a duration to the size of the run.
+// lasting scales a duration to the size of the run. It doubles with each repetition of the faults.
 func (r *run) lasting(short, long time.Duration) time.Duration {
 	if r.size.long {
-		return long
+		return long << r.repeated
 	}
-	return short
+	return short << r.repeated
 }
 
 func (r *run) times(short, long int) int {

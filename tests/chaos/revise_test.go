@@ -25,7 +25,7 @@ func (a *audience) send(g *gatewaytest.Gateway, message string) (id string) {
 // continue after another one has completed the next edit.
 func TestNothingOfABroadcastGoesBackToAnOlderEdit(t *testing.T) {
 	parallelUnlessLong(t)
-	if !untilStruck(t, func(t *testing.T) bool {
+	if !untilStruck(t, func(t *testing.T, repeated int) bool {
 		server := redistest.StartAlone(t)
 		a := &audience{t: t, users: 400, servers: server, admin: server.Client()}
 		suspended, list := a.startNode()
@@ -34,7 +34,8 @@ func TestNothingOfABroadcastGoesBackToAnOlderEdit(t *testing.T) {
 		edited := func(user int) bool {
 			return a.admin.Exists(t.Context(), "user:{"+numbered(user)+"}:edits").Val() == 1
 		}
-		list.delay(50*time.Millisecond, 50*time.Millisecond)
+		slow := time.Duration(1+repeated) * 50 * time.Millisecond
+		list.delay(slow, slow)
 		var request sync.WaitGroup // its response waits for the copies
 		request.Go(func() { _, _ = suspended.Try("PATCH", "/broadcasts/"+id, `{"message":"older"}`, gatewaytest.BearerKey) })
 		await.True(t, "the edit has begun", func() bool { return edited(0) })

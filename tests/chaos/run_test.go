@@ -42,6 +42,7 @@ type run struct {
 	load     *load
 	devices  []*device
 	faults   int           // so far
+	repeated int           // how often the scenario's faults had no effect
 	dayBegan time.Duration // of a soak, by the history
 }
 
@@ -80,13 +81,12 @@ func (r *run) perform() recording {
 		}
 	}
 	defer r.stopDevices()
-	if r.publishDuring(s.number(), r.strikeAll) {
+	if r.publishDuring(s.number(), r.strikeUntilStruck) {
 		r.settle()
 		r.resumeAll()
 	}
-	r.writeLogDown(r.load.users)
-	if f := s.evidence; f != "" && r.info(f) == "" {
-		r.t.Errorf("%s: Redis counts no %s: this was not the disaster it should have been", s.name, f)
+	for _, e := range r.logs(r.load.users) {
+		r.h.add(e)
 	}
 	r.stopDevices()
 	stopWatching()
@@ -94,7 +94,7 @@ func (r *run) perform() recording {
 	p := s.promise
 	p.Parts, p.Untimed = r.load.parts, !r.size.long
 	if p.Ghosts != anyNumber {
-		p.Ghosts *= r.size.publishers
+		p.Ghosts *= r.size.publishers * (1 + r.repeated)
 	}
 	return recording{Scenario: s.name, Seed: seed, Promise: p, events: r.h.all()}
 }
@@ -149,6 +149,30 @@ func (r *run) publishDuring(number uint64, faults func()) bool {
 	time.AfterFunc(r.size.patience, abandon)
 	publishers.Wait()
 	return true
+}
+
+// mostRepeats bounds the repetitions of faults that have no effect.
+const mostRepeats = 4
+
+// strikeUntilStruck repeats the faults until they show. On a busy machine few publishes meet a
+// short fault. The checker judges all rounds.
+func (r *run) strikeUntilStruck() {
+	for r.strikeAll(); r.scenario.struck != nil && !r.scenario.struck(r); r.strikeAll() {
+		if r.repeated == mostRepeats {
+			r.t.Errorf("seed %d: this was not the disaster it should have been", seed)
+			return
+		}
+		r.repeated++
+		r.t.Logf("%s: the faults had no effect; repetition %d", r.scenario.name, r.repeated)
+	}
+}
+
+// soFar measures the run while it goes on.
+func (r *run) soFar() row {
+	logs := r.logs(r.load.users) // first, so that the history has the publish of each entry
+	l := newLedger(append(r.h.all(), logs...), r.scenario.promise)
+	l.check()
+	return l.measure(r.scenario.name)
 }
 
 // strikeAll injects a fault and waits until every recipient has received a notification

@@ -22,9 +22,9 @@ type scenario struct {
 	slow     time.Duration      // every link's delay from the start, each way
 	faults   func(*run)
 
-	// A fault that did not happen proves nothing; these show that it did.
-	evidence string         // field of Redis's INFO that must be above 0
-	struck   func(row) bool // whether the result shows the fault
+	// struck reports whether the faults have had an effect; without one they prove nothing.
+	// nil: they always have.
+	struck func(*run) bool
 }
 
 // number seeds a scenario's choices by its name, so that its place in the list does not
@@ -39,11 +39,20 @@ func (s scenario) number() uint64 {
 const someKeyless = 0.15
 
 // Evidence that a fault happened.
-func refused(r row) bool  { return len(r.refusal) > 0 }
-func told(r row) bool     { return r.gaps > 0 }
-func ended(r row) bool    { return r.closed > 0 }
-func unheard(r row) bool  { return r.ghosts > 0 }
-func notReady(r row) bool { return r.red > 0 || r.green > 0 }
+func refused(r *run) bool { return len(r.soFar().refusal) > 0 }
+func told(r *run) bool    { return r.soFar().gaps > 0 }
+func ended(r *run) bool   { return r.soFar().closed > 0 }
+func unheard(r *run) bool { return r.soFar().ghosts > 0 }
+
+func notReady(r *run) bool {
+	result := r.soFar()
+	return result.red > 0 || result.green > 0
+}
+
+// counted is the evidence that a field of Redis's INFO is above 0.
+func counted(field string) func(*run) bool {
+	return func(r *run) bool { return r.info(field) != "" }
+}
 
 // Promises where nothing is lost and no stream closes.
 var (
@@ -88,7 +97,7 @@ var scenarios = []scenario{
 	},
 	{
 		name: "Redis out of memory", redis: durable, keyless: someKeyless, promise: stalls,
-		evidence: "errorstat_OOM",
+		struck: counted("errorstat_OOM"),
 		faults: func(r *run) {
 			for range r.times(2, 5) {
 				r.fillMemory(r.lasting(400*time.Millisecond, 2*time.Second))
@@ -139,8 +148,8 @@ var scenarios = []scenario{
 	},
 	{
 		name: "SCRIPT FLUSH", redis: durable, keyless: someKeyless, promise: stalls,
-		evidence: "errorstat_NOSCRIPT",
-		faults:   func(r *run) { r.flushScripts(r.times(150, 1500)) },
+		struck: counted("errorstat_NOSCRIPT"),
+		faults: func(r *run) { r.flushScripts(r.times(150, 1500)) },
 	},
 	{
 		name: "tiny pub/sub buffers", redis: durable, keyless: someKeyless, promise: stalls,
@@ -199,7 +208,7 @@ var scenarios = []scenario{
 		struck:  told,
 		faults: func(r *run) {
 			for range r.times(15, 60) {
-				r.dropDevice(2 * time.Second)
+				r.dropDevice(r.lasting(2*time.Second, 2*time.Second))
 				r.pause(100 * time.Millisecond)
 			}
 		},
