@@ -44,7 +44,9 @@ func TestTheCheckerCatches(t *testing.T) {
 			var rec recording
 			if !untilStruck(t, func(t *testing.T, repeated int) bool {
 				s.name = fmt.Sprint(b.scenario, " ", repeated) // other choices
-				rec = perform(t, s, program, brokenSize)
+				z := brokenSize
+				z.doubled = min(repeated, 2)
+				rec = perform(t, s, program, z)
 				broken := check(rec.events, rec.Promise)
 				t.Logf("%d violations of %v, such as\n%s", len(broken), rulesOf(broken), digest(broken))
 				return !slices.ContainsFunc(b.caught, func(r rule) bool { return !slices.Contains(rulesOf(broken), r) })

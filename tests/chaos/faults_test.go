@@ -16,12 +16,12 @@ const (
 	silentRed     = 3500 * time.Millisecond
 )
 
-// lasting scales a duration to the size of the run. It doubles with each repetition of the faults.
+// lasting scales a duration to the size of the run.
 func (r *run) lasting(short, long time.Duration) time.Duration {
 	if r.size.long {
-		return long << r.repeated
+		return long << r.size.doubled
 	}
-	return short << r.repeated
+	return short << r.size.doubled
 }
 
 func (r *run) times(short, long int) int {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -23,6 +24,7 @@ type size struct {
 	after      time.Duration // how long publishing continues after the faults
 	patience   time.Duration // timeout for what must happen
 	long       bool
+	doubled    int // how often the length of faults is doubled
 }
 
 var (
@@ -163,6 +165,7 @@ func (r *run) strikeUntilStruck() {
 			return
 		}
 		r.repeated++
+		r.size.doubled++
 		r.t.Logf("%s: the faults had no effect; repetition %d", r.scenario.name, r.repeated)
 	}
 }
@@ -202,9 +205,32 @@ func (r *run) settle() {
 		r.awaitDue()
 	}
 	newest := r.newestOfAll()
-	r.await("everybody is up to date", func(d *device) bool { return d.standing().upToDate(newest[d.user]) })
-	r.awaitReadiness()
-	r.h.add(event{Kind: settled})
+	r.mark(settled, "everybody is up to date", func(d *device) bool { return d.standing().upToDate(newest[d.user]) })
+}
+
+// mark adds an event at a moment at which ok holds for all devices and the nodes are ready, or when
+// patience has run out. A busy machine may close one stream while the test waits for the next. Then the
+// event is added again, and the checker takes the last one.
+func (r *run) mark(k kind, what string, ok func(*device) bool) {
+	for deadline := time.Now().Add(r.size.patience); ; {
+		reached := r.await(what, ok)
+		r.awaitReadiness()
+		streams, calm := r.calm(ok)
+		r.h.add(event{Kind: k})
+		after, still := r.calm(ok)
+		if calm && still && slices.Equal(streams, after) || !reached || time.Now().After(deadline) {
+			return
+		}
+	}
+}
+
+// calm returns the stream of each device, and whether ok holds for all and the nodes are ready.
+func (r *run) calm(ok func(*device) bool) (streams []int, calm bool) {
+	calm = !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.recorded.Load() != 200 })
+	for _, d := range r.devices {
+		streams, calm = append(streams, d.standing().stream), calm && ok(d)
+	}
+	return streams, calm
 }
 
 // awaitDue waits until nothing that was promised for later waits in Redis, at most for patience.
@@ -229,11 +255,10 @@ func (r *run) resumeAll() {
 		before[d] = d.standing().stream
 		d.drop(0, r.anyEnd())
 	}
-	r.await("everybody has resumed", func(d *device) bool {
+	r.mark(resumed, "everybody has resumed", func(d *device) bool {
 		at := d.standing()
 		return at.stream != before[d] && at.upToDate(newest[d.user])
 	})
-	r.h.add(event{Kind: resumed})
 }
 
 // anyEnd returns one of the ways in which a client disconnects.
