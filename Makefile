@@ -20,11 +20,12 @@ VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev
 LDFLAGS  := -s -X main.version=$(VERSION)
 
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
-LONGEST := ./tests/e2e ./tests/chaos ./broker ./web ./tests/release ./server ./tests/deploy ./tests/install ./loadtest ./tests/attack ./tests/sdk
+# tests/e2e and tests/chaos each fill two cores, so the second starts when the first is about over.
+LONGEST := ./tests/e2e ./broker ./web ./server ./tests/release ./tests/chaos ./tests/deploy ./tests/install ./loadtest ./tests/attack ./tests/sdk
 # Packages that also run without the race detector: internal/transport compiles other code under it.
 WITHOUT_RACE := ./internal/transport ./stream ./server
-# Packages that are tested at once. Tests of processes often wait, so this exceeds the two cores.
-PACKAGES ?= 3
+# Packages that are tested at once. On two cores, more are no faster, and starve the tests' processes.
+PACKAGES ?= 2
 
 run: ## start a gateway with an embedded Redis on 127.0.0.1:3000
 	go run ./cmd/gateway
