@@ -44,7 +44,6 @@ type run struct {
 	load     *load
 	devices  []*device
 	faults   int           // so far
-	repeated int           // how often the scenario's faults had no effect
 	dayBegan time.Duration // of a soak, by the history
 }
 
@@ -96,7 +95,7 @@ func (r *run) perform() recording {
 	p := s.promise
 	p.Parts, p.Untimed = r.load.parts, !r.size.long
 	if p.Ghosts != anyNumber {
-		p.Ghosts *= r.size.publishers * (1 + r.repeated)
+		p.Ghosts *= r.size.publishers
 	}
 	return recording{Scenario: s.name, Seed: seed, Promise: p, events: r.h.all()}
 }
@@ -156,17 +155,16 @@ func (r *run) publishDuring(number uint64, faults func()) bool {
 // mostRepeats bounds the repetitions of faults that have no effect.
 const mostRepeats = 4
 
-// strikeUntilStruck repeats the faults until they show. On a busy machine few publishes meet a
-// short fault. The checker judges all rounds.
+// strikeUntilStruck repeats the faults, twice as long, until they show. On a busy machine few
+// publishes meet a short fault. The checker judges all rounds.
 func (r *run) strikeUntilStruck() {
 	for r.strikeAll(); r.scenario.struck != nil && !r.scenario.struck(r); r.strikeAll() {
-		if r.repeated == mostRepeats {
+		if r.size.doubled == mostRepeats {
 			r.t.Errorf("seed %d: this was not the disaster it should have been", seed)
 			return
 		}
-		r.repeated++
 		r.size.doubled++
-		r.t.Logf("%s: the faults had no effect; repetition %d", r.scenario.name, r.repeated)
+		r.t.Logf("%s: the faults had no effect; repetition %d", r.scenario.name, r.size.doubled)
 	}
 }
 
