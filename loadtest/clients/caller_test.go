@@ -238,20 +238,38 @@ func publish(dst []byte, _ int, _ time.Duration) []byte {
 	return append(dst, wire.Publish("c", []byte("xend"))...)
 }
 
-func TestRedisPublisher(t *testing.T) {
-	var received atomic.Int64
-	s := fakeRedis(t, &received)
-	p := RedisPublisher{Addr: s.addr, Command: publish, Received: received.Load, Window: 256, Batch: 64, patience: time.Minute}.Run(t.Context(), newLoop(t), 50*time.Millisecond)
-	if p.Err != nil || p.Lost != 0 || p.Sent < 128 || p.Sent != received.Load() {
-		t.Errorf("%+v, received %d", p, received.Load())
+// untilSent repeats a run for twice as long, until the machine was quick enough to send n messages.
+func untilSent(t *testing.T, n int64, run func(time.Duration) RedisResult) {
+	t.Helper()
+	for d := 50 * time.Millisecond; ; d *= 2 {
+		if p := run(d); p.Sent >= n || t.Failed() {
+			return
+		} else if d > 20*time.Second {
+			t.Fatalf("%d sent in %v, want %d", p.Sent, d, n)
+		}
 	}
 }
 
+func TestRedisPublisher(t *testing.T) {
+	untilSent(t, 2*256, func(d time.Duration) RedisResult {
+		var received atomic.Int64
+		s := fakeRedis(t, &received)
+		p := RedisPublisher{Addr: s.addr, Command: publish, Received: received.Load, Window: 256, Batch: 64, patience: time.Minute}.Run(t.Context(), newLoop(t), d)
+		if p.Err != nil || p.Lost != 0 || p.Sent != received.Load() {
+			t.Errorf("%+v, received %d", p, received.Load())
+		}
+		return p
+	})
+}
+
 func TestRedisPublisherKeepsToItsWindow(t *testing.T) {
-	p := losing(t, RedisPublisher{Window: 256, Batch: 64}, 100).Run(t.Context(), newLoop(t), 20*time.Millisecond)
-	if p.Err != nil || p.Sent > 100+256 || p.Lost != p.Sent-100 {
-		t.Errorf("%+v", p)
-	}
+	untilSent(t, 5*64, func(d time.Duration) RedisResult { // a sixth batch does not fit
+		p := losing(t, RedisPublisher{Window: 256, Batch: 64}, 100).Run(t.Context(), newLoop(t), d)
+		if p.Err != nil || p.Sent > 100+256 || p.Lost != max(0, p.Sent-100) {
+			t.Errorf("%+v", p)
+		}
+		return p
+	})
 }
 
 // On a schedule each message is due at its time, even if the window is full.
@@ -273,9 +291,14 @@ func TestRedisPublisherOnASchedule(t *testing.T) {
 			t.Fatalf("the %d-th is due after %v", i, d)
 		}
 	}
-	if p := losing(t, redisPublisher, 50).Run(t.Context(), newLoop(t), 200*time.Millisecond); p.Sent > 50+64 || p.Unsent.Count() != 200-p.Sent || p.Lost != p.Sent-50 {
-		t.Errorf("%+v, %d unsent", p, p.Unsent.Count())
-	}
+	untilSent(t, 51, func(d time.Duration) RedisResult {
+		d *= 4 // so that more is due than the window holds
+		p := losing(t, redisPublisher, 50).Run(t.Context(), newLoop(t), d)
+		if p.Sent > 50+64 || p.Unsent.Count() != d.Milliseconds()-p.Sent || p.Lost != max(0, p.Sent-50) {
+			t.Errorf("%+v, %d unsent", p, p.Unsent.Count())
+		}
+		return p
+	})
 }
 
 func TestRedisPublisherFails(t *testing.T) {
