@@ -143,16 +143,15 @@ func (m *mixed) answered(i int, r wire.Response, _ time.Duration) {
 // that a slow server does not get fewer. As many sockets send a text each time.
 // stop waits for the last reconnects.
 func (m *mixed) startChurn(ctx context.Context) (stop func()) {
-	quit, done := make(chan struct{}), make(chan struct{})
+	quit, done, began := make(chan struct{}), make(chan struct{}), time.Now()
 	go func() {
 		defer close(done)
 		t := time.NewTicker(100 * time.Millisecond)
 		defer t.Stop()
-		began, dropped := time.Now(), 0
-		for {
+		for dropped, last := 0, false; !last; {
 			select {
 			case <-quit:
-				return
+				last = true
 			case <-ctx.Done():
 				return
 			case <-t.C:
