@@ -81,12 +81,13 @@ func testTabs(t *testing.T, engine string) {
 		s.await(part)
 		i := leader(t, tabs)
 		tabs[i].close()
-		tabs[i] = opener.show("alice")
+		tabs = append(slices.Delete(tabs, i, i+1), opener.show("alice"))
 	}
 	step("leaders closed")
 	for range rounds {
 		s.await(part)
-		i := rand.IntN(len(tabs))
+		// Not the oldest: a toast is skipped if all pages that got its notification go before one shows it.
+		i := 1 + rand.IntN(len(tabs)-1)
 		tabs[i] = tabs[i].reload()
 	}
 	allLive()
