@@ -24,7 +24,7 @@ LDFLAGS  := -s -X main.version=$(VERSION)
 LONGEST := ./tests/e2e ./broker ./web ./server ./tests/release ./tests/chaos ./tests/deploy ./tests/install ./loadtest ./tests/attack ./tests/sdk
 # Packages that also run without the race detector: internal/transport compiles other code under it.
 WITHOUT_RACE := ./internal/transport ./stream ./server
-# Packages that are tested at once. On two cores, more are no faster, and starve the tests' processes.
+# Packages that are tested at once. On two cores, more are hardly faster, and starve the tests' processes.
 PACKAGES ?= 2
 
 run: ## start a gateway with an embedded Redis on 127.0.0.1:3000
