@@ -7,7 +7,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/redisx"
 	"herald/notify"
 	"herald/sessions"
@@ -50,7 +50,7 @@ func (s *Server) loggedOut(c *fiber.Ctx, err error) bool {
 // touched returns the slots of a Redis Cluster in which a request may have written; see module.Route.Slots.
 func (s *Server) touched(c *fiber.Ctx, r route) []redisx.SlotRange {
 	all := []redisx.SlotRange{redisx.AllSlots}
-	store, _ := s.Sessions.(features.SessionSlots)
+	store, _ := s.Sessions.(api.SessionSlots)
 	switch userID, _ := userParam(c); {
 	case s.Broker.Single():
 		return all
@@ -76,7 +76,7 @@ func (s *Server) touched(c *fiber.Ctx, r route) []redisx.SlotRange {
 
 // cookieHandles returns the handles of the request's cookies that could be sessions of the gateway.
 func (s *Server) cookieHandles(c *fiber.Ctx) (handles []string) {
-	if _, own := s.Sessions.(features.SessionSlots); !own {
+	if _, own := s.Sessions.(api.SessionSlots); !own {
 		return nil
 	}
 	for _, cookie := range auth.CookieValues(values(c, "Cookie"), s.o.Cookie) {

@@ -7,7 +7,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/login"
 )
 
@@ -47,12 +47,12 @@ func (s *Server) askApp(c *fiber.Ctx, cookies string, rule auth.OriginRule, from
 	return p, err
 }
 
-// AppVisit implements features.AppVisitor.
+// AppVisit implements api.AppVisitor.
 func (r fiberRequest) AppVisit() login.Visit { return r.s.appVisit(r.c) }
 
-// MayAskApp implements features.AppVisitor.
+// MayAskApp implements api.AppVisitor.
 func (r fiberRequest) MayAskApp() bool {
 	return r.c.Get("Authorization") == "" && r.s.o.Origins.Admit(auth.MethodLogin, auth.OriginRequired, r.s.source(r.c)) == nil
 }
 
-var _ features.AppVisitor = fiberRequest{}
+var _ api.AppVisitor = fiberRequest{}

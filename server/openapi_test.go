@@ -55,7 +55,7 @@ func TestOpenAPIHasTheErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofModules, _ := filepath.Glob("../internal/features/*.go") // fails only for a bad pattern
+	ofModules, _ := filepath.Glob("../internal/api/*.go") // fails only for a bad pattern
 	files = append(files, ofModules...)
 	var used, described []string
 	for _, name := range files {

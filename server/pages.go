@@ -7,7 +7,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/redisx"
 	"herald/web"
 )
@@ -51,14 +51,14 @@ const demoPrefix = "/demo/as/:user"
 // cookie, where a semicolon would begin another one.
 func demoPath(userID string) string { return "/demo/as/" + redisx.Escape(userID) + "/" }
 
-func (s *Server) demoLogin(c *fiber.Ctx, m features.Logins) error {
+func (s *Server) demoLogin(c *fiber.Ctx, m api.Logins) error {
 	if err := s.limit(c, s.Connects, "\x00demo", 1); err != nil { // no user id has a control character
 		return err
 	}
 	if err := s.o.Origins.Check(values(c, "Origin"), s.self(c)); err != nil {
 		return err
 	}
-	r, err := features.NewSession(fiberRequest{s, c})
+	r, err := api.NewSession(fiberRequest{s, c})
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *Server) demoLogin(c *fiber.Ctx, m features.Logins) error {
 	return answerJSON(c, fiber.StatusOK, map[string]string{"userId": r.UserID, "path": path})
 }
 
-func (s *Server) demoLogOutEverywhere(c *fiber.Ctx, m features.Logins) error {
+func (s *Server) demoLogOutEverywhere(c *fiber.Ctx, m api.Logins) error {
 	v, err := s.visit(c, auth.OriginRequired, plainHTTP)
 	if err != nil {
 		return err

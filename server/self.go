@@ -9,7 +9,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/sessions"
 )
 
@@ -33,7 +33,7 @@ func (s *Server) currentSession(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	return answerJSON(c, fiber.StatusOK, features.ShowSession("", session))
+	return answerJSON(c, fiber.StatusOK, api.ShowSession("", session))
 }
 
 // foreignSession is what GET /sessions/current shows of another program's session.
@@ -76,7 +76,7 @@ func (s *Server) logOut(c *fiber.Ctx) error {
 	if v.Method == auth.MethodLogin {
 		return errAppLogin
 	}
-	return s.manage(func(c *fiber.Ctx, m features.Logins) error {
+	return s.manage(func(c *fiber.Ctx, m api.Logins) error {
 		revoked := 0
 		for _, cookie := range auth.CookieValues(values(c, "Cookie"), s.o.Cookie) {
 			switch err := m.End(s.ctx, sessions.Handle(cookie.Value)); {
@@ -90,7 +90,7 @@ func (s *Server) logOut(c *fiber.Ctx) error {
 			return errSession
 		}
 		s.setCookie(c, "", strings.TrimSuffix(strings.Clone(c.Path()), "sessions/current"), time.Unix(1, 0))
-		return answerJSON(c, fiber.StatusOK, features.RevokedBody{Revoked: revoked})
+		return answerJSON(c, fiber.StatusOK, api.RevokedBody{Revoked: revoked})
 	})(c)
 }
 

@@ -18,7 +18,7 @@ import (
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/history"
 	"herald/internal/login"
 	"herald/internal/module"
@@ -78,9 +78,9 @@ func (d Deps) modules() []module.Module {
 		return d.Modules
 	}
 	return []module.Module{
-		features.Sessions(d.Sessions, d.Push, nil), features.Connections(d.EraseOnNodes), features.Push(d.Push, d.Sessions, d.Logins),
-		features.Schedule(d.Schedule), features.Publishing(d.Publisher), features.Fallback(d.Fallback), features.Log(d.Broker),
-		features.Webhooks(d.Webhooks), features.Presence(d.Presence), {Erase: d.EraseShared},
+		api.Sessions(d.Sessions, d.Push, nil), api.Connections(d.EraseOnNodes), api.Push(d.Push, d.Sessions, d.Logins),
+		api.Schedule(d.Schedule), api.Publishing(d.Publisher), api.Fallback(d.Fallback), api.Log(d.Broker),
+		api.Webhooks(d.Webhooks), api.Presence(d.Presence), {Erase: d.EraseShared},
 	}
 }
 
@@ -166,7 +166,7 @@ func New(d Deps, o Options) (*Server, error) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	so := stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked}
 	if d.Logins != nil {
-		so.CheckLogin = features.CheckLogin(d.Logins, d.Push)
+		so.CheckLogin = api.CheckLogin(d.Logins, d.Push)
 	}
 	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions}, so)
 	s.app = fiber.New(fiber.Config{

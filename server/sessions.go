@@ -3,17 +3,17 @@ package server
 import (
 	"github.com/gofiber/fiber/v2"
 
-	"herald/internal/features"
+	"herald/internal/api"
 )
 
 // SessionManager is implemented by Deps.Sessions if the gateway itself keeps the
 // sessions. Sessions of another program can be looked up, but not managed.
-type SessionManager = features.SessionManager
+type SessionManager = api.SessionManager
 
 // manage calls f with the gateway's own sessions, or responds 409 if another program keeps them.
-func (s *Server) manage(f func(*fiber.Ctx, features.Logins) error) fiber.Handler {
+func (s *Server) manage(f func(*fiber.Ctx, api.Logins) error) fiber.Handler {
 	return func(c *fiber.Ctx) error {
-		m, err := features.NewLogins(s.Sessions, s.Push)
+		m, err := api.NewLogins(s.Sessions, s.Push)
 		if err != nil {
 			return err
 		}

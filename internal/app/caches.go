@@ -1,7 +1,7 @@
 package app
 
 import (
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/fetch"
 	"herald/internal/module"
 	"herald/patterns/cache"
@@ -34,7 +34,7 @@ func cacheModule[T any](g *Gateway, name string, c *cache.Cache[T], clients ...*
 
 // sharedCache is cacheModule without clients, and without warnings of a low hit ratio.
 func sharedCache[T any](name string, c *cache.Cache[T]) module.Module {
-	m := features.Cache(name, c.Stats)
+	m := api.Cache(name, c.Stats)
 	m.Channels, m.Subscribed, m.Close = map[string]func(string){c.Channel(): c.Filled}, c.Resubscribed, c.Close
 	return m
 }

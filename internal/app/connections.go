@@ -7,8 +7,8 @@ import (
 
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/machine"
 	"herald/internal/module"
 	"herald/internal/processors"
@@ -54,7 +54,7 @@ func (s *connectionSettings) Module(g *Gateway) (module.Module, error) {
 	})
 	g.repairer = broker.NewRepairer(g.broker, g.hub)
 	g.answerErasures()
-	m := features.Connections(g.eraseOnNodes)
+	m := api.Connections(g.eraseOnNodes)
 	m.Run, m.Close, m.Subscribed = g.repairer.Run, g.hub.Close, g.repairer.All
 	return m, nil
 }

@@ -2,9 +2,9 @@ package app
 
 import (
 	"herald/fallback"
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/delayed"
-	"herald/internal/features"
 	"herald/internal/module"
 	"herald/notify"
 )
@@ -35,5 +35,5 @@ func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 		Keys: g.keys, Log: g.log, History: g.history,
 		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
-	return features.Fallback(g.fallback), nil
+	return api.Fallback(g.fallback), nil
 }

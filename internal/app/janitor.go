@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/janitor"
 	"herald/internal/module"
 	"herald/patterns/lock"
@@ -51,5 +51,5 @@ func (s *janitorSettings) Module(g *Gateway) (module.Module, error) {
 			chores = append(chores, m.Sweep)
 		}
 	}
-	return features.Janitor(janitor.New(g.commands, oncePerDay, chores, janitor.Options{Keys: g.keys, At: s.at, Budget: g.budget, Log: g.log})), nil
+	return api.Janitor(janitor.New(g.commands, oncePerDay, chores, janitor.Options{Keys: g.keys, At: s.at, Budget: g.budget, Log: g.log})), nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/module"
 	"herald/internal/redisx"
 	"herald/patterns/lock"
@@ -35,7 +35,7 @@ func (*lockSettings) Checks(c *Config) []config.Check {
 func (*lockSettings) Module(g *Gateway) (module.Module, error) {
 	// A job retries the extension of its lock during the last ten seconds of the lease.
 	g.locks = lock.New(g.lockClients(), lock.Options{Budget: g.budget, ExtendWithin: 10 * time.Second, Prefix: g.lockPrefix(), Log: g.log})
-	m := features.Locks(g.locks)
+	m := api.Locks(g.locks)
 	m.Reloads = []module.Reload{{Setting: "HERALD_LOCK_REDIS_URLS", Parse: func(lines []string, _ module.ReadFile) (func(), error) {
 		_, err := g.cfg.sameVoters(lines)
 		return func() {}, err // new connections read the file by themselves

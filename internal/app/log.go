@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"herald/broker"
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/inbox"
 	"herald/internal/module"
 	"herald/internal/retention"
@@ -52,5 +52,5 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		}})
 		g.add(module.Module{Run: extender.Run, Sweep: extender.Sweep})
 	}
-	return features.Log(g.broker), nil
+	return api.Log(g.broker), nil
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"herald/auth"
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/fetch"
 	"herald/internal/login"
 	"herald/internal/membership"
@@ -80,7 +80,7 @@ func (s *loginSettings) Module(g *Gateway) (module.Module, error) {
 		g.hub.RevokeSessions(string(userID))
 		return nil, nil
 	})
-	m := features.AppLogins(g.logins)
+	m := api.AppLogins(g.logins)
 	m.Close = app.Close
 	g.add(m)
 	return sharedCache("login", g.logins.Cache), nil // its hit ratio is not watched: each check of a connection misses
@@ -97,7 +97,7 @@ func (g *Gateway) endLogins(ctx context.Context, userID string) error {
 	}
 	for _, a := range g.members.Ask(ctx, loggedOutQuestion, []byte(userID)) {
 		if a.Err != nil && !errors.Is(a.Err, membership.ErrOld) { // such a node admits nobody by the app's login
-			return fmt.Errorf("%w: %s: %w", features.ErrSilentNode, a.Node, a.Err)
+			return fmt.Errorf("%w: %s: %w", api.ErrSilentNode, a.Node, a.Err)
 		}
 	}
 	return nil

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"os"
 
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/module"
 	"herald/internal/recipients"
 )
@@ -21,7 +21,7 @@ func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 		}
 	}
 	use(s.kinds)
-	m := features.Preferences(store, g.directory, g.members.RequireFormat)
+	m := api.Preferences(store, g.directory, g.members.RequireFormat)
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_KINDS_FILE", OtherFiles: config.Readable(s.KindsFile),
 		Parse: func(_ []string, read module.ReadFile) (func(), error) {

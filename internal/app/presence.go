@@ -1,7 +1,7 @@
 package app
 
 import (
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/module"
 	"herald/presence"
 	"herald/webhook"
@@ -14,5 +14,5 @@ func online(g *Gateway) module.Module {
 		o.Report = g.webhooks.Presence
 	}
 	g.presence = presence.New(g.commands, g.members, g.hub, o)
-	return features.Presence(g.presence)
+	return api.Presence(g.presence)
 }

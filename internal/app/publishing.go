@@ -3,8 +3,8 @@ package app
 import (
 	"time"
 
+	"herald/internal/api"
 	"herald/internal/delivery/email"
-	"herald/internal/features"
 	"herald/internal/module"
 	"herald/patterns/idempotent"
 	"herald/publishing"
@@ -35,5 +35,5 @@ func publisher(g *Gateway) module.Module {
 		}
 	}
 	g.publisher = p
-	return features.Publishing(p)
+	return api.Publishing(p)
 }

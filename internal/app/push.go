@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/fetch"
 	"herald/internal/module"
 	"herald/internal/redisinfo"
@@ -65,7 +65,7 @@ func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 		o.Foreign = g.findForeign
 	}
 	g.push = push.New(g.commands, fetch.GuardedDialer(o.Hosts.Loopback()).DialContext, o)
-	m := features.Push(g.push, g.sessions.store, g.logins)
+	m := api.Push(g.push, g.sessions.store, g.logins)
 	m.Delivery = push.NewChannel(g.push.Send, g.tracer)
 	return m, nil
 }

@@ -1,7 +1,7 @@
 package app
 
 import (
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/module"
 )
 
@@ -17,7 +17,7 @@ func (reloader) Module(g *Gateway) (m module.Module, err error) {
 	if g.reloader, err = g.cfg.NewReloader(all, g.log); err != nil {
 		return m, err
 	}
-	m = features.Reloading(g.reloader.Refused)
+	m = api.Reloading(g.reloader.Refused)
 	m.Run = g.reloader.Run
 	return m, nil
 }

@@ -1,7 +1,7 @@
 package app
 
 import (
-	"herald/internal/features"
+	"herald/internal/api"
 	"herald/internal/module"
 	"herald/internal/schedule"
 )
@@ -13,5 +13,5 @@ func scheduler(g *Gateway) module.Module {
 		Turn: g.members.Turn, Added: g.members.Signal, RecordLife: g.recordLife(),
 	})
 	g.publisher.Schedule = g.schedule
-	return features.Schedule(g.schedule)
+	return api.Schedule(g.schedule)
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"herald/auth"
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/janitor"
 	"herald/internal/module"
 	"herald/sessions"
@@ -189,9 +189,9 @@ func (g *Gateway) foreignSessions(c sessionConfig) module.Module {
 // logins serves the sessions' API. It comes after push, because a revocation ends push subscriptions.
 func logins(g *Gateway) module.Module {
 	if g.logins != nil {
-		return features.Sessions(g.sessions.store, g.push, g.endLogins)
+		return api.Sessions(g.sessions.store, g.push, g.endLogins)
 	}
-	return features.Sessions(g.sessions.store, g.push, nil)
+	return api.Sessions(g.sessions.store, g.push, nil)
 }
 
 // lookup converts a session for package auth.

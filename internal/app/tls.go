@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"herald/internal/api"
 	"herald/internal/config"
-	"herald/internal/features"
 	"herald/internal/input"
 	"herald/internal/module"
 )
@@ -33,7 +33,7 @@ func (*tlsSettings) Checks(c *Config) []config.Check {
 // Module implements Feature.
 func (s *tlsSettings) Module(g *Gateway) (module.Module, error) {
 	g.useCertificate(s.certificate)
-	m := features.Certificate(g.certificate.expires)
+	m := api.Certificate(g.certificate.expires)
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_TLS_CERT", OtherFiles: config.Readable(s.TLSCert) && config.Readable(s.TLSKey),
 		Parse: func(_ []string, read module.ReadFile) (func(), error) {

@@ -9,9 +9,9 @@ import (
 
 	"herald/broker"
 	"herald/fallback"
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/delivery"
-	"herald/internal/features"
 	"herald/internal/fetch"
 	"herald/internal/module"
 	"herald/internal/outbox"
@@ -72,7 +72,7 @@ func (s *webhookSettings) Module(g *Gateway) (module.Module, error) {
 		},
 		Outbox: outbox.Options{Keys: g.keys, Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
-	m := features.Webhooks(g.webhooks)
+	m := api.Webhooks(g.webhooks)
 	if g.webhooks.Wants(webhook.Unacked) {
 		m.Delivery = g.webhooks.Channel(func(userID string) string { return g.broker.StateKey(userID) })
 	}

@@ -15,9 +15,9 @@ import (
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
+	"herald/internal/api"
 	"herald/internal/broadcast"
 	"herald/internal/explain"
-	"herald/internal/features"
 	"herald/internal/histogram"
 	"herald/internal/janitor"
 	"herald/internal/membership"
@@ -92,11 +92,11 @@ func (d Deps) modules() []module.Module {
 		return d.Modules
 	}
 	list := []module.Module{
-		features.Schedule(d.Schedule), features.Locks(d.Locks), features.Janitor(d.Janitor), features.Recipients(d.Recipients),
-		features.Webhooks(d.Webhooks), features.Fallback(d.Fallback), features.Reloading(d.SettingsRefused), features.Certificate(d.CertificateExpires),
+		api.Schedule(d.Schedule), api.Locks(d.Locks), api.Janitor(d.Janitor), api.Recipients(d.Recipients),
+		api.Webhooks(d.Webhooks), api.Fallback(d.Fallback), api.Reloading(d.SettingsRefused), api.Certificate(d.CertificateExpires),
 	}
 	for name, stats := range d.Caches {
-		list = append(list, features.Cache(name, stats))
+		list = append(list, api.Cache(name, stats))
 	}
 	return list
 }

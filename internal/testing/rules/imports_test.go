@@ -48,7 +48,7 @@ var (
 	// composites combine parts.
 	composites = []string{"publishing", "stream", "webhook", "fallback", "internal/explain", "internal/broadcast", "internal/login"}
 	// modules say what a feature contributes to the gateway.
-	modules = []string{"internal/module", "internal/features"}
+	modules = []string{"internal/module", "internal/api"}
 )
 
 // packageRules lists the packages of Herald that each package may import. A
@@ -110,7 +110,7 @@ var packageRules = []struct {
 	{"sdk", nil, "a backend that imports it must not link the gateway", "notify"},
 	{"web", nil, "pages and scripts are data", "server"},
 	{"internal/module", slices.Concat(base, tools, []string{"auth", "internal/janitor"}), "a module is described without Fiber, Prometheus or any feature", "server"},
-	{"internal/features", slices.Concat(base, tools, parts, composites, []string{"internal/module"}), "both listeners use it", "server"},
+	{"internal/api", slices.Concat(base, tools, parts, composites, []string{"internal/module"}), "both listeners use it", "server"},
 	{"server/admin", slices.Concat(base, tools, parts, modules, []string{"web", "webhook", "fallback", "internal/explain", "internal/broadcast"}), "the operators' listener sees the server through an interface", "server"},
 	{"server", slices.Concat(base, tools, parts, composites, modules, []string{"web", "server/admin", "internal/handshake"}), "it speaks HTTP for the parts; none of them imports it", "cmd/gateway"},
 	{"internal/config", slices.Concat(base, tools, []string{"internal/module"}), "it reads the fields of any struct", "internal/app"},
