@@ -20,12 +20,14 @@ func TestGatheredAcksAndMarksOnACluster(t *testing.T) {
 	}
 	// The client does not know yet that this slot has moved.
 	cluster.MoveSlot(t, logKey(users[0]), cluster.Primaries[1], func() {})
-	frames := inbox.Needs{OnlyCounts: true, NoHurry: true}.Context(t.Context())
 	var all sync.WaitGroup
 	for _, user := range users {
 		all.Go(func() {
-			marked, err := b.Mark(frames, user, "phone", notify.MarkRequest{IDs: ids[user][2:], Read: new(true)})
-			read, err2 := b.MarkRead(frames, user, "phone", ids[user][0])
+			c := inbox.Change{UserID: user, Device: "phone", OnlyCounts: true, NoHurry: true}
+			c.Kind, c.Marks = inbox.MarkEach, notify.MarkRequest{IDs: ids[user][2:], Read: new(true)}
+			marked, err := b.Boxes().Apply(t.Context(), c)
+			c.Kind, c.UpTo = inbox.ReadUpTo, ids[user][0]
+			read, err2 := b.Boxes().Apply(t.Context(), c)
 			if err != nil || err2 != nil || !marked.Moved || !read.Moved {
 				t.Errorf("%s: %+v, %v; %+v, %v", user, marked, err, read, err2)
 			}

@@ -19,6 +19,9 @@ func (o Options) forInbox() inbox.Options {
 	}
 }
 
+// Boxes returns the users' inboxes. It is for Herald's own packages: their API may change in any release.
+func (b *Broker) Boxes() *inbox.Boxes { return b.boxes }
+
 func (b *Broker) newBoxes() *inbox.Boxes {
 	node := inbox.Node{Clock: b.clockOf, LatestClock: b.bus.Clock, Sharded: b.bus.Sharded, Failed: b.suspect}
 	return inbox.New(b.rdb, node, b.o.forInbox())
@@ -118,23 +121,23 @@ func (b *Broker) Changes(ctx context.Context, userID string, had, since notify.I
 
 // MarkRead moves the user's read position forward, and tells the user's devices.
 func (b *Broker) MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (State, error) {
-	return b.boxes.MarkRead(ctx, userID, device, upTo)
+	return b.boxes.Apply(ctx, inbox.Change{UserID: userID, Device: device, Kind: inbox.ReadUpTo, UpTo: upTo})
 }
 
 // MarkSelectedRead marks the n selected notifications up to an id as read, and tells the user's devices.
 // After an error some may be read.
 func (b *Broker) MarkSelectedRead(ctx context.Context, userID, device string, upTo notify.ID, sel *notify.Selection) (_ State, n int, _ error) {
-	return b.boxes.MarkSelectedRead(ctx, userID, device, upTo, sel)
+	return b.boxes.MarkSelectedRead(ctx, inbox.Change{UserID: userID, Device: device, UpTo: upTo}, sel)
 }
 
 // MarkSeen moves the user's seen position forward, and tells the user's devices.
 func (b *Broker) MarkSeen(ctx context.Context, userID string, upTo notify.ID) (State, error) {
-	return b.boxes.MarkSeen(ctx, userID, upTo)
+	return b.boxes.Apply(ctx, inbox.Change{UserID: userID, Kind: inbox.SeenUpTo, UpTo: upTo})
 }
 
 // Mark marks notifications as read or unread, archived or not.
 func (b *Broker) Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (State, error) {
-	return b.boxes.Mark(ctx, userID, device, m)
+	return b.boxes.Apply(ctx, inbox.Change{UserID: userID, Device: device, Kind: inbox.MarkEach, Marks: m})
 }
 
 // Act records the one action that a user takes on a notification, marks it as read, and tells the user's devices.

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -41,9 +40,10 @@ type twins struct {
 
 func (tw *twins) step(random *rand.Rand) {
 	n := max(0, len(tw.ids[0])-1-random.IntN(2)*random.IntN(10)) // often the newest
-	mark := func(read, archived *bool) {
-		tw.change(n, func(ctx context.Context, user string, id notify.ID) (State, error) {
-			return tw.b.Mark(ctx, user, "phone", notify.MarkRequest{IDs: []notify.ID{id}, Read: read, Archived: archived})
+	apply := func(kind inbox.ChangeKind, read, archived *bool) {
+		tw.change(n, func(c inbox.Change, id notify.ID) (State, error) {
+			c.Kind, c.UpTo, c.Marks = kind, id, notify.MarkRequest{IDs: []notify.ID{id}, Read: read, Archived: archived}
+			return tw.b.Boxes().Apply(tw.t.Context(), c)
 		})
 	}
 	switch chance := random.IntN(50); {
@@ -52,20 +52,18 @@ func (tw *twins) step(random *rand.Rand) {
 	case chance < 20:
 		tw.publish(time.Millisecond)
 	case chance < 39:
-		mark(new(true), nil)
+		apply(inbox.MarkEach, new(true), nil)
 	case chance < 40:
-		mark(new(false), nil)
+		apply(inbox.MarkEach, new(false), nil)
 	case chance < 41:
-		mark(nil, new(true))
+		apply(inbox.MarkEach, nil, new(true))
 	case chance < 44:
-		tw.change(n, func(ctx context.Context, user string, id notify.ID) (State, error) {
-			return tw.b.MarkRead(ctx, user, "phone", id)
-		})
+		apply(inbox.ReadUpTo, nil, nil)
 	case chance < 48:
-		tw.change(n, tw.b.MarkSeen)
+		apply(inbox.SeenUpTo, nil, nil)
 	default:
-		tw.change(n, func(ctx context.Context, user string, id notify.ID) (State, error) {
-			found, err := tw.b.Recall(ctx, user, id)
+		tw.change(n, func(c inbox.Change, id notify.ID) (State, error) {
+			found, err := tw.b.Recall(tw.t.Context(), c.UserID, id)
 			return State{Moved: found}, err
 		})
 	}
@@ -82,10 +80,10 @@ func (tw *twins) publish(ttl time.Duration) {
 }
 
 // change changes the n-th notification of each user, and compares the results.
-func (tw *twins) change(n int, f func(context.Context, string, notify.ID) (State, error)) {
+func (tw *twins) change(n int, f func(inbox.Change, notify.ID) (State, error)) {
 	var results [2]string
 	for i, user := range tw.users {
-		s, err := f(inbox.Needs{OnlyCounts: i == 1}.Context(tw.t.Context()), user, tw.ids[i][n])
+		s, err := f(inbox.Change{UserID: user, Device: "phone", OnlyCounts: i == 1}, tw.ids[i][n])
 		if err != nil {
 			tw.t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"strconv"
 
 	"github.com/gofiber/fiber/v2"
@@ -190,10 +189,11 @@ func (s *Server) markRead(r reader, device string, body []byte) (broker.State, e
 	if err != nil {
 		return broker.State{}, err
 	}
+	change := inbox.Change{UserID: r.userID, Device: device, Kind: inbox.ReadUpTo, UpTo: upTo, OnlyCounts: true}
 	if sel == nil {
-		return s.Broker.MarkRead(s.onlyCounts(), r.userID, device, upTo)
+		return s.Broker.Boxes().Apply(s.ctx, change)
 	}
-	state, n, err := s.Broker.MarkSelectedRead(s.onlyCounts(), r.userID, device, upTo, sel)
+	state, n, err := s.Broker.Boxes().MarkSelectedRead(s.ctx, change, sel)
 	if !r.backend {
 		s.chargeMarks(r.userID, n)
 	}
@@ -206,7 +206,7 @@ func (s *Server) markSeen(r reader, _ string, body []byte) (broker.State, error)
 	if err != nil {
 		return broker.State{}, err
 	}
-	return s.Broker.MarkSeen(s.onlyCounts(), r.userID, upTo)
+	return s.Broker.Boxes().Apply(s.ctx, inbox.Change{UserID: r.userID, Kind: inbox.SeenUpTo, UpTo: upTo, OnlyCounts: true})
 }
 
 // acknowledge is POST /inbox/ack.
@@ -237,11 +237,8 @@ func (s *Server) mark(r reader, device string, body []byte) (broker.State, error
 	if !r.backend {
 		s.chargeMarks(r.userID, len(m.IDs))
 	}
-	return s.Broker.Mark(s.onlyCounts(), r.userID, device, m)
+	return s.Broker.Boxes().Apply(s.ctx, inbox.Change{UserID: r.userID, Device: device, Kind: inbox.MarkEach, Marks: m, OnlyCounts: true})
 }
-
-// onlyCounts is the context of an inboxChange.
-func (s *Server) onlyCounts() context.Context { return inbox.Needs{OnlyCounts: true}.Context(s.ctx) }
 
 // inboxChange changes an inbox as a request's body says. device is who does it, for receipts.
 type inboxChange func(r reader, device string, body []byte) (broker.State, error)

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"herald/auth"
-	"herald/broker"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -134,15 +134,12 @@ func (q *requests) take() (w work, ok bool) {
 }
 
 func (st *stream) handle(q *requests) {
-	device := broker.Device(st.sock.Session)
-	// Only the first change may be gathered with those of others. The rest have waited for it already.
-	ctx := st.s.firstChange
-	change := func(kind string, upTo notify.ID, f func() (broker.State, error)) {
-		st.change(kind, upTo, f)
-		ctx = st.s.laterChange
-	}
-	read := func(upTo notify.ID) {
-		change("read", upTo, func() (broker.State, error) { return st.s.Broker.MarkRead(ctx, st.sock.UserID, device, upTo) })
+	device := inbox.Device(st.sock.Session)
+	first := true // only the first change may wait for a batch: the others have already waited for the first
+	change := func(name string, c inbox.Change) {
+		c.UserID, c.Device, c.OnlyCounts, c.NoHurry = st.sock.UserID, device, true, first
+		st.change(name, c)
+		first = false
 	}
 	for {
 		w, ok := q.take()
@@ -162,18 +159,18 @@ func (st *stream) handle(q *requests) {
 				return
 			}
 			if m.readBefore != 0 {
-				read(m.readBefore)
+				change("read", inbox.Change{Kind: inbox.ReadUpTo, UpTo: m.readBefore})
 			}
-			change("state", 0, func() (broker.State, error) { return st.s.Broker.Mark(ctx, st.sock.UserID, device, m.MarkRequest) })
+			change("state", inbox.Change{Kind: inbox.MarkEach, Marks: m.MarkRequest})
 		}
 		if len(w.upTo) > 0 && !st.turn() {
 			return
 		}
 		if upTo, ok := w.upTo[notify.ClientSeen]; ok {
-			change("seen", 0, func() (broker.State, error) { return st.s.Broker.MarkSeen(ctx, st.sock.UserID, upTo) })
+			change("seen", inbox.Change{Kind: inbox.SeenUpTo, UpTo: upTo})
 		}
 		if upTo, ok := w.upTo[notify.ClientRead]; ok {
-			read(upTo)
+			change("read", inbox.Change{Kind: inbox.ReadUpTo, UpTo: upTo})
 		}
 	}
 }
@@ -187,17 +184,20 @@ func (st *stream) turn() bool {
 }
 
 // change changes the user's inbox. All of the user's connections, this one included, get the
-// news through Redis. If nothing changed, only this client gets an answer. It has the read position,
-// or upTo if something behind the position may be marked as unread.
-func (st *stream) change(kind string, upTo notify.ID, f func() (broker.State, error)) {
+// news through Redis. If nothing changed, only this client gets a response. That has the read position,
+// or only what this change has read if an earlier notification may be marked as unread.
+func (st *stream) change(name string, c inbox.Change) {
 	before := st.sock.Changes()
-	state, err := f()
+	state, err := st.s.apply(st.s.ctx, c)
 	switch {
 	case err != nil:
-		st.sock.Send("error", notify.ErrorFrame(kind+" was not stored: Redis is not available"))
+		st.sock.Send("error", notify.ErrorFrame(name+" was not stored: Redis is not available"))
 	case !state.Moved:
-		if upTo = min(upTo, state.Read); state.Changed == 0 {
+		var upTo notify.ID
+		if state.Changed == 0 {
 			upTo = state.Read
+		} else if c.Kind == inbox.ReadUpTo {
+			upTo = min(c.UpTo, state.Read)
 		}
 		st.sendCounts(before, state, upTo)
 	}

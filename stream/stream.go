@@ -21,7 +21,6 @@ import (
 	"herald/hub"
 	"herald/internal/histogram"
 	"herald/internal/history"
-	"herald/internal/inbox"
 	"herald/internal/redisx"
 	"herald/internal/transport"
 	"herald/notify"
@@ -112,8 +111,6 @@ type Streams struct {
 	ctx    context.Context // ends with Close; every stream's calls to Redis end with it
 	cancel context.CancelFunc
 	open   waitGroup // open streams, and goroutines that work for them
-
-	firstChange, laterChange context.Context // ctx for the changes that a client's frames ask for; see handle
 }
 
 // New returns Streams without connections. Run looks sessions up; Close ends the work.
@@ -144,8 +141,6 @@ func New(d Deps, o Options) *Streams {
 	s.checks = newRecheck(recheckBatch, s.checkSessions)
 	s.logins = newRecheck(1, s.checkLogin)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.firstChange = inbox.Needs{OnlyCounts: true, NoHurry: true}.Context(s.ctx)
-	s.laterChange = inbox.Needs{OnlyCounts: true}.Context(s.ctx)
 	return s
 }
 

@@ -7,14 +7,15 @@ import (
 	"herald/notify"
 )
 
-// MarkSelectedRead marks the selected notifications up to an id as read, archived ones too. It leaves out
-// those that are published meanwhile. n is how many it has asked Redis to mark, also after an error.
+// MarkSelectedRead marks the selected notifications up to c.UpTo as read, archived ones too, and ignores
+// c.Kind and c.Marks. It skips those that are published meanwhile. n is how many it has asked Redis to
+// mark, also after an error.
 //
-// The read position stays, and the notifications are marked as by Mark, notify.MaxMarked at a time. That
+// The read position stays, and the notifications are marked as by MarkEach, notify.MaxMarked at a time. That
 // keeps each script short and each event within its limit. After an error the oldest ones may be read,
 // and another call marks the rest.
-func (b *Boxes) MarkSelectedRead(ctx context.Context, userID, device string, upTo notify.ID, sel *notify.Selection) (_ State, n int, _ error) {
-	s := snapshot{b: b, userID: userID, counts: true}
+func (b *Boxes) MarkSelectedRead(ctx context.Context, c Change, sel *notify.Selection) (_ State, n int, _ error) {
+	s := snapshot{b: b, userID: c.UserID, counts: true}
 	if _, err := s.send(ctx, &trip{}); err != nil {
 		return State{}, 0, err
 	}
@@ -24,14 +25,15 @@ func (b *Boxes) MarkSelectedRead(ctx context.Context, userID, device string, upT
 	}
 	var ids []notify.ID
 	for _, e := range x.entries {
-		if item, there := s.item(e, &marks); there && !item.Read && e.id <= min(upTo, s.Last) && sel.Includes(e.Workspace, e.Kind) {
+		if item, there := s.item(e, &marks); there && !item.Read && e.id <= min(c.UpTo, s.Last) && sel.Includes(e.Workspace, e.Kind) {
 			ids = append(ids, e.id)
 		}
 	}
 	state, moved := s.State, false
 	for some := range slices.Chunk(ids, notify.MaxMarked) {
 		n += len(some)
-		if state, err = b.Mark(ctx, userID, device, notify.MarkRequest{IDs: some, Read: new(true)}); err != nil {
+		c.Kind, c.Marks = MarkEach, notify.MarkRequest{IDs: some, Read: new(true)}
+		if state, err = b.Apply(ctx, c); err != nil {
 			return State{}, n, err
 		}
 		moved = moved || state.Moved
