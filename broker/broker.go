@@ -1,6 +1,6 @@
 // Package broker publishes notifications through Redis: it appends them to each user's log
-// and announces them, and repairs streams from the log. A Broker also offers the users' inboxes,
-// and the subscription to what all nodes announce.
+// and announces them, and repairs streams from the log. A Broker also creates the users' inboxes
+// (Boxes) and the node's subscription (Bus).
 //
 // While Redis is down it accepts nothing (redisx.ErrUnavailable: callers answer 503) and
 // loses nothing it accepted: Listen subscribes again until it succeeds, and a Repairer reads
@@ -39,12 +39,12 @@ type Options struct {
 	Admit          string         // Lua that defines admit(key, n, clock), for Job.AdmitKey; see publish.lua. Not used on a Redis Cluster. Default: everything is admitted
 	CanaryEvery    time.Duration  // between canaries; default 1 s. A subscription that has not heard one for twice this, or for this and Budget, is renewed
 	Node           string         // this node's name, in its canary; default random
-	Routing        Routing        // which messages Redis sends to this node; default RoutePattern
+	Routing        pubsub.Routing // which messages Redis sends to this node; default RoutePattern
 	Linger         time.Duration  // how long a user's channels stay subscribed after the last socket, and up to half as long again; default 30 s
 	States         redis.Scripter // client for State; default the broker's
-	ReadEvents     Events         // tells the backend what users have read; optional
-	ExpiryEvents   Events         // tells the backend what has expired unread; optional. Call ReportExpired
-	ActionEvents   Events         // tells the backend which actions users have taken; optional. It must have the Lua and Key of ReadEvents
+	ReadEvents     inbox.Events   // tells the backend what users have read; optional
+	ExpiryEvents   inbox.Events   // tells the backend what has expired unread; optional. Call ReportExpired
+	ActionEvents   inbox.Events   // tells the backend which actions users have taken; optional. It must have the Lua and Key of ReadEvents
 	Log            *slog.Logger   // default: nothing is logged
 
 	Tracer *tracing.Tracer // of the scripts and deliveries of traced publishes; default: none is traced

@@ -129,16 +129,10 @@ func (b *Broker) FallbackID(ctx context.Context, e delayed.Entry, reference stri
 	return notify.ID(id), nil
 }
 
-// FollowGroup returns the newest item of the group whose fallback the event first has planned. From then on,
-// the group's next event plans another. It fails with redisx.ErrUnavailable.
-func (b *Broker) FollowGroup(ctx context.Context, userID string, first notify.ID) (inbox.Newest, error) {
-	return b.boxes.Follow(ctx, userID, first)
-}
-
 // DropNeedless finds the entries whose notification was removed, or for which needless accepts what the
 // user has done, and drops their references. It takes a few round trips for all of them, and may miss
 // some: needless gets only Read, Archived, Seen and the acks of Devices, and perhaps not all that hold.
-func (b *Broker) DropNeedless(ctx context.Context, entries []delayed.Entry, references []string, needless func(i int, n Notification) bool) (dropped []bool) {
+func (b *Broker) DropNeedless(ctx context.Context, entries []delayed.Entry, references []string, needless func(i int, n inbox.Notification) bool) (dropped []bool) {
 	questions := make([]inbox.Question, len(entries))
 	for i, e := range entries {
 		questions[i].UserID = e.UserID

@@ -5,74 +5,15 @@ import (
 	"errors"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/failpoint"
 	"herald/internal/pubsub"
 	"herald/internal/redisx"
 )
 
-type (
-	// Handlers are called by Listen, all on its receive loop. None may block.
-	Handlers = pubsub.Handlers
-	// Routing says which messages Redis sends to a node.
-	Routing = pubsub.Routing
-	// SickShard is a part of a Redis Cluster that does not serve its users on this node.
-	SickShard = pubsub.SickShard
-	// Subscriber opens the connections that Listen subscribes on.
-	Subscriber = pubsub.Subscriber
-	// SubscriptionStats counts what came over the subscription.
-	SubscriptionStats = pubsub.SubscriptionStats
-	// Trouble is why Redis cannot serve this node.
-	Trouble = pubsub.Trouble
-	// Users are the users with a socket on this node (hub.Hub).
-	Users = pubsub.Users
-)
+// Bus returns this node's subscription. It is for Herald's own packages: its API may change in any release.
+func (b *Broker) Bus() *pubsub.Bus { return b.bus }
 
-// The routing modes.
-const (
-	RoutePattern = pubsub.RoutePattern // the messages for all users
-	RouteUser    = pubsub.RouteUser    // only those for users with a socket on the node
-	RouteAuto    = pubsub.RouteAuto    // whichever of the two costs less
-)
-
-// NewSubscriber returns a subscriber whose connections are configured by a copy of o.
-func NewSubscriber(o *redis.Options) *Subscriber { return pubsub.NewSubscriber(o) }
-
-// SubscriberName is the client name, in CLIENT LIST, of the connection on which a node subscribes.
-func SubscriberName(node string) string { return pubsub.SubscriberName(node) }
-
-// Listen keeps this node subscribed until ctx ends. It panics if a required handler is missing.
-func (b *Broker) Listen(ctx context.Context, sub *Subscriber, h Handlers) { b.bus.Listen(ctx, sub, h) }
-
-// Follow returns when messages for the user reach this node, or fails with redisx.ErrUnavailable. Call
-// it after the user's socket has joined Users, and before the log is read.
-func (b *Broker) Follow(ctx context.Context, userID string) error { return b.bus.Follow(ctx, userID) }
-
-// FollowEach is Follow for several users at once.
-func (b *Broker) FollowEach(ctx context.Context, userIDs []string) error {
-	return b.bus.FollowEach(ctx, userIDs)
-}
-
-// Hears reports whether this node's canary came back within the last three intervals.
-func (b *Broker) Hears() bool { return b.bus.Hears() }
-
-// HearsSome is Hears, but also true for a while if only the sharded channels of a cluster are heard.
-func (b *Broker) HearsSome() bool { return b.bus.HearsSome() }
-
-// SubscriptionStats returns the counts so far.
-func (b *Broker) SubscriptionStats() SubscriptionStats { return b.bus.SubscriptionStats() }
-
-// Trouble returns what the last canary found, nil if all is well.
-func (b *Broker) Trouble() *Trouble { return b.bus.Trouble() }
-
-// Cause returns why this node does not hear its subscription, "" if nothing is known.
-func (b *Broker) Cause() string { return b.bus.Cause() }
-
-// SickShards returns what the last canary found on a Redis Cluster, nil if all is well.
-func (b *Broker) SickShards() []SickShard { return b.bus.SickShards() }
-
-// Single reports whether all keys are on one server. StateEach needs that.
+// Single reports whether all keys are on one server. Reading the states of many users at once needs that.
 func (b *Broker) Single() bool { return b.shards.Only() != nil }
 
 func (b *Broker) newBus() *pubsub.Bus {

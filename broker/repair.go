@@ -8,12 +8,14 @@ import (
 	"sync"
 	"time"
 
+	"herald/internal/inbox"
+	"herald/internal/pubsub"
 	"herald/notify"
 )
 
 // Local is the access of a repair to the sockets of this node (hub.Hub).
 type Local interface {
-	Users
+	pubsub.Users
 	HoldBack(userIDs []string) // delivers nothing newer until Repair
 	Repair(userID string, newest notify.ID) bool
 	Position(userID string) (last notify.ID, ok bool)
@@ -345,7 +347,7 @@ func (r *Repairer) next() (task func(context.Context), sweep, ok bool) {
 // not answer, ok is false and the user is compared again later.
 func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (newest notify.ID, ok bool) {
 	at := r.b.positions(ctx, []string{userID})[0]
-	state, err := r.b.State(ctx, userID)
+	state, err := r.b.boxes.State(ctx, userID)
 	if err == nil && at.newest == Unknown {
 		err = errSilent
 	}
@@ -375,10 +377,10 @@ func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (ne
 
 // tellCounts sends the counts of a state, and that all up to an id is read. The frame of a later change may
 // have overtaken them, so it sends them again until they have stayed the same.
-func (r *Repairer) tellCounts(ctx context.Context, userID string, state State, upTo notify.ID) error {
+func (r *Repairer) tellCounts(ctx context.Context, userID string, state inbox.State, upTo notify.ID) error {
 	for {
 		r.local.Tell(userID, notify.Frame{Event: "read", JSON: string(state.ReadFrame(upTo))})
-		now, err := r.b.State(ctx, userID)
+		now, err := r.b.boxes.State(ctx, userID)
 		if err != nil || !now.ChangedAfter(state) {
 			return err
 		}
@@ -394,7 +396,7 @@ func (r *Repairer) tellChanges(ctx context.Context, userID string, since notify.
 	if !here {
 		at = notify.MaxID
 	}
-	c, err := r.b.Changes(ctx, userID, at, since)
+	c, err := r.b.boxes.Changes(ctx, userID, at, since)
 	if here {
 		c.Frames = c.For(at)
 	}
@@ -447,10 +449,10 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 			}
 			continue // a socket has gone live meanwhile
 		}
-		var page Page
+		var page inbox.Page
 		err := errSilent
 		if !r.b.doubtful(ctx, userID) {
-			page, err = r.b.After(ctx, userID, after, MaxPage, repairBytes)
+			page, err = r.b.boxes.After(ctx, userID, after, inbox.MaxPage, repairBytes)
 		}
 		if err == nil && page.Changed >= max(since, 1) {
 			_, _, err = r.tellChanges(ctx, userID, since)

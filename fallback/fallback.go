@@ -33,6 +33,7 @@ import (
 	"herald/internal/delayed"
 	"herald/internal/delivery"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
 	"herald/internal/redisx"
 	"herald/internal/tracing"
@@ -64,12 +65,12 @@ type Deps struct {
 	OlderNodes func() bool
 }
 
-// Inbox has the users' notifications (broker.Broker).
+// Inbox has the users' notifications (broker.Broker). Package broker exports the types of its methods.
 type Inbox interface {
 	// Notification returns a notification as it is now, with who has it.
-	Notification(ctx context.Context, userID string, id notify.ID) (n broker.Notification, found bool, err error)
+	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
 	// Reached records what became of the messages of a notification's fallback.
-	Reached(ctx context.Context, userID string, id notify.ID, deliveries ...broker.Delivery) error
+	Reached(ctx context.Context, userID string, id notify.ID, deliveries ...inbox.Delivery) error
 	// FallbackID returns which notification an entry is about, 0 if it was never published.
 	FallbackID(ctx context.Context, e delayed.Entry, reference string) (notify.ID, error)
 	// DropFallback is called with each reference that is not needed any more.
@@ -142,8 +143,8 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 	}
 	f := &Fallback{d: d, log: o.Log, past: o.History, rdb: rdb, keys: o.Keys, budget: cmp.Or(o.Queue.Budget, delayed.DefaultBudget)}
 	f.changed.wake, f.changed.users = make(chan struct{}, 1), map[string]bool{}
-	if inbox, ok := d.Inbox.(preferring); ok {
-		inbox.Preferences().OnQuietChange(f.changed.add)
+	if stored, ok := d.Inbox.(preferring); ok {
+		stored.Preferences().OnQuietChange(f.changed.add)
 	}
 	f.alarms = delayed.New(rdb, delayed.Keys{Keyspace: o.Keys, Queue: alarmQueue}, f.handleAlarm, delayed.Options{
 		Budget: f.budget, Pending: time.Second, Ordered: true, Log: o.Log, Turn: o.Queue.Turn, Added: o.Queue.Added,
@@ -162,8 +163,8 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 		f.channels, f.counts[s.Sent.Label] = append(f.channels, ch), new(atomic.Uint64)
 	}
 	o.Queue.Ordered, o.Queue.Slow = anyInLine(f.channels), cmp.Or(o.Queue.Slow, slowAfter)
-	if inbox, ok := d.Inbox.(sifter); ok {
-		o.Queue.Sift = func(ctx context.Context, entries []delayed.Entry) []bool { return f.sift(ctx, inbox, entries) }
+	if s, ok := d.Inbox.(sifter); ok {
+		o.Queue.Sift = func(ctx context.Context, entries []delayed.Entry) []bool { return f.sift(ctx, s, entries) }
 	}
 	f.windows = digests.New(rdb, o.Keys, f.budget)
 	keys := broker.Fallbacks(o.Keys)

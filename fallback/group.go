@@ -6,13 +6,13 @@ import (
 
 	"herald/broker"
 	"herald/internal/delayed"
-	boxes "herald/internal/inbox"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
 // follower is an Inbox that has groups, as broker.Broker does.
 type follower interface {
-	FollowGroup(ctx context.Context, userID string, first notify.ID) (boxes.Newest, error)
+	FollowGroup(ctx context.Context, userID string, first notify.ID) (inbox.Newest, error)
 }
 
 var _ follower = (*broker.Broker)(nil)
@@ -21,8 +21,11 @@ var _ follower = (*broker.Broker)(nil)
 const ackTime = 2 * time.Second
 
 // follow is receipt for a group, whose item is replaced by each event.
-func (f *Fallback) follow(ctx context.Context, userID string, c check) (_ needs, n boxes.Newest, err error) {
-	if groups, ok := f.d.Inbox.(follower); ok {
+func (f *Fallback) follow(ctx context.Context, userID string, c check) (_ needs, n inbox.Newest, err error) {
+	switch groups := f.d.Inbox.(type) {
+	case *broker.Broker:
+		n, err = groups.Boxes().Follow(ctx, userID, c.first)
+	case follower:
 		n, err = groups.FollowGroup(ctx, userID, c.first)
 	}
 	return c.needs(n.Notification, n.ID != 0), n, err

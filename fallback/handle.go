@@ -10,6 +10,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -107,7 +108,7 @@ func (c check) foreign() bool {
 
 // needs is what a user needs of a fallback.
 type needs struct {
-	broker.Notification
+	inbox.Notification
 	broadcast string     // the id of the broadcast of which it is a copy
 	read      time.Time  // when it was looked up
 	channels  []*channel // those of the entry that nothing has cancelled
@@ -178,14 +179,14 @@ func (f *Fallback) receipt(ctx context.Context, userID string, c check) (needs, 
 		}
 		return need, err
 	}
-	n, found, err := f.d.Inbox.Notification(ctx, userID, c.id)
+	n, found, err := f.boxes().Notification(ctx, userID, c.id)
 	if err != nil {
 		return needs{}, err
 	}
 	return c.needs(n, found), nil
 }
 
-func (c check) needs(n broker.Notification, found bool) needs {
+func (c check) needs(n inbox.Notification, found bool) needs {
 	hasIt, onVisiblePage := c.met(n)
 	need := needs{Notification: n, read: time.Now(), cancelled: !found || hasIt}
 	for _, ch := range c.channels {
@@ -198,7 +199,7 @@ func (c check) needs(n broker.Notification, found bool) needs {
 
 // met reports whether the user has done what Unless asks for, and whether that also holds without the
 // acks of hidden pages.
-func (c check) met(n broker.Notification) (met, visibly bool) {
+func (c check) met(n inbox.Notification) (met, visibly bool) {
 	if n.Read || n.Archived || n.Seen && c.Unless != notify.FallbackRead {
 		return true, true
 	}
@@ -245,7 +246,7 @@ func (f *Fallback) giveUp(ctx context.Context, e delayed.Entry, c check) {
 	need, _ := f.look(ctx, e, &c) // after an error it needs nothing
 	for _, ch := range c.channels {
 		if d, ok := ch.waiting(c.only, need.Notification); ok && (!ch.Queued || slices.Contains(need.channels, ch)) {
-			d.Outcome = broker.DeliveryGivenUp
+			d.Outcome = inbox.DeliveryGivenUp
 			f.record(ctx, e.UserID, c.id, ch.Name, d)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/recipients"
 	"herald/notify"
 )
@@ -18,21 +19,21 @@ var _ preferring = (*broker.Broker)(nil)
 
 // The outcomes of a receipt for a channel on which stored preferences let nothing be sent.
 const (
-	deliveryMuted     broker.DeliveryOutcome = "muted"
-	deliveryTurnedOff broker.DeliveryOutcome = "turned_off"
-	deliveryQuiet     broker.DeliveryOutcome = "quiet" // it was postponed; the attempts have their own records
+	deliveryMuted     inbox.DeliveryOutcome = "muted"
+	deliveryTurnedOff inbox.DeliveryOutcome = "turned_off"
+	deliveryQuiet     inbox.DeliveryOutcome = "quiet" // it was postponed; the attempts have their own records
 )
 
 // obey takes from what a user needs what the stored preferences rule out, and records why. While those
 // cannot be read nothing is sent, and all channels are returned for later.
 func (f *Fallback) obey(ctx context.Context, e delayed.Entry, c check, need *needs) (later []retry) {
-	inbox, ok := f.d.Inbox.(preferring)
+	stored, ok := f.d.Inbox.(preferring)
 	if !ok || len(need.channels) == 0 {
 		return nil
 	}
 	var choice recipients.Choice
 	read := func() error {
-		choices, errs := inbox.Preferences().ReadEach(ctx, []string{e.UserID})
+		choices, errs := stored.Preferences().ReadEach(ctx, []string{e.UserID})
 		choice = choices[0]
 		return errs[0]
 	}
@@ -62,14 +63,14 @@ func (f *Fallback) obey(ctx context.Context, e delayed.Entry, c check, need *nee
 	return later
 }
 
-func (ch *channel) postponed(d broker.Delivery) bool {
+func (ch *channel) postponed(d inbox.Delivery) bool {
 	return d.Channel == ch.Name && d.Outcome == deliveryQuiet
 }
 
 // forAll returns the record of an outcome for all of a channel's receivers. It names the channel, so a 0.2.0
 // node skips it.
-func (ch *channel) forAll(outcome broker.DeliveryOutcome) broker.Delivery {
-	d := broker.Delivery{Channel: ch.Name, Outcome: outcome}
+func (ch *channel) forAll(outcome inbox.DeliveryOutcome) inbox.Delivery {
+	d := inbox.Delivery{Channel: ch.Name, Outcome: outcome}
 	if !ch.Queued { // clients expect both fields in each browser's record
 		d.Subscription, d.Host = "*", "*"
 	}
@@ -77,9 +78,9 @@ func (ch *channel) forAll(outcome broker.DeliveryOutcome) broker.Delivery {
 }
 
 // withhold ends a fallback on one channel, or for the one receiver that was still waiting.
-func (f *Fallback) withhold(ctx context.Context, e delayed.Entry, c check, ch *channel, need *needs, why broker.DeliveryOutcome) {
+func (f *Fallback) withhold(ctx context.Context, e delayed.Entry, c check, ch *channel, need *needs, why inbox.DeliveryOutcome) {
 	d := ch.forAll(why)
-	if waiting, ok := ch.waiting(c.only, need.Notification); ok && waiting.Outcome == broker.DeliveryWaiting {
+	if waiting, ok := ch.waiting(c.only, need.Notification); ok && waiting.Outcome == inbox.DeliveryWaiting {
 		d = waiting
 	}
 	d.Outcome, need.cancelled = why, true

@@ -6,39 +6,40 @@ import (
 
 	"herald/broker"
 	"herald/internal/delivery"
+	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
 	"herald/internal/via"
 	"herald/notify"
 )
 
 // recorded are the outcomes as receipts name them.
-var recorded = map[delivery.Result]broker.DeliveryOutcome{
-	delivery.Sent: broker.DeliverySent, delivery.Gone: broker.DeliveryExpired,
-	delivery.Retry: broker.DeliveryWaiting, delivery.Pause: broker.DeliveryWaiting, delivery.Refused: broker.DeliveryRefused,
+var recorded = map[delivery.Result]inbox.DeliveryOutcome{
+	delivery.Sent: inbox.DeliverySent, delivery.Gone: inbox.DeliveryExpired,
+	delivery.Retry: inbox.DeliveryWaiting, delivery.Pause: inbox.DeliveryWaiting, delivery.Refused: inbox.DeliveryRefused,
 }
 
 // deliveries returns what an attempt changes in the receipt of n.
-func (ch *channel) deliveries(outcomes []delivery.Outcome, only string, n broker.Notification) (list []broker.Delivery) {
+func (ch *channel) deliveries(outcomes []delivery.Outcome, only string, n inbox.Notification) (list []inbox.Delivery) {
 	for _, o := range outcomes {
 		if !ch.Queued || o.Result != delivery.Sent { // a stored message is still waiting
-			list = append(list, broker.Delivery{Subscription: o.Receiver, Host: o.Host, Outcome: recorded[o.Result], Status: o.Status})
+			list = append(list, inbox.Delivery{Subscription: o.Receiver, Host: o.Host, Outcome: recorded[o.Result], Status: o.Status})
 		}
 	}
 	if d, ok := ch.waiting(only, n); ok && len(outcomes) == 0 { // the receiver no longer exists
-		list = append(list, broker.Delivery{Subscription: d.Subscription, Host: d.Host, Outcome: broker.DeliveryExpired})
+		list = append(list, inbox.Delivery{Subscription: d.Subscription, Host: d.Host, Outcome: inbox.DeliveryExpired})
 	}
 	return list
 }
 
 // waiting returns the record of a receiver that has not got the message yet. A queued channel always
 // has one.
-func (ch *channel) waiting(receiver string, n broker.Notification) (_ broker.Delivery, ok bool) {
+func (ch *channel) waiting(receiver string, n inbox.Notification) (_ inbox.Delivery, ok bool) {
 	for _, d := range n.Deliveries {
 		if !ch.Queued && d.Via() == ch.Name && d.Subscription == receiver {
 			return d, true
 		}
 	}
-	return broker.Delivery{}, ch.Queued
+	return inbox.Delivery{}, ch.Queued
 }
 
 // Attempt is what became of a message of a queued channel. A webhook.Attempt converts to it.
@@ -52,12 +53,12 @@ type Attempt struct {
 // Tried records an attempt of a queued channel in the notification's receipt. It ignores attempts
 // without an EventID. If Redis fails, the receipt says that the message is still waiting.
 func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
-	d := broker.Delivery{Outcome: broker.DeliveryWaiting, Status: a.Status}
+	d := inbox.Delivery{Outcome: inbox.DeliveryWaiting, Status: a.Status}
 	switch {
 	case a.Sent:
-		d.Outcome = broker.DeliverySent
+		d.Outcome = inbox.DeliverySent
 	case a.GivenUp:
-		d.Outcome = broker.DeliveryGivenUp
+		d.Outcome = inbox.DeliveryGivenUp
 	}
 	if id, ok := delivery.ParseEventID(a.ID); ok {
 		f.record(ctx, a.UserID, id, channel, d)
@@ -67,7 +68,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 }
 
 // record adds the outcomes of a channel to a receipt. If Redis fails, only the receipt lacks them.
-func (f *Fallback) record(ctx context.Context, userID string, id notify.ID, channel string, deliveries ...broker.Delivery) {
+func (f *Fallback) record(ctx context.Context, userID string, id notify.ID, channel string, deliveries ...inbox.Delivery) {
 	if len(deliveries) == 0 {
 		return
 	}
@@ -76,7 +77,22 @@ func (f *Fallback) record(ctx context.Context, userID string, id notify.ID, chan
 			deliveries[i].Channel = channel
 		}
 	}
-	if err := f.d.Inbox.Reached(ctx, userID, id, deliveries...); err != nil && f.failures.Allow() {
+	if err := f.boxes().Reached(ctx, userID, id, deliveries...); err != nil && f.failures.Allow() {
 		f.log.Warn("the outcome of a fallback is not recorded", "error", err)
 	}
+}
+
+// boxes is the part of Inbox that inbox.Boxes implements.
+type boxes interface {
+	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
+	Reached(ctx context.Context, userID string, id notify.ID, deliveries ...inbox.Delivery) error
+}
+
+// boxes bypasses the forwarding methods of a *broker.Broker. It checks for that exact type, because an
+// Inbox that embeds one may override any method.
+func (f *Fallback) boxes() boxes {
+	if b, ok := f.d.Inbox.(*broker.Broker); ok {
+		return b.Boxes()
+	}
+	return f.d.Inbox
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
 	"herald/notify"
 )
@@ -55,12 +55,12 @@ func (d *summary) gatherOne(ctx context.Context, id notify.ID, frame string) err
 }
 
 // deliveryCancelled is the outcome of a message that was waiting, and is not needed any more.
-const deliveryCancelled broker.DeliveryOutcome = "cancelled"
+const deliveryCancelled inbox.DeliveryOutcome = "cancelled"
 
 // endWaiting gives a receiver that is still waiting according to the receipt of n its last outcome.
-func (f *Fallback) endWaiting(ctx context.Context, userID string, c check, ch *channel, n broker.Notification, why broker.DeliveryOutcome) {
+func (f *Fallback) endWaiting(ctx context.Context, userID string, c check, ch *channel, n inbox.Notification, why inbox.DeliveryOutcome) {
 	for _, d := range n.Deliveries {
-		if d.Via() == ch.Name && d.Subscription == c.only && d.Outcome == broker.DeliveryWaiting {
+		if d.Via() == ch.Name && d.Subscription == c.only && d.Outcome == inbox.DeliveryWaiting {
 			d.Outcome = why
 			f.record(ctx, userID, c.id, ch.Name, d)
 		}

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
 	"herald/internal/history"
+	"herald/internal/inbox"
 )
 
 // result is what came of a fallback on one channel.
@@ -123,7 +123,7 @@ func (f *Fallback) enqueue(ctx context.Context, e delayed.Entry, c check, ch *ch
 			}
 		}
 		// First, because the channel may report an attempt at once.
-		f.record(ctx, e.UserID, c.id, ch.Name, broker.Delivery{Outcome: broker.DeliveryWaiting})
+		f.record(ctx, e.UserID, c.id, ch.Name, inbox.Delivery{Outcome: inbox.DeliveryWaiting})
 		r, err = f.send(ctx, e, c, ch, need.Notification)
 		return err
 	})
@@ -139,7 +139,7 @@ func (f *Fallback) failed(c check, ch *channel, err error) result {
 }
 
 // send makes one attempt on a channel, and records and counts its outcomes.
-func (f *Fallback) send(ctx context.Context, e delayed.Entry, c check, ch *channel, n broker.Notification) (r result, _ error) {
+func (f *Fallback) send(ctx context.Context, e delayed.Entry, c check, ch *channel, n inbox.Notification) (r result, _ error) {
 	outcomes, err := ch.Send(ctx, delivery.Message{UserID: e.UserID, ID: c.id, Frame: n.JSON, Urgency: c.urgency, TTL: n.TTL, Receiver: c.only})
 	if err != nil {
 		return r, err

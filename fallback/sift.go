@@ -5,18 +5,19 @@ import (
 
 	"herald/broker"
 	"herald/internal/delayed"
+	"herald/internal/inbox"
 )
 
 // sifter is an Inbox that can check many entries at once, as broker.Broker does.
 type sifter interface {
-	DropNeedless(ctx context.Context, entries []delayed.Entry, references []string, needless func(i int, n broker.Notification) bool) []bool
+	DropNeedless(ctx context.Context, entries []delayed.Entry, references []string, needless func(i int, n inbox.Notification) bool) []bool
 }
 
 var _ sifter = (*broker.Broker)(nil)
 
 // sift is delayed.Options.Sift. Most users have the notification by the time its fallback is due, and their
 // entries end here. Whatever is in doubt is left to handle.
-func (f *Fallback) sift(ctx context.Context, inbox sifter, entries []delayed.Entry) (handled []bool) {
+func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) (handled []bool) {
 	n := len(entries)
 	usual, references, checks, places := make([]delayed.Entry, 0, n), make([]string, 0, n), make([]check, 0, n), make([]int, 0, n)
 	for i, e := range entries {
@@ -25,7 +26,7 @@ func (f *Fallback) sift(ctx context.Context, inbox sifter, entries []delayed.Ent
 		}
 	}
 	handled = make([]bool, n)
-	for i, dropped := range inbox.DropNeedless(ctx, usual, references, func(i int, n broker.Notification) bool {
+	for i, dropped := range s.DropNeedless(ctx, usual, references, func(i int, n inbox.Notification) bool {
 		need := checks[i].needs(n, true)
 		return need.cancelled && len(need.channels) == 0
 	}) {

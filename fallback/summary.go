@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
 	"herald/internal/recipients"
 	"herald/notify"
@@ -36,7 +36,7 @@ func (f *Fallback) newSummary(e delayed.Entry, ch *channel) *summary {
 type item struct {
 	check
 	needs
-	withheld broker.DeliveryOutcome // by the stored preferences
+	withheld inbox.DeliveryOutcome // by the stored preferences
 }
 
 // gather judges the members that it has not seen yet, each as its own fallback would be judged now.
@@ -84,8 +84,8 @@ func (d *summary) judge(ctx context.Context, checks []check) error {
 // obey lists those of the items that the user's preferences allow.
 func (d *summary) obey(ctx context.Context, items []*item, drafts []notify.Draft) error {
 	var choice *recipients.Choice
-	if inbox, ok := d.f.d.Inbox.(preferring); ok {
-		choices, errs := inbox.Preferences().ReadEach(ctx, []string{d.e.UserID})
+	if stored, ok := d.f.d.Inbox.(preferring); ok {
+		choices, errs := stored.Preferences().ReadEach(ctx, []string{d.e.UserID})
 		if errs[0] != nil {
 			return errs[0]
 		}
@@ -121,7 +121,7 @@ func (d *summary) quiet() bool {
 // postpone waits for the end of the quiet hours. It returns what closeWindow does.
 func (d *summary) postpone(ctx context.Context) (again time.Duration, _ error) {
 	for _, it := range d.listed {
-		if !slices.ContainsFunc(it.Deliveries, func(r broker.Delivery) bool { return r.Via() == d.ch.Name }) {
+		if !slices.ContainsFunc(it.Deliveries, func(r inbox.Delivery) bool { return r.Via() == d.ch.Name }) {
 			d.record(ctx, it, d.ch.forAll(deliveryQuiet))
 		}
 	}
@@ -147,7 +147,7 @@ func (d *summary) item() delivery.Item {
 	return delivery.Item{Entry: d.e, Rank: rank}
 }
 
-func (d *summary) record(ctx context.Context, it *item, deliveries ...broker.Delivery) {
+func (d *summary) record(ctx context.Context, it *item, deliveries ...inbox.Delivery) {
 	d.f.record(ctx, d.e.UserID, it.id, d.ch.Name, deliveries...)
 }
 
@@ -194,7 +194,7 @@ func (d *summary) send(ctx context.Context, receivers []string) (waiting []strin
 	for _, m.Receiver = range receivers {
 		if d.ch.Queued { // first, because the channel may report an attempt at once
 			for _, it := range d.listed {
-				d.record(ctx, it, broker.Delivery{Outcome: broker.DeliveryWaiting})
+				d.record(ctx, it, inbox.Delivery{Outcome: inbox.DeliveryWaiting})
 			}
 		}
 		outcomes, err := d.ch.Send(ctx, m)
@@ -247,7 +247,7 @@ func (d *summary) giveUp(ctx context.Context, receivers []string) {
 	for _, it := range d.listed {
 		for _, receiver := range orEvery(receivers) {
 			if r, ok := d.ch.waiting(receiver, it.Notification); ok {
-				r.Outcome = broker.DeliveryGivenUp
+				r.Outcome = inbox.DeliveryGivenUp
 				d.record(ctx, it, r)
 			}
 		}
@@ -255,12 +255,12 @@ func (d *summary) giveUp(ctx context.Context, receivers []string) {
 }
 
 // triedDigest is Tried for the message of a window. It lists the members whose receipts are waiting.
-func (f *Fallback) triedDigest(ctx context.Context, w digests.Window, outcome broker.Delivery) {
+func (f *Fallback) triedDigest(ctx context.Context, w digests.Window, outcome inbox.Delivery) {
 	members, err := f.windows.Members(ctx, w)
 	for i := 0; i < len(members) && err == nil; i++ {
-		var n broker.Notification
-		n, _, err = f.d.Inbox.Notification(ctx, w.UserID, members[i].ID)
-		if slices.ContainsFunc(n.Deliveries, func(d broker.Delivery) bool { return d.Via() == w.Channel && d.Outcome == broker.DeliveryWaiting }) {
+		var n inbox.Notification
+		n, _, err = f.boxes().Notification(ctx, w.UserID, members[i].ID)
+		if slices.ContainsFunc(n.Deliveries, func(d inbox.Delivery) bool { return d.Via() == w.Channel && d.Outcome == inbox.DeliveryWaiting }) {
 			f.record(ctx, w.UserID, members[i].ID, w.Channel, outcome)
 		}
 	}

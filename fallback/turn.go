@@ -7,6 +7,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/inbox"
 	"herald/internal/via"
 	"herald/notify"
 )
@@ -76,7 +77,7 @@ func (f *Fallback) wait(ctx context.Context, ch *channel, it delivery.Item, ids 
 	}
 	for _, id := range ids { // first, because the turn may come at once
 		if ch.here && !ch.Several {
-			f.record(ctx, it.UserID, id, ch.Name, broker.Delivery{Outcome: broker.DeliveryWaiting})
+			f.record(ctx, it.UserID, id, ch.Name, inbox.Delivery{Outcome: inbox.DeliveryWaiting})
 		}
 	}
 	return true, ch.queue.Add(ctx, it)

@@ -168,7 +168,7 @@ func (*incomplete) Error() string { return "publishing: some users' servers are 
 // can be passed to Post.
 func (p *Publisher) Plain(r *Request) bool {
 	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
-		p.Recipients == nil && p.Broker.Admits(!p.Limit.Limit().Off()) && !p.Broker.PlansExpiry(&r.drafts[0])
+		p.Recipients == nil && p.Broker.Admits(!p.Limit.Limit().Off()) && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
 // errNoDecision means that the limiter's part of the script failed.

@@ -57,7 +57,7 @@ func (p *Publisher) render(r *Request, receipts []Receipt) ([]byte, error) {
 
 // warnOfItems adds what is wrong with each notification itself.
 func (p *Publisher) warnOfItems(r *Request, receipts []Receipt) {
-	retention := p.Broker.Retention()
+	retention := p.Broker.Boxes().Retention()
 	for i := range r.Items {
 		item := &r.Items[i]
 		if item.Err != nil {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 
-	"herald/broker"
 	"herald/internal/inbox"
 	"herald/notify"
 )
@@ -20,7 +19,7 @@ func (s *Server) act(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	state, err := s.Broker.Act(s.ctx, v.UserID, broker.Device(v.SessionHandle), id, action)
+	state, err := s.Broker.Boxes().Act(s.ctx, v.UserID, inbox.Device(v.SessionHandle), id, action)
 	if err != nil {
 		return err
 	}

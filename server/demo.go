@@ -5,9 +5,9 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 
-	"herald/broker"
 	"herald/internal/delivery"
 	"herald/internal/delivery/email"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -44,9 +44,9 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 		return err
 	}
 	unread, archived := true, false
-	q := broker.Query{From: notify.MaxID, NewestFirst: true, Limit: delivery.MaxDigest}
+	q := inbox.Query{From: notify.MaxID, NewestFirst: true, Limit: delivery.MaxDigest}
 	q.Unread, q.Archived = &unread, &archived
-	page, err := s.Broker.List(s.ctx, r.userID, q)
+	page, err := s.Broker.Boxes().List(s.ctx, r.userID, q)
 	s.chargeRead(r.userID, page.Entries, page.Bytes)
 	if err != nil {
 		return err

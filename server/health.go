@@ -20,7 +20,7 @@ func (s *Server) ready(c *fiber.Ctx) error {
 		return err
 	}
 	body := map[string]any{"status": "ok"}
-	if sick := s.Broker.SickShards(); len(sick) > 0 {
+	if sick := s.Broker.Bus().SickShards(); len(sick) > 0 {
 		body["sickShards"] = sick
 	}
 	return answerJSON(c, fiber.StatusOK, body)
@@ -33,7 +33,7 @@ func (s *Server) readiness() error {
 	if err := s.unserved(); err != nil {
 		return err
 	}
-	if t := s.Broker.Trouble(); t != nil {
+	if t := s.Broker.Bus().Trouble(); t != nil {
 		return unavailable(t.Cause)
 	}
 	return nil
@@ -43,11 +43,11 @@ func (s *Server) draining() bool { return s.leaving.Load() || s.Hub.Draining() }
 
 // unserved returns why this node cannot serve streams, nil if it can.
 func (s *Server) unserved() error {
-	if t := s.Broker.Trouble(); t != nil && !t.Reads {
+	if t := s.Broker.Bus().Trouble(); t != nil && !t.Reads {
 		return unavailable(t.Cause)
 	}
-	switch cause := s.Broker.Cause(); {
-	case s.Broker.HearsSome():
+	switch cause := s.Broker.Bus().Cause(); {
+	case s.Broker.Bus().HearsSome():
 		return nil
 	case cause != "":
 		return unavailable(errNotSubscribed.detail + ": " + cause)
@@ -85,14 +85,14 @@ func (s *Server) health(c *fiber.Ctx) error {
 	sockets, users := s.Hub.Count()
 	status, _ := s.Readiness()
 	redis := redisInBrief(s.Redis.Status())
-	if sick := s.Broker.SickShards(); len(sick) > 0 {
+	if sick := s.Broker.Bus().SickShards(); len(sick) > 0 {
 		redis["sickShards"] = sick
 	}
 	health := map[string]any{
 		"status":        cmp.Or(status, "ok"),
 		"version":       s.o.Version,
 		"uptimeSeconds": int(time.Since(s.started) / time.Second),
-		"subscribed":    s.Broker.Hears(),
+		"subscribed":    s.Broker.Bus().Hears(),
 		"draining":      s.draining(),
 		"connections":   sockets,
 		"users":         users,

@@ -6,7 +6,6 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/broker"
 	"herald/internal/inbox"
 	"herald/notify"
 )
@@ -54,7 +53,7 @@ func (s *Server) showCounts(c *fiber.Ctx, r reader) error {
 	if err := s.openInbox(c, r); err != nil {
 		return err
 	}
-	counts, err := s.Broker.Counts(s.ctx, r.userID, sel)
+	counts, err := s.Broker.Boxes().Counts(s.ctx, r.userID, sel)
 	if err != nil {
 		return err
 	}
@@ -75,7 +74,7 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 	if err := s.openInbox(c, r); err != nil {
 		return err
 	}
-	page, err := s.Broker.List(s.ctx, r.userID, q)
+	page, err := s.Broker.Boxes().List(s.ctx, r.userID, q)
 	if !r.backend {
 		s.chargeRead(r.userID, page.Entries, page.Bytes)
 	}
@@ -91,7 +90,7 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 
 // appendInbox copies the frames into the answer byte for byte; encoding/json would
 // re-encode them.
-func appendInbox(b []byte, items []broker.Item, state broker.State, next notify.ID) []byte {
+func appendInbox(b []byte, items []inbox.Item, state inbox.State, next notify.ID) []byte {
 	b = append(b, `{"items":[`...)
 	for i, item := range items {
 		if i > 0 {
@@ -131,7 +130,7 @@ func appendItem(b []byte, frame string, read, archived bool) []byte {
 }
 
 // inboxQuery reads the query. ?before= without a value begins with the newest.
-func (s *Server) inboxQuery(c *fiber.Ctx) (q broker.Query, err error) {
+func (s *Server) inboxQuery(c *fiber.Ctx) (q inbox.Query, err error) {
 	if q.Limit, err = pageLimit(c); err != nil {
 		return q, err
 	}
@@ -184,10 +183,10 @@ func inboxID(name, text string) (notify.ID, error) {
 }
 
 // markRead is POST /inbox/read.
-func (s *Server) markRead(r reader, device string, body []byte) (broker.State, error) {
+func (s *Server) markRead(r reader, device string, body []byte) (inbox.State, error) {
 	upTo, sel, err := notify.ParseRead(body)
 	if err != nil {
-		return broker.State{}, err
+		return inbox.State{}, err
 	}
 	change := inbox.Change{UserID: r.userID, Device: device, Kind: inbox.ReadUpTo, UpTo: upTo, OnlyCounts: true}
 	if sel == nil {
@@ -201,10 +200,10 @@ func (s *Server) markRead(r reader, device string, body []byte) (broker.State, e
 }
 
 // markSeen is POST /inbox/seen.
-func (s *Server) markSeen(r reader, _ string, body []byte) (broker.State, error) {
+func (s *Server) markSeen(r reader, _ string, body []byte) (inbox.State, error) {
 	upTo, err := notify.ParseUpTo(body)
 	if err != nil {
-		return broker.State{}, err
+		return inbox.State{}, err
 	}
 	return s.Broker.Boxes().Apply(s.ctx, inbox.Change{UserID: r.userID, Kind: inbox.SeenUpTo, UpTo: upTo, OnlyCounts: true})
 }
@@ -219,7 +218,7 @@ func (s *Server) acknowledge(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	upTo, err := s.Broker.AcknowledgeRange(s.ctx, v.UserID, broker.Device(v.SessionHandle), ack)
+	upTo, err := s.Broker.Boxes().AcknowledgeRange(s.ctx, v.UserID, inbox.Device(v.SessionHandle), ack)
 	if err != nil {
 		return err
 	}
@@ -229,10 +228,10 @@ func (s *Server) acknowledge(c *fiber.Ctx) error {
 }
 
 // mark is POST /inbox/state.
-func (s *Server) mark(r reader, device string, body []byte) (broker.State, error) {
+func (s *Server) mark(r reader, device string, body []byte) (inbox.State, error) {
 	m, err := notify.ParseMarkRequest(body)
 	if err != nil {
-		return broker.State{}, err
+		return inbox.State{}, err
 	}
 	if !r.backend {
 		s.chargeMarks(r.userID, len(m.IDs))
@@ -241,7 +240,7 @@ func (s *Server) mark(r reader, device string, body []byte) (broker.State, error
 }
 
 // inboxChange changes an inbox as a request's body says. device is who does it, for receipts.
-type inboxChange func(r reader, device string, body []byte) (broker.State, error)
+type inboxChange func(r reader, device string, body []byte) (inbox.State, error)
 
 // backendDevice is the device in the receipts of what a backend has marked as read.
 const backendDevice = "backend"
@@ -253,7 +252,7 @@ func (s *Server) ownChange(change inboxChange) fiber.Handler {
 		if err != nil {
 			return err
 		}
-		return change.respond(c, reader{userID: v.UserID}, broker.Device(v.SessionHandle), body)
+		return change.respond(c, reader{userID: v.UserID}, inbox.Device(v.SessionHandle), body)
 	}
 }
 
@@ -287,4 +286,4 @@ type inboxCounts struct {
 	Unseen int       `json:"unseen"`
 }
 
-func countsOf(s broker.State) inboxCounts { return inboxCounts{s.Read, s.Unread, s.Unseen} }
+func countsOf(s inbox.State) inboxCounts { return inboxCounts{s.Read, s.Unread, s.Unseen} }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 
-	"herald/broker"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -41,7 +41,7 @@ func (s *Server) showNotification(c *fiber.Ctx) error {
 		return err
 	}
 	s.contact(s.ctx, userID)
-	n, found, err := s.Broker.Notification(s.ctx, userID, id)
+	n, found, err := s.Broker.Boxes().Notification(s.ctx, userID, id)
 	if err != nil {
 		return err
 	}
@@ -62,12 +62,12 @@ func (s *Server) showNotification(c *fiber.Ctx) error {
 
 // deliveryReceipt says who has a notification. Its members follow those of the frame.
 type deliveryReceipt struct {
-	Acknowledged bool              `json:"acknowledged"`
-	Devices      []deviceReceipt   `json:"devices"` // by name
-	Push         []broker.Delivery `json:"push"`
-	Webhook      *broker.Delivery  `json:"webhook"`
+	Acknowledged bool             `json:"acknowledged"`
+	Devices      []deviceReceipt  `json:"devices"` // by name
+	Push         []inbox.Delivery `json:"push"`
+	Webhook      *inbox.Delivery  `json:"webhook"`
 
-	Channels map[string][]broker.Delivery `json:"channels,omitempty"` // all others, by name
+	Channels map[string][]inbox.Delivery `json:"channels,omitempty"` // all others, by name
 }
 
 // deviceReceipt is what a device has done with a notification. Times are Unix ms, 0 if they are not known.
@@ -82,8 +82,8 @@ type deviceReceipt struct {
 	ReadAt         int64  `json:"readAt,omitempty"`
 }
 
-func newReceipt(n broker.Notification) deliveryReceipt {
-	r := deliveryReceipt{Acknowledged: len(n.Acknowledged()) > 0, Devices: []deviceReceipt{}, Push: []broker.Delivery{}, Channels: map[string][]broker.Delivery{}}
+func newReceipt(n inbox.Notification) deliveryReceipt {
+	r := deliveryReceipt{Acknowledged: len(n.Acknowledged()) > 0, Devices: []deviceReceipt{}, Push: []inbox.Delivery{}, Channels: map[string][]inbox.Delivery{}}
 	for _, h := range n.Devices {
 		r.Devices = append(r.Devices, deviceReceipt{
 			Device: h.Device, Written: h.Acknowledged, Hidden: h.Hidden,
@@ -136,7 +136,7 @@ func (s *Server) updateNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	revision, err := s.Broker.Update(s.ctx, userID, id, message)
+	revision, err := s.Broker.Boxes().Update(s.ctx, userID, id, message)
 	if err != nil {
 		return err
 	}

@@ -153,7 +153,7 @@ func (s *Server) awaitAck(userID string, id notify.ID, within time.Duration) boo
 	ctx, cancel := context.WithTimeout(s.ctx, within)
 	defer cancel()
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
-		if acknowledged, err := s.Broker.Acknowledged(ctx, userID, id); err == nil && acknowledged {
+		if acknowledged, err := s.Broker.Boxes().Acknowledged(ctx, userID, id); err == nil && acknowledged {
 			return true
 		}
 		t := time.NewTimer(pause)

@@ -20,7 +20,7 @@ func (s *Server) recallNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	recall := s.Broker.Recall
+	recall := s.Broker.Boxes().Recall
 	if onlyEvent {
 		recall = s.Broker.RecallEvent
 	}
@@ -53,7 +53,7 @@ func (s *Server) recallWorkspace(c *fiber.Ctx, r reader) error {
 	if err != nil {
 		return err
 	}
-	recalled, err := s.Broker.RecallWorkspace(s.ctx, r.userID, sel.Workspace)
+	recalled, err := s.Broker.Boxes().RecallWorkspace(s.ctx, r.userID, sel.Workspace)
 	if err != nil {
 		return err
 	}

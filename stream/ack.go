@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"herald/broker"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -106,7 +106,7 @@ func (st *stream) sendAcks(p *pendingAcks) {
 	if idle {
 		return
 	}
-	poster, posts := st.s.Broker.(ackPoster)
+	poster, posts := st.s.boxes().(ackPoster)
 	if !ok || !posts || view.Code == notify.CloseRevoked || st.s.o.Turn(noWait, st.sock.UserID) {
 		if ok {
 			p.putBack(ack)
@@ -115,7 +115,7 @@ func (st *stream) sendAcks(p *pendingAcks) {
 		return
 	}
 	st.s.open.add()
-	poster.PostAck(st.sock.UserID, broker.Device(st.sock.Session), ack, func(err error) {
+	poster.PostAck(st.sock.UserID, inbox.Device(st.sock.Session), ack, func(err error) {
 		defer st.s.open.done()
 		if err != nil {
 			p.putBack(ack)
@@ -143,11 +143,16 @@ func (st *stream) storeAcks(p *pendingAcks) {
 }
 
 func (st *stream) acknowledge(ack notify.Ack) (err error) {
-	device := broker.Device(st.sock.Session)
-	if b, ok := st.s.Broker.(rangeBroker); ok {
+	device := inbox.Device(st.sock.Session)
+	if b, ok := st.s.boxes().(rangeBroker); ok {
 		_, err = b.AcknowledgeRange(st.s.ctx, st.sock.UserID, device, ack)
 	} else if ack.After == 0 && !ack.Hidden {
-		err = st.s.Broker.Acknowledge(st.s.ctx, st.sock.UserID, device, ack.UpTo)
+		err = st.s.boxes().Acknowledge(st.s.ctx, st.sock.UserID, device, ack.UpTo)
 	}
 	return err
 }
+
+var (
+	_ rangeBroker = (*inbox.Boxes)(nil)
+	_ ackPoster   = (*inbox.Boxes)(nil)
+)

@@ -1,8 +1,8 @@
 package stream
 
 import (
-	"herald/broker"
 	"herald/hub"
+	"herald/internal/inbox"
 	"herald/internal/transport"
 )
 
@@ -41,12 +41,12 @@ func (s *Streams) OpenWebSockets(clients []Client) {
 }
 
 // states subscribes to the users' messages and then reads their states.
-func (s *Streams) states(users []string) ([]*broker.State, error) {
-	if err := s.Broker.FollowEach(s.ctx, users); err != nil {
+func (s *Streams) states(users []string) ([]*inbox.State, error) {
+	if err := s.bus().FollowEach(s.ctx, users); err != nil {
 		return nil, err
 	}
 	s.o.Contact(s.ctx, users...)
-	return s.Broker.StateEach(s.ctx, users)
+	return s.boxes().StateEach(s.ctx, users)
 }
 
 // start writes the answers and begins to read. Late clients get theirs later.

@@ -1,11 +1,11 @@
 package stream
 
-import "herald/broker"
+import "herald/internal/inbox"
 
 // stalePage carries the page that readThenJoin has read to catchUp.
 type stalePage struct {
 	receiver
-	page broker.Page
+	page inbox.Page
 }
 
 // readThenJoin is join with the mistake failpoint.ReadBeforeJoin: it misses what is stored between
@@ -16,8 +16,8 @@ func (st *stream) readThenJoin(a Admission, r receiver) {
 	if a.Resuming {
 		from = a.Resume
 	}
-	page, _ := st.s.Broker.After(st.s.ctx, a.UserID, from, broker.MaxPage, pageBytes)
+	page, _ := st.s.boxes().After(st.s.ctx, a.UserID, from, inbox.MaxPage, pageBytes)
 	if st.enter(a, r) {
-		st.greet(a, state, st.s.Broker.Follow(st.s.ctx, a.UserID), stalePage{r, page})
+		st.greet(a, state, st.s.bus().Follow(st.s.ctx, a.UserID), stalePage{r, page})
 	}
 }

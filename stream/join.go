@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/broker"
 	"herald/hub"
 	"herald/internal/failpoint"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -66,7 +66,7 @@ func (st *stream) enter(a Admission, r receiver) bool {
 }
 
 // greet sends hello, or refuses the client if err says that its state could not be read.
-func (st *stream) greet(a Admission, state broker.State, err error, r receiver) {
+func (st *stream) greet(a Admission, state inbox.State, err error, r receiver) {
 	if err != nil {
 		if st.s.unavailable.Allow() {
 			st.s.o.Log.Warn("refused a stream", "error", err)
@@ -77,17 +77,17 @@ func (st *stream) greet(a Admission, state broker.State, err error, r receiver) 
 	st.hello(a, state, r)
 }
 
-func (st *stream) subscribe(userID string) (broker.State, error) {
-	if err := st.s.Broker.Follow(st.s.ctx, userID); err != nil {
-		return broker.State{}, err
+func (st *stream) subscribe(userID string) (inbox.State, error) {
+	if err := st.s.bus().Follow(st.s.ctx, userID); err != nil {
+		return inbox.State{}, err
 	}
 	st.s.o.Contact(st.s.ctx, userID)
-	return st.s.Broker.State(st.s.ctx, userID)
+	return st.s.boxes().State(st.s.ctx, userID)
 }
 
 // hello sends the hello frame and goes live, at once or after reading the log in
 // the background.
-func (st *stream) hello(a Admission, state broker.State, r receiver) {
+func (st *stream) hello(a Admission, state inbox.State, r receiver) {
 	from := state.Last
 	if a.Resuming {
 		from = a.Resume
@@ -114,7 +114,7 @@ func (st *stream) hello(a Admission, state broker.State, r receiver) {
 // changesSince returns when the client may first have missed a change of a notification. state is
 // the one in hello. A client that has the position has every older change. A poll that does not say
 // which changes it has would get them again and again.
-func (a Admission) changesSince(state broker.State) notify.ID {
+func (a Admission) changesSince(state inbox.State) notify.ID {
 	switch {
 	case !a.Resuming || a.Resume > state.Last || a.Changed == 0 && !a.until.IsZero():
 		return state.Changed + 1
@@ -185,7 +185,7 @@ func (st *stream) End() {
 	st.s.open.done()
 }
 
-func (st *stream) helloFrame(state broker.State, ticket string) []byte {
+func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 	h := struct {
 		notify.Hello
 		Oldest    notify.ID `json:"oldest,omitempty"`
@@ -199,7 +199,7 @@ func (st *stream) helloFrame(state broker.State, ticket string) []byte {
 		Last: state.Last, Read: state.Read, Unread: state.Unread, Unseen: state.Unseen, Changed: state.Changed, Ping: int(st.s.o.Ping / time.Second),
 		Ticket: ticket,
 	}
-	if _, ok := st.s.Broker.(rangeBroker); ok {
+	if _, ok := st.s.boxes().(rangeBroker); ok {
 		h.Features = ackFeatures
 	}
 	frame, _ := json.Marshal(h) // strings and integers: cannot fail

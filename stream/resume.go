@@ -3,8 +3,8 @@ package stream
 import (
 	"time"
 
-	"herald/broker"
 	"herald/hub"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -39,7 +39,7 @@ func (s *Streams) Released(sock *hub.Socket, since notify.ID) {
 
 // sendCounts sends the counts of a state, and that all up to an id is read. before is Socket.Changes from before
 // the state was read. If the frame of another change may have overtaken the counts, it sends newer ones.
-func (st *stream) sendCounts(before int, state broker.State, upTo notify.ID) {
+func (st *stream) sendCounts(before int, state inbox.State, upTo notify.ID) {
 	for ok := true; ok; upTo = 0 {
 		st.sock.Send("read", state.ReadFrame(upTo))
 		if st.sock.Changes() == before || !st.turn() {
@@ -99,9 +99,9 @@ func (st *stream) sendChanges(since notify.ID) (ok bool) {
 	if had == 0 {
 		return true
 	}
-	var c broker.Changes
+	var c inbox.Changes
 	ok = st.retry(func() (err error) {
-		c, err = st.s.Broker.Changes(st.s.ctx, st.sock.UserID, had, since)
+		c, err = st.s.boxes().Changes(st.s.ctx, st.sock.UserID, had, since)
 		return err
 	})
 	st.charge(c.Frames)
@@ -121,20 +121,20 @@ func (st *stream) charge(frames []notify.Frame) {
 
 // state reads the user's state. Like page it retries until Redis answers or the
 // client is gone.
-func (st *stream) state() (state broker.State, ok bool) {
+func (st *stream) state() (state inbox.State, ok bool) {
 	ok = st.retry(func() (err error) {
-		state, err = st.s.Broker.State(st.s.ctx, st.sock.UserID)
+		state, err = st.s.boxes().State(st.s.ctx, st.sock.UserID)
 		return err
 	})
 	return state, ok
 }
 
-func (st *stream) page(r progress) (page broker.Page, ok bool) {
+func (st *stream) page(r progress) (page inbox.Page, ok bool) {
 	if stale, ok := r.(stalePage); ok {
 		return stale.page, true
 	}
 	ok = st.retry(func() (err error) {
-		page, err = st.s.Broker.After(st.s.ctx, st.sock.UserID, st.sock.Last(), broker.MaxPage, pageBytes)
+		page, err = st.s.boxes().After(st.s.ctx, st.sock.UserID, st.sock.Last(), inbox.MaxPage, pageBytes)
 		return err
 	})
 	st.charge(page.Entries)

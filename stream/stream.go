@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/broker"
 	"herald/hub"
 	"herald/internal/histogram"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/redisx"
 	"herald/internal/transport"
 	"herald/notify"
@@ -37,16 +37,17 @@ type Deps struct {
 
 // Broker subscribes to a user's messages, and reads the user's log and read position. Its calls
 // return an error while Redis is down; resuming clients then wait, with their connections open.
+// Package broker exports the types of its methods.
 type Broker interface {
 	Follow(ctx context.Context, userID string) error
-	State(ctx context.Context, userID string) (broker.State, error)
+	State(ctx context.Context, userID string) (inbox.State, error)
 	FollowEach(ctx context.Context, userIDs []string) error
-	StateEach(ctx context.Context, userIDs []string) ([]*broker.State, error) // for OpenWebSockets only
-	After(ctx context.Context, userID string, after notify.ID, limit, bytes int) (broker.Page, error)
-	Changes(ctx context.Context, userID string, had, since notify.ID) (broker.Changes, error)
-	MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (broker.State, error)
-	MarkSeen(ctx context.Context, userID string, upTo notify.ID) (broker.State, error)
-	Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (broker.State, error)
+	StateEach(ctx context.Context, userIDs []string) ([]*inbox.State, error) // for OpenWebSockets only
+	After(ctx context.Context, userID string, after notify.ID, limit, bytes int) (inbox.Page, error)
+	Changes(ctx context.Context, userID string, had, since notify.ID) (inbox.Changes, error)
+	MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (inbox.State, error)
+	MarkSeen(ctx context.Context, userID string, upTo notify.ID) (inbox.State, error)
+	Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (inbox.State, error)
 	Acknowledge(ctx context.Context, userID, device string, upTo notify.ID) error
 }
 

@@ -10,7 +10,7 @@ import (
 	"herald/internal/outbox"
 )
 
-// ScriptEvents stores events of one type in the scripts that cause them. It implements broker.Events.
+// ScriptEvents stores events of one type in the scripts that cause them. It implements inbox.Events.
 type ScriptEvents struct {
 	outbox *outbox.Outbox
 	kind   string

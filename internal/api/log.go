@@ -10,13 +10,14 @@ import (
 
 // Log keeps the users' notifications.
 func Log(b *broker.Broker) module.Module {
+	boxes := b.Boxes()
 	return module.Module{
-		Run: b.ReportExpired, Wake: b.LookForExpired, DataLost: b.DataLost,
+		Run: boxes.ReportExpired, Wake: boxes.LookForExpired, DataLost: boxes.DataLost,
 		EraseStage: module.Log, Erase: func(ctx context.Context, userID string) error {
-			if err := b.ForgetExpiries(ctx, userID); err != nil {
+			if err := boxes.ForgetExpiries(ctx, userID); err != nil {
 				return err
 			}
-			return b.Erase(ctx, userID)
+			return boxes.Erase(ctx, userID)
 		},
 		Sweep: func(ctx context.Context, userIDs []string) (janitor.Removed, error) {
 			n, err := b.Sweep(ctx, userIDs)

@@ -8,6 +8,7 @@ import (
 	"herald/internal/config"
 	"herald/internal/inbox"
 	"herald/internal/module"
+	"herald/internal/pubsub"
 	"herald/internal/retention"
 	"herald/webhook"
 )
@@ -23,7 +24,7 @@ type logSettings struct {
 // Checks implements Checker.
 func (*logSettings) Checks(c *Config) []config.Check {
 	if c.embedded {
-		c.Routing = string(broker.RoutePattern) // there is one node, and miniredis does not order messages as a change of routing needs
+		c.Routing = string(pubsub.RoutePattern) // there is one node, and miniredis does not order messages as a change of routing needs
 	}
 	return []config.Check{
 		config.That("HERALD_LOG_LENGTH", func() error { return config.AtLeast(int64(c.LogLength), 1) }),
@@ -40,7 +41,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		Keys:      g.keys,
 		States:    g.shared,
 		LogLength: cfg.LogLength, LogRetention: cfg.LogRetention, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
-		WaitReplicas: cfg.WaitReplicas, WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: broker.Routing(cfg.Routing),
+		WaitReplicas: cfg.WaitReplicas, WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),
 		ReadEvents: g.scriptEvents(webhook.Read), ExpiryEvents: g.scriptEvents(webhook.Expired), Turn: g.members.Turn,
 		ActionEvents: g.scriptEvents(webhook.Action),
 		IsHere:       func(userID string) bool { return g.hub.Connections(userID) > 0 },

@@ -12,7 +12,7 @@ var metricDataLost = module.NewMetric("redis_data_lost_total", "Times that this 
 // lossWatch notices when Redis has lost data. It watches the routes of the modules before it.
 func lossWatch(g *Gateway) module.Module {
 	pulse := redisinfo.NewPulse(g.commands, g.node, redisinfo.PulseOptions{
-		Keys: g.keys, Budget: g.budget, Lost: g.dataLost, Unfit: func() bool { return g.broker.Trouble() != nil },
+		Keys: g.keys, Budget: g.budget, Lost: g.dataLost, Unfit: func() bool { return g.broker.Bus().Trouble() != nil },
 	})
 	m := module.Module{Metrics: func(m module.Metrics) { m.Count(metricDataLost, pulse.Losses()) }}
 	if g.cfg.embedded { // it ends with the node

@@ -4,24 +4,24 @@ import (
 	"context"
 	"maps"
 
-	"herald/broker"
 	"herald/internal/module"
+	"herald/internal/pubsub"
 	"herald/notify"
 )
 
 // subscription receives from Redis, for the hub and for the modules.
 func subscription(g *Gateway) module.Module {
 	return module.Module{Run: func(ctx context.Context) {
-		g.broker.Listen(ctx, broker.NewSubscriber(g.connector.Subscriber(g.subscriber())), g.handlers())
+		g.broker.Bus().Listen(ctx, pubsub.NewSubscriber(g.connector.Subscriber(g.subscriber())), g.handlers())
 	}}
 }
 
 // subscriber is the client name of the subscription's connection in CLIENT LIST.
-func (g *Gateway) subscriber() string { return broker.SubscriberName(g.node) }
+func (g *Gateway) subscriber() string { return pubsub.SubscriberName(g.node) }
 
-func (g *Gateway) handlers() broker.Handlers {
+func (g *Gateway) handlers() pubsub.Handlers {
 	cork := g.hub.NewCork()
-	h := broker.Handlers{
+	h := pubsub.Handlers{
 		Deliver: cork.Deliver, Idle: cork.Uncork, Suspect: g.repairer.Suspect, Missed: g.repairer.Missed,
 		Loop:        func() (func(string, notify.Frame), func()) { c := g.hub.NewCork(); return c.Deliver, c.Uncork },
 		Subscribing: func() { g.hub.HoldBack(nil) },

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"herald/broker"
 	"herald/fallback"
 	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/delivery"
 	"herald/internal/fetch"
+	"herald/internal/inbox"
 	"herald/internal/module"
 	"herald/internal/outbox"
 	"herald/notify"
@@ -74,7 +74,7 @@ func (s *webhookSettings) Module(g *Gateway) (module.Module, error) {
 	})
 	m := api.Webhooks(g.webhooks)
 	if g.webhooks.Wants(webhook.Unacked) {
-		m.Delivery = g.webhooks.Channel(func(userID string) string { return g.broker.StateKey(userID) })
+		m.Delivery = g.webhooks.Channel(inbox.Keys{Keyspace: g.keys}.State)
 	}
 	m.Reloads = []module.Reload{{Setting: "HERALD_WEBHOOK_SECRET", Parse: func(lines []string, _ module.ReadFile) (func(), error) {
 		parsed, err := webhook.ParseSecrets(lines)
@@ -104,7 +104,7 @@ func (g *Gateway) warnOfMissing(p *publishing.Publisher, channel, why string) {
 }
 
 // scriptEvents returns nil if events of a type are not wanted.
-func (g *Gateway) scriptEvents(kind string) broker.Events {
+func (g *Gateway) scriptEvents(kind string) inbox.Events {
 	if e := g.webhooks.ScriptEvents(kind); e != nil {
 		return e
 	}

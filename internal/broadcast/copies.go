@@ -87,7 +87,7 @@ func (b *Broadcasts) revise(ctx context.Context, list []revision) error {
 			if c.of.recalled {
 				err = b.broker.RecallCopy(ctx, c.userID, c.id, c.of.onlyEvent)
 			} else {
-				err = b.broker.UpdateCopy(ctx, c.userID, c.id, c.of.draft.Message)
+				err = b.broker.Boxes().UpdateCopy(ctx, c.userID, c.id, c.of.draft.Message)
 			}
 			if foreign(err) {
 				return nil

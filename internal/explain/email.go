@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"herald/broker"
 	"herald/internal/delivery/email"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -17,7 +17,7 @@ func (e *Explainer) hasAddress(ctx context.Context, userID string) *bool {
 	if !e.Email {
 		return nil
 	}
-	c, err := e.Broker.Preferences().Contact(ctx, userID)
+	c, err := e.Stored.Contact(ctx, userID)
 	if err != nil {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (e *Explainer) hasAddress(ctx context.Context, userID string) *bool {
 }
 
 // unmailed says why a notification's e-mail has not been sent, "" if there is no sign of one that has not.
-func (e *Explainer) unmailed(ctx context.Context, f facts, id notify.ID, n broker.Notification) string {
+func (e *Explainer) unmailed(ctx context.Context, f facts, id notify.ID, n inbox.Notification) string {
 	for _, d := range n.Deliveries {
 		if d.Via() != email.Via.Name {
 			continue
@@ -35,9 +35,9 @@ func (e *Explainer) unmailed(ctx context.Context, f facts, id notify.ID, n broke
 			why = fmt.Sprint("the mail server responded with ", d.Status)
 		}
 		switch at := clock(time.UnixMilli(d.At)); d.Outcome {
-		case broker.DeliveryWaiting:
+		case inbox.DeliveryWaiting:
 			return fmt.Sprintf("The e-mail will be retried: at %s %s. \"gateway doctor\" tests the server and the login.", at, why)
-		case broker.DeliveryGivenUp:
+		case inbox.DeliveryGivenUp:
 			return fmt.Sprintf("The e-mail was given up at %s, after a day of retries or a week in the queue.", at)
 		}
 	}

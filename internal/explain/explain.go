@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"herald/broker"
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
 	"herald/internal/input"
 	"herald/internal/membership"
@@ -27,7 +27,8 @@ import (
 
 // Deps are what an Explainer asks. Those marked optional may be nil.
 type Deps struct {
-	Broker   *broker.Broker
+	Inbox    *inbox.Boxes
+	Stored   *recipients.Store // the users' preferences and contacts
 	Schedule *schedule.Scheduler
 	Hub      *hub.Hub
 	History  *history.Log
@@ -117,7 +118,7 @@ func cause(err error) error {
 
 // notification explains the one with an id.
 func (e *Explainer) notification(ctx context.Context, f facts, id notify.ID) (Answer, error) {
-	n, found, err := e.Broker.Notification(ctx, f.userID, id)
+	n, found, err := e.Inbox.Notification(ctx, f.userID, id)
 	switch {
 	case err != nil:
 		return Answer{}, err
@@ -128,7 +129,7 @@ func (e *Explainer) notification(ctx context.Context, f facts, id notify.ID) (An
 }
 
 // stored explains a notification that the user's log has.
-func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n broker.Notification) Answer {
+func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n inbox.Notification) Answer {
 	var frame struct {
 		Kind      string `json:"kind"`
 		TS        int64  `json:"ts"`
@@ -153,7 +154,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n broker.
 
 // around explains what was published nearest to a time, within a minute.
 func (e *Explainer) around(ctx context.Context, f facts, at time.Time) (Answer, error) {
-	page, err := e.Broker.After(ctx, f.userID, notify.ID(at.Add(-nearby).UnixMilli()), broker.MaxPage, pageBytes)
+	page, err := e.Inbox.After(ctx, f.userID, notify.ID(at.Add(-nearby).UnixMilli()), inbox.MaxPage, pageBytes)
 	if err != nil {
 		return Answer{}, err
 	}

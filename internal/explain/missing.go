@@ -6,28 +6,28 @@ import (
 	"strings"
 	"time"
 
-	"herald/broker"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
 // missing explains a notification that the user's log does not have.
 func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer, error) {
 	a := Answer{UserID: f.userID, ID: id, At: time.UnixMilli(int64(id))}
-	absent, err := e.Broker.Absence(ctx, f.userID, id)
+	absent, err := e.Inbox.Absence(ctx, f.userID, id)
 	if err != nil {
 		return Answer{}, err
 	}
 	switch absent.Why {
-	case broker.Expired:
+	case inbox.Expired:
 		return a.because(Expired, "Its ttl ended at %s, and clients that come later do not get it.", clock(absent.At)), nil
-	case broker.Trimmed:
+	case inbox.Trimmed:
 		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil
-	case broker.Outlived:
+	case inbox.Outlived:
 		return a.because(TooOld, "It is older than the log keeps notifications."), nil
-	case broker.Recalled:
+	case inbox.Recalled:
 		return a.because(Recalled, "A backend recalled it at %s.", clock(absent.At)), nil
-	case broker.Replaced:
+	case inbox.Replaced:
 		return e.replaced(ctx, a, absent)
 	}
 	return e.unknown(ctx, f, a, absent), nil
@@ -35,8 +35,8 @@ func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer,
 
 // replaced explains a notification that a newer one has replaced. Only the newer frame tells whether they
 // shared a group or a collapse key.
-func (e *Explainer) replaced(ctx context.Context, a Answer, absent broker.Absence) (Answer, error) {
-	newer, found, err := e.Broker.Notification(ctx, a.UserID, absent.By)
+func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence) (Answer, error) {
+	newer, found, err := e.Inbox.Notification(ctx, a.UserID, absent.By)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -68,7 +68,7 @@ func (f facts) erasedAfter(at time.Time) (history.Event, bool) {
 const search = 2 * time.Second
 
 // unknown explains an id that the user's log never had, as far as Redis knows.
-func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent broker.Absence) Answer {
+func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent inbox.Absence) Answer {
 	if a.At.After(time.Now().Add(nearby)) {
 		return a.because(NeverPublished, "No notification has this id yet: ids are times, and this one is in the future.")
 	}
@@ -77,7 +77,7 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent broke
 	}
 	within, cancel := context.WithTimeout(ctx, search)
 	defer cancel()
-	owners, complete := e.Broker.Owners(within, a.ID, 3)
+	owners, complete := e.Inbox.Owners(within, a.ID, 3)
 	if len(owners) > 0 {
 		return a.because(OtherUser, "It was published to another user: %s.", strings.Join(owners, ", "))
 	}
@@ -95,7 +95,7 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent broke
 }
 
 // lost reports whether Redis has started since a notification was published, without the user's data.
-func (e *Explainer) lost(ctx context.Context, a Answer, absent broker.Absence) bool {
+func (e *Explainer) lost(ctx context.Context, a Answer, absent inbox.Absence) bool {
 	if e.RedisStarted == nil {
 		return false
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"herald/broker"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/via"
 	"herald/notify"
 )
@@ -21,7 +21,7 @@ func (f facts) receipt(a Answer, devices []string) string {
 	names, written := make([]string, len(devices)), f.written(a)
 	for i, device := range devices {
 		names[i] = "a device with a token"
-		if device != broker.Device("") {
+		if device != inbox.Device("") {
 			names[i] = "device " + short(device)
 		}
 		if at := written[device]; !at.IsZero() {
@@ -51,7 +51,7 @@ func (f facts) written(a Answer) map[string]time.Time {
 		if opened.Before(a.At) {
 			opened = a.At
 		}
-		device := broker.Device(session)
+		device := inbox.Device(session)
 		if at, ok := devices[device]; !ok || opened.Before(at) {
 			devices[device] = opened
 		}

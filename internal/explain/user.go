@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"herald/broker"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/recipients"
 	"herald/notify"
 )
@@ -97,12 +97,12 @@ func count(ctx context.Context, of func(context.Context, string) (int, error), u
 
 // readLog reads what Redis has, and explains the newest notifications.
 func (e *Explainer) readLog(ctx context.Context, f facts, u *User) error {
-	state, err := e.Broker.State(ctx, f.userID)
+	state, err := e.Inbox.State(ctx, f.userID)
 	if err != nil {
 		return err
 	}
 	u.Unread, u.Unseen, u.LastID, u.ReadUpTo = state.Unread, state.Unseen, state.Last, state.Read
-	positions, err := e.Broker.Positions(ctx, f.userID)
+	positions, err := e.Inbox.Positions(ctx, f.userID)
 	if err != nil {
 		return err
 	}
@@ -120,8 +120,8 @@ func (e *Explainer) readLog(ctx context.Context, f facts, u *User) error {
 	return e.explainNewest(ctx, f, u, state)
 }
 
-func (e *Explainer) explainNewest(ctx context.Context, f facts, u *User, state broker.State) error {
-	page, err := e.Broker.Before(ctx, f.userID, notify.MaxID, listed, pageBytes)
+func (e *Explainer) explainNewest(ctx context.Context, f facts, u *User, state inbox.State) error {
+	page, err := e.Inbox.Before(ctx, f.userID, notify.MaxID, listed, pageBytes)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (e *Explainer) explainNewest(ctx context.Context, f facts, u *User, state b
 				return err
 			}
 		} else {
-			a = e.stored(ctx, f, item.ID, broker.Notification{JSON: item.JSON, Read: item.Read, Archived: item.Archived, Devices: u.devicesWith(item.ID)})
+			a = e.stored(ctx, f, item.ID, inbox.Notification{JSON: item.JSON, Read: item.Read, Archived: item.Archived, Devices: u.devicesWith(item.ID)})
 		}
 		u.Notifications = append(u.Notifications, a)
 	}
@@ -164,10 +164,10 @@ func (f facts) past() []Past {
 	return list
 }
 
-func (u *User) devicesWith(id notify.ID) (devices []broker.Holder) {
+func (u *User) devicesWith(id notify.ID) (devices []inbox.Holder) {
 	for _, d := range u.Devices {
 		if d.UpTo >= id {
-			devices = append(devices, broker.Holder{Device: d.Name, Acknowledged: true})
+			devices = append(devices, inbox.Holder{Device: d.Name, Acknowledged: true})
 		}
 	}
 	return devices

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"herald/broker"
+	"herald/internal/pubsub"
 	"herald/internal/redisinfo"
 	"herald/notify"
 	"herald/web"
@@ -81,7 +81,7 @@ type snapshot struct {
 	Followed      int    `json:"followed"` // users whose channels are subscribed
 	Sharded       bool   `json:"sharded"`  // it announces on sharded channels
 
-	SickShards []broker.SickShard `json:"sickShards"` // of a Redis Cluster
+	SickShards []pubsub.SickShard `json:"sickShards"` // of a Redis Cluster
 
 	Closed   map[string]uint64    `json:"closed"`   // by close code; without those at zero
 	Limiters map[string]decisions `json:"limiters"` // by scope
@@ -113,13 +113,13 @@ type redisSnapshot struct {
 const redisFresh = time.Second
 
 func (a *Admin) snapshot(ctx context.Context) snapshot {
-	hub, sub, srv := a.Hub.Stats(), a.Broker.SubscriptionStats(), a.Server.Counters()
+	hub, sub, srv := a.Hub.Stats(), a.Broker.Bus().SubscriptionStats(), a.Server.Counters()
 	n := snapshot{
 		figures: a.figures(), Version: a.o.Version, UptimeSeconds: time.Since(srv.Started).Seconds(), Goroutines: runtime.NumGoroutine(),
 		Absent: hub.Absent, Duplicates: hub.Duplicates,
 		Repairs: hub.Repairs, Repaired: hub.Repaired, Gaps: hub.Gaps, Dead: hub.Dead,
 		Received: sub.ForUsers, Foreign: sub.Foreign, Malformed: sub.Malformed, Subscriptions: sub.Subscriptions, Lost: sub.Lost,
-		Followed: sub.Followed, Sharded: sub.Sharded, SickShards: a.Broker.SickShards(),
+		Followed: sub.Followed, Sharded: sub.Sharded, SickShards: a.Broker.Bus().SickShards(),
 		Closed:   closedByCode(hub.Closed),
 		Limiters: a.decisions(),
 		Refused:  srv.Refused,

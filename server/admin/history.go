@@ -47,7 +47,7 @@ type infoSample struct {
 func (a *Admin) sample() sample {
 	hub := a.Hub.Stats()
 	s := sample{
-		At: time.Now(), Delivered: hub.Delivered, Received: a.Broker.SubscriptionStats().ForUsers,
+		At: time.Now(), Delivered: hub.Delivered, Received: a.Broker.Bus().SubscriptionStats().ForUsers,
 		Repairs: hub.Repairs, Repaired: hub.Repaired, Gaps: hub.Gaps, MemoryBytes: goMemory(), Limiters: a.decisions(),
 	}
 	s.Connections, s.Users = a.Hub.Count()

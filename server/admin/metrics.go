@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"herald/broker"
 	"herald/internal/module"
+	"herald/internal/pubsub"
 	"herald/internal/redisinfo"
 )
 
@@ -128,17 +128,17 @@ func (c collector) collectHub(m sink) {
 }
 
 func (c collector) collectSubscription(m sink) {
-	sub := c.Broker.SubscriptionStats()
+	sub := c.Broker.Bus().SubscriptionStats()
 	m.Count(descReceived, sub.Received)
 	m.Count(descForeign, sub.Foreign)
 	m.Count(descMalformed, sub.Malformed)
 	m.Count(descSubscriptions, sub.Subscriptions)
 	m.Count(descLost, sub.Lost)
 	m.Gauge(descCanary, sub.CanaryAge.Seconds())
-	m.Gauge(descByUser, module.OneIf(sub.Routing == broker.RouteUser))
+	m.Gauge(descByUser, module.OneIf(sub.Routing == pubsub.RouteUser))
 	m.Gauge(descFollowed, float64(sub.Followed))
 	m.Gauge(descSharded, module.OneIf(sub.Sharded))
-	m.Gauge(descSick, float64(len(c.Broker.SickShards())))
+	m.Gauge(descSick, float64(len(c.Broker.Bus().SickShards())))
 }
 
 // collectServer exports what the public server refuses or admits.

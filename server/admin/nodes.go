@@ -44,7 +44,7 @@ func (a *Admin) figures() figures {
 	f := figures{
 		At: time.Now(), StartedAt: a.Server.Counters().Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
 		MemoryBytes: goMemory(), CPUSeconds: processors.Used().Seconds(), Processors: processors.Most(),
-		Routing: string(a.Broker.SubscriptionStats().Routing), Warning: a.Warning(),
+		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(),
 	}
 	f.Connections, f.Users = a.Hub.Count()
 	if l := a.Limits["publish"]; l != nil {
@@ -82,7 +82,7 @@ type nodeState struct {
 // nodes is GET /nodes.json: all nodes of the cluster, each asked now, and those that died in the last
 // hour.
 func (a *Admin) nodes(w http.ResponseWriter, r *http.Request) {
-	hears := a.Broker.Hears()
+	hears := a.Broker.Bus().Hears()
 	list := []nodeState{}
 	for _, answer := range a.Members.Ask(r.Context(), figuresQuestion, nil) {
 		list = append(list, newNodeState(answer, hears))

@@ -1,0 +1,36 @@
+package broker
+
+import (
+	"context"
+
+	"herald/internal/inbox"
+	"herald/internal/inbox/digests"
+	"herald/notify"
+)
+
+// These recalls also change the digests, which internal/inbox does not know.
+
+// RecallEvent removes one of the last five events from its group, given the id of its publish. For a
+// notification without a group it is inbox.Boxes.Recall.
+func (b *Broker) RecallEvent(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
+	found, rewound, err := b.boxes.RecallEvent(ctx, userID, id)
+	b.leaveDigests(ctx, userID, rewound)
+	return found, err
+}
+
+// RecallCopy recalls the copy of a broadcast, or with onlyEvent its event. After the copy's event was
+// recalled, its group's item may keep the id; that item stays.
+func (b *Broker) RecallCopy(ctx context.Context, userID string, id notify.ID, onlyEvent bool) error {
+	rewound, err := b.boxes.RecallCopy(ctx, userID, id, onlyEvent)
+	b.leaveDigests(ctx, userID, rewound)
+	return err
+}
+
+func (b *Broker) leaveDigests(ctx context.Context, userID string, rewound *inbox.Rewound) {
+	if rewound == nil {
+		return
+	}
+	if err := digests.New(b.rdb, b.o.Keys, b.o.Budget).Leave(ctx, userID, *rewound); err != nil {
+		b.o.Log.Warn("a digest may list a group again after its newest event was recalled", "error", err)
+	}
+}
