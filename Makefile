@@ -1,7 +1,7 @@
 # `make` alone lists the targets. .ci/run calls `make test` and `make integration`.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: run quick test integration first-tier second-tier race windows lint vulncheck bench bench-baseline bench-compare bench-release chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices clean help
+.PHONY: run quick test integration first-tier second-tier race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices clean help
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -146,13 +146,18 @@ bench-compare: ## the gateway beside a Node baseline, socket.io and nchan, in 15
 	REQUIRE_TOOLS=1 go test -count=1 -tags compare -run '^Test(Peers|Comparison)' ./loadtest ./loadtest/target
 	go run ./loadtest compare --json artefacts/compare.json --html artefacts/compare.html
 
+COUNTED := count-cluster-keyed,count-cluster-normal,count-keyed,count-normal,count-group
+
 bench-release: ## normal use and its parts against the last release, in about 15 minutes; LOADS=normal,keyed selects
 	@dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
 	tar -xzf "$$(ls tests/release/testdata/herald-*.tar.gz | sort -V | tail -n 1)" -C "$$dir" && \
 	go build -C "$$dir" -buildvcs=false -o released ./cmd/gateway && \
 	go run ./loadtest pair "$$dir/released" $(if $(LOADS),--loads=$(LOADS))
 
-chaos: deps ## minutes of faults while clients listen; prints the cost of each fault
+bench-instructions: ## Redis's instructions per operation against the last release; needs valgrind; LOADS=count-keyed selects
+	@$(MAKE) --no-print-directory bench-release LOADS=$(or $(LOADS),$(COUNTED))
+
+chaos: deps ## minutes of faults while clients listen; prints the cost of each; REDIS_TOPOLOGY=cluster
 	CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -v -timeout 60m -run 'Nothing|TheChecker' ./tests/chaos -chaos.long
 	go test -count=1 -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redisx -redisx.timed
 	go test -count=1 -run 'OfManyRecalled|TwoNodesDeliver|ScheduledSurvivesKills|ScheduledOnceThroughKills|ScheduledForTheSameSecond' ./tests/e2e -recalls.long -bulk.long

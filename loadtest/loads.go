@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"herald/loadtest/measure"
 	"herald/loadtest/scenario"
 	"herald/loadtest/target"
 )
@@ -37,6 +38,18 @@ func memoryOn(setup target.Setup) spec {
 	// These two take up to a megabyte, whatever is stored. The second needs Redis 7.
 	setup.RedisFlags = []string{"--slowlog-log-slower-than", "-1", "--latency-tracking", "no"}
 	return spec{run: scenario.Memory, setup: setup, defaults: scenario.Options{Users: 2000}, runs: 1}
+}
+
+// instructions returns the spec that counts Redis's instructions under callgrind.
+func instructions(run func(context.Context, *scenario.Env, scenario.Options) (*measure.Run, error), users int, setup target.Setup) spec {
+	setup.Callgrind = true
+	setup.Flags = []string{anyRequests, "--redis-timeout=10s"} // the maximum
+	if setup.Shards > 0 {
+		setup.Flags = append(setup.Flags, "--routing=user")
+	}
+	// At callgrind's speed Redis would log most scripts as slow, and respond BUSY during a long one.
+	setup.RedisFlags = []string{"--slowlog-log-slower-than", "-1", "--lua-time-limit", fmt.Sprint(target.LongestScript.Milliseconds())}
+	return spec{run: run, setup: setup, defaults: scenario.Options{Users: users}, runs: 1}
 }
 
 var (
@@ -75,6 +88,11 @@ var loads = []load{
 	{"cluster-memory", "the same on a Redis Cluster", memoryOn(cluster)},
 	{"embedded", "plain publishes on the embedded Redis", publishing(scenario.Traffic{}, target.Setup{Embedded: true})},
 	{"embedded-normal", "normal use on the embedded Redis, one gateway", publishing(scenario.NormalUse, target.Setup{Embedded: true})},
+	{"count-normal", "Redis's instructions in normal use, under callgrind", instructions(scenario.NormalUse.Instructions, 200, target.Setup{Nodes: 2})},
+	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 200, target.Setup{})},
+	{"count-cluster-normal", "the same in normal use on three shards, with routing by user", instructions(scenario.NormalUse.Instructions, 200, target.Setup{Nodes: 2, Shards: 3})},
+	{"count-cluster-keyed", "the same for keyed publishes on three shards", instructions(keyed.Instructions, 200, cluster)},
+	{"count-group", "the same for one request that adds an actor to a group of 1,000 --users", instructions(scenario.GroupInstructions, 1000, target.Setup{})},
 }
 
 // addsTo names the load that differs from a load by one feature, so that "pair" can show its cost.

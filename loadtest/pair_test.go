@@ -138,3 +138,28 @@ func TestPlanPredictsRedisMemory(t *testing.T) {
 	}
 	compare(scenario.RedisPerRecord, capacity.Load{Publishes: 1, Keyed: 1, IdempotencyTTL: time.Second}, func(n capacity.Need) float64 { return n.RedisRecords })
 }
+
+// Counting a fixed cost too, such as Redis's start or the warm-up, would break the proportion.
+func TestInstructionsGrowWithTheWork(t *testing.T) {
+	program := builtGateway(t)
+	redistest.Require(t, "valgrind")
+	silence(t)
+	count := func(load, users string) (instructions, scripts float64) {
+		r := resultsOf(t, "load", load, "--users="+users, "--program="+program)[0]
+		instructions, _ = r.Median(scenario.RedisInstructions)
+		scripts, _ = r.Median(scenario.RedisScripts)
+		if failed(r) {
+			t.Errorf("%s: %v", load, r.Notes())
+		}
+		return instructions, scripts
+	}
+	few, _ := count("count-group", "20")
+	many, _ := count("count-group", "200")
+	if many < 3*few || many > 12*few {
+		t.Errorf("%.0f instructions for 20 users, %.0f for 200", few, many)
+	}
+	// Each publish on a Cluster runs a script, on one of the three shards.
+	if instructions, scripts := count("count-cluster-normal", "10"); scripts < 0.8 || instructions < 50_000 {
+		t.Errorf("%.0f instructions and %.2f script runs per publish on a Cluster", instructions, scripts)
+	}
+}

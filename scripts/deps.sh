@@ -56,7 +56,7 @@ need_integration() {
 	need_test
 	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs
 	need_conda traefik=3 valkey-server=9
-	for program in nginx haproxy caddy prometheus firefox-esr xdotool; do need_debian $program; done
+	for program in nginx haproxy caddy prometheus firefox-esr xdotool valgrind; do need_debian $program; done
 	need_debian /usr/sbin/postfix postfix
 	need_debian xvfb-run xvfb xauth
 	need_debian systemd-analyze systemd

@@ -64,6 +64,10 @@ func (c *Caller) Spread(addrs []string) error {
 	return nil
 }
 
+// SetTimeout sets how long Do waits for responses after the last request; the default is 5 s. Call it
+// before the first Do.
+func (c *Caller) SetTimeout(d time.Duration) { c.grace = d }
+
 // Work describes the requests that a Caller sends.
 type Work struct {
 	// Request appends the i-th request. It is called on the loop's thread.

@@ -32,9 +32,10 @@ func (s *Server) NotifyWith(message []byte, fields string, keyed bool) []byte {
 	return wire.Post(s.Addr, "/notify", []byte(`{"userId":"`+wire.AnyUser+`",`+fields+`"message":`+string(message)+`}`), headers...)
 }
 
-// NotifyAll returns a request to a gateway that publishes one message to all these users.
-func (s *Server) NotifyAll(users []int, message []byte) []byte {
-	return s.Broadcast(`"userIds":`+idList(users)+",", message)
+// NotifyAll returns a request to a gateway that publishes one message to all these users, with further
+// JSON fields, each followed by a comma.
+func (s *Server) NotifyAll(users []int, fields string, message []byte) []byte {
+	return s.Broadcast(`"userIds":`+idList(users)+","+fields, message)
 }
 
 // Broadcast returns a request to a gateway that publishes to the audience that some JSON fields name,
@@ -72,6 +73,11 @@ func (s *Server) post(path, body string) []byte {
 func (s *Server) SetPreferences(document string) []byte {
 	post := s.post("/users/"+wire.AnyUser+"/preferences", document)
 	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
+}
+
+// InboxOf returns a template of a backend's request for a user's inbox.
+func (s *Server) InboxOf() []byte {
+	return wire.Get(s.Addr, "/users/"+wire.AnyUser+"/inbox", s.Dialect.(*herald).authorization())
 }
 
 // Acknowledged reports whether a gateway's receipt of a notification shows an ack.

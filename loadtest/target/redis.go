@@ -34,8 +34,15 @@ func (s *Server) redisServer(ctx context.Context, args ...string) (addr string, 
 		return "", nil, err
 	}
 	host, port, _ := net.SplitHostPort(addr)
-	p, err := start("redis-server", processOptions{dir: dir}, program, append([]string{"--bind", host, "--port", port, "--save", "", "--appendonly", "no",
-		"--tcp-backlog", "4096", "--maxclients", "4096"}, args...)...)
+	line := append([]string{program, "--bind", host, "--port", port, "--save", "", "--appendonly", "no",
+		"--tcp-backlog", "4096", "--maxclients", "4096"}, args...)
+	if s.profiled != nil {
+		if line, err = underCallgrind(dir, line); err != nil {
+			return "", nil, err
+		}
+		s.profiled[addr] = dir
+	}
+	p, err := start("redis-server", processOptions{dir: dir}, line[0], line[1:]...)
 	if err != nil {
 		return "", nil, err
 	}

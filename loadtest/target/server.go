@@ -32,6 +32,8 @@ type Server struct {
 	shards []string  // host:port of the primaries of a Redis Cluster
 	log    string    // the file that gateways log to; "": none
 	stop   []func()
+
+	profiled map[string]string // callgrind's directory by the host:port of each Redis; nil: no callgrind
 }
 
 // Kind is a kind of server.

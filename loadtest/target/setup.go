@@ -32,6 +32,7 @@ type Setup struct {
 	TLS        bool     // the gateways terminate TLS themselves
 	Token      bool     // publishers send a JWT instead of the API key
 	RequestLog bool     // the gateways log each request to a file
+	Callgrind  bool     // each redis-server runs under callgrind, for Server.CountInstructions
 	Flags      []string // are added to the gateways' flags, and override them
 	RedisFlags []string // are added to those of each redis-server
 }
@@ -116,6 +117,9 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 	if u.RequestLog {
 		s.log = filepath.Join(dir, "gateway.log")
 		flags = append(flags, "--log-requests", "--log-level=info", "--log-format=json")
+	}
+	if u.Callgrind {
+		s.profiled = map[string]string{}
 	}
 	switch {
 	case u.Shards > 0:
