@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"herald/internal/api"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -72,7 +73,7 @@ func BenchmarkBacklog(b *testing.B) {
 func TestAnInboxEndsAtForeignEntries(t *testing.T) {
 	t.Parallel()
 	h := newTestServer(t, withLog(1000))
-	for i := range 2 * maxPage {
+	for i := range 2 * api.MaxPage {
 		if _, err := h.redis.XAdd("user:{u}:log", fmt.Sprintf("%d-0", i+1), []string{"f", "x", "n", "1", "x", "0"}); err != nil {
 			t.Fatal(err)
 		}

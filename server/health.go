@@ -84,10 +84,6 @@ func (s *Server) Counters() admin.Counters {
 func (s *Server) health(c *fiber.Ctx) error {
 	sockets, users := s.Hub.Count()
 	status, _ := s.Readiness()
-	redis := redisInBrief(s.Redis.Status())
-	if sick := s.Broker.Bus().SickShards(); len(sick) > 0 {
-		redis["sickShards"] = sick
-	}
 	health := map[string]any{
 		"status":        cmp.Or(status, "ok"),
 		"version":       s.o.Version,
@@ -96,7 +92,6 @@ func (s *Server) health(c *fiber.Ctx) error {
 		"draining":      s.draining(),
 		"connections":   sockets,
 		"users":         users,
-		"redis":         redis,
 	}
 	for _, m := range s.features {
 		if m.Health != nil {

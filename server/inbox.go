@@ -6,6 +6,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
+	"herald/internal/api"
 	"herald/internal/inbox"
 	"herald/notify"
 )
@@ -131,7 +132,7 @@ func appendItem(b []byte, frame string, read, archived bool) []byte {
 
 // inboxQuery reads the query. ?before= without a value begins with the newest.
 func (s *Server) inboxQuery(c *fiber.Ctx) (q inbox.Query, err error) {
-	if q.Limit, err = pageLimit(c); err != nil {
+	if q.Limit, err = api.PageLimit(queryValues(c, "limit")); err != nil {
 		return q, err
 	}
 	archived := false

@@ -11,6 +11,7 @@ import (
 
 	"herald/auth"
 	"herald/broker"
+	"herald/internal/api"
 	"herald/internal/duration"
 	"herald/notify"
 	"herald/patterns/idempotent"
@@ -214,7 +215,7 @@ func recipientReceipt(r publishing.Receipt) receipt {
 	case r.Err != nil: // on a Redis Cluster, where others of the request succeeded
 		return receipt{Error: translate(r.Err).code}
 	case r.Scheduled != nil:
-		return receipt{OK: true, Scheduled: r.Scheduled.ID, DeliverAt: timeText(r.Scheduled.At)}
+		return receipt{OK: true, Scheduled: r.Scheduled.ID, DeliverAt: api.FormatDeliverAt(r.Scheduled.At)}
 	case r.Skip != 0:
 		return receipt{OK: true, Skipped: r.Skip.String()}
 	}

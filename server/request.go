@@ -15,19 +15,23 @@ import (
 func (s *Server) adapt(r module.Route) fiber.Handler {
 	return func(c *fiber.Ctx) error {
 		body, err := r.Handle(fiberRequest{s, c})
-		switch page, isPage := body.(module.Page); {
-		case err != nil:
+		if err != nil {
 			return err
-		case isPage:
+		}
+		status := cmp.Or(r.Status, fiber.StatusOK)
+		switch body := body.(type) {
+		case nil:
+			return c.SendStatus(fiber.StatusNoContent)
+		case module.JSON:
+			return sendJSON(c.Status(status), body)
+		case module.Page:
 			c.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'")
 			c.Set("Referrer-Policy", "no-referrer")
 			c.Set("Content-Type", "text/html; charset=utf-8")
 			c.Set("Cache-Control", "no-store")
-			return c.Status(page.Status).SendString(page.HTML)
-		case body == nil:
-			return c.SendStatus(fiber.StatusNoContent)
+			return c.Status(body.Status).SendString(body.HTML)
 		default:
-			return answerJSON(c, cmp.Or(r.Status, fiber.StatusOK), body)
+			return answerJSON(c, status, body)
 		}
 	}
 }

@@ -5,20 +5,17 @@ import (
 
 	"herald/auth"
 	"herald/internal/module"
-	"herald/internal/redisx"
-	"herald/internal/schedule"
 	"herald/web"
 )
 
-// routes mounts the server's own routes and those of the modules.
+// routes mounts the server's own routes and those of the modules. The server's own are publishing, streams
+// and the inbox, and the few that need its cookies, headers or state: logout, health, pages and the demo.
+// Every other route belongs in internal/api.
 func (s *Server) routes() error {
 	publish := module.Backend(auth.ScopePublish)
 	all := []route{
 		on("POST /notify", module.Backend(auth.ScopePublish, auth.ScopeBroadcast), s.notifyOne),
 		on("POST /notify/batch", publish, s.notifyBatch),
-		on("DELETE /scheduled/:id", publish, s.cancelScheduled).writing(scheduledSlot),
-		on("GET /users/:user/scheduled", publish, s.listScheduled),
-		on("DELETE /users/:user", module.Backend(auth.ScopeSessions), s.eraseUser).writing(module.AllSlots), // it changes the queues of all shards
 		on("GET /users/:user/inbox", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showInbox)),
 		on("DELETE /users/:user/inbox", publish, forBackend(s.recallWorkspace)),
 		on("GET /users/:user/inbox/counts", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showCounts)),
@@ -39,13 +36,11 @@ func (s *Server) routes() error {
 		on("POST /inbox/ack", module.Browser, s.acknowledge),
 		on("POST /inbox/state", module.Browser, s.ownChange(s.mark)),
 		on("POST /inbox/action", module.Browser, s.act).confirming().goneIf(actionTaken),
-		on("GET /sessions/current", module.Browser, s.currentSession),
 		on("DELETE /sessions/current", module.Browser, s.logOut).goneIf(s.loggedOut),
 
 		on("GET /health", module.Anyone, s.health),
 		on("GET /health/live", module.Anyone, s.live),
 		on("GET /health/ready", module.Anyone, s.ready),
-		on("GET /health/redis", module.Anyone, s.redisHealth),
 		on("GET /", module.Anyone, s.page),
 		on("GET /assets/:name", module.Anyone, s.asset),
 	}
@@ -87,11 +82,4 @@ func (s *Server) demo(others []route) []route {
 		}
 	}
 	return list
-}
-
-// scheduledSlot returns the slot of the user in a scheduled notification's id.
-func scheduledSlot(r module.Request) redisx.SlotRange {
-	id, _ := r.Param("id")
-	_, userID, _ := schedule.ParseID(id)
-	return redisx.UserSlot(userID)
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -68,7 +69,8 @@ type Deps struct {
 	EraseShared func(ctx context.Context, userID string) error
 
 	// Modules are the features whose routes, health and erasure are served; the caller runs and closes
-	// them. If they are given, Presence, Webhooks, Fallback, EraseOnNodes and EraseShared are not used.
+	// them. If they are given, Presence, Redis, Webhooks, Fallback, EraseOnNodes and EraseShared are
+	// not used.
 	Modules []module.Module
 }
 
@@ -79,8 +81,8 @@ func (d Deps) modules() []module.Module {
 	}
 	return []module.Module{
 		api.Sessions(d.Sessions, d.Push, nil), api.Connections(d.EraseOnNodes), api.Push(d.Push, d.Sessions, d.Logins),
-		api.Schedule(d.Schedule), api.Publishing(d.Publisher), api.Fallback(d.Fallback), api.Log(d.Broker),
-		api.Webhooks(d.Webhooks), api.Presence(d.Presence), {Erase: d.EraseShared},
+		api.Schedule(d.Schedule, d.History), api.Publishing(d.Publisher), api.Fallback(d.Fallback), api.Log(d.Broker),
+		api.Webhooks(d.Webhooks), api.Presence(d.Presence), api.Redis(d.Redis, d.Broker), {Erase: d.EraseShared},
 	}
 }
 
@@ -159,8 +161,9 @@ func New(d Deps, o Options) (*Server, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+	modules := d.modules()
 	s := &Server{
-		Deps: d, o: o, features: d.modules(), started: time.Now(), cookieRefusals: newCookieRefusals(),
+		Deps: d, o: o, features: append(slices.Clip(modules), api.Erasure(modules)), started: time.Now(), cookieRefusals: newCookieRefusals(),
 		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -1,6 +1,6 @@
-// Package api has the modules of the features that server.Deps and admin.Deps name: their routes,
-// metrics, workers and erasure. They are here so that server.New and admin.New can use them without
-// internal/app, which constructs each feature and adds what depends on the settings.
+// Package api has the features' routes, metrics and erase steps, in a file per feature. Each function
+// takes the parts that a feature consists of and returns its module. internal/app builds those parts from
+// the settings; server.New and admin.New take them from their Deps.
 //
-// A new feature needs nothing here.
+// Routes that need the connection or the server's state are in package server; see server/routes.go.
 package api

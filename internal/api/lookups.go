@@ -1,6 +1,9 @@
 package api
 
 import (
+	"context"
+	"time"
+
 	"herald/internal/module"
 	"herald/internal/recipients"
 	"herald/patterns/cache"
@@ -19,6 +22,15 @@ func Cache(name string, stats func() cache.Stats) module.Module {
 			"hit": st.Hits, "stale": st.Stale, "miss": st.Misses, "wait": st.Waits, "load": st.Loads,
 			"load_error": st.LoadErrors, "redis_error": st.RedisErrors, "late": st.Late, "skipped": st.Skipped,
 		}, name)
+	}}
+}
+
+// FetchedPreferences erases the cached copy of a user's preferences.
+func FetchedPreferences(d *recipients.Directory, timeout time.Duration) module.Module {
+	return module.Module{Erase: func(ctx context.Context, userID string) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return d.Forget(ctx, userID)
 	}}
 }
 

@@ -2,11 +2,17 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
+	"herald/auth"
+	"herald/internal/history"
 	"herald/internal/module"
+	"herald/internal/redisx"
 	"herald/internal/schedule"
+	"herald/notify"
 )
 
 var (
@@ -19,10 +25,16 @@ var (
 	metricLate      = module.NewMetric("scheduled_late_seconds", "Delay of scheduled notifications that this node delivered.")
 )
 
-// Schedule publishes scheduled notifications when they are due.
-func Schedule(s *schedule.Scheduler) module.Module {
+// Schedule publishes scheduled notifications when they are due, and lets backends list and cancel them.
+// Cancellations are recorded in events, which may be nil.
+func Schedule(s *schedule.Scheduler, events *history.Log) module.Module {
+	api, guard := scheduleAPI{s, events}, module.Backend(auth.ScopePublish)
 	return module.Module{
 		Run: s.Run, Wake: s.Look,
+		Routes: []module.Route{
+			{Pattern: "GET /users/:user/scheduled", Guard: guard, Handle: module.OfUser(api.list)},
+			{Pattern: "DELETE /scheduled/:id", Guard: guard, Handle: api.cancel, Slots: scheduledSlot},
+		},
 		Metrics: func(m module.Metrics) {
 			st := s.Stats()
 			m.Gauge(metricPending, float64(st.Pending))
@@ -35,6 +47,70 @@ func Schedule(s *schedule.Scheduler) module.Module {
 		},
 		Erase: func(ctx context.Context, userID string) error { return cancelAll(ctx, s, userID) }, EraseStage: module.Sources,
 	}
+}
+
+type scheduleAPI struct {
+	scheduler *schedule.Scheduler
+	events    *history.Log
+}
+
+func (a scheduleAPI) list(r module.Request, userID string) (any, error) {
+	after := ""
+	if v := r.Query("after"); len(v) > 0 {
+		after = v[0]
+		if _, user, ok := schedule.ParseID(after); !ok || user != userID {
+			return nil, &notify.FieldError{Field: "after", Problem: "must be the id of a scheduled notification of this user"}
+		}
+	}
+	limit, err := PageLimit(r.Query("limit"))
+	if err != nil {
+		return nil, err
+	}
+	list, more, err := a.scheduler.List(r.Context(), userID, after, limit)
+	if err != nil {
+		return nil, err
+	}
+	return encodeScheduled(userID, list, more), nil
+}
+
+// encodeScheduled returns a page of scheduled notifications. Their ids need no escapes.
+func encodeScheduled(userID string, list []schedule.Entry, more bool) module.JSON {
+	name, _ := json.Marshal(userID) // a string cannot fail
+	b := fmt.Appendf(nil, `{"userId":%s,"scheduled":[`, name)
+	for i, e := range list {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = fmt.Appendf(b, `{"id":"%s","deliverAt":"%s",`, e.ID, FormatDeliverAt(e.At))
+		b = notify.AppendListed(b, &e.Draft)
+	}
+	if !more {
+		return append(b, `],"next":null}`...)
+	}
+	return fmt.Appendf(b, `],"next":"%s"}`, list[len(list)-1].ID)
+}
+
+// FormatDeliverAt returns the field deliverAt of a response: RFC 3339 in UTC, with milliseconds.
+func FormatDeliverAt(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+func (a scheduleAPI) cancel(r module.Request) (any, error) {
+	id, err := r.Param("id")
+	if err != nil {
+		return nil, err
+	}
+	if err := a.scheduler.Cancel(r.Context(), id); err != nil {
+		return nil, err
+	}
+	_, userID, _ := schedule.ParseID(id)
+	a.events.Add(history.Event{What: history.Cancelled, UserID: userID, Ref: id})
+	return map[string]int{"cancelled": 1}, nil
+}
+
+// scheduledSlot returns the slot of the user in a scheduled notification's id.
+func scheduledSlot(r module.Request) redisx.SlotRange {
+	id, _ := r.Param("id")
+	_, userID, _ := schedule.ParseID(id)
+	return redisx.UserSlot(userID)
 }
 
 // cancelPage is how many scheduled notifications cancelAll lists at a time.

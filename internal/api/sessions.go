@@ -16,8 +16,9 @@ import (
 	"herald/stream"
 )
 
-// Sessions lets backends manage the sessions in store. The routes that set or delete the cookie are
-// the server's. endLogins ends what the gateway knows of a user's logins in the app; nil if it asks no app.
+// Sessions lets backends manage the sessions in store, and users read their own. The routes that set or
+// delete the cookie are the server's. endLogins ends what the gateway knows of a user's logins in the app;
+// nil if it asks no app.
 func Sessions(store stream.Sessions, sender *push.Sender, endLogins func(ctx context.Context, userID string) error) module.Module {
 	backend := module.Backend(auth.ScopeSessions)
 	l, foreign := NewLogins(store, sender)
@@ -38,6 +39,7 @@ func Sessions(store stream.Sessions, sender *push.Sender, endLogins func(ctx con
 		revokeUser := &m.Routes[len(m.Routes)-1]
 		revokeUser.Handle, revokeUser.Slots = module.OfUser(l.RevokeUser), module.AllSlots // cached logins are in any slot
 	}
+	m.Routes = append(m.Routes, module.Route{Pattern: "GET /sessions/current", Guard: module.User, Handle: l.current})
 	m.EraseStage, m.Erase = module.Credentials, func(ctx context.Context, userID string) error {
 		_, err := l.revokeUser(ctx, userID)
 		return err
@@ -93,8 +95,8 @@ type SessionBody struct {
 	Data              map[string]json.RawMessage `json:"data,omitempty"`
 }
 
-// ShowSession returns the body for a session. id is its secret, or "".
-func ShowSession(id string, s sessions.Session) SessionBody {
+// showSession returns the body for a session. id is its secret, or "".
+func showSession(id string, s sessions.Session) SessionBody {
 	return SessionBody{
 		SessionID: id, Handle: s.Handle, UserID: s.UserID, CreatedAt: s.CreatedAt, LastUsedAt: s.LastUsedAt,
 		ExpiresAt: s.ExpiresAt, AbsoluteExpiresAt: s.AbsoluteExpiresAt, Data: s.Data,
@@ -107,7 +109,7 @@ func (l Logins) create(r module.Request) (any, error) {
 		return nil, err
 	}
 	id, session, err := l.Create(r.Context(), wanted.UserID, wanted.Data)
-	return ShowSession(id, session), err
+	return showSession(id, session), err
 }
 
 // NewSession parses a body that must name a user.
@@ -143,7 +145,7 @@ func (l Logins) update(r module.Request) (any, error) {
 		return nil, &notify.FieldError{Field: "data", Problem: "is required"}
 	}
 	session, err := l.Update(r.Context(), handle, wanted.Data)
-	return ShowSession("", session), err
+	return showSession("", session), err
 }
 
 // RevokedBody is the response to a revocation.
@@ -199,7 +201,7 @@ func (l Logins) list(r module.Request, userID string) (any, error) {
 	list, err := l.List(r.Context(), userID)
 	out := make([]SessionBody, len(list))
 	for i, session := range list {
-		out[i] = ShowSession("", session)
+		out[i] = showSession("", session)
 	}
 	return struct {
 		UserID   string        `json:"userId"`
@@ -237,4 +239,35 @@ func (l Logins) slots(of func(SessionSlots, string) redisx.SlotRange, name strin
 		return of(store, name)
 	}
 	return redisx.AllSlots
+}
+
+// ErrNoSession is the response to a token on a route that needs a session.
+var ErrNoSession = &module.Problem{Status: 404, Code: "not_found", Detail: "these credentials are a token, not a session"}
+
+// current shows the caller's session.
+func (l Logins) current(r module.Request) (any, error) {
+	p := r.Principal()
+	if p.SessionHandle == "" {
+		return nil, ErrNoSession
+	}
+	if l.SessionManager == nil || p.Method == auth.MethodLogin {
+		return showForeign(p), nil
+	}
+	session, err := l.Peek(r.Context(), p.SessionHandle)
+	return showSession("", session), err
+}
+
+// foreignSession is what GET /sessions/current shows of another program's session.
+type foreignSession struct {
+	Handle    string    `json:"handle"`
+	UserID    string    `json:"userId"`
+	ExpiresAt time.Time `json:"expiresAt,omitzero"`
+}
+
+func showForeign(p auth.Principal) foreignSession {
+	shown := foreignSession{Handle: p.SessionHandle, UserID: p.UserID}
+	if p.Method != auth.MethodLogin { // only the app knows when its login ends
+		shown.ExpiresAt = p.Expires
+	}
+	return shown
 }

@@ -15,19 +15,13 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/delivery/email"
 	"herald/internal/input"
 	"herald/internal/module"
 	"herald/internal/redisinfo"
 	"herald/limiter"
-)
-
-var (
-	metricEmailAttempts     = module.NewMetric("email_attempts_total", "Attempts to send an e-mail: sent, refused (final), deferred (retried by itself), failed (it paused the channel) or postponed (a pause had just begun).", "result")
-	metricEmailConnections  = module.NewMetric("email_connections_total", "Connections that this node opened to the mail server.")
-	metricEmailFailedLogins = module.NewMetric("email_failed_logins_total", "Logins that the mail server rejected.")
-	metricEmailPaused       = module.NewMetric("email_paused", "1 from a failure that pauses e-mail until the mail server accepts a message.")
 )
 
 // emailSettings are those of package email.
@@ -158,37 +152,26 @@ func (s *emailSettings) linkFinding() redisinfo.Finding {
 
 // Module implements Feature. Contacts and unsubscribe links also work on a node that sends no e-mail.
 func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
-	api := contactAPI{store: g.broker.Preferences(), sender: cmp.Or(s.mailer.From, &mail.Address{}).Name}
-	if g.add(api.module()); s.SMTPURL == "" {
+	store := g.broker.Preferences()
+	if g.add(api.Contacts(store, cmp.Or(s.mailer.From, &mail.Address{}).Name)); s.SMTPURL == "" {
 		return module.Module{}, nil
 	}
 	o := s.mailer
 	o.Log, o.Report = g.log, emailTrouble{g.commands, g.keys, g.budget}.store
-	o.Locked = func(kind string) bool { return api.store.Catalogue().Locks(kind, email.Via.Name) }
-	channel := email.New(api.lookUp, o)
+	o.Locked = func(kind string) bool { return store.Catalogue().Locks(kind, email.Via.Name) }
+	channel := email.New(api.ContactLookup(store), o)
 	if s.template != nil {
 		channel.SetTemplate(s.template)
 	}
-	return module.Module{
-		Delivery: channel, Run: channel.Run, Close: channel.Close,
-		Reloads: []module.Reload{{
-			Setting: "HERALD_EMAIL_TEMPLATES", OtherFiles: s.template != nil,
-			Parse: func(_ []string, read module.ReadFile) (func(), error) {
-				t, err := s.readTemplate(read)
-				return func() { channel.SetTemplate(t) }, err
-			},
-		}},
-		Health: func(fields map[string]any) { fields["email"] = emailHealth(channel.Stats().Trouble) },
-		Metrics: func(m module.Metrics) {
-			st := channel.Stats()
-			module.CountEach(m, metricEmailAttempts, map[string]uint64{
-				"sent": st.Sent, "refused": st.Refused, "deferred": st.Deferred, "failed": st.Failed, "postponed": st.Postponed,
-			})
-			m.Count(metricEmailConnections, st.Connections)
-			m.Count(metricEmailFailedLogins, st.FailedLogins)
-			m.Gauge(metricEmailPaused, module.OneIf(st.Trouble.Paused))
+	m := api.Email(channel)
+	m.Reloads = []module.Reload{{
+		Setting: "HERALD_EMAIL_TEMPLATES", OtherFiles: s.template != nil,
+		Parse: func(_ []string, read module.ReadFile) (func(), error) {
+			t, err := s.readTemplate(read)
+			return func() { channel.SetTemplate(t) }, err
 		},
-	}, nil
+	}}
+	return m, nil
 }
 
 // sendsEmail reports whether a module that has been built so far is the e-mail channel.

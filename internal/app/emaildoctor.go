@@ -14,18 +14,6 @@ import (
 	"herald/internal/redisx"
 )
 
-// emailHealth is the field email of GET /health.
-func emailHealth(t email.Trouble) map[string]any {
-	if t.Reply == "" {
-		return map[string]any{"status": "ok"}
-	}
-	health := map[string]any{"status": "failing", "reply": t.Reply, "at": time.UnixMilli(t.At).UTC().Format(time.RFC3339)}
-	if t.Paused {
-		health["status"] = "paused"
-	}
-	return health
-}
-
 // emailTrouble tells the doctor what nodes have met. A quota often shows only after a whole message.
 type emailTrouble struct {
 	rdb    redisx.Commands

@@ -10,7 +10,8 @@ import (
 // list returns everything that a gateway consists of, in the order in which it is checked, built and
 // shown by --help. A feature may use those before it, and later ones only in callbacks.
 //
-// To add a feature, give it a file in this package and a line here.
+// To add a feature, give it a line here, a file in this package for its settings and wiring, and one in
+// internal/api for its routes, metrics and erase steps.
 func (c *Config) list(more []Feature) []Feature {
 	return slices.Concat([]Feature{
 		&c.listenSettings,

@@ -1,11 +1,9 @@
 package app
 
 import (
-	"context"
-
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/module"
-	"herald/internal/redisx"
 	"herald/limiter"
 )
 
@@ -48,19 +46,5 @@ func (s *limitSettings) Module(g *Gateway) (module.Module, error) {
 		connects:  limiter.New(g.shared, "user-connect", s.userConnect, o),
 		rate:      limiter.NewRate(s.connectRate),
 	}
-	return module.Module{Erase: g.eraseConnects}, nil
-}
-
-// eraseConnects removes a user's count of connects, whose key contains the user's id.
-func (g *Gateway) eraseConnects(ctx context.Context, userID string) error {
-	key := g.limits.connects.Key(userID)
-	if key == "" {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, g.budget)
-	defer cancel()
-	if err := g.commands.Del(ctx, key).Err(); err != nil {
-		return redisx.Unavailable("erase", err)
-	}
-	return nil
+	return api.ConnectLimit(g.limits.connects, g.commands, g.budget), nil
 }

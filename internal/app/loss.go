@@ -3,31 +3,21 @@ package app
 import (
 	"strings"
 
+	"herald/internal/api"
 	"herald/internal/module"
 	"herald/internal/redisinfo"
 )
-
-var metricDataLost = module.NewMetric("redis_data_lost_total", "Times that this node found Redis, or a shard of it, empty or set back.")
 
 // lossWatch notices when Redis has lost data. It watches the routes of the modules before it.
 func lossWatch(g *Gateway) module.Module {
 	pulse := redisinfo.NewPulse(g.commands, g.node, redisinfo.PulseOptions{
 		Keys: g.keys, Budget: g.budget, Lost: g.dataLost, Unfit: func() bool { return g.broker.Bus().Trouble() != nil },
 	})
-	m := module.Module{Metrics: func(m module.Metrics) { m.Count(metricDataLost, pulse.Losses()) }}
+	m := api.Losses(pulse)
 	if g.cfg.embedded { // it ends with the node
 		return m
 	}
-	for _, other := range g.modules {
-		for i, route := range other.Routes {
-			if !strings.HasPrefix(route.Pattern, "GET ") && route.Handle != nil {
-				other.Routes[i].Handle = func(r module.Request) (any, error) {
-					defer pulse.Soon()
-					return route.Handle(r)
-				}
-			}
-		}
-	}
+	api.AfterWrites(g.modules, pulse.Soon)
 	m.Run, m.Subscribed = pulse.Run, pulse.Soon
 	return m
 }

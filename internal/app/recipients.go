@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/fetch"
 	"herald/internal/input"
@@ -68,11 +69,7 @@ func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 		}
 		return g.directory.Read(userID, input.Text(body))
 	}, recipients.Options{Cache: preferencesCache{known}, Timeout: s.RecipientsTimeout, Log: g.log, Forgot: g.broker.Preferences().TellQuietChange})
-	return module.Module{Erase: func(ctx context.Context, userID string) error {
-		ctx, cancel := context.WithTimeout(ctx, g.budget)
-		defer cancel()
-		return g.directory.Forget(ctx, userID)
-	}}
+	return api.FetchedPreferences(g.directory, g.budget)
 }
 
 // recipientsQueue is the longest that a lookup waits for its turn at a backend that responds.

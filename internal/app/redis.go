@@ -13,6 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/module"
 	"herald/internal/redisinfo"
@@ -124,7 +125,7 @@ func sampler(g *Gateway) module.Module {
 		Budget: g.budget, Subscriber: g.subscriber(), WaitReplicas: g.cfg.WaitReplicas, Embedded: g.cfg.embedded,
 		Caches: g.lookups, Log: g.log,
 	})
-	return module.Module{Run: g.sampler.Run}
+	return api.Redis(g.sampler, g.broker)
 }
 
 // topology parses the URL and adds the credentials of the other settings.

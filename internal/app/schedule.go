@@ -13,5 +13,5 @@ func scheduler(g *Gateway) module.Module {
 		Turn: g.members.Turn, Added: g.members.Signal, RecordLife: g.recordLife(),
 	})
 	g.publisher.Schedule = g.schedule
-	return api.Schedule(g.schedule)
+	return api.Schedule(g.schedule, g.history)
 }

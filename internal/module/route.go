@@ -35,6 +35,9 @@ func AllSlots(Request) redisx.SlotRange { return redisx.AllSlots }
 // *Problem or one that the server's error table knows; any other becomes a 500.
 type Handler func(Request) (any, error)
 
+// JSON is a response body that is already encoded. It is sent byte for byte.
+type JSON []byte
+
 // OfUser returns a handler that passes the validated :user of the path to handle.
 func OfUser(handle func(r Request, userID string) (any, error)) Handler {
 	return func(r Request) (any, error) {

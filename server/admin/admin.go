@@ -92,7 +92,7 @@ func (d Deps) modules() []module.Module {
 		return d.Modules
 	}
 	list := []module.Module{
-		api.Schedule(d.Schedule), api.Locks(d.Locks), api.Janitor(d.Janitor), api.Recipients(d.Recipients),
+		api.Schedule(d.Schedule, nil), api.Locks(d.Locks), api.Janitor(d.Janitor), api.Recipients(d.Recipients),
 		api.Webhooks(d.Webhooks), api.Fallback(d.Fallback), api.Reloading(d.SettingsRefused), api.Certificate(d.CertificateExpires),
 	}
 	for name, stats := range d.Caches {

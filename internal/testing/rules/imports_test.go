@@ -110,7 +110,7 @@ var packageRules = []struct {
 	{"sdk", nil, "a backend that imports it must not link the gateway", "notify"},
 	{"web", nil, "pages and scripts are data", "server"},
 	{"internal/module", slices.Concat(base, tools, []string{"auth", "internal/janitor"}), "a module is described without Fiber, Prometheus or any feature", "server"},
-	{"internal/api", slices.Concat(base, tools, parts, composites, []string{"internal/module"}), "both listeners use it", "server"},
+	{"internal/api", slices.Concat(base, tools, parts, composites, []string{"internal/module"}), "its routes and metrics serve both listeners, and know no settings", "server"},
 	{"server/admin", slices.Concat(base, tools, parts, modules, []string{"web", "webhook", "fallback", "internal/pubsub", "internal/explain", "internal/broadcast"}), "the operators' listener sees the server through an interface", "server"},
 	{"server", slices.Concat(base, tools, parts, composites, modules, []string{"web", "server/admin", "internal/handshake"}), "it speaks HTTP for the parts; none of them imports it", "cmd/gateway"},
 	{"internal/config", slices.Concat(base, tools, []string{"internal/module"}), "it reads the fields of any struct", "internal/app"},

@@ -27,9 +27,10 @@ const top = "../../.."
 
 // file is the part of one Go file that the rules check.
 type file struct {
-	Path    string   // from the top of the checkout: server/stream.go
-	Imports []string // import paths
-	Env     []string // where it reads the environment: os.Getenv
+	Path     string        // from the top of the checkout: server/stream.go
+	Imports  []string      // import paths
+	Env      []string      // where it reads the environment: os.Getenv
+	Declares []declaration // its routes, metrics and erase steps
 }
 
 // Package is the name in packageRules that the file belongs to.
@@ -115,6 +116,7 @@ func parseFile(rel, name string, src any) (file, error) {
 		}
 	}
 	f.Env = readsEnvironment(parsed, local)
+	f.Declares = declarations(parsed, local)
 	return f, nil
 }
 

@@ -1,4 +1,4 @@
-package app
+package api
 
 import (
 	"context"
@@ -13,14 +13,10 @@ import (
 	"herald/internal/recipients"
 )
 
-// contactAPI lets backends store users' addresses, and users unsubscribe.
-type contactAPI struct {
-	store  *recipients.Store
-	sender string // the name in HERALD_EMAIL_FROM
-}
-
-func (a contactAPI) module() module.Module {
-	backend := module.Backend(auth.ScopePublish)
+// Contacts lets backends store users' addresses, and users unsubscribe. sender is the name that the
+// unsubscribe page shows.
+func Contacts(store *recipients.Store, sender string) module.Module {
+	a, backend := contactAPI{store, sender}, module.Backend(auth.ScopePublish)
 	return module.Module{
 		Routes: []module.Route{
 			{Pattern: "GET /users/:user/contact", Guard: backend, Handle: module.OfUser(a.get)},
@@ -29,13 +25,21 @@ func (a contactAPI) module() module.Module {
 			{Pattern: "GET " + email.UnsubscribePath, Guard: module.Anyone, Handle: a.linkPage(email.Ask)},
 			{Pattern: "POST " + email.UnsubscribePath, Guard: module.Anyone, Handle: a.linkPage(email.Done), Confirm: true},
 		},
-		Erase: a.store.EraseContact, EraseStage: module.Sources,
+		Erase: store.EraseContact, EraseStage: module.Sources,
 	}
 }
 
-func (a contactAPI) lookUp(ctx context.Context, userID string) (email.Contact, error) {
-	c, err := a.store.Contact(ctx, userID)
-	return email.Contact(c), err
+// ContactLookup returns the function with which package email finds contacts in store.
+func ContactLookup(store *recipients.Store) email.Contacts {
+	return func(ctx context.Context, userID string) (email.Contact, error) {
+		c, err := store.Contact(ctx, userID)
+		return email.Contact(c), err
+	}
+}
+
+type contactAPI struct {
+	store  *recipients.Store
+	sender string
 }
 
 func (a contactAPI) get(r module.Request, userID string) (any, error) {
@@ -67,7 +71,7 @@ func (a contactAPI) delete(r module.Request, userID string) (any, error) {
 func (a contactAPI) linkPage(success email.Step) module.Handler {
 	return func(r module.Request) (any, error) {
 		token := strings.Join(r.Query("token"), " ")
-		userID, locale, err := email.Contacts(a.lookUp).Verify(r.Context(), token)
+		userID, locale, err := ContactLookup(a.store).Verify(r.Context(), token)
 		// A valid token is never limited: many users share the addresses from which a mail provider posts.
 		if errors.Is(err, email.ErrToken) {
 			if limited := r.Guess(token, func() bool { return true }); limited != nil {

@@ -1,31 +1,45 @@
-package server
+package api
 
 import (
 	"time"
 
-	"github.com/gofiber/fiber/v2"
-
+	"herald/broker"
+	"herald/internal/module"
 	"herald/internal/redisinfo"
+	"herald/internal/redisx"
 )
 
-// redisFresh is the maximum age of the Redis report in an answer.
+// Redis samples the state of Redis, and reports it in GET /health/redis and GET /health.
+func Redis(sampler *redisinfo.Sampler, b *broker.Broker) module.Module {
+	return module.Module{
+		Run:    sampler.Run,
+		Routes: []module.Route{{Pattern: "GET /health/redis", Guard: module.Anyone, Handle: redisAPI{sampler}.health}},
+		Health: func(fields map[string]any) {
+			brief := redisInBrief(sampler.Status())
+			if sick := b.Bus().SickShards(); len(sick) > 0 {
+				brief["sickShards"] = sick
+			}
+			fields["redis"] = brief
+		},
+	}
+}
+
+type redisAPI struct{ sampler *redisinfo.Sampler }
+
+// redisFresh is the maximum age of the Redis report in a response.
 const redisFresh = time.Second
 
-// redisHealth is GET /health/redis: 503 while Redis is down. It is public, so it names no
-// address.
-func (s *Server) redisHealth(c *fiber.Ctx) error {
-	latency, err := s.Redis.Ping(s.ctx)
+// health responds with 503 while Redis is down. The route is public, so it names no address.
+func (a redisAPI) health(r module.Request) (any, error) {
+	latency, err := a.sampler.Ping(r.Context())
 	if err != nil {
-		if s.outage.Allow() {
-			s.o.Log.Warn("answered 503", "path", c.Path(), "error", err)
-		}
-		return errUnavailable
+		return nil, redisx.Unavailable("ping", err)
 	}
-	st := s.Redis.Fresh(s.ctx, redisFresh)
+	st := a.sampler.Fresh(r.Context(), redisFresh)
 	body := redisHealthBody{Status: "ok", LatencyMs: milliseconds(latency), AgeSeconds: st.Age().Seconds(), SlowCommands: st.Slow,
 		Warnings: warnings(st.Findings), NotPermitted: st.Report.Refused}
 	body.describe(st)
-	return answerJSON(c, fiber.StatusOK, body)
+	return body, nil
 }
 
 // redisHealthBody omits values that Redis does not report.

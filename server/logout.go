@@ -13,46 +13,6 @@ import (
 	"herald/sessions"
 )
 
-// This file is the user's own API. A browser calls it with the same credentials as its
-// stream.
-
-// currentSession is GET /sessions/current.
-func (s *Server) currentSession(c *fiber.Ctx) error {
-	v, err := s.visit(c, auth.OriginOptional, plainHTTP)
-	if err != nil {
-		return err
-	}
-	if v.SessionHandle == "" {
-		return errNoSession
-	}
-	m, ok := s.Sessions.(SessionManager)
-	if !ok || v.Method == auth.MethodLogin {
-		return answerJSON(c, fiber.StatusOK, showForeign(v))
-	}
-	session, err := m.Peek(s.ctx, v.SessionHandle)
-	if err != nil {
-		return err
-	}
-	return answerJSON(c, fiber.StatusOK, api.ShowSession("", session))
-}
-
-// foreignSession is what GET /sessions/current shows of another program's session.
-type foreignSession struct {
-	Handle    string     `json:"handle"`
-	UserID    string     `json:"userId"`
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-}
-
-func showForeign(v visitor) foreignSession {
-	shown := foreignSession{Handle: v.SessionHandle, UserID: v.UserID}
-	if !v.Expires.IsZero() && v.Method != auth.MethodLogin { // only the app knows when its login ends
-		shown.ExpiresAt = &v.Expires
-	}
-	return shown
-}
-
-var errNoSession = &problem{status: 404, code: "not_found", detail: "these credentials are a token, not a session"}
-
 var errAppLogin = &problem{status: 409, code: "foreign_sessions", detail: "this login is the app's (HERALD_AUTH_URL): log out there"}
 
 // logOut is DELETE /sessions/current: it revokes the session and deletes the cookie. If the
@@ -71,7 +31,7 @@ func (s *Server) logOut(c *fiber.Ctx) error {
 		return err
 	}
 	if v.SessionHandle == "" {
-		return errNoSession
+		return api.ErrNoSession
 	}
 	if v.Method == auth.MethodLogin {
 		return errAppLogin

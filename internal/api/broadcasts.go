@@ -1,0 +1,85 @@
+package api
+
+import (
+	"herald/auth"
+	"herald/internal/broadcast"
+	"herald/internal/module"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+var (
+	metricBroadcasts    = module.NewMetric("broadcasts_total", "Broadcasts accepted by this node.", "mode")
+	metricCopies        = module.NewMetric("broadcast_copies_total", "Stored copies of broadcasts that this node has published.", "result")
+	metricPauses        = module.NewMetric("broadcast_pauses_total", "Times that a broadcast job has paused on this node.", "reason")
+	metricPausedRetries = module.NewMetric("broadcast_retries_total", "Failed retries of paused broadcast jobs on this node. It rises while a job stays paused.")
+	metricDropped       = module.NewMetric("broadcasts_dropped_total", "Ephemeral broadcasts that this node could not deliver.")
+	metricAnnouncements = module.NewMetric("announcements", "Broadcasts to everyone that have not ended, as this node knows them.")
+)
+
+// Broadcasts runs broadcast jobs, and lets backends list, change and recall them.
+func Broadcasts(b *broadcast.Broadcasts) module.Module {
+	return module.Module{
+		Run: b.Run, Wake: b.Look, Contact: b.Contact, Routes: broadcastRoutes(b),
+		Channels: map[string]func(string){b.Channel(): b.Hear}, Subscribed: b.Changed,
+		Erase: b.Erase, EraseStage: module.Pending,
+		Metrics: func(m module.Metrics) {
+			st := b.Stats()
+			module.CountEach(m, metricBroadcasts, st.Accepted)
+			module.CountEach(m, metricCopies, st.Copies)
+			module.CountEach(m, metricPauses, st.Pauses)
+			m.Count(metricPausedRetries, st.Retries)
+			m.Count(metricDropped, st.Dropped)
+			m.Gauge(metricAnnouncements, float64(st.Announcements))
+		},
+	}
+}
+
+// listedBroadcasts is the most that GET /broadcasts returns.
+const listedBroadcasts = 100
+
+func broadcastRoutes(b *broadcast.Broadcasts) []module.Route {
+	guard := module.Backend(auth.ScopeBroadcast)
+	route := func(method string, handle func(r module.Request, id string) (broadcast.Status, error)) module.Route {
+		return module.Route{
+			Pattern: method + " /broadcasts/:id", Guard: guard, Slots: func(module.Request) redisx.SlotRange { return broadcast.Slot() },
+			Handle: func(r module.Request) (any, error) {
+				id, err := r.Param("id")
+				if err != nil {
+					return nil, err
+				}
+				return handle(r, id)
+			},
+		}
+	}
+	return []module.Route{
+		{Pattern: "GET /broadcasts", Guard: guard, Handle: func(r module.Request) (any, error) {
+			list, all, err := b.Unfinished(r.Context(), listedBroadcasts)
+			return map[string]any{"broadcasts": list, "unfinished": all}, err
+		}},
+		route("GET", func(r module.Request, id string) (broadcast.Status, error) { return b.Status(r.Context(), id) }),
+		route("DELETE", func(r module.Request, id string) (broadcast.Status, error) {
+			event, err := notify.ParseOnly(r.Query("only"))
+			if err != nil {
+				return broadcast.Status{}, err
+			} else if event {
+				return b.RecallEvent(r.Context(), id)
+			}
+			return b.Change(r.Context(), id, nil)
+		}),
+		route("PATCH", func(r module.Request, id string) (broadcast.Status, error) {
+			body, err := r.Body()
+			if err == nil {
+				body, err = notify.ParseUpdate(body)
+			}
+			if err != nil {
+				return broadcast.Status{}, err
+			}
+			s, err := b.Change(r.Context(), id, body)
+			if warning := notify.MessageWarning(body); warning != "" {
+				s.Warnings = []string{warning}
+			}
+			return s, err
+		}),
+	}
+}

@@ -1,0 +1,26 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"herald/internal/module"
+	"herald/internal/redisx"
+	"herald/limiter"
+)
+
+// ConnectLimit erases a user's count of connects, because its key contains the user's id.
+func ConnectLimit(connects *limiter.Limiter, rdb redisx.Commands, timeout time.Duration) module.Module {
+	return module.Module{Erase: func(ctx context.Context, userID string) error {
+		key := connects.Key(userID)
+		if key == "" {
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		if err := rdb.Del(ctx, key).Err(); err != nil {
+			return redisx.Unavailable("erase", err)
+		}
+		return nil
+	}}
+}
