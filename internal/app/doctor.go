@@ -69,6 +69,9 @@ func examine(cfg *Config) Diagnosis {
 	if t.Shape == redisx.Sentinel {
 		d.Findings = append(d.Findings, examineSentinels(c.Sentinels(context.Background())))
 	}
+	if t.Shape == redisx.Cluster {
+		d.Findings = append(d.Findings, examineClusterRouting(cfg.Routing))
+	}
 	d.Findings = append(d.Findings, redisinfo.ExamineProvider(t.Addrs)...)
 	d.Findings = append(d.Findings, examineTLS(t), examineKeys(cfg))
 	d.Findings = append(d.Findings, machine.Examine(cfg.MaxConnections, machine.AllHere(t.Addrs) && !r.OnDisk())...)
@@ -116,6 +119,15 @@ func examineSentinels(states []redisx.SentinelState) redisinfo.Finding {
 	case len(states) < 3:
 		f.Level = redisinfo.Warn
 		f.Advice = "name three Sentinels or more in REDIS_URL: the gateway asks only these"
+	}
+	return f
+}
+
+func examineClusterRouting(routing string) redisinfo.Finding {
+	f := redisinfo.Finding{Name: "routing", Text: "HERALD_ROUTING=" + routing + " subscribes for each user"}
+	if routing == "pattern" {
+		f.Level, f.Text = redisinfo.Warn, "HERALD_ROUTING=pattern makes the Cluster broadcast every notification to all of its servers"
+		f.Advice = "set HERALD_ROUTING=user on all nodes: with Redis 7, each notification then stays in its user's shard and arrives sooner"
 	}
 	return f
 }

@@ -73,6 +73,9 @@ func New(rdb redisx.Commands, servers Servers, o Options) *Bus {
 	o.CanaryEvery = cmp.Or(o.CanaryEvery, time.Second)
 	o.Node = cmp.Or(o.Node, randomName())
 	o.Routing = cmp.Or(o.Routing, RoutePattern)
+	if o.Routing == RouteAuto && servers.Only() == nil {
+		o.Routing = RouteUser
+	}
 	o.Linger = cmp.Or(o.Linger, 30*time.Second)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	b := &Bus{rdb: rdb, o: o, names: NamesOf(o.Keys), start: time.Now(), servers: servers, only: servers.Only()}

@@ -21,7 +21,8 @@ const (
 	// socket waits for a SUBSCRIBE.
 	RouteUser Routing = "user"
 	// RouteAuto begins as RoutePattern, and is RouteUser while the node would drop more
-	// messages than it delivers, or if Redis does not permit the pattern.
+	// messages than it delivers, or if Redis does not permit the pattern. On a Redis Cluster it is
+	// always RouteUser, because one node with the pattern makes the Cluster broadcast every message.
 	RouteAuto Routing = "auto"
 )
 

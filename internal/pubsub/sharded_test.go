@@ -110,6 +110,19 @@ func TestEachShardHasExactlyTheSubscriptionsOfItsUsers(t *testing.T) {
 	}
 }
 
+func TestAutoRoutingIsShardedOnACluster(t *testing.T) {
+	t.Parallel()
+	cluster := redistest.StartCluster(t, 2, false)
+	n := joinCluster(t, cluster, quick(RouteAuto))
+	if got := n.SubscriptionStats().Routing; got != RouteUser {
+		t.Fatalf("the routing is %s, want %s", got, RouteUser)
+	}
+	users := usersAt(cluster, 1, 1)
+	n.admit(t, users[0])
+	rdb := client(t, cluster.Primaries[1].Addr)
+	await.True(t, "the user's sharded subscription", func() bool { return slices.Equal(shardedUsers(t, rdb), users) })
+}
+
 // If the server with the ordinary channels stops, the users of other servers can still join. They are
 // repaired once those channels are confirmed.
 func TestAJoinDoesNotWaitForAnotherServer(t *testing.T) {

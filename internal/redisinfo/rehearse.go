@@ -119,7 +119,7 @@ func (r Rehearsal) trySubscription(ctx context.Context, rdb redisx.Commands) Fin
 		f.Advice = "allow PING, SUBSCRIBE, UNSUBSCRIBE and PUBLISH, and the channels &" + r.Keys.Channel("*") + ": without them no gateway becomes ready"
 		return f
 	}
-	if r.Routing == "user" {
+	if r.Routing == "user" || r.Routing == "auto" && redisx.Clustered(rdb) { // neither uses the pattern
 		return f
 	}
 	switch err := r.echo(ctx, rdb, true); {
