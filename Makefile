@@ -27,7 +27,7 @@ INTEGRATION := ./tests/attack ./tests/deploy ./tests/install ./loadtest ./loadte
 # Tests of programs and files, which run without the race detector. So do the gateways that they start.
 BLACK_BOX := ./tests/e2e ./tests/release ./tests/sdk ./web ./scripts ./internal/testing/rules ./tests/install
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
-LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./broker ./server ./loadtest ./tests/attack ./tests/release \
+LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./internal/inbox ./broker ./server ./loadtest ./tests/attack ./tests/release \
 	./internal/app ./fallback ./patterns/lock ./publishing ./internal/pubsub ./internal/broadcast ./webhook ./internal/outbox
 
 # $(call packages,PATTERN) lists the packages whose tests have a line that matches, the longest first.
@@ -101,7 +101,7 @@ second-tier:
 	scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
 		'$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk' || status=1; \
 	echo "the model tests on Valkey:"; \
-	REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -race -run ^Test(AudiencesFollowThe)?Model$$ ./broker ./tests/model' || status=1; \
+	REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -race -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model' || status=1; \
 	exit $$status
 
 race: deps ## all end-to-end tests with the race detector in their gateways
@@ -161,7 +161,7 @@ chaos: deps ## minutes of faults while clients listen; prints the cost of each; 
 	CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -v -timeout 60m -run 'Nothing|TheChecker' ./tests/chaos -chaos.long
 	go test -count=1 -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redisx -redisx.timed
 	go test -count=1 -run 'OfManyRecalled|TwoNodesDeliver|ScheduledSurvivesKills|ScheduledOnceThroughKills|ScheduledForTheSameSecond' ./tests/e2e -recalls.long -bulk.long
-	go test -count=1 -run '^TestModel$$' ./broker -long
+	go test -count=1 -run '^TestModel$$' ./internal/inbox -long
 	go test -count=1 -v -run 'DelaysBehind' ./fallback -backlog
 	go test -count=1 ./tests/model -model.steps 3000 -model.seed $$(date +%s)
 
@@ -208,7 +208,7 @@ compat: deps ## the tests that depend on Redis, on REDIS_SERVER=/path (default: 
 kvrocks: ## the model test, kill -9 and the doctor on Apache Kvrocks: REDIS_SERVER=/path, or the one on PATH
 	@builds=$$(mktemp -d); trap 'rm -rf "$$builds"' EXIT; export GATEWAYTEST_BUILDS="$$builds"; \
 	server=$${REDIS_SERVER:-kvrocks} && "$$server" --version | grep '^kvrocks' && \
-	REDIS_SERVER="$$server" REQUIRE_TOOLS=1 scripts/gotest.sh "-count=1 -timeout $(TIMEOUT) -run ^TestModel\$$|Kvrocks ./broker ./tests/e2e"
+	REDIS_SERVER="$$server" REQUIRE_TOOLS=1 scripts/gotest.sh "-count=1 -timeout $(TIMEOUT) -run ^TestModel\$$|Kvrocks ./internal/inbox ./tests/e2e"
 
 deps: ## install what both tiers of tests need, if it is missing
 	@scripts/deps.sh lint

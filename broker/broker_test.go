@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +15,6 @@ import (
 	"go.uber.org/goleak"
 
 	"herald/internal/redisx"
-	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -24,57 +22,6 @@ import (
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "6") // most tests wait for redis-servers
 	goleak.VerifyTestMain(redistest.Settled(m))
-}
-
-func draft(user, message string) notify.Draft {
-	return notify.Draft{UserID: user, Message: []byte(message)}
-}
-
-// onBoth runs a test on miniredis and on a real Redis. Those of a Redis Cluster are in
-// TestOnACluster.
-func onBoth[C redis.UniversalClient](t *testing.T, f func(t *testing.T, rdb C)) {
-	t.Run("miniredis", func(t *testing.T) {
-		m := miniredis.RunT(t)
-		m.ClockTTL(true)
-		f(t, redis.UniversalClient(client(t, m.Addr())).(C))
-	})
-	t.Run("redis", func(t *testing.T) { f(t, redis.UniversalClient(client(t, redistest.Start(t).Addr)).(C)) })
-}
-
-// patience is what tests that are not about time allow a busy machine.
-const patience = 2 * time.Minute
-
-// client returns a client as the gateway configures it.
-func client(t testing.TB, addr string) *redis.Client {
-	rdb := redis.NewClient(redisx.Configure(&redis.Options{
-		Addr: addr, DialTimeout: patience,
-		ReadTimeout: patience, WriteTimeout: patience, PoolTimeout: patience, PoolSize: 64,
-	}, 0))
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
-}
-
-// subscriber returns a client for Listen.
-func subscriber(t testing.TB, addr string) *Subscriber {
-	return NewSubscriber(client(t, addr).Options())
-}
-
-func publish(t testing.TB, b *Broker, drafts ...notify.Draft) []Receipt {
-	t.Helper()
-	r, _, err := b.Publish(t.Context(), drafts, Idempotency{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
-func readAll(t testing.TB, b *Broker, user string) []notify.Frame {
-	t.Helper()
-	page, err := b.After(t.Context(), user, 0, MaxPage, 1<<30)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return page.Entries
 }
 
 func TestPublishStores(t *testing.T) {
@@ -204,47 +151,6 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-func TestReadState(t *testing.T) {
-	t.Parallel()
-	m := miniredis.RunT(t)
-	m.ClockTTL(true)
-	b := New(client(t, m.Addr()), Options{Budget: patience})
-	now := time.Now()
-	m.SetTime(now)
-	var ids []notify.ID
-	for i := range 4 {
-		d := draft("42", `1`)
-		if i%2 == 0 {
-			d.TTL = time.Minute
-		}
-		ids = append(ids, publish(t, b, d)[0].ID)
-	}
-	check := func(what string, want State, got State, err error) {
-		t.Helper()
-		want.Oldest, want.Room, want.Retention = ids[0], 996, 7*24*time.Hour
-		if want.ExpiresIn == 0 {
-			want.ExpiresIn = want.Retention - 2*time.Minute
-		}
-		if err != nil || got != want {
-			t.Errorf("%s: %+v, %v; want %+v", what, got, err, want)
-		}
-	}
-	s, err := b.State(t.Context(), "42")
-	check("all", State{Last: ids[3], Unread: 4, Unseen: 4, ExpiresIn: time.Minute}, s, err)
-	m.SetTime(now.Add(2 * time.Minute))
-	s, err = b.State(t.Context(), "42")
-	check("two expired", State{Last: ids[3], Unread: 2, Unseen: 2}, s, err)
-	if log := readAll(t, b, "42"); log[0].JSON != "" || log[1].JSON == "" {
-		t.Errorf("log %+v", log)
-	}
-	s, err = b.MarkRead(t.Context(), "42", "token", ids[1])
-	check("first two read", State{Last: ids[3], Read: ids[1], Unread: 1, Unseen: 1, Moved: true}, s, err)
-	s, err = b.MarkRead(t.Context(), "42", "token", ids[0])
-	check("never back", State{Last: ids[3], Read: ids[1], Unread: 1, Unseen: 1}, s, err)
-	s, err = b.MarkRead(t.Context(), "42", "token", notify.MaxID)
-	check("never past the newest", State{Last: ids[3], Read: ids[3], Moved: true}, s, err)
-}
-
 // TestExpiringIsBounded: a user who never reads does not collect ids for ever.
 func TestExpiringIsBounded(t *testing.T) {
 	t.Parallel()
@@ -263,47 +169,6 @@ func expiringIsBounded(t *testing.T, rdb redis.UniversalClient) {
 	}
 	if s, err := b.State(t.Context(), "42"); err != nil || s.Unread != 5 {
 		t.Errorf("state %+v, %v", s, err)
-	}
-}
-
-// TestPagesAreBoundedInBytes: small entries before large ones do not make a page
-// of large ones.
-func TestPagesAreBoundedInBytes(t *testing.T) {
-	t.Parallel()
-	onBoth(t, pagesAreBoundedInBytes)
-}
-
-func pagesAreBoundedInBytes(t *testing.T, rdb redis.UniversalClient) {
-	b := New(rdb, Options{Budget: patience})
-	var drafts []notify.Draft
-	for i := range 200 {
-		d := draft("42", `1`)
-		if i >= 100 {
-			d = draft("42", `"`+strings.Repeat("x", 60_000)+`"`)
-		}
-		drafts = append(drafts, d)
-	}
-	for part := range slices.Chunk(drafts, 20) {
-		publish(t, b, part...)
-	}
-	var got int
-	for after, more := notify.ID(0), true; more; {
-		page, err := b.After(t.Context(), "42", after, MaxPage, 128<<10)
-		if err != nil {
-			t.Fatal(err)
-		}
-		size := 0
-		for _, m := range page.Entries {
-			size += len(m.JSON)
-			after = m.ID
-		}
-		if got += len(page.Entries); size > 128<<10+8*61_000 {
-			t.Fatalf("a page of %d bytes", size)
-		}
-		more = page.Full
-	}
-	if got != len(drafts) {
-		t.Errorf("read %d entries", got)
 	}
 }
 
@@ -418,152 +283,16 @@ func TestOutOfMemoryAnnouncesNothing(t *testing.T) {
 		stored++
 	}
 	for range stored {
-		<-heard.messages
+		<-heard.Messages
 	}
 	if log := readAll(t, b, "42"); len(log) != stored {
 		t.Errorf("%d accepted, %d in the log", stored, len(log))
 	}
 	select {
-	case m := <-heard.messages:
+	case m := <-heard.Messages:
 		t.Errorf("announced what was refused: %.80s", m.JSON)
 	default:
 	}
-}
-
-// ear collects what Listen hears.
-type ear struct {
-	messages   chan addressed
-	subscribed chan struct{}
-	other      chan string
-}
-
-type addressed struct {
-	user string
-	notify.Frame
-}
-
-// listen starts Listen and waits for the subscription.
-func listen(t testing.TB, b *Broker, addr string) *ear { return listenFor(t, b, addr, nil) }
-
-// listenFor is listen on a node where users have sockets.
-func listenFor(t testing.TB, b *Broker, addr string, here Users) *ear {
-	return listenOn(t, b, subscriber(t, addr), here)
-}
-
-func listenOn(t testing.TB, b *Broker, sub *Subscriber, here Users) *ear {
-	e := &ear{messages: make(chan addressed, 10_000), subscribed: make(chan struct{}, 100), other: make(chan string, 100)}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		b.Listen(ctx, sub, Handlers{
-			Deliver: func(user string, m notify.Frame) {
-				m.JSON = strings.Clone(m.JSON)
-				e.messages <- addressed{strings.Clone(user), m}
-			},
-			Subscribed: func() { e.subscribed <- struct{}{} }, Missed: func([]string) {},
-			Channels: map[string]func(string){"other": func(p string) { e.other <- p }},
-			Users:    here,
-		})
-	}()
-	t.Cleanup(func() { cancel(); <-done })
-	<-e.subscribed
-	return e
-}
-
-func TestListen(t *testing.T) {
-	t.Parallel()
-	for _, routing := range []Routing{RoutePattern, RouteUser} {
-		t.Run(string(routing), func(t *testing.T) { testListen(t, routing) })
-	}
-}
-
-func testListen(t *testing.T, routing Routing) {
-	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience, Routing: routing})
-		ids := []string{"auth0|1", "org:42", "李", "x:events"} // as other programs name channels
-		e := listenFor(t, b, rdb.Options().Addr, sockets(append(ids, "42")...))
-		next := func() addressed { t.Helper(); return <-e.messages }
-
-		r := publish(t, b, draft("42", `{"a" : 1}`))[0]
-		if r.Nodes != 1 {
-			t.Errorf("announced to %d nodes", r.Nodes)
-		}
-		if m := next(); m.user != "42" || m.ID != r.ID || m.Prev != 0 || !strings.HasSuffix(m.JSON, `"message":{"a" : 1}}`) {
-			t.Errorf("heard %+v", m)
-		}
-		await.True(t, "canaries to be counted, but not as messages for users", func() bool {
-			s := b.SubscriptionStats()
-			return s.ForUsers == 1 && s.Received > 1
-		})
-		eph := draft("42", `2`)
-		eph.Ephemeral = true
-		publish(t, b, eph)
-		if m := next(); m.ID != 0 || !strings.HasSuffix(m.JSON, `"message":2}`) {
-			t.Errorf("heard %+v", m)
-		}
-		if _, err := b.MarkRead(t.Context(), "42", "token", r.ID); err != nil {
-			t.Fatal(err)
-		}
-		if m := next(); m.Event != "read" || m.user != "42" || m.JSON != string(State{Last: r.ID}.ReadFrame(r.ID)) {
-			t.Errorf("heard %+v", m)
-		}
-
-		for _, foreign := range []string{`{"any":"json"}`, `{"type":"notification","id":1}`, ` 5 `} {
-			rdb.Publish(t.Context(), "user:42:events", foreign)
-			if m := next(); m.ID != 0 || !strings.HasSuffix(m.JSON, `"message":`+foreign+`}`) || notify.CheckJSON([]byte(m.JSON)) != nil {
-				t.Errorf("heard %+v", m)
-			}
-		}
-		for _, id := range ids {
-			rdb.Publish(t.Context(), "user:"+id+":events", `6`)
-			if m := next(); m.user != id {
-				t.Errorf("heard %+v, want user %s", m, id)
-			}
-			r := publish(t, b, draft(id, `7`))[0]
-			if m := next(); m.user != id || m.ID != r.ID || r.Nodes != 1 {
-				t.Errorf("heard %+v of %+v, want user %s", m, r, id)
-			}
-			if _, err := b.MarkRead(t.Context(), id, "token", r.ID); err != nil {
-				t.Fatal(err)
-			}
-			if m := next(); m.user != id || m.Event != "read" {
-				t.Errorf("heard %+v, want a read frame of %s", m, id)
-			}
-		}
-		dropped := b.SubscriptionStats().Malformed
-		rdb.Publish(t.Context(), "user:42:events", `{"not json`)
-		rdb.Publish(t.Context(), "user:42:events", "\"\xff\"")
-		rdb.Publish(t.Context(), "user:42:events", `"`+strings.Repeat("x", notify.MaxMessageBytes)+`"`)
-		rdb.Publish(t.Context(), "user:!read:42:events", `nonsense`)
-		want := uint64(4)
-		if routing == RoutePattern {
-			rdb.Publish(t.Context(), "user:a%7cb:events", `1`)
-			rdb.Publish(t.Context(), "user::events", `1`)
-			want += 2
-		}
-		rdb.Publish(t.Context(), "user:!read:42:events", `42 {"type":"read","upTo":1}`)
-		if m := next(); m.user != "42" || m.Event != "read" || m.JSON != `{"type":"read","upTo":1}` {
-			t.Errorf("heard %+v", m)
-		}
-		rdb.Publish(t.Context(), "other", "payload")
-		if p := <-e.other; p != "payload" {
-			t.Errorf("heard %q", p)
-		}
-		// miniredis keeps no order between channels and patterns.
-		await.Within(patience, func() bool { return b.SubscriptionStats().Malformed-dropped >= want })
-		if n := b.SubscriptionStats().Malformed - dropped; n != want {
-			t.Errorf("%d dropped, want %d", n, want)
-		}
-		if len(e.messages) != 0 {
-			t.Errorf("also heard %+v", <-e.messages)
-		}
-	})
-}
-
-func awaitHears(t *testing.T, b *Broker, want bool) {
-	t.Helper()
-	await.True(t, fmt.Sprint("Hears is ", want), func() bool { return b.Hears() == want })
 }
 
 func BenchmarkPublish(b *testing.B) { benchmarkPublish(b, redistest.Start(b).Addr) }

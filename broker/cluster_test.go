@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,65 +15,20 @@ import (
 
 	"herald/internal/redisx"
 	"herald/internal/testing/await"
+	"herald/internal/testing/brokertest"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
 
-// clusterClient returns a client as the gateway configures it.
-func clusterClient(t testing.TB, c *redistest.Cluster) *redis.ClusterClient {
-	rdb := redisx.NewCluster(&redis.ClusterOptions{Addrs: c.Addrs(), PoolSize: 64}, patience)
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
-}
-
-// usersOf returns n users of each primary.
-func usersOf(c *redistest.Cluster, n int) [][]string {
-	users := make([][]string, len(c.Primaries))
-	for i, missing := 0, n*len(users); missing > 0; i++ {
-		user := fmt.Sprint("u", i)
-		at := slices.Index(c.Primaries, c.Owner(logKey(user)))
-		if len(users[at]) < n {
-			users[at] = append(users[at], user)
-			missing--
-		}
-	}
-	return users
-}
-
 // TestOnACluster runs tests of one server against three, where each user's keys are on one.
 func TestOnACluster(t *testing.T) {
 	t.Parallel()
-	cluster := redistest.StartCluster(t, 3, false)
-	rdb := clusterClient(t, cluster)
-	tests := map[string]func(*testing.T, redis.UniversalClient){
+	brokertest.OnACluster(t, map[string]func(*testing.T, redis.UniversalClient){
 		"publish stores": publishStores, "many in one call": manyInOneCall, "trimming": trimming,
-		"expiring is bounded": expiringIsBounded, "pages are bounded in bytes": pagesAreBoundedInBytes,
-		"idempotency": idempotency, "tickets": ticketsAdmitOnce, "sweep": sweep, "online": publishTellsWhoIsOnline,
-		"lost marks": lostMarks, "read mark": markReadOnACluster, "fallbacks": fallbacksArePlanned, "receipts": receipts[redis.UniversalClient],
-	}
-	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		t.Run(name, func(t *testing.T) {
-			for _, s := range cluster.Primaries {
-				if err := s.Client().FlushAll(t.Context()).Err(); err != nil {
-					t.Fatal(err)
-				}
-			}
-			tests[name](t, rdb)
-		})
-	}
-}
-
-func markReadOnACluster(t *testing.T, rdb redis.UniversalClient) {
-	b := New(rdb, Options{Budget: patience, States: redisx.New(rdb)})
-	for i := range 10 {
-		user := fmt.Sprint(i)
-		r := publish(t, b, draft(user, `1`), draft(user, `2`))
-		moved, err := b.MarkRead(t.Context(), user, "token", r[0].ID)
-		state, err2 := b.State(t.Context(), user)
-		if want := (State{Last: r[1].ID, Read: r[0].ID, Unread: 1, Unseen: 1, Oldest: r[0].ID, Room: 998, Retention: 7 * day, ExpiresIn: state.ExpiresIn}); err != nil || err2 != nil || !moved.Moved || state != want {
-			t.Errorf("%+v, %v; %+v, %v; want %+v", moved, err, state, err2, want)
-		}
-	}
+		"expiring is bounded": expiringIsBounded, "idempotency": idempotency,
+		"tickets": ticketsAdmitOnce, "sweep": sweep, "online": publishTellsWhoIsOnline,
+		"fallbacks": fallbacksArePlanned,
+	})
 }
 
 func TestPublishTellsWhoIsOnline(t *testing.T) {
@@ -337,44 +291,6 @@ func TestWaitReplicasOnACluster(t *testing.T) {
 	if err != nil || !errors.Is(r[0].Err, errReplicas) || r[1].Err != nil {
 		t.Errorf("without one of the replicas: %+v, %v", r, err)
 	}
-}
-
-// TestReadyWhileOneShardServes: the subscription and the canary outlive a shard.
-func TestReadyWhileOneShardServes(t *testing.T) {
-	t.Parallel()
-	cluster := redistest.StartCluster(t, 3, false)
-	b := New(clusterClient(t, cluster), Options{Budget: 2 * time.Second, CanaryEvery: 200 * time.Millisecond})
-	e := listen(t, b, cluster.Primaries[2].Addr)
-	awaitTrouble := func(want string) {
-		t.Helper()
-		var cause string
-		if !await.Within(patience, func() bool {
-			cause = b.Cause()
-			return strings.Contains(cause, want) && (cause == "") == (want == "")
-		}) {
-			t.Fatalf("the trouble is %q, want %q", cause, want)
-		}
-	}
-	users := usersOf(cluster, 1)
-	awaitHears(t, b, true)
-	awaitTrouble("")
-	cluster.Primaries[0].Stop()
-	await.True(t, "a sick shard", func() bool { return len(b.SickShards()) > 0 })
-	r := publish(t, b, draft(users[1][0], `1`))[0]
-	if m := <-e.messages; m.ID != r.ID || m.user != users[1][0] {
-		t.Errorf("heard %+v, want %+v", m, r)
-	}
-	awaitTrouble("")
-	awaitHears(t, b, true)
-	for _, s := range cluster.Primaries[1:] {
-		s.Stop()
-	}
-	awaitTrouble("answer")
-	for _, s := range cluster.Primaries {
-		s.Continue()
-	}
-	awaitTrouble("")
-	awaitHears(t, b, true)
 }
 
 // A replica takes over for a primary that died.

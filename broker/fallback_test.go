@@ -48,12 +48,6 @@ func due(t *testing.T, b *Broker, want int) (list []found) {
 	return list
 }
 
-func planned1s(user, message string) notify.Draft {
-	d := draft(user, message)
-	d.Fallback = &notify.Fallback{After: time.Second, Unless: notify.FallbackAcked, Via: []string{notify.ViaWebPush}}
-	return d
-}
-
 func TestFallbacksArePlannedWithTheNotification(t *testing.T) {
 	t.Parallel()
 	onBoth(t, fallbacksArePlanned)

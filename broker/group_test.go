@@ -2,7 +2,6 @@ package broker
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
@@ -21,56 +20,16 @@ import (
 	"herald/notify"
 )
 
-// shownGroup is the group in a frame.
-type shownGroup struct {
-	Key               string
-	Count, ActorCount int
-	Actors            []notify.Actor
-}
-
-func groupEvent(user, key, actor string) notify.Draft {
-	d := draft(user, `1`)
-	d.Group = &notify.Group{Key: key, Actor: notify.Actor{ID: actor}}
-	return d
-}
-
-func groupIn(t *testing.T, frame string) shownGroup {
-	t.Helper()
-	var f struct{ Group shownGroup }
-	if err := json.Unmarshal([]byte(frame), &f); err != nil {
-		t.Fatalf("%v in %s", err, frame)
-	}
-	return f.Group
-}
-
-// groupsOf returns the group of each item of a user.
-func groupsOf(t *testing.T, b *Broker, user string) map[notify.ID]shownGroup {
-	t.Helper()
-	all := map[notify.ID]shownGroup{}
-	for _, f := range readAll(t, b, user) {
-		if f.JSON != "" {
-			all[f.ID] = groupIn(t, f.JSON)
-		}
-	}
-	return all
-}
-
 // wantGroup checks that a user has one item, with these numbers and actors.
 func wantGroup(t *testing.T, b *Broker, user string, count, actorCount int, actors ...string) {
 	t.Helper()
-	want := shownGroup{"k", count, actorCount, []notify.Actor{}}
+	want := shownGroup{Key: "k", Count: count, ActorCount: actorCount, Actors: []notify.Actor{}}
 	for _, id := range actors {
 		want.Actors = append(want.Actors, notify.Actor{ID: id})
 	}
 	if got := slices.Collect(maps.Values(groupsOf(t, b, user))); !reflect.DeepEqual(got, []shownGroup{want}) {
 		t.Errorf("%s has %+v, want only %+v", user, got, want)
 	}
-}
-
-// onAllServers is onBoth, and a Cluster.
-func onAllServers(t *testing.T, f func(*testing.T, redis.UniversalClient)) {
-	onBoth(t, f)
-	t.Run("cluster", func(t *testing.T) { f(t, clusterClient(t, redistest.StartCluster(t, 3, false))) })
 }
 
 func TestGroups(t *testing.T) {

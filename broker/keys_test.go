@@ -5,7 +5,5 @@ import "herald/internal/redisx"
 // channelPattern matches the users' channels without a prefix, on database 0.
 const channelPattern = "user:*:events"
 
-func logKey(userID string) string      { return redisx.UserKey(userID, "log") }
-func stateKey(userID string) string    { return redisx.UserKey(userID, "state") }
 func expiringKey(userID string) string { return redisx.UserKey(userID, "expiring") }
 func channel(userID string) string     { return "user:" + redisx.Escape(userID) + ":events" }

@@ -122,6 +122,7 @@ var packageRules = []struct {
 		"it has flags, signals and subcommands; the features are in internal/app", "server"},
 	{"loadtest", slices.Concat(base, []string{"web"}), "a load generator must not share bugs with the gateway that it measures", "hub"},
 	{"internal/testing", base, "test helpers meet the program over the network", "server"},
+	{"internal/testing/brokertest", slices.Concat(base, tools, []string{"internal/testing", "internal/inbox", "internal/pubsub"}), "the tests inside package broker import it", "broker"},
 	{"internal/testing/apptest", []string{"internal/testing", "internal/app"}, "it starts whole gateways, and meets them over the network", "server"},
 }
 
@@ -153,7 +154,7 @@ var libraryRules = []rule{
 	{"redsync in patterns/lock only", "its locks have no fencing token, and one package sets its options",
 		place(redlock, "patterns/lock/"), []file{imports("broker/a.go", "github.com/go-redsync/redsync/v4")}},
 	{"the embedded Redis in internal/app only", "no package may depend on the behaviour of an imitation",
-		place(embeddedRedis, "internal/app/"), []file{imports("broker/a.go", "github.com/alicebob/miniredis/v2")}},
+		place(embeddedRedis, "internal/app/", "internal/testing/brokertest/"), []file{imports("broker/a.go", "github.com/alicebob/miniredis/v2")}},
 	{"OpenTelemetry in internal/tracing only", "there a nil Tracer costs nothing, and its globals are set once",
 		place(openTelemetry, "internal/tracing/", "internal/testing/tracetest/"), []file{imports("server/a.go", "go.opentelemetry.io/otel")}},
 	{"Prometheus in server/admin only", "packages count with plain integers; one package exports them",

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"slices"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
@@ -17,9 +19,9 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 	now := time.Now().Truncate(time.Millisecond)
 	later := func(d time.Duration) { now = now.Add(d); m.SetTime(now) }
 	later(-time.Hour)
-	b := New(client(t, m.Addr()), Options{Budget: patience, LogLength: 3})
+	b := newNode(client(t, m.Addr()), broker.Options{Budget: patience, LogLength: 3})
 	stored := func(d notify.Draft) notify.ID { later(time.Second); return publish(t, b, d)[0].ID }
-	cause := func(user string, id notify.ID) Absence {
+	cause := func(user string, id notify.ID) inbox.Absence {
 		t.Helper()
 		a, err := b.Absence(t.Context(), user, id)
 		if err != nil {
@@ -27,7 +29,7 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 		}
 		return a
 	}
-	want := func(user string, id notify.ID, why Missing) {
+	want := func(user string, id notify.ID, why inbox.Missing) {
 		t.Helper()
 		if a := cause(user, id); a.Why != why {
 			t.Errorf("%s %d: %+v, want %q", user, id, a, why)
@@ -38,49 +40,49 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 	old := stored(draft("outlived", "1"))
 	later(8 * 24 * time.Hour)
 	stored(draft("outlived", "2"))
-	want("outlived", old, Outlived)
+	want("outlived", old, inbox.Outlived)
 
 	only := stored(draft("recalled", "1"))
 	want("recalled", only, "")
-	want("recalled", only-1, NeverStored)
-	want("recalled", only+1, NeverStored)
+	want("recalled", only-1, inbox.NeverStored)
+	want("recalled", only+1, inbox.NeverStored)
 	if found, err := b.Recall(t.Context(), "recalled", only); !found || err != nil {
 		t.Fatal(found, err)
 	}
-	want("recalled", only, Recalled) // in the millisecond of its publish
+	want("recalled", only, inbox.Recalled) // in the millisecond of its publish
 	first := stored(draft("recalled", "2"))
 	later(time.Second)
 	if found, err := b.Recall(t.Context(), "recalled", first); !found || err != nil {
 		t.Fatal(found, err)
 	}
 	stored(draft("recalled", "3"))
-	if a := cause("recalled", first); a.Why != Recalled || !a.At.Equal(time.UnixMilli(int64(first)).Add(time.Second)) {
+	if a := cause("recalled", first); a.Why != inbox.Recalled || !a.At.Equal(time.UnixMilli(int64(first)).Add(time.Second)) {
 		t.Errorf("%+v", a)
 	}
 
 	one := draft("replaced", "1")
 	one.CollapseKey = "cart"
 	id, second := stored(one), stored(one)
-	if a := cause("replaced", id); a.Why != Replaced || a.By != second {
+	if a := cause("replaced", id); a.Why != inbox.Replaced || a.By != second {
 		t.Errorf("%+v, want %d as the newer one", a, second)
 	}
 	stored(one)
-	want("replaced", id, Replaced) // by one that was replaced too
-	want("replaced", second, Replaced)
+	want("replaced", id, inbox.Replaced) // by one that was replaced too
+	want("replaced", second, inbox.Replaced)
 
 	one = draft("expired", "1")
 	one.TTL = time.Second
 	id = stored(one)
 	later(2 * time.Second)
-	want("expired", id, Expired)
+	want("expired", id, inbox.Expired)
 
 	id = stored(draft("trimmed", "1"))
 	for range 4 {
 		stored(draft("trimmed", "2"))
 	}
-	want("trimmed", id, Trimmed)
-	want("trimmed", id-1000, Trimmed) // nothing is known of what was there
-	want("nobody", id, NoLog)
+	want("trimmed", id, inbox.Trimmed)
+	want("trimmed", id-1000, inbox.Trimmed) // nothing is known of what was there
+	want("nobody", id, inbox.NoLog)
 
 	if owners, complete := b.Owners(t.Context(), first, 2); !complete || len(owners) != 0 {
 		t.Errorf("a recalled notification belongs to %q, %v", owners, complete)

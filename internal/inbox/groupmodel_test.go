@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"math/rand/v2"
@@ -38,7 +38,7 @@ func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time) string {
 }
 
 // checkGroups compares the group of each item with what its events add up to.
-func (m *model) checkGroups(t *testing.T, b *Broker, user string, now time.Time) {
+func (m *model) checkGroups(t *testing.T, b *node, user string, now time.Time) {
 	got := groupsOf(t, b, user)
 	for _, e := range m.Entries {
 		var want shownGroup
@@ -47,7 +47,7 @@ func (m *model) checkGroups(t *testing.T, b *Broker, user string, now time.Time)
 			if g.Actor.ID != "" && !slices.ContainsFunc(actors, func(a notify.Actor) bool { return a.ID == g.Actor.ID }) {
 				actors = append(actors, g.Actor)
 			}
-			want = shownGroup{g.Key, want.Count + 1, len(actors), actors[:min(3, len(actors))]}
+			want = shownGroup{Key: g.Key, Count: want.Count + 1, ActorCount: len(actors), Actors: actors[:min(3, len(actors))]}
 		}
 		if !e.Expired(now) && !reflect.DeepEqual(got[e.ID], want) {
 			t.Errorf("the group of %d is %+v, want %+v", e.ID, got[e.ID], want)

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"encoding/json"
@@ -14,6 +14,8 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/inboxmodel"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -35,11 +37,11 @@ type device struct {
 	read  notify.ID // read position
 	had   notify.ID // newest notification that it has
 	since notify.ID // time from which on it may have missed changes
-	items map[notify.ID]Item
+	items map[notify.ID]inbox.Item
 }
 
 // comeBack tells the device what has changed while it was away, and then what is newer.
-func (d *device) comeBack(t *testing.T, b *Broker, user string) {
+func (d *device) comeBack(t *testing.T, b *node, user string) {
 	t.Helper()
 	state, err := b.State(t.Context(), user)
 	if err != nil {
@@ -59,7 +61,7 @@ func (d *device) comeBack(t *testing.T, b *Broker, user string) {
 	for _, text := range changes.Frames {
 		d.take(t, text.JSON)
 	}
-	page, err := b.After(t.Context(), user, d.had, MaxPage, 1<<30)
+	page, err := b.After(t.Context(), user, d.had, inbox.MaxPage, 1<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +145,7 @@ func TestModel(t *testing.T) {
 			m.ClockTTL(true)
 			now := time.Now().Truncate(time.Millisecond)
 			m.SetTime(now)
-			b := New(client(t, m.Addr()), Options{Budget: patience, LogLength: c.length, LogRetention: 7 * day})
+			b := newNode(client(t, m.Addr()), broker.Options{Budget: patience, LogLength: c.length, LogRetention: 7 * day})
 			playModel(t, b, c.unit, 1200, func(d time.Duration) time.Time {
 				now = now.Add(d)
 				m.SetTime(now)
@@ -157,7 +159,7 @@ func TestModel(t *testing.T) {
 			srv, clock := redistest.StartWithClock(t)
 			// Redis's clock also runs by itself. Lifetimes end half a unit away from where steps take it,
 			// so what the model calls expired does not depend on the moment of asking.
-			b := New(client(t, srv.Addr), Options{Budget: patience, LogLength: length, LogRetention: time.Duration(length/3)*day + day/2})
+			b := newNode(client(t, srv.Addr), broker.Options{Budget: patience, LogLength: length, LogRetention: time.Duration(length/3)*day + day/2})
 			var ahead time.Duration
 			playModel(t, b, day, 3000, func(d time.Duration) time.Time {
 				if ahead += d; d > 0 {
@@ -171,7 +173,7 @@ func TestModel(t *testing.T) {
 
 // playModel plays so many steps with -long, otherwise a quarter of them, or MODEL_STEPS. ttl is the unit
 // of time, and pass lets time pass and returns the time.
-func playModel(t *testing.T, b *Broker, ttl time.Duration, steps int, pass func(time.Duration) time.Time) {
+func playModel(t *testing.T, b *node, ttl time.Duration, steps int, pass func(time.Duration) time.Time) {
 	seed := uint64(1)
 	if s := os.Getenv("MODEL_SEED"); s != "" {
 		seed, _ = strconv.ParseUint(s, 10, 64)
@@ -187,7 +189,7 @@ func playModel(t *testing.T, b *Broker, ttl time.Duration, steps int, pass func(
 	rng := rand.New(rand.NewPCG(seed, 0))
 	models := map[string]*model{}
 	for _, u := range users {
-		models[u] = &model{Inbox: inboxmodel.Inbox{Limit: b.o.LogLength}, ids: map[notify.ID]bool{}, groups: newGroups(), device: device{items: map[notify.ID]Item{}}}
+		models[u] = &model{Inbox: inboxmodel.Inbox{Limit: b.o.LogLength}, ids: map[notify.ID]bool{}, groups: newGroups(), device: device{items: map[notify.ID]inbox.Item{}}}
 	}
 	for step := range steps {
 		user := users[rng.IntN(len(users))]
@@ -200,7 +202,7 @@ func playModel(t *testing.T, b *Broker, ttl time.Duration, steps int, pass func(
 	}
 }
 
-func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.Rand, ttl time.Duration, pass func(time.Duration) time.Time) {
+func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Rand, ttl time.Duration, pass func(time.Duration) time.Time) {
 	check := func(err error) {
 		if err != nil {
 			t.Error(err)
@@ -241,16 +243,16 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 		m.Trim()
 		m.checkGroups(t, b, user, pass(0))
 	case 4:
-		_, err := b.MarkRead(t.Context(), user, "token", id)
+		_, err := b.readUpTo(t.Context(), user, "token", id)
 		check(err)
 		m.MarkRead(id)
 	case 5:
-		_, err := b.MarkSeen(t.Context(), user, id)
+		_, err := b.seenUpTo(t.Context(), user, id)
 		check(err)
 		m.MarkSeen(id)
 	case 6, 7:
 		r := m.SomeMarks(rng)
-		_, err := b.Mark(t.Context(), user, "token", r)
+		_, err := b.markEach(t.Context(), user, "token", r)
 		check(err)
 		m.Mark(r, pass(0))
 	case 8:
@@ -274,7 +276,7 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 	case 11, 12:
 		s, err := b.State(t.Context(), user)
 		check(err)
-		want := State{Last: m.Last, Read: m.Read, Changed: s.Changed, Retention: b.o.LogRetention, ExpiresIn: s.ExpiresIn}
+		want := inbox.State{Last: m.Last, Read: m.Read, Changed: s.Changed, Retention: b.o.LogRetention, ExpiresIn: s.ExpiresIn}
 		want.Room = min(s.Room, m.Limit-len(m.Entries)) // less while outlived entries are stored
 		if len(m.Entries) > 0 {
 			want.Oldest = m.Entries[0].ID
@@ -308,9 +310,9 @@ func stepModel(t *testing.T, b *Broker, m *model, user, text string, rng *rand.R
 var someKinds = []string{"", "a", `b,"message":`}
 
 // checkList pages through the inbox with a random filter.
-func checkList(t *testing.T, b *Broker, m *model, user string, rng *rand.Rand, now time.Time) {
+func checkList(t *testing.T, b *node, m *model, user string, rng *rand.Rand, now time.Time) {
 	flags := m.SomeMarks(rng)
-	q := Query{Filter: Filter{Unread: flags.Read, Archived: flags.Archived, Kind: someKinds[rng.IntN(3)]}, Limit: 1 + rng.IntN(m.Limit/4)}
+	q := inbox.Query{Filter: inbox.Filter{Unread: flags.Read, Archived: flags.Archived, Kind: someKinds[rng.IntN(3)]}, Limit: 1 + rng.IntN(m.Limit/4)}
 	var got, want []string
 	for _, e := range m.Entries {
 		if !e.Expired(now) && (q.Kind == "" || q.Kind == e.Kind) && (q.Unread == nil || *q.Unread != e.Read) && (q.Archived == nil || *q.Archived == e.Archived) {
@@ -337,7 +339,7 @@ func checkList(t *testing.T, b *Broker, m *model, user string, rng *rand.Rand, n
 }
 
 // checkReceipt compares whether a notification exists, and how it was acknowledged.
-func checkReceipt(t *testing.T, b *Broker, m *model, user string, id notify.ID, now time.Time) {
+func checkReceipt(t *testing.T, b *node, m *model, user string, id notify.ID, now time.Time) {
 	n, found, err := b.Notification(t.Context(), user, id)
 	if err != nil || found != (m.Find(id, now) != nil) {
 		t.Fatalf("%d is found: %t, %v", id, found, err)
@@ -359,7 +361,7 @@ func checkReceipt(t *testing.T, b *Broker, m *model, user string, id notify.ID, 
 
 // checkPage reads the log as a client that resumes does. It must notice a gap only where the log's
 // length has cost something.
-func checkPage(t *testing.T, b *Broker, m *model, user string, after notify.ID, limit int, pass func(time.Duration) time.Time) {
+func checkPage(t *testing.T, b *node, m *model, user string, after notify.ID, limit int, pass func(time.Duration) time.Time) {
 	state, err := b.State(t.Context(), user)
 	if err != nil {
 		t.Fatal(err)
@@ -397,7 +399,7 @@ func checkPage(t *testing.T, b *Broker, m *model, user string, after notify.ID, 
 }
 
 // appendItem appends what the model lists of a notification, unless that has expired.
-func appendItem(list []string, item Item) []string {
+func appendItem(list []string, item inbox.Item) []string {
 	if item.JSON == "" {
 		return list
 	}

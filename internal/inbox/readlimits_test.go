@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -16,7 +18,7 @@ import (
 func TestTheFirstReadOfAUserIsSmall(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	readAll(t, b, "nobody") // loads the script
 	publish(t, b, slices.Repeat([]notify.Draft{sized(60_000)}, 40)...)
 	sent := func() (n int) {
@@ -24,7 +26,7 @@ func TestTheFirstReadOfAUserIsSmall(t *testing.T) {
 		return n
 	}
 	before := sent()
-	page, err := b.After(t.Context(), "u", 0, MaxPage, 128<<10)
+	page, err := b.After(t.Context(), "u", 0, inbox.MaxPage, 128<<10)
 	if n := (sent() - before) / 60_000; err != nil || len(page.Entries) != 3 || n < 3 || n > 24 {
 		t.Errorf("Redis sent %d messages for a page of %d: %v", n, len(page.Entries), err)
 	}
@@ -43,7 +45,7 @@ func TestARecallDuringAResumeDoesNotUndoAnUpdate(t *testing.T) {
 		h.once("xrange", func() {
 			h.once("hmget", func() { recall(t, writer, ids[1]) })
 		})
-		page, err := reader.After(t.Context(), "u", 0, MaxPage, 1<<20)
+		page, err := reader.After(t.Context(), "u", 0, inbox.MaxPage, 1<<20)
 		if got, want := chain(page.Entries, ids), "0>1 [1>2] 2>3 3>4"; err != nil || got != want || !strings.Contains(page.Entries[2].JSON, `"new"`) {
 			t.Errorf("%s, want %s: %+v, %v", got, want, page, err)
 		}
@@ -53,7 +55,7 @@ func TestARecallDuringAResumeDoesNotUndoAnUpdate(t *testing.T) {
 func TestStateEachTidiesOnlyAFewInboxes(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		var users []string
 		for i := range 10 {
 			d := draft(fmt.Sprint("u", i), `1`)

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/redisx"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -53,15 +55,15 @@ func (h *interleaved) once(name string, act func()) {
 }
 
 // readerAndWriter returns two brokers on the server of rdb. The reader has loaded its script.
-func readerAndWriter(t *testing.T, rdb *redis.Client) (reader, writer *Broker, h *interleaved) {
+func readerAndWriter(t *testing.T, rdb *redis.Client) (reader, writer *node, h *interleaved) {
 	own, h := client(t, rdb.Options().Addr), &interleaved{before: map[string]func(){}}
-	reader = New(own, Options{Budget: patience})
+	reader = newNode(own, broker.Options{Budget: patience})
 	readAll(t, reader, "nobody")
 	own.AddHook(h)
-	return reader, New(rdb, Options{Budget: patience}), h
+	return reader, newNode(rdb, broker.Options{Budget: patience}), h
 }
 
-func recall(t *testing.T, b *Broker, id notify.ID) {
+func recall(t *testing.T, b *node, id notify.ID) {
 	t.Helper()
 	if found, err := b.Recall(t.Context(), "u", id); err != nil || !found {
 		t.Fatalf("recall of %d: %t, %v", id, found, err)
@@ -92,7 +94,7 @@ func TestAResumeGetsNothingThatIsNewerThanAChangeItMissed(t *testing.T) {
 			recall(t, writer, ids[3])
 			ids = append(ids, fill(t, writer, "u", 1)...)
 		})
-		page, err := reader.After(t.Context(), "u", 0, MaxPage, 1<<20)
+		page, err := reader.After(t.Context(), "u", 0, inbox.MaxPage, 1<<20)
 		if got, want := chain(page.Entries, ids), "0>1 [1>2] 2>3 [3>4]"; err != nil || got != want || page.Last != ids[3] || page.Changed != 0 || page.Full {
 			t.Errorf("%s, want %s: %+v, %v", got, want, page, err)
 		}
@@ -106,7 +108,7 @@ func TestAHoleThatGrowsDuringAResumeLeavesNoGap(t *testing.T) {
 		ids := fill(t, writer, "u", 4)
 		recall(t, writer, ids[1])
 		h.once("zrangebyscore", func() { recall(t, writer, ids[2]) })
-		page, err := reader.After(t.Context(), "u", 0, MaxPage, 1<<20)
+		page, err := reader.After(t.Context(), "u", 0, inbox.MaxPage, 1<<20)
 		if got, want := chain(page.Entries, ids), "0>1 [1>2] 2>3 3>4"; err != nil || got != want {
 			t.Errorf("%s, want %s: %v", got, want, err)
 		}
@@ -124,12 +126,12 @@ func TestAPageAgreesWithItsCounts(t *testing.T) {
 			"mark":    func() { mark(t, writer, "u", ids[2:3], new(true), nil) },
 		} {
 			h.once("xrevrange", act)
-			page, err := reader.List(t.Context(), "u", Query{From: notify.MaxID, NewestFirst: true, Limit: 20})
+			page, err := reader.List(t.Context(), "u", inbox.Query{From: notify.MaxID, NewestFirst: true, Limit: 20})
 			if err != nil {
 				t.Fatal(err)
 			}
 			newest := page.Items[0].ID
-			if unread := slices.DeleteFunc(page.Items, func(m Item) bool { return m.Read }); len(unread) != page.State.Unread || newest != page.State.Last {
+			if unread := slices.DeleteFunc(page.Items, func(m inbox.Item) bool { return m.Read }); len(unread) != page.State.Unread || newest != page.State.Last {
 				t.Errorf("%s: %d unread items up to %d, with %+v", name, len(unread), newest, page.State)
 			}
 		}
@@ -145,7 +147,7 @@ func TestAnInboxThatKeepsChangingIsStillListed(t *testing.T) {
 			read = !read
 			mark(t, writer, "u", ids[:1], &read, nil)
 		}
-		if page, err := reader.List(t.Context(), "u", Query{Limit: 20}); err != nil || len(page.Items) != 3 || page.Entries != 9 {
+		if page, err := reader.List(t.Context(), "u", inbox.Query{Limit: 20}); err != nil || len(page.Items) != 3 || page.Entries != 9 {
 			t.Errorf("%+v, %v; want 3 items, each read 3 times", page, err)
 		}
 	})
@@ -158,11 +160,11 @@ func TestAPageWithTTLsAndMarksTakesOneRoundTrip(t *testing.T) {
 		d := draft("u", `1`)
 		d.Kind, d.TTL = "order", time.Hour
 		r := publish(t, writer, slices.Repeat([]notify.Draft{d}, 30)...)
-		if _, err := writer.MarkRead(t.Context(), "u", "token", r[4].ID); err != nil {
+		if _, err := writer.readUpTo(t.Context(), "u", "token", r[4].ID); err != nil {
 			t.Fatal(err)
 		}
 		mark(t, writer, "u", []notify.ID{r[29].ID}, new(true), nil)
-		page, err := reader.List(t.Context(), "u", Query{From: notify.MaxID, NewestFirst: true, Limit: 20})
+		page, err := reader.List(t.Context(), "u", inbox.Query{From: notify.MaxID, NewestFirst: true, Limit: 20})
 		if err != nil || len(page.Items) != 20 || !page.Items[0].Read || page.State.Unread != 24 || h.trips != 1 {
 			t.Errorf("%d round trips for %+v, %v", h.trips, page, err)
 		}
@@ -172,10 +174,10 @@ func TestAPageWithTTLsAndMarksTakesOneRoundTrip(t *testing.T) {
 // The scripts return only the first 2,048 marks.
 func TestAPageOfAnInboxWithVeryManyMarks(t *testing.T) {
 	t.Parallel()
-	b := New(client(t, redistest.Start(t).Addr), Options{Budget: patience, LogLength: 1 << 20})
+	b := newNode(client(t, redistest.Start(t).Addr), broker.Options{Budget: patience, LogLength: 1 << 20})
 	ids := fill(t, b, "u", 2200)
 	mark(t, b, "u", ids[:2195], new(true), nil)
-	page, err := b.List(t.Context(), "u", Query{From: notify.MaxID, NewestFirst: true, Limit: 10})
+	page, err := b.List(t.Context(), "u", inbox.Query{From: notify.MaxID, NewestFirst: true, Limit: 10})
 	if err != nil || len(page.Items) != 10 || page.State.Unread != 5 {
 		t.Fatalf("%+v, %v", page, err)
 	}
@@ -189,10 +191,10 @@ func TestAPageOfAnInboxWithVeryManyMarks(t *testing.T) {
 func TestLargeMessagesAreNotReadInVainTwice(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	publish(t, b, slices.Repeat([]notify.Draft{sized(60_000)}, 30)...)
 	sent := func() (n int) {
-		if _, err := b.After(t.Context(), "u", 0, MaxPage, 100_000); err != nil {
+		if _, err := b.After(t.Context(), "u", 0, inbox.MaxPage, 100_000); err != nil {
 			t.Fatal(err)
 		}
 		_, _ = fmt.Sscan(rdb.InfoMap(t.Context(), "stats").Item("Stats", "total_net_output_bytes"), &n)
@@ -207,12 +209,12 @@ func TestLargeMessagesAreNotReadInVainTwice(t *testing.T) {
 func TestAFullRedisListsAnInbox(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	fill(t, b, "u", 3)
 	if err := rdb.ConfigSet(t.Context(), "maxmemory", "1").Err(); err != nil {
 		t.Fatal(err)
 	}
-	if page, err := b.List(t.Context(), "u", Query{Limit: 20}); err != nil || len(page.Items) != 3 || page.State.Unread != 3 {
+	if page, err := b.List(t.Context(), "u", inbox.Query{Limit: 20}); err != nil || len(page.Items) != 3 || page.State.Unread != 3 {
 		t.Errorf("%+v, %v", page, err)
 	}
 }
@@ -222,12 +224,12 @@ func TestAReaderFollowsASlotThatHasMoved(t *testing.T) {
 	cluster := redistest.StartCluster(t, 2, false)
 	rdb := redisx.NewCluster(&redis.ClusterOptions{Addrs: cluster.Addrs()}, patience)
 	t.Cleanup(func() { _ = rdb.Close() })
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	readAll(t, b, "u")
 	source := cluster.Owner(logKey("u"))
 	target := cluster.Primaries[1-slices.Index(cluster.Primaries, source)]
 	cluster.MoveSlot(t, logKey("u"), target, nil) // an import raises the epoch, so no late gossip takes the slot back
-	fill(t, New(client(t, target.Addr), Options{Budget: patience}), "u", 2)
+	fill(t, newNode(client(t, target.Addr), broker.Options{Budget: patience}), "u", 2)
 	if entries := readAll(t, b, "u"); len(entries) != 2 {
 		t.Errorf("%+v", entries)
 	}

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -6,10 +6,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
 	"herald/notify"
 )
 
-func checkAcknowledged(t *testing.T, b *Broker, id notify.ID, want bool) {
+func checkAcknowledged(t *testing.T, b *node, id notify.ID, want bool) {
 	t.Helper()
 	got, err := b.Acknowledged(t.Context(), "u", id)
 	if receipt := holders(t, b, "u", id); err != nil || got != want || (receipt != "") != want {
@@ -20,7 +21,7 @@ func checkAcknowledged(t *testing.T, b *Broker, id notify.ID, want bool) {
 func TestAnAckEndsAtTheNewestID(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		first := fill(t, b, "u", 1)[0]
 		for _, hidden := range []bool{true, false} {
 			if upTo, err := b.AcknowledgeRange(t.Context(), "u", "phone", notify.Ack{UpTo: notify.MaxID, Hidden: hidden}); upTo != first || err != nil {
@@ -35,7 +36,7 @@ func TestAnAckEndsAtTheNewestID(t *testing.T) {
 func TestAnAckThat020StoredBeyondTheLogEndsAtItsTime(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		ids := fill(t, b, "u", 3)
 		const far = notify.MaxID - 1
 		rdb.HSet(t.Context(), b.keys.Acks("u"), "phone", fmt.Sprintf("%d %d %d;", far, far, ids[0]-far))
@@ -52,7 +53,7 @@ func TestAnAckThat020StoredBeyondTheLogEndsAtItsTime(t *testing.T) {
 func TestPartialAcksAreKeptFrom020(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		ids := fill(t, b, "u", 40) // more than there are steps
 		for i := 1; i < len(ids); i++ {
 			if _, err := b.AcknowledgeRange(t.Context(), "u", "phone", notify.Ack{After: ids[i-1], UpTo: ids[i]}); err != nil {

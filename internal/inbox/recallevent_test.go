@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"encoding/json"
@@ -13,6 +13,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -41,9 +43,9 @@ func itemOf(events []sentEvent) shownItem {
 	return shownItem{newest.Kind, newest.SentAt, message, shownGroup{"k", len(events), len(actors), actors[:min(3, len(actors))]}}
 }
 
-func shownItems(t *testing.T, b *Broker, user string, f Filter) (items []shownItem) {
+func shownItems(t *testing.T, b *node, user string, f inbox.Filter) (items []shownItem) {
 	t.Helper()
-	page, err := b.List(t.Context(), user, Query{Filter: f, Limit: 100})
+	page, err := b.List(t.Context(), user, inbox.Query{Filter: f, Limit: 100})
 	items = make([]shownItem, len(page.Items))
 	for i := 0; i < len(items) && err == nil; i++ {
 		err = json.Unmarshal([]byte(page.Items[i].JSON), &items[i])
@@ -54,15 +56,15 @@ func shownItems(t *testing.T, b *Broker, user string, f Filter) (items []shownIt
 	return items
 }
 
-func recallEvent(t *testing.T, b *Broker, user string, id notify.ID, want bool) {
+func recallEvent(t *testing.T, b *node, user string, id notify.ID, want bool) {
 	t.Helper()
-	if found, err := b.RecallEvent(t.Context(), user, id); err != nil || found != want {
+	if found, err := b.broker.RecallEvent(t.Context(), user, id); err != nil || found != want {
 		t.Fatalf("recalling event %d found it: %t, want %t; %v", id, found, want, err)
 	}
 }
 
 // sendEvents publishes the messages 1, 2, … in one group, each with an actor of its own.
-func sendEvents(t *testing.T, b *Broker, user string, n int) (events []sentEvent) {
+func sendEvents(t *testing.T, b *node, user string, n int) (events []sentEvent) {
 	for i := range n {
 		d := groupEvent(user, "k", fmt.Sprint("actor", i))
 		d.Message = []byte(fmt.Sprint(i + 1))
@@ -71,18 +73,18 @@ func sendEvents(t *testing.T, b *Broker, user string, n int) (events []sentEvent
 	return events
 }
 
-func wantItems(t *testing.T, b *Broker, user string, groups ...[]sentEvent) {
+func wantItems(t *testing.T, b *node, user string, groups ...[]sentEvent) {
 	t.Helper()
 	want := []shownItem{}
 	for _, events := range groups {
 		want = append(want, itemOf(events))
 	}
-	if got := shownItems(t, b, user, Filter{}); !reflect.DeepEqual(got, want) {
+	if got := shownItems(t, b, user, inbox.Filter{}); !reflect.DeepEqual(got, want) {
 		t.Fatalf("%s has\n%+v, want\n%+v", user, got, want)
 	}
 }
 
-func earlierEvents(t *testing.T, b *Broker, user string) int {
+func earlierEvents(t *testing.T, b *node, user string) int {
 	members := b.rdb.ZRange(t.Context(), b.keys.Changes(user), 0, -1).Val()
 	return len(slices.DeleteFunc(members, func(m string) bool { return !strings.Contains(m, `"message"`) }))
 }
@@ -90,8 +92,8 @@ func earlierEvents(t *testing.T, b *Broker, user string) int {
 func TestRecallingOneEventOfAGroup(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
-		b := New(rdb, Options{Budget: patience, LogLength: 5})
-		for name, test := range map[string]func(*testing.T, *Broker){
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 5})
+		for name, test := range map[string]func(*testing.T, *node){
 			"at random": randomRecalls, "the last five": lastFiveEvents, "a read item": eventOfAReadItem, "replaced events": replacedEvents,
 			"fallback": fallbackOfRecalledEvents, "memory": eventsAreBounded,
 		} {
@@ -100,7 +102,7 @@ func TestRecallingOneEventOfAGroup(t *testing.T) {
 	})
 }
 
-func randomRecalls(t *testing.T, b *Broker) {
+func randomRecalls(t *testing.T, b *node) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var events []sentEvent
 	kept := 0 // how many of the last events Redis has
@@ -127,7 +129,7 @@ func randomRecalls(t *testing.T, b *Broker) {
 		wantItems(t, b, "u", events)
 		kind := itemOf(events).Kind
 		c, err := b.Counts(t.Context(), "u", nil)
-		if err != nil || c.Unread != 1 || kind == "" && len(c.Kinds) > 0 || kind != "" && (c.Kinds[kind] != 1 || len(shownItems(t, b, "u", Filter{Kind: kind})) != 1) {
+		if err != nil || c.Unread != 1 || kind == "" && len(c.Kinds) > 0 || kind != "" && (c.Kinds[kind] != 1 || len(shownItems(t, b, "u", inbox.Filter{Kind: kind})) != 1) {
 			t.Fatalf("an item of the kind %q is not listed, or counted as %+v; %v", kind, c, err)
 		}
 		if n := earlierEvents(t, b, "u"); n < kept-1 || n > kept {
@@ -136,7 +138,7 @@ func randomRecalls(t *testing.T, b *Broker) {
 	}
 }
 
-func lastFiveEvents(t *testing.T, b *Broker) {
+func lastFiveEvents(t *testing.T, b *node) {
 	events := sendEvents(t, b, "five", 7)
 	recallEvent(t, b, "five", events[0].id, false)
 	recallEvent(t, b, "five", events[1].id, false)
@@ -158,9 +160,9 @@ func lastFiveEvents(t *testing.T, b *Broker) {
 	wantItems(t, b, "five")
 }
 
-func eventOfAReadItem(t *testing.T, b *Broker) {
+func eventOfAReadItem(t *testing.T, b *node) {
 	read := sendEvents(t, b, "read", 3)
-	if _, err := b.MarkRead(t.Context(), "read", "d", read[2].id); err != nil {
+	if _, err := b.readUpTo(t.Context(), "read", "d", read[2].id); err != nil {
 		t.Fatal(err)
 	}
 	unread := sendEvents(t, b, "read", 2)
@@ -172,7 +174,7 @@ func eventOfAReadItem(t *testing.T, b *Broker) {
 	}
 }
 
-func replacedEvents(t *testing.T, b *Broker) {
+func replacedEvents(t *testing.T, b *node) {
 	ctx, events := t.Context(), sendEvents(t, b, "old", 3)
 	update := func(message string, shown bool) {
 		t.Helper()
@@ -199,7 +201,7 @@ func replacedEvents(t *testing.T, b *Broker) {
 	}
 }
 
-func fallbackOfRecalledEvents(t *testing.T, b *Broker) {
+func fallbackOfRecalledEvents(t *testing.T, b *node) {
 	send := func() notify.ID {
 		d := groupEvent("away", "k", "ana")
 		d.Fallback = planned1s("", "").Fallback
@@ -207,7 +209,7 @@ func fallbackOfRecalledEvents(t *testing.T, b *Broker) {
 	}
 	follow := func(first, want notify.ID, count int) {
 		t.Helper()
-		if n, err := b.FollowGroup(t.Context(), "away", first); err != nil || n.ID != want || want != 0 && groupIn(t, n.JSON).Count != count {
+		if n, err := b.Follow(t.Context(), "away", first); err != nil || n.ID != want || want != 0 && groupIn(t, n.JSON).Count != count {
 			t.Errorf("the fallback of %d is about %q, want %d with %d events; %v", first, n.JSON, want, count, err)
 		}
 	}
@@ -222,7 +224,7 @@ func fallbackOfRecalledEvents(t *testing.T, b *Broker) {
 	follow(fourth, fourth, 2)
 }
 
-func eventsAreBounded(t *testing.T, b *Broker) {
+func eventsAreBounded(t *testing.T, b *node) {
 	for i := range 40 {
 		publish(t, b, groupEvent("many", fmt.Sprint(i/2), "ana"))
 	}
@@ -235,10 +237,10 @@ func eventsAreBounded(t *testing.T, b *Broker) {
 func TestIntegrationARecallCompletesWhileItsSlotMigrates(t *testing.T) {
 	t.Parallel()
 	cluster, ctx := redistest.StartCluster(t, 2, false), t.Context()
-	b, user := New(clusterClient(t, cluster), Options{Budget: patience, LogLength: 3}), usersOf(cluster, 1)[0][0]
+	b, user := newNode(clusterClient(t, cluster), broker.Options{Budget: patience, LogLength: 3}), usersOf(cluster, 1)[0][0]
 	d := draft(user, `1`)
 	d.TTL = time.Hour
-	if _, err := b.Mark(ctx, user, "d", notify.MarkRequest{IDs: []notify.ID{publish(t, b, d)[0].ID}, Read: new(true)}); err != nil {
+	if _, err := b.markEach(ctx, user, "d", notify.MarkRequest{IDs: []notify.ID{publish(t, b, d)[0].ID}, Read: new(true)}); err != nil {
 		t.Fatal(err)
 	}
 	id := publish(t, b, d, d, d)[1].ID // the only mark is now about a trimmed entry

@@ -1,10 +1,11 @@
-package broker
+package inbox_test
 
 import (
 	"slices"
 	"sync"
 	"testing"
 
+	"herald/broker"
 	"herald/internal/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -13,7 +14,7 @@ import (
 func TestGatheredAcksAndMarksOnACluster(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartCluster(t, 3, false)
-	b := New(clusterClient(t, cluster), Options{Budget: patience})
+	b := newNode(clusterClient(t, cluster), broker.Options{Budget: patience})
 	users, ids := slices.Concat(usersOf(cluster, 5)...), map[string][]notify.ID{}
 	for _, user := range users {
 		ids[user] = fill(t, b, user, 3)
@@ -25,9 +26,9 @@ func TestGatheredAcksAndMarksOnACluster(t *testing.T) {
 		all.Go(func() {
 			c := inbox.Change{UserID: user, Device: "phone", OnlyCounts: true, NoHurry: true}
 			c.Kind, c.Marks = inbox.MarkEach, notify.MarkRequest{IDs: ids[user][2:], Read: new(true)}
-			marked, err := b.Boxes().Apply(t.Context(), c)
+			marked, err := b.Apply(t.Context(), c)
 			c.Kind, c.UpTo = inbox.ReadUpTo, ids[user][0]
-			read, err2 := b.Boxes().Apply(t.Context(), c)
+			read, err2 := b.Apply(t.Context(), c)
 			if err != nil || err2 != nil || !marked.Moved || !read.Moved {
 				t.Errorf("%s: %+v, %v; %+v, %v", user, marked, err, read, err2)
 			}

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"encoding/json"
@@ -11,21 +11,16 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
-
-func collapsing(key string) notify.Draft {
-	d := draft("u", `1`)
-	d.CollapseKey = key
-	return d
-}
 
 // The counts of a recall frame are derived from those before the removal, and State counts afterwards.
 func TestARemovalTellsTheCountsThatAreLeft(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience, LogLength: 1 << 10})
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 1 << 10})
 		channels := rdb.PSubscribe(t.Context(), "*")
 		defer channels.Close()
 		if _, err := channels.Receive(t.Context()); err != nil {
@@ -38,9 +33,9 @@ func TestARemovalTellsTheCountsThatAreLeft(t *testing.T) {
 			var err error
 			switch rng.IntN(9) {
 			case 0:
-				_, err = b.MarkRead(t.Context(), "u", "token", id)
+				_, err = b.readUpTo(t.Context(), "u", "token", id)
 			case 1:
-				_, err = b.MarkSeen(t.Context(), "u", id)
+				_, err = b.seenUpTo(t.Context(), "u", id)
 			case 2, 3:
 				mark(t, b, "u", []notify.ID{id}, new(rng.IntN(3) == 0), new(rng.IntN(4) == 0))
 			case 4, 5:
@@ -78,7 +73,7 @@ func TestCollapsesLeaveLittleOfWhatIsTrimmed(t *testing.T) {
 	t.Parallel()
 	srv, clock := redistest.StartWithClock(t)
 	rdb := client(t, srv.Addr)
-	b := New(rdb, Options{Budget: patience, LogLength: 6})
+	b := newNode(rdb, broker.Options{Budget: patience, LogLength: 6})
 	count := func(sort int64) int64 {
 		return rdb.ZCount(t.Context(), b.keys.Changes("u"), fmt.Sprint(sort<<45), fmt.Sprint((sort+1)<<45-1)).Val()
 	}
@@ -90,7 +85,7 @@ func TestCollapsesLeaveLittleOfWhatIsTrimmed(t *testing.T) {
 	if n := count(holes); n == 0 || n > 7 {
 		t.Errorf("%d holes in a log of 6", n)
 	}
-	b = New(rdb, Options{Budget: patience})
+	b = newNode(rdb, broker.Options{Budget: patience})
 	for i := range 10 { // the retention trims it
 		clock.Set(time.Duration(i+1) * 4 * day)
 		publish(t, b, collapsing(strconv.Itoa(i)))
@@ -104,7 +99,7 @@ func TestCollapseKeysAndRemovalsOutliveTheLog(t *testing.T) {
 	t.Parallel()
 	srv, clock := redistest.StartWithClock(t)
 	rdb := client(t, srv.Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	check := func(user, when string) {
 		t.Helper()
 		if changes, log := rdb.PTTL(t.Context(), b.keys.Changes(user)).Val(), rdb.PTTL(t.Context(), b.keys.Log(user)).Val(); changes <= log || log <= 0 {
@@ -126,7 +121,7 @@ func TestCollapseKeysAndRemovalsOutliveTheLog(t *testing.T) {
 func TestTheNewestNotificationCannotBeMarkedOnceItIsRemoved(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		ids := fill(t, b, "u", 3)
 		if found, err := b.Recall(t.Context(), "u", ids[2]); !found || err != nil {
 			t.Fatal(found, err)
@@ -141,7 +136,7 @@ func TestTheNewestNotificationCannotBeMarkedOnceItIsRemoved(t *testing.T) {
 func TestTheLastThousandRemovalsAreKept(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	batch := make([]notify.Draft, 110)
 	for i := range batch {
 		batch[i] = collapsing("k")

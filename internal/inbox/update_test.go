@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
 	"herald/notify"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestAnUpdateChangesOnlyTheMessageAndTheRevision(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		d := draft("u", `{"prev":1,"rev":7,"message":1e400}`)
 		d.Kind, d.CollapseKey, d.TTL = `"rev":9,"message":`, "\t\n\"é\\", time.Hour
 		publish(t, b, d)

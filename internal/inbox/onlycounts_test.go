@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
 	"herald/internal/inbox"
 	"herald/notify"
 )
@@ -18,7 +19,7 @@ import (
 func TestOnlyCountsMakesTheSameChanges(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience, LogLength: 8})
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 8})
 		for seed := range 6 {
 			tw := twins{t: t, b: b, users: [2]string{fmt.Sprint("whole", seed), fmt.Sprint("counts", seed)}}
 			random := rand.New(rand.NewPCG(uint64(seed), 1))
@@ -33,7 +34,7 @@ func TestOnlyCountsMakesTheSameChanges(t *testing.T) {
 
 type twins struct {
 	t     *testing.T
-	b     *Broker
+	b     *node
 	users [2]string
 	ids   [2][]notify.ID
 }
@@ -41,9 +42,9 @@ type twins struct {
 func (tw *twins) step(random *rand.Rand) {
 	n := max(0, len(tw.ids[0])-1-random.IntN(2)*random.IntN(10)) // often the newest
 	apply := func(kind inbox.ChangeKind, read, archived *bool) {
-		tw.change(n, func(c inbox.Change, id notify.ID) (State, error) {
+		tw.change(n, func(c inbox.Change, id notify.ID) (inbox.State, error) {
 			c.Kind, c.UpTo, c.Marks = kind, id, notify.MarkRequest{IDs: []notify.ID{id}, Read: read, Archived: archived}
-			return tw.b.Boxes().Apply(tw.t.Context(), c)
+			return tw.b.Apply(tw.t.Context(), c)
 		})
 	}
 	switch chance := random.IntN(50); {
@@ -62,9 +63,9 @@ func (tw *twins) step(random *rand.Rand) {
 	case chance < 48:
 		apply(inbox.SeenUpTo, nil, nil)
 	default:
-		tw.change(n, func(c inbox.Change, id notify.ID) (State, error) {
+		tw.change(n, func(c inbox.Change, id notify.ID) (inbox.State, error) {
 			found, err := tw.b.Recall(tw.t.Context(), c.UserID, id)
-			return State{Moved: found}, err
+			return inbox.State{Moved: found}, err
 		})
 	}
 }
@@ -80,7 +81,7 @@ func (tw *twins) publish(ttl time.Duration) {
 }
 
 // change changes the n-th notification of each user, and compares the results.
-func (tw *twins) change(n int, f func(inbox.Change, notify.ID) (State, error)) {
+func (tw *twins) change(n int, f func(inbox.Change, notify.ID) (inbox.State, error)) {
 	var results [2]string
 	for i, user := range tw.users {
 		s, err := f(inbox.Change{UserID: user, Device: "phone", OnlyCounts: i == 1}, tw.ids[i][n])

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"cmp"
@@ -14,6 +14,8 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/inboxmodel"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -25,7 +27,7 @@ type spacesModel struct {
 	workspaces map[notify.ID]string
 
 	t   *testing.T
-	b   *Broker
+	b   *node
 	rng *rand.Rand
 	now time.Time
 }
@@ -79,7 +81,7 @@ func (m *spacesModel) readSelected() {
 			m.Find(e.ID, m.now).Read = true
 		}
 	}
-	state, _, err := m.b.MarkSelectedRead(m.t.Context(), "u", "d", upTo, sel)
+	state, _, err := m.b.MarkSelectedRead(m.t.Context(), inbox.Change{UserID: "u", Device: "d", UpTo: upTo}, sel)
 	if unread, unseen := m.Counts(m.now); err != nil || state.Unread != unread || state.Unseen != unseen || state.Read != m.Read {
 		m.t.Fatalf("read %+v up to %d: %+v, %v; want %d unread, %d unseen", sel, upTo, state, err, unread, unseen)
 	}
@@ -87,7 +89,7 @@ func (m *spacesModel) readSelected() {
 
 func (m *spacesModel) checkCounts() {
 	sel, entries := m.someSelection()
-	want := Counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
+	want := inbox.Counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
 	for _, e := range m.Entries {
 		if e.Read || e.Archived || e.Expired(m.now) {
 			continue
@@ -109,22 +111,22 @@ func (m *spacesModel) checkCounts() {
 func (m *spacesModel) checkList() {
 	sel, entries := m.someSelection()
 	flags := m.SomeMarks(m.rng)
-	q := Query{Filter: Filter{Selection: sel, Unread: flags.Read, Archived: flags.Archived}, Limit: 3 + m.rng.IntN(20), NewestFirst: m.rng.IntN(2) == 0}
+	q := inbox.Query{Filter: inbox.Filter{Selection: sel, Unread: flags.Read, Archived: flags.Archived}, Limit: 3 + m.rng.IntN(20), NewestFirst: m.rng.IntN(2) == 0}
 	if q.NewestFirst {
 		q.From = notify.MaxID
 		slices.Reverse(entries)
 	}
-	var got, want []Item
+	var got, want []inbox.Item
 	for _, e := range entries {
 		if (q.Unread == nil || *q.Unread != e.Read) && (q.Archived == nil || *q.Archived == e.Archived) {
-			want = append(want, Item{Frame: notify.Frame{ID: e.ID}, Read: e.Read, Archived: e.Archived})
+			want = append(want, inbox.Item{Frame: notify.Frame{ID: e.ID}, Read: e.Read, Archived: e.Archived})
 		}
 	}
 	for more := true; more; more = q.From != 0 {
 		page, err := m.b.List(m.t.Context(), "u", q)
 		m.must(nil, err)
 		for _, item := range page.Items {
-			got = append(got, Item{Frame: notify.Frame{ID: item.ID}, Read: item.Read, Archived: item.Archived})
+			got = append(got, inbox.Item{Frame: notify.Frame{ID: item.ID}, Read: item.Read, Archived: item.Archived})
 		}
 		q.From = page.Next
 	}
@@ -141,7 +143,7 @@ func playSpaces(t *testing.T, rdb *redis.Client, steps int, at func(ahead time.D
 	t.Logf("MODEL_SEED=%d", seed)
 	m := &spacesModel{t: t, rng: rand.New(rand.NewPCG(seed, 0)), workspaces: map[notify.ID]string{}, now: at(0)}
 	m.Limit = 30
-	m.b = New(rdb, Options{Budget: patience, LogLength: m.Limit, LogRetention: spacesRetention})
+	m.b = newNode(rdb, broker.Options{Budget: patience, LogLength: m.Limit, LogRetention: spacesRetention})
 	var ahead time.Duration
 	for range steps {
 		switch id, n := m.Somewhere(m.rng), m.rng.IntN(100); {
@@ -149,10 +151,10 @@ func playSpaces(t *testing.T, rdb *redis.Client, steps int, at func(ahead time.D
 			m.publish()
 		case n < 52:
 			marks := m.SomeMarks(m.rng)
-			m.must(m.b.Mark(t.Context(), "u", "d", marks))
+			m.must(m.b.markEach(t.Context(), "u", "d", marks))
 			m.Mark(marks, m.now)
 		case n < 54:
-			m.must(m.b.MarkRead(t.Context(), "u", "d", id))
+			m.must(m.b.readUpTo(t.Context(), "u", "d", id))
 			m.MarkRead(id)
 		case n < 59:
 			m.must(m.b.Recall(t.Context(), "u", id))
@@ -200,7 +202,7 @@ func inWorkspace(workspace string, n int) []notify.Draft {
 	return slices.Repeat([]notify.Draft{d}, n)
 }
 
-func wantWorkspaces(t *testing.T, b *Broker, want map[string]int) {
+func wantWorkspaces(t *testing.T, b *node, want map[string]int) {
 	t.Helper()
 	if c, err := b.Counts(t.Context(), "u", nil); err != nil || !reflect.DeepEqual(c.Workspaces, want) {
 		t.Fatalf("%+v, %v; want %v", c, err, want)
@@ -210,7 +212,7 @@ func wantWorkspaces(t *testing.T, b *Broker, want map[string]int) {
 func TestCountsAfterTheLogIsRenumbered(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	recalled := publish(t, b, inWorkspace("a", 5)...)[2].ID
 	wantWorkspaces(t, b, map[string]int{"a": 5})
 	if _, err := b.Recall(t.Context(), "u", recalled); err != nil {
@@ -227,7 +229,7 @@ func TestCountsAfterTheLogIsRenumbered(t *testing.T) {
 func TestAnOlderIndexDoesNotMislead(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		publish(t, b, inWorkspace("a", 2)...)
 		wantWorkspaces(t, b, map[string]int{"a": 2})
 		const key = "user:{u}:index"
@@ -236,7 +238,7 @@ func TestAnOlderIndexDoesNotMislead(t *testing.T) {
 
 		rdb.Del(t.Context(), "user:{u}:log", "user:{u}:state") // as release 0.2.0 erases a user
 		wantWorkspaces(t, b, map[string]int{})
-		if _, n, err := b.MarkSelectedRead(t.Context(), "u", "d", notify.MaxID, nil); n != 0 || err != nil {
+		if _, n, err := b.MarkSelectedRead(t.Context(), inbox.Change{UserID: "u", Device: "d", UpTo: notify.MaxID}, nil); n != 0 || err != nil {
 			t.Errorf("marked %d, %v", n, err)
 		}
 	})
@@ -246,11 +248,11 @@ func TestAnOlderIndexDoesNotMislead(t *testing.T) {
 func TestAWholeLogIsReadAndCountedWithoutItsMessages(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience, LogLength: 3000})
+	b := newNode(rdb, broker.Options{Budget: patience, LogLength: 3000})
 	for range 3 {
 		publish(t, b, slices.Concat(inWorkspace("a", 800), inWorkspace("b", 200))...)
 	}
-	state, n, err := b.MarkSelectedRead(t.Context(), "u", "d", notify.MaxID, &notify.Selection{Workspace: "a"})
+	state, n, err := b.MarkSelectedRead(t.Context(), inbox.Change{UserID: "u", Device: "d", UpTo: notify.MaxID}, &notify.Selection{Workspace: "a"})
 	if err != nil || n != 2400 || state.Unread != 600 || state.Read != 0 || !state.Moved {
 		t.Fatalf("%+v after %d, %v", state, n, err)
 	}

@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"slices"
@@ -8,12 +8,14 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
 
 // fill publishes n notifications to a user, and returns their ids.
-func fill(t *testing.T, b *Broker, user string, n int) (ids []notify.ID) {
+func fill(t *testing.T, b *node, user string, n int) (ids []notify.ID) {
 	t.Helper()
 	for part := range slices.Chunk(slices.Repeat([]notify.Draft{draft(user, `1`)}, n), 500) {
 		for _, r := range publish(t, b, part...) {
@@ -24,11 +26,11 @@ func fill(t *testing.T, b *Broker, user string, n int) (ids []notify.ID) {
 }
 
 // mark marks notifications, 100 in one call.
-func mark(t *testing.T, b *Broker, user string, ids []notify.ID, read, archived *bool) (s State) {
+func mark(t *testing.T, b *node, user string, ids []notify.ID, read, archived *bool) (s inbox.State) {
 	t.Helper()
 	for part := range slices.Chunk(ids, 100) {
 		var err error
-		if s, err = b.Mark(t.Context(), user, "token", notify.MarkRequest{IDs: part, Read: read, Archived: archived}); err != nil {
+		if s, err = b.markEach(t.Context(), user, "token", notify.MarkRequest{IDs: part, Read: read, Archived: archived}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,14 +41,14 @@ func mark(t *testing.T, b *Broker, user string, ids []notify.ID, read, archived 
 func TestIntegrationAMarkTakesAFewBytes(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience, LogLength: 1 << 20})
+	b := newNode(rdb, broker.Options{Budget: patience, LogLength: 1 << 20})
 	yes, no := true, false
 	for _, n := range []int{10, 100, 1000, 5000} {
 		for what, flags := range map[string][2]*bool{"archived": {nil, &yes}, "read": {&yes, nil}, "unread again": {&no, nil}} {
 			user := what + strconv.Itoa(n)
 			ids := fill(t, b, user, n)
 			if what == "unread again" {
-				if _, err := b.MarkRead(t.Context(), user, "token", notify.MaxID); err != nil {
+				if _, err := b.readUpTo(t.Context(), user, "token", notify.MaxID); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -70,7 +72,7 @@ func TestIntegrationAMarkTakesAFewBytes(t *testing.T) {
 func TestChangesAreNotRepeated(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		old := time.Now().Add(-24 * time.Hour).UnixMilli()
 		id := strconv.FormatInt(old, 10)
 		rdb.XAdd(t.Context(), &redis.XAddArgs{Stream: logKey("u"), ID: id + "-0", Values: []string{"f", notify.StoredHead + id + notify.StoredPrev + "0" + notify.StoredTS + id + `,"message":1}`, "n", "1"}})

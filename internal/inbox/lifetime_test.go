@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -16,7 +18,7 @@ import (
 const day = 24 * time.Hour
 
 // changeFive publishes five notifications, which are then read, archived, edited, recalled and expired.
-func changeFive(t *testing.T, b *Broker) []notify.ID {
+func changeFive(t *testing.T, b *node) []notify.ID {
 	t.Helper()
 	ids := fill(t, b, "u", 4)
 	brief := draft("u", `1`)
@@ -35,9 +37,9 @@ func changeFive(t *testing.T, b *Broker) []notify.ID {
 }
 
 // checkUnread compares the messages that are listed as unread, and their count.
-func checkUnread(t *testing.T, b *Broker, want ...string) {
+func checkUnread(t *testing.T, b *node, want ...string) {
 	t.Helper()
-	page, err := b.List(t.Context(), "u", Query{Filter: Filter{Unread: new(true), Archived: new(false)}, Limit: MaxPage})
+	page, err := b.List(t.Context(), "u", inbox.Query{Filter: inbox.Filter{Unread: new(true), Archived: new(false)}, Limit: inbox.MaxPage})
 	var got []string
 	for _, item := range page.Items {
 		_, message, _ := strings.Cut(item.JSON, `"message":`)
@@ -48,7 +50,7 @@ func checkUnread(t *testing.T, b *Broker, want ...string) {
 	}
 }
 
-func checkNoGap(t *testing.T, b *Broker) {
+func checkNoGap(t *testing.T, b *node) {
 	t.Helper()
 	var position notify.ID
 	for _, m := range readAll(t, b, "u") {
@@ -65,9 +67,9 @@ func TestNothingComesBackAfterAWeek(t *testing.T) {
 		t.Run(fmt.Sprint("then the retention is ", retention), func(t *testing.T) {
 			srv, clock := redistest.StartWithClock(t)
 			rdb := client(t, srv.Addr)
-			changeFive(t, New(rdb, Options{Budget: patience}))
+			changeFive(t, newNode(rdb, broker.Options{Budget: patience}))
 			clock.Set(6 * day)
-			b := New(rdb, Options{Budget: patience, LogRetention: retention})
+			b := newNode(rdb, broker.Options{Budget: patience, LogRetention: retention})
 			publish(t, b, draft("u", `6`))
 			clock.Set(7*day + 5*time.Hour)
 			checkUnread(t, b, want...)
@@ -83,7 +85,7 @@ func TestEveryKeyOfAnInboxEnds(t *testing.T) {
 	t.Parallel()
 	srv, clock := redistest.StartWithClock(t)
 	rdb := client(t, srv.Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	ids := changeFive(t, b)
 	long := draft("u", `1`)
 	long.TTL = 300 * day
@@ -93,13 +95,13 @@ func TestEveryKeyOfAnInboxEnds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := b.List(t.Context(), "u", Query{Filter: Filter{Kind: "none"}, Limit: 1}); err != nil {
+	if _, err := b.List(t.Context(), "u", inbox.Query{Filter: inbox.Filter{Kind: "none"}, Limit: 1}); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
 		at   time.Duration
 		want []string
-	}{{7*day - time.Hour, b.keys.All("u")}, {7*day + 3*time.Hour, []string{b.stateKey("u")}}, {38 * day, nil}} {
+	}{{7*day - time.Hour, b.keys.All("u")}, {7*day + 3*time.Hour, []string{b.keys.State("u")}}, {38 * day, nil}} {
 		clock.Set(step.at)
 		got := rdb.Keys(t.Context(), "*").Val()
 		slices.Sort(got)
@@ -113,14 +115,14 @@ func TestSweepRemovesOutlivedMessages(t *testing.T) {
 	t.Parallel()
 	srv, clock := redistest.StartWithClock(t)
 	rdb := client(t, srv.Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	changeFive(t, b)
 	clock.Set(6 * day)
 	if _, err := b.Update(t.Context(), "u", fill(t, b, "u", 1)[0], []byte(`6`)); err != nil {
 		t.Fatal(err)
 	}
 	clock.Set(8 * day)
-	_, err := b.Sweep(t.Context(), []string{"u"})
+	_, err := b.broker.Sweep(t.Context(), []string{"u"})
 	if entries, edits := rdb.XLen(t.Context(), b.keys.Log("u")).Val(), rdb.HLen(t.Context(), b.keys.Edits("u")).Val(); err != nil || entries != 1 || edits != 1 {
 		t.Errorf("%d entries and %d edits are left, %v; want one each", entries, edits, err)
 	}
@@ -133,7 +135,7 @@ func TestAnInboxThatLostItsMarksOpensConsistently(t *testing.T) {
 }
 
 func lostMarks(t *testing.T, rdb redis.UniversalClient) {
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	changeFive(t, b)
 	publish(t, b, draft("u", `6`))
 	rdb.Del(t.Context(), b.keys.All("u")[2:]...)
@@ -145,7 +147,7 @@ func lostMarks(t *testing.T, rdb redis.UniversalClient) {
 func TestReplacementsLeaveLittleBehind(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	changeFive(t, b)
 	batch := make([]notify.Draft, 100)
 	for i := range batch {
@@ -167,7 +169,7 @@ func TestReplacementsLeaveLittleBehind(t *testing.T) {
 
 func TestReplacementsPushNothingOutOfTheLog(t *testing.T) {
 	t.Parallel()
-	b := New(client(t, redistest.Start(t).Addr), Options{Budget: patience})
+	b := newNode(client(t, redistest.Start(t).Addr), broker.Options{Budget: patience})
 	fill(t, b, "u", 950)
 	d := draft("u", `2`)
 	d.CollapseKey = "k"
@@ -180,7 +182,7 @@ func TestReplacementsPushNothingOutOfTheLog(t *testing.T) {
 func TestAFullRedisStillListsAndRecalls(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	ids := changeFive(t, b)
 	rdb.ConfigSet(t.Context(), "maxmemory", "1")
 	checkUnread(t, b, `"edited"`)
@@ -193,7 +195,7 @@ func TestAFullRedisStillListsAndRecalls(t *testing.T) {
 func TestEntriesWithoutATTLHaveAnEndOfZero(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience, LogLength: 2})
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 2})
 		for range 3 { // a new user, a known one, a full log
 			publish(t, b, draft("u", `1`))
 			if newest := rdb.XRevRangeN(t.Context(), b.keys.Log("u"), "+", "-", 1).Val()[0]; newest.Values["x"] != "0" {

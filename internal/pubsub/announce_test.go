@@ -1,4 +1,4 @@
-package broker
+package pubsub_test
 
 import (
 	"context"
@@ -14,60 +14,40 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/pubsub"
 	"herald/internal/redisx"
 	"herald/internal/testing/await"
+	"herald/internal/testing/brokertest"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
 
-// These tests need the scripts that announce. Those of the subscription alone are in internal/pubsub.
-
-// present is the users with a socket on a node.
-type present struct{ ids sync.Map }
-
-func sockets(ids ...string) *present {
-	p := &present{}
-	for _, id := range ids {
-		p.join(id)
-	}
-	return p
-}
-
-func (p *present) join(id string) { p.ids.Store(id, 1) }
-
-func (p *present) UserIDs(f func(string) bool) {
-	p.ids.Range(func(id, _ any) bool { return f(id.(string)) })
-}
-
-func (p *present) Connections(id string) int {
-	v, _ := p.ids.Load(id)
-	n, _ := v.(int)
-	return n
-}
+// These tests need the scripts that announce. Those of the subscription alone are in package pubsub.
 
 // quick are options under which a test need not wait for leases and canaries.
-func quick(routing Routing) Options {
-	return Options{Budget: 5 * time.Second, CanaryEvery: 100 * time.Millisecond, Linger: 50 * time.Millisecond, Routing: routing}
+func quick(routing pubsub.Routing) broker.Options {
+	return broker.Options{Budget: 5 * time.Second, CanaryEvery: 100 * time.Millisecond, Linger: 50 * time.Millisecond, Routing: routing}
 }
 
 // shardedNode is a node of a cluster in a test.
 type shardedNode struct {
-	*Broker
-	here     *present
-	messages chan addressed
+	*node
+	here     *pubsub.Local
+	messages chan brokertest.Addressed
 	stop     func()
 }
 
 // joinCluster starts a node and waits until it hears.
-func joinCluster(t *testing.T, c *redistest.Cluster, o Options, users ...string) *shardedNode {
+func joinCluster(t *testing.T, c *redistest.Cluster, o broker.Options, users ...string) *shardedNode {
 	t.Helper()
-	n := &shardedNode{Broker: New(clusterClient(t, c), o), here: sockets(users...), messages: make(chan addressed, 1000)}
-	h := Handlers{Subscribed: func() {}, Missed: func([]string) {}, Users: n.here}
+	n := &shardedNode{node: newNode(clusterClient(t, c), o), here: pubsub.Sockets(users...), messages: make(chan brokertest.Addressed, 1000)}
+	h := pubsub.Handlers{Subscribed: func() {}, Missed: func([]string) {}, Users: n.here}
 	h.Deliver = func(user string, m notify.Frame) {
 		m.JSON = strings.Clone(m.JSON)
-		n.messages <- addressed{strings.Clone(user), m}
+		n.messages <- brokertest.Addressed{User: strings.Clone(user), Frame: m}
 	}
-	sub := subscriber(t, c.Primaries[0].Addr)
+	sub := brokertest.Subscriber(t, c.Primaries[0].Addr)
 	ctx, cancel := context.WithCancel(t.Context())
 	var listening sync.WaitGroup
 	listening.Go(func() { n.Listen(ctx, sub, h) })
@@ -80,14 +60,14 @@ func joinCluster(t *testing.T, c *redistest.Cluster, o Options, users ...string)
 // join is a user's first socket.
 func (n *shardedNode) join(t *testing.T, user string) {
 	t.Helper()
-	n.here.join(user)
+	n.here.Join(user)
 	if err := n.Follow(t.Context(), user); err != nil {
 		t.Error(err)
 	}
 }
 
 // next returns what the node hears next.
-func (n *shardedNode) next(t *testing.T) addressed {
+func (n *shardedNode) next(t *testing.T) brokertest.Addressed {
 	t.Helper()
 	select {
 	case m := <-n.messages:
@@ -110,7 +90,7 @@ func TestNodesOfBothKindsHearEverythingOnce(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartCluster(t, 3, false)
 	users := []string{"1", "2", "3", "auth0|4", "5"}
-	a, b := joinCluster(t, cluster, quick(RouteUser), users...), joinCluster(t, cluster, quick(RouteUser), users...)
+	a, b := joinCluster(t, cluster, quick(pubsub.RouteUser), users...), joinCluster(t, cluster, quick(pubsub.RouteUser), users...)
 	nodes := []*shardedNode{a, b}
 	for _, n := range nodes {
 		for _, user := range users {
@@ -124,9 +104,9 @@ func TestNodesOfBothKindsHearEverythingOnce(t *testing.T) {
 		for i, user := range users {
 			d := draft(user, strconv.Itoa(i))
 			d.Ephemeral = i%2 == 1
-			r := publish(t, nodes[i%2].Broker, d)[0]
+			r := publish(t, nodes[i%2], d)[0]
 			for _, n := range nodes {
-				if m := n.next(t); m.user != user || m.ID != r.ID {
+				if m := n.next(t); m.User != user || m.ID != r.ID {
 					t.Errorf("%s: heard %+v, want %+v for %s", what, m, r, user)
 				}
 			}
@@ -134,18 +114,18 @@ func TestNodesOfBothKindsHearEverythingOnce(t *testing.T) {
 				t.Errorf("%s: announced to %d nodes", what, r.Nodes)
 			}
 			if r.ID != 0 {
-				if _, err := nodes[i%2].MarkRead(t.Context(), user, "token", r.ID); err != nil {
+				if _, err := nodes[i%2].readUpTo(t.Context(), user, "token", r.ID); err != nil {
 					t.Fatal(err)
 				}
 				for _, n := range nodes {
-					if m := n.next(t); m.user != user || m.Event != "read" {
+					if m := n.next(t); m.User != user || m.Event != "read" {
 						t.Errorf("%s: heard %+v, want a read frame for %s", what, m, user)
 					}
 				}
 			}
 			a.rdb.Publish(t.Context(), "user:"+user+":events", `"from another program"`)
 			for _, n := range nodes {
-				if m := n.next(t); m.user != user || !strings.Contains(m.JSON, "another program") {
+				if m := n.next(t); m.User != user || !strings.Contains(m.JSON, "another program") {
 					t.Errorf("%s: heard %+v, want what another program has published for %s", what, m, user)
 				}
 			}
@@ -155,7 +135,7 @@ func TestNodesOfBothKindsHearEverythingOnce(t *testing.T) {
 	b.awaitLease(t)
 	check("all hear SPUBLISH", 2)
 
-	plain := joinCluster(t, cluster, quick(RoutePattern), users...)
+	plain := joinCluster(t, cluster, quick(pubsub.RoutePattern), users...)
 	if a.SubscriptionStats().Sharded || b.SubscriptionStats().Sharded {
 		t.Error("a node that hears only PUBLISH is ready, and others still use SPUBLISH")
 	}
@@ -179,7 +159,7 @@ func TestAMessageStaysInItsShard(t *testing.T) {
 	t.Parallel()
 	const messages = 500
 	cluster := redistest.StartCluster(t, 3, false)
-	o := quick(RouteUser)
+	o := quick(pubsub.RouteUser)
 	o.Budget, o.CanaryEvery = patience, patience // and the lease lasts
 	n := joinCluster(t, cluster, o)
 	passedOn := func() (all int) {
@@ -200,7 +180,7 @@ func TestAMessageStaysInItsShard(t *testing.T) {
 	n.awaitLease(t)
 	before := passedOn()
 	for range messages {
-		publish(t, n.Broker, draft("1", `1`))
+		publish(t, n, draft("1", `1`))
 		n.next(t)
 	}
 	if passed := passedOn() - before; passed > messages/10 { // canaries are
@@ -213,26 +193,26 @@ func TestAMessageStaysInItsShard(t *testing.T) {
 func TestAnUnheardChannelIsNotUsed(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartCluster(t, 2, false)
-	o := quick(RouteUser)
+	o := quick(pubsub.RouteUser)
 	o.Budget, o.CanaryEvery = patience, patience // and the lease lasts
 	n := joinCluster(t, cluster, o)
 	n.awaitLease(t)
 	for i := range 10 {
 		user := strconv.Itoa(i)
-		n.here.join(user)
+		n.here.Join(user)
 		if err := n.FollowEach(t.Context(), []string{user}); err != nil { // not to the sharded channel
 			t.Fatal(err)
 		}
 		d := draft(user, `"unheard"`)
 		d.Ephemeral = true
-		publish(t, n.Broker, d) // the user is not online
+		publish(t, n, d) // the user is not online
 		lease := fmt.Sprint("1 ", time.Now().Add(time.Hour).UnixMilli())
 		if err := n.rdb.HSet(t.Context(), redisx.UserKey(user, "presence"), "node", lease).Err(); err != nil {
 			t.Fatal(err)
 		}
 		d.Message = []byte(`"heard"`)
-		publish(t, n.Broker, d)
-		if m := n.next(t); m.user != user || !strings.HasSuffix(m.JSON, `"heard"}`) {
+		publish(t, n, d)
+		if m := n.next(t); m.User != user || !strings.HasSuffix(m.JSON, `"heard"}`) {
 			t.Errorf("heard %+v", m)
 		}
 	}
@@ -247,13 +227,13 @@ func TestRedisWithoutShardedPubSub(t *testing.T) {
 	}
 	cluster := redistest.StartCluster(t, 2, false, without...)
 	refusal := &logged{text: "sharded pub/sub"}
-	o := quick(RouteUser)
+	o := quick(pubsub.RouteUser)
 	o.Log = slog.New(slog.NewTextHandler(refusal, nil))
 	n := joinCluster(t, cluster, o)
 	await.True(t, "the log reports the refusal", refusal.seen.Load)
 	await.True(t, "the node hears", n.Hears)
 	n.join(t, "1")
-	r := publish(t, n.Broker, draft("1", `1`))[0]
+	r := publish(t, n, draft("1", `1`))[0]
 	if m := n.next(t); m.ID != r.ID {
 		t.Errorf("heard %+v, want %+v", m, r)
 	}
@@ -293,12 +273,12 @@ func TestANodeReceivesOnlyWhatIsForItsUsers(t *testing.T) {
 	const nodes, users, messages = 4, 1000, 500
 	addr := redistest.Start(t).Addr
 	var read [nodes]atomic.Int64
-	var ears [nodes]*ear
-	var brokers [nodes]*Broker
+	var ears [nodes]*brokertest.Ear
+	var brokers [nodes]*node
 	for n := range nodes {
-		here := sockets()
+		here := pubsub.Sockets()
 		for i := range users {
-			here.join(fmt.Sprintf("%d-%d", n, i))
+			here.Join(fmt.Sprintf("%d-%d", n, i))
 		}
 		o := client(t, addr).Options()
 		dial := redis.NewDialer(o)
@@ -306,8 +286,8 @@ func TestANodeReceivesOnlyWhatIsForItsUsers(t *testing.T) {
 			c, err := dial(ctx, network, addr)
 			return counted{c, &read[n]}, err
 		}
-		brokers[n] = New(client(t, addr), Options{Budget: patience, CanaryEvery: patience, Routing: RouteUser})
-		ears[n] = listenOn(t, brokers[n], NewSubscriber(o), here)
+		brokers[n] = newNode(client(t, addr), broker.Options{Budget: patience, CanaryEvery: patience, Routing: pubsub.RouteUser})
+		ears[n] = brokertest.Listen(t, brokers[n].Bus, pubsub.NewSubscriber(o), here)
 	}
 	await.True(t, "each node has published the two canaries of its start", func() bool {
 		stats := brokers[0].rdb.Info(t.Context(), "commandstats").Val()
@@ -315,7 +295,7 @@ func TestANodeReceivesOnlyWhatIsForItsUsers(t *testing.T) {
 	})
 	for n, b := range brokers { // this arrives after them
 		publish(t, b, draft(fmt.Sprintf("%d-0", n), `"first"`))
-		<-ears[n].messages
+		<-ears[n].Messages
 	}
 	before := make([]int64, nodes)
 	for n := range read {
@@ -327,13 +307,13 @@ func TestANodeReceivesOnlyWhatIsForItsUsers(t *testing.T) {
 			t.Fatalf("announced to %d nodes", r.Nodes)
 		}
 		if i%10 == 0 {
-			if _, err := brokers[1].MarkRead(t.Context(), user, "token", notify.MaxID); err != nil {
+			if _, err := brokers[1].readUpTo(t.Context(), user, "token", notify.MaxID); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	for range messages + messages/10 {
-		<-ears[0].messages
+		<-ears[0].Messages
 	}
 	for n := range read {
 		if got := read[n].Load() - before[n]; (got != 0) != (n == 0) {
@@ -346,7 +326,7 @@ func TestANodeReceivesOnlyWhatIsForItsUsers(t *testing.T) {
 func TestAMissingCommandOfTheLogIsATrouble(t *testing.T) {
 	t.Parallel()
 	addr := redistest.Start(t, "--rename-command", "XREVRANGE", "").Addr
-	b := New(client(t, addr), Options{Budget: patience, CanaryEvery: patience})
+	b := newNode(client(t, addr), broker.Options{Budget: patience, CanaryEvery: patience})
 	listen(t, b, addr)
 	if trouble := b.Trouble(); trouble == nil || !strings.Contains(trouble.Cause, "XREVRANGE") || b.Cause() != trouble.Cause {
 		t.Errorf("trouble %+v, cause %q", trouble, b.Cause())

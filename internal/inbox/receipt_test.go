@@ -1,4 +1,4 @@
-package broker
+package inbox_test
 
 import (
 	"fmt"
@@ -9,13 +9,15 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/broker"
+	"herald/internal/inbox"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
 
 // holders returns what the devices have done with a notification, as "phone acknowledged read".
-func holders(t *testing.T, b *Broker, user string, id notify.ID) string {
+func holders(t *testing.T, b *node, user string, id notify.ID) string {
 	t.Helper()
 	n, found, err := b.Notification(t.Context(), user, id)
 	if err != nil || !found {
@@ -49,7 +51,7 @@ func TestAReceiptNamesTheDevices(t *testing.T) {
 }
 
 func receipts[C redis.UniversalClient](t *testing.T, rdb C) {
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	ids := fill(t, b, "u", 6)
 	check := func(i int, want string) {
 		t.Helper()
@@ -66,12 +68,12 @@ func receipts[C redis.UniversalClient](t *testing.T, rdb C) {
 	}
 	read := func(device string, upTo int) {
 		t.Helper()
-		_, err := b.MarkRead(t.Context(), "u", device, ids[upTo])
+		_, err := b.readUpTo(t.Context(), "u", device, ids[upTo])
 		act(err)
 	}
 	set := func(device string, i int, read bool) {
 		t.Helper()
-		_, err := b.Mark(t.Context(), "u", device, notify.MarkRequest{IDs: ids[i : i+1], Read: &read})
+		_, err := b.markEach(t.Context(), "u", device, notify.MarkRequest{IDs: ids[i : i+1], Read: &read})
 		act(err)
 	}
 	check(0, "")
@@ -104,7 +106,7 @@ func receipts[C redis.UniversalClient](t *testing.T, rdb C) {
 func TestAReceiptHasTheTimes(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		ids := fill(t, b, "u", 2)
 		var times [3]time.Time
 		for i := range times {
@@ -116,7 +118,7 @@ func TestAReceiptHasTheTimes(t *testing.T) {
 			if err := b.Acknowledge(t.Context(), "u", "phone", ids[i]); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := b.MarkRead(t.Context(), "u", "phone", ids[i]); err != nil {
+			if _, err := b.readUpTo(t.Context(), "u", "phone", ids[i]); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -139,7 +141,7 @@ func TestReceiptsTakeFewBytes(t *testing.T) {
 	t.Parallel()
 	const maxDevices, maxStepBytes = 32, 400
 	rdb := client(t, redistest.Start(t).Addr)
-	b := New(rdb, Options{Budget: patience})
+	b := newNode(rdb, broker.Options{Budget: patience})
 	ids := fill(t, b, "u", 100)
 	for i, id := range ids {
 		device := fmt.Sprintf("%064d", i%(maxDevices+8)) // as long as the handle of a session
@@ -149,7 +151,7 @@ func TestReceiptsTakeFewBytes(t *testing.T) {
 		if err := b.Acknowledge(t.Context(), "u", device, id); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.MarkRead(t.Context(), "u", device, id); err != nil {
+		if _, err := b.readUpTo(t.Context(), "u", device, id); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -174,7 +176,7 @@ func TestReceiptsTakeFewBytes(t *testing.T) {
 func TestWhatIsLeftOfALife(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience})
+		b := newNode(rdb, broker.Options{Budget: patience})
 		short, long := draft("u", `1`), draft("u", `2`)
 		short.TTL = time.Hour
 		r := publish(t, b, short, long)
@@ -190,23 +192,23 @@ func TestWhatIsLeftOfALife(t *testing.T) {
 func TestDeliveriesAreKeptWithTheNotification(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
-		b := New(rdb, Options{Budget: patience, LogLength: 4})
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 4})
 		ids := fill(t, b, "u", 2)
-		reached := func(id notify.ID, list ...Delivery) {
+		reached := func(id notify.ID, list ...inbox.Delivery) {
 			t.Helper()
 			if err := b.Reached(t.Context(), "u", id, list...); err != nil {
 				t.Fatal(err)
 			}
 		}
-		phone := Delivery{Subscription: "phone", Host: "push.example.com", Outcome: DeliveryWaiting, Status: 503, At: 1}
-		laptop := Delivery{Subscription: "laptop", Outcome: DeliverySent, Status: 201, At: 1}
+		phone := inbox.Delivery{Subscription: "phone", Host: "push.example.com", Outcome: inbox.DeliveryWaiting, Status: 503, At: 1}
+		laptop := inbox.Delivery{Subscription: "laptop", Outcome: inbox.DeliverySent, Status: 201, At: 1}
 		reached(ids[1], phone, laptop)
-		reached(ids[1], Delivery{Outcome: DeliverySent, Status: 204, At: 2})
-		phone.Outcome, phone.Status, phone.At = DeliverySent, 201, 3
+		reached(ids[1], inbox.Delivery{Outcome: inbox.DeliverySent, Status: 204, At: 2})
+		phone.Outcome, phone.Status, phone.At = inbox.DeliverySent, 201, 3
 		reached(ids[1], phone)
 		reached(ids[1]+1, phone) // there is no such notification
 		n, _, err := b.Notification(t.Context(), "u", ids[1])
-		want := []Delivery{laptop, phone, {Outcome: DeliverySent, Status: 204, At: 2}}
+		want := []inbox.Delivery{laptop, phone, {Outcome: inbox.DeliverySent, Status: 204, At: 2}}
 		if err != nil || !slices.Equal(n.Deliveries, want) {
 			t.Errorf("%+v, %v", n.Deliveries, err)
 		}
