@@ -5,6 +5,9 @@
 // It parses HTTP header fields but imports no HTTP library, and looks sessions up
 // through functions that the caller supplies. Neither its errors nor its values ever
 // print a secret or a token.
+//
+// Key sets do not use the keyfunc library, because it needs a kid and lets any key sign for any
+// issuer.
 package auth
 
 import (

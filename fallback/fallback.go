@@ -13,6 +13,13 @@
 // until they end (quiet.go).
 //
 // Fallbacks with a digest are collected in a window, and sent in one message when it closes (window.go).
+//
+// Such a fallback joins the window, adds the window's timer to the queue, and only then ends. Both
+// steps are idempotent, so no transaction has to span slots. The timer seals the window before the
+// first attempt.
+//
+// A 0.2.0 node knows only webpush and webhook. Fallbacks with another channel, a digest or a group
+// therefore use a second queue, fallback2, and receipt records that such a node skips.
 package fallback
 
 import (

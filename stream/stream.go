@@ -9,6 +9,10 @@
 // It starts from a connection and an admission: the HTTP server has already
 // authenticated the client and validated the handshake. So this package is tested
 // over net.Pipe, without HTTP and without Redis.
+//
+// Without event loops the WebSocket library handles every frame (library.go). That mode deliberately
+// differs: its pings carry a counter, a flood or burst may be cut off at a slightly different point,
+// and a client that stops reading is closed up to a second later.
 package stream
 
 import (

@@ -6,6 +6,15 @@
 // own members (ephemeral.go).
 //
 // While Redis is down nothing is accepted, and jobs continue afterwards.
+//
+// A job visits members in the order of their ids, so several topics merge without a set in memory. It
+// stores each page before it serves it, and a node that takes over repeats that page. Whatever the old
+// node still publishes is then a duplicate, or meets a recall's tombstone. All jobs are in one slot,
+// because their order spans topics.
+//
+// For ephemeral broadcasts, nodes keep no index of their users' topics, which would cost every connect
+// a round trip and could go stale. They read the topic or ask about their own users, whichever is
+// fewer.
 package broadcast
 
 import (

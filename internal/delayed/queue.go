@@ -9,6 +9,10 @@
 // handled twice only if a node dies, or does not reach Redis, between handling and removing it.
 //
 // In an ordered queue the handlers of one user's entries can take turns (Entry.Await).
+//
+// While entries exist, nodes poll every 250 ms, or every second on a Redis Cluster. There the publish
+// script cannot reach the list, so a fallback is added first under a random reference, which the
+// publish then confirms. Unconfirmed entries are dropped after 10 s.
 package delayed
 
 import (

@@ -5,6 +5,9 @@
 // changes. A node looks at a shard when something of its own is due there, and the first of the
 // living nodes for a shard looks when anything is. That one reads the times when it is told
 // (Look), and every minute. So a schedule in which nothing is due costs nearly nothing.
+//
+// A node tells the others when it adds work to an empty queue. The second living node for a shard
+// checks it half a second after the first.
 package due
 
 import (

@@ -1,6 +1,10 @@
 // Package login finds out whose cookies a request has by passing them to the app's "who am I" route
 // (HERALD_AUTH_URL). All nodes share the results in Redis, under the SHA-256 of the Visit. The
 // cookies themselves go only to the app.
+//
+// A login is a session that expires with its cache entry. The hub's timer then has it looked up again,
+// with the cookies that only its stream keeps. Once the app has replaced one of them, the connection
+// closes instead, and the browser brings the current ones.
 package login
 
 import (

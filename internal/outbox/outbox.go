@@ -7,6 +7,9 @@
 //
 // While Redis is down nothing is accepted (redisx.ErrUnavailable) and nothing is sent. An item
 // may be sent twice: the receiver recognizes it by its ID.
+//
+// Before another package's script stores an item, an intent is scheduled, which makes the queue due if
+// the node dies in between.
 package outbox
 
 import (

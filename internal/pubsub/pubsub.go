@@ -5,6 +5,9 @@
 //
 // It stores no notifications and announces none. Whoever does builds the channels from Names, and
 // reads what was missed when Handlers are told that a subscription was interrupted.
+//
+// While a node switches its routing it receives each message twice, and the replies to PSUBSCRIBE and
+// PUNSUBSCRIBE show which copies to deliver.
 package pubsub
 
 import (

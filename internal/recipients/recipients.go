@@ -2,6 +2,12 @@
 // skipped, and in quiet hours nothing is announced. There are two sources. A Store keeps
 // preferences in Redis, where the publish script obeys them. A Directory gets them from the
 // backend; if that fails or is too slow, a notification is delivered anyway: it fails open.
+//
+// Go compiles a document into a rule (record.go) and resolves the catalogue for each draft, so the
+// script reads at most the first 512 bytes of a record, or the index of a larger one. For a user
+// without preferences, the state hash remembers that there is nothing to look up. Changes are merged
+// in Go and stored by compare-and-swap. Fallbacks decide in Go, and obey_test.go holds Go and Lua to
+// the same result.
 package recipients
 
 import (

@@ -13,6 +13,9 @@
 //
 // Redis's clock decides what is due. While Redis is down nothing is accepted
 // (redisx.ErrUnavailable), and accepted notifications are delivered late.
+//
+// A request that takes several steps stores pending entries, which name the key whose existence
+// commits them.
 package schedule
 
 import (

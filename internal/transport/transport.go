@@ -5,6 +5,9 @@
 // On Linux an adopted connection has neither a goroutine nor a buffer while it is idle,
 // and system calls that cannot block are made without telling Go's scheduler. On other
 // systems, and with Options.Goroutines, each connection is a Blocking, with a goroutine that reads.
+//
+// A connection joins Go's poller only if it must wait. io_uring batches writes where it is allowed,
+// which excludes TLS and most containers. TLS runs in memory, so that event loops never block.
 package transport
 
 import (

@@ -1,6 +1,8 @@
 // Package via lists the delivery channels that the program contains, whether or not a node has
 // configured them. The list decides which names a fallback's "via" accepts, and supplies the labels of
 // the fallback metric and the sentences of "gateway explain". Package delivery defines how a channel sends.
+//
+// The list is process-wide because requests are parsed without a gateway.
 package via
 
 import (

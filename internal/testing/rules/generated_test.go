@@ -1,11 +1,8 @@
 package rules
 
 import (
-	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,7 +30,6 @@ func TestGeneratedPartsOfDocumentsAreCurrent(t *testing.T) {
 			return text
 		}},
 		{"docker-compose.yml", "settings", func(t *testing.T) string { return composeSettings(gatewayHelp(t)) }},
-		{"docs/architecture.md", "packages", func(t *testing.T) string { return packageDiagram(listPackages(t)) }},
 		{"docs/alerts.md", "alerts", func(t *testing.T) string { return alertList(t, document(t, "deploy/prometheus/alerts.yml")) }},
 		{"deploy/kubernetes/herald.yaml", "manifests", func(t *testing.T) string { return renderChart(t, chartValues(t)) }},
 	}
@@ -260,83 +256,4 @@ func gatewayHelp(t *testing.T) string {
 		t.Fatalf("gateway serve --help: %v\n%s", err, out)
 	}
 	return string(out)
-}
-
-type goPackage struct {
-	ImportPath string
-	Imports    []string
-}
-
-func listPackages(t *testing.T) (list []goPackage) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", "./...")
-	cmd.Dir = top
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("go list: %v\n%s", err, stderr(err))
-	}
-	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
-		var p goPackage
-		if err := d.Decode(&p); errors.Is(err, io.EOF) {
-			return list
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		list = append(list, p)
-	}
-}
-
-// packageDiagram draws which package of the program imports which, in Mermaid.
-// An import that another path implies already is left out, and so are test helpers
-// and the load generator, which import nothing of the program but notify.
-func packageDiagram(list []goPackage) string {
-	imports := map[string][]string{}
-	for _, p := range list {
-		if name, ok := strings.CutPrefix(p.ImportPath, module); ok && drawn(name) {
-			imports[name] = nil
-			for _, i := range p.Imports {
-				if other, ok := strings.CutPrefix(i, module); ok && drawn(other) {
-					imports[name] = append(imports[name], other)
-				}
-			}
-		}
-	}
-	var edges []string
-	for from, all := range imports {
-		for _, to := range all {
-			implied := slices.ContainsFunc(all, func(via string) bool { return via != to && reaches(imports, via, to) })
-			if !implied {
-				edges = append(edges, fmt.Sprintf("  %s --> %s\n", from, to))
-			}
-		}
-	}
-	slices.Sort(edges)
-	var alone []string
-	for name := range imports {
-		if !slices.ContainsFunc(edges, func(e string) bool { return slices.Contains(strings.Fields(e), name) }) {
-			alone = append(alone, "  "+name+"\n")
-		}
-	}
-	slices.Sort(alone)
-	return "```mermaid\nflowchart LR\n" + strings.Join(edges, "") + strings.Join(alone, "") + "```\n"
-}
-
-func drawn(name string) bool {
-	return !strings.HasPrefix(name, "internal/testing") && !hasAnyPrefix(name+"/", []string{"tests/", "loadtest/", "scripts/"})
-}
-
-func reaches(imports map[string][]string, from, to string) bool {
-	return from == to || slices.ContainsFunc(imports[from], func(next string) bool { return reaches(imports, next, to) })
-}
-
-func TestPackageDiagram(t *testing.T) {
-	got := packageDiagram([]goPackage{
-		{"herald/cmd/gateway", []string{"fmt", "herald/server", "herald/notify"}},
-		{"herald/server", []string{"herald/notify"}},
-		{"herald/notify", nil}, {"herald/web", nil}, {"herald/loadtest/wire", []string{"herald/notify"}},
-	})
-	want := "```mermaid\nflowchart LR\n  cmd/gateway --> server\n  server --> notify\n  web\n```\n"
-	if got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// rule is one import rule. docs/architecture.md shows them as a picture.
+// rule is one import rule.
 type rule struct {
 	name   string
 	reason string
