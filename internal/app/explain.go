@@ -14,8 +14,7 @@ import (
 // explainer says why a user did not get a notification.
 func explainer(g *Gateway) module.Module {
 	d := explain.Deps{
-		Inbox: g.broker.Boxes(), Stored: g.broker.Preferences(),
-		Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask, Broadcasts: g.broadcasts,
+		Broker: g.broker, Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask, Broadcasts: g.broadcasts,
 		Transport: stream.Transport, Browsers: g.push.Browsers, Email: g.sendsEmail(), Digests: digests.New(g.commands, g.keys, g.budget),
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
 		RedisStarted: func(ctx context.Context) time.Time {

@@ -32,7 +32,7 @@ func (e *Explainer) recalledCopy(ctx context.Context, a Answer, fate broadcast.F
 	if fate.Copy == 0 {
 		return a.because(Recalled, "A backend recalled the broadcast, and the user has no copy."), nil
 	}
-	_, there, err := e.Inbox.Notification(ctx, a.UserID, fate.Copy)
+	_, there, err := e.Broker.Boxes().Notification(ctx, a.UserID, fate.Copy)
 	switch {
 	case err != nil:
 		return Answer{}, err

@@ -17,7 +17,7 @@ func (e *Explainer) hasAddress(ctx context.Context, userID string) *bool {
 	if !e.Email {
 		return nil
 	}
-	c, err := e.Stored.Contact(ctx, userID)
+	c, err := e.Broker.Preferences().Contact(ctx, userID)
 	if err != nil {
 		return nil
 	}

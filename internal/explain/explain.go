@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/broker"
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/history"
@@ -27,8 +28,7 @@ import (
 
 // Deps are what an Explainer asks. Those marked optional may be nil.
 type Deps struct {
-	Inbox    *inbox.Boxes
-	Stored   *recipients.Store // the users' preferences and contacts
+	Broker   *broker.Broker
 	Schedule *schedule.Scheduler
 	Hub      *hub.Hub
 	History  *history.Log
@@ -118,7 +118,7 @@ func cause(err error) error {
 
 // notification explains the one with an id.
 func (e *Explainer) notification(ctx context.Context, f facts, id notify.ID) (Answer, error) {
-	n, found, err := e.Inbox.Notification(ctx, f.userID, id)
+	n, found, err := e.Broker.Boxes().Notification(ctx, f.userID, id)
 	switch {
 	case err != nil:
 		return Answer{}, err
@@ -154,7 +154,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n inbox.N
 
 // around explains what was published nearest to a time, within a minute.
 func (e *Explainer) around(ctx context.Context, f facts, at time.Time) (Answer, error) {
-	page, err := e.Inbox.After(ctx, f.userID, notify.ID(at.Add(-nearby).UnixMilli()), inbox.MaxPage, pageBytes)
+	page, err := e.Broker.Boxes().After(ctx, f.userID, notify.ID(at.Add(-nearby).UnixMilli()), inbox.MaxPage, pageBytes)
 	if err != nil {
 		return Answer{}, err
 	}

@@ -35,7 +35,7 @@ func newExplainer(t *testing.T, ask func(id notify.ID) []Node) (*Explainer, noti
 	}
 	id := receipts[0].ID
 	return New(Deps{
-		Inbox: b.Boxes(), Stored: b.Preferences(), Schedule: schedule.New(rdb, "n", nil, schedule.Options{Budget: 10 * time.Second}),
+		Broker: b, Schedule: schedule.New(rdb, "n", nil, schedule.Options{Budget: 10 * time.Second}),
 		Ask: func(context.Context, string, []byte) (answers []membership.Answer) {
 			for _, n := range ask(id) {
 				a := membership.Answer{Node: n.Name, About: membership.About{Host: n.Host}}

@@ -14,7 +14,7 @@ import (
 // missing explains a notification that the user's log does not have.
 func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer, error) {
 	a := Answer{UserID: f.userID, ID: id, At: time.UnixMilli(int64(id))}
-	absent, err := e.Inbox.Absence(ctx, f.userID, id)
+	absent, err := e.Broker.Boxes().Absence(ctx, f.userID, id)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -36,7 +36,7 @@ func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer,
 // replaced explains a notification that a newer one has replaced. Only the newer frame tells whether they
 // shared a group or a collapse key.
 func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence) (Answer, error) {
-	newer, found, err := e.Inbox.Notification(ctx, a.UserID, absent.By)
+	newer, found, err := e.Broker.Boxes().Notification(ctx, a.UserID, absent.By)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -77,7 +77,7 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent inbox
 	}
 	within, cancel := context.WithTimeout(ctx, search)
 	defer cancel()
-	owners, complete := e.Inbox.Owners(within, a.ID, 3)
+	owners, complete := e.Broker.Boxes().Owners(within, a.ID, 3)
 	if len(owners) > 0 {
 		return a.because(OtherUser, "It was published to another user: %s.", strings.Join(owners, ", "))
 	}

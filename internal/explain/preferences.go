@@ -21,7 +21,7 @@ func (f facts) failedOpen(id notify.ID) string {
 
 // storedPreferences returns a user's document; nil if it is empty or cannot be read.
 func (e *Explainer) storedPreferences(ctx context.Context, userID string) *recipients.Document {
-	d, err := e.Stored.Get(ctx, userID)
+	d, err := e.Broker.Preferences().Get(ctx, userID)
 	if err != nil || d.Empty() {
 		return nil
 	}

@@ -97,12 +97,12 @@ func count(ctx context.Context, of func(context.Context, string) (int, error), u
 
 // readLog reads what Redis has, and explains the newest notifications.
 func (e *Explainer) readLog(ctx context.Context, f facts, u *User) error {
-	state, err := e.Inbox.State(ctx, f.userID)
+	state, err := e.Broker.Boxes().State(ctx, f.userID)
 	if err != nil {
 		return err
 	}
 	u.Unread, u.Unseen, u.LastID, u.ReadUpTo = state.Unread, state.Unseen, state.Last, state.Read
-	positions, err := e.Inbox.Positions(ctx, f.userID)
+	positions, err := e.Broker.Boxes().Positions(ctx, f.userID)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (e *Explainer) readLog(ctx context.Context, f facts, u *User) error {
 }
 
 func (e *Explainer) explainNewest(ctx context.Context, f facts, u *User, state inbox.State) error {
-	page, err := e.Inbox.Before(ctx, f.userID, notify.MaxID, listed, pageBytes)
+	page, err := e.Broker.Boxes().Before(ctx, f.userID, notify.MaxID, listed, pageBytes)
 	if err != nil {
 		return err
 	}
