@@ -8,17 +8,17 @@ import (
 
 	"herald/broker"
 	"herald/internal/delayed"
-	boxes "herald/internal/inbox"
+	"herald/internal/inbox"
 	"herald/notify"
 )
 
 // thread is a world in which the fallback of any event leads to one item.
 type thread struct {
 	*world
-	newest boxes.Newest
+	newest inbox.Newest
 }
 
-func (w thread) FollowGroup(context.Context, string, notify.ID) (boxes.Newest, error) {
+func (w thread) FollowGroup(context.Context, string, notify.ID) (inbox.Newest, error) {
 	return w.newest, nil
 }
 
@@ -43,7 +43,7 @@ func TestAGroupsFallbackIsJudgedByItsNewestItem(t *testing.T) {
 		"quiet hours":                   {newest: due - 1, quiet: true, next: "[{60a10* 1000  15m0s}]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := thread{newWorld(), boxes.Newest{ID: c.newest, FirstAcked: c.firstAcked}}
+			w := thread{newWorld(), inbox.Newest{ID: c.newest, FirstAcked: c.firstAcked}}
 			w.newest.JSON, w.newest.Devices, w.quiet = `{"kind":"order.shipped","message":1}`, c.devices, c.quiet
 			d := w.deps()
 			d.Inbox = w

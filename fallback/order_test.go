@@ -24,17 +24,17 @@ import (
 	"herald/push"
 )
 
-// inbox has every notification. Its responses overtake each other: each yields as often as its id decides.
-type inbox struct{ *world }
+// fakeInbox has every notification. Its responses overtake each other: each yields as often as its id decides.
+type fakeInbox struct{ *world }
 
-func (inbox) Notification(_ context.Context, _ string, id notify.ID) (broker.Notification, bool, error) {
+func (fakeInbox) Notification(_ context.Context, _ string, id notify.ID) (broker.Notification, bool, error) {
 	for range rand.New(rand.NewPCG(1, uint64(id))).IntN(200) {
 		runtime.Gosched()
 	}
 	return broker.Notification{JSON: `{"message":1}`}, true, nil
 }
 
-func (inbox) DropFallback(context.Context, string, string) {}
+func (fakeInbox) DropFallback(context.Context, string, string) {}
 
 // The push service does not respond, and the outbox rejects one event once.
 func TestEventsOfAUserAreStoredInOrder(t *testing.T) {
@@ -44,7 +44,7 @@ func TestEventsOfAUserAreStoredInOrder(t *testing.T) {
 	var rejected atomic.Bool
 	var pushes atomic.Int64
 	d := Deps{
-		Inbox: inbox{newWorld()},
+		Inbox: fakeInbox{newWorld()},
 		Event: func(_ context.Context, userID string, id notify.ID, _ json.RawMessage) error {
 			if id == 100 && !rejected.Swap(true) {
 				return errors.New("busy")
