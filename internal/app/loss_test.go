@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,7 +56,7 @@ func TestALongerRetentionReachesQuietUsers(t *testing.T) {
 	var keys []string
 	await.True(t, "the broadcast is finished", func() bool {
 		keys = rdb.Keys(ctx, "broadcast:{jobs}:*").Val()
-		return len(keys) > 0 && rdb.Exists(ctx, "broadcast:{jobs}:open").Val() == 0
+		return len(keys) > 0 && !slices.Contains(keys, "broadcast:{jobs}:open")
 	})
 	keys = append(keys, "user:{ana}:log", "user:{ana}:state", "user:{ana}:changes", "user:{ana}:copies")
 	g.Stop()
