@@ -167,7 +167,7 @@ func (st *Env) byTopic(ctx context.Context, o Options) (copies int64, _ error) {
 func (st *Env) byUserIDs(ctx context.Context, o Options) (copies int64, _ error) {
 	var requests [][]byte
 	for some := range slices.Chunk(users(o.Members), 1000) {
-		requests = append(requests, st.Server.NotifyAll(some, "", wire.Message(o.Message)))
+		requests = append(requests, st.Server.NotifyAll(some, wire.Message(o.Message)))
 	}
 	err := st.send(ctx, o.Publishers, requests, func(r wire.Response) { copies += int64(bytes.Count(r.Body, []byte(`"id":`))) })
 	return copies, err

@@ -37,7 +37,7 @@ func Bystander(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 		defer callers[i].Close()
 	}
 	one, many := callers[0], callers[1]
-	request, incomplete := st.Server.NotifyAll(users(o.Users), "", wire.Message(o.Message)), int64(0)
+	request, incomplete := st.Server.NotifyAll(users(o.Users), wire.Message(o.Message)), int64(0)
 	large := clients.Work{
 		RetryAfter: true,
 		Request:    func(dst []byte, _ int, _ time.Duration) []byte { return append(dst, request...) },

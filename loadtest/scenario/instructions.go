@@ -85,7 +85,7 @@ func GroupInstructions(ctx context.Context, st *Env, o Options) (*measure.Run, e
 	caller.SetTimeout(callgrindTimeout)
 	publish := func(actor string) clients.Answers {
 		group := fmt.Sprintf(`"group":{"key":"post:9","actor":{"id":%q,"name":%[1]q}},`, actor)
-		request := st.Server.NotifyAll(users(o.Users), group, wire.Message(o.Message))
+		request := st.Server.NotifyAllWith(users(o.Users), group, wire.Message(o.Message))
 		return caller.Do(ctx, clients.Work{Count: 1, Request: func(dst []byte, _ int, _ time.Duration) []byte { return append(dst, request...) }})
 	}
 	st.phase("creating the group's items", 0)

@@ -32,9 +32,13 @@ func (s *Server) NotifyWith(message []byte, fields string, keyed bool) []byte {
 	return wire.Post(s.Addr, "/notify", []byte(`{"userId":"`+wire.AnyUser+`",`+fields+`"message":`+string(message)+`}`), headers...)
 }
 
-// NotifyAll returns a request to a gateway that publishes one message to all these users, with further
-// JSON fields, each followed by a comma.
-func (s *Server) NotifyAll(users []int, fields string, message []byte) []byte {
+// NotifyAll returns a request to a gateway that publishes one message to all these users.
+func (s *Server) NotifyAll(users []int, message []byte) []byte {
+	return s.NotifyAllWith(users, "", message)
+}
+
+// NotifyAllWith is NotifyAll with further JSON fields, each followed by a comma.
+func (s *Server) NotifyAllWith(users []int, fields string, message []byte) []byte {
 	return s.Broadcast(`"userIds":`+idList(users)+","+fields, message)
 }
 
