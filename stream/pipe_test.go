@@ -502,7 +502,7 @@ func shortForm(frame []byte) string {
 		Last, After, Next notify.ID
 		ID, UpTo          notify.ID
 		Code              int
-		Message           json.RawMessage
+		Message, Read     json.RawMessage
 	}
 	if err := json.Unmarshal(frame, &f); err != nil {
 		return fmt.Sprintf("%v: %s", err, frame)
@@ -518,6 +518,8 @@ func shortForm(frame []byte) string {
 		return fmt.Sprint("bye ", f.Code)
 	case "recall":
 		return fmt.Sprint("recall ", f.ID)
+	case "state":
+		return fmt.Sprintf("state read=%s", f.Read)
 	}
 	return f.Type
 }

@@ -200,6 +200,31 @@ func (st *stream) change(name string, c inbox.Change) {
 			upTo = min(c.UpTo, state.Read)
 		}
 		st.sendCounts(before, state, upTo)
+		if upTo != 0 {
+			st.resendMarks(before, upTo, state.Changed+1)
+		}
+	}
+}
+
+// resendMarks follows a response that said that all up to an id is read. If a change has overtaken the
+// response, it sends the marks since a time again, because one may have made a notification unread. before
+// is as in sendCounts.
+func (st *stream) resendMarks(before int, upTo, since notify.ID) {
+	for st.sock.Changes() != before && st.turn() {
+		before = st.sock.Changes()
+		c, ok := st.changes(upTo, since)
+		if c.Lost {
+			st.sock.Close(notify.CloseOverloaded, RetryMs(time.Second)) // a resume can send a gap
+		}
+		if !ok || len(c.Frames) == 0 {
+			return
+		}
+		for _, f := range c.Frames {
+			if f.Event == "state" {
+				st.sock.Send(f.Event, []byte(f.JSON))
+			}
+		}
+		since = c.Last + 1
 	}
 }
 

@@ -99,7 +99,12 @@ func (st *stream) sendChanges(since notify.ID) (ok bool) {
 	if had == 0 {
 		return true
 	}
-	var c inbox.Changes
+	c, ok := st.changes(had, since)
+	return ok && st.sock.SendAll(st.s.ctx, c.For(had))
+}
+
+// changes reads what has changed since a time of the notifications up to had. It retries as state does.
+func (st *stream) changes(had, since notify.ID) (c inbox.Changes, ok bool) {
 	ok = st.retry(func() (err error) {
 		c, err = st.s.boxes().Changes(st.s.ctx, st.sock.UserID, had, since)
 		return err
@@ -108,7 +113,7 @@ func (st *stream) sendChanges(since notify.ID) (ok bool) {
 	if c.Lost {
 		st.s.o.Charge(st.sock.UserID, 0, lostBytes)
 	}
-	return ok && st.sock.SendAll(st.s.ctx, c.For(had))
+	return c, ok
 }
 
 func (st *stream) charge(frames []notify.Frame) {

@@ -1,0 +1,83 @@
+package stream
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/alicebob/miniredis/v2"
+
+	"herald/broker"
+	"herald/internal/testing/brokertest"
+	"herald/notify"
+)
+
+// slowBroker runs the real scripts. Another device can act while one of their responses is on its way.
+type slowBroker struct {
+	*broker.Broker
+	n         *node
+	meanwhile chan func() // the next call of Changes or MarkRead runs one before it returns; never closed
+}
+
+func newSlowBroker(t *testing.T) *slowBroker {
+	rdb := brokertest.Client(t, miniredis.RunT(t).Addr())
+	b := &slowBroker{broker.New(rdb, broker.Options{Budget: brokertest.Patience}), newNode(t), make(chan func(), 1)}
+	b.n.streams.Broker = b
+	return b
+}
+
+func (b *slowBroker) Follow(ctx context.Context, userID string) error { return b.n.Follow(ctx, userID) }
+
+func (b *slowBroker) Changes(ctx context.Context, userID string, had, since notify.ID) (broker.Changes, error) {
+	defer b.delay()
+	return b.Broker.Changes(ctx, userID, had, since)
+}
+
+func (b *slowBroker) MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (broker.State, error) {
+	defer b.delay()
+	return b.Broker.MarkRead(ctx, userID, device, upTo)
+}
+
+func (b *slowBroker) delay() {
+	select {
+	case f := <-b.meanwhile:
+		f()
+	default:
+	}
+}
+
+// publish stores a notification without announcing it.
+func (b *slowBroker) publish(message string) notify.ID {
+	return brokertest.Publish[broker.Idempotency, broker.Receipt](b.n.t, b.Broker, brokertest.Draft("42", message))[0].ID
+}
+
+// readUpTo and mark are requests of another device.
+func (b *slowBroker) readUpTo(id notify.ID) {
+	state, err := b.Broker.MarkRead(context.Background(), "42", "other", id)
+	if err != nil {
+		b.n.t.Error(err)
+	}
+	b.n.announce(notify.Frame{Event: "read", JSON: string(state.ReadFrame(id))})
+}
+
+func (b *slowBroker) mark(id notify.ID, read, archived bool) {
+	m := notify.MarkRequest{IDs: []notify.ID{id}, Read: &read, Archived: &archived}
+	if _, err := b.Mark(context.Background(), "42", "other", m); err != nil {
+		b.n.t.Error(err)
+	}
+	b.n.announce(notify.Frame{Event: "state", JSON: fmt.Sprintf(`{"type":"state","id":%d,"read":%t,"archived":%t}`, id, read, archived)})
+}
+
+// A read frame makes everything up to its id read, even if it only responds to a request that changed nothing.
+func TestAMarkThatOvertakesAResponseIsSentAgain(t *testing.T) {
+	b := newSlowBroker(t)
+	id := b.publish("1")
+	b.readUpTo(id)
+	c := b.n.connect(Admission{})
+	c.expect(fmt.Sprint("hello ", id))
+	b.meanwhile <- func() { b.mark(id, false, false) }
+	c.send(`{"type":"read","upTo":%d}`, id)
+	c.expect("state read=false", "read", "read")
+	c.send(`{"type":"seen","upTo":0}`) // its response follows all frames of the first request
+	c.expect("state read=false", "read")
+}
