@@ -227,6 +227,7 @@ func TestExpiry(t *testing.T) {
 			if ttl := rdb.PTTL(t.Context(), key).Val(); c.has > 0 && (ttl > c.has || ttl < c.has-time.Minute) {
 				t.Errorf("%s: a peek left %v of %v", c.name, ttl, c.has)
 			}
+			began := time.Now()
 			session, err := c.s.Use(t.Context(), signed(id, secret))
 			ttl := max(rdb.PTTL(t.Context(), key).Val(), 0)
 			if err != nil || ttl > c.gets || c.gets-ttl > time.Minute {
@@ -235,8 +236,9 @@ func TestExpiry(t *testing.T) {
 			if session.ExpiresAt.IsZero() != (c.gets == 0) {
 				t.Errorf("%s: expires at %v", c.name, session.ExpiresAt)
 			}
-			// miniredis counts the rest of a millisecond too.
-			if want := rdb.PExpireTime(t.Context(), key).Val(); c.gets > 0 && (time.Duration(session.ExpiresAt.UnixNano())-want).Abs() > time.Millisecond {
+			// The clock and the rest of the lifetime are read at different moments, and rounded to milliseconds.
+			want := rdb.PExpireTime(t.Context(), key).Val()
+			if c.gets > 0 && (time.Duration(session.ExpiresAt.UnixNano())-want).Abs() > time.Millisecond+time.Since(began) {
 				t.Errorf("%s: expires at %d, the key at %d", c.name, session.ExpiresAt.UnixMilli(), want.Milliseconds())
 			}
 		}
