@@ -6,10 +6,12 @@ local real = redis
 local redis = {}
 
 function redis.call(...)
-  local command, key = ...
-  local user = command == 'XADD' and string.match(key, '{(.*)}:log$')
-  if user then
-    real.call('PUBLISH', CHANNEL_PREFIX .. user .. CHANNEL_SUFFIX, (select(-5, ...)))
+  local words = { ... }
+  local user = words[1] == 'XADD' and string.match(words[2], '{(.*)}:log$')
+  for i, word in ipairs(user and words or {}) do
+    if word == 'f' then
+      real.call('PUBLISH', CHANNEL_PREFIX .. user .. CHANNEL_SUFFIX, words[i + 1])
+    end
   end
   return real.call(...)
 end

@@ -1,74 +1,88 @@
--- Appends to a user's log. Every kind of publish goes through append.
+-- Appends to a user's log, and takes that back when a later step fails. ttl is in ms.
 
---#include start.lua
+--#include start.lua upkeep.lua inbox/entry.lua
+--#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD EXPIRING_LIFE
+--#keys log state expiring?
+--#fields ttl?
 
-local lastTTL, lastExpires = '0', false -- the notifications of a batch often have the same ttl
+local lastTTL, lastExpires -- the notifications of a call often have the same ttl
+local undone -- by log, the highest id that this call has removed and Redis does not take again
 
--- Appends a notification to the log KEYS[k]; ttl is a string, and former the fields last, seq and NO_RECORD
--- of the user's state. Returns its id and frame, and for undo the id before it.
-local function append(k, tail, ttl, former)
-  --#settings LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS
-  local log, state = KEYS[k], KEYS[k + 1]
-  local known = former[1]
-  local last, seq = known or '0', (former[2] or 0) + 1
-  if not known then -- the state was lost: never reuse an id that the log still has
-    --#include inbox/entry.lua
-    local newest = redis.call('XREVRANGE', log, '+', '-', 'COUNT', 1)[1]
+-- Removes an entry that this call has appended, so that the next one can use its id. Returns false if Redis
+-- rejects that.
+local function removeEntry(log, entry)
+  if redis.pcall('XDEL', log, entry.id .. '-0') ~= 1 then
+    return false
+  end
+  if redis.pcall('XLEN', log) == 0 then
+    redis.pcall('DEL', log)
+  elseif redis.pcall('XSETID', log, entry.prev .. '-0').err then -- Redis 8 and Kvrocks do not lower the last id
+    undone = undone or {}
+    undone[log] = math.max(undone[log] or 0, entry.id + 0)
+  end
+  return true
+end
+
+-- Reverts the user's last append. What MAXLEN has trimmed for it stays trimmed.
+local function undo(n, entry)
+  removeEntry(n.log, entry)
+  if n.ttl then
+    redis.pcall('ZREM', n.expiring, entry.id)
+  end
+  if entry.seq > 1 then
+    redis.pcall('HSET', n.state, 'last', entry.prev, 'seq', string.format('%d', entry.seq - 1))
+  else
+    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD)
+  end
+end
+
+-- Appends a notification whose frame ends with tail. state has the fields last and seq of the user's state,
+-- and noRecord notes there that the user has no preferences. Returns the entry: its id, frame and number seq,
+-- and the id prev before it.
+local function append(n, tail, state, noRecord)
+  local log, hadState, prev, seq = n.log, state[1], state[1] or '0', (state[2] or 0) + 1
+  if not hadState then -- never reuse an id that the log still has
+    local newest = redis.call('XREVRANGE', log, '+', '-', 'COUNT', '1')[1]
     if newest then
-      last, seq = string.match(newest[1], '%d+'), newest[2][NUMBER] + 1
+      prev, seq = string.match(newest[1], '%d+'), newest[2][NUMBER] + 1
     end
   end
-  local before, id = last + 0, ts
-  local taken = undone[log] and math.max(undone[log], before) or before
-  if now <= taken then
-    id = string.format('%d', taken + 1)
+  local before = prev + 0
+  local taken = undone and math.max(undone[log] or 0, before) or before
+  local id = now > taken and ts or string.format('%d', taken + 1)
+  if TTLS and n.ttl and n.ttl ~= lastTTL then
+    lastTTL, lastExpires = n.ttl, string.format('%d', now + n.ttl)
   end
-  if ttl ~= lastTTL then
-    lastTTL, lastExpires = ttl, ttl ~= '0' and string.format('%d', now + ttl)
-  end
-  local expires = lastExpires
-  local frame
-  if expires then
-    frame = STORED_HEAD .. id .. STORED_PREV .. last .. STORED_TS .. ts .. ',"expiresAt":' .. expires .. ',' .. tail
-  else
-    frame = STORED_HEAD .. id .. STORED_PREV .. last .. STORED_TS .. ts .. ',' .. tail
-  end
-  local number = string.format('%d', seq)
-  -- The log can only be too long once seq exceeds its length. A collapse key may make room, so then the
-  -- caller trims afterwards.
-  if seq > LOG_LENGTH and not collapses then
+  local expires = TTLS and n.ttl and lastExpires
+  local frame = STORED_HEAD .. id .. STORED_PREV .. prev .. STORED_TS .. ts
+    .. (expires and ',"expiresAt":' or '') .. (expires or '') .. ',' .. tail
+  local entry, number = { id = id, frame = frame, seq = seq, prev = prev }, string.format('%d', seq)
+
+  -- The log can only be too long once seq exceeds its length. A collapse may make room, so it trims afterwards.
+  if seq > LOG_LENGTH and not COLLAPSES then
     redis.call('XADD', log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', number, 'x', expires or '0')
   else
     redis.call('XADD', log, id, 'f', frame, 'n', number, 'x', expires or '0')
   end
-  local kept
-  if former.unrecorded then
-    --#settings NO_RECORD
-    kept = redis.pcall('HSET', state, 'last', id, 'seq', number, NO_RECORD, '')
-  else
-    kept = redis.pcall('HSET', state, 'last', id, 'seq', number)
-  end
+  local kept = noRecord and redis.pcall('HSET', n.state, 'last', id, 'seq', number, NO_RECORD, '')
+    or redis.pcall('HSET', n.state, 'last', id, 'seq', number)
   if kept ~= 0 and type(kept) == 'table' then
-    --#include undo.lua
-    if remove(log, id, last) then
+    if removeEntry(log, entry) then
       error(kept.err, 0)
     end
   end
-  -- Old entries are trimmed, and expiries renewed, by the first notification in each period of
-  -- SLACK ms. So a log lives up to SLACK longer than its retention.
-  if not known or before - before % SLACK ~= now - now % SLACK then
-    --#include renew.lua
-    renew(log, state, known and before)
+
+  -- Old entries are trimmed, and expiries renewed, by the first notification in each period of SLACK ms. So a
+  -- log lives up to SLACK longer than its retention.
+  if not hadState or before - before % SLACK ~= now - now % SLACK then
+    renew(n, hadState and before)
   end
-  if expires then
-    --#settings EXPIRING_LIFE
-    local expiring = KEYS[k + 2]
-    redis.pcall('ZADD', expiring, expires, id)
-    redis.pcall('PEXPIRE', expiring, EXPIRING_LIFE)
+  if TTLS and expires then
+    redis.pcall('ZADD', n.expiring, expires, id)
+    redis.pcall('PEXPIRE', n.expiring, EXPIRING_LIFE)
     if seq >= LOG_LENGTH then
-      --#include expiring.lua
-      pruneExpiring(log, expiring)
+      pruneExpiring(n)
     end
   end
-  return id, frame, last
+  return entry
 end

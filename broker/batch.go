@@ -111,12 +111,10 @@ const shortest = 8
 // publishBatch publishes a batch in one round trip, and stores each result in its request. The batch runs
 // before the first of its publishers' deadlines, or not at all; a publisher whose deadline is imminent
 // would fail the others, so it is left out.
-//
-// On a Redis Cluster a script can only use one user's keys, so each request has its own call.
 func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 	soonest := time.Now().Add(min(s.b.o.Budget/shortest, time.Second))
 	var until time.Time
-	calls := make([]*call, 0, 8)
+	all := make([]*request, 0, len(batch))
 	for _, requests := range batch {
 		if deadline := requests[0].deadline; !deadline.IsZero() {
 			if deadline.Before(soonest) && len(batch) > 1 {
@@ -127,21 +125,14 @@ func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 				until = deadline
 			}
 		}
-		for _, r := range requests {
-			if len(calls) == 0 || s.b.shards.Only() == nil {
-				calls = append(calls, s.b.newCall())
-			}
-			c := calls[len(calls)-1]
-			c.requests = append(c.requests, r)
-		}
+		all = append(all, requests...)
 	}
-	if len(calls) == 0 {
-		return
+	calls := s.b.calls(all)
+	if len(calls) > 0 {
+		s.run(calls, until)
 	}
-	s.run(calls, until)
 	for _, c := range calls {
 		s.settle(c)
-		c.release()
 	}
 }
 
@@ -165,7 +156,7 @@ func (s *shard) settle(c *call) {
 		}
 		s.b.traceScript(r, c.sent)
 	}
-	if c.fallbacks && c.err == nil {
+	if c.features.fallbacks && c.err == nil {
 		s.b.reportPlanned(c.requests)
 	}
 }

@@ -140,6 +140,31 @@ func TestBatchOfKnownAndNewUsers(t *testing.T) {
 	})
 }
 
+// Redis knows the common script and lacks the others, so it runs that one first if they share a round trip.
+func TestAUsersNotificationsKeepTheirOrderAcrossScripts(t *testing.T) {
+	t.Parallel()
+	onBoth(t, func(t *testing.T, rdb *redis.Client) {
+		b := New(rdb, Options{Budget: patience, LogLength: 77}) // no other test has loaded its scripts
+		publish(t, b, draft("warm", "0"))
+		collapsing := draft("ann", "4")
+		collapsing.CollapseKey = "order"
+		var batch [][]*request
+		for _, drafts := range [][]notify.Draft{
+			{draft("ann", "1"), draft("bob", "1")}, {draft("ann", "2")}, {draft("bob", "2"), draft("ann", "3")}, {collapsing}, {draft("ann", "5")},
+		} {
+			batch = append(batch, b.whole(&Job{Drafts: drafts}))
+		}
+		b.shards.Only().publishBatch(t.Context(), batch)
+		var got string
+		for _, f := range readAll(t, b, "ann") {
+			got += f.JSON[len(f.JSON)-2:]
+		}
+		if want := "1}2}3}4}5}"; got != want {
+			t.Errorf("the log has %s, want %s", got, want)
+		}
+	})
+}
+
 // A user whose log is not a stream costs other users no message.
 func TestPublishThatFailsFailsAlone(t *testing.T) {
 	t.Parallel()

@@ -36,7 +36,7 @@ type Options struct {
 	IdempotencyTTL time.Duration  // how long an idempotency key is kept; default 24 h
 	WaitReplicas   int            // replicas that must have a publish before it is acknowledged; default none
 	WaitTimeout    time.Duration  // how long they may take, beside Budget; default 250 ms
-	Admit          string         // Lua that defines admit(key, n, clock), for Job.AdmitKey; see publish.lua. Not used on a Redis Cluster. Default: everything is admitted
+	Admit          string         // Lua that defines admit(key, n, clock), for Job.AdmitKey; see limit.lua. Not used on a Redis Cluster. Default: everything is admitted
 	CanaryEvery    time.Duration  // between canaries; default 1 s. A subscription that has not heard one for twice this, or for this and Budget, is renewed
 	Node           string         // this node's name, in its canary; default random
 	Routing        pubsub.Routing // which messages Redis sends to this node; default RoutePattern
@@ -76,7 +76,7 @@ type Broker struct {
 
 	preferences *recipients.Store // static
 
-	script *redisx.Script // static; publish.lua
+	scripts scripts
 
 	shards *redisx.Shards[shard]
 	bus    *pubsub.Bus // static
@@ -111,7 +111,7 @@ func New(rdb redis.UniversalClient, o Options) *Broker {
 	b.shards = redisx.NewShards(rdb, b.newShard)
 	b.bus = b.newBus()
 	b.boxes = b.newBoxes()
-	b.loadScript()
+	b.scripts.settings = settings(o, redisx.Clustered(rdb))
 	return b
 }
 

@@ -1,28 +1,31 @@
---#include start.lua
---#settings CLUSTERED
+-- Plans fallbacks (fallback.go).
+--
+-- On a single server the field fallback is notify.Fallback's code. The keys are those of the queue (internal/delayed): the list
+-- of all fallbacks with the same delay, and the zset of when the lists are due.
+--
+-- On a Redis Cluster the queue is in another slot, so the fallback is already in it, under a reference. The
+-- field is that reference, and the user's state records which id it means.
 
--- Plans the fallback of a notification that was just stored as id. Returns Redis's error, if any.
---
--- On a single server, how is notify.Fallback's code. The last two keys of the notification are those of
--- the queue (internal/delayed): the list of all fallbacks with the same delay, and the due zset.
---
--- On a Redis Cluster the queue is in another slot, so the fallback is already in it, under a reference
--- (fallback.go). how is that reference, and the user's state records which id it means.
-local function plan(k, user, how, id)
-  local reply
-  if CLUSTERED then
-    reply = redis.pcall('HSET', KEYS[k + 1], how, id)
-  else
-    local list, due = KEYS[k - firstLog + keysEach - 1], KEYS[k - firstLog + keysEach]
-    local entry = ts .. ' ' .. user .. ' ' .. how
-    if id ~= ts then
-      entry = entry .. ' +' .. string.format('%d', id - ts)
-    end
-    reply = redis.pcall('RPUSH', list, entry)
-    if reply == 1 then
-      local delay = string.match(how, '^%d+')
-      reply = redis.pcall('ZADD', due, string.format('%.0f', ts + delay * 1000), delay)
-    end
+--#include start.lua append.lua
+--#settings CLUSTERED
+--#keys fallbackList? fallbackDue? if SINGLE_SERVER
+--#fields user fallback?
+
+local function enqueue(n, id)
+  local offset = id ~= ts and string.format(' +%d', id - ts) or ''
+  local length = redis.pcall('RPUSH', n.fallbackList, ts .. ' ' .. n.user .. ' ' .. n.fallback .. offset)
+  if length ~= 1 then
+    return length
   end
-  return type(reply) == 'table' and reply.err or nil
+  local seconds = string.match(n.fallback, '^%d+')
+  return redis.pcall('ZADD', n.fallbackDue, string.format('%.0f', ts + seconds * 1000), seconds)
+end
+
+-- Plans the fallback of a notification that was just appended. If Redis rejects that, it undoes the append.
+local function planFallback(n, entry)
+  local reply = CLUSTERED and redis.pcall('HSET', n.state, n.fallback, entry.id) or enqueue(n, entry.id)
+  if type(reply) == 'table' then
+    undo(n, entry)
+    error(reply.err, 0)
+  end
 end

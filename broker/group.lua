@@ -12,25 +12,34 @@
 --   'p' and the id that 'f' had before, in case the later events are recalled
 --   'h' and the last events (inbox/earlier.lua)
 
---#include start.lua inbox/inbox.lua inbox/collapse.lua inbox/tally.lua inbox/earlier.lua
+--#include start.lua collapse.lua inbox/inbox.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
+--#settings SHARDED GROUP GROUP_MARK EARLIER RECALLABLE RETENTION WIDTH
 
 local MOST_ACTORS = 1000
 local LOST_AFTER = 3600000 -- ms after it was due, a fallback no longer stands in for later events
 
--- Returns the user's unread group with this collapse key, or an empty one.
-local function loadGroup(k, user, name)
-  --#settings COLLAPSE GROUP WIDTH
-  local box = openInbox(k, user, sharded)
-  local tally = { count = 0, actorCount = 0, actors = {}, digests = 'a' .. name }
+-- A request announces only once all of it is stored. Until then its groups are only in memory, so a request
+-- that is undone leaves nothing of its events.
+local unsaved = {} -- by log and collapse key
+local counted -- { group, tally } of the event that is being stored, or nil
+
+-- Returns the user's unread group with a row's collapse key, or an empty one.
+local function loadGroup(n)
+  local box, old = openInbox(n, SHARDED), holderOfKey(n)
+  local known = { collapseKey = n.collapseKey, box = box, old = old, entry = nil }
+  local tally = { count = 0, actorCount = 0, actors = {}, digests = 'a' .. n.collapseKey }
   -- members and before are those now and in Redis, by first letter. The first known of its events are in Redis.
   local group = { box = box, tally = tally, members = {}, before = {}, events = {}, known = 0 }
-  local old = redis.call('ZSCORE', box.changes, 'k' .. name)
+  lookedUp[n.log] = known
   if not old then
     return group
   end
-  old = old - COLLAPSE * WIDTH
   local read, archived = standing(box, old, markOf(box, old))
-  local entry = not read and not archived and entryOf(box, old)
+  local entry
+  if not read and not archived then
+    survey(box) -- the collapse needs it, and the item is often the oldest entry
+    entry = entryOf(box, old)
+  end
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, old, old))) do
     group.before[string.sub(member, 1, 1)] = member
   end
@@ -43,8 +52,9 @@ local function loadGroup(k, user, name)
     group.members[letter] = member
   end
   -- If the last change was the collapse that made the item, it has no edit.
-  local frame = (box.changed ~= old or not before.h) and redis.call('HGET', box.edits, digits(old)) or entry[2][FRAME]
-  box.old, box.entry, lookedUp[box.log] = old, entry, box
+  local edit = (box.changed ~= old or not before.h) and redis.call('HGET', box.edits, digits(old))
+  local frame = edit or entry[2][FRAME]
+  known.entry, box.unedited = entry, not edit
   group.tally, group.old, group.frame = readTally(frame), digits(old), frame
   group.tally.digests = before.a or tally.digests
   group.events = eventsIn(before.h or '')
@@ -55,8 +65,14 @@ local function loadGroup(k, user, name)
   return group
 end
 
--- Returns a group's tally with the event of a tail added, and the tail that shows it.
-local function addEvent(earlier, text)
+-- Returns a notification's tail. For the event of a group, it has the numbers and actors so far.
+local function countEvent(n, text)
+  counted = nil
+  if not n.collapseKey or string.sub(n.collapseKey, 1, #GROUP_MARK) ~= GROUP_MARK then
+    return text
+  end
+  local group = unsaved[n.log .. n.collapseKey] or loadGroup(n)
+  local earlier = group.tally
   local tally, before, after = readTally(text)
   local actor = tally.actors[1]
   tally.count, tally.actorCount, tally.digests = earlier.count + 1, earlier.actorCount, earlier.digests
@@ -67,17 +83,37 @@ local function addEvent(earlier, text)
       tally.actorCount, tally.digests = tally.actorCount + 1, tally.digests .. digest
     end
   end
-  return tally, writeTally(text, tally, before, after)
+  counted = { group = group, tally = tally }
+  return writeTally(text, tally, before, after)
 end
 
-local function awaitsFallback(group)
-  return group.members.w and now < string.match(group.members.w, ' (%d+)') + LOST_AFTER
+-- Drops the fallback of an event whose group already waits for one. Otherwise the group now waits for this one.
+local function coverFallback(n, entry)
+  if not counted or not n.fallback then
+    return
+  end
+  local members = counted.group.members
+  if members.w and now < string.match(members.w, ' (%d+)') + LOST_AFTER then
+    n.fallback = false
+    return
+  end
+  local seconds = string.match(n.fallback, '^%d+') or string.match(n.fallback, '%d+$') -- a reference ends with them
+  members.p = members.f and 'p' .. string.sub(members.f, 2)
+  members.f, members.w = 'f' .. entry.id, 'w' .. entry.id .. ' ' .. digits(now + seconds * 1000)
+end
+
+-- Adds the event that countEvent has counted to its group, now that it is stored.
+local function noteEvent(n, entry)
+  if counted then
+    local group = counted.group
+    unsaved[n.log .. n.collapseKey], group.tally, group.id = group, counted.tally, entry.id + 0
+    group.events[#group.events + 1] = group.tally.sign .. entry.id
+  end
 end
 
 -- Forgets the events that are no longer among the last ones. Returns the scores and members that keep the
 -- frames which the new events replace.
 local function keepEvents(group)
-  --#settings EARLIER RECALLABLE RETENTION WIDTH
   local box, events, known, added = group.box, group.events, group.known, {}
   local first = math.max(1, #events - RECALLABLE)
   if group.stale then -- release 0.3.0 may also have left events behind, and no group has any that are this old
@@ -103,7 +139,6 @@ end
 
 -- The collapse that follows sees to the zset's expiry.
 local function saveGroup(group)
-  --#settings GROUP WIDTH
   local box, score, members = group.box, digits(GROUP * WIDTH + group.id), group.members
   members.a, members.o = group.tally.digests, members.o or 'o' .. digits(group.id)
   local added, removed = group.events[2] and keepEvents(group) or {}, {}
@@ -123,60 +158,11 @@ local function saveGroup(group)
   end
 end
 
--- Returns store, announce and planFallback (steps.lua) for a call that has groups. A request announces only
--- once all of it is stored, and any failure before is one of store. So groups are kept in memory until then,
--- and a request that is undone leaves nothing of its events.
-local function countGroups(plainStore, plainAnnounce, plainPlan)
-  --#settings QUIET GROUP_MARK
-  local unsaved, group = {}, nil -- group is that of the notification that is being stored
-
-  -- Passes on the results of store. If it has appended, they end with the id and four more values.
-  local function note(key, tally, ...)
-    if select('#', ...) >= 5 then
-      unsaved[key], group.tally, group.id = group, tally, select(-5, ...) + 0
-      group.events[#group.events + 1] = tally.sign .. digits(group.id)
-    end
-    return ...
-  end
-
-  local function storeEvent(k, a, kind, text)
-    local name = ARGV[a + 5]
-    if kind > QUIET or string.sub(name, 1, #GROUP_MARK) ~= GROUP_MARK then
-      group = nil
-      return plainStore(k, a, kind, text)
-    end
-    local key = KEYS[k] .. name
-    group = unsaved[key] or loadGroup(k, ARGV[a], name)
-    local tally, counted = addEvent(group.tally, text)
-    return note(key, tally, plainStore(k, a, kind, counted))
-  end
-
-  local function settle(ok, result, ...)
-    if not ok then
-      unsaved, lookedUp = {}, {}
-      error(result, 0)
-    end
-    return result, ...
-  end
-
-  local function saveAndAnnounce(...)
-    for _, one in pairs(unsaved) do
-      pcall(saveGroup, one)
+local function saveGroups()
+  if next(unsaved) then
+    for _, group in pairs(unsaved) do
+      pcall(saveGroup, group)
     end
     unsaved = {}
-    return plainAnnounce(...)
   end
-
-  local function planOnce(k, user, how, id)
-    if group and awaitsFallback(group) then
-      return nil
-    elseif group then -- how has the delay in seconds, at its start or at the end of a reference
-      local delay = string.match(how, '^%d+') or string.match(how, '%d+$')
-      group.members.p = group.members.f and 'p' .. string.sub(group.members.f, 2)
-      group.members.f, group.members.w = 'f' .. id, 'w' .. id .. ' ' .. digits(now + delay * 1000)
-    end
-    return plainPlan(k, user, how, id)
-  end
-
-  return function(...) return settle(pcall(storeEvent, ...)) end, saveAndAnnounce, plainPlan and planOnce
 end

@@ -171,7 +171,7 @@ func TestAnUndoneRequestCountsNothing(t *testing.T) {
 		// The next requests of the same run must not build on the events that were undone.
 		var requests []*request
 		for _, drafts := range [][]notify.Draft{failing, {groupEvent("u", "k", "cy")}, {groupEvent("u", "k", "bo"), groupEvent("v", "k", "cy")}} {
-			requests = append(requests, &request{drafts: drafts, receipts: make([]Receipt, len(drafts))})
+			requests = append(requests, b.whole(&Job{Drafts: drafts})...)
 		}
 		s, err := b.shardOf(t.Context(), "u", nil)
 		if err != nil {

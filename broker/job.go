@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"herald/internal/inbox"
+	"herald/internal/redisx"
 	"herald/notify"
 )
 
@@ -23,7 +24,9 @@ type Job struct {
 	Replayed  bool      // the receipts are those of an earlier job with the same idempotency key
 	Admission Admission // a job that was denied has no error, and its receipt is zero
 
-	guards []guard // of PublishTickets and PublishCopies
+	// Of PublishTickets and PublishCopies.
+	guards []guard
+	script *redisx.Script
 
 	// Memory for the usual job.
 	whole   request
@@ -35,13 +38,14 @@ type Job struct {
 // one user.
 type request struct {
 	// Static once queued.
+	script     *redisx.Script // of its job, without features
 	drafts     []notify.Draft
 	places     []int    // of the drafts in their job; nil if they are all of them
 	references []string // of the drafts' fallbacks on a Redis Cluster; may be nil
 	guards     []guard  // nil, or one for each draft, which is then published on its own
 	record     string   // key of the idempotency record; "": none
-	print      string
-	commits    bool // the record is one of Idempotency.First
+	print      string   // of the request with that key
+	commits    bool     // the record is one of Idempotency.First
 	admitKey   string
 	untraced   bool      // another request of its job reports the span of this round trip
 	weight     int       // of the drafts
@@ -57,6 +61,10 @@ type request struct {
 // Do runs a job as Publish describes it.
 func (b *Broker) Do(ctx context.Context, j *Job) error {
 	j.Receipts, j.Replayed, j.Admission = nil, false, Admission{}
+	if len(j.Drafts) == 0 {
+		j.Receipts = []Receipt{}
+		return nil
+	}
 	only := b.shards.Only()
 	if b.plansAhead(j) {
 		var cancel context.CancelFunc
@@ -121,15 +129,23 @@ func (b *Broker) whole(j *Job) []*request {
 	if len(j.Drafts) != 1 {
 		j.whole.receipts = make([]Receipt, len(j.Drafts))
 	}
-	b.guard(&j.whole, j.Idempotency)
+	b.complete(&j.whole, j)
 	j.list[0] = &j.whole
 	return j.list[:]
 }
 
-// guard makes a request run once for its idempotency key, if there is one.
-func (b *Broker) guard(r *request, idem Idempotency) {
-	if idem.Key != "" && len(r.drafts) > 0 {
+// complete chooses the script of a job's request, and makes it run once for its idempotency key, if there is one.
+func (b *Broker) complete(r *request, j *Job) {
+	if idem := j.Idempotency; idem.Key != "" {
 		r.record, r.print, r.commits = b.RecordKey(idem, r.drafts[0].UserID), idem.Print, idem.First
+	}
+	switch {
+	case j.script != nil:
+		r.script = j.script
+	case len(r.drafts) > 1 || r.commits:
+		r.script = manyScript
+	default:
+		r.script = publishScript
 	}
 }
 

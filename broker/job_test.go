@@ -50,7 +50,7 @@ func TestEveryKindOfJobSharesABatch(t *testing.T) {
 			keyed("2", "p", draft("undone", `1`), draft("a", `"undone"`), draft("bad", `1`)),
 			keyed("1", "p", expiring),
 			keyed("1", "other", draft("a", `"mismatch"`), draft("b", `"mismatch"`)),
-			{Drafts: due, guards: ticketGuards(held(t, rdb, due, "x", "y", "z"))},
+			{Drafts: due, guards: ticketGuards(held(t, rdb, due, "x", "y", "z")), script: ticketsScript},
 			keyed("3", "p", ephemeral, muted, collapsing, draft("b", `"many"`)),
 			{Drafts: []notify.Draft{draft("a", `"plain"`)}},
 		}

@@ -17,7 +17,7 @@ func (b *Broker) stateKey(userID string) string { return b.keys.State(userID) }
 func (b *Broker) trialKey(tag string) string { return b.o.Keys.Prefix + "user:{" + tag + "}:log" }
 
 // idempotencyKey: hash; print (fingerprint of the request), answer (a word that is
-// ignored, then the outcomes as request.lua returns them), online (who was). Lives for IdempotencyTTL. On a cluster it has only
+// ignored, then the outcomes as many.lua returns them), online (who was). Lives for IdempotencyTTL. On a cluster it has only
 // print, and each user of the request has a key with the rest.
 func (b *Broker) idempotencyKey(i Idempotency) string {
 	h := sha256.Sum256([]byte(i.Key))

@@ -64,7 +64,7 @@ func (b *Broker) parts(ctx context.Context, j *Job) (parts []*request) {
 	}
 	for _, r := range parts {
 		r.weight, r.receipts = weigh(r.drafts), make([]Receipt, len(r.drafts))
-		b.guard(r, j.Idempotency)
+		b.complete(r, j)
 	}
 	return parts
 }

@@ -1,20 +1,24 @@
---#include start.lua
+-- Stored preferences. The fields are as obey takes them. The key preferences has the user's record; a
+-- single server needs no declaration of it, which would cost every publish.
 
--- Returns the kind that a notification has after its user's stored preferences. former is as in append.
-local function prefer(k, a, kind, former)
-  --#settings CLUSTERED RECORD_NAME HEAD_END QUIET EPHEMERAL MUTED HUSHED
-  local record, key = false
-  if not former[3] then
-    -- A single server needs no declaration of the key, which would cost every publish.
-    key = CLUSTERED and KEYS[k - firstLog + keysEach] or string.sub(KEYS[k], 1, -4) .. RECORD_NAME
-    record = redis.call('GETRANGE', key, '0', HEAD_END)
-    record = record ~= '' and record
-    former.unrecorded = not record -- append notes that in the state
+--#include start.lua recipients/obey.lua
+--#settings HEAD_END RECORD_NAME SKIP_MUTED SKIP_QUIET
+--#keys preferences if CLUSTERED
+--#fields kind? policy? urgent:bool?
+
+-- Sets a notification's skip or quiet (steps.lua) as its user wants. hasNone says that the user is known to have no
+-- record. Returns true if this call has found that out.
+local function applyPreferences(n, hasNone)
+  local key = n.preferences or string.sub(n.log, 1, -#'log' - 1) .. RECORD_NAME
+  local record = not hasNone and redis.call('GETRANGE', key, '0', HEAD_END)
+  record = record ~= '' and record
+  local unwanted, quiet = obey(key, record, n, now)
+  if unwanted then
+    n.skip = SKIP_MUTED
+  elseif quiet and n.ephemeral then
+    n.skip = SKIP_QUIET
+  elseif quiet then
+    n.quiet = true
   end
-  if not record and optIns == 0 then
-    return kind
-  end
-  --#include recipients/obey.lua
-  local unwanted, quiet = obey(record, shape, 6 + (a - 5) / argsEach * string.byte(shape, 5), now, key)
-  return unwanted and MUTED or quiet and (kind == EPHEMERAL and HUSHED or QUIET) or kind
+  return not hasNone and not record
 end

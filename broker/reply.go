@@ -25,8 +25,9 @@ func (r rejection) Error() string { return string(r) }
 // RedisError implements redis.Error.
 func (rejection) RedisError() {}
 
-// read stores the script's reply (publish.lua) in the call's requests, and learns Redis's time from it.
-func (c *call) read(clock *redisx.Clock, sent time.Time, text string, err error) {
+// read stores the script's reply (start.lua) in the call's requests, and learns Redis's time from it.
+func (c *call) read(clock *redisx.Clock, sent time.Time) {
+	text, err := c.cmd.Text()
 	if c.err, c.lost = err, err != nil && !redisx.IsReply(err); err != nil {
 		return
 	}
@@ -39,13 +40,13 @@ func (c *call) read(clock *redisx.Clock, sent time.Time, text string, err error)
 }
 
 func (c *call) readLines(lines string) error {
-	if len(c.admitKeys) > 0 {
+	if c.features.limited {
 		if err := c.readAdmissions(cut(&lines, "\n")); err != nil {
 			return err
 		}
 	}
 	for _, r := range c.requests {
-		if r.guards == nil && len(r.drafts) > 0 {
+		if r.guards == nil {
 			r.replayed, r.err = readLine(cut(&lines, "\n"), r.receipts)
 		}
 		for i := range r.guards {
@@ -113,33 +114,23 @@ func readReceipt(outcome, number string) (Receipt, error) {
 	return Receipt{ID: notify.ID(id), Nodes: n, quiet: number == quietly}, err
 }
 
-// readAdmissions reads the clock, and for each key of admit how many requests could pass, the wait of the
-// others, and the reset.
+// readAdmissions reads the line of limit.lua.
 func (c *call) readAdmissions(line string) error {
-	n := make([]int64, 0, 16)
-	for text := range strings.SplitSeq(line, " ") {
-		if text == unasked {
-			text = "-1"
-		}
-		number, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
+	if line == unasked {
+		return nil
+	}
+	var numbers [4]int64
+	for i := range numbers {
+		var err error
+		if numbers[i], err = strconv.ParseInt(cut(&line, " "), 10, 64); err != nil {
 			return err
 		}
-		n = append(n, number)
 	}
-	if len(n) != 1+3*len(c.admitKeys) {
-		return errReply
-	}
+	clock, places, wait, reset := numbers[0], numbers[1], numbers[2], numbers[3]
 	for _, r := range c.requests {
-		if r.admitKey == "" {
-			continue
-		}
-		of := n[3*int(c.admitNumber(r.admitKey))-2:]
-		if of[0] > 0 {
-			of[0]--
-			r.admission = Admission{Asked: true, Clock: n[0], Numbers: [3]int64{0, of[0], of[2]}}
-		} else if of[0] == 0 {
-			r.admission = Admission{Asked: true, Clock: n[0], Numbers: [3]int64{of[1], 0, of[2]}}
+		r.admission = Admission{Asked: true, Clock: clock, Numbers: [3]int64{wait, 0, reset}}
+		if places--; places >= 0 {
+			r.admission.Numbers = [3]int64{0, places, reset}
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"maps"
 	"strconv"
+	"sync"
 	"time"
 
 	"herald/internal/failpoint"
@@ -20,56 +21,84 @@ var luaFiles embed.FS
 
 var lua = &redisx.Lua{Name: "broker", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua, recipients.Lua}, Defaults: settings(Options{}, false)}
 
-var publishScript = lua.Script("publish", "publish.lua")
+// The scripts that publish, by job. Each file says what it is for.
+var (
+	publishScript = lua.Script("publish", "publish.lua")
+	manyScript    = lua.Script("publish", "many.lua")
+	ticketsScript = lua.Script("publish", "tickets.lua")
+	copiesScript  = lua.Script("publish", "copies.lua")
 
-// loadScript assembles the publish script for this broker's options.
-func (b *Broker) loadScript() {
-	s := settings(b.o, redisx.Clustered(b.rdb))
-	if failpoint.On(failpoint.AnnounceFirst) {
-		s["FAILPOINT"] = lua.Script("publish", "announcefirst.lua").With(s).Text
-	}
-	b.script = publishScript.With(s)
+	// To be printed and linted.
+	_ = publishScript.Variant("all", redisx.Settings{"LIMITED": true, "TTLS": true, "FALLBACKS": true, "COLLAPSES": true, "GROUPS": true, "SHARDED": true, "CLUSTERED": true})
+)
+
+// features are the optional parts of those scripts. A call's script has only those that its requests need.
+type features struct {
+	limited, ttls, fallbacks, collapses, groups bool
+	sharded                                     bool // notifications may be announced on the users' sharded channels
 }
 
+func (f *features) add(r *request) {
+	f.limited = r.admitKey != "" && r.script == publishScript
+	for i := range r.drafts {
+		d := &r.drafts[i]
+		f.ttls = f.ttls || d.TTL != 0
+		f.fallbacks = f.fallbacks || planned(d)
+		f.collapses = f.collapses || d.CollapseKey != "" || d.Group != nil
+		f.groups = f.groups || d.Group != nil
+	}
+}
+
+func (f features) settings() redisx.Settings {
+	return redisx.Settings{"LIMITED": f.limited, "TTLS": f.ttls, "FALLBACKS": f.fallbacks, "COLLAPSES": f.collapses, "GROUPS": f.groups, "SHARDED": f.sharded}
+}
+
+type variant struct {
+	script *redisx.Script
+	features
+}
+
+// scripts assembles the variants that a broker needs, when it first does.
+type scripts struct {
+	settings  redisx.Settings // static
+	assembled sync.Map        // variant → *redisx.Script
+}
+
+func (s *scripts) of(v variant) *redisx.Script {
+	script, ok := s.assembled.Load(v)
+	if !ok {
+		all := maps.Clone(s.settings)
+		maps.Copy(all, v.settings())
+		script = v.script.With(all)
+		s.assembled.Store(v, script)
+	}
+	return script.(*redisx.Script)
+}
+
+// settings returns the settings of the scripts, without any feature. Those that commands take are strings.
 func settings(o Options, clustered bool) redisx.Settings {
 	s := o.forInbox().Settings()
+	keepLog := time.Duration(s["KEEP_LOG"].(int64)) * time.Millisecond
 	maps.Copy(s, recipients.Lua.Defaults)
+	maps.Copy(s, features{}.settings())
 	maps.Copy(s, redisx.Settings{
-		"RECORD": roleRecord, "TICKET": roleTicket, "COPY": roleCopy, "FOLLOWS": roleFollows,
-		"STORE": kindStore, "QUIET": kindQuiet, "EPHEMERAL": kindEphemeral, "SKIP": kindSkip, "MUTED": kindMuted, "HUSHED": kindHushed,
-		"SKIP_MUTED": strconv.Itoa(int(notify.SkipMuted)), "SKIP_QUIET": strconv.Itoa(int(notify.SkipQuiet)), "QUIETLY": quietly,
 		"REPLAY": verdictReplay, "MISMATCH": verdictMismatch, "LEFT_OUT": verdictLeftOut, "DENIED": verdictDenied, "FAILED": verdictFailed,
-		"SKIPPED": outcomeSkipped, "UNASKED": unasked, "UNANNOUNCED": unannounced, "EPHEMERAL_HEAD": notify.EphemeralHead,
-		"RECORD_LIFE":   strconv.FormatInt(cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL).Milliseconds(), 10),
-		"COMMIT_LIFE":   strconv.FormatInt(o.commitLife().Milliseconds(), 10),
-		"EXPIRING_LIFE": strconv.FormatInt(s["KEEP_LOG"].(int64), 10),
-		"COPIES_LIFE":   strconv.FormatInt(s["KEEP_LOG"].(int64)+time.Hour.Milliseconds(), 10),
-		"QUIET_FIELD":   notify.QuietField, "QUIET_MARK": pubsub.QuietMark,
-		"CLUSTERED": clustered, "FAILPOINT": "",
+		"SKIPPED": outcomeSkipped, "UNASKED": unasked, "UNANNOUNCED": unannounced, "QUIETLY": quietly,
+		"SKIP_MUTED": strconv.Itoa(int(notify.SkipMuted)), "SKIP_QUIET": strconv.Itoa(int(notify.SkipQuiet)),
+		"EPHEMERAL_HEAD": notify.EphemeralHead, "QUIET_FIELD": notify.QuietField, "QUIET_MARK": pubsub.QuietMark,
+
+		"RECORD_LIFE":     milliseconds(cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL)),
+		"EXPIRING_LIFE":   milliseconds(keepLog),
+		"COPIES_LIFE":     milliseconds(keepLog + time.Hour),
+		"STATE_AFTER_LOG": inbox.StateAfterLog.Milliseconds(),
+
+		"CLUSTERED": clustered, "SINGLE_SERVER": !clustered, "ANNOUNCE_FIRST": failpoint.On(failpoint.AnnounceFirst),
 		"ADMIT": cmp.Or(o.Admit, "local function admit() error('there is no limit') end"),
 	})
 	return s
 }
 
-// Roles of notifications in a call (start.lua). Those from roleTicket on have a guard.
-const (
-	rolePlain = iota
-	roleFollows
-	roleTicket
-	roleCopy
-	roleRecord
-	roleCommit
-)
-
-// Kinds of notifications in a call. Those up to kindQuiet are stored, and those from kindSkip on are skipped.
-const (
-	kindStore = iota
-	kindQuiet
-	kindEphemeral
-	kindSkip
-	kindMuted
-	kindHushed
-)
+func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
 // First words of a request's line in the script's reply, unless it was published now.
 const (
@@ -84,5 +113,5 @@ const (
 	outcomeSkipped = "skipped" // instead of an id; idempotency records have it too
 	unannounced    = "-1"      // instead of the number of subscriptions; likewise
 	quietly        = "00"      // likewise, in quiet hours; releases read it as 0
-	unasked        = "unasked" // instead of admit's answer
+	unasked        = "unasked" // instead of admit's result
 )

@@ -60,10 +60,6 @@ func (b *Broker) shardOf(ctx context.Context, userID string, last error) (*shard
 // script also refuses after deadline, unless that is zero. A script that was refused as late is
 // sent once more.
 func (s *shard) run(calls []*call, deadline time.Time) {
-	sharded := s.b.bus.Sharded()
-	for _, c := range calls {
-		c.encode(sharded)
-	}
 	for range 2 {
 		now := time.Now()
 		until := now.Add(s.b.o.Budget)
@@ -74,7 +70,7 @@ func (s *shard) run(calls []*call, deadline time.Time) {
 			failCalls(calls, context.DeadlineExceeded)
 			return
 		}
-		s.send(calls, until, sharded)
+		s.send(calls, until)
 		if calls = withError(calls, func(err error) bool { return err == errLate }); len(calls) == 0 {
 			return
 		}
@@ -108,8 +104,8 @@ func (s *shard) failure(err error) error {
 	return redisx.Unavailable("publish", err)
 }
 
-// send is one attempt of run. sharded is what the calls were encoded for.
-func (s *shard) send(calls []*call, until time.Time, sharded bool) {
+// send is one attempt of run.
+func (s *shard) send(calls []*call, until time.Time) {
 	patience, waits := redisx.AnswerTime, slices.ContainsFunc(calls, (*call).waits)
 	if waits {
 		patience += s.b.o.WaitTimeout
@@ -123,12 +119,18 @@ func (s *shard) send(calls []*call, until time.Time, sharded bool) {
 		failCalls(calls, err)
 		return
 	}
-	a := attempt{waits: waits, sharded: sharded && s.b.bus.Sharded()} // after until: Redis runs nothing later than the lease says
+	a := attempt{waits: waits, sharded: s.b.bus.Sharded()} // after until: Redis runs nothing later than the lease says
 	a.deadline, _ = s.clock.At(until)
+	for _, c := range calls {
+		c.prepare(ctx, a)
+	}
 	s.silence.Sent()
-	s.eval(ctx, calls, a, false)
-	if unknown := withError(calls, isNoScript); len(unknown) > 0 {
-		s.eval(ctx, unknown, a, true)
+	for rest := calls; len(rest) > 0; {
+		n := inOrder(rest)
+		for left := rest[:n]; len(left) > 0; left = redisx.Unknown(left, func(c *call) *redis.Cmd { return c.cmd }) {
+			s.roundTrip(ctx, left, a)
+		}
+		rest = rest[n:]
 	}
 	s.silence.Ended(unanswered(calls))
 }
@@ -150,40 +152,21 @@ func unanswered(calls []*call) error {
 	return calls[0].err
 }
 
-func isNoScript(err error) bool { return redis.HasErrorPrefix(err, "NOSCRIPT") }
-
-// eval sends the calls and reads the answers. With whole the first call carries the script,
-// and Redis knows it then.
-func (s *shard) eval(ctx context.Context, calls []*call, a attempt, whole bool) {
-	sent := time.Now()
-	for _, c := range calls {
-		if c.sent.IsZero() {
+// roundTrip sends the commands of calls and reads the replies.
+func (s *shard) roundTrip(ctx context.Context, calls []*call, a attempt) {
+	sent, cmds := time.Now(), make([]*redis.Cmd, len(calls), len(calls)+1)
+	for i, c := range calls {
+		if cmds[i] = c.cmd; c.sent.IsZero() {
 			c.sent = sent
 		}
 	}
-	if c := calls[0]; len(calls) == 1 && !a.waits {
-		cmd := c.command(ctx, a.deadline, a.sharded, whole)
-		_ = s.rdb.Process(ctx, cmd)
-		text, err := cmd.Text()
-		c.read(s.clock, sent, text, err)
-		return
+	if a.waits { // on the same connection, because WAIT counts who has its writes
+		cmds = append(cmds, redis.NewCmd(ctx, "WAIT", s.b.o.WaitReplicas, s.b.o.WaitTimeout.Milliseconds()))
 	}
-	cmds := make([]*redis.Cmd, len(calls))
-	var wait *redis.Cmd
-	_, _ = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for i, c := range calls {
-			cmds[i] = c.command(ctx, a.deadline, a.sharded, whole && i == 0)
-			_ = p.Process(ctx, cmds[i])
-		}
-		if a.waits { // on the same connection, because WAIT counts who has its writes
-			wait = p.Do(ctx, "WAIT", s.b.o.WaitReplicas, s.b.o.WaitTimeout.Milliseconds())
-		}
-		return nil
-	})
-	for i, c := range calls {
-		text, err := cmds[i].Text()
-		if c.read(s.clock, sent, text, err); wait != nil {
-			c.unconfirmed = redisx.Confirmed(wait, s.b.o.WaitReplicas)
+	redisx.RoundTrip(ctx, s.rdb, cmds)
+	for _, c := range calls {
+		if c.read(s.clock, sent); a.waits {
+			c.unconfirmed = redisx.Confirmed(cmds[len(calls)], s.b.o.WaitReplicas)
 		}
 	}
 }

@@ -1,111 +1,99 @@
--- The two steps of a notification. k is the index of its log in KEYS, and a that of its user in ARGV.
+-- The two steps of every notification: store, then announce.
+--
+--   tail       ends its frame (notify.AppendTail)
+--   quiet      it is stored in quiet hours
+--   ephemeral  it is only announced
+--   skip       the number of the reason to do neither (notify.Skip)
+--   online     the publisher's node knows that the user is online. So it does if the row lacks the key presence
 
---#include start.lua append.lua
+--#include start.lua append.lua preferences.lua inbox/announce.lua
+--#include fallback.lua if FALLBACKS
+--#include collapse.lua if COLLAPSES
+--#include group.lua if GROUPS
+--#settings SHARDED FALLBACKS COLLAPSES GROUPS NO_RECORD QUIET_FIELD EPHEMERAL_HEAD SKIPPED QUIETLY UNANNOUNCED
+--#settings CHANNEL_PREFIX CHANNEL_SUFFIX QUIET_MARK SHARDED_PREFIX SHARDED_SUFFIX
+--#keys state presence?
+--#fields user tail quiet:bool? ephemeral:bool? skip? online:bool?
 
-local planFallback
-if fallbacks then
-  --#include fallback.lua
-  planFallback = plan
-end
-
--- Both are only for a notification that was stored: after a write, a full Redis accepts all further ones.
--- A failure changes nothing for the new notification.
-local collapse, shorten, withGroups, collapsed
-if collapses then
-  --#include replace.lua
-  collapse, shorten, withGroups = replaceOlder, trimLog, grouping
-end
-
--- Stores a notification and plans its fallback; an error leaves nothing of it. Returns its kind after the
--- user's preferences, its outcome, the frame to announce, if any, and if it was appended the last three
--- arguments of undo.
-local function store(k, a, kind, tail)
-  --#settings STORE EPHEMERAL SKIP NO_RECORD CLUSTERED
-  -- A collapse may have emptied one of these keys. While the slot migrates, it is then on the other server.
-  if CLUSTERED and collapsed and type(redis.pcall('EXISTS', KEYS[k + 2], KEYS[k + 5], KEYS[k + 6])) == 'table' then
-    error('TRYAGAIN the slot is migrating', 0)
+-- Applies the user's preferences, appends the notification and plans its fallback. Returns its entry
+-- (append.lua), or nil if it is skipped or ephemeral. After an error nothing of it is stored.
+local function store(n)
+  if COLLAPSES then
+    requireKeys(n)
   end
-  local former = kind < SKIP and redis.call('HMGET', KEYS[k + 1], 'last', 'seq', NO_RECORD)
-  if former and (not former[3] or optIns > 0) then
-    --#include preferences.lua
-    kind = prefer(k, a, kind, former)
+  if n.skip then
+    return nil
   end
-  if kind >= SKIP then
-    --#settings SKIPPED
-    return kind, SKIPPED
-  elseif kind == EPHEMERAL then
-    --#settings EPHEMERAL_HEAD
-    -- A replica rejects this write, which changes nothing. It would accept a PUBLISH, and announce it to
-    -- no node.
-    local written = redis.pcall('HDEL', KEYS[k + 1], '')
+  local state = redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD)
+  local noRecord = false
+  if not state[3] or n.policy then
+    noRecord = applyPreferences(n, state[3])
+  end
+  if n.skip then
+    return nil
+  elseif n.ephemeral then
+    -- A replica rejects this write, which changes nothing. It would accept a PUBLISH, and announce it to no node.
+    local written = redis.pcall('HDEL', n.state, '')
     if type(written) == 'table' and string.find(written.err, 'READONLY', 1, true) then
       error(written.err, 0)
     end
-    return kind, '0', EPHEMERAL_HEAD .. ts .. ',' .. tail
+    return nil
   end
-  local ttl = argsEach > 3 and ARGV[a + 3] or '0'
-  if kind ~= STORE then
-    --#settings QUIET_FIELD
-    tail = QUIET_FIELD .. tail
+  local tail = n.quiet and QUIET_FIELD .. n.tail or n.tail
+  if GROUPS then
+    tail = countEvent(n, tail)
   end
-  local id, frame, last = append(k, tail, ttl, former)
-  local refused = planFallback and ARGV[a + 4] ~= '' and planFallback(k, ARGV[a], ARGV[a + 4], id)
-  if refused then
-    --#include undo.lua
-    undo(k, id, last, former, ttl)
-    error(refused, 0)
+  local entry = append(n, tail, state, noRecord)
+  if GROUPS then
+    coverFallback(n, entry)
   end
-  return kind, id, frame, last, former, ttl
+  if FALLBACKS and n.fallback then
+    planFallback(n, entry)
+  end
+  if GROUPS then
+    noteEvent(n, entry)
+  end
+  if COLLAPSES then
+    noteEntry(n, entry)
+  end
+  return entry
 end
 
-local heard, heardText -- the last number of subscriptions, which is often the next one too
-
--- Lets a notification replace its predecessor, and announces it. Returns its number, and '1' or '0' for
--- whether its user is online. If Redis rejects the announcement, the number is UNANNOUNCED, unless nothing
--- of the request is stored: that is an error.
-local function announce(k, a, kind, here, outcome, frame, stored)
-  --#settings QUIET SKIP CHANNEL_PREFIX CHANNEL_SUFFIX
-  local user, online, n = ARGV[a], '1', nil
-  if collapse and kind <= QUIET and ARGV[a + 5] ~= '' then
-    collapsed = true
-    pcall(collapse, k, user, sharded, ARGV[a + 5], outcome + 0, kind == QUIET)
+-- Announces a notification, given what store has returned. Returns its result, and '1' if the user is online,
+-- else '0'. The result is two words:
+--
+--   the new id; '0' if it is ephemeral; or SKIPPED
+--   the number of subscriptions that Redis announced it to; UNANNOUNCED; QUIETLY; or the reason of a skip
+--
+-- If Redis rejects the announcement, that is an error, unless the notification or others of its request are stored.
+local function announce(n, entry, othersStored)
+  if GROUPS then
+    saveGroups()
   end
-  if here == 0 or sharded then
-    --#include inbox/announce.lua
-    --#settings SHARDED_PREFIX SHARDED_SUFFIX
-    online = (here == 1 or nodesOf(KEYS[k + 3], ts) > 0) and '1' or '0'
-    if kind ~= QUIET then
-      n = sharded and frame and announceHere(SHARDED_PREFIX .. user .. SHARDED_SUFFIX, frame, KEYS[k + 3], ts)
-    elseif sharded and online == '0' and redis.pcall('PUBSUB', 'SHARDNUMSUB', SHARDED_PREFIX .. user .. SHARDED_SUFFIX)[2] == 0 then
-      frame = nil -- nobody listens, and a PUBLISH would go to every server
+  if COLLAPSES and entry then
+    collapse(n, entry)
+  end
+  local nodes = n.presence and nodesOf(n.presence, ts)
+  local online = (n.online or not nodes or nodes > 0) and '1' or '0'
+  if n.skip then
+    return SKIPPED .. ' ' .. n.skip, online
+  elseif n.quiet then
+    -- Release 0.3.0 ignores this channel. On a Cluster a PUBLISH goes to every server, so it needs a listener.
+    if not SHARDED or online == '1' or redis.pcall('PUBSUB', 'SHARDNUMSUB', SHARDED_PREFIX .. n.user .. SHARDED_SUFFIX)[2] ~= 0 then
+      redis.pcall('PUBLISH', CHANNEL_PREFIX .. QUIET_MARK .. n.user .. CHANNEL_SUFFIX, entry.frame)
     end
+    return entry.id .. ' ' .. QUIETLY, online
   end
-  if kind == QUIET and frame then -- on a channel that release 0.3.0 ignores; the nodes decide which clients get it now
-    --#settings QUIET_MARK
-    redis.pcall('PUBLISH', CHANNEL_PREFIX .. QUIET_MARK .. user .. CHANNEL_SUFFIX, frame)
-    frame = nil
+  local id, frame = entry and entry.id or '0', entry and entry.frame or EPHEMERAL_HEAD .. ts .. ',' .. n.tail
+  local heard
+  if SHARDED then
+    heard = announceHere(SHARDED_PREFIX .. n.user .. SHARDED_SUFFIX, frame, nodes, entry)
   end
-  if not frame then
-    --#settings MUTED SKIP_MUTED SKIP_QUIET QUIETLY
-    if kind == SKIP then
-      return argsEach > 3 and ARGV[a + 3] or '0', online
-    end
-    return kind == QUIET and QUIETLY or kind == MUTED and SKIP_MUTED or SKIP_QUIET, online
+  heard = heard or redis.pcall('PUBLISH', CHANNEL_PREFIX .. n.user .. CHANNEL_SUFFIX, frame)
+  if type(heard) == 'number' then
+    return id .. ' ' .. (heard == 1 and '1' or heard == 0 and '0' or heard), online -- formatting is slow
+  elseif not entry and not othersStored then
+    error(heard.err, 0)
   end
-  n = n or redis.pcall('PUBLISH', CHANNEL_PREFIX .. user .. CHANNEL_SUFFIX, frame)
-  if n ~= heard then
-    if type(n) == 'table' then
-      --#settings UNANNOUNCED
-      if not stored then
-        error(n.err, 0)
-      end
-      return kind <= QUIET and UNANNOUNCED or '0', online
-    end
-    heard, heardText = n, string.format('%d', n)
-  end
-  return heardText, online
-end
-
-if withGroups then
-  store, announce, planFallback = withGroups(store, announce, planFallback)
+  return id .. ' ' .. (entry and UNANNOUNCED or '0'), online
 end

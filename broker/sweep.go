@@ -3,16 +3,21 @@ package broker
 import (
 	"context"
 	"errors"
-	"slices"
 
-	"herald/internal/inbox"
 	"herald/internal/redisx"
 	"herald/notify"
 )
 
 var sweepScript = lua.Script("sweep", "sweep.lua")
 
-var keysOfAUser = len(inbox.Keys{}.All(""))
+// userKeys is a row of sweep.lua.
+type userKeys struct {
+	redisx.Keyspace
+	userID string
+}
+
+// Value implements redisx.Named.
+func (u userKeys) Value(name string) string { return u.UserKey(u.userID, name) }
 
 // Swept counts what Sweep changed.
 type Swept struct {
@@ -29,21 +34,21 @@ type Swept struct {
 // at a time. On a Redis Cluster it takes one round trip for each user, and goes on with the
 // others if it fails for one.
 func (b *Broker) Sweep(ctx context.Context, userIDs []string) (Swept, error) {
-	var keys []string
+	var users []userKeys
 	for _, id := range userIDs {
 		if notify.ValidUserID(id) {
-			keys = append(keys, b.keys.All(id)...)
+			users = append(users, userKeys{b.o.Keys, id})
 		}
 	}
-	if len(keys) == 0 {
+	if len(users) == 0 {
 		return Swept{}, nil
 	}
 	if b.shards.Only() != nil {
-		return b.sweep(ctx, keys)
+		return b.sweep(ctx, users...)
 	}
 	var all Swept
 	var errs error
-	for user := range slices.Chunk(keys, keysOfAUser) { // a script can only use keys of one slot
+	for _, user := range users { // a script can only use keys of one slot
 		one, err := b.sweep(ctx, user)
 		all = Swept{Logs: all.Logs + one.Logs, Expiring: all.Expiring + one.Expiring, Bounded: all.Bounded + one.Bounded}
 		if err != nil && errs == nil {
@@ -53,10 +58,10 @@ func (b *Broker) Sweep(ctx context.Context, userIDs []string) (Swept, error) {
 	return all, errs
 }
 
-func (b *Broker) sweep(ctx context.Context, keys []string) (Swept, error) {
+func (b *Broker) sweep(ctx context.Context, users ...userKeys) (Swept, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	n, err := sweepScript.Run(ctx, b.rdb, keys, b.boxes.LogLife().Milliseconds(), inbox.StateAfterLog.Milliseconds(), keysOfAUser).Int64Slice()
+	n, err := redisx.Run(ctx, b.rdb, b.scripts.of(variant{script: sweepScript}), nil, users...).Int64Slice()
 	if err == nil && len(n) != 3 {
 		err = errors.New("unexpected reply")
 	}

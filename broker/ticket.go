@@ -26,13 +26,13 @@ func (b *Broker) PublishTickets(ctx context.Context, drafts []notify.Draft, tick
 	if len(tickets) != len(drafts) {
 		return nil, fmt.Errorf("publish: %d tickets for %d notifications", len(tickets), len(drafts))
 	}
-	return b.publishEach(ctx, drafts, ticketGuards(tickets))
+	return b.publishEach(ctx, &Job{Drafts: drafts, guards: ticketGuards(tickets), script: ticketsScript})
 }
 
 func ticketGuards(tickets []Ticket) []guard {
 	guards := make([]guard, len(tickets))
 	for i, t := range tickets {
-		guards[i] = guard{role: roleTicket, key: t.Key, field: t.Field}
+		guards[i] = guard{key: t.Key, field: t.Field}
 	}
 	return guards
 }
@@ -56,23 +56,19 @@ func (b *Broker) PublishCopies(ctx context.Context, drafts []notify.Draft, copie
 	}
 	guards := make([]guard, len(copies))
 	for i, c := range copies {
-		guards[i] = guard{role: roleCopy, key: c.Key, field: c.Name, needs: c.If}
+		guards[i] = guard{key: c.Key, field: c.Name, needs: c.If}
 	}
-	return b.publishEach(ctx, drafts, guards)
+	return b.publishEach(ctx, &Job{Drafts: drafts, guards: guards, script: copiesScript})
 }
 
 // guard is a Ticket or a Copy.
-type guard struct {
-	role              byte
-	key, field, needs string
-}
+type guard struct{ key, field, needs string }
 
-// publishEach publishes each draft on its own, under its guard.
-func (b *Broker) publishEach(ctx context.Context, drafts []notify.Draft, guards []guard) ([]Receipt, error) {
-	if len(drafts) == 0 {
+// publishEach publishes each draft of a job on its own, under its guard.
+func (b *Broker) publishEach(ctx context.Context, j *Job) ([]Receipt, error) {
+	if len(j.Drafts) == 0 {
 		return nil, nil
 	}
-	j := &Job{Drafts: drafts, guards: guards}
 	err := b.Do(ctx, j)
 	for _, r := range j.Receipts {
 		err = cmp.Or(err, r.Err)

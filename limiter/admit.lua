@@ -3,9 +3,9 @@
 -- others, 0 if there are none; and their reset.
 
 --#include window.lua
+--#settings LIMIT WINDOW
 
 local function admit(key, n, clock)
-  --#settings LIMIT WINDOW
   local w = open(key, WINDOW, clock)
   local free = math.max(0, LIMIT - w.held)
   local admitted = math.min(n, free)

@@ -51,7 +51,7 @@ func newWindow(rdb redis.Scripter, limit Limit) *window {
 
 func (w *window) newServer(rdb redisx.Commands) *server {
 	s := &server{rdb: rdb}
-	s.group = redisx.Group[*request]{MaxItems: maxCosts, Send: func(ctx context.Context, items []*request) { w.send(ctx, s.rdb, items) }}
+	s.group = redisx.Group[*request]{MaxItems: maxCosts, Alone: 1, Ideal: 32, Send: func(ctx context.Context, items []*request) { w.send(ctx, s.rdb, items) }}
 	return s
 }
 
@@ -93,31 +93,15 @@ func (w *window) send(ctx context.Context, rdb redisx.Commands, items []*request
 		}
 		byKey[r.key] = append(byKey[r.key], r)
 	}
-	if len(keys) == 1 {
-		w.answer(ctx, rdb, items)
-		return
-	}
 	cmds := make([]*redis.Cmd, len(keys))
-	_, _ = rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for i, key := range keys {
-			cmds[i] = windowScript.EvalSha(ctx, p, []string{key}, w.limit, w.length, costs(byKey[key]))
-		}
-		return nil
-	})
 	for i, key := range keys {
-		if redis.HasErrorPrefix(cmds[i].Err(), "NOSCRIPT") {
-			w.answer(ctx, rdb, byKey[key])
-		} else {
-			r, err := parse(cmds[i], len(byKey[key]))
-			distribute(byKey[key], r, err)
-		}
+		cmds[i] = redis.NewCmd(ctx, "evalsha", windowScript.SHA, 1, key, w.limit, w.length, costs(byKey[key]))
 	}
-}
-
-// answer runs the script for requests of one key.
-func (w *window) answer(ctx context.Context, rdb redis.Scripter, same []*request) {
-	r, err := w.run(ctx, rdb, same[0].key, costs(same), len(same))
-	distribute(same, r, err)
+	redisx.Send(ctx, rdb, cmds...)
+	for i, key := range keys {
+		r, err := parse(cmds[i], len(byKey[key]))
+		distribute(byKey[key], r, err)
+	}
 }
 
 // distribute gives each request its part of the reply, or the error.
@@ -141,16 +125,10 @@ func costs(requests []*request) string {
 	return string(text)
 }
 
-// ask runs the script for one cost.
+// ask runs the script for one cost: one round trip, or two if Redis does not have the script yet. After an
+// error the cost may still have been counted, because only the reply may have been lost.
 func (w *window) ask(ctx context.Context, key string, cost int) (replies, error) {
-	return w.run(ctx, w.rdb, key, strconv.Itoa(cost), 1)
-}
-
-// run runs the script once for n comma-separated costs, in order: one round trip, or two
-// if Redis does not have the script yet. After an error the costs may still have been
-// counted, because only the reply may have been lost.
-func (w *window) run(ctx context.Context, rdb redis.Scripter, key, costs string, n int) (replies, error) {
-	return parse(windowScript.Run(ctx, rdb, []string{key}, w.limit, w.length, costs), n)
+	return parse(windowScript.Run(ctx, w.rdb, []string{key}, w.limit, w.length, strconv.Itoa(cost)), 1)
 }
 
 // parse reads the reply to n costs.

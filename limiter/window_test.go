@@ -46,7 +46,7 @@ const testKey = "ratelimit:test:a"
 func ask(t testing.TB, w *window, costs ...int) []verdict {
 	t.Helper()
 	text := strings.Trim(strings.ReplaceAll(fmt.Sprint(costs), " ", ","), "[]")
-	r, err := w.run(context.Background(), w.rdb, testKey, text, len(costs))
+	r, err := parse(windowScript.Run(context.Background(), w.rdb, []string{testKey}, w.limit, w.length, text), len(costs))
 	if err != nil {
 		t.Fatalf("ask(%v): %v", costs, err)
 	}

@@ -37,8 +37,11 @@ func TestScriptCommand(t *testing.T) {
 		}
 	}
 	text, code := printScript(t, "broker/publish")
-	if code != 0 || !strings.Contains(text, "local LOG_LENGTH = 1000\n") || strings.Count(text, "local function append(") != 1 || strings.Contains(text, "--#") {
+	if code != 0 || !strings.Contains(text, "seq > 1000 ") || strings.Count(text, "local function append(") != 1 || strings.Contains(text, "--#") {
 		t.Errorf("exit code %d, script:\n%s", code, text)
+	}
+	if lines := strings.Count(text, "\n"); lines > 400 || strings.Contains(text, "openInbox") {
+		t.Errorf("the common script has %d lines, or the code of collapse keys", lines)
 	}
 	if text, code := printScript(t, "publish"); code != 2 || text != "" {
 		t.Errorf("an unknown name: exit code %d, output %q", code, text)

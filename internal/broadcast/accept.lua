@@ -12,7 +12,7 @@
 -- 'live'.
 
 --#include queue.lua
---#settings KEY_LIFE BACKLOG MAX_LIVE
+--#settings KEEP TOPICS EVERYONE KEY_LIFE BACKLOG MAX_LIVE
 
 local record, deadline, fingerprint, when, mode = KEYS[9], ARGV[2] + 0, ARGV[3], ARGV[4], ARGV[7]
 

@@ -8,6 +8,7 @@
 -- Returns 'changed' with its mode and revision, or 'missing'.
 
 --#include queue.lua
+--#settings CHANNEL TOPICS
 
 local message, j = ARGV[2], load()
 

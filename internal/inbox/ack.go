@@ -33,7 +33,7 @@ func (b *Boxes) Acknowledge(ctx context.Context, userID, device string, upTo not
 func (b *Boxes) AcknowledgeRange(ctx context.Context, userID, device string, ack notify.Ack) (notify.ID, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	reply, err := b.acking.do(ctx, b.ackOperation(userID, device, ack, 0))
+	reply, err := b.acking.do(ctx, b.ackOperation(userID, device, ack))
 	var upTo notify.ID
 	if err == nil {
 		upTo, err = notify.ParseID(reply)
@@ -48,8 +48,8 @@ func (b *Boxes) AcknowledgeRange(ctx context.Context, userID, device string, ack
 // ack.UpTo must not exceed an id that was delivered. done is called once, in another goroutine, and must
 // not block. After an error the caller should retry with AcknowledgeRange, which follows a slot that moves.
 func (b *Boxes) PostAck(userID, device string, ack notify.Ack, done func(error)) {
-	op := b.ackOperation(userID, device, ack, ackDelivered)
-	op.until = time.Now().Add(b.o.Budget)
+	op := b.ackOperation(userID, device, ack)
+	op.delivered, op.until = true, time.Now().Add(b.o.Budget)
 	b.gatherer.post(b.acking, op, func(err error) {
 		if err != nil {
 			err = redisx.Unavailable("acknowledge", err)
@@ -58,21 +58,8 @@ func (b *Boxes) PostAck(userID, device string, ack notify.Ack, done func(error))
 	})
 }
 
-// The parts of the last argument of ack.lua.
-const (
-	ackHidden    = 1
-	ackDelivered = 2
-	ackAfter     = 4 // times Ack.After
-
-	maxAckAfter = 1 << 50 // beyond every id, and the sum is still exact in Lua
-)
-
-func (b *Boxes) ackOperation(userID, device string, ack notify.Ack, how int64) *operation {
-	if ack.Hidden {
-		how += ackHidden
-	}
-	keys := []string{b.keys.Acks(userID), b.keys.Ranges(userID), b.keys.State(userID), b.keys.Log(userID)}
-	return &operation{keys: keys, args: []any{device, int64(ack.UpTo), how + ackAfter*min(int64(ack.After), maxAckAfter)}}
+func (b *Boxes) ackOperation(userID, device string, ack notify.Ack) *operation {
+	return &operation{b: b, userID: userID, device: device, upTo: ack.UpTo, after: ack.After, hidden: ack.Hidden}
 }
 
 // Acknowledged reports whether a device of the user has acknowledged a notification.

@@ -98,17 +98,17 @@ func (b *Boxes) Act(ctx context.Context, userID, device string, id notify.ID, ac
 // take runs action.lua with the revision of o, and again with newer ones while they allow the action. If
 // one does not, it returns that offer, and a State that has not Moved.
 func (b *Boxes) take(ctx context.Context, userID, device string, id notify.ID, action string, o offer) (State, offer, error) {
-	keys, within := b.inboxKeys(userID), b.changeTime()
-	var events [2]string
+	op := &operation{b: b, userID: userID, device: device, id: id, action: jsonString(action)}
+	within, events := b.changeTime(), [2]*string{&op.actionEvent, &op.readEvent}
 	var stored [2]func(context.Context, []string)
 	for i, e := range []Events{b.o.ActionEvents, b.o.ReadEvents} {
 		stored[i] = func(context.Context, []string) {}
 		if e != nil {
 			var err error
-			if events[i], stored[i], err = e.Prepare(ctx, userID, within+b.o.Budget+time.Second); err != nil {
+			if *events[i], stored[i], err = e.Prepare(ctx, userID, within+b.o.Budget+time.Second); err != nil {
 				return State{}, o, err
 			}
-			keys = append(keys[:inboxKeyCount], e.Key(userID))
+			op.outbox = e
 		}
 	}
 	attempts, cancel := context.WithTimeout(ctx, within)
@@ -119,7 +119,8 @@ func (b *Boxes) take(ctx context.Context, userID, device string, id notify.ID, a
 			refusal = redisx.Unavailable("action", errRevised)
 			break
 		}
-		v, err := b.changeKeys(attempts, "action", userID, keys, b.scripts.action, int64(id), o.revision, jsonString(action), device, events[0], events[1])
+		op.revision = o.revision
+		v, err := b.change(attempts, "action", b.scripts.action, op)
 		switch {
 		case err != nil:
 			return State{}, o, err // the change may have been made

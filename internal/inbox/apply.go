@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"herald/internal/redisx"
 	"herald/notify"
 )
 
@@ -35,14 +36,30 @@ type Change struct {
 // Apply makes a change. If anything changed, the same script notifies the user's devices on all nodes.
 // Like a publish, Apply waits redisx.AnswerTime longer than Redis may take to make the change.
 func (b *Boxes) Apply(ctx context.Context, c Change) (State, error) {
-	ctx = Needs{OnlyCounts: c.OnlyCounts, NoHurry: c.NoHurry}.Context(ctx)
+	op := &operation{b: b, userID: c.UserID, device: c.Device, upTo: c.UpTo, marks: c.Marks, onlyCounts: c.OnlyCounts, noHurry: c.NoHurry}
+	var what string
+	var script *redisx.Script
 	switch c.Kind {
 	case ReadUpTo:
-		return b.MarkRead(ctx, c.UserID, c.Device, c.UpTo)
+		what, script, op.outbox = "mark read", b.scripts.read, b.o.ReadEvents
 	case SeenUpTo:
-		return b.MarkSeen(ctx, c.UserID, c.UpTo)
+		what, script = "mark seen", b.scripts.seen
 	case MarkEach:
-		return b.Mark(ctx, c.UserID, c.Device, c.Marks)
+		if what, script = "mark", b.scripts.mark; c.Marks.Read != nil && *c.Marks.Read {
+			op.outbox = b.o.ReadEvents
+		}
+	default:
+		return State{}, fmt.Errorf("inbox: unknown kind of change %d", c.Kind)
 	}
-	return State{}, fmt.Errorf("inbox: unknown kind of change %d", c.Kind)
+	var v []string
+	var err error
+	if op.outbox == nil {
+		v, err = b.change(ctx, what, script, op)
+	} else {
+		v, err = b.changeWithEvent(ctx, what, script, op, &op.readEvent, stateValues)
+	}
+	if err != nil {
+		return State{}, err
+	}
+	return b.readState(what, v)
 }

@@ -23,18 +23,10 @@ const (
 // failedMark begins the reply to an operation that has failed.
 const failedMark = "!"
 
-// operation is one user's part of a run of a script that includes batch.lua.
-type operation struct {
-	keys  []string
-	args  []any
-	ids   int       // how many notifications it names, if several
-	until time.Time // when its caller stops waiting
+func (op *operation) weight() int { return max(1, len(op.marks.IDs)) }
 
-	reply string
-	err   error
-}
-
-func (op *operation) weight() int { return max(1, op.ids) }
+// key returns a key in the operation's slot.
+func (op *operation) key() string { return op.b.keys.Log(op.userID) }
 
 // batcher lets concurrent operations share a run of a script. On a Redis Cluster, where a run can use only
 // one slot, those for the same server share a round trip.
@@ -60,7 +52,7 @@ func newBatcher(rdb redisx.Commands, script *redisx.Script, most int) *batcher {
 // do runs an operation as soon as possible. ctx must have a deadline.
 func (b *batcher) do(ctx context.Context, op *operation) (string, error) {
 	op.until, _ = ctx.Deadline()
-	group, err := b.groups.Of(ctx, op.keys[0])
+	group, err := b.groups.Of(ctx, op.key())
 	if err == nil {
 		err = group.Do(ctx, op)
 	}
@@ -89,55 +81,15 @@ func (b *batcher) send(server redisx.Commands, ops []*operation, perRun int) {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), until)
 	defer cancel()
-	b.eval(ctx, server, ops, perRun, false)
-	var unknown []*operation
-	for _, op := range ops {
-		if op.err != nil && redis.HasErrorPrefix(op.err, "NOSCRIPT") {
-			unknown = append(unknown, op)
-		}
-	}
-	if len(unknown) > 0 {
-		b.eval(ctx, server, unknown, perRun, true)
-	}
-}
-
-// eval is one round trip. With whole each run carries the script: the first one may be redirected.
-func (b *batcher) eval(ctx context.Context, server redisx.Commands, ops []*operation, perRun int, whole bool) {
-	if len(ops) <= perRun {
-		cmd := b.command(ctx, ops, whole)
-		_ = server.Process(ctx, cmd)
-		distribute(cmd, ops)
-		return
-	}
 	runs := slices.Collect(slices.Chunk(ops, perRun))
 	cmds := make([]*redis.Cmd, len(runs))
-	_, _ = server.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for i, run := range runs {
-			cmds[i] = b.command(ctx, run, whole)
-			_ = p.Process(ctx, cmds[i])
-		}
-		return nil
-	})
+	for i, run := range runs {
+		cmds[i] = redisx.Command(ctx, b.script, nil, run...)
+	}
+	redisx.Send(ctx, server, cmds...)
 	for i, run := range runs {
 		distribute(cmds[i], run)
 	}
-}
-
-func (b *batcher) command(ctx context.Context, ops []*operation, whole bool) *redis.Cmd {
-	keys := len(ops) * len(ops[0].keys)
-	all := append(make([]any, 0, 3+keys+len(ops)*len(ops[0].args)), "evalsha", b.script.SHA, keys)
-	if whole {
-		all[0], all[1] = "eval", b.script.Text
-	}
-	for _, op := range ops {
-		for _, key := range op.keys {
-			all = append(all, key)
-		}
-	}
-	for _, op := range ops {
-		all = append(all, op.args...)
-	}
-	return redis.NewCmd(ctx, all...)
 }
 
 // distribute gives each operation of a run its part of the reply.

@@ -1,21 +1,24 @@
--- Runs the operations of many users in one script, so that Redis sets up the Lua once (batch.go).
---
--- KEYS and ARGV have the same number of values for each operation, one operation after another. The
--- reply has a string for each, and tabs between them. One that has failed has FAILED and its error.
+-- Runs the operations of many users in one script, so that Redis sets up the Lua once (batch.go). A row is one
+-- operation, called op in the functions. operation.go supplies the keys and fields that the files name.
 
--- Calls operation(k, a) for each. Its keys follow KEYS[k], and its arguments ARGV[a].
-local function runEach(operation, argsEach)
-  local count = #ARGV / argsEach
-  local keysEach, replies, failures = #KEYS / count, {}, 0
-  for i = 0, count - 1 do
+--#settings FAILED
+
+-- Calls operation(op) for each row. Returns their replies with tabs between them. One that has failed has FAILED
+-- and its error. If all fail, so does the script: the client then gets Redis's own error.
+local function runEach(operation)
+  local op = rowAt(1)
+  if rowCount == 1 then
+    return operation(op)
+  end
+  local replies, failures = {}, 0
+  for i = 1, rowCount do
     local ok, reply
-    if failures < count - 1 then
-      ok, reply = pcall(operation, i * keysEach, i * argsEach)
-    else -- if all fail, so does the script: the client then gets Redis's own error
-      ok, reply = true, operation(i * keysEach, i * argsEach)
+    if failures < rowCount - 1 then
+      ok, reply = pcall(operation, rowAt(i, op))
+    else
+      ok, reply = true, operation(rowAt(i, op))
     end
     if not ok then
-      --#settings FAILED
       local text = string.gsub(tostring(type(reply) == 'table' and reply.err or reply), '%c', ' ')
       local readOnly = string.match(text, 'READONLY .*')
       if readOnly then -- nothing was written, and the client must see this error to reconnect
@@ -23,7 +26,7 @@ local function runEach(operation, argsEach)
       end
       failures, reply = failures + 1, FAILED .. text
     end
-    replies[i + 1] = reply
+    replies[i] = reply
   end
   return table.concat(replies, '\t')
 end

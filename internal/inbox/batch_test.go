@@ -62,15 +62,15 @@ func checkReplies(t *testing.T, got []string, beginnings ...string) {
 	}
 }
 
-func (b *Boxes) markOperation(user string, id notify.ID, deadline int64, frame string) *operation {
-	return b.changeOperation(user, b.inboxKeys(user), deadline, "0"+frame, []any{idList([]notify.ID{id}), "1-", "phone"})
+func (b *Boxes) markOperation(user string, id notify.ID, deadline int64, onlyCounts bool) *operation {
+	return &operation{b: b, userID: user, device: "phone", marks: notify.MarkRequest{IDs: []notify.ID{id}, Read: new(true)}, deadline: deadline, onlyCounts: onlyCounts}
 }
 
 func TestEachAckOfARunFailsAlone(t *testing.T) {
 	onBothServers(t, func(t *testing.T, addr string) {
 		b, id := batchBoxes(t, addr, "ann", "bad", "bob")
 		b.rdb.Set(t.Context(), b.keys.Acks("bad"), "x", 0)
-		ack := func(user string) *operation { return b.ackOperation(user, "phone", notify.Ack{UpTo: notify.MaxID}, 0) }
+		ack := func(user string) *operation { return b.ackOperation(user, "phone", notify.Ack{UpTo: notify.MaxID}) }
 		replies := inOneRun(b.acking, ack("bad"), ack("ann"), ack("bad"), ack("nobody"), ack("bob"), ack("bad"))
 		checkReplies(t, replies, "failed", fmt.Sprint(id), "failed", "0", fmt.Sprint(id), "failed")
 		for _, user := range []string{"ann", "bob"} {
@@ -87,8 +87,8 @@ func TestEachMarkOfARunFailsOrIsLateAlone(t *testing.T) {
 		b.rdb.Set(t.Context(), b.keys.State("bad"), "x", 0)
 		const never = int64(notify.MaxID)
 		replies := inOneRun(b.changing[b.scripts.mark],
-			b.markOperation("bad", id, never, "0"), b.markOperation("ann", id, never, "0"), b.markOperation("late", id, 1, "0"),
-			b.markOperation("bob", id, never, "1"), b.markOperation("bob", id, never, "1"))
+			b.markOperation("bad", id, never, false), b.markOperation("ann", id, never, false), b.markOperation("late", id, 1, false),
+			b.markOperation("bob", id, never, true), b.markOperation("bob", id, never, true))
 		allRead := fmt.Sprint(id, " 0 0 0 ")
 		checkReplies(t, replies, "failed", allRead, "late ", "0 0 0", allRead)
 		for user, want := range map[string]int64{"ann": 1, "bob": 1, "late": 0} {
@@ -107,10 +107,10 @@ func TestARunOnAReplicaFailsAsReadOnly(t *testing.T) {
 		t.Fatal(n, err)
 	}
 	b, _ = batchBoxes(t, replicas[0].Addr)
-	ops := []*operation{b.ackOperation("ann", "phone", notify.Ack{UpTo: id}, 0), b.ackOperation("bob", "phone", notify.Ack{UpTo: id}, 0)}
+	ops := []*operation{b.ackOperation("ann", "phone", notify.Ack{UpTo: id}), b.ackOperation("bob", "phone", notify.Ack{UpTo: id})}
 	inOneRun(b.acking, ops...)
-	needless := b.ackOperation("nobody", "phone", notify.Ack{UpTo: id}, 0) // it writes nothing, so it does not fail itself
-	mixed := []*operation{b.ackOperation("ann", "phone", notify.Ack{UpTo: id}, 0), needless}
+	needless := b.ackOperation("nobody", "phone", notify.Ack{UpTo: id}) // it writes nothing, so it does not fail itself
+	mixed := []*operation{b.ackOperation("ann", "phone", notify.Ack{UpTo: id}), needless}
 	inOneRun(b.acking, mixed...)
 	for _, op := range append(ops, mixed...) {
 		if _, fromRedis := op.err.(redis.Error); !fromRedis || !strings.Contains(op.err.Error(), "READONLY") {
@@ -124,9 +124,9 @@ func TestAFullRedisTakesEveryOperationOfARun(t *testing.T) {
 	if err := b.rdb.ConfigSet(t.Context(), "maxmemory", "1").Err(); err != nil {
 		t.Fatal(err)
 	}
-	ack := func(user string) *operation { return b.ackOperation(user, "phone", notify.Ack{UpTo: id}, 0) }
+	ack := func(user string) *operation { return b.ackOperation(user, "phone", notify.Ack{UpTo: id}) }
 	checkReplies(t, inOneRun(b.acking, ack("nobody"), ack("ann"), ack("bob")), "0", fmt.Sprint(id), fmt.Sprint(id))
-	mark := func(user string) *operation { return b.markOperation(user, id, int64(notify.MaxID), "1") }
+	mark := func(user string) *operation { return b.markOperation(user, id, int64(notify.MaxID), true) }
 	checkReplies(t, inOneRun(b.changing[b.scripts.mark], mark("ann"), mark("bob")), "0 0 0", "0 0 0")
 }
 
@@ -136,8 +136,7 @@ func TestMarksOfManyIDsMakeARunShorter(t *testing.T) {
 	group, runs := each.groups.Only(), make(chan int, 8)
 	group.Send = func(_ context.Context, ops []*operation) { runs <- len(ops) }
 	for _, n := range []int{100, 100, 30, 30, 1, 30} {
-		args := []any{idList(slices.Repeat([]notify.ID{id}, n)), "1-", "phone"}
-		group.Post(b.changeOperation("ann", b.inboxKeys("ann"), 0, "00", args), func(error, bool) {})
+		group.Post(&operation{marks: notify.MarkRequest{IDs: slices.Repeat([]notify.ID{id}, n)}}, func(error, bool) {})
 	}
 	group.Flush()
 	for i, want := range []int{1, 1, 3, 1} {
@@ -186,7 +185,7 @@ func TestMarksAndReadsOutliveTheLog(t *testing.T) {
 		if i == 0 || !before.Truncate(time.Hour).Equal(now.Truncate(time.Hour)) { // as a publish does
 			m.SetTTL(log, b.o.LogRetention+time.Hour)
 		}
-		checkReplies(t, inOneRun(b.changing[b.scripts.mark], b.markOperation("ann", id, int64(notify.MaxID), "1")), "0 1 1")
+		checkReplies(t, inOneRun(b.changing[b.scripts.mark], b.markOperation("ann", id, int64(notify.MaxID), true)), "0 1 1")
 		for _, key := range []string{b.keys.Flags("ann"), b.keys.Reads("ann")} {
 			if got, want := m.TTL(key), m.TTL(log)+time.Hour; got != want {
 				t.Errorf("after mark %d %s expires in %v, want %v", i, key, got, want)

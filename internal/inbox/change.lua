@@ -1,15 +1,16 @@
--- Begins the scripts that read or change one inbox, and rejects a call that arrives too late.
+-- Begins the scripts that change one inbox. Their one row is op, and box is its inbox.
 --
--- ARGV  1 escaped user id
---       2 Redis time in ms after which the caller does not wait for the change; '' if the
---         script only reads
---       3 '1' if the change may be announced on the user's sharded channel
--- Returns {LATE, time in ms} for such a call.
+--   deadline  Redis's time in ms after which the caller does not wait for the change
+--   sharded   the change may be announced on the user's sharded channel
+--
+-- Returns {LATE, time in ms} if the call arrives after its deadline.
 
---#include clock.lua
+--#include inbox.lua
 --#settings LATE
+--#fields user deadline:number sharded:bool
 
-local user, deadline, sharded = ARGV[1], ARGV[2], ARGV[3] == '1'
-if deadline ~= '' and now > tonumber(deadline) then
-  return { LATE, string.format('%.0f', now) }
+local op = rowAt(1)
+if now > op.deadline then
+  return { LATE, digits(now) }
 end
+local box = openInbox(op, op.sharded)

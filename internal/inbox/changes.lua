@@ -1,19 +1,18 @@
 -- Makes the frames that tell a client which notifications have changed while it was away, oldest
 -- change first.
 --
--- KEYS  as openInbox has them
--- ARGV  1 to 3 as in change.lua
---       4 newest id that the client has; later notifications are left out
---       5 time from which on it may have missed changes
+--   had    the newest id that the client has; later notifications are left out
+--   since  the time from which on it may have missed changes
+--
 -- Returns {time of the last change, 1 without frames if it has missed too much, frame, …}.
 
---#include change.lua inbox.lua frame.lua tidy.lua
+--#include inbox.lua frame.lua tidy.lua
 --#settings GONE CHANGED WIDTH
-
-local had, since = tonumber(ARGV[4]), tonumber(ARGV[5])
+--#fields had:number since:number
 
 local MOST, MOST_BYTES = 1000, 1024 * 1024
-local box = openInbox(1, user, sharded)
+local op = rowAt(1)
+local box, had, since = openInbox(op), op.had, op.since
 tidy(box)
 
 -- Returns what was removed or updated, as {time, id, 'c' or 'u'}.

@@ -4,6 +4,7 @@
 -- also forgets the old ones of that sort.
 
 --#include inbox.lua
+--#settings GONE CHANGED WIDTH
 
 -- Makes the zset outlast the log.
 local function keepChanges(box)
@@ -11,7 +12,6 @@ local function keepChanges(box)
 end
 
 local function put(box, sort, at, member)
-  --#settings WIDTH
   redis.call('ZADD', box.changes, digits(sort * WIDTH + at), member)
   keepChanges(box)
 end
@@ -28,7 +28,6 @@ end
 -- kept. kind is 'u' for an update, 'c' for a removal. Further scores and members may follow. The zset may
 -- be new, so the caller must see to keepChanges.
 local function recordChange(box, id, kind, ...)
-  --#settings CHANGED WIDTH
   local time = nextChange(box)
   redis.call('ZADD', box.changes, digits(CHANGED * WIDTH + time), kind .. digits(id), ...)
   if box.seq > 500 then -- a notification has two such members at most
@@ -42,7 +41,6 @@ end
 
 -- Marks notifications that are no longer there. At the read position or before it, no mark is needed.
 local function markGone(box, ids)
-  --#settings GONE
   local marks = {}
   for i = 1, #ids do
     marks[ids[i]] = ids[i] > box.read and GONE

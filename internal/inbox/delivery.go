@@ -68,6 +68,6 @@ func (b *Boxes) Reached(ctx context.Context, userID string, id notify.ID, delive
 	for _, d := range deliveries {
 		lines.WriteString(d.line())
 	}
-	_, err := b.change(ctx, "reached", userID, b.scripts.reached, int64(id), lines.String())
+	_, err := b.change(ctx, "reached", b.scripts.reached, &operation{b: b, userID: userID, id: id, deliveries: lines.String()})
 	return err
 }

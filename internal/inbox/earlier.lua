@@ -10,6 +10,7 @@
 -- if the message must not be shown again.
 
 --#include inbox.lua
+--#settings GROUP EARLIER
 
 -- Returns the events in a member 'h', each with its sign.
 local function eventsIn(history)
@@ -21,14 +22,12 @@ local function eventsIn(history)
 end
 
 local function forgetEvent(box, event)
-  --#settings EARLIER
   local id = string.sub(event, 2) + 0
   redis.call('ZREMRANGEBYSCORE', box.changes, span(EARLIER, id, id))
 end
 
 -- Forgets the groups whose items have ids in a range.
 local function forgetGroups(box, from, upTo)
-  --#settings GROUP
   local members = redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
   for _, member in ipairs(members) do
     for _, event in ipairs(string.sub(member, 1, 1) == 'h' and eventsIn(member) or {}) do

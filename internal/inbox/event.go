@@ -24,30 +24,19 @@ type Events interface {
 // changeTime returns how long both attempts of change can take.
 func (b *Boxes) changeTime() time.Duration { return 2 * (b.o.Budget + redisx.AnswerTime) }
 
-// changeWithEvent is change for a script that may store an event, whose beginning is its last
-// argument. The script returns n values of its own.
-func (b *Boxes) changeWithEvent(ctx context.Context, e Events, operation, userID string, s *redisx.Script, n int, args ...any) ([]string, error) {
-	event, stored, err := e.Prepare(ctx, userID, b.changeTime()+time.Second)
+// changeWithEvent is change for a script that may store an event. event points to the field of op that gets the
+// event's beginning. The script returns n values of its own.
+func (b *Boxes) changeWithEvent(ctx context.Context, what string, s *redisx.Script, op *operation, event *string, n int) ([]string, error) {
+	beginning, stored, err := op.outbox.Prepare(ctx, op.userID, b.changeTime()+time.Second)
 	if err != nil {
 		return nil, err
 	}
-	v, err := b.changeKeys(ctx, operation, userID, append(b.inboxKeys(userID), e.Key(userID)), s, append(args, event)...)
+	*event = beginning
+	v, err := b.change(ctx, what, s, op)
 	if err != nil {
 		return nil, err // the change may have been made
 	}
 	n = min(n, len(v))
 	stored(ctx, v[n:])
 	return v[:n], nil
-}
-
-// changeRead is changeState for a script that may mark notifications as read.
-func (b *Boxes) changeRead(ctx context.Context, operation, userID string, s *redisx.Script, args ...any) (State, error) {
-	if b.o.ReadEvents == nil {
-		return b.changeState(ctx, operation, userID, s, args...)
-	}
-	v, err := b.changeWithEvent(ctx, b.o.ReadEvents, operation, userID, s, stateValues, args...)
-	if err != nil {
-		return State{}, err
-	}
-	return b.readState(operation, v)
 }

@@ -1,27 +1,23 @@
 -- Stores an event about notifications that have expired while they were unread. It removes from
 -- the log what is older than the retention.
 --
--- KEYS  as openInbox has them; then reads (see keys.go), and the key that queueItem gets
--- ARGV  1 to 3 as in change.lua
---       4 retention, ms
---       5 beginning of the event
--- Returns {'1' if there may be more}, and behind it what queueEvent appends.
+-- expiryEvent is the beginning of the event.
+--
+-- Returns {'1' if there may be more}, and after it what queueEvent appends.
 
---#include change.lua inbox.lua tidy.lua event.lua
---#settings GONE EXPIRED
-
-local events = KEYS[9]
-local retention, event = tonumber(ARGV[4]), ARGV[5]
+--#include change.lua tidy.lua event.lua
+--#settings GONE EXPIRED LIFETIME
+--#fields expiryEvent
 
 local MOST = 100 -- notifications of an event
-local box, ids = openInbox(1, user, sharded), {}
+local ids = {}
 tidy(box)
 local from, upTo = span(EXPIRED, 0)
 local members = redis.call('ZRANGEBYSCORE', box.changes, from, upTo, 'LIMIT', 0, MOST)
 for i, member in ipairs(members) do
   ids[i] = string.sub(member, 2)
 end
-local old = #ids < MOST and redis.call('XRANGE', box.log, '-', digits(now - retention), 'COUNT', MOST - #ids) or {}
+local old = #ids < MOST and redis.call('XRANGE', box.log, '-', digits(now - LIFETIME), 'COUNT', MOST - #ids) or {}
 for _, entry in ipairs(old) do
   local id = tonumber(string.match(entry[1], '%d+'))
   local mark = markOf(box, id)
@@ -30,9 +26,9 @@ for _, entry in ipairs(old) do
     ids[#ids + 1] = digits(id)
   end
 end
-local answer = { #members + #old == MOST and '1' or '0' }
+local reply = { #members + #old == MOST and '1' or '0' }
 if #ids > 0 then
-  queueEvent(answer, events, event, '"ids":[' .. table.concat(ids, ',') .. ']')
+  queueEvent(reply, op, op.expiryEvent, '"ids":[' .. table.concat(ids, ',') .. ']')
 end
 if #members > 0 then
   redis.call('ZREM', box.changes, unpack(members))
@@ -40,4 +36,4 @@ end
 if #old > 0 then
   redis.call('XTRIM', box.log, 'MINID', digits(string.match(old[#old][1], '%d+') + 1))
 end
-return answer
+return reply

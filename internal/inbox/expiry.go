@@ -3,7 +3,6 @@ package inbox
 import (
 	"context"
 	"errors"
-	"strconv"
 	"sync"
 	"time"
 
@@ -133,9 +132,9 @@ func (b *Boxes) PlanExpiry(ctx context.Context, drafts []notify.Draft) []error {
 
 // expire is delayed.Handle.
 func (b *Boxes) expire(ctx context.Context, e delayed.Entry) []delayed.Next {
-	retention := strconv.FormatInt(b.o.LogRetention.Milliseconds(), 10)
+	op := &operation{b: b, userID: e.UserID, outbox: b.o.ExpiryEvents}
 	for {
-		v, err := b.changeWithEvent(ctx, b.o.ExpiryEvents, "report an expiry", e.UserID, b.scripts.expire, 1, retention)
+		v, err := b.changeWithEvent(ctx, "report an expiry", b.scripts.expire, op, &op.expiryEvent, 1)
 		switch {
 		case err != nil:
 			return []delayed.Next{{Text: e.Text, After: time.Second}}

@@ -1,21 +1,20 @@
--- Returns the newest item of a group whose fallback is due, and lets the group's next event plan another.
--- Both happen in one step, so that each event is covered by one fallback, however busy the group is.
---
--- KEYS and ARGV are as in get.lua. The id is that of the event that has planned the fallback.
--- Returns what get.lua does.
+-- Returns what describe does of the newest item of a group whose fallback is due, and lets the group's next
+-- event plan another. Both happen in one step, so that each event is covered by one fallback, however busy the
+-- group is. id is that of the event that has planned the fallback.
 
+--#include describe.lua
 --#settings GROUP WIDTH
+--#fields id
 
-local score = redis.call('ZSCORE', KEYS[5], 'f' .. ARGV[4])
+local op = rowAt(1)
+local score = redis.call('ZSCORE', op.changes, 'f' .. op.id)
 if not score then
   return {}
 end
-local waiting, at = 'w' .. ARGV[4] .. ' ', string.format('%d', score + 0)
-for _, member in ipairs(redis.call('ZRANGEBYSCORE', KEYS[5], at, at)) do
+local item, waiting = score - GROUP * WIDTH, 'w' .. op.id .. ' '
+for _, member in ipairs(redis.call('ZRANGEBYSCORE', op.changes, span(GROUP, item, item))) do
   if string.sub(member, 1, #waiting) == waiting then
-    redis.call('ZREM', KEYS[5], member)
+    redis.call('ZREM', op.changes, member)
   end
 end
-
-local ARGV = { ARGV[1], ARGV[2], ARGV[3], string.format('%d', score - GROUP * WIDTH) }
---#include get.lua
+return describe(op, item)

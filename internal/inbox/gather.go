@@ -65,7 +65,7 @@ func (g *gatherer) release() {
 	defer cancel()
 	var groups []*redisx.Group[*operation]
 	for _, h := range held {
-		group, err := h.batcher.groups.Of(ctx, h.keys[0])
+		group, err := h.batcher.groups.Of(ctx, h.key())
 		if err != nil {
 			h.done(err)
 			continue

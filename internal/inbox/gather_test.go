@@ -23,7 +23,7 @@ func TestOnlyABusyNodeGathers(t *testing.T) {
 		var got []string
 		post := func(n int) {
 			for range n {
-				g.post(b, &operation{keys: []string{"k"}}, func(error) {})
+				g.post(b, &operation{b: &Boxes{}}, func(error) {})
 			}
 			got = append(got, <-sent)
 			synctest.Wait()

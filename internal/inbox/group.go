@@ -35,15 +35,14 @@ type Newest struct {
 // Follow returns what a group's fallback is about, given the event that planned it. From then on, the
 // group's next event plans a fallback of its own. It fails with redisx.ErrUnavailable.
 func (b *Boxes) Follow(ctx context.Context, userID string, first notify.ID) (Newest, error) {
-	keys := append(b.inboxKeys(userID), b.keys.Acks(userID), b.keys.Ranges(userID))
-	v, err := b.view(ctx, userID, keys, b.scripts.follow, int64(first))
+	v, err := b.view(ctx, b.scripts.follow, &operation{b: b, userID: userID, id: first})
 	if err != nil {
 		return Newest{}, redisx.Unavailable("follow a group", err)
 	}
 	if len(v) < 6 {
 		return Newest{}, nil
 	}
-	left, _ := strconv.ParseInt(v[4], 10, 64) // get.lua wrote both
+	left, _ := strconv.ParseInt(v[4], 10, 64) // describe.lua wrote both
 	last, _ := notify.ParseID(v[5])
 	n := Newest{Notification: Notification{JSON: v[0], Read: v[1] == "1", Archived: v[2] == "1", Seen: v[3] == "1", TTL: time.Duration(left) * time.Millisecond}}
 	n.ID, _, _ = notify.ParseStored(n.JSON)

@@ -73,8 +73,9 @@ func New(rdb redisx.Commands, node Node, o Options) *Boxes {
 	b := &Boxes{rdb: rdb, writes: redisx.NewPatient(rdb), node: node, o: o, keys: Keys{o.Keys}, scripts: newScripts(o)}
 	b.acking = newBatcher(rdb, b.scripts.ack, maxAckBatch)
 	b.changing = map[*redisx.Script]*batcher{
-		b.scripts.mark:  newBatcher(rdb, b.scripts.mark, maxChangeBatch),
-		b.scripts.state: newBatcher(rdb, b.scripts.state, maxChangeBatch),
+		b.scripts.mark: newBatcher(rdb, b.scripts.mark, maxChangeBatch),
+		b.scripts.read: newBatcher(rdb, b.scripts.read, maxChangeBatch),
+		b.scripts.seen: newBatcher(rdb, b.scripts.seen, maxChangeBatch),
 	}
 	b.gatherer.longest = min(maxGather, o.Budget/8)
 	b.reads = newReads(rdb)

@@ -28,58 +28,40 @@
 -- entry of the log costs as much as nine simple commands. Formatting a number or making a table costs
 -- nearly one, and tonumber parses a string twice where + 0 does so once.
 
---#include clock.lua entry.lua flags.lua
-
--- A script needs the same ids, times and counts again and again. A key is the number plus a half, because
--- for a whole one the embedded Redis would make an array of that length.
-local texts = { [0.5] = '0' }
-
-local function digits(n)
-  local text = texts[n + 0.5]
-  if not text then
-    text = string.format('%d', n)
-    texts[n + 0.5] = text
-  end
-  return text
-end
+--#include clock.lua digits.lua entry.lua flags.lua announce.lua
+--#settings LIFETIME KEEP_LOG WIDTH STORED_PREV UNMARKED READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
+--#settings CHANNEL_PREFIX CHANNEL_SUFFIX TOLD_MARK SHARDED_PREFIX SHARDED_SUFFIX SHARDED_TOLD
+--#keys log state expiring presence? changes edits flags
 
 local function idOf(entry) return string.sub(entry[1], 1, -3) + 0 end
 
 -- Returns the id before an entry. It is in the head of the frame, so the first match is the right one.
 local function prevOf(entry)
-  --#settings STORED_PREV
   return string.match(entry[2][FRAME], STORED_PREV .. '(%d+)') + 0
 end
 
 -- Announces a frame that is no notification to the user's devices.
 local function tell(box, frame)
-  --#settings CHANNEL_PREFIX CHANNEL_SUFFIX TOLD_MARK SHARDED_PREFIX SHARDED_SUFFIX SHARDED_TOLD
   local user = box.user
-  if box.sharded then
-    --#include announce.lua
-    if announceHere(SHARDED_PREFIX .. user .. SHARDED_SUFFIX, SHARDED_TOLD .. frame, box.presence, digits(box.now)) then
-      return
-    end
+  if box.sharded and announceHere(SHARDED_PREFIX .. user .. SHARDED_SUFFIX, SHARDED_TOLD .. frame, nodesOf(box.presence, digits(now))) then
+    return
   end
   redis.pcall('PUBLISH', CHANNEL_PREFIX .. TOLD_MARK .. user .. CHANNEL_SUFFIX, user .. ' ' .. frame)
 end
 
 -- Returns the range of scores of a sort, from an id on, up to another one or the last.
 local function span(sort, from, upTo)
-  --#settings WIDTH
   return digits(sort * WIDTH + from), digits(sort * WIDTH + (upTo or WIDTH - 1))
 end
 
--- Returns an inbox. Its keys begin with KEYS[k]: log, state, expiring, presence, changes, edits,
--- flags. user is the escaped id; sharded says whether tell may use the sharded channel.
-local function openInbox(k, user, sharded)
-  --#settings LIFETIME
-  local keys = KEYS
-  local s = redis.call('HMGET', keys[k + 1], 'last', 'seq', 'read', 'seen', 'changed')
+-- Returns the inbox whose keys a row has. tell needs the row's field user, the escaped id, and sharded says
+-- whether it may use the sharded channel.
+local function openInbox(row, sharded)
+  local s = redis.call('HMGET', row.state, 'last', 'seq', 'read', 'seen', 'changed')
   local box = {
-    log = keys[k], state = keys[k + 1], expiring = keys[k + 2], presence = keys[k + 3],
-    changes = keys[k + 4], edits = keys[k + 5], flags = keys[k + 6], user = user, sharded = sharded,
-    now = now, horizon = now < LIFETIME and 0 or now - LIFETIME + 1, last = (s[1] or 0) + 0, seq = (s[2] or 0) + 0,
+    log = row.log, state = row.state, expiring = row.expiring, presence = row.presence, changes = row.changes,
+    edits = row.edits, flags = row.flags, reads = row.reads, user = row.user, sharded = sharded,
+    horizon = now < LIFETIME and 0 or now - LIFETIME + 1, last = (s[1] or 0) + 0, seq = (s[2] or 0) + 0,
     read = (s[3] or 0) + 0, seen = (s[4] or 0) + 0, changed = (s[5] or 0) + 0,
     altered = false, -- the 17th field, with which the table has room for those that are added later
   }
@@ -96,7 +78,6 @@ end
 
 -- Returns a lifetime that outlasts every notification that the log has now.
 local function lifeOf(box)
-  --#settings KEEP_LOG
   if not box.life then
     local left = redis.call('PTTL', box.log)
     box.life = digits((left >= 0 and left or left == -1 and KEEP_LOG or 0) + 3600000)
@@ -120,7 +101,6 @@ end
 -- Sets marks, which are changed at that time. They are sorts by id, false to have no record. Nothing is
 -- written before saveMarks.
 local function setMarks(box, marks, time)
-  --#settings UNMARKED UNREAD ARCHIVED_UNREAD
   local lists, ids = box.lists, {}
   for id in pairs(marks) do
     ids[#ids + 1] = id
@@ -156,8 +136,8 @@ end
 
 -- Writes the marks, if they were changed. A SETRANGE would be shorter, but makes Redis reserve as much
 -- memory again. If more may be written, the key stays for a moment without marks: while its slot migrates,
--- a script cannot create it again.
-local function saveMarks(box, more)
+-- a script cannot create it again. keepLife says that the key lives long enough.
+local function saveMarks(box, more, keepLife)
   if not box.altered then
     return
   end
@@ -173,7 +153,12 @@ local function saveMarks(box, more)
     end
   else
     local sizes = bytesOf(a.size) .. bytesOf(b.size) .. bytesOf(c.size) .. bytesOf(d.size)
-    redis.call('SET', box.flags, sizes .. a.text .. b.text .. c.text .. d.text, 'PX', lifeOf(box))
+    local text = sizes .. a.text .. b.text .. c.text .. d.text
+    if keepLife then
+      redis.call('SET', box.flags, text, 'KEEPTTL')
+    else
+      redis.call('SET', box.flags, text, 'PX', lifeOf(box))
+    end
   end
   box.altered = false
 end
@@ -193,7 +178,6 @@ end
 
 -- Returns whether a notification is read, and whether it is archived.
 local function standing(box, id, mark)
-  --#settings READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
   local read = id <= box.read
   if mark == READ or mark == ARCHIVED_READ then
     read = true
@@ -228,17 +212,20 @@ local function counts(box)
   return unread, unseen
 end
 
+-- Returns the ms until the next notification ends, 0 without any. Call tidy before.
+local function timeLeft(box)
+  if not box.first then
+    return 0
+  end
+  local soonest = redis.call('ZRANGEBYSCORE', box.expiring, '(' .. digits(now), '+inf', 'WITHSCORES', 'LIMIT', '0', '1')[2]
+  return math.min(soonest and soonest + 0 or math.huge, box.oldest + LIFETIME) - now
+end
+
 -- Returns the values of a State (readState in state.go). Call tidy before.
 local function stateOf(box, unread, unseen, moved)
-  --#settings LIFETIME
-  local oldest, left = 0, 0
-  if box.first then
-    oldest = box.oldest
-    left = (box.soonest and box.soonest < oldest + LIFETIME and box.soonest or oldest + LIFETIME) - box.now
-  end
   return {
     digits(box.last), digits(box.read), digits(unread), digits(unseen), digits(box.changed), moved and '1' or '0',
-    digits(oldest), digits(left), digits(box.length),
+    digits(box.first and box.oldest or 0), digits(timeLeft(box)), digits(box.length),
   }
 end
 
@@ -255,7 +242,7 @@ local function entryOf(box, id)
     entry = redis.call('XRANGE', box.log, text, text)[1]
   end
   local ends = entry and (entry[2][ENDS] or 0) + 0
-  if entry and (ends == 0 or ends > box.now) then
+  if entry and (ends == 0 or ends > now) then
     return entry, ends
   end
 end
@@ -272,12 +259,6 @@ end
 
 -- Returns the time of a change, which is later than those of all changes before.
 local function nextChange(box)
-  box.changed = math.max(box.now, box.last, box.changed + 1)
+  box.changed = math.max(now, box.last, box.changed + 1)
   return box.changed
-end
-
--- Writes marks that were changed at the time of nextChange.
-local function saveChanges(box)
-  redis.call('HSET', box.state, 'changed', digits(box.changed)) -- the first write: Redis may refuse it
-  saveMarks(box)
 end

@@ -128,7 +128,7 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state 
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 	// If Redis rejects it, the next reader does the work again.
-	_ = indexScript.Run(ctx, b.rdb, []string{b.keys.Index(userID), b.keys.Log(userID)}, x.encode()).Err()
+	_ = redisx.Run(ctx, b.rdb, indexScript, nil, &operation{b: b, userID: userID, encoded: string(x.encode())}).Err()
 	return nil
 }
 

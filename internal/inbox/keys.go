@@ -50,7 +50,7 @@ func (k Keys) Ranges(userID string) string { return k.UserKey(userID, "ranges") 
 // expires with the entries that it had when it was written.
 func (k Keys) Index(userID string) string { return k.UserKey(userID, "index") }
 
-// besideLog names a user's keys that describe entries of the log. broker/sweep.lua relies on the first two.
+// besideLog names a user's keys that describe entries of the log. broker/sweep.lua names them too.
 var besideLog = []string{"expiring", "edits", "flags", "changes", "acks", "ranges", "reads", "index"}
 
 // All returns a user's log, state, and the keys of besideLog.

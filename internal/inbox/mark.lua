@@ -1,17 +1,9 @@
--- Marks notifications as read or unread, archived or not.
+-- Marks notifications as read or unread, archived or not. See changeeach.lua.
 --
--- KEYS and ARGV are as in changeeach.lua. The choices are read and archived; neither leaves it as it is.
--- Notifications that are gone are left out.
+--   ids             separated by spaces; those that are gone are left out
+--   read, archived  'true' or 'false', or nil to leave it as it is
 
---#include changeeach.lua marking.lua readone.lua
+--#include changeeach.lua marking.lua
+--#fields device ids read? archived?
 
-return changeEach(function(box, ids, device, event, onlyCounts, asRead, asArchived)
-  local only = onlyCounts and asRead == YES and asArchived == NEITHER and tonumber(ids)
-  if only then
-    local unread, unseen = readOne(box, only, device)
-    if unread then
-      return true, unread, unseen
-    end
-  end
-  return markAll(box, ids, device, event, asRead, asArchived)
-end)
+return changeEach(markAll)

@@ -1,15 +1,13 @@
 -- Changes the marks of an inbox, for a request or an action.
 
---#include inbox.lua tidy.lua readsteps.lua steps.lua
---#settings UNMARKED GONE READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
-
-local SET, NEITHER = 49, 45 -- the bytes of the choices '1' and '-'
+--#include inbox.lua tidy.lua readsteps.lua
+--#settings UNMARKED GONE READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD STEP_BYTES
 
 local function wanted(asked, is)
-  if asked == NEITHER then
+  if not asked then
     return is
   end
-  return asked == SET
+  return asked == 'true'
 end
 
 -- Returns the mark of a notification.
@@ -22,24 +20,24 @@ local function markFor(read, archived, byPosition)
   return read and READ or UNREAD
 end
 
--- Tidies an inbox, marks the notifications that are not gone, and tells the user's devices. The other
--- arguments and the results are those of change in changeeach.lua.
-local function markAll(box, ids, device, event, asRead, asArchived)
+-- Tidies an inbox, marks the notifications that are not gone, and tells the user's devices. change has the
+-- fields of mark.lua. reported and the results are those of change in changeeach.lua.
+local function markAll(box, change, reported)
   local told, marks, steps, news = {}, {}, '', nil
   tidy(box)
-  for text in string.gmatch(ids, '%d+') do
+  for text in string.gmatch(change.ids, '%d+') do
     local id = text + 0
     local mark = markOf(box, id)
     if not marks[id] and mark ~= GONE and box.first and id >= box.oldest then
       local wasRead, wasArchived = standing(box, id, mark)
-      local read, archived = wanted(asRead, wasRead), wanted(asArchived, wasArchived)
+      local read, archived = wanted(change.read, wasRead), wanted(change.archived, wasArchived)
       -- A mark proves that the notification exists, which saves loading its message.
       if (read ~= wasRead or archived ~= wasArchived) and (mark or exists(box, id)) then
         marks[id] = markFor(read, archived, id <= box.read)
         if read ~= wasRead and #steps < STEP_BYTES then
           steps = steps .. step(read and id - 1 or id, id, now)
         end
-        if event ~= '' and read and not wasRead then
+        if reported and read and not wasRead then
           news = news and news .. ',' .. text or text
         end
         told[#told + 1] = '{"type":"state","id":' .. text .. (read and ',"read":true' or ',"read":false')
@@ -50,11 +48,9 @@ local function markAll(box, ids, device, event, asRead, asArchived)
   if #told == 0 then
     return false, counts(box)
   end
-  insist(box.state)
-  setMarks(box, marks, nextChange(box))
-  saveChanges(box)
+  changeMarks(box, marks)
   if steps ~= '' then
-    addSteps(box, device, steps)
+    addSteps(box, change.device, steps)
   end
   local unread, unseen = counts(box)
   local ending = tail(box.last, unread, unseen)

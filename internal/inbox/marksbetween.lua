@@ -1,13 +1,13 @@
--- Returns the records of each of the four lists of marks whose ids are in a range.
---
--- KEYS  1 flags (see keys.go)
--- ARGV  1 lowest id  2 highest id
+-- Returns the records of each of the four lists of marks whose ids are from the id from up to upTo.
 
 --#include flags.lua
+--#keys flags
+--#fields from:number upTo:number
 
-local lists, answer = readLists(KEYS[1]), {}
+local op = rowAt(1)
+local lists, reply = readLists(op.flags), {}
 for i = 1, 4 do
-  local from = countBefore(lists, i, ARGV[1] + 0)
-  answer[i] = recordsOf(lists, i, from, countBefore(lists, i, ARGV[2] + 1, from))
+  local first = countBefore(lists, i, op.from)
+  reply[i] = recordsOf(lists, i, first, countBefore(lists, i, op.upTo + 1, first))
 end
-return answer
+return reply

@@ -4,10 +4,12 @@
 --   '<upTo> <upTo - after> 0;…|<steps>'  disjoint ranges, the newest first, and the last steps for their times
 
 --#include clock.lua steps.lua
+--#settings LIFETIME KEEP_ACKS ACK_RANGES HIDDEN_MARK
+--#keys ranges
 
-local function addRange(ranges, device, hidden, after, upTo)
-  --#settings LIFETIME KEEP_ACKS ACK_RANGES HIDDEN_MARK
-  local field = hidden and device .. HIDDEN_MARK or device
+-- Records an ack (ack.lua) of the ids after one, up to another.
+local function addRange(op, after, upTo)
+  local ranges, field = op.ranges, op.hidden and op.device .. HIDDEN_MARK or op.device
   local known, times = string.match(redis.call('HGET', ranges, field) or '|', '^([^|]*)|(.*)$')
   local from, to, news, list, older = after, upTo, after, {}, {}
   for text, high, width in string.gmatch(known, '((%d+) (%d+) 0;)') do

@@ -1,21 +1,16 @@
 -- Records what became of messages that were sent as a notification's fallback.
 --
--- KEYS  as openInbox has them
--- ARGV  1 to 3 as in change.lua
---       4 id
---       5 lines, each with a receiver without spaces, a space, and what became of the message. It
---         replaces what was recorded for that receiver
--- Returns {}.
+-- Each line of deliveries has a receiver without spaces, a space, and what became of the message. It replaces
+-- what was recorded for that receiver. Returns {}.
 
---#include change.lua inbox.lua changeset.lua
+--#include change.lua changeset.lua
 --#settings REACHED
+--#fields id:number deliveries
 
-local id, lines = tonumber(ARGV[4]), ARGV[5]
-
-local box = openInbox(1, user, sharded)
+local id = op.id
 if entryOf(box, id) then
   local recorded = redis.call('ZRANGEBYSCORE', box.changes, span(REACHED, id, id))
-  for receiver, outcome in string.gmatch(lines, '(%S+) ([^\n]+)') do
+  for receiver, outcome in string.gmatch(op.deliveries, '(%S+) ([^\n]+)') do
     local head = 's' .. digits(id) .. ' ' .. receiver .. ' '
     for _, member in ipairs(recorded) do
       if string.sub(member, 1, #head) == head then

@@ -1,11 +1,12 @@
--- Records in Keys.Reads what a device has marked as read or unread.
+-- Writes what a device has marked: the marks, and in Keys.Reads what it has marked as read or unread.
 
 --#include inbox.lua steps.lua
+--#settings SLACK
+--#keys reads
 
 -- Returns whether a key that got the lifetime of lifeOf after the publish of an id needs no new one. The log's
 -- expiry moves only with the first publish in each period of SLACK (broker/append.lua).
 local function livesLongEnough(box, id)
-  --#settings SLACK
   local last = box.last
   return id >= last - last % SLACK and id > box.horizon and id <= last
 end
@@ -15,4 +16,13 @@ local function addSteps(box, device, steps)
   local before = redis.call('HGET', box.reads, device)
   local renewed = before and livesLongEnough(box, string.match(before, '^%d+') + 0)
   putDevice(box.reads, device, newestSteps(steps .. (before or '')), not renewed and lifeOf(box))
+end
+
+-- Sets marks as setMarks does, and writes them as the inbox's next change.
+local function changeMarks(box, marks)
+  local list = box.lists[1]
+  local newest = list.size > 0 and not box.altered and (list.high or recordAt(box.lists, 1, list.size - 1))
+  setMarks(box, marks, nextChange(box))
+  insist('HSET', box.state, 'changed', digits(box.changed))
+  saveMarks(box, false, newest and livesLongEnough(box, newest))
 end

@@ -1,5 +1,4 @@
--- Renumbers a log in which removals have left many gaps. That is rare, so tidy.lua includes this file in
--- a block, after survey.
+-- Renumbers a log in which removals have left many gaps.
 
 --#include changeset.lua
 --#settings KEEP_LOG GONE HOLE
@@ -7,26 +6,27 @@
 -- Returns all entries of the log, or nil if copying them would block Redis for too long.
 local function wholeLog(box)
   local entries, cost, from = {}, 0, '-'
-  while #entries < box.length do
-    for _, entry in ipairs(redis.call('XRANGE', box.log, from, '+', 'COUNT', 16)) do
-      entries[#entries + 1], cost = entry, cost + math.max(512, #entry[2][FRAME])
+  repeat
+    local some = redis.call('XRANGE', box.log, from, '+', 'COUNT', '16')
+    for _, entry in ipairs(some) do
+      entries[#entries + 1], cost, from = entry, cost + math.max(512, #entry[2][FRAME]), '(' .. entry[1]
     end
     if cost > 8 * 1024 * 1024 then
       return nil
     end
-    from = '(' .. entries[#entries][1]
-  end
+  until #some < 16
   return entries
 end
 
 -- Replaces the log by a copy whose entries are numbered without gaps, and derives the marks of what is
 -- gone, and the holes, from it. The format stays, so nodes of every release count the same. If the log is
 -- too large, or Redis rejects a step, the log stays as it is and the next attempt is an hour later.
+-- Returns true if it has replaced the log, which must then be surveyed again (tidy.lua).
 local function rebuild(box)
-  if box.now < tonumber(redis.call('HGET', box.state, 'rebuildAt') or 0) then
+  if now < tonumber(redis.call('HGET', box.state, 'rebuildAt') or 0) then
     return
   end
-  redis.call('HSET', box.state, 'rebuildAt', digits(box.now + 3600000))
+  redis.call('HSET', box.state, 'rebuildAt', digits(now + 3600000))
   local entries = wholeLog(box)
   if not entries then
     return
@@ -45,7 +45,7 @@ local function rebuild(box)
     if upTo > id then
       put(box, HOLE, upTo, '-' .. digits(id))
     end
-    if ends > 0 and ends <= box.now then
+    if ends > 0 and ends <= now then
       expired[#expired + 1] = id
     end
   end
@@ -58,6 +58,6 @@ local function rebuild(box)
   box.lists[1], box.altered = { text = table.concat(kept), size = #kept }, true
   markGone(box, expired)
   saveMarks(box)
-  survey(box)
   redis.call('HDEL', box.state, 'rebuildAt')
+  return true
 end

@@ -38,7 +38,7 @@ func (b *Boxes) RecallCopy(ctx context.Context, userID string, id notify.ID, onl
 }
 
 func (b *Boxes) recall(ctx context.Context, userID string, id notify.ID, onlyEvent, isCopy bool) (found bool, rewound *Rewound, err error) {
-	v, err := b.change(ctx, "recall", userID, b.scripts.recall, int64(id), onlyEvent, isCopy)
+	v, err := b.change(ctx, "recall", b.scripts.recall, &operation{b: b, userID: userID, id: id, onlyEvent: onlyEvent, isCopy: isCopy})
 	if len(v) == 4 {
 		rewound = &Rewound{CollapseKey: v[3], Item: idIn(v[1]), Newest: idIn(v[2])}
 	}

@@ -1,29 +1,25 @@
 -- Removes a notification, or one event of a group, and tells the user's devices.
 --
--- KEYS  as openInbox has them
--- ARGV  1 to 3 as in change.lua
---       4 id
---       5 '1' to leave the group's other events
---       6 '1' if the id names a broadcast's copy, and not an item that shows another event by now
+--   onlyEvent  leave the group's other events
+--   isCopy     the id names a broadcast's copy, and not an item that shows another event by now
+--
 -- Returns {'1'}, or {'0'} if there is no such notification. If a fallback has lost all of its events, it
 -- returns {'1', the item's id, that of the newest event that is left, the collapse key}.
 
---#include change.lua inbox.lua changeset.lua tidy.lua remove.lua earlier.lua
+--#include change.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua
+--#fields id:number onlyEvent:bool isCopy:bool
 
-local id, onlyEvent, copy = tonumber(ARGV[4]), ARGV[5] == '1', ARGV[6] == '1'
-
-local box = openInbox(1, user, sharded)
+local id = op.id
 tidy(box)
 local entry = entryOf(box, id)
-if onlyEvent or not entry or copy and redis.call('HEXISTS', box.edits, ARGV[4]) == 1 then
-  --#include regroup.lua
+if op.onlyEvent or not entry or op.isCopy and redis.call('HEXISTS', box.edits, digits(id)) == 1 then
   local group = findGroup(box, id)
   if not group then
     return { '0' }
-  elseif onlyEvent then
+  elseif op.onlyEvent then
     local reply = recallEvent(box, group)
     if reply then
-      if copy and reply[1] == '0' then -- it is too old to leave the count, but its broadcast is recalled
+      if op.isCopy and reply[1] == '0' then -- it is too old to leave the count, but its broadcast is recalled
         rewriteEvent(box, group, nil)
       end
       return reply

@@ -48,8 +48,7 @@ func (n Notification) Acknowledged() (devices []string) {
 
 // Notification returns a notification. found is false if there is none with this id.
 func (b *Boxes) Notification(ctx context.Context, userID string, id notify.ID) (n Notification, found bool, err error) {
-	keys := append(b.inboxKeys(userID), b.keys.Acks(userID), b.keys.Ranges(userID))
-	v, err := b.view(ctx, userID, keys, b.scripts.get, int64(id))
+	v, err := b.view(ctx, b.scripts.get, &operation{b: b, userID: userID, id: id})
 	if err != nil {
 		return n, false, redisx.Unavailable("notification", err)
 	}
@@ -61,12 +60,12 @@ func (b *Boxes) Notification(ctx context.Context, userID string, id notify.ID) (
 		return n, false, redisx.Unavailable("notification", err)
 	}
 	n = Notification{JSON: v[0], Read: v[1] == "1", Archived: v[2] == "1", Seen: v[3] == "1", TTL: time.Duration(left) * time.Millisecond}
-	last, _ := notify.ParseID(v[5]) // get.lua wrote it
+	last, _ := notify.ParseID(v[5]) // describe.lua wrote it
 	n.addDetails(id, last, v[6:])
 	return n, true, nil
 }
 
-// addDetails adds the devices and the deliveries, from the names and values that get.lua returns.
+// addDetails adds the devices and the deliveries, from the names and values that describe.lua returns.
 func (n *Notification) addDetails(id, last notify.ID, v []string) {
 	var all acks
 	devices, reads := map[string]*Holder{}, map[string][]step{}

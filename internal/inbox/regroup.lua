@@ -88,7 +88,7 @@ local function dropEvent(box, group, at)
 end
 
 local function showable(box, event)
-  return not event.withdrawn and event.id >= box.horizon and (fieldsOf(event.frame).expiresAt or math.huge) > box.now
+  return not event.withdrawn and event.id >= box.horizon and (fieldsOf(event.frame).expiresAt or math.huge) > now
 end
 
 -- Makes the item, whose frame is given, show an event. It keeps its id and its lifetime. Returns its fields.

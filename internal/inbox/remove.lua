@@ -1,10 +1,10 @@
 -- Removes notifications from a log, for a recall or a collapse.
 
 --#include inbox.lua changeset.lua tidy.lua
+--#settings HOLE WIDTH
 
 -- Returns the score and the member of the hole that an entry leaves. Holes that meet become one.
 local function holeOf(box, id, entry)
-  --#settings HOLE WIDTH
   local before, upTo, member = prevOf(entry), digits(HOLE * WIDTH + id), nil
   local near = redis.call('ZRANGEBYSCORE', box.changes, digits(HOLE * WIDTH + before), digits((HOLE + 1) * WIDTH - 1), 'LIMIT', '0', '2')
   for i = 1, #near do
@@ -23,6 +23,7 @@ local function holeOf(box, id, entry)
 end
 
 -- Removes a notification, whose entry is as entryOf returns it. Call tidy before, and see to keepChanges.
+-- box.unedited may say that it has no edit.
 -- Returns the numbers of unread and of unseen notifications that are left. They are derived from the counts
 -- before, which saves surveying the log again; so the box cannot count afterwards.
 local function remove(box, id, entry)
@@ -39,9 +40,11 @@ local function remove(box, id, entry)
     markGone(box, { id })
   end
   saveMarks(box)
-  if box.soonest then -- while the slot migrates, Redis rejects these if the run has emptied the key before
+  if (entry[2][ENDS] or '0') ~= '0' then -- while the slot migrates, Redis rejects these if the run has emptied the key before
     redis.pcall('ZREM', box.expiring, digits(id))
   end
-  redis.pcall('HDEL', box.edits, digits(id))
+  if not box.unedited then
+    redis.pcall('HDEL', box.edits, digits(id))
+  end
   return unread, unseen
 end

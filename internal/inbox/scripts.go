@@ -3,6 +3,7 @@ package inbox
 import (
 	"cmp"
 	"embed"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -20,25 +21,37 @@ var Lua = &redisx.Lua{Name: "inbox", Files: luaFiles, Defaults: Options{}.Settin
 
 // scripts are those that depend on Options.
 type scripts struct {
-	snapshot, state, stateEach, mark, recall, update, changes, get, follow, reached, ack, expire, action *redisx.Script
+	ack, read, seen, mark                     *redisx.Script // for many users at once
+	action, recall, update, reached, expire   *redisx.Script
+	snapshot, stateEach, changes, get, follow *redisx.Script
+	tidyingSnapshot, tidyingStateEach         *redisx.Script
 }
+
+// tidies makes summary.lua read every inbox.
+var tidies = redisx.Settings{"TIDIES": true}
 
 var (
 	defaultScripts = scripts{
-		snapshot: Lua.Script("log", "snapshot.lua"), state: Lua.Script("state", "state.lua"), stateEach: Lua.Script("state", "stateeach.lua"),
-		mark: Lua.Script("mark", "mark.lua"), recall: Lua.Script("recall", "recall.lua"), update: Lua.Script("update", "update.lua"),
-		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), reached: Lua.Script("reached", "reached.lua"),
-		ack: Lua.Script("ack", "ack.lua"), expire: Lua.Script("expire", "expire.lua"), follow: Lua.Script("get", "follow.lua"),
-		action: Lua.Script("action", "action.lua"),
+		ack: Lua.Script("ack", "ack.lua"), read: Lua.Script("state", "read.lua"), seen: Lua.Script("state", "seen.lua"),
+		mark: Lua.Script("mark", "mark.lua"), action: Lua.Script("action", "action.lua"), recall: Lua.Script("recall", "recall.lua"),
+		update: Lua.Script("update", "update.lua"), reached: Lua.Script("reached", "reached.lua"), expire: Lua.Script("expire", "expire.lua"),
+		snapshot: Lua.Script("log", "snapshot.lua"), stateEach: Lua.Script("state", "stateeach.lua"),
+		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), follow: Lua.Script("get", "follow.lua"),
 	}
 	indexScript = Lua.Script("log", "index.lua")
+
+	// To be printed and linted.
+	_ = defaultScripts.stateEach.Variant("tidy", tidies)
+	_ = defaultScripts.mark.Variant("event", redisx.Settings{"REPORT_READ": true})
 )
 
 func newScripts(o Options) scripts {
 	s, settings := defaultScripts, o.Settings()
-	for _, script := range []**redisx.Script{&s.snapshot, &s.state, &s.stateEach, &s.mark, &s.recall, &s.update, &s.changes, &s.get, &s.follow, &s.reached, &s.ack} {
+	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow} {
 		*script = (*script).With(settings)
 	}
+	maps.Copy(settings, tidies)
+	s.tidyingSnapshot, s.tidyingStateEach = s.snapshot.With(settings), s.stateEach.With(settings)
 	settings["QUEUE_ITEM"] = queueItem(o.ExpiryEvents)
 	s.expire = s.expire.With(settings)
 	settings["QUEUE_ITEM"] = queueItem(cmp.Or(o.ActionEvents, o.ReadEvents))
@@ -79,7 +92,7 @@ func (o Options) Settings() redisx.Settings {
 		"DEVICES": maxDevices, "STEP_BYTES": maxStepBytes, "ACK_RANGES": maxAckRanges, "HIDDEN_MARK": hiddenMark,
 		"KEEP_ACKS": strconv.FormatInt(retention+slack, 10), "ACK_SLACK": min(slack, ackSlack.Milliseconds()), "FAILED": failedMark,
 		"MARK_BYTES": strconv.Itoa(markBytes), "HOLES_FROM": strconv.FormatInt(firstHole, 10), "HOLES_UP_TO": strconv.FormatInt(afterHoles-1, 10),
-		"USER_AT":     len(o.Keys.UserKey("", "")) - len("}:") + 1, // where the escaped id begins in a user's key, for Lua
+		"TIDIES":      false,
 		"REPORT_READ": o.ReadEvents != nil, "REPORT_EXPIRED": o.ExpiryEvents != nil, "QUEUE_ITEM": queueItem(o.ReadEvents),
 	}
 }

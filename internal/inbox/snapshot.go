@@ -2,6 +2,7 @@ package inbox
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,25 +42,14 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 	b := s.b
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	var script *redis.Cmd
-	if s.now == 0 {
-		args := append(make([]any, 0, 11), "evalsha", b.scripts.snapshot.SHA, summaryKeyCount)
-		for _, key := range b.inboxKeys(s.userID)[:summaryKeyCount] {
-			args = append(args, key)
-		}
-		script = redis.NewCmd(ctx, append(args, flagText(&s.counts))...)
-		t.cmds = append(append(make([]redis.Cmder, 0, len(t.cmds)+2), script), t.cmds...)
-	}
-	state := b.keys.State(s.userID)
-	after := redis.NewSliceCmd(ctx, "hmget", state, "last", "changed")
+	after := redis.NewSliceCmd(ctx, "hmget", b.keys.State(s.userID), "last", "changed")
 	t.cmds = append(t.cmds, after)
-	entries, err := b.reads.send(ctx, state, t)
-	if script != nil && redis.HasErrorPrefix(err, "NOSCRIPT") {
-		script.Args()[0], script.Args()[1] = "eval", b.scripts.snapshot.Text
-		entries, err = b.reads.send(ctx, state, t)
-	}
-	if err == nil && script != nil {
-		err = s.begin(script.Val())
+	var entries []entry
+	var err error
+	if s.now != 0 {
+		entries, err = b.reads.send(ctx, b.keys.State(s.userID), t)
+	} else if entries, err = s.sendAfter(ctx, b.scripts.snapshot, t); err == errUntidy {
+		entries, err = s.sendAfter(ctx, b.scripts.tidyingSnapshot, t)
 	}
 	if err == nil && len(after.Val()) != 2 {
 		err = errReply
@@ -70,6 +60,23 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 	}
 	s.grown, s.torn = idIn(after.Val()[0]) > s.Last, idIn(after.Val()[1]) > s.Changed
 	return entries, nil
+}
+
+var errUntidy = errors.New("the inbox must be tidied first")
+
+// sendAfter sends a trip after the script that begins the snapshot.
+func (s *snapshot) sendAfter(ctx context.Context, script *redisx.Script, t *trip) (entries []entry, err error) {
+	first, others := redisx.Command(ctx, script, nil, &operation{b: s.b, userID: s.userID, withCounts: s.counts}), t.cmds
+	t.cmds = append([]redis.Cmder{first}, others...)
+	for cmds := []*redis.Cmd{first}; len(cmds) > 0; cmds = redisx.Unknown(cmds, redisx.Itself) {
+		if entries, err = s.b.reads.send(ctx, s.b.keys.State(s.userID), t); err != nil && !redisx.IsReply(err) {
+			return nil, err // the trip may still be in use
+		}
+	}
+	if t.cmds = others; err != nil {
+		return nil, err
+	}
+	return entries, s.begin(first.Val())
 }
 
 // idIn returns the id in a string of a reply, 0 for nil.
@@ -84,6 +91,9 @@ func (s *snapshot) begin(reply any) (err error) {
 	values, _ := reply.([]any)
 	if len(values) < 2 {
 		return errReply
+	}
+	if len(values) == 2 {
+		return errUntidy
 	}
 	s.now, _ = values[0].(int64)
 	s.edited = values[1] == int64(1)
@@ -187,8 +197,8 @@ func (s *snapshot) marksBetween(ctx context.Context, from, to notify.ID) (lists 
 	}
 	ctx, cancel := s.b.budget(ctx)
 	defer cancel()
-	keys := []string{s.b.keys.Flags(s.userID)}
-	texts, err := marksBetweenScript.Run(ctx, s.b.o.States, keys, int64(min(from, to)), int64(max(from, to))).StringSlice()
+	op := &operation{b: s.b, userID: s.userID, from: min(from, to), upTo: max(from, to)}
+	texts, err := redisx.Run(ctx, s.b.o.States, marksBetweenScript, nil, op).StringSlice()
 	if err != nil {
 		return lists, redisx.Unavailable("read marks", err)
 	}

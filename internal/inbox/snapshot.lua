@@ -1,18 +1,18 @@
 -- Begins a snapshot (snapshot.go): returns what can change about the entries of a log.
 --
--- KEYS  as openInbox has them
--- ARGV  1 '1' for a whole summary, '0' for its first four values
--- Returns {time in ms, 1 if a notification was updated, the values of the summary}.
+-- Returns {time in ms, 1 if a notification was updated, the values of the summary}. Without withCounts the
+-- summary has only its first four values.
 
---#include clock.lua
+--#include clock.lua summary.lua
+--#settings MARK_BYTES
+--#keys state edits flags
+--#fields withCounts:bool
 
-local list
-if ARGV[1] == '1' then
-  --#include summary.lua
-  list = summary(1)
+local op, list = rowAt(1)
+if op.withCounts then
+  list = summary(op)
 else
-  --#settings MARK_BYTES
-  local s = redis.call('HMGET', KEYS[2], 'last', 'read', 'changed')
-  list = { s[1] or 0, s[2] or 0, s[3] or 0, s[3] and redis.call('GETRANGE', KEYS[7], '0', MARK_BYTES) or '' }
+  local s = redis.call('HMGET', op.state, 'last', 'read', 'changed')
+  list = { s[1] or 0, s[2] or 0, s[3] or 0, s[3] and redis.call('GETRANGE', op.flags, '0', MARK_BYTES) or '' }
 end
-return { now, list[3] ~= 0 and redis.call('EXISTS', KEYS[6]) or 0, unpack(list) }
+return { now, list[3] ~= 0 and redis.call('EXISTS', op.edits) or 0, unpack(list) }

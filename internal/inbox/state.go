@@ -47,10 +47,10 @@ func (b *Boxes) State(ctx context.Context, userID string) (State, error) {
 	return *states[0], nil
 }
 
-// How many values state.lua and mark.lua return for a State.
+// How many values changeeach.lua returns for a State.
 const (
 	stateValues = 9
-	countValues = 3 // after a change with Needs.OnlyCounts
+	countValues = 3 // after a change with Change.OnlyCounts
 )
 
 func (b *Boxes) readState(operation string, v []string) (State, error) {
@@ -67,52 +67,11 @@ func (b *Boxes) readState(operation string, v []string) (State, error) {
 	}, nil
 }
 
-// MarkRead moves the user's read position to upTo: never back, never past the newest id. What was
-// marked as unread up to there is read again. If anything changed, the same script announces it
-// to the user's devices on all nodes, and records that device has read it. Like a publish, it waits
-// redisx.AnswerTime longer than Redis may make the change; the other changes below do too.
-func (b *Boxes) MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (State, error) {
-	return b.changeRead(ctx, "mark read", userID, b.scripts.state, strconv.FormatInt(int64(upTo), 10), "1-", device)
-}
-
-// MarkSeen moves the user's seen position, as MarkRead moves the other.
-func (b *Boxes) MarkSeen(ctx context.Context, userID string, upTo notify.ID) (State, error) {
-	return b.changeState(ctx, "mark seen", userID, b.scripts.state, strconv.FormatInt(int64(upTo), 10), "0-", "")
-}
-
-// Mark marks notifications of a user, and records that device has done it. Those that are gone are left
-// out.
-func (b *Boxes) Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (State, error) {
-	change := b.changeState
-	if m.Read != nil && *m.Read {
-		change = b.changeRead
-	}
-	return change(ctx, "mark", userID, b.scripts.mark, idList(m.IDs), flagText(m.Read)+flagText(m.Archived), device)
-}
-
-func flagText(flag *bool) string {
-	switch {
-	case flag == nil:
-		return "-"
-	case *flag:
-		return "1"
-	}
-	return "0"
-}
-
-func (b *Boxes) changeState(ctx context.Context, operation, userID string, s *redisx.Script, args ...any) (State, error) {
-	v, err := b.change(ctx, operation, userID, s, args...)
-	if err != nil {
-		return State{}, err
-	}
-	return b.readState(operation, v)
-}
-
 // Update replaces the message of a notification, and tells the user's devices. message is one
 // JSON value. It returns the notification's new revision: 2 after the first update, 0 if there is
 // no such notification.
 func (b *Boxes) Update(ctx context.Context, userID string, id notify.ID, message []byte) (revision int, err error) {
-	v, err := b.change(ctx, "update", userID, b.scripts.update, int64(id), message)
+	v, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: id, message: string(message)})
 	if err != nil || len(v) != 2 {
 		return 0, err
 	}
@@ -121,7 +80,7 @@ func (b *Boxes) Update(ctx context.Context, userID string, id notify.ID, message
 
 // UpdateCopy is Update for the copy of a broadcast. It leaves an item that has the copy's id but no longer its event.
 func (b *Boxes) UpdateCopy(ctx context.Context, userID string, id notify.ID, message []byte) error {
-	_, err := b.change(ctx, "update", userID, b.scripts.update, int64(id), message, true)
+	_, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: id, message: string(message), isCopy: true})
 	return err
 }
 
@@ -144,7 +103,7 @@ func (c Changes) For(had notify.ID) []notify.Frame {
 // Changes returns what has changed since a time, which is as State.Changed, of the notifications up
 // to had, the newest one that the client has. Redis remembers a user's last 1,000 changes.
 func (b *Boxes) Changes(ctx context.Context, userID string, had, since notify.ID) (Changes, error) {
-	v, err := b.view(ctx, userID, b.inboxKeys(userID), b.scripts.changes, int64(had), int64(since))
+	v, err := b.view(ctx, b.scripts.changes, &operation{b: b, userID: userID, had: had, since: since})
 	if err == nil && len(v) < 2 {
 		err = errors.New("unexpected reply")
 	}

@@ -1,11 +1,10 @@
--- Returns the summaries of inboxes. Some may be empty; see summary.lua.
---
--- KEYS  of each user, as openInbox has them
+-- Returns the summary of each row's inbox.
 
 --#include summary.lua
 
-local answer = {}
-for k = 1, #KEYS, 7 do
-  answer[#answer + 1] = summary(k)
+local reply, op = {}, nil
+for i = 1, rowCount do
+  op = rowAt(i, op)
+  reply[i] = summary(op)
 end
-return answer
+return reply

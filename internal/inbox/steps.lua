@@ -7,26 +7,17 @@
 --
 -- The differences keep it short: a step takes about 26 bytes. steps.go reads it.
 
+--#include insist.lua
 --#settings DEVICES STEP_BYTES
 
 local function step(from, upTo, time)
   return string.format('%d %d %d;', upTo, upTo - from, time - upTo)
 end
 
--- Makes a full Redis accept the further writes of this run, by a deletion that removes nothing. Marks
--- and acks are small, and bounded by what the log already has.
-local insisted = false
-local function insist(hash)
-  if not insisted then
-    redis.call('HDEL', hash, '')
-    insisted = true
-  end
-end
-
 -- Stores a device's text, which begins with its newest id. If there are too many devices, the one that is
 -- furthest behind goes. Without life the key keeps its expiry.
 local function putDevice(key, device, text, life)
-  local added = redis.call('HSET', key, device, text)
+  local added = insist('HSET', key, device, text)
   if life then
     redis.call('PEXPIRE', key, life)
   end

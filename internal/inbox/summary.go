@@ -17,9 +17,6 @@ type summary struct {
 
 var errReply = errors.New("unexpected reply")
 
-// summaryKeyCount is how many of inboxKeys summary.lua needs.
-const summaryKeyCount = 7
-
 func (b *Boxes) parseSummary(values []any) (s summary, err error) {
 	const marksAt = 3
 	var n [11]int64

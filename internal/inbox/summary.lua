@@ -1,12 +1,12 @@
--- Reads what a State is computed from (summary.go). The counts are left to Go, so that the functions of
--- inbox.lua are only needed if the inbox must be tidied first.
+-- Reads what a State is computed from (summary.go). The counts are left to Go, so the usual script needs none
+-- of inbox.lua. Only with TIDIES can it read an inbox that must be tidied first.
 
---#include clock.lua
+--#include clock.lua entry.lua
+--#include tidy.lua if TIDIES
+--#settings TIDIES LIFETIME MARK_BYTES HOLES_FROM HOLES_UP_TO
+--#keys log state expiring changes flags
 
--- How many more inboxes this run may tidy. That can take long, and Redis serves nobody else meanwhile.
-local tidiesLeft = 4
-
--- Returns a list for the inbox whose keys begin with KEYS[k], as openInbox has them:
+-- Returns a list for the inbox whose keys a row has:
 --
 --   1 to 3  last, read and changed of its state
 --   4       its marks (flags.lua), cut off after MARK_BYTES
@@ -14,12 +14,10 @@ local tidiesLeft = 4
 --   8, 9    the numbers of unread and of unseen notifications
 --   10, 11  present if these numbers disregard the marks: the first id that each includes, 0 for none
 --
--- The list is empty if the inbox must be tidied by another run.
-local function summary(k)
-  --#include entry.lua
-  --#settings LIFETIME MARK_BYTES
-  local log = KEYS[k]
-  local s = redis.call('HMGET', KEYS[k + 1], 'last', 'seq', 'read', 'seen', 'changed')
+-- The list is empty if that takes TIDIES.
+local function summary(row)
+  local log = row.log
+  local s = redis.call('HMGET', row.state, 'last', 'seq', 'read', 'seen', 'changed')
   local first = redis.call('XRANGE', log, string.format('%d', math.max(0, now - LIFETIME + 1)), '+', 'COUNT', '1')[1]
   local last, read, seen, changed = s[1] or 0, s[3] or 0, s[4] or 0, s[5] or 0
   if s[1] and not first then
@@ -30,19 +28,18 @@ local function summary(k)
     return { last, read, changed, '', 0, 0, 0, 0, 0 }
   end
   local marks, ends, ready = '', math.huge, s[1]
-  if s[5] or redis.call('EXISTS', KEYS[k + 2], KEYS[k + 6]) > 0 then
-    marks = redis.call('GETRANGE', KEYS[k + 6], '0', MARK_BYTES) or ''
-    ends = (redis.call('ZRANGE', KEYS[k + 2], '0', '0', 'WITHSCORES')[2] or ends) + 0
+  if s[5] or redis.call('EXISTS', row.expiring, row.flags) > 0 then
+    marks = redis.call('GETRANGE', row.flags, '0', MARK_BYTES) or ''
+    ends = (redis.call('ZRANGE', row.expiring, '0', '0', 'WITHSCORES')[2] or ends) + 0
     ready = ready and ends > now and #marks <= MARK_BYTES + 0
   end
   if ready then
     local oldest, stored = string.sub(first[1], 1, -3) + 0, s[2] - first[2][NUMBER] + 1
     local gaps = stored - length
     if gaps > 0 then -- as at the end of tidy (tidy.lua)
-      --#settings HOLES_FROM HOLES_UP_TO
       local high, middle, low = string.byte(marks, 1, 3)
       ready = gaps < math.max(256, length) and (read + 0 >= oldest or low and 65536 * high + 256 * middle + low >= gaps)
-        and redis.call('ZCOUNT', KEYS[k + 4], HOLES_FROM, HOLES_UP_TO) > 0
+        and redis.call('ZCOUNT', row.changes, HOLES_FROM, HOLES_UP_TO) > 0
     end
     if ready then
       local list = { last, read, changed, marks, oldest, math.min(oldest + LIFETIME, ends) - now, length, stored, stored, oldest, oldest }
@@ -59,16 +56,11 @@ local function summary(k)
       return list
     end
   end
-  if tidiesLeft == 0 then
-    return {}
-  end
-  tidiesLeft = tidiesLeft - 1
-  do
-    --#include inbox.lua tidy.lua
-    local box = openInbox(k, '', false)
+  local list
+  if TIDIES then
+    local box = openInbox(row)
     tidy(box)
-    local unread, unseen = counts(box)
-    local v = stateOf(box, unread, unseen, false)
-    return { v[1], v[2], v[5], marks, v[7], v[8], v[9], v[3], v[4] }
+    list = { box.last, box.read, box.changed, marks, box.first and box.oldest or 0, timeLeft(box), box.length, counts(box) }
   end
+  return list or {}
 end

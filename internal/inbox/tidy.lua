@@ -1,9 +1,10 @@
 -- Keeps an inbox's marks in step with its log.
 
---#include inbox.lua
+--#include inbox.lua expired.lua rebuild.lua
+--#settings HOLE
 
 -- Sets box.head, the oldest entry of the log; box.first, the oldest one within the retention, and its id
--- box.oldest; and box.length. Returns the id of box.head.
+-- box.oldest; and box.length.
 local function survey(box)
   local head = redis.call('XRANGE', box.log, '-', '+', 'COUNT', '1')[1]
   local id = head and idOf(head)
@@ -12,31 +13,28 @@ local function survey(box)
     box.first = redis.call('XRANGE', box.log, digits(box.horizon), '+', 'COUNT', '1')[1]
     box.oldest = box.first and idOf(box.first)
   end
-  return id
 end
 
 -- Forgets the holes among what the log has trimmed. One may be right before the oldest entry.
 local function forgetHoles(box)
-  --#settings HOLE
   redis.pcall('ZREMRANGEBYSCORE', box.changes, span(HOLE, 0, prevOf(box.head) - 1))
 end
 
 -- Marks what has expired as gone, and forgets what the log has trimmed. If Redis takes no writes, that
--- holds for this inbox, and the next call does it again. It sets what survey does, and box.soonest, when
--- the next notification with a ttl expires. With marksOnly it leaves the holes unchecked.
+-- holds for this inbox, and the next call does it again. It surveys the log, unless that was done. With
+-- marksOnly it leaves the holes unchecked.
 local function tidy(box, marksOnly)
-  --#settings HOLE
   local lists, saved = loadMarks(box), nil
-  local soonest = redis.call('ZRANGE', box.expiring, '0', '0', 'WITHSCORES')[2]
-  box.soonest = soonest and soonest + 0
-  if soonest and box.soonest <= box.now then
-    --#include expired.lua
+  if redis.call('ZCOUNT', box.expiring, '-inf', digits(now)) > 0 then
     saved = markExpired(box)
   end
 
   -- In the lists 1 and 4 trimming may wait until it is an eighth, so that the string is not written again
   -- for each notification.
-  local head = survey(box) or math.huge
+  if not box.head then
+    survey(box)
+  end
+  local head = box.head and (box.head == box.first and box.oldest or idOf(box.head)) or math.huge
   for i = 1, 4 do
     local size = lists[i].size
     local old = size > 0 and countBefore(lists, i, head) or 0
@@ -59,8 +57,10 @@ local function tidy(box, marksOnly)
   local gaps = box.first and box.changed > 0 and box.seq - box.first[2][NUMBER] + 1 - box.length or 0
   if gaps > 0 and (gaps >= 256 and gaps >= box.length or box.read < box.oldest and lists[1].size < gaps
       or holes and redis.call('ZCOUNT', box.changes, span(HOLE, 0)) == 0) then
-    --#include rebuild.lua
-    pcall(rebuild, box)
+    local ok, rebuilt = pcall(rebuild, box)
+    if ok and rebuilt then
+      survey(box)
+    end
   end
 end
 

@@ -1,21 +1,15 @@
 -- Replaces the message of a notification, and tells the user's devices.
 --
--- KEYS  as openInbox has them
--- ARGV  1 to 3 as in change.lua
---       4 id
---       5 the new message, JSON
---       6 as in recall.lua
--- Returns {'1', revision}, or {'0'} if there is no such notification.
+-- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision}, or {'0'} if there is no such
+-- notification.
 
---#include change.lua inbox.lua frame.lua revise.lua
+--#include change.lua frame.lua revise.lua regroup.lua
+--#fields id:number message isCopy:bool
 
-local id, message, copy = tonumber(ARGV[4]), ARGV[5], ARGV[6] == '1'
-
-local box = openInbox(1, user, sharded)
+local id, message = op.id, op.message
 local frame = frameOf(box, id)
 -- It may be an event of a group, which is shown once the later ones are recalled.
-if not frame or copy and redis.call('HEXISTS', box.edits, ARGV[4]) == 1 then
-  --#include regroup.lua
+if not frame or op.isCopy and redis.call('HEXISTS', box.edits, digits(id)) == 1 then
   local group = findGroup(box, id)
   if not group then
     return { '0' }

@@ -5,11 +5,11 @@
 --
 -- Returns the handles. They stay listed, so that a retry finds them.
 
-local list, life = KEYS[1], tonumber(ARGV[1])
-
 --#include trim.lua
 
+local list, life = KEYS[1], tonumber(ARGV[1])
+trim(list, life)
 redis.call('ZREM', list, 'forgotten')
 local handles = redis.call('ZRANGE', list, 0, -1)
-add('forgotten')
+add(list, life, 'forgotten')
 return handles

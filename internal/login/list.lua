@@ -7,13 +7,13 @@
 --
 -- Returns {1 if it is listed, else 0; µs since forget.lua ran, or -1}.
 
-local list, handle, life, most = KEYS[1], ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
-
 --#include trim.lua
 
+local list, handle, life, most = KEYS[1], ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
+trim(list, life)
 local listed = 0
 if redis.call('ZSCORE', list, handle) or redis.call('ZCARD', list) < most then
-  add(handle)
+  add(list, life, handle)
   listed = 1
 end
 local forgotten = redis.call('ZSCORE', list, 'forgotten')

@@ -1,7 +1,8 @@
+--#settings END_OF_KIND FORK_BYTE FORK_BYTES HEAD_BYTES NUMBER_SHIFT WIDE_BASE
+
 -- Returns the verdict of an index (index.go) for a kind, as a byte. The index follows the first start bytes of
 -- the record at key, and head is a beginning of that record with at least two bytes more.
 local function lookUp(key, head, start, kind)
-  --#settings END_OF_KIND FORK_BYTE FORK_BYTES HEAD_BYTES NUMBER_SHIFT WIDE_BASE
   local byte, sub = string.byte, string.sub
   local shift = NUMBER_SHIFT * WIDE_BASE + NUMBER_SHIFT
   local size1, size2 = byte(head, start + 1, start + 2)

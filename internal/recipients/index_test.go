@@ -52,10 +52,8 @@ func TestAnIndexDecidesLikeThePatterns(t *testing.T) {
 				draft, c := notify.Draft{Kind: text() + []string{"", "", "a"}[r.IntN(3)]}, []*Catalogue{nil, optIn}[r.IntN(2)]
 				want := agree(t, rdb, d, c, draft, written.Add(-time.Hour), written)
 				seen[want[:1]]++
-				var rows Rows
-				rows.Fit(&draft)
 				for _, old := range []string{string(rune(plainRecord)) + record[1:], withoutIndex(d, record)} {
-					got, err := obeyEach.Run(t.Context(), rdb, []string{"record"}, old, rows.Append(nil, c, &draft), written.UnixMilli()).Text()
+					got, err := obeyEach.Run(t.Context(), rdb, []string{"record"}, old, draft.Kind, c.Policy(draft.Kind), false, written.UnixMilli()).Text()
 					if err != nil || got != want[1:] {
 						t.Fatalf("%s for %q without the index: %q, want %q, %v", d.json(), draft.Kind, got, want[1:], err)
 					}

@@ -1,21 +1,21 @@
--- Applies a user's stored preferences to a notification. record is the first HEAD_BYTES of the record at key
--- (record.go), or false. The notification's row in rows begins at row (Rows in script.go), and now is in Unix
--- ms. Returns whether the user does not want it, and otherwise whether it falls into quiet hours. Choice.Mark
--- does the same in Go.
-local function obey(record, rows, row, now, key)
-  --#settings LOCKED OPT_IN URGENT EXACT_LENGTH CYCLE HEAD_BYTES
-  local byte = string.byte
-  local traits, length = byte(rows, row, row + 1)
-  local policy = traits % URGENT
-  local unwanted = policy == OPT_IN
+-- Applies a user's stored preferences to a notification. Choice.Mark does the same in Go.
+
+--#include index.lua
+--#settings EXACT_LENGTH CYCLE HEAD_BYTES INDEXED
+
+-- record is the first HEAD_BYTES of the record (record.go) at key, or false. n has the
+-- notification's kind, its policy (Catalogue.Policy), and whether it is urgent. now is in Unix ms. Returns
+-- whether the user does not want it, and otherwise whether it falls into quiet hours.
+local function obey(key, record, n, now)
+  local byte, kind = string.byte, n.kind or ''
+  local unwanted = n.policy == 'optIn'
   if not record then
     return unwanted
   end
   local lengths, span1, span2, from1, from2, day1, day2, periods = byte(record, 2, 9)
   local period = 10 + lengths
-  local lastLength = policy == LOCKED and 0 or period - 1
+  local lastLength = n.policy == 'locked' and 0 or period - 1
   if #record == HEAD_BYTES then -- Reading all of it would cost many times as much as the publish.
-    --#settings INDEXED
     local start = period + 4 * periods - 1
     if byte(record) ~= INDEXED then -- release 0.3.0 wrote it, and Store.Renew has not come by yet
       record = redis.call('GET', key)
@@ -24,26 +24,25 @@ local function obey(record, rows, row, now, key)
         record = redis.call('GETRANGE', key, '0', string.format('%d', start + 1))
       end
       if lastLength >= 10 then
-        --#include index.lua
-        local verdict = lookUp(key, record, start, string.sub(rows, row + 2, row + 1 + length))
+        local verdict = lookUp(key, record, start, kind)
         unwanted, lastLength = verdict == 45 or verdict ~= 43 and unwanted, 0 -- '-' and '+'
       end
     end
   end
   for i = 10, lastLength do
-    local n, ending = byte(record, i), '\2'
-    if n == EXACT_LENGTH + length and length > 0 then
-      n, ending = length, '\3'
+    local length, ending = byte(record, i), '\2'
+    if length == EXACT_LENGTH + #kind and kind ~= '' then
+      length, ending = #kind, '\3'
     end
-    if n <= length and (n <= EXACT_LENGTH or ending == '\3') then
-      local _, last = string.find(record, '\1' .. string.sub(rows, row + 2, row + 1 + n) .. ending, period + 4 * periods, true)
+    if length <= #kind and (length <= EXACT_LENGTH or ending == '\3') then
+      local _, last = string.find(record, '\1' .. string.sub(kind, 1, length) .. ending, period + 4 * periods, true)
       if last then
         unwanted = byte(record, last + 1) == 45 -- '-'
         break
       end
     end
   end
-  if unwanted or periods == 0 or traits >= URGENT then
+  if unwanted or periods == 0 or n.urgent then
     return unwanted
   end
   local minute = ((now - now % 60000) / 60000 - (day1 * 256 + day2) * 1440) % CYCLE

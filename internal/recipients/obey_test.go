@@ -16,14 +16,15 @@ import (
 	"herald/notify"
 )
 
-// obeyEach runs obey.lua for one record and row at many times, and returns a letter for each.
+// obeyEach runs obey.lua for one record and notification at many times, and returns a letter for each.
 var obeyEach = (&redisx.Lua{Name: "test", Uses: []*redisx.Lua{Lua}, Defaults: Lua.Defaults, Files: fstest.MapFS{"each.lua": {Data: []byte(`
 --#include recipients/obey.lua
 --#settings HEAD_END
 redis.call('SET', KEYS[1], ARGV[1])
 local letters = ''
-for i = 3, #ARGV do
-  local unwanted, quiet = obey(ARGV[1] ~= '' and redis.call('GETRANGE', KEYS[1], '0', HEAD_END), ARGV[2], 1, ARGV[i] + 0, KEYS[1])
+local n = { kind = ARGV[2], policy = ARGV[3], urgent = ARGV[4] == '1' }
+for i = 5, #ARGV do
+  local unwanted, quiet = obey(KEYS[1], ARGV[1] ~= '' and redis.call('GETRANGE', KEYS[1], '0', HEAD_END), n, ARGV[i] + 0)
   letters = letters .. (unwanted and 'm' or quiet and 'q' or '.')
 end
 return letters
@@ -44,10 +45,7 @@ var written = time.Date(2027, 2, 3, 4, 5, 0, 0, time.UTC)
 // agree returns the letters of obeyEach, and fails unless Choice.Mark decides the same.
 func agree(t *testing.T, rdb *redis.Client, d Document, c *Catalogue, draft notify.Draft, times ...time.Time) (inGo string) {
 	t.Helper()
-	var rows Rows
-	rows.Fit(&draft)
-	rows.Width += 3
-	args := []any{d.record(written), rows.Append(nil, c, &draft)}
+	args := []any{d.record(written), draft.Kind, c.Policy(draft.Kind), draft.Urgency == notify.UrgencyHigh}
 	for _, at := range times {
 		marked := draft
 		(&Choice{d, c, at}).Mark(&marked)

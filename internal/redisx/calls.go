@@ -11,20 +11,29 @@ import (
 	"herald/internal/histogram"
 )
 
-// scripts has the names that NewScript got.
+// scripts has what NewScript got.
 var scripts = struct {
 	sync.RWMutex
-	names map[string]string // by the SHA-1 of the script
-}{names: map[string]string{}}
+	byHash map[string]namedScript
+}{byHash: map[string]namedScript{}}
 
-// NewScript is redis.NewScript for a script whose round trips Connector.Calls counts by name.
-// Scripts may share a name.
+type namedScript struct{ name, text string }
+
+// NewScript is redis.NewScript for a script whose round trips Connector.Calls counts by name, and which
+// Send can load. Scripts may share a name.
 func NewScript(name, source string) *redis.Script {
 	s := redis.NewScript(source)
 	scripts.Lock()
 	defer scripts.Unlock()
-	scripts.names[s.Hash()] = name
+	scripts.byHash[s.Hash()] = namedScript{name, source}
 	return s
+}
+
+func registered(hash string) (namedScript, bool) {
+	scripts.RLock()
+	defer scripts.RUnlock()
+	s, ok := scripts.byHash[hash]
+	return s, ok
 }
 
 // calls counts round trips by call: by the name of a script or command.
@@ -68,16 +77,9 @@ func callName(cmd redis.Cmder) string {
 	if !strings.HasPrefix(name, "eval") {
 		return name
 	}
-	hash := ""
-	switch v := cmd.Args()[1].(type) {
-	case string:
-		hash = v
-	case *string:
-		hash = *v
-	}
-	scripts.RLock()
-	defer scripts.RUnlock()
-	return cmp.Or(scripts.names[hash], "eval")
+	hash, _ := cmd.Args()[1].(string)
+	s, _ := registered(hash)
+	return cmp.Or(s.name, "eval")
 }
 
 // Calls returns the round trips of the Connector's clients, by script or command. A pipeline is one

@@ -46,7 +46,7 @@ func TestCallsAreCountedByNameAndNotByKey(t *testing.T) {
 func TestCountingACallDoesNotAllocate(t *testing.T) {
 	var c calls
 	hash := NewScript("greet", "return 'hello'").Hash()
-	cmd := redis.NewCmd(t.Context(), "evalsha", &hash, 0)
+	cmd := redis.NewCmd(t.Context(), "evalsha", hash, 0)
 	if n := testing.AllocsPerRun(100, func() { c.add(cmd, time.Second) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

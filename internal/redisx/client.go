@@ -39,7 +39,7 @@ func NewPatient(rdb Commands) Commands { return newClient(rdb.(redis.UniversalCl
 func newClient(rdb redis.UniversalClient, patient bool) *Client {
 	return &Client{UniversalClient: rdb, scripts: NewShards(rdb, func(server Commands) *Group[*redis.Cmd] {
 		return &Group[*redis.Cmd]{MaxItems: maxScripts, Patient: patient, Gather: !patient, Send: func(ctx context.Context, cmds []*redis.Cmd) {
-			sendScripts(ctx, server, cmds)
+			RoundTrip(ctx, server, cmds)
 		}}
 	})}
 }
@@ -77,18 +77,4 @@ func evalSha(ctx context.Context, sha1 string, keys []string, args []any) *redis
 		all = append(all, k)
 	}
 	return redis.NewCmd(ctx, append(all, args...)...)
-}
-
-// sendScripts leaves the answers, errors included, in the commands.
-func sendScripts(ctx context.Context, server Commands, cmds []*redis.Cmd) {
-	if len(cmds) == 1 {
-		_ = server.Process(ctx, cmds[0])
-		return
-	}
-	_, _ = server.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for _, cmd := range cmds {
-			_ = p.Process(ctx, cmd)
-		}
-		return nil
-	})
 }

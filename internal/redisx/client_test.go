@@ -57,7 +57,7 @@ func (g *gate) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Process
 	}
 }
 
-var echo = redis.NewScript(`
+var echo = NewScript("echo", `
 if ARGV[1] == 'bad' then return redis.error_reply('BAD argument') end
 return ARGV[1] .. KEYS[1]`)
 

@@ -86,15 +86,13 @@ func EachShard(ctx context.Context, rdb Commands, keys []string, f func(indexes 
 // each shard. Each command has its own error. queue is called at the same time for keys of
 // several shards.
 func PipelineEach(ctx context.Context, rdb Commands, keys []string, queue func(p redis.Pipeliner, i int)) {
-	EachShard(ctx, rdb, keys, func(indexes []int) { pipeline(ctx, rdb, indexes, queue) })
-}
-
-func pipeline(ctx context.Context, rdb Commands, indexes []int, queue func(p redis.Pipeliner, i int)) {
-	_, _ = rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for _, i := range indexes {
-			queue(p, i)
-		}
-		return nil
+	EachShard(ctx, rdb, keys, func(indexes []int) {
+		_, _ = rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+			for _, i := range indexes {
+				queue(p, i)
+			}
+			return nil
+		})
 	})
 }
 
@@ -104,28 +102,19 @@ type Call struct {
 	Args []any
 }
 
-// RunEach runs a script for each call, in one pipeline for each shard. The answers are in
+// RunEach runs a script of NewScript for each call, in one pipeline for each shard. The answers are in
 // order, and each has its own error.
 func RunEach(ctx context.Context, rdb Commands, script *redis.Script, calls []Call) []*redis.Cmd {
 	keys, answers := make([]string, len(calls)), make([]*redis.Cmd, len(calls))
 	for i, c := range calls {
-		keys[i] = c.Keys[0]
+		keys[i], answers[i] = c.Keys[0], evalSha(ctx, script.Hash(), c.Keys, c.Args)
 	}
 	EachShard(ctx, rdb, keys, func(indexes []int) {
-		pipeline(ctx, rdb, indexes, func(p redis.Pipeliner, i int) {
-			answers[i] = script.EvalSha(ctx, p, calls[i].Keys, calls[i].Args...)
-		})
-		var unknown []int
-		for _, i := range indexes {
-			if redis.HasErrorPrefix(answers[i].Err(), "NOSCRIPT") {
-				unknown = append(unknown, i)
-			}
+		cmds := make([]*redis.Cmd, len(indexes))
+		for n, i := range indexes {
+			cmds[n] = answers[i]
 		}
-		if len(unknown) > 0 {
-			pipeline(ctx, rdb, unknown, func(p redis.Pipeliner, i int) {
-				answers[i] = script.Eval(ctx, p, calls[i].Keys, calls[i].Args...)
-			})
-		}
+		Send(ctx, rdb, cmds...)
 	})
 	return answers
 }

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -40,6 +41,9 @@ type Group[T any] struct {
 	// Ideal is the number of items at which a batch's fixed cost stops mattering (ideal.go). 0: a batch
 	// takes all that fits, at once.
 	Ideal int
+	// Alone is how many calls may be in flight before items queue; default 4. Use 1 if a call costs Redis
+	// much more than an item does.
+	Alone int
 	// Patient callers wait until Send returns, whatever their deadlines. Send must limit its
 	// time itself.
 	Patient bool
@@ -152,7 +156,7 @@ const (
 func (g *Group[T]) enter(q *queued[T]) place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.calls < maxAlone && !g.busy && !g.Gather && g.wanted == 0 {
+	if g.calls < cmp.Or(g.Alone, maxAlone) && !g.busy && !g.Gather && g.wanted == 0 {
 		g.calls++
 		q.batch = append(q.batch, q)
 		return alone

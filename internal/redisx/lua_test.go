@@ -30,19 +30,14 @@ func runScript(t *testing.T, s *Script) string {
 	return fmt.Sprint(v)
 }
 
-func TestAFileIsIncludedOnceInEachScope(t *testing.T) {
-	l := luaOf("app", nil, "main.lua", `
-local trace = ''
-do
-  --#include lib/b.lua
-end
---#include a.lua lib/b.lua lib/a.lua
-do
-  --#include a.lua
-end
-return trace`, "a.lua", "trace = trace .. 'app/a '")
-	l.Uses = []*Lua{luaOf("lib", nil, "a.lua", "trace = trace .. 'a ' -- no newline", "b.lua", "--#include a.lua\ntrace = trace .. 'b '\n")}
-	if got, want := runScript(t, l.Script("test", "main.lua")), "a b app/a a b "; got != want {
+func TestAFileIsIncludedOnce(t *testing.T) {
+	l := luaOf("app", Settings{"ON": true, "OFF": false}, "main.lua", `
+--#include lib/b.lua
+--#include missing.lua if OFF
+--#include a.lua lib/b.lua lib/a.lua if ON
+return trace`, "a.lua", "--#include lib/a.lua\ntrace = trace .. 'app/a '")
+	l.Uses = []*Lua{luaOf("lib", nil, "a.lua", "local trace = 'a ' -- no newline", "b.lua", "--#include a.lua\ntrace = trace .. 'b '\n")}
+	if got, want := runScript(t, l.Script("test", "main.lua")), "a b app/a "; got != want {
 		t.Errorf("ran %q, want %q", got, want)
 	}
 }
@@ -52,7 +47,7 @@ func TestSettingsAreValuesNotText(t *testing.T) {
 --#settings TEXT N ON
 --#settings N
 --#insert CODE
-return { TEXT, N + 1, tostring(ON), 'N --#settings X', f() }`)
+return { TEXT, 1 -N + 2 * N, tostring(ON), 'N --#settings X', f() }`)
 	s := l.Script("test", "main.lua")
 	var all []byte
 	for c := range 256 {
@@ -65,7 +60,10 @@ return { TEXT, N + 1, tostring(ON), 'N --#settings X', f() }`)
 	if got, want := runScript(t, s), "[ 2 false N --#settings X default]"; got != want {
 		t.Errorf("with the defaults: %q, want %q", got, want)
 	}
-	if Scripts()["settings/main"] != s.Text || strings.Count(s.Text, "local N =") != 1 {
+	if got, want := runScript(t, s.With(Settings{"N": -3})), "[ -2 false N --#settings X default]"; got != want {
+		t.Errorf("with a negative number: %q, want %q", got, want)
+	}
+	if Scripts()["settings/main"] != s.Text {
 		t.Errorf("the script is\n%s\nand is listed as\n%s", s.Text, Scripts()["settings/main"])
 	}
 	if name := callName(redis.NewCmd(t.Context(), "evalsha", other.SHA, 0)); name != "test" {
@@ -76,7 +74,9 @@ return { TEXT, N + 1, tostring(ON), 'N --#settings X', f() }`)
 func TestMistakesInDirectivesPanic(t *testing.T) {
 	for text, want := range map[string]string{
 		"--#include none.lua": "none.lua", "--#settings NONE": "NONE", "--#insert NONE": "NONE",
-		"--#settings RATIO": "float64", "--#require a.lua": "require",
+		"--#settings RATIO": "float64", "--#require a.lua": "require", "--#keys a if NONE": "NONE",
+		"do\n  --#include a.lua\nend": "before the code", "--#fields a:list": "a:list", "--#fields a a:bool": "another type",
+		"--#settings OFF\nif OFF then\nelse\nend": "else", "--#settings OFF\nif OFF then\n  end": "no line",
 	} {
 		t.Run(text, func(t *testing.T) {
 			defer func() {
@@ -84,20 +84,139 @@ func TestMistakesInDirectivesPanic(t *testing.T) {
 					t.Errorf("panic %q, want one about %s", got, want)
 				}
 			}()
-			luaOf("wrong", Settings{"RATIO": 0.5}, "main.lua", text).Script("test", "main.lua")
+			luaOf("wrong", Settings{"RATIO": 0.5, "OFF": false}, "main.lua", text).Script("test", "main.lua")
 		})
 	}
 }
 
-func TestASettingInABlockIsDeclaredThere(t *testing.T) {
-	s := luaOf("block", Settings{"N": 2}, "main.lua", `
-local function inner()
-  --#settings N
-  return N
+func TestWhatASettingTurnsOffIsLeftOut(t *testing.T) {
+	s := luaOf("parts", Settings{"OFF": false}, "main.lua", `
+--#settings OFF
+local trace = ''
+if OFF and trace then
+  if trace then
+    trace = 'unused '
+  end
 end
---#settings N
-return inner() + N`).Script("test", "main.lua")
-	if got := runScript(t, s); got != "4" || !strings.Contains(s.Text, "inner()\n  local N = 2\n") {
-		t.Errorf("got %s from\n%s", got, s.Text)
+if OFF and trace or true then
+  trace = trace .. 'or '
+end
+if OFF then trace = 'line ' end
+return trace .. 'end'`).Script("test", "main.lua")
+	if got := runScript(t, s); got != "or end" || strings.Contains(s.Text, "unused") {
+		t.Errorf("got %q from\n%s", got, s.Text)
+	}
+	if got := runScript(t, s.With(Settings{"OFF": true})); got != "line end" {
+		t.Errorf("with the setting: %q", got)
+	}
+}
+
+func TestKeysAndArgumentsGoByName(t *testing.T) {
+	s := luaOf("named", Settings{"OFF": false}, "main.lua", `
+--#include other.lua
+--#keys second first
+--#keys unused if OFF
+--#fields on:bool n:number
+--#args step:number
+local reply = { #KEYS }
+local row
+for i = 1, rowCount do
+  row = rowAt(i, row)
+  reply[i + 1] = row.first .. row.second .. row.text .. tostring(row.on) .. type(row.n) .. row.n + step
+end
+return reply`, "other.lua", "--#keys first\n--#fields text").Script("test", "main.lua")
+	rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
+	defer rdb.Close()
+	call, rows := Values{"step": "10"}, []Values{
+		{"first": "a", "second": "b", "text": "c", "on": Flag(true), "n": "1"},
+		{"first": "d", "second": "e", "text": "", "on": Flag(false), "n": "2"},
+	}
+	sent := Command(t.Context(), s, call, rows...)
+	Send(t.Context(), rdb, sent) // Redis lacks the script
+	for _, cmd := range []*redis.Cmd{sent, Run(t.Context(), rdb, s, call, rows...)} {
+		if got, want := fmt.Sprint(cmd.Val()), "[4 abctruenumber11 defalsenumber12]"; got != want {
+			t.Errorf("got %s, want %s; %v", got, want, cmd.Err())
+		}
+	}
+}
+
+func TestOptionalColumnsAreSentOnlyIfARowHasThem(t *testing.T) {
+	s := luaOf("optional", Settings{"CODE": "local function f()\nreturn 'left over'\nend"}, "main.lua", `
+--#keys extra? main
+--#fields text? on:bool?
+local function load()
+  --#insert CODE
+  return f
+end
+local reply, row = #KEYS .. ' ' .. #ARGV, nil
+for i = 1, rowCount do
+  row = rowAt(i, row)
+  reply = reply .. ' ' .. row.main .. (row.extra or '-') .. (row.text or '-') .. (row.on and '+' or '-')
+  row.text = load()()
+end
+return reply`).Script("test", "main.lua")
+	rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
+	defer rdb.Close()
+	none, all := Values{"main": "m", "extra": "", "text": "", "on": ""}, Values{"main": "m", "extra": "e", "text": "t", "on": "1"}
+	for want, rows := range map[string][]Values{
+		"1 0 m---": {none}, "2 0 m--- m---": {none, none}, "2 2 met+": {all}, "6 6 m--- met+ m---": {none, all, none},
+	} {
+		if got, err := Run(t.Context(), rdb, s, nil, rows...).Text(); got != want {
+			t.Errorf("got %q, want %q; %v", got, want, err)
+		}
+	}
+}
+
+func TestFunctionsAreCreatedWhereTheyAreNeeded(t *testing.T) {
+	const text = `local name = 'outer'
+local function unused() return 1 end
+local function rare()
+  return name
+end
+local function hidden() return name end
+local function always() return 2 end
+local function inList() return 3 end
+local function main(on)
+  local n = always()
+  if on then
+    n = rare() .. #{
+      inList(),
+    }
+  end
+  for _, name in ipairs({ 'inner' }) do
+    n = n .. hidden()
+  end
+  return n
+end
+return main(true)
+`
+	for move, want := range map[bool]string{false: "rare hidden always inList main", true: "hidden inList main"} {
+		placed := placeFunctions(text, move)
+		var atMargin []string
+		for line := range strings.Lines(placed) {
+			if strings.HasPrefix(line, "local function ") {
+				atMargin = append(atMargin, namesIn(declaration, line)[0])
+			}
+		}
+		got := runScript(t, &Script{Script: redis.NewScript(placed), Text: placed})
+		if got != "outer1outer" || strings.Join(atMargin, " ") != want || strings.Contains(placed, "unused") {
+			t.Errorf("got %q from\n%s", got, placed)
+		}
+	}
+}
+
+func TestAnUnknownScriptIsSentOnce(t *testing.T) {
+	one, other := NewScript("test", "return 'one'"), NewScript("test", "return 'other'")
+	var cmds []*redis.Cmd
+	for _, hash := range []string{one.Hash(), one.Hash(), other.Hash(), strings.Repeat("0", 40)} {
+		cmds = append(cmds, redis.NewCmd(t.Context(), "evalsha", hash, 0))
+	}
+	rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
+	defer rdb.Close()
+	Send(t.Context(), rdb, cmds...)
+	for i, want := range []string{"eval one", "evalsha one", "eval other", "evalsha <nil>"} {
+		if got := fmt.Sprint(cmds[i].Name(), " ", cmds[i].Val()); got != want || (cmds[i].Err() != nil) != (i == 3) {
+			t.Errorf("command %d: %s, want %s; %v", i, got, want, cmds[i].Err())
+		}
 	}
 }

@@ -41,7 +41,7 @@ const (
 var luaFiles embed.FS
 
 var (
-	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Defaults: redisx.Settings{"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds()}}
+	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: redisx.Settings{"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds()}}
 
 	joinScript   = lua.Script("digest", "join.lua")
 	sealScript   = lua.Script("digest", "seal.lua")
@@ -70,9 +70,13 @@ func (s *Store) windowsKey(userID string) string { return s.keys.UserKey(userID,
 // after the last member.
 func (s *Store) membersKey(userID string) string { return s.keys.UserKey(userID, "digested") }
 
-func (s *Store) scriptKeys(userID string) []string {
-	return []string{s.windowsKey(userID), s.membersKey(userID), s.keys.Log(userID)}
+// run runs a script on a user's keys.
+func (s *Store) run(ctx context.Context, script *redisx.Script, userID string, args redisx.Values) *redis.Cmd {
+	keys := redisx.Values{"windows": s.windowsKey(userID), "members": s.membersKey(userID), "log": s.keys.Log(userID)}
+	return redisx.Run(ctx, s.rdb, script, args, keys)
 }
+
+func decimal[N ~int64](n N) string { return strconv.FormatInt(int64(n), 10) }
 
 // Window identifies a window.
 type Window struct {
@@ -110,9 +114,12 @@ func (s *Store) join(ctx context.Context, w Window, m Member, group string) (_ W
 	keep := f.Digest + f.After + longestWait + Patience + time.Hour
 	only := ""
 	if w.ID != 0 {
-		only = strconv.FormatInt(int64(w.ID), 10)
+		only = decimal(w.ID)
 	}
-	v, err := joinScript.Run(ctx, s.rdb, s.scriptKeys(w.UserID), w.Channel, int64(m.ID), m.Code, f.Digest.Milliseconds(), keep.Milliseconds(), group, only).Int64Slice()
+	v, err := s.run(ctx, joinScript, w.UserID, redisx.Values{
+		"channel": w.Channel, "id": decimal(m.ID), "code": m.Code, "group": group, "only": only,
+		"length": decimal(f.Digest.Milliseconds()), "keep": decimal(keep.Milliseconds()),
+	}).Int64Slice()
 	if err != nil || len(v) < 2 {
 		return w, 0, failure("join a digest", err)
 	}
@@ -217,18 +224,15 @@ func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[s
 func (s *Store) Seal(ctx context.Context, w Window) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	return failure("seal a digest", sealScript.Run(ctx, s.rdb, []string{s.windowsKey(w.UserID)}, w.Channel, int64(w.ID)).Err())
+	return failure("seal a digest", s.run(ctx, sealScript, w.UserID, redisx.Values{"channel": w.Channel, "window": decimal(w.ID)}).Err())
 }
 
 // Settle records which receivers of a sealed window get another attempt. Without any the window ends.
 func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	args := []any{w.name()}
-	if len(waiting) > 0 {
-		args = append(args, strings.Join(waiting, " "))
-	}
-	return failure("settle a digest", settleScript.Run(ctx, s.rdb, s.scriptKeys(w.UserID), args...).Err())
+	args := redisx.Values{"name": w.name(), "waiting": strings.Join(waiting, " ")}
+	return failure("settle a digest", s.run(ctx, settleScript, w.UserID, args).Err())
 }
 
 // Erase removes a user's windows.

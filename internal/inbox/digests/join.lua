@@ -1,17 +1,20 @@
 -- Adds a notification to a channel's open window, or opens one. One that has joined before stays where it is.
 --
--- KEYS  1 windows   2 members   3 log
--- ARGV  1 channel   2 id   3 the fallback's code   4 the digest's length, ms   5 how long the keys are needed, ms
---       6 the group's collapse key, or ''   7 the only window that it may join, or ''
+--   code    of the notification's fallback
+--   length  of the digest, ms
+--   keep    how long the keys are needed, ms
+--   group   the group's collapse key, or ''
+--   only    the only window that it may join, or ''
+--
 -- Returns {window, when it closes}, or {} if the notification is gone or its window has ended.
 
+--#include inbox/clock.lua inbox/digits.lua
 --#settings MOST_FIELDS STALE_AFTER
+--#keys windows members log
+--#args channel id code length:number keep:number group only
 
-local call, windows, members, log = redis.call, KEYS[1], KEYS[2], KEYS[3]
-local channel, id, code, group, only = ARGV[1], ARGV[2], ARGV[3], ARGV[6], ARGV[7]
-local t = call('TIME')
-local now = t[1] * 1000 + math.floor(t[2] / 1000)
-local function digits(n) return string.format('%.0f', n) end
+local keys = rowAt(1)
+local call, windows, members, log = redis.call, keys.windows, keys.members, keys.log
 local function stored(which) return call('XRANGE', log, which .. '-0', which .. '-0')[1] end
 
 for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
@@ -28,9 +31,9 @@ if only ~= '' and not closes or not stored(id) then
 end
 
 if not closes or only == '' and now > closes + STALE_AFTER then
-  window, closes = id, now + ARGV[4]
+  window, closes = id, now + length
 end
-closes = digits(math.min(closes, now + ARGV[4]))
+closes = digits(math.min(closes, now + length))
 local name = channel .. ' ' .. window
 if only == '' then -- which may be sealed
   call('HSET', windows, channel, window, name, closes)
@@ -40,8 +43,8 @@ if group ~= '' and call('HLEN', windows) < MOST_FIELDS then
   call('HSET', windows, name .. ' g' .. group, id .. ' ' .. code)
 end
 for _, key in ipairs({ windows, members }) do
-  if call('PTTL', key) < tonumber(ARGV[5]) then
-    call('PEXPIRE', key, ARGV[5])
+  if call('PTTL', key) < keep then
+    call('PEXPIRE', key, digits(keep))
   end
 end
 

@@ -1,8 +1,10 @@
--- Ends the time in which notifications can join a window.
---
--- KEYS  windows
--- ARGV  1 channel   2 window
-if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then
-  redis.call('HDEL', KEYS[1], ARGV[1])
+-- Ends the time in which notifications can join a channel's window.
+
+--#keys windows
+--#args channel window
+
+local windows = rowAt(1).windows
+if redis.call('HGET', windows, channel) == window then
+  redis.call('HDEL', windows, channel)
 end
 return 1

@@ -1,18 +1,22 @@
 -- Stores what is left of a window after an attempt: the receivers that are still waiting, or nothing.
 --
--- KEYS  1 windows   2 members   3 log
--- ARGV  1 "<channel> <window>"   2 the receivers, if the window goes on
-local name = ARGV[1]
-if redis.call('EXISTS', KEYS[3]) == 0 then -- a notification may have joined while its user was being erased
-  redis.call('DEL', KEYS[1], KEYS[2])
-elseif not ARGV[2] then
-  for _, field in ipairs(redis.call('HKEYS', KEYS[1])) do
+-- name is "<channel> <window>". waiting has the receivers, and is '' if the window ends.
+
+--#keys windows members log
+--#args name waiting
+
+local keys = rowAt(1)
+local windows = keys.windows
+if redis.call('EXISTS', keys.log) == 0 then -- a notification may have joined while its user was being erased
+  redis.call('DEL', windows, keys.members)
+elseif waiting == '' then
+  for _, field in ipairs(redis.call('HKEYS', windows)) do
     if field == name or string.sub(field, 1, #name + 1) == name .. ' ' then
-      redis.call('HDEL', KEYS[1], field)
+      redis.call('HDEL', windows, field)
     end
   end
-elseif redis.call('HEXISTS', KEYS[1], name) == 1 then
-  redis.call('HDEL', KEYS[1], name .. ' r') -- a full Redis accepts HSET only after a deletion
-  redis.call('HSET', KEYS[1], name .. ' r', ARGV[2])
+elseif redis.call('HEXISTS', windows, name) == 1 then
+  redis.call('HDEL', windows, name .. ' r') -- a full Redis accepts HSET only after a deletion
+  redis.call('HSET', windows, name .. ' r', waiting)
 end
 return 1

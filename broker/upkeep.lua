@@ -1,26 +1,44 @@
+-- What a publish does only now and then to keep a log small. If Redis rejects a step, the publish still counts.
+
 --#include inbox/clock.lua
---#settings RETENTION KEEP_LOG KEEP_STATE BESIDE_LOG
+--#settings RETENTION KEEP_LOG KEEP_STATE BESIDE_LOG LOG_LENGTH
+--#keys log state expiring?
 
 -- Trims what is older than the retention, renews the expiries of a log and its state, and shrinks a new
 -- log. before is the id before the newest one, false if the user had no state.
-local function renew(log, state, before)
+local function renew(n, before)
+  local log = n.log
   local left, life = before and redis.pcall('PTTL', log), string.format('%d', KEEP_LOG)
   if type(left) == 'number' and left > 0 and now + left < before + RETENTION then
     -- The retention was raised, so older entries would outlive their marks. This is too rare to
     -- declare these keys in every call; they are in the log's slot.
     for name in string.gmatch(BESIDE_LOG, '%a+') do
-      redis.pcall('PEXPIRE', string.sub(log, 1, -4) .. name, life)
+      redis.pcall('PEXPIRE', string.sub(log, 1, -#'log' - 1) .. name, life)
     end
   end
   redis.pcall('XTRIM', log, 'MINID', string.format('%d', now - RETENTION))
   redis.pcall('PEXPIRE', log, life)
-  redis.pcall('PEXPIRE', state, string.format('%d', KEEP_STATE))
+  redis.pcall('PEXPIRE', n.state, string.format('%d', KEEP_STATE))
   if redis.pcall('XLEN', log) == 1 then
     -- Redis reserves 4 KB for a new stream, and a copy takes only what it needs. The copy has the log's
-    -- expiry and slot. If Redis rejects a step, the log stays as it is.
+    -- expiry and slot.
     local copy = log .. ':copy'
     if redis.pcall('COPY', log, copy, 'REPLACE') == 1 and redis.pcall('RENAME', copy, log).err then
       redis.pcall('DEL', copy)
+    end
+  end
+end
+
+-- Drops the expiry times of what was trimmed, once for each length of a log that was added.
+local function pruneExpiring(n)
+  local count = redis.pcall('ZCARD', n.expiring)
+  if type(count) ~= 'number' or count % LOG_LENGTH ~= 0 then
+    return
+  end
+  local first = redis.pcall('XRANGE', n.log, '-', '+', 'COUNT', '1')[1]
+  for _, old in ipairs(first and redis.pcall('ZRANGE', n.expiring, '0', '-1') or {}) do
+    if tonumber(old) < tonumber(string.match(first[1], '%d+')) then
+      redis.pcall('ZREM', n.expiring, old)
     end
   end
 end

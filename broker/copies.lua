@@ -1,0 +1,43 @@
+-- Publishes the copies that have not been published or skipped before (Copy in ticket.go). A row's copy is the
+-- member name of the zset guard. A new one is left out if the key condition is missing. A tail of '' is
+-- that of the row before.
+--
+-- Returns what each.lua does. A row may also have the line LEFT_OUT, or that of a replay (record.lua).
+
+--#include each.lua
+--#settings REPLAY LEFT_OUT SKIPPED COPIES_LIFE SLACK LOG_LENGTH
+--#keys guard condition?
+--#fields name
+
+-- Records a copy that was just skipped, or stored as entry.
+local function noteCopy(n, entry)
+  if not entry then
+    redis.pcall('ZREM', n.guard, '') -- after this write a full Redis also accepts a skip
+  end
+  redis.call('ZADD', n.guard, entry and entry.id or string.format('%.3f', now + (n.skip or 0) / 8), n.name)
+  -- It is trimmed as often as the log, but never emptied: while its slot migrates it could not be written again.
+  if not entry or entry.prev ~= '0' and entry.prev - entry.prev % SLACK ~= now - now % SLACK then
+    redis.pcall('ZREMRANGEBYSCORE', n.guard, '-inf', string.format('%d', now - COPIES_LIFE))
+    redis.pcall('ZREMRANGEBYRANK', n.guard, '0', string.format('%d', -LOG_LENGTH - 10001))
+  end
+  redis.pcall('PEXPIRE', n.guard, COPIES_LIFE)
+end
+
+local lastTail
+
+return publishEach(function(n)
+  lastTail = n.tail ~= '' and n.tail or lastTail
+  n.tail = lastTail
+  local score = redis.call('ZSCORE', n.guard, n.name)
+  if score then
+    local reason = score % 1 * 8
+    local outcome = reason > 0 and SKIPPED or string.format('%d', score + 0)
+    return string.format('%s 0 %s %d', REPLAY, outcome, reason), n.guard, COPIES_LIFE
+  elseif n.condition and redis.call('EXISTS', n.condition) == 0 then
+    return LEFT_OUT
+  end
+  local entry = store(n)
+  local result, online = announce(n, entry)
+  noteCopy(n, entry)
+  return result .. ' ' .. online
+end)

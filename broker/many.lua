@@ -1,0 +1,59 @@
+-- Publishes the notifications of one request, all or none. All are stored before any is announced, so what
+-- is announced can be read.
+--
+-- A tail of '' is that of the row before. With an idempotency key, the first row has its record, which lives
+-- for recordLife ms, and print is the fingerprint of the request.
+--
+-- Returns the lines of start.lua, with one for the request: the result of each row as announce returns
+-- it, and a word with each row's '1' or '0'. It may also be FAILED, or a line of record.lua.
+
+--#include steps.lua record.lua
+--#keys record?
+--#args print recordLife
+
+local rows = {}
+for i = 1, rowCount do
+  rows[i] = rowAt(i)
+  rows[i].tail = rows[i].tail ~= '' and rows[i].tail or rows[i - 1].tail
+end
+
+local function storeAll()
+  local entries = {}
+  for i, n in ipairs(rows) do
+    local ok, entry = pcall(store, n)
+    if not ok then
+      for earlier = i - 1, 1, -1 do
+        if entries[earlier] then
+          undo(rows[earlier], entries[earlier])
+        end
+      end
+      error(entry, 0)
+    end
+    entries[i] = entry
+  end
+  return entries
+end
+
+local function publishAll(record)
+  if record and redis.call('EXISTS', record) == 1 then
+    local line, isReplay = readRecord(record, print)
+    if isReplay then
+      redis.call('PEXPIRE', record, recordLife) -- a write for WAIT, as in each.lua
+    end
+    return line
+  end
+  local entries, results, online = storeAll(), {}, {}
+  local othersStored = next(entries) ~= nil
+  for i, n in ipairs(rows) do
+    results[i], online[i] = announce(n, entries[i], othersStored)
+  end
+  results, online = table.concat(results, ' '), table.concat(online)
+  if record then
+    writeRecord(record, print, results, online, recordLife)
+  end
+  return results .. ' ' .. online
+end
+
+local ok, line = pcall(publishAll, rows[1].record)
+lines[2] = ok and line or failure(line)
+return table.concat(lines, '\n')

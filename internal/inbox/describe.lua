@@ -1,0 +1,33 @@
+-- Reads a notification and who has it.
+
+--#include inbox.lua
+--#settings REACHED
+--#keys reads acks ranges
+
+-- Returns {frame, '1' if it is read, '1' if it is archived, '1' if it is seen, the ms until it expires or
+-- '0' for never, the user's newest id, name, value, …}, or {} if there is no such notification. The names
+-- are 'r', 'a' or 'p' and a field of reads, acks or ranges, and 's' for what reached.lua has recorded.
+local function describe(op, id)
+  local box = openInbox(op)
+  local frame, ends = frameOf(box, id)
+  if not frame then
+    return {}
+  end
+  local read, archived = standing(box, id, markOf(box, id))
+  local seen = id <= math.max(box.read, box.seen)
+  local left = ends > 0 and ends - now or 0
+  local reply = { frame, read and '1' or '0', archived and '1' or '0', seen and '1' or '0', digits(left), digits(box.last) }
+  local function add(name, value)
+    reply[#reply + 1], reply[#reply + 2] = name, value
+  end
+  for kind, key in pairs({ r = op.reads, a = op.acks, p = op.ranges }) do
+    local devices = redis.call('HGETALL', key)
+    for i = 1, #devices, 2 do
+      add(kind .. devices[i], devices[i + 1])
+    end
+  end
+  for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(REACHED, id, id))) do
+    add('s', member)
+  end
+  return reply
+end

@@ -1,0 +1,181 @@
+package redisx
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+)
+
+// assembly is a script while it is being assembled. Its text has no comments, except for the files' names.
+type assembly struct {
+	settings Settings
+	included map[string]bool // by path
+	names    names
+	text     strings.Builder
+	inserts  []string // a placeholder in text, what replaces it, and so on
+}
+
+// source is a file while it is being read.
+type source struct {
+	lua      *Lua
+	path     string
+	settings Settings // those that it has declared
+	hasCode  bool     // so far
+	skipTo   string   // the line that ends a statement that is being left out; "": none
+}
+
+// include appends a file that l refers to, unless the script already has it.
+func (a *assembly) include(l *Lua, file string) {
+	for _, used := range l.Uses {
+		if rest, ok := strings.CutPrefix(file, used.Name+"/"); ok {
+			l, file = used, rest
+		}
+	}
+	s := &source{lua: l, path: l.Name + "/" + file, settings: Settings{}}
+	if a.included[s.path] {
+		return
+	}
+	a.included[s.path] = true
+	text, err := fs.ReadFile(l.Files, file)
+	if err != nil {
+		s.fail("%v", err)
+	}
+	for line := range strings.Lines(string(text)) {
+		a.line(s, strings.TrimRight(line, " \r\n"))
+	}
+	if s.skipTo != "" {
+		s.fail("a statement that depends on a setting has no line %q", s.skipTo)
+	}
+}
+
+func (s *source) fail(format string, args ...any) {
+	panic("redisx: " + s.path + ": " + fmt.Sprintf(format, args...))
+}
+
+func (a *assembly) line(s *source, line string) {
+	code := strings.TrimLeft(line, " ")
+	margin := line[:len(line)-len(code)]
+	switch {
+	case line == s.skipTo:
+		s.skipTo = ""
+	case s.skipTo != "":
+		if strings.HasPrefix(line, strings.TrimSuffix(s.skipTo, "end")+"else") {
+			s.fail("a statement that depends on a setting cannot have an else")
+		}
+	case strings.HasPrefix(code, "--#"):
+		a.directive(s, strings.Fields(code[len("--#"):]))
+	case s.never(code):
+		s.skipTo = margin + "end"
+	default:
+		if line = s.substitute(line); line != "" {
+			if !s.hasCode {
+				a.text.WriteString("-- " + s.path + "\n")
+			}
+			s.hasCode = true
+			a.text.WriteString(line + "\n")
+		}
+	}
+}
+
+// never reports whether a line begins an if statement whose condition a setting makes false.
+func (s *source) never(code string) bool {
+	condition, isIf := strings.CutPrefix(code, "if ")
+	name, rest, _ := strings.Cut(condition, " ")
+	return isIf && s.settings[name] == false && (rest == "then" ||
+		strings.HasPrefix(rest, "and ") && strings.HasSuffix(rest, " then") && !strings.Contains(rest, " or "))
+}
+
+func (a *assembly) directive(s *source, words []string) {
+	verb, words := words[0], words[1:]
+	if s.hasCode && verb != "insert" {
+		s.fail("the directive %s must stand before the code", verb)
+	}
+	if at := slices.Index(words, "if"); at >= 0 {
+		if a.setting(s, strings.Join(words[at+1:], " ")) != true {
+			return
+		}
+		words = words[:at]
+	}
+	for _, word := range words {
+		switch verb {
+		case "include":
+			a.include(s.lua, word)
+		case "settings":
+			s.settings[word] = a.setting(s, word)
+			literal(s.settings[word]) // it panics for a wrong type, also if the setting is not used
+		case "keys", "fields":
+			a.names.columns = s.declare(a.names.columns, word, verb == "keys")
+		case "args":
+			a.names.args = s.declare(a.names.args, word, false)
+		case "insert":
+			placeholder := "  --#insert " + word + "\n"
+			a.text.WriteString(placeholder)
+			a.inserts = append(a.inserts, placeholder, fmt.Sprintln(a.setting(s, word)))
+		default:
+			s.fail("unknown directive %q", verb)
+		}
+	}
+}
+
+func (a *assembly) setting(s *source, name string) any {
+	value, ok := a.settings[name]
+	if !ok {
+		s.fail("there is no setting %s", name)
+	}
+	return value
+}
+
+// substitute returns a line without its comment, and with the values of the file's settings. Our Lua has no
+// long strings or long comments.
+func (s *source) substitute(line string) string {
+	var out strings.Builder
+	for line != "" && !strings.HasPrefix(line, "--") {
+		token := line[:tokenLength(line)]
+		line = line[len(token):]
+		if value, ok := s.settings[token]; ok {
+			token = literal(value)
+		}
+		out.WriteString(token)
+	}
+	return strings.TrimRight(out.String(), " ")
+}
+
+// tokenLength returns the length of the string or the word that begins a text, or else 1.
+func tokenLength(text string) (n int) {
+	if quote := text[0]; quote == '\'' || quote == '"' {
+		for n = 1; n < len(text) && text[n] != quote; n++ {
+			if text[n] == '\\' {
+				n++
+			}
+		}
+		return min(n+1, len(text))
+	}
+	for n < len(text) && (text[n] == '_' || '0' <= text[n] && text[n] <= '9' || 'a' <= text[n]|0x20 && text[n]|0x20 <= 'z') {
+		n++
+	}
+	return max(n, 1)
+}
+
+// literal returns a setting in the syntax of Lua 5.1, which has decimal escapes only.
+func literal(value any) string {
+	switch v := value.(type) {
+	case bool, int, int64:
+		text := fmt.Sprint(v)
+		if text[0] == '-' { // after a minus it would begin a comment
+			return "(" + text + ")"
+		}
+		return text
+	case string:
+		var quoted []byte
+		for _, c := range []byte(v) {
+			if c < ' ' || c > '~' || c == '\'' || c == '\\' {
+				quoted = fmt.Appendf(quoted, `\%03d`, c)
+			} else {
+				quoted = append(quoted, c)
+			}
+		}
+		return "'" + string(quoted) + "'"
+	}
+	panic(fmt.Sprintf("redisx: a setting of a script cannot be a %T", value))
+}

@@ -1,0 +1,96 @@
+package redisx
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Redis creates a script's functions anew in every run, and six of them cost as much as a command. So that the
+// source can still have small functions, this file moves each to where it is needed.
+
+// placeFunctions drops the functions at the margin that nothing uses. With move, one that is used once is
+// moved in front of that use. That is for a single row: with several, each would create it again.
+func placeFunctions(text string, move bool) string {
+	lines := slices.Collect(strings.Lines(text))
+	var outer []string // the names that are declared at the margin
+	for _, line := range lines {
+		if strings.HasPrefix(line, "local ") {
+			outer = append(outer, namesIn(declaration, line)...)
+		}
+	}
+	for start := len(lines) - 1; start >= 0; start-- { // a function can only be used after it
+		if !strings.HasPrefix(lines[start], "local function ") {
+			continue
+		}
+		end := start + 1
+		if !strings.HasSuffix(lines[start], " end\n") {
+			end += slices.Index(lines[end:], "end\n") + 1
+		}
+		function := slices.Clone(lines[start:end])
+		uses := linesWith(lines, end, namesIn(declaration, lines[start])[0])
+		if move && len(uses) == 1 && canMove(function, lines, uses[0], outer) {
+			lines = slices.Insert(lines, uses[0], indent(function, marginOf(lines[uses[0]]))...)
+		} else if len(uses) > 0 {
+			continue
+		}
+		lines = slices.Delete(lines, start, end)
+	}
+	return strings.Join(lines, "")
+}
+
+// canMove reports whether a function can stand in front of a line. That must begin a statement, and the
+// function must not use an outer name that may be hidden there.
+func canMove(function, lines []string, at int, outer []string) bool {
+	if marginOf(lines[at]) == "" || !beginsStatement.MatchString(lines[at]) || continues.MatchString(lines[at-1]) {
+		return false
+	}
+	for at--; at >= 0; at-- {
+		for _, name := range append(namesIn(declaration, lines[at]), namesIn(parameters, lines[at])...) {
+			isItself := strings.HasPrefix(lines[at], "local function "+name+"(")
+			if !isItself && slices.Contains(outer, name) && len(linesWith(function, 0, name)) > 0 {
+				return false
+			}
+		}
+		if marginOf(lines[at]) == "" {
+			break
+		}
+	}
+	return true
+}
+
+var (
+	beginsStatement = regexp.MustCompile(`^ +(local |if |return |for |[\w.]+\(|[\w.\[\], ]+ = .*[^,]\n)`)
+	continues       = regexp.MustCompile(`([,{(=]|\.\.| and| or)\n`)
+	declaration     = regexp.MustCompile(`(?:local(?: function)?|for) ([\w, ]+?)(?: =| in |\(|\n)`)
+	parameters      = regexp.MustCompile(`function ?\w*\(([^)]*)\)`)
+)
+
+// namesIn returns the lists of names that a pattern finds in a line, as one.
+func namesIn(pattern *regexp.Regexp, line string) (names []string) {
+	for _, match := range pattern.FindAllStringSubmatch(line, -1) {
+		names = append(names, strings.Fields(strings.ReplaceAll(match[1], ",", " "))...)
+	}
+	return names
+}
+
+// linesWith returns the index of a line for each time that a name occurs, from an index on.
+func linesWith(lines []string, from int, name string) (found []int) {
+	for i := from; i < len(lines); i++ {
+		for rest := lines[i]; strings.Contains(rest, name); rest = rest[tokenLength(rest):] {
+			if rest[:tokenLength(rest)] == name {
+				found = append(found, i)
+			}
+		}
+	}
+	return found
+}
+
+func marginOf(line string) string { return line[:len(line)-len(strings.TrimLeft(line, " "))] }
+
+func indent(lines []string, margin string) []string {
+	for i := range lines {
+		lines[i] = margin + lines[i]
+	}
+	return lines
+}
