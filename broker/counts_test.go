@@ -38,3 +38,32 @@ func TestTheLastCountOfARepairIsTrue(t *testing.T) {
 		t.Errorf("told %q, want 0 unread in the end", local.told)
 	}
 }
+
+// readMeanwhile is a node whose user reads everything just before the first state frame of a repair is sent.
+type readMeanwhile struct{ overtaken }
+
+func (r *readMeanwhile) Position(string) (notify.ID, bool) { return notify.MaxID, true }
+
+func (r *readMeanwhile) Tell(userID string, frame notify.Frame) {
+	if frame.Event == "state" {
+		r.overtaken.Tell(userID, frame)
+	}
+}
+
+func TestTheLastStateOfARepairIsTrue(t *testing.T) {
+	t.Parallel()
+	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
+	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
+	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Archived: &yes}); err != nil {
+		t.Fatal(err)
+	}
+	local := &readMeanwhile{overtaken{read: func() {
+		if _, err := b.MarkRead(context.Background(), "42", "", id); err != nil {
+			t.Error(err)
+		}
+	}}}
+	NewRepairer(b, local).tell(t.Context(), "42", 1)
+	if n := len(local.told); n == 0 || !strings.Contains(local.told[n-1], `"read":true,"archived":true`) {
+		t.Errorf("told %q, want read and archived in the end", local.told)
+	}
+}

@@ -68,6 +68,24 @@ func (b *slowBroker) mark(id notify.ID, read, archived bool) {
 	b.n.announce(notify.Frame{Event: "state", JSON: fmt.Sprintf(`{"type":"state","id":%d,"read":%t,"archived":%t}`, id, read, archived)})
 }
 
+// The correction precedes newer notifications, so that it survives a cut connection.
+func TestAResumeCorrectsAStateThatTheReadPositionHasOvertaken(t *testing.T) {
+	for name, archived := range map[string]bool{"archived": true, "unread again": false} {
+		t.Run(name, func(t *testing.T) {
+			b := newSlowBroker(t)
+			id := b.publish("1")
+			b.mark(id, true, false)
+			b.mark(id, false, archived)
+			b.meanwhile <- func() {
+				b.readUpTo(id)
+				b.publish("2")
+			}
+			c := b.n.connect(Admission{Resume: id, Resuming: true})
+			c.expect(fmt.Sprint("hello ", id), "read", "state read=false", "state read=true", "2")
+		})
+	}
+}
+
 // A read frame makes everything up to its id read, even if it only responds to a request that changed nothing.
 func TestAMarkThatOvertakesAResponseIsSentAgain(t *testing.T) {
 	b := newSlowBroker(t)

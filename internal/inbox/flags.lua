@@ -2,7 +2,7 @@
 -- keys.go), because that takes 8 bytes for each; a sorted set needs more than 100.
 --
 -- The string consists of four lists of records. Each is sorted by id, so that a binary search finds and
--- counts them. When the read position moves, only the lists 2 and 3 may change:
+-- counts them. Only the lists 2 and 3 must change for the counts when the read position moves:
 --
 --   1  what was after the read position when it was marked: GONE, READ, ARCHIVED and ARCHIVED_READ.
 --      Each that still is there makes one unread notification less

@@ -5,12 +5,27 @@
 --#settings UNMARKED ARCHIVED REPORT_EXPIRED
 --#fields device upTo:number
 
--- Moves the read position, and forgets what was unread again up to there. Each such notification
--- has changed, also if the position moves: a client may get it after the news, as it was before.
+-- Adds the marks of a sort in list i that the read position passes on its way to an id.
+local function addPassed(marks, box, i, sort, id)
+  local lists = box.lists
+  local from = countBefore(lists, i, box.read + 1)
+  for n = from, countBefore(lists, i, id + 1, from) - 1 do
+    local passed, found = recordAt(lists, i, n)
+    if found == sort then
+      marks[passed] = sort
+    end
+  end
+end
+
+-- Moves the read position, and forgets what was unread again up to there. Every notification with a record
+-- that becomes read counts as changed, even if its mark stays the same. A frame from changes.lua that
+-- calls it unread may reach a client after the read frame, and only changes are sent again.
 local function readUpTo(box, id, device)
   local moved, marks, steps = id > box.read, {}, {}
   if moved then
     steps[1] = step(box.read, id, now)
+    addPassed(marks, box, 1, ARCHIVED, id)
+    addPassed(marks, box, 4, UNMARKED, id)
     box.read = id
     insist('HSET', box.state, 'read', digits(id), 'readAt', digits(now))
   end
