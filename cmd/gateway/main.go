@@ -25,7 +25,7 @@ type cli struct {
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
 	Export      exportCommand      `cmd:"" shows:"redis-url*" help:"Write preferences, contacts and memberships as JSON Lines."`
 	Import      importCommand      `cmd:"" shows:"redis-url*" help:"Store the preferences, contacts and memberships of an export."`
-	Script      scriptCommand      `cmd:"" help:"Print a Lua script as Redis receives it."`
+	Script      scriptCommand      `cmd:"" help:"Print a Lua script as it is assembled for Redis."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
 
