@@ -150,7 +150,7 @@ var libraryRules = []rule{
 	{"the WebSocket library in three places", "these files explain and avoid its pitfalls",
 		place(webSocket, "internal/handshake/", "stream/library.go", "stream/parser.go", "loadtest/", "internal/testing/"), []file{imports("server/stream.go", "github.com/coder/websocket")}},
 	{"golang-jwt in auth only, and elsewhere to sign", "with an error it still returns unverified claims, and its defaults accept too much",
-		place(tokens, "auth/", "sdk/token.go", "cmd/gateway/token.go"), []file{imports("server/a.go", "github.com/golang-jwt/jwt/v5")}},
+		place(tokens, "auth/", "sdk/token.go", "cmd/gateway/token.go", "internal/delivery/mobile/apns.go", "internal/delivery/mobile/fcm.go", "internal/testing/mobiletest/"), []file{imports("server/a.go", "github.com/golang-jwt/jwt/v5")}},
 	{"redsync in patterns/lock only", "its locks have no fencing token, and one package sets its options",
 		place(redlock, "patterns/lock/"), []file{imports("broker/a.go", "github.com/go-redsync/redsync/v4")}},
 	{"the embedded Redis in internal/app only", "no package may depend on the behaviour of an imitation",
