@@ -40,7 +40,7 @@ func itemOf(events []sentEvent) shownItem {
 		}
 	}
 	message, _ := strconv.Atoi(string(newest.Message))
-	return shownItem{newest.Kind, newest.SentAt, message, shownGroup{"k", len(events), len(actors), actors[:min(3, len(actors))]}}
+	return shownItem{newest.Kind, newest.SentAt, message, shownGroup{Key: "k", Count: len(events), ActorCount: len(actors), Actors: actors[:min(3, len(actors))]}}
 }
 
 func shownItems(t *testing.T, b *node, user string, f inbox.Filter) (items []shownItem) {
