@@ -92,8 +92,16 @@ func spaceWarning(field, name string) string {
 }
 
 // MessageWarning describes the first of a valid message's actions that the inbox cannot show, or a user cannot
-// take; "" if there is none.
-func MessageWarning(message []byte) (warning string) {
+// take, and the first part of its translations that is ignored; "" if there is neither.
+func MessageWarning(message []byte) string {
+	actions, translations := actionsWarning(message), translationsWarning(message)
+	if actions != "" && translations != "" {
+		return actions + "; " + translations
+	}
+	return actions + translations
+}
+
+func actionsWarning(message []byte) (warning string) {
 	if !bytes.Contains(message, []byte(`"actions"`)) {
 		return ""
 	}

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"net/mail"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redisx"
+	"herald/internal/translation"
 	"herald/notify"
 )
 
@@ -25,12 +25,7 @@ type Contact struct {
 	LinkKey string `json:"-"`
 }
 
-const (
-	maxEmail  = 254 // bytes; RFC 5321, 4.5.3.1.3
-	maxLocale = 35
-)
-
-var languageTag = regexp.MustCompile(`^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8})*$`)
+const maxEmail = 254 // bytes; RFC 5321, 4.5.3.1.3
 
 // ParseContact reads {"email":…,"locale":…}. Its errors are *notify.FieldError.
 func ParseContact(body []byte) (c Contact, _ error) {
@@ -51,14 +46,14 @@ func ParseContact(body []byte) (c Contact, _ error) {
 	if _, named := errors.AsType[*notify.FieldError](err); err != nil && !named {
 		err = &notify.FieldError{Problem: "must be a JSON object"}
 	}
-	c.Locale = strings.ReplaceAll(c.Locale, "_", "-") // as POSIX, Java and PHP write it
 	switch {
 	case err != nil:
 		return Contact{}, err
 	case !validEmail(c.Email):
 		return Contact{}, &notify.FieldError{Field: "email", Problem: "must be one address of at most 254 bytes, without a name, such as ana@example.com"}
-	case c.Locale != "" && (len(c.Locale) > maxLocale || !languageTag.MatchString(c.Locale)):
-		return Contact{}, &notify.FieldError{Field: "locale", Problem: "must be a language tag of at most 35 characters, such as de or pt-BR"}
+	}
+	if c.Locale, err = translation.ParseLocale(c.Locale); err != nil {
+		return Contact{}, &notify.FieldError{Field: "locale", Problem: err.Error()}
 	}
 	return c, nil
 }
