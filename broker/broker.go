@@ -53,7 +53,7 @@ type Options struct {
 	Turn func(shard int) int // this node's place among those that look for what has expired; default: always 0
 
 	// IsHere reports whether this node holds a connection of a user. So Redis need not look for one.
-	// Default: it does.
+	// Default: always false.
 	IsHere func(userID string) bool
 
 	Planned       func() // called after a notification with a fallback was stored; must not block. Default: nothing

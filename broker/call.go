@@ -80,7 +80,7 @@ func (c *call) prepare(ctx context.Context, a attempt) {
 	rows := make([]row, 0, len(c.requests))
 	for _, r := range c.requests {
 		for i := range r.drafts {
-			rows = append(rows, row{c, r, i, r.script == copiesScript || c.b.o.IsHere(r.drafts[i].UserID)})
+			rows = append(rows, row{call: c, r: r, i: i, here: c.b.o.IsHere(r.drafts[i].UserID)})
 		}
 	}
 	c.deadline, c.features.sharded = a.deadline, a.sharded

@@ -4,7 +4,10 @@
 --   quiet      it is stored in quiet hours
 --   ephemeral  it is only announced
 --   skip       the number of the reason to do neither (notify.Skip)
---   online     the publisher's node knows that the user is online. So it does if the row lacks the key presence
+--   here       the publisher's node has a connection of the user, which presence may not show yet
+--
+-- A row lacks the key presence if no lookup is needed, and its user then counts as online (needsPresence in
+-- values.go). A skip that Go has decided comes before the user's stored preferences.
 
 --#include start.lua append.lua preferences.lua inbox/announce.lua
 --#include fallback.lua if FALLBACKS
@@ -13,7 +16,7 @@
 --#settings SHARDED FALLBACKS COLLAPSES GROUPS NO_RECORD QUIET_FIELD EPHEMERAL_HEAD SKIPPED QUIETLY UNANNOUNCED
 --#settings CHANNEL_PREFIX CHANNEL_SUFFIX QUIET_MARK SHARDED_PREFIX SHARDED_SUFFIX
 --#keys state presence?
---#fields user tail quiet:bool? ephemeral:bool? skip? online:bool?
+--#fields user tail quiet:bool? ephemeral:bool? skip? here:bool?
 
 -- Applies the user's preferences, appends the notification and plans its fallback. Returns its entry
 -- (append.lua), or nil if it is skipped or ephemeral. After an error nothing of it is stored.
@@ -74,7 +77,7 @@ local function announce(n, entry, othersStored)
     collapse(n, entry)
   end
   local nodes = n.presence and nodesOf(n.presence, ts)
-  local online = (n.online or not nodes or nodes > 0) and '1' or '0'
+  local online = (not n.presence or n.here or nodes > 0) and '1' or '0'
   if n.skip then
     return SKIPPED .. ' ' .. n.skip, online
   elseif n.quiet then

@@ -34,9 +34,9 @@ func (c *call) Value(name string) string {
 // row is one notification of a call.
 type row struct {
 	*call
-	r      *request
-	i      int  // of its draft in the request
-	online bool // its user is known to be, or nobody asks
+	r    *request
+	i    int  // of its draft in the request
+	here bool // this node has a connection of its user
 }
 
 // Value implements redisx.Named. It returns "" for what the notification does not need.
@@ -84,7 +84,7 @@ func (n row) Value(name string) string {
 	case "ephemeral":
 		return redisx.Flag(d.Ephemeral)
 	case "skip":
-		if d.Skip == 0 && !(d.Ephemeral && d.Quiet) { // the latter is neither stored nor announced
+		if d.Skip == 0 && !(d.Ephemeral && d.Quiet) { // the latter is dropped too, with the reason 0
 			return ""
 		}
 		return strconv.Itoa(int(d.Skip))
@@ -93,8 +93,8 @@ func (n row) Value(name string) string {
 			return ""
 		}
 		return milliseconds(d.TTL)
-	case "online":
-		return redisx.Flag(n.online && n.needsPresence())
+	case "here":
+		return redisx.Flag(n.here && n.needsPresence())
 	case "kind":
 		return recipients.KindOf(d)
 	case "policy":
@@ -113,7 +113,11 @@ func (n row) Value(name string) string {
 	panic("broker: a row has no " + name)
 }
 
-func (n row) needsPresence() bool { return !n.online || n.features.sharded }
+// needsPresence reports whether the script must look up the user's nodes: to choose a channel, or for
+// Receipt.Online. Otherwise it takes the user for online. A copy's receipt does not say, so it needs no lookup.
+func (n row) needsPresence() bool {
+	return n.features.sharded || !n.here && n.r.script != copiesScript
+}
 
 func (n row) fallback(d *notify.Draft) string {
 	switch {
