@@ -24,7 +24,6 @@ func on(pattern string, guard module.Guard, handlers ...fiber.Handler) route {
 	return route{Route: module.Route{Pattern: pattern, Guard: guard}, handlers: handlers}
 }
 
-func (r route) writing(slots func(module.Request) redisx.SlotRange) route { r.Slots = slots; return r }
 func (r route) goneIf(gone func(*fiber.Ctx, error) bool) route            { r.gone = gone; return r }
 func (r route) confirming() route                                         { r.Confirm = true; return r }
 func (r route) streaming() route                                          { r.stream = true; return r }
