@@ -152,7 +152,7 @@ local reply, row = #KEYS .. ' ' .. #ARGV, nil
 for i = 1, rowCount do
   row = rowAt(i, row)
   reply = reply .. ' ' .. row.main .. (row.extra or '-') .. (row.text or '-') .. (row.on and '+' or '-')
-  row.text = load()()
+  row.on, row.text = true, load()()
 end
 return reply`).Script("test", "main.lua")
 	rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})

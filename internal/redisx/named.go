@@ -3,6 +3,7 @@ package redisx
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -185,7 +186,7 @@ func (s *Script) unpacking(f form) string {
 		var value string
 		switch {
 		case f.unused.has(i):
-			if strings.Contains(s.body, "."+c.name+" = ") { // the script may have set it in the last row
+			if assigns(s.body, c.name) { // perhaps in the last row
 				fmt.Fprintf(&assignments, "  if row.%[1]s then row.%[1]s = nil end\n", c.name)
 			}
 			continue
@@ -208,6 +209,11 @@ func (s *Script) unpacking(f form) string {
 		fmt.Fprintf(&head, unpackRows, keys, args, assignments.String(), room.String())
 	}
 	return head.String()
+}
+
+// assigns reports whether a script sets a field of that name in any table.
+func assigns(text, name string) bool {
+	return regexp.MustCompile(`\.` + name + `(, [^=\n]+)? = `).MatchString(text)
 }
 
 // A table costs nearly as much as a command, so a loop should pass the last one to rowAt to be filled again.
