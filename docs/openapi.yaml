@@ -1433,6 +1433,7 @@ paths:
                         id: { type: string, description: The `subscription` of receipts }
                         host: { type: string, description: Of the push service }
                         origin: { type: string, description: Of the page that subscribed }
+                        locale: { type: string, description: A language tag }
                         session: { $ref: '#/components/schemas/Handle' }
                         renewedAt: { type: string, format: date-time }
                         suspended: { const: true, description: It gets no messages until a page renews it }
@@ -2160,6 +2161,7 @@ paths:
                   properties:
                     p256dh: { type: string, description: 'A public key on P-256, in base64url' }
                     auth: { type: string, description: '16 bytes in base64url' }
+                locale: { type: [string, 'null'], maxLength: 35, description: 'A language tag, for [translations](languages.md)' }
             examples:
               subscription:
                 value:
@@ -2170,6 +2172,19 @@ paths:
                       BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4
                     auth: BTBZMqHH6r4Tts7J_aSIgg
       responses:
+        '200':
+          description: Subscribed, but `locale` is not a language tag and is ignored
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ok, warnings]
+                properties:
+                  ok: { const: true }
+                  warnings: { type: array, items: { type: string } }
+              examples:
+                ignored:
+                  value: { ok: true, warnings: ['locale is ignored: it must be a string'] }
         '204':
           description: Subscribed
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
@@ -3660,6 +3675,17 @@ components:
     Message:
       description: |
         Any JSON, at most 64 KiB and nested at most 100 deep. It reaches the browser byte for byte.
+        An object may have `translations`: a `Translation` for each language tag. What has another
+        shape there is ignored, with a warning.
+
+    Translation:
+      description: A message's strings in one language, see [languages](languages.md).
+      type: object
+      properties:
+        title: { type: string }
+        text: { type: string }
+        url: { type: string }
+        actions: { type: object, additionalProperties: { type: string }, description: Labels by action id }
 
     Notification:
       description: |

@@ -2,14 +2,17 @@ package push
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"net/url"
+	"slices"
 	"sort"
 	"strconv"
 	"unicode/utf8"
 
+	"herald/internal/translation"
 	"herald/notify"
 )
 
@@ -23,9 +26,6 @@ const (
 	maxLink    = 1024
 )
 
-// defaultTitle is that of a message without a title. Browsers show no notification without one.
-const defaultTitle = "New notification"
-
 // payload is a message in the form of Declarative Web Push. Browsers that know it need no script to
 // show it; in others herald-sw.js reads it.
 type payload struct {
@@ -36,7 +36,8 @@ type payload struct {
 type notification struct {
 	Title    string `json:"title"`
 	Body     string `json:"body,omitempty"`
-	Navigate string `json:"navigate"` // where a click leads
+	Lang     string `json:"lang,omitempty"` // of a translation
+	Navigate string `json:"navigate"`       // where a click leads
 	Tag      string `json:"tag,omitempty"`
 	Data     data   `json:"data"`
 }
@@ -53,15 +54,15 @@ type data struct {
 }
 
 // encode returns the payload for a page of the origin. It shows what <herald-inbox> shows: a text,
-// or the members title, text (or body) and url. A long body is cut.
+// or the fields title, text (or body) and url, in the language of n.locale. A long body is cut.
 func (n Notification) encode(origin string) []byte {
-	title, body, link := content(n.Message)
+	c := n.content()
 	p := payload{8030, notification{
-		Title: cut(title, maxTitle), Navigate: navigate(origin, link), Tag: n.tag(),
+		Title: cut(c.title, maxTitle), Lang: c.lang, Navigate: navigate(origin, c.link), Tag: n.tag(),
 		Data: data{ID: n.ID, Kind: n.Kind, Workspace: n.Workspace, Broadcast: n.Broadcast, Digest: n.summary},
 	}}
-	p.addGroup(n.Group, body)
-	p.Notification.Body = cut(body, maxPayload-len(marshal(p))-len(`,"body":""`))
+	p.addGroup(n.Group, c.body)
+	p.Notification.Body = cut(c.body, maxPayload-len(marshal(p))-len(`,"body":""`))
 	return marshal(p)
 }
 
@@ -76,11 +77,33 @@ func marshal(v any) []byte {
 // size returns the bytes of a string in JSON, without the quotes.
 func size(s string) int { return len(marshal(s)) - 2 }
 
-func content(message json.RawMessage) (title, body, link string) {
-	if json.Unmarshal(message, &body) == nil {
-		return defaultTitle, body, ""
+// content is what a browser shows of a message.
+type content struct{ title, body, link, lang string }
+
+// content always has a title, because browsers show no notification without one.
+func (n Notification) content() content {
+	c := contentOf(n.Message, n.locale)
+	c.title = cmp.Or(c.title, translation.Untitled(n.locale))
+	if n.frames != nil {
+		return n.list(c)
 	}
-	texts := map[string]string{"title": defaultTitle}
+	return c
+}
+
+// needsLocale reports whether the content depends on the user's language.
+func (n Notification) needsLocale() bool {
+	varies := func(message json.RawMessage) bool {
+		return translation.Has(message) || contentOf(message, "").title == ""
+	}
+	return varies(n.Message) || slices.ContainsFunc(n.frames, func(frame string) bool { return varies(messageOf(frame)) })
+}
+
+func contentOf(message json.RawMessage, locale string) (c content) {
+	if json.Unmarshal(message, &c.body) == nil {
+		return c
+	}
+	message, found := translation.Lookup(message, locale)
+	texts := map[string]string{}
 	_ = notify.Members(message, func(name string, value []byte) error {
 		var text string
 		if json.Unmarshal(value, &text) == nil && text != "" {
@@ -88,10 +111,7 @@ func content(message json.RawMessage) (title, body, link string) {
 		}
 		return nil
 	})
-	if texts["text"] == "" {
-		texts["text"] = texts["body"]
-	}
-	return texts["title"], texts["text"], texts["url"]
+	return content{texts["title"], cmp.Or(texts["text"], texts["body"]), texts["url"], cmp.Or(found.Title, found.Text)}
 }
 
 // navigate returns the absolute URL of a link on a page of the origin. A link that leads out of the

@@ -350,14 +350,14 @@ func TestEndpointsOfOtherHostsAreRefused(t *testing.T) {
 func TestPayloads(t *testing.T) {
 	const app = "https://app.example.com"
 	for message, want := range map[string][3]string{
-		`"Hello"`:                             {defaultTitle, "Hello", app + "/"},
+		`"Hello"`:                             {"New notification", "Hello", app + "/"},
 		`{"title":"T","body":"B"}`:            {"T", "B", app + "/"},
-		`{"text":"X","body":"B","url":"a?b"}`: {defaultTitle, "X", app + "/a?b"},
-		`{"title":7,"text":null,"url":{}}`:    {defaultTitle, "", app + "/"},
-		`{"order":17}`:                        {defaultTitle, "", app + "/"},
-		`[1]`:                                 {defaultTitle, "", app + "/"},
-		`{"url":"javascript:alert(1)"}`:       {defaultTitle, "", app + "/"},
-		`{"url":"https://other.example/x"}`:   {defaultTitle, "", "https://other.example/x"},
+		`{"text":"X","body":"B","url":"a?b"}`: {"New notification", "X", app + "/a?b"},
+		`{"title":7,"text":null,"url":{}}`:    {"New notification", "", app + "/"},
+		`{"order":17}`:                        {"New notification", "", app + "/"},
+		`[1]`:                                 {"New notification", "", app + "/"},
+		`{"url":"javascript:alert(1)"}`:       {"New notification", "", app + "/"},
+		`{"url":"https://other.example/x"}`:   {"New notification", "", "https://other.example/x"},
 	} {
 		var p payload
 		if err := json.Unmarshal(Notification{Message: json.RawMessage(message)}.encode(app), &p); err != nil {

@@ -34,6 +34,8 @@ type Notification struct {
 	Group     json.RawMessage // as in the frame
 
 	summary *summary // of a digest
+	frames  []string // of a digest of several notifications
+	locale  string   // of the browser that it is encoded for
 }
 
 // Result says what a push service did with a message.
@@ -86,6 +88,11 @@ func (s *Sender) Send(ctx context.Context, userID string, n Notification, only .
 	if err != nil {
 		return nil, err
 	}
+	if s.o.Locale != nil && slices.ContainsFunc(list, func(sub Subscription) bool { return sub.Locale == "" }) && n.needsLocale() {
+		if n.locale, err = s.o.Locale(ctx, userID); err != nil {
+			return nil, err
+		}
+	}
 	outcomes := make([]Outcome, len(list))
 	var requests sync.WaitGroup
 	for i, sub := range list {
@@ -136,6 +143,7 @@ func (s *Sender) post(ctx context.Context, key Key, sub Subscription, n Notifica
 	if err != nil {
 		return nil, err
 	}
+	n.locale = cmp.Or(sub.Locale, n.locale)
 	message := n.encode(sub.Origin)
 	ttl := min(max(cmp.Or(n.TTL, defaultTTL), time.Second), maxTTL) // Apple and WNS reject 0
 	return webpush.SendNotificationWithContext(ctx, message,

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"herald/internal/translation"
 	"herald/notify"
 )
 
@@ -24,13 +25,16 @@ type Subscription struct {
 	} `json:"keys"`
 	Expires float64 `json:"expirationTime,omitempty"` // Unix ms; 0: not said
 
+	Locale string `json:"locale,omitempty"` // a language tag, which selects a message's translation; optional
+
 	Origin string `json:"origin,omitempty"` // of the page that subscribed, to which links are relative
 	At     int64  `json:"at,omitempty"`     // Unix ms of the last Subscribe
 	Login  Login  `json:"login,omitzero"`   // zero if release 0.2.0 stored it
 
 	Suspended bool `json:"suspended,omitempty"` // its login is in doubt, so it gets no messages
 
-	stored string // the value in Redis, if it was read there
+	stored  string // the value in Redis, if it was read there
+	warning string // see Warning
 }
 
 // encode returns the value in Redis. A suspended subscription looks expired, so that nodes of release
@@ -49,13 +53,22 @@ func (s Subscription) ID() string { return idOf(s.Endpoint) }
 // Host returns the name of the subscription's push service.
 func (s Subscription) Host() string { return hostOf(s.Endpoint) }
 
-// ParseSubscription reads what JSON.stringify makes of a PushSubscription. Members that it does
-// not know are ignored, because browsers may add some. An error is a *notify.FieldError.
+// Warning says why ParseSubscription has ignored the locale; "" if it has not.
+func (s Subscription) Warning() string { return s.warning }
+
+// ParseSubscription reads what JSON.stringify makes of a PushSubscription, and an optional locale. Fields
+// that it does not know are ignored, because browsers may add some. So is an invalid locale, because a
+// page's wrong lang attribute must not cost its users their pushes. An error is a *notify.FieldError.
 func ParseSubscription(body []byte) (Subscription, error) {
-	var s Subscription
-	if err := json.Unmarshal(body, &s); err != nil {
-		return s, &notify.FieldError{Problem: "must be a PushSubscription as JSON"}
+	var fields struct {
+		Subscription
+		Locale json.RawMessage `json:"locale"`
 	}
+	if err := json.Unmarshal(body, &fields); err != nil {
+		return Subscription{}, &notify.FieldError{Problem: "must be a PushSubscription as JSON"}
+	}
+	s := fields.Subscription
+	s.Locale, s.warning = parseLocale(fields.Locale)
 	s.Origin, s.At, s.Login, s.Suspended = "", 0, Login{}, false
 	if s.Endpoint == "" || len(s.Endpoint) > maxEndpoint {
 		return s, &notify.FieldError{Field: "endpoint", Problem: "must be the URL of a push service"}
@@ -73,6 +86,17 @@ func ParseSubscription(body []byte) (Subscription, error) {
 	}
 	s.Keys.P256dh, s.Keys.Auth = base64.RawURLEncoding.EncodeToString(point), base64.RawURLEncoding.EncodeToString(auth)
 	return s, nil
+}
+
+func parseLocale(value json.RawMessage) (locale, warning string) {
+	if value != nil && json.Unmarshal(value, &locale) != nil {
+		return "", "locale is ignored: it must be a string"
+	}
+	locale, err := translation.ParseLocale(locale)
+	if err != nil {
+		return "", "locale is ignored: it " + err.Error()
+	}
+	return locale, ""
 }
 
 // ParseEndpoint reads {"endpoint":"…"}; a whole PushSubscription is fine too. An error is a

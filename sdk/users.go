@@ -53,6 +53,7 @@ type PushSubscription struct {
 	ID        string    `json:"id"`
 	Host      string    `json:"host"`
 	Origin    string    `json:"origin,omitzero"`
+	Locale    string    `json:"locale,omitzero"`
 	Session   string    `json:"session,omitzero"`
 	RenewedAt time.Time `json:"renewedAt"`
 	Suspended bool      `json:"suspended,omitzero"` // it gets no messages until a page renews it

@@ -59,7 +59,11 @@ func (a pushAPI) subscribe(r module.Request) (any, error) {
 	}
 	sub.Login = a.login(r)
 	err = a.sender.Subscribe(r.Context(), r.Principal().UserID, sub)
-	return nil, cmp.Or(a.confirmLogin(r), err) // after an error it may be stored too
+	err = cmp.Or(a.confirmLogin(r), err) // after an error it may be stored too
+	if err != nil || sub.Warning() == "" {
+		return nil, err
+	}
+	return map[string]any{"ok": true, "warnings": []string{sub.Warning()}}, nil
 }
 
 func (a pushAPI) unsubscribe(r module.Request) (any, error) {
@@ -114,6 +118,7 @@ type subscriptionBody struct {
 	ID        string    `json:"id"`
 	Host      string    `json:"host"`
 	Origin    string    `json:"origin,omitempty"`
+	Locale    string    `json:"locale,omitempty"`
 	Session   string    `json:"session,omitempty"`
 	RenewedAt time.Time `json:"renewedAt"`
 	Suspended bool      `json:"suspended,omitempty"`
@@ -123,7 +128,7 @@ func (a pushAPI) list(r module.Request, userID string) (any, error) {
 	list, err := a.sender.ListAll(r.Context(), userID)
 	out := make([]subscriptionBody, len(list))
 	for i, sub := range list {
-		out[i] = subscriptionBody{sub.ID(), sub.Host(), sub.Origin, sub.Login.Session, time.UnixMilli(sub.At).UTC(), sub.Suspended}
+		out[i] = subscriptionBody{sub.ID(), sub.Host(), sub.Origin, sub.Locale, sub.Login.Session, time.UnixMilli(sub.At).UTC(), sub.Suspended}
 	}
 	return struct {
 		UserID        string             `json:"userId"`

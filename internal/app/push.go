@@ -64,6 +64,10 @@ func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 	if g.sessions.foreign != nil {
 		o.Foreign = g.findForeign
 	}
+	o.Locale = func(ctx context.Context, userID string) (string, error) {
+		contact, err := g.broker.Preferences().Contact(ctx, userID)
+		return contact.Locale, err
+	}
 	g.push = push.New(g.commands, fetch.GuardedDialer(o.Hosts.Loopback()).DialContext, o)
 	m := api.Push(g.push, g.sessions.store, g.logins)
 	m.Delivery = push.NewChannel(g.push.Send, g.tracer)

@@ -24,13 +24,16 @@ func Apply(message json.RawMessage, locale string) json.RawMessage {
 // Has reports whether a message has translations. If not, Apply returns it for every locale.
 func Has(message json.RawMessage) bool { return parseObject(message).get(field) != nil }
 
-// Lookup is Apply, and also returns the language of the title, or else of the text: the locale or a prefix of
-// it, with "-" as the separator. It is "" if neither is translated.
-func Lookup(message json.RawMessage, locale string) (_ json.RawMessage, language string) {
+// Languages says which translations a title and a text are from. Each is the locale or a prefix of it, with "-"
+// as the separator, or "" for the message's own.
+type Languages struct{ Title, Text string }
+
+// Lookup is Apply, and also returns the languages that it has found.
+func Lookup(message json.RawMessage, locale string) (json.RawMessage, Languages) {
 	m := parseObject(message)
 	all := m.get(field)
 	if all == nil {
-		return message, ""
+		return message, Languages{}
 	}
 	m = slices.DeleteFunc(m, func(p property) bool { return p.name == field })
 	translations := parseObject(all)
@@ -53,10 +56,7 @@ func Lookup(message json.RawMessage, locale string) (_ json.RawMessage, language
 			}
 		}
 	}
-	if language = languages["title"]; language == "" {
-		language = languages["text"]
-	}
-	return relabel(m, labels).encode(), language
+	return relabel(m, labels).encode(), Languages{languages["title"], languages["text"]}
 }
 
 // relabel sets the labels of a message's actions, by their ids.

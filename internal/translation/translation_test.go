@@ -40,7 +40,7 @@ func TestApplyPassesTheBrowsersCases(t *testing.T) {
 
 func TestLookupNamesTheLanguageAndKeepsOtherValues(t *testing.T) {
 	const message = `{"order":12345678901234567890,"translations":{"PT":{"title":"a"},"pt-br":{"text":"b"},"he":{"text":"c"},"de":{"url":"/de"}}}`
-	for locale, want := range map[string]string{"pt_BR": "pt", "he-IL": "he", "de": "", "fr": ""} {
+	for locale, want := range map[string]Languages{"pt_BR": {"pt", "pt-BR"}, "he-IL": {"", "he"}, "de": {}, "fr": {}} {
 		got, language := Lookup([]byte(message), locale)
 		if language != want || !strings.HasPrefix(string(got), `{"order":12345678901234567890`) {
 			t.Errorf("%s: %s in %q, want %q", locale, got, language, want)

@@ -130,6 +130,7 @@ func shapes() map[string]shape {
 	return map[string]shape{
 		"Notification":          of(sdk.Notification{}, "-type", schema("Notification")), // another name of kind
 		"Fallback":              of(sdk.Fallback{}, "", schema("Notification", props, "fallback"), response("listScheduled", props, "scheduled", "items", props, "fallback")),
+		"Translation":           of(sdk.Translation{}, "", schema("Translation")),
 		"GroupEvent":            of(sdk.GroupEvent{}, "", schema("GroupEvent")),
 		"Actor":                 of(sdk.Actor{}, "", schema("GroupEvent", props, "actor"), schema("Group", props, "actors", "items")),
 		"Group":                 of(sdk.Group{}, "", schema("Group")),

@@ -48,7 +48,7 @@ func (c *Channel) compose(m delivery.Message, to Contact) (e envelope, err error
 	// The word joiner keeps mail programs from decoding a publisher's text as an encoded word (RFC 2047).
 	msg.Subject(strings.ReplaceAll(r.Subject, "=?", "=\u2060?"))
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office replies
-	msg.SetGenHeader(gomail.HeaderContentLang, wordsFor(to.Locale).Lang)
+	msg.SetGenHeader(gomail.HeaderContentLang, r.Language)
 	msg.SetBodyString(gomail.TypeTextPlain, r.Text)
 	msg.AddAlternativeString(gomail.TypeTextHTML, r.HTML)
 	var content bytes.Buffer

@@ -1,15 +1,19 @@
 package email
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
+
+	"herald/internal/translation"
 )
 
 // Item is a notification as a template sees it. Its URLs are absolute and safe, or empty.
@@ -24,7 +28,19 @@ type Item struct {
 	Time            string    // "2026-12-19 20:30 UTC", if SentAt is set
 	SentAt          time.Time // of a broadcast, which may reach a user much later; otherwise zero
 	Actions         []Action
-	Message         map[string]any // as published, if it is an object
+	Message         map[string]any // if it is an object: as published, but with the translation applied
+
+	TitleLanguage, TextLanguage Language
+}
+
+// Language is that of a translation, and its direction. Both are empty for a message's own string.
+type Language struct{ Lang, Dir string }
+
+func languageOf(tag string) Language {
+	if tag == "" {
+		return Language{}
+	}
+	return Language{tag, direction(tag)}
 }
 
 // Action is a link. Opening it completes nothing.
@@ -38,7 +54,7 @@ const (
 )
 
 // item reads a frame. A message is any JSON, so a field of another type counts as absent.
-func item(frame string, w *Words, base *url.URL) (Item, error) {
+func item(frame, locale string, w *Words, base *url.URL) (Item, error) {
 	var f struct {
 		Kind, Workspace string
 		SentAt          int64
@@ -51,13 +67,11 @@ func item(frame string, w *Words, base *url.URL) (Item, error) {
 	if err := json.Unmarshal([]byte(frame), &f); err != nil {
 		return Item{}, fmt.Errorf("a frame of the log: %w", err)
 	}
-	var message any
-	numbers := json.NewDecoder(strings.NewReader(string(f.Message)))
-	numbers.UseNumber() // so that a template prints an order number as it was sent
-	_ = numbers.Decode(&message)
+	message, found := localize(f.Message, locale)
 	m, _ := message.(map[string]any)
 	it := Item{
 		Kind: f.Kind, Workspace: f.Workspace, Message: m,
+		TitleLanguage: languageOf(found.Title), TextLanguage: languageOf(found.Text),
 		Title: oneLine(stringIn(m["title"]), maxTitle),
 		Text:  clean(cmp.Or(stringIn(m["text"]), stringIn(m["body"]), stringIn(message)), maxText),
 		URL:   safeURL(stringIn(m["url"]), base, "mailto"), Avatar: safeURL(stringIn(m["avatar"]), base),
@@ -100,6 +114,25 @@ func item(frame string, w *Words, base *url.URL) (Item, error) {
 	}
 	it.Actors = w.actors(names, f.Group.ActorCount)
 	return it, nil
+}
+
+// localize decodes a message in a locale's language; see translation.Lookup. It keeps the field translations,
+// which may be the app's own and be used by its templates.
+func localize(published json.RawMessage, locale string) (message any, _ translation.Languages) {
+	translated, found := translation.Lookup(published, locale)
+	message = decode(published)
+	if m, ok := message.(map[string]any); ok && m["translations"] != nil {
+		fields, _ := decode(translated).(map[string]any)
+		maps.Copy(m, fields)
+	}
+	return message, found
+}
+
+func decode(data json.RawMessage) (value any) {
+	numbers := json.NewDecoder(bytes.NewReader(data))
+	numbers.UseNumber() // so that a template prints an order number as it was sent
+	_ = numbers.Decode(&value)
+	return value
 }
 
 // actors names up to three actors, or two of more.

@@ -1,11 +1,14 @@
 package email
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/text/feature/plural"
 	"golang.org/x/text/language"
+
+	"herald/internal/translation"
 )
 
 // Words are the fixed texts of one language, which is Lang and is written in the direction Dir.
@@ -45,9 +48,20 @@ func wordsFor(locale string) *Words {
 	return languages[0]
 }
 
+// rightToLeft has the scripts of that direction that are in use (ISO 15924).
+var rightToLeft = []string{"Adlm", "Arab", "Aran", "Hebr", "Mand", "Mend", "Nkoo", "Rohg", "Samr", "Syrc", "Thaa", "Yezi"}
+
+// direction returns "ltr" or "rtl" for a language tag, by the script that it names or is usually written in.
+func direction(tag string) string {
+	if script, _ := language.Make(tag).Script(); slices.Contains(rightToLeft, script.String()) {
+		return "rtl"
+	}
+	return "ltr"
+}
+
 // All but English are model-translated.
 var languages = []*Words{{
-	Lang: "en", Dir: "ltr", Untitled: "New notification", Open: "Open", Unsubscribe: "Unsubscribe",
+	Lang: "en", Dir: "ltr", Untitled: translation.Untitled("en"), Open: "Open", Unsubscribe: "Unsubscribe",
 	Reason:   "You are receiving this e-mail because you have unread notifications.",
 	Question: "Unsubscribe from these e-mails?", Explanation: "You will still see your notifications in the app, where you can turn e-mail back on.",
 	Essential: "Essential e-mails will still be sent.",
@@ -57,7 +71,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "and # more"},
 	others: forms{plural.One: "# other", plural.Other: "# others"},
 }, {
-	Lang: "de", Dir: "ltr", Untitled: "Neue Benachrichtigung", Open: "Öffnen", Unsubscribe: "Abbestellen",
+	Lang: "de", Dir: "ltr", Untitled: translation.Untitled("de"), Open: "Öffnen", Unsubscribe: "Abbestellen",
 	Reason:   "Sie erhalten diese E-Mail, weil Sie ungelesene Benachrichtigungen haben.",
 	Question: "Diese E-Mails abbestellen?", Explanation: "Ihre Benachrichtigungen sehen Sie weiterhin in der App. Dort können Sie E-Mails wieder einschalten.",
 	Essential: "Notwendige E-Mails erhalten Sie weiterhin.",
@@ -67,7 +81,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "und # weitere"},
 	others: forms{plural.One: "# weitere Person", plural.Other: "# weitere Personen"},
 }, {
-	Lang: "fr", Dir: "ltr", Untitled: "Nouvelle notification", Open: "Ouvrir", Unsubscribe: "Se désabonner",
+	Lang: "fr", Dir: "ltr", Untitled: translation.Untitled("fr"), Open: "Ouvrir", Unsubscribe: "Se désabonner",
 	Reason:   "Vous recevez cet e-mail parce que vous avez des notifications non lues.",
 	Question: "Se désabonner de ces e-mails\u00a0?", Explanation: "Vos notifications restent visibles dans l’application, où vous pouvez réactiver les e-mails.",
 	Essential: "Les e-mails essentiels vous seront toujours envoyés.",
@@ -77,7 +91,7 @@ var languages = []*Words{{
 	more:   forms{plural.One: "et # autre", plural.Other: "et # autres"},
 	others: forms{plural.One: "# autre personne", plural.Other: "# autres personnes"},
 }, {
-	Lang: "es", Dir: "ltr", Untitled: "Nueva notificación", Open: "Abrir", Unsubscribe: "Cancelar la suscripción",
+	Lang: "es", Dir: "ltr", Untitled: translation.Untitled("es"), Open: "Abrir", Unsubscribe: "Cancelar la suscripción",
 	Reason:   "Recibes este correo porque tienes notificaciones sin leer.",
 	Question: "¿Dejar de recibir estos correos?", Explanation: "Seguirás viendo tus notificaciones en la aplicación, donde puedes volver a activar el correo.",
 	Essential: "Seguirás recibiendo los correos esenciales.",
@@ -87,7 +101,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "y # más"},
 	others: forms{plural.One: "# persona más", plural.Other: "# personas más"},
 }, {
-	Lang: "pt", Dir: "ltr", Untitled: "Nova notificação", Open: "Abrir", Unsubscribe: "Cancelar inscrição",
+	Lang: "pt", Dir: "ltr", Untitled: translation.Untitled("pt"), Open: "Abrir", Unsubscribe: "Cancelar inscrição",
 	Reason:   "Você está recebendo este e-mail porque tem notificações não lidas.",
 	Question: "Deixar de receber estes e-mails?", Explanation: "Você continuará vendo suas notificações no aplicativo, onde pode reativar os e-mails.",
 	Essential: "Os e-mails essenciais continuarão sendo enviados.",
@@ -97,7 +111,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "e mais #"},
 	others: forms{plural.One: "mais # pessoa", plural.Other: "mais # pessoas"},
 }, {
-	Lang: "ja", Dir: "ltr", Untitled: "新しい通知", Open: "開く", Unsubscribe: "配信を停止",
+	Lang: "ja", Dir: "ltr", Untitled: translation.Untitled("ja"), Open: "開く", Unsubscribe: "配信を停止",
 	Reason:   "未読の通知があるため、このメールをお送りしています。",
 	Question: "メールの配信を停止しますか？", Explanation: "通知は引き続きアプリで確認できます。メールの配信はアプリで再開できます。",
 	Essential: "重要なメールは引き続き送信されます。",
@@ -107,7 +121,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "他#件"},
 	others: forms{plural.Other: "他#人"},
 }, {
-	Lang: "zh", Dir: "ltr", Untitled: "新通知", Open: "打开", Unsubscribe: "退订",
+	Lang: "zh", Dir: "ltr", Untitled: translation.Untitled("zh"), Open: "打开", Unsubscribe: "退订",
 	Reason:   "您收到这封邮件是因为您有未读通知。",
 	Question: "要退订这些邮件吗？", Explanation: "您仍可在应用中查看通知，也可在应用中重新开启邮件。",
 	Essential: "必要的邮件仍会继续发送。",
@@ -117,7 +131,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "还有#条"},
 	others: forms{plural.Other: "另外#人"},
 }, {
-	Lang: "ar", Dir: "rtl", Untitled: "إشعار جديد", Open: "فتح", Unsubscribe: "إلغاء الاشتراك",
+	Lang: "ar", Dir: "rtl", Untitled: translation.Untitled("ar"), Open: "فتح", Unsubscribe: "إلغاء الاشتراك",
 	Reason:   "وصلتك هذه الرسالة لأن لديك إشعارات غير مقروءة.",
 	Question: "هل تريد إلغاء الاشتراك في هذه الرسائل؟", Explanation: "ستظل ترى إشعاراتك في التطبيق، ويمكنك إعادة تفعيل البريد الإلكتروني من هناك.",
 	Essential: "سيستمر إرسال الرسائل الضرورية.",

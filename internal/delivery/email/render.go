@@ -27,7 +27,10 @@ type Letter struct {
 }
 
 // Rendered is the content of an e-mail. Subject is a single line.
-type Rendered struct{ Subject, Text, HTML string }
+type Rendered struct {
+	Subject, Text, HTML string
+	Language            string // for Content-Language: "de", or "he, en" for a translation among the English fixed texts
+}
 
 // Page is what a template gets.
 type Page struct {
@@ -126,7 +129,7 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		p.AppURL = l.AppURL.String()
 	}
 	for _, frame := range l.Frames {
-		it, err := item(frame, w, l.AppURL)
+		it, err := item(frame, l.Locale, w, l.AppURL)
 		if err != nil {
 			return Rendered{}, err
 		}
@@ -141,7 +144,17 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 			return Rendered{}, err
 		}
 		if html.Len() <= maxHTML || len(p.Items) == 1 {
-			return Rendered{cmp.Or(oneLine(subject.String(), maxSubject), p.Heading), text.String(), html.String()}, nil
+			return Rendered{cmp.Or(oneLine(subject.String(), maxSubject), p.Heading), text.String(), html.String(), p.languages()}, nil
 		}
 	}
+}
+
+func (p Page) languages() string {
+	for _, it := range p.Items { // all translations are of the locale's language
+		tag := cmp.Or(it.TitleLanguage.Lang, it.TextLanguage.Lang)
+		if base, _, _ := strings.Cut(strings.ToLower(tag), "-"); base != "" && base != p.Lang {
+			return base + ", " + p.Lang
+		}
+	}
+	return p.Lang
 }

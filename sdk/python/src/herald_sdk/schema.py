@@ -48,8 +48,22 @@ class Fallback(_Fallback, total=False):
     """How to reach a user who does not have a notification in time."""
 
     unless: Literal["acked", "seen", "read"]
-    via: Sequence[Literal["webpush", "webhook", "email"]]
+    via: Sequence[Literal["webpush", "mobile", "webhook", "email"]]
     digest: Duration
+
+
+class Translation(TypedDict, total=False):
+    """A message's strings in one language. Missing ones come from the message."""
+
+    title: str
+    text: str
+    url: str
+    actions: Mapping[str, str]
+    """Labels by action id."""
+
+
+Translations = Mapping[str, Translation]
+"""The field "translations" of a message, by language tag, such as "de" or "pt-BR"."""
 
 
 class _Message(TypedDict):
@@ -337,6 +351,7 @@ class _PushSubscription(TypedDict):
 
 class PushSubscription(_PushSubscription, total=False):
     origin: str
+    locale: str
     session: str
     suspended: bool
 

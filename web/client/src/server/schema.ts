@@ -14,7 +14,7 @@ export interface Notification {
   everyone?: boolean;
   /** Up to 1,000 users whom `topics` or `everyone` leaves out. */
   except?: readonly UserId[];
-  /** Any JSON up to 64 KiB. The inbox shows `title`, `text`, `url`, `actions` and more. */
+  /** Any JSON up to 64 KiB. The inbox shows `title`, `text`, `url`, `actions`, `translations` and more. */
   message: unknown;
   kind?: string;
   ttl?: Duration;
@@ -30,11 +30,23 @@ export interface Notification {
   delay?: Duration;
 }
 
+/** The field `translations` of a message, by language tag, such as `de` or `pt-BR`. */
+export type Translations = Record<string, Translation>;
+
+/** A message's strings in one language. Missing ones come from the message. */
+export interface Translation {
+  title?: string;
+  text?: string;
+  url?: string;
+  /** Labels by action id. */
+  actions?: Record<string, string>;
+}
+
 /** How to reach a user who does not have a notification in time. */
 export interface Fallback {
   after: Duration;
   unless?: 'acked' | 'seen' | 'read';
-  via?: readonly ('webpush' | 'webhook' | 'email')[];
+  via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email')[];
   digest?: Duration;
 }
 
@@ -272,6 +284,7 @@ export interface PushSubscription {
   id: string;
   host: string;
   origin?: string;
+  locale?: string;
   session?: string;
   renewedAt: string;
   /** It gets no messages until a page renews it. */

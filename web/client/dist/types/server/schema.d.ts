@@ -11,7 +11,7 @@ export interface Notification {
     everyone?: boolean;
     /** Up to 1,000 users whom `topics` or `everyone` leaves out. */
     except?: readonly UserId[];
-    /** Any JSON up to 64 KiB. The inbox shows `title`, `text`, `url`, `actions` and more. */
+    /** Any JSON up to 64 KiB. The inbox shows `title`, `text`, `url`, `actions`, `translations` and more. */
     message: unknown;
     kind?: string;
     ttl?: Duration;
@@ -26,11 +26,21 @@ export interface Notification {
     deliverAt?: Date | string;
     delay?: Duration;
 }
+/** The field `translations` of a message, by language tag, such as `de` or `pt-BR`. */
+export type Translations = Record<string, Translation>;
+/** A message's strings in one language. Missing ones come from the message. */
+export interface Translation {
+    title?: string;
+    text?: string;
+    url?: string;
+    /** Labels by action id. */
+    actions?: Record<string, string>;
+}
 /** How to reach a user who does not have a notification in time. */
 export interface Fallback {
     after: Duration;
     unless?: 'acked' | 'seen' | 'read';
-    via?: readonly ('webpush' | 'webhook' | 'email')[];
+    via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email')[];
     digest?: Duration;
 }
 /** Counts a notification in the user's unread item with the same key. */
@@ -251,6 +261,7 @@ export interface PushSubscription {
     id: string;
     host: string;
     origin?: string;
+    locale?: string;
     session?: string;
     renewedAt: string;
     /** It gets no messages until a page renews it. */
