@@ -9,7 +9,6 @@ import (
 
 	"herald/auth"
 	"herald/internal/module"
-	"herald/internal/redisx"
 )
 
 // route is a module.Route with Fiber's handlers in place of Handle.
