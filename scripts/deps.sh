@@ -54,7 +54,7 @@ need_test() {
 
 need_integration() {
 	need_test
-	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs
+	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
 	need_conda traefik=3 valkey-server=9
 	for program in nginx haproxy caddy prometheus firefox-esr xdotool valgrind; do need_debian $program; done
 	need_debian /usr/sbin/postfix postfix

@@ -67,10 +67,39 @@ func newAPNs(s *appSettings) provider {
 		}
 		return signed, 40 * time.Minute, nil
 	}
-	return &apns{e.url + "/3/device/", topic, s.preferHTTP2(e), bearer{issue: sign, rest: 20 * time.Minute, lock: make(chan struct{}, 1)}}
+	return &apns{e.url + "/3/device/", topic, firstAlone(s.preferHTTP2(e)), bearer{issue: sign, rest: 20 * time.Minute, lock: make(chan struct{}, 1)}}
 }
 
-// preferHTTP2 returns a transport that opens one HTTP/2 connection at a time. Without TLS nothing negotiates the
+// firstAlone sends one request at a time while the connection may be new. Apple allows it one stream until it has
+// seen a valid JWT, so a burst would open a connection per push. StrictMaxConcurrentRequests of net/http stalls there.
+func firstAlone(t http.RoundTripper) http.RoundTripper {
+	var openUntil atomic.Int64
+	turn := make(chan struct{}, 1) // holds a value during a single request; never closed
+	closed := func() bool { return time.Now().Unix() >= openUntil.Load() }
+	return roundTripper(func(r *http.Request) (*http.Response, error) {
+		if closed() {
+			select {
+			case turn <- struct{}{}:
+			case <-r.Context().Done():
+				return nil, r.Context().Err()
+			}
+			if closed() {
+				defer func() { <-turn }()
+			} else {
+				<-turn
+			}
+		}
+		resp, err := t.RoundTrip(r)
+		if err != nil || resp.StatusCode == http.StatusForbidden {
+			openUntil.Store(0)
+		} else {
+			openUntil.Store(time.Now().Add(time.Minute).Unix())
+		}
+		return resp, err
+	})
+}
+
+// preferHTTP2 returns a transport that keeps to one HTTP/2 connection. Without TLS nothing negotiates the
 // protocol, so it tries HTTP/2 and then HTTP/1.1, and keeps the first that gets a response.
 func (s *appSettings) preferHTTP2(e *endpoint) http.RoundTripper {
 	if strings.HasPrefix(e.url, "https:") {

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"sync"
-	"time"
 
 	"herald/internal/input"
 )
@@ -22,10 +21,10 @@ type expo struct {
 	header    map[string]string
 	slots     chan struct{} // one value per running batch; never closed
 
-	mu           sync.Mutex
-	pending      []*expoMessage
-	dispatching  bool
-	lastAccepted time.Time
+	mu          sync.Mutex
+	pending     []*expoMessage
+	dispatching bool
+	lastTicket  string
 }
 
 const (

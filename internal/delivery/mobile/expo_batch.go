@@ -1,10 +1,12 @@
 package mobile
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -85,20 +87,26 @@ func (e *expo) run(batch []*expoMessage) {
 		}
 	}()
 	e.deliver(ctx, batch)
-
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if slices.ContainsFunc(batch, func(m *expoMessage) bool { return m.result.verdict == accepted }) {
-		e.lastAccepted = time.Now()
-	}
+	// Expo responds with 403 to a missing access token, but also to the token of another project that requires one.
+	foreign := sync.OnceValue(func() bool { return e.authorized(ctx) })
 	for _, m := range batch {
-		// Expo responds with 403 to a missing access token, but also to the token of another project that
-		// requires one. Only an accepted push tells them apart.
-		if m.result.status == http.StatusForbidden && time.Since(e.lastAccepted) < time.Hour {
+		if m.result.status == http.StatusForbidden && foreign() {
 			m.result.verdict = badToken
 		}
 		close(m.done)
 	}
+}
+
+// authorized reports whether Expo has accepted a push with the app's credentials, and still accepts them.
+func (e *expo) authorized(ctx context.Context) bool {
+	e.mu.Lock()
+	ticket := e.lastTicket
+	e.mu.Unlock()
+	if ticket == "" {
+		return false
+	}
+	_, err := e.receipts(ctx, []string{ticket})
+	return err == nil
 }
 
 // deliver sets the result of each message. One message can make Expo reject a whole request, which is then sent
@@ -119,11 +127,13 @@ func (e *expo) deliver(ctx context.Context, batch []*expoMessage) {
 		e.deliver(ctx, rest)
 		return
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for i, m := range batch {
 		if failure != nil {
 			m.result = *failure
 		} else {
-			m.result = tickets[i].response()
+			m.result, e.lastTicket = tickets[i].response(), cmp.Or(tickets[i].ID, e.lastTicket)
 		}
 	}
 }

@@ -87,7 +87,9 @@ func (p Push) fit(size func(Push) int) Push {
 		return p
 	}
 	least := p
-	least.Title, least.Text = cut([]rune(p.Title), readable), cut([]rune(p.Text), readable)
+	for _, field := range []*string{&least.Title, &least.Text, &least.Kind, &least.Workspace} {
+		*field = cut([]rune(*field), readable)
+	}
 	if size(least) > maxPayload {
 		p.URL = ""
 	}
