@@ -2,7 +2,7 @@
 // that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
-import {curl, format, notificationPath, scenes} from './scenes.js';
+import {curl, format, notificationPath, phrase, scenes} from './scenes.js';
 
 const FLOOD = 500; // notifications to each user
 const BATCH = 100; // in one request
@@ -10,10 +10,15 @@ const TRIES = 10;
 const LINES = 60; // kept of the wire's log
 const FRAMES = 3;
 const BREAK = 1_000; // ms
-const TABS = ['all', 'unread', {label: 'Mentions', kinds: ['mention']}, 'archived']; // of the app's bell
 
 const $ = (id) => document.getElementById(id);
 const demo = document.body.dataset.demo === 'on';
+
+// The attributes of the app's bell that depend on the language switch.
+function inLanguage() {
+  const lang = $('language').value;
+  return {lang, tabs: JSON.stringify(['all', 'unread', {label: phrase('Mentions', lang), kinds: ['mention']}, 'archived'])};
+}
 
 function el(tag, attributes = {}, ...children) {
   const node = document.createElement(tag);
@@ -93,7 +98,7 @@ class User {
   // Without a node, the user gets a card whose inbox is always open.
   constructor(node) {
     this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
-    this.look = {push: 'off', ...node ? {tabs: JSON.stringify(TABS)} : {inline: ''}};
+    this.look = {push: 'off', ...node ? inLanguage() : {inline: ''}};
     this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
@@ -319,6 +324,10 @@ function offerScenes(userId) {
       busy($(name), () => play(name));
     });
   }
+  $('language').addEventListener('change', () => {
+    for (const [name, value] of Object.entries(Object.assign(users[0].look, inLanguage()))) bell()?.setAttribute(name, value);
+    if (users[0].loggedIn) bell().show();
+  });
   $('app').addEventListener('notificationaction', showAction);
   $('mail-close').addEventListener('click', () => $('mail').close());
   $('mail').addEventListener('keydown', closeOnEscape);

@@ -23,6 +23,50 @@ const link = (task) => `${location.origin}${location.pathname}#${task}`;
  */
 export const notificationPath = (userId, id) => `users/${encodeURIComponent(userId)}/notifications/${id}`;
 
+const LOCALES = ['de', 'pt-BR', 'ja'];
+
+/** The sample texts in those languages, translated by a model. @type {Record<string, string[]>} */
+const phrases = {
+  'Mentions': ['Erwähnungen', 'Menções', 'メンション'],
+  'Bob mentioned you': ['Bob hat dich erwähnt', 'Bob mencionou você', 'Bobがあなたをメンションしました'],
+  'Could you check the release plan?': ['Kannst du den Releaseplan prüfen?', 'Pode revisar o plano de lançamento?', 'リリース計画を確認してもらえますか？'],
+  'Comments on “Launch post”': ['Kommentare zu „Launch post“', 'Comentários em “Launch post”', '「Launch post」へのコメント'],
+  'The first draft is up.': ['Der erste Entwurf steht.', 'O primeiro rascunho está pronto.', '初稿ができました。'],
+  'Could the headline be shorter?': ['Geht die Überschrift kürzer?', 'O título pode ser mais curto?', '見出しを短くできますか？'],
+  'The links all work now.': ['Alle Links funktionieren jetzt.', 'Todos os links funcionam agora.', 'リンクはすべて直りました。'],
+  'I added the screenshots.': ['Ich habe die Screenshots ergänzt.', 'Adicionei as capturas de tela.', '画像を追加しました。'],
+  'Looks good. Ship it!': ['Sieht gut aus. Raus damit!', 'Ficou bom. Pode publicar!', 'いいですね。公開しましょう！'],
+  'Carol invited you to “Design review”': ['Carol hat dich zu „Design review“ eingeladen', 'Carol convidou você para “Design review”', 'Carolから「Design review」に招待されました'],
+  'Accept': ['Annehmen', 'Aceitar', '承諾'],
+  'Decline': ['Ablehnen', 'Recusar', '辞退'],
+  'Exporting the board': ['Das Board wird exportiert', 'Exportando o quadro', 'ボードをエクスポート中'],
+  'Your export is ready': ['Dein Export ist fertig', 'Sua exportação está pronta', 'エクスポートが完了しました'],
+  'board.csv, 6 tasks': ['board.csv, 6 Aufgaben', 'board.csv, 6 tarefas', 'board.csv、タスク6件'],
+  'Maintenance on Sunday': ['Wartung am Sonntag', 'Manutenção no domingo', '日曜日にメンテナンスを行います'],
+  'This notice ends in 30 seconds.': ['Dieser Hinweis endet in 30 Sekunden.', 'Este aviso termina em 30 segundos.', 'このお知らせは30秒後に消えます。'],
+  'Dave assigned you “Pricing page”': ['Dave hat dir „Pricing page“ zugewiesen', 'Dave atribuiu “Pricing page” a você', 'Daveが「Pricing page」をあなたに割り当てました'],
+};
+
+/**
+ * @param {string} english
+ * @param {string} locale
+ */
+export const phrase = (english, locale) => phrases[english][LOCALES.indexOf(locale)] ?? english;
+
+/**
+ * Returns a message with its `translations`.
+ *
+ * @param {{title: string, text?: string, actions?: {id: string, label: string}[], [field: string]: unknown}} message
+ */
+function multilingual(message) {
+  const {title, text, actions} = message;
+  return {...message, translations: Object.fromEntries(LOCALES.map((locale) => [locale, {
+    title: phrase(title, locale),
+    ...text && {text: phrase(text, locale)},
+    ...actions && {actions: Object.fromEntries(actions.map(({id, label}) => [id, phrase(label, locale)]))},
+  }]))};
+}
+
 const comments = {
   Bob: 'The first draft is up.',
   Carol: 'Could the headline be shorter?',
@@ -35,10 +79,10 @@ const comments = {
 export const scenes = {
   mention: {
     about: 'One POST. The inbox draws the title, text, avatar and link without a renderer.',
-    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'mention', message: {
+    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'mention', message: multilingual({
       title: 'Bob mentioned you', text: 'Could you check the release plan?',
       avatar: `${location.origin}/assets/avatar.svg`, url: link('plan'),
-    }}),
+    })}),
   },
 
   comments: {
@@ -47,7 +91,7 @@ export const scenes = {
       for (const [name, text] of Object.entries(comments)) {
         await request('POST', 'notify', {
           userId, kind: 'comment', group: {key: 'task:post', actor: {id: name.toLowerCase(), name}},
-          message: {title: 'Comments on “Launch post”', text, url: link('post')},
+          message: multilingual({title: 'Comments on “Launch post”', text, url: link('post')}),
         });
         await pause();
       }
@@ -56,17 +100,17 @@ export const scenes = {
 
   invitation: {
     about: 'Accept or decline it in the inbox, and see here what the page and the backend learn.',
-    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'invitation', message: {
+    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'invitation', message: multilingual({
       title: 'Carol invited you to “Design review”', severity: 'info',
       actions: [{id: 'accept', label: 'Accept'}, {id: 'decline', label: 'Decline'}],
-    }}),
+    })}),
   },
 
   export: {
     about: 'One notification, updated in place while the work goes on.',
     async play({userId, request}) {
       const title = 'Exporting the board';
-      const {id} = await request('POST', 'notify', {userId, kind: 'export', message: {title, progress: 0}});
+      const {id} = await request('POST', 'notify', {userId, kind: 'export', message: multilingual({title, progress: 0})});
       if (!id) return; // the user has muted exports
       for (const message of [
         {title, progress: 0.35}, {title, progress: 0.7},
@@ -74,7 +118,7 @@ export const scenes = {
       ]) {
         await pause();
         await pause();
-        await request('PATCH', notificationPath(userId, id), {message});
+        await request('PATCH', notificationPath(userId, id), {message: multilingual(message)});
       }
     },
   },
@@ -82,9 +126,9 @@ export const scenes = {
   announcement: {
     about: 'Stored once, and delivered to every user, also to those who connect before it expires.',
     async play({request}) {
-      await request('POST', 'notify', {everyone: true, kind: 'announcement', ttl: '30s', message: {
+      await request('POST', 'notify', {everyone: true, kind: 'announcement', ttl: '30s', message: multilingual({
         title: 'Maintenance on Sunday', text: 'This notice ends in 30 seconds.', severity: 'warning',
-      }});
+      })});
       await pause(); // with the short ttl, keeps the fastest clicks below the limit of 100 announcements
     },
   },
@@ -93,7 +137,7 @@ export const scenes = {
     about: 'With an SMTP server and the user’s address, what stays unread goes out as one e-mail an hour.',
     async play({userId, request, preview}) {
       await request('POST', 'notify', {
-        userId, kind: 'task', message: {title: 'Dave assigned you “Pricing page”', url: link('pricing')},
+        userId, kind: 'task', message: multilingual({title: 'Dave assigned you “Pricing page”', url: link('pricing')}),
         fallback: {after: '10m', unless: 'read', via: ['email'], digest: '1h'},
       });
       await preview();

@@ -1,3 +1,4 @@
+import {translate} from 'herald-client';
 import {h} from './dom.js';
 import {draw} from './rich.js';
 
@@ -29,6 +30,15 @@ import {draw} from './rich.js';
 
 const LONGEST = 280; // characters of a message that has no text
 const BUTTONS = 2; // of a notification
+
+/**
+ * The notification in a language. It keeps `translations`, which may be a field of the app's own.
+ *
+ * @param {Notification} n
+ * @param {string} lang
+ * @returns {Notification}
+ */
+export const translated = (n, lang) => (n.message?.translations ? {...n, message: {...n.message, ...translate(n.message, lang)}} : n);
 
 /**
  * @param {Notification} n

@@ -1,6 +1,6 @@
 import {Herald} from 'herald-client';
 import {followChanges} from './changes.js';
-import {contentOf, put, textOf} from './content.js';
+import {contentOf, put, textOf, translated} from './content.js';
 import {BELL, CROSS, h, icon, say} from './dom.js';
 import {Feed} from './feed.js';
 import {selects} from './filter.js';
@@ -75,7 +75,7 @@ export class HeraldInbox extends Base {
   #retry = h('button', 'retry', {className: 'retry', onclick: () => this.#again()});
   #owner = {
     text: (/** @type {string} */ name) => this.#text(name),
-    draw: (/** @type {Notification} */ n, /** @type {string} */ name) => put(contentOf(n, this.#renderers), this, name, {
+    draw: (/** @type {Notification} */ n, /** @type {string} */ name) => put(this.#contentOf(n), this, name, {
       lang: this.#lang, taken: n.action, text: (word, filled) => this.#text(word, filled), act: (action) => this.#act(n, action),
     }),
     choose: (/** @type {Notification} */ n, /** @type {Event} */ e) => this.#choose(n, e),
@@ -205,7 +205,7 @@ export class HeraldInbox extends Base {
     const lang = languageOf(this);
     if (lang === this.#lang) return;
     this.#lang = lang;
-    this.#redraw(); // renderers may have a language too
+    this.#redraw(); // messages and renderers have languages too
     const known = words[lang.split('-')[0]];
     await loadWords(lang);
     if (known !== words[this.#lang.split('-')[0]]) this.#redraw();
@@ -300,6 +300,9 @@ export class HeraldInbox extends Base {
    * @param {string|number} [filled]
    */
   #text(name, filled) { return wordFor(this, this.#lang, name, filled); }
+
+  /** @param {Notification} n */
+  #contentOf(n) { return contentOf(translated(n, this.#lang), this.#renderers); }
 
   #later() { this.#drawing ||= setTimeout(() => this.#draw(), FRAME); }
 
@@ -423,7 +426,7 @@ export class HeraldInbox extends Base {
    */
   #choose(n, e) {
     if (/** @type {Element} */ (e.target).closest('button, input, select, textarea')) return; // a renderer's
-    const event = new CustomEvent('notificationclick', {detail: n, bubbles: true, composed: true, cancelable: true});
+    const event = new CustomEvent('notificationclick', {detail: translated(n, this.#lang), bubbles: true, composed: true, cancelable: true});
     if (!this.dispatchEvent(event)) return e.preventDefault();
     if (n.id) this.#list?.mark(n.id, {read: true});
     if (/** @type {Element} */ (e.target).closest('a')) this.hide();
@@ -439,7 +442,7 @@ export class HeraldInbox extends Base {
     if (n.id) await this.#list?.act(n.id, id);
     this.#said.textContent = label;
     this.#toasts?.revise((shown) => (shown === n || n.id && shown.id === n.id ? undefined : shown));
-    const event = new CustomEvent('notificationaction', {detail: {notification: n, action: id}, bubbles: true, composed: true, cancelable: true});
+    const event = new CustomEvent('notificationaction', {detail: {notification: translated(n, this.#lang), action: id}, bubbles: true, composed: true, cancelable: true});
     if (!this.dispatchEvent(event) || !url) return;
     this.hide();
     location.assign(url);
@@ -484,7 +487,7 @@ export class HeraldInbox extends Base {
     this.#telling = 0;
     if (!arrived.length) return;
     this.#toldAt = Date.now();
-    const newest = textOf(contentOf(arrived[arrived.length - 1], this.#renderers));
+    const newest = textOf(this.#contentOf(arrived[arrived.length - 1]));
     this.#said.textContent = arrived.length > 1 ? this.#bell.ariaLabel : this.#text('arrived', newest);
     if (!loaded) return;
     if (sound !== null) loaded.play(sound);

@@ -4,7 +4,6 @@ import {languageOf, watchLanguage} from './language.js';
 import {Link} from './preferences/link.js';
 import css from './preferences/preferences.css';
 import {Quiet} from './preferences/quiet.js';
-import {CHANNELS} from './preferences/rules.js';
 import {Store, unknown} from './preferences/store.js';
 import {Table} from './preferences/table.js';
 import english from './preferences/texts/en.js';
@@ -120,9 +119,9 @@ export class HeraldPreferences extends Base {
 
   #draw() {
     this.#due = false;
-    const {preferences, rows, loaded, saving, failed, error, offline, connection} = this.#store?.snapshot ?? unknown;
-    const wanted = this.getAttribute('channels')?.toLowerCase().split(/[\s,]+/).filter((name) => CHANNELS.includes(name));
-    const channels = wanted ? [...new Set(wanted)] : CHANNELS;
+    const {preferences, channels: offered, rows, loaded, saving, failed, error, offline, connection} = this.#store?.snapshot ?? unknown;
+    const wanted = this.getAttribute('channels')?.toLowerCase().split(/[\s,]+/).filter((name) => offered.includes(name));
+    const channels = wanted ? [...new Set(wanted)] : offered;
     say(this.#title, this.#panel.ariaLabel = this.#text('title'));
     this.#table.draw(rows, channels, this.#lang);
     this.#table.node.hidden = !loaded || !channels.length;

@@ -1,5 +1,6 @@
-import {Herald} from 'herald-client';
+import {Herald, translate} from 'herald-client';
 import {createElement, useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore} from 'react';
+import {Device} from './device.js';
 import {List, nothing} from './list.js';
 import {Store, unknown} from './preferences/store.js';
 import {render, Slots} from './react-slots.js';
@@ -43,9 +44,10 @@ export function useHerald(url = '/ws', options = {}) {
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
- * @param {import('./filter.js').Filter} [filter] limits `items` and `readAll()`
+ * @param {import('./filter.js').Filter & {locale?: string}} [options] the filter limits `items` and `readAll()`;
+ *   `locale` translates the messages of `items`
  */
-export function useInbox(herald, {workspace, kinds} = {}) {
+export function useInbox(herald, {workspace, kinds, locale} = {}) {
   const store = useMemo(() => {
     let list = /** @type {List<Message>|undefined} */ (undefined);
     return {
@@ -74,7 +76,40 @@ export function useInbox(herald, {workspace, kinds} = {}) {
     };
   }, [herald, workspace, JSON.stringify(kinds)]);
   const snapshot = useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot);
-  return useMemo(() => ({...snapshot, ...store.actions}), [snapshot, store]);
+  const items = useMemo(() => (locale ? snapshot.items.map((n) => {
+    const message = translate(n.message, locale);
+    return message === n.message ? n : {...n, message};
+  }) : snapshot.items), [snapshot.items, locale]);
+  return useMemo(() => ({...snapshot, items, ...store.actions}), [snapshot, items, store]);
+}
+
+const devices = /** @type {WeakMap<Herald, Device>} */ (new WeakMap());
+const unregistered = /** @type {import('./device.js').DeviceState} */ ({});
+
+/**
+ * Registers this phone for the user's pushes once the client is connected, and again when the token or
+ * locale changes. A logout removes it, and so does taking the token away; unmounting does not. Use it in
+ * one component per client.
+ *
+ * @param {Herald|undefined} herald from `useHerald`
+ * @param {import('./device.js').Registration} registration
+ * @returns {import('./device.js').DeviceState}
+ */
+export function useDevice(herald, {app, token, locale}) {
+  const store = useMemo(() => {
+    const device = herald && (devices.get(herald) ?? devices.set(herald, new Device(herald)).get(herald));
+    return {
+      device,
+      /** @param {() => void} changed */
+      subscribe(changed) {
+        device?.listeners.add(changed);
+        return () => device?.listeners.delete(changed);
+      },
+      snapshot: () => device?.snapshot ?? unregistered,
+    };
+  }, [herald]);
+  useEffect(() => store.device?.set({app, token, locale}), [store, app, token, locale]);
+  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot);
 }
 
 /**

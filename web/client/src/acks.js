@@ -10,6 +10,7 @@ export class Acks {
   #env;
   #send;
   #leads;
+  #visible;
   #ranges = /** @type {{after: number, upTo: number}[]} */ ([]); // ascending
   #shown = 0; // the page has been visible since it received the ids up to this one
   #noticed = 0; // the user could notice the ids up to this one; later ones came in quiet hours
@@ -22,11 +23,13 @@ export class Acks {
    * @param {typeof globalThis} env
    * @param {(frame: {type: 'ack', upTo: number, after?: number, hidden?: boolean}) => void} send
    * @param {() => boolean} leads whether this tab has the connection
+   * @param {() => boolean|undefined} visible undefined, as in Node, counts as visible
    */
-  constructor(env, send, leads) {
+  constructor(env, send, leads, visible) {
     this.#env = env;
     this.#send = send;
     this.#leads = leads;
+    this.#visible = visible;
   }
 
   /**
@@ -59,7 +62,7 @@ export class Acks {
   /** Sends what is new after a while. */
   plan() {
     if (!this.#ranges.length) return;
-    const hidden = this.#env.document?.visibilityState === 'hidden';
+    const hidden = this.#visible() === false;
     if (!hidden) this.#shown = this.#noticed;
     const wait = hidden && !this.#leads() ? LATER : SOON;
     if (Date.now() + wait >= this.#due) return;

@@ -5,7 +5,7 @@ import {Emitter, report} from './emitter.js';
 import {Gateway} from './gateway.js';
 import {iterate} from './iterator.js';
 import {Marks} from './marks.js';
-import {followPage} from './page.js';
+import {followPage, isVisible} from './page.js';
 import {Revisions} from './revisions.js';
 import {expiry, trimmed} from './token.js';
 import {changedBefore} from './transports.js';
@@ -43,6 +43,7 @@ export class Client extends Emitter {
   #store;
   #acks;
   #counts;
+  #visible = () => isVisible(this.#env, this.#options.appState);
   #revisions = new Revisions();
   #toasts = /** @type {Set<(n: import('./types.js').Notification<Message>) => void>} */ (new Set());
 
@@ -80,7 +81,7 @@ export class Client extends Emitter {
     this.#parts = parts;
     this.#store = parts.Store && new parts.Store(env, `herald ${this.#gateway.base}`, options.store);
     this.#shares = options.share !== false;
-    this.#acks = new Acks(env, (frame) => this.#old || this.#send(frame), () => this.#leads);
+    this.#acks = new Acks(env, (frame) => this.#old || this.#send(frame), () => this.#leads, this.#visible);
     this.#counts = new Counts({
       env, changed: (name, count) => this.emit(name, count),
       fetch: () => (this.#leads && this.state === 'open' ? this.inbox({limit: 1}) : undefined),
@@ -270,7 +271,7 @@ export class Client extends Emitter {
     const {transports} = this.#parts;
     this.#connection = new Connection({
       env: this.#env, gateway: this.#gateway, transports, WebSocket: this.#options.WebSocket,
-      renews: typeof this.#options.token === 'function',
+      renews: typeof this.#options.token === 'function', visible: this.#visible,
       token: (fresh) => this.#token(fresh),
       position: () => this.#last,
       changed: (change) => this.#turn(change),
@@ -359,7 +360,8 @@ export class Client extends Emitter {
     followPage(this.#env, (this.#page = new AbortController()).signal, {
       online: () => this.#connection.wake(true), offline: () => this.#connection.offline(), network: () => this.#connection.wake(false),
       shown: () => this.#shown(), freeze: () => this.#freeze(), thaw: () => this.#thaw(), stored: () => this.#loggedOut(),
-    });
+      background: () => this.#acks.flush(), // the system is about to stop the app's timers
+    }, this.#options.appState);
   }
 
   #shown() {

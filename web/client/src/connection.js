@@ -33,6 +33,7 @@ const ADVICE = /** @type {Record<number, string>} */ ({
  * @property {typeof WebSocket} [WebSocket] instead of the runtime's
  * @property {(fresh?: boolean) => Promise<string|undefined>} token
  * @property {boolean} renews the token comes from a function
+ * @property {() => boolean|undefined} visible whether the user sees the page or app
  * @property {() => number|undefined} position where to resume
  * @property {(change: import('./types.js').StateChange) => void} changed
  * @property {(frame: any) => void} heard gets every frame but those about the connection; hello first
@@ -351,7 +352,7 @@ export class Connection {
    */
   #tick() {
     const now = Date.now();
-    const visible = this.#o.env.document?.visibilityState === 'visible';
+    const visible = this.#o.visible();
     const every = visible ? Math.min(PING, this.#interval) : this.#interval;
     const patience = visible ? GRACE : every + GRACE;
     if (this.#askedAt && now - this.#askedAt >= patience) return this.#retry('The gateway does not answer.');

@@ -2,6 +2,7 @@ import {Client} from './client.js';
 import {webSocket} from './transports.js';
 
 export * from './types.js';
+export {translate} from './translate.js';
 
 /**
  * The small client: a WebSocket per object. It has the methods and events of the whole one, but `store`

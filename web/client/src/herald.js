@@ -4,6 +4,7 @@ import {Store} from './store.js';
 import {events, polls, webSocket} from './transports.js';
 
 export * from './types.js';
+export {translate} from './translate.js';
 
 /**
  * One user's notifications, each once and in order: across reloads, reconnects and tabs, and through

@@ -20,6 +20,9 @@ function answerWorker({data, ports: [port]}) {
   if (data?.herald && port) port.postMessage([...answering].map((answer) => answer(data)).includes(true));
 }
 
+/** The language of pushes. Pages also write `en_US.UTF-8`. */
+const language = () => globalThis.document?.documentElement?.lang.trim().replace(/[.@].*/, '') || navigator.language;
+
 /** The user whose notifications this browser shows; null if there is none, or site data is blocked. */
 function subscribed() {
   try {
@@ -64,6 +67,7 @@ export class Push {
   #herald;
   #script;
   #renewed = false; // since the user's credentials last changed
+  #locale = ''; // of the last renewal
 
   /**
    * @param {import('./client.js').Client<any>} herald
@@ -74,8 +78,16 @@ export class Push {
     this.#script = worker;
     if (this.state === 'unsupported') return;
     navigator.serviceWorker.addEventListener('message', answerWorker);
-    if (herald.state !== 'closed') answering.add(this.#answer);
-    herald.on('state', ({state, returns}) => answering[state === 'closed' && !returns ? 'delete' : 'add'](this.#answer));
+    const observer = globalThis.MutationObserver && new MutationObserver(() => {
+      if (herald.state === 'open' && herald.userId) this.#renew(herald.userId); // otherwise the next connection does
+    });
+    const follow = (/** @type {boolean|undefined} */ alive) => {
+      answering[alive ? 'add' : 'delete'](this.#answer);
+      if (alive) observer?.observe(document.documentElement, {attributeFilter: ['lang']});
+      else observer?.disconnect();
+    };
+    follow(herald.state !== 'closed');
+    herald.on('state', ({state, returns}) => follow(state !== 'closed' || returns));
     navigator.serviceWorker.startMessages();
     herald.on('open', ({userId}) => this.#renew(userId));
     herald.on('clear', ({userId, loggedOut, byGateway, request}) => {
@@ -180,14 +192,15 @@ export class Push {
   #request = (path, init) => this.#herald.request(path, init);
 
   /**
-   * The subscription may have expired, or the gateway's key have changed.
+   * The subscription may have expired, or the gateway's key or the page's language have changed.
    *
    * @param {string} userId who is connected
    */
   async #renew(userId) {
     const user = subscribed();
-    if (user === null || this.#renewed && user === userId) return;
+    if (user === null || this.#renewed && user === userId && this.#locale === language()) return;
     this.#renewed = true;
+    this.#locale = language();
     try {
       if (user === userId && this.state === 'on') await this.#subscribe(userId);
       if (subscribed() !== userId) await this.disable(); // another user is here, or this one has switched it off meanwhile
@@ -232,9 +245,13 @@ export class Push {
    */
   async #store(userId, key, subscription) {
     const {endpoint} = (await subscriber())?.subscription ?? subscription;
-    if (userId !== this.#herald.userId) throw new Error('The user has logged out.');
-    await this.#ask('push/subscriptions', 'POST', subscription);
-    await subscriber({userId, key, subscription});
+    let locale;
+    do {
+      if (userId !== this.#herald.userId) throw new Error('The user has logged out.');
+      locale = language();
+      await this.#ask('push/subscriptions', 'POST', {...subscription, locale});
+    } while (locale !== language()); // the request with the newer language may have overtaken this one
+    await subscriber({userId, key, subscription, locale});
     if (endpoint !== subscription.endpoint) await this.#ask('push/subscriptions', 'DELETE', {endpoint}).catch(() => {});
   }
 

@@ -6,6 +6,7 @@
  * @property {string} userId
  * @property {string} key the gateway's
  * @property {PushSubscriptionJSON} subscription
+ * @property {string} [locale] the language of the page that stored it
  */
 
 /**

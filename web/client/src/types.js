@@ -192,6 +192,14 @@
  */
 
 /**
+ * Whether the user sees the app: React Native's `AppState`, or an object like it.
+ *
+ * @typedef {object} AppState
+ * @property {string|null|undefined} currentState anything but `active` counts as hidden
+ * @property {(type: 'change', listener: () => void) => {remove: () => void}} addEventListener
+ */
+
+/**
  * @typedef {object} Options
  * @property {string|(() => string|Promise<string>)} [token] a JWT, or what fetches a fresh one:
  *   called for every connect and before the JWT expires. Default: the page's cookies decide. The
@@ -203,6 +211,8 @@
  * @property {boolean|Storage} [store] where the position is kept, so that a reload or a restart of the
  *   browser misses and repeats nothing. Default: the browser's storage. `false`: nowhere.
  * @property {boolean} [share] one connection for all tabs of the browser. Default: true.
+ * @property {AppState} [appState] in place of the page's visibility. Without either, an app in the
+ *   background acks as visible, which cancels its own pushes.
  * @property {typeof WebSocket} [WebSocket] the class to use. Default: the runtime's.
  */
 

@@ -86,7 +86,7 @@ import {subscriber} from './subscriber.js';
       await worker.registration.pushManager.subscribe({userVisibleOnly: true, applicationServerKey: key})));
     const ok = (/** @type {Promise<Response>} */ request) => request.then((response) => response.ok, () => false);
     const cookieOf = await ask('poll?wait=0').then((response) => response.json()).then(({hello}) => hello?.userId, () => undefined);
-    if ((!known || known.userId === cookieOf) && await ok(ask('push/subscriptions', subscription))) {
+    if ((!known || known.userId === cookieOf) && await ok(ask('push/subscriptions', {...subscription, locale: known?.locale}))) {
       const endpoint = oldSubscription?.endpoint; // without it, the push service tells the gateway
       if (endpoint && endpoint !== subscription.endpoint) await ok(ask('push/subscriptions', {endpoint}, 'DELETE'));
     } else if (!known || !await ok(ask('push/replacement', {userId: known.userId, old: known.subscription, new: subscription}))) {

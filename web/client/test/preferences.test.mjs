@@ -9,9 +9,9 @@ const cell = (rows, kind, channel) => rows.find((row) => row.kind === kind).chan
 
 test('the closest pattern decides, and any stored one beats a default', () => {
   const kinds = [{kind: 'a.*', locked: true}, {kind: 'a.b', locked: false}, {kind: 'a.c'}, {kind: 'd', default: {email: true, webpush: false}}];
-  const rows = rowsOf({muted: ['a*'], channels: {'*': {email: false}, 'a.*': {email: true}, 'a.c*': {email: true}, 'a.c': {email: false}}}, kinds);
+  const rows = rowsOf({muted: ['a*'], channels: {'*': {email: false}, 'a.*': {email: true}, 'a.c*': {email: true}, 'a.c': {email: false}}}, kinds, CHANNELS);
   const on = (kind) => CHANNELS.filter((channel) => cell(rows, kind, channel).on).join();
-  assert.deepEqual(['a.*', 'a.b', 'a.c', 'd', 'a*'].map(on), ['inbox,webpush,email', '', 'inbox,webpush', 'inbox', '']);
+  assert.deepEqual(['a.*', 'a.b', 'a.c', 'd', 'a*'].map(on), ['inbox,webpush,mobile,email', '', 'inbox,webpush,mobile', 'inbox,mobile', '']);
 });
 
 test('a locked channel stays on after an unsubscribe, and cannot be switched', () => {
@@ -31,12 +31,12 @@ test('a checkbox changes its own row and no other, and the first row changes all
   for (let round = 0; round < 1000; round++) {
     const kinds = some().map((kind) => ({kind, locked: pick([true, false, undefined, undefined]), lockedChannels: pick([['email'], [], undefined, undefined]), default: switches()}));
     const stored = {muted: some().slice(pick([0, 2])), channels: Object.fromEntries(some().map((kind) => [kind, switches()]))};
-    const before = rowsOf(stored, kinds);
+    const before = rowsOf(stored, kinds, CHANNELS);
     const {kind, channels} = pick(before);
     const channel = pick(CHANNELS);
     if (channels[channel].disabled) continue;
     const on = !channels[channel].on;
-    const after = rowsOf(merge(stored, JSON.parse(JSON.stringify(switchPatch(stored, kinds, kind, channel, on)))), kinds);
+    const after = rowsOf(merge(stored, JSON.parse(JSON.stringify(switchPatch(stored, kinds, kind, channel, on)))), kinds, CHANNELS);
     for (const row of after) {
       const was = cell(before, row.kind, channel);
       const what = JSON.stringify({stored, kinds, kind, channel, row});
@@ -79,6 +79,15 @@ async function loaded(document) {
   await respond(document);
   return {store, herald, requests, respond, listeners, emit: (name, value) => listeners.get(name)(value)};
 }
+
+test('the rows have mobile only if the gateway has it', async () => {
+  for (const [document, want] of [[{}, 'inbox,webpush,email'], [{extraChannels: ['mobile', 'pigeon']}, 'inbox,webpush,mobile,email']]) {
+    const {store, respond} = await loaded(document);
+    store.setChannel('*', 'email', false);
+    await respond({channels: {'*': {email: false}}});
+    assert.deepEqual([store.snapshot.channels.join(), Object.keys(store.snapshot.rows[0].channels).join()], [want, want]);
+  }
+});
 
 test('a failed change is undone, and the next one does not build on it', async () => {
   const {store, respond} = await loaded({muted: ['a', 'b']});

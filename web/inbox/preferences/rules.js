@@ -25,7 +25,10 @@
 export const ALL = '*';
 
 /** Webhooks go to the app's backend, so they are not for a user to choose. */
-export const CHANNELS = ['inbox', 'webpush', 'email'];
+export const CHANNELS = ['inbox', 'webpush', 'mobile', 'email'];
+
+/** The channels that are offered whether or not the gateway names them in `extraChannels`. */
+export const USUAL = ['inbox', 'webpush', 'email'];
 
 /**
  * The patterns that cover a kind or a narrower pattern, the closest first.
@@ -64,18 +67,19 @@ function reading(stored, kinds) {
 /**
  * @param {Stored} stored
  * @param {Kind[]} kinds
+ * @param {string[]} [offered] the channels of each row
  * @returns {Row[]} `*`, the catalogue, then the other stored patterns
  */
-export function rowsOf(stored, kinds) {
+export function rowsOf(stored, kinds, offered = USUAL) {
   const {catalogue, patterns, locks, allows} = reading(stored, kinds);
   const rows = patterns.map((kind) => {
     const locked = locks(kind, 'inbox');
     const stores = allows(kind, 'inbox');
-    const channels = Object.fromEntries(CHANNELS.map((channel) =>
+    const channels = Object.fromEntries(offered.map((channel) =>
       [channel, {on: stores && allows(kind, channel), mixed: false, disabled: locks(kind, channel) || channel !== 'inbox' && !stores}]));
     return {kind, label: catalogue.get(kind)?.label, locked, channels};
   });
-  for (const channel of CHANNELS) {
+  for (const channel of offered) {
     const free = rows.map((row) => row.channels[channel]).filter(({disabled}) => !disabled);
     const on = free.filter((each) => each.on).length;
     if (free.length) rows[0].channels[channel] = {on: on === free.length, mixed: on > 0 && on < free.length, disabled: false};

@@ -1,4 +1,4 @@
-import {merge, rowsOf, switchPatch} from './rules.js';
+import {CHANNELS, merge, rowsOf, switchPatch, USUAL} from './rules.js';
 
 const TIMEOUT = 10_000; // ms for a request
 
@@ -9,6 +9,7 @@ const TIMEOUT = 10_000; // ms for a request
  * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
  * @property {Stored} preferences including the changes that are being saved
  * @property {import('./rules.js').Kind[]} kinds the catalogue
+ * @property {string[]} channels those of each row: with `mobile` if the gateway has it
  * @property {import('./rules.js').Row[]} rows
  * @property {boolean} loaded
  * @property {boolean} saving
@@ -20,7 +21,7 @@ const TIMEOUT = 10_000; // ms for a request
 
 /** @type {Snapshot} before anything has arrived */
 export const unknown = {
-  preferences: {}, kinds: [], rows: [], loaded: false, saving: false, failed: '', error: undefined, offline: false, connection: {state: 'connecting'},
+  preferences: {}, kinds: [], channels: USUAL, rows: [], loaded: false, saving: false, failed: '', error: undefined, offline: false, connection: {state: 'connecting'},
 };
 
 /** @type {(document: Stored) => Stored} without the fields that only a frame or a GET has */
@@ -156,7 +157,8 @@ export class Store {
     if (frames !== this.#frames && JSON.stringify(stored) !== JSON.stringify(this.#stored)) this.reload();
     this.#stored = stored;
     if (change) return {};
-    return {kinds: document.kinds ?? [], loaded: true, ...(this.snapshot.failed === 'load' && {failed: '', error: undefined})};
+    const channels = CHANNELS.filter((name) => USUAL.includes(name) || document.extraChannels?.includes(name));
+    return {kinds: document.kinds ?? [], channels, loaded: true, ...(this.snapshot.failed === 'load' && {failed: '', error: undefined})};
   }
 
   /**
@@ -165,9 +167,9 @@ export class Store {
    * @param {Partial<Snapshot>} [fields]
    */
   #redo(fields) {
-    const {kinds, loaded} = {...this.snapshot, ...fields};
+    const {kinds, channels, loaded} = {...this.snapshot, ...fields};
     const preferences = [...this.#pending].reduce((stored, change) => merge(stored, change(stored)), this.#stored);
-    this.#set({...fields, preferences, rows: loaded ? rowsOf(preferences, kinds) : [], saving: this.#pending.size > 0});
+    this.#set({...fields, preferences, rows: loaded ? rowsOf(preferences, kinds, channels) : [], saving: this.#pending.size > 0});
   }
 
   /** @param {Partial<Snapshot>} fields */

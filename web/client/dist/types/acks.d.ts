@@ -8,13 +8,14 @@ export declare class Acks {
      * @param {typeof globalThis} env
      * @param {(frame: {type: 'ack', upTo: number, after?: number, hidden?: boolean}) => void} send
      * @param {() => boolean} leads whether this tab has the connection
+     * @param {() => boolean|undefined} visible undefined, as in Node, counts as visible
      */
     constructor(env: typeof globalThis, send: (frame: {
         type: 'ack';
         upTo: number;
         after?: number;
         hidden?: boolean;
-    }) => void, leads: () => boolean);
+    }) => void, leads: () => boolean, visible: () => boolean | undefined);
     /**
      * The page has received a notification.
      *

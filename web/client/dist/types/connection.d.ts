@@ -15,6 +15,10 @@ export type Owner = {
      */
     renews: boolean;
     /**
+     * whether the user sees the page or app
+     */
+    visible: () => boolean | undefined;
+    /**
      * where to resume
      */
     position: () => number | undefined;
@@ -38,6 +42,7 @@ export type Owner = {
  * @property {typeof WebSocket} [WebSocket] instead of the runtime's
  * @property {(fresh?: boolean) => Promise<string|undefined>} token
  * @property {boolean} renews the token comes from a function
+ * @property {() => boolean|undefined} visible whether the user sees the page or app
  * @property {() => number|undefined} position where to resume
  * @property {(change: import('./types.js').StateChange) => void} changed
  * @property {(frame: any) => void} heard gets every frame but those about the connection; hello first

@@ -1,5 +1,6 @@
 import { Client } from './client.js';
 export * from './types.js';
+export { translate } from './translate.js';
 /**
  * The small client: a WebSocket per object. It has the methods and events of the whole one, but `store`
  * and `share` have no effect, and nothing replaces a WebSocket that a proxy blocks.

@@ -1,5 +1,6 @@
 import { Client } from './client.js';
 export * from './types.js';
+export { translate } from './translate.js';
 /**
  * One user's notifications, each once and in order: across reloads, reconnects and tabs, and through
  * proxies that block WebSockets.

@@ -6,6 +6,7 @@
  * @property {string} userId
  * @property {string} key the gateway's
  * @property {PushSubscriptionJSON} subscription
+ * @property {string} [locale] the language of the page that stored it
  */
 export type Subscriber = {
     userId: string;
@@ -14,6 +15,10 @@ export type Subscriber = {
      */
     key: string;
     subscription: PushSubscriptionJSON;
+    /**
+     * the language of the page that stored it
+     */
+    locale?: string;
 };
 /**
  * Reads or writes the record in IndexedDB, which pages and workers share. Without IndexedDB there is none.

@@ -363,6 +363,15 @@ export type Storage = {
      */
     removeItem?: (key: string) => unknown;
 };
+export type AppState = {
+    /**
+     * anything but `active` counts as hidden
+     */
+    currentState: string | null | undefined;
+    addEventListener: (type: 'change', listener: () => void) => {
+        remove: () => void;
+    };
+};
 export type Options = {
     /**
      * a JWT, or what fetches a fresh one:
@@ -389,6 +398,11 @@ export type Options = {
      * one connection for all tabs of the browser. Default: true.
      */
     share?: boolean;
+    /**
+     * in place of the page's visibility. Without either, an app in the
+     * background acks as visible, which cancels its own pushes.
+     */
+    appState?: AppState;
     /**
      * the class to use. Default: the runtime's.
      */
@@ -567,6 +581,13 @@ export type Options = {
  * @property {(key: string) => unknown} [removeItem] without it, a value is replaced with ''
  */
 /**
+ * Whether the user sees the app: React Native's `AppState`, or an object like it.
+ *
+ * @typedef {object} AppState
+ * @property {string|null|undefined} currentState anything but `active` counts as hidden
+ * @property {(type: 'change', listener: () => void) => {remove: () => void}} addEventListener
+ */
+/**
  * @typedef {object} Options
  * @property {string|(() => string|Promise<string>)} [token] a JWT, or what fetches a fresh one:
  *   called for every connect and before the JWT expires. Default: the page's cookies decide. The
@@ -578,6 +599,8 @@ export type Options = {
  * @property {boolean|Storage} [store] where the position is kept, so that a reload or a restart of the
  *   browser misses and repeats nothing. Default: the browser's storage. `false`: nowhere.
  * @property {boolean} [share] one connection for all tabs of the browser. Default: true.
+ * @property {AppState} [appState] in place of the page's visibility. Without either, an app in the
+ *   background acks as visible, which cancels its own pushes.
  * @property {typeof WebSocket} [WebSocket] the class to use. Default: the runtime's.
  */
 export {};

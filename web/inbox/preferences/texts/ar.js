@@ -5,6 +5,7 @@ export default {
   all: 'كل الإشعارات',
   inbox: 'الوارد',
   webpush: 'فوري',
+  mobile: 'الجوال',
   email: 'البريد',
   locked: 'تصل دائمًا إلى الوارد',
   quiet: 'ساعات الهدوء',

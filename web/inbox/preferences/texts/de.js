@@ -5,6 +5,7 @@ export default {
   all: 'Alle Mitteilungen',
   inbox: 'Eingang',
   webpush: 'Push',
+  mobile: 'Handy',
   email: 'E-Mail',
   locked: 'Immer im Eingang',
   quiet: 'Ruhezeit',

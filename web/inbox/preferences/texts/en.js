@@ -5,6 +5,7 @@ export default {
   all: 'All notifications',
   inbox: 'Inbox',
   webpush: 'Push',
+  mobile: 'Mobile',
   email: 'Email',
   locked: 'Always in your inbox',
   quiet: 'Quiet hours',

@@ -5,6 +5,7 @@ export default {
   all: 'Todas las notificaciones',
   inbox: 'Bandeja',
   webpush: 'Push',
+  mobile: 'Móvil',
   email: 'Correo',
   locked: 'Siempre en tu bandeja',
   quiet: 'Horas de silencio',

@@ -5,6 +5,7 @@ export default {
   all: 'Toutes les notifications',
   inbox: 'Boîte',
   webpush: 'Push',
+  mobile: 'Mobile',
   email: 'E-mail',
   locked: 'Toujours dans votre boîte',
   quiet: 'Heures calmes',

@@ -5,6 +5,7 @@ export default {
   all: 'すべての通知',
   inbox: '受信箱',
   webpush: 'プッシュ',
+  mobile: 'スマホ',
   email: 'メール',
   locked: '常に受信箱に届きます',
   quiet: 'おやすみ時間',

@@ -5,6 +5,7 @@ export default {
   all: 'Todas as notificações',
   inbox: 'Caixa',
   webpush: 'Push',
+  mobile: 'Celular',
   email: 'E-mail',
   locked: 'Sempre na sua caixa de entrada',
   quiet: 'Horário de silêncio',

@@ -5,6 +5,7 @@ export default {
   all: '所有通知',
   inbox: '收件箱',
   webpush: '推送',
+  mobile: '手机',
   email: '邮件',
   locked: '始终发送到收件箱',
   quiet: '免打扰时段',

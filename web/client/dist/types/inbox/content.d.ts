@@ -32,6 +32,14 @@ export type Action = {
 };
 export type Renderer = (notification: Notification) => Content | string | Node | undefined;
 /**
+ * The notification in a language. It keeps `translations`, which may be a field of the app's own.
+ *
+ * @param {Notification} n
+ * @param {string} lang
+ * @returns {Notification}
+ */
+export declare const translated: (n: Notification, lang: string) => Notification;
+/**
  * @param {Notification} n
  * @param {Record<string, Renderer>} renderers by kind; `*`: all others
  * @returns {Content|Node}

@@ -19,11 +19,13 @@ export declare function useHerald<Message = any>(url?: string, options?: import(
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
- * @param {import('./filter.js').Filter} [filter] limits `items` and `readAll()`
+ * @param {import('./filter.js').Filter & {locale?: string}} [options] the filter limits `items` and `readAll()`;
+ *   `locale` translates the messages of `items`
  */
-export declare function useInbox<Message = any>(herald: Herald<Message> | undefined, { workspace, kinds }?: import('./filter.js').Filter): {
+export declare function useInbox<Message = any>(herald: Herald<Message> | undefined, { workspace, kinds, locale }?: import('./filter.js').Filter & {
+    locale?: string;
+}): {
     view: import("./list.js").View;
-    items: import("./list.js").Item<Message>[];
     unread: number;
     unseen: number;
     readUpTo: number;
@@ -47,7 +49,37 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
     show: (view: import('./list.js').View) => void;
     /** Fetches the next older page. */
     older: () => Promise<void> | undefined;
+    items: {
+        type: 'notification';
+        id: number;
+        prev?: number;
+        ts: number;
+        sentAt?: number;
+        quiet?: boolean;
+        expiresAt?: number;
+        kind?: string;
+        traceparent?: string;
+        collapseKey?: string;
+        group?: import("herald-client").EventGroup;
+        workspace?: string;
+        broadcast?: string;
+        rev?: number;
+        read?: boolean;
+        archived?: boolean;
+        action?: string;
+        message: Message;
+    }[];
 };
+/**
+ * Registers this phone for the user's pushes once the client is connected, and again when the token or
+ * locale changes. A logout removes it, and so does taking the token away; unmounting does not. Use it in
+ * one component per client.
+ *
+ * @param {Herald|undefined} herald from `useHerald`
+ * @param {import('./device.js').Registration} registration
+ * @returns {import('./device.js').DeviceState}
+ */
+export declare function useDevice(herald: Herald | undefined, { app, token, locale }: import('./device.js').Registration): import('./device.js').DeviceState;
 /**
  * The user's preferences, and what changes them, for a settings page of your own. A change shows at once
  * and is undone if it cannot be saved. The functions resolve to whether they succeeded.
@@ -57,6 +89,7 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
 export declare function usePreferences(herald: Herald | undefined): {
     preferences: import("./preferences/store.js").Stored;
     kinds: import("./preferences/rules.js").Kind[];
+    channels: string[];
     rows: import("./preferences/rules.js").Row[];
     loaded: boolean;
     saving: boolean;

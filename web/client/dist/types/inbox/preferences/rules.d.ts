@@ -64,12 +64,15 @@ export type Row = {
 export declare const ALL = "*";
 /** Webhooks go to the app's backend, so they are not for a user to choose. */
 export declare const CHANNELS: string[];
+/** The channels that are offered whether or not the gateway names them in `extraChannels`. */
+export declare const USUAL: string[];
 /**
  * @param {Stored} stored
  * @param {Kind[]} kinds
+ * @param {string[]} [offered] the channels of each row
  * @returns {Row[]} `*`, the catalogue, then the other stored patterns
  */
-export declare function rowsOf(stored: Stored, kinds: Kind[]): Row[];
+export declare function rowsOf(stored: Stored, kinds: Kind[], offered?: string[]): Row[];
 /**
  * The patch that switches a channel in one row and in no other or, for `*`, in all rows.
  *

@@ -9,6 +9,10 @@ export type Snapshot = {
      * the catalogue
      */
     kinds: import('./rules.js').Kind[];
+    /**
+     * those of each row: with `mobile` if the gateway has it
+     */
+    channels: string[];
     rows: import('./rules.js').Row[];
     loaded: boolean;
     saving: boolean;
@@ -32,6 +36,7 @@ export type Snapshot = {
  * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
  * @property {Stored} preferences including the changes that are being saved
  * @property {import('./rules.js').Kind[]} kinds the catalogue
+ * @property {string[]} channels those of each row: with `mobile` if the gateway has it
  * @property {import('./rules.js').Row[]} rows
  * @property {boolean} loaded
  * @property {boolean} saving

@@ -5,6 +5,7 @@ declare const _default: {
     all: string;
     inbox: string;
     webpush: string;
+    mobile: string;
     email: string;
     locked: string;
     quiet: string;
