@@ -2054,7 +2054,22 @@ paths:
         - jwt: []
         - session: []
       responses:
-        '200': { $ref: '#/components/responses/StoredPreferences' }
+        '200':
+          description: The document, without its empty fields, and what a settings page can offer
+          content:
+            application/json:
+              schema:
+                allOf:
+                  - $ref: '#/components/schemas/Preferences'
+                  - type: object
+                    properties:
+                      extraChannels:
+                        description: Configured channels besides Web Push and e-mail. Writes ignore it.
+                        type: array
+                        items: { type: string }
+              examples:
+                preferences:
+                  value: { muted: ['marketing.*'] }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }

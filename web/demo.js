@@ -324,9 +324,11 @@ function offerScenes(userId) {
       busy($(name), () => play(name));
     });
   }
+  let pointed = false; // opening the panel takes the focus, which a keyboard needs for the next option
+  for (const type of ['pointerdown', 'keydown']) $('language').addEventListener(type, () => { pointed = type === 'pointerdown'; });
   $('language').addEventListener('change', () => {
     for (const [name, value] of Object.entries(Object.assign(users[0].look, inLanguage()))) bell()?.setAttribute(name, value);
-    if (users[0].loggedIn) bell().show();
+    if (pointed && users[0].loggedIn) bell().show();
   });
   $('app').addEventListener('notificationaction', showAction);
   $('mail-close').addEventListener('click', () => $('mail').close());

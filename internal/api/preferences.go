@@ -11,7 +11,8 @@ import (
 
 // Preferences lets users and backends read and change stored preferences. allowed is called before a
 // document is stored that older nodes would ignore. d may be nil; its decisions are exported with the store's.
-func Preferences(s *recipients.Store, d *recipients.Directory, allowed func(context.Context) error) module.Module {
+// extraChannels names the channels that a settings page should offer besides the inbox, Web Push and e-mail.
+func Preferences(s *recipients.Store, d *recipients.Directory, allowed func(context.Context) error, extraChannels func() []string) module.Module {
 	backend := module.Backend(auth.ScopePublish)
 	m := module.Module{Erase: s.Erase, Metrics: func(m module.Metrics) {
 		st := s.Stats()
@@ -28,10 +29,10 @@ func Preferences(s *recipients.Store, d *recipients.Directory, allowed func(cont
 	m.Channels = map[string]func(string){s.Keys.QuietChanges(): s.HearQuietChange}
 	add := func(method string, handle func(a preferencesAPI, r module.Request, userID string) (any, error)) {
 		own := func(r module.Request) (any, error) {
-			return handle(preferencesAPI{s, allowed, false}, r, r.Principal().UserID)
+			return handle(preferencesAPI{s, allowed, false, extraChannels()}, r, r.Principal().UserID)
 		}
 		others := func(r module.Request, userID string) (any, error) {
-			return handle(preferencesAPI{s, allowed, true}, r, userID)
+			return handle(preferencesAPI{s, allowed, true, nil}, r, userID)
 		}
 		m.Routes = append(m.Routes,
 			module.Route{Pattern: method + " /preferences", Guard: module.User, Handle: own, MaxBody: s.MaxBody},
@@ -46,7 +47,8 @@ func Preferences(s *recipients.Store, d *recipients.Directory, allowed func(cont
 type preferencesAPI struct {
 	store   *recipients.Store
 	allowed func(context.Context) error
-	backend bool // is the caller
+	backend bool     // is the caller
+	extra   []string // channels, for the user's settings page
 }
 
 func (a preferencesAPI) get(r module.Request, userID string) (any, error) {
@@ -54,7 +56,8 @@ func (a preferencesAPI) get(r module.Request, userID string) (any, error) {
 	return struct {
 		recipients.Document
 		Kinds []recipients.Kind `json:"kinds,omitzero"`
-	}{d, a.store.Catalogue().Kinds()}, err
+		Extra []string          `json:"extraChannels,omitempty"`
+	}{d, a.store.Catalogue().Kinds(), a.extra}, err
 }
 
 func (a preferencesAPI) put(r module.Request, userID string) (any, error) {

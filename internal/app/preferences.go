@@ -6,8 +6,10 @@ import (
 
 	"herald/internal/api"
 	"herald/internal/config"
+	"herald/internal/delivery/email"
 	"herald/internal/module"
 	"herald/internal/recipients"
+	"herald/internal/via"
 )
 
 // storedPreferences serves the preferences that the broker obeys, and reloads their catalogue.
@@ -21,7 +23,7 @@ func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 		}
 	}
 	use(s.kinds)
-	m := api.Preferences(store, g.directory, g.members.RequireFormat)
+	m := api.Preferences(store, g.directory, g.members.RequireFormat, g.extraChannels)
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_KINDS_FILE", OtherFiles: config.Readable(s.KindsFile),
 		Parse: func(_ []string, read module.ReadFile) (func(), error) {
@@ -30,6 +32,20 @@ func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 		},
 	}}
 	return m
+}
+
+// extraChannels names the configured channels that reach users, except those that pages offer anyway.
+// It needs all modules, so it must not be called while they are built.
+func (g *Gateway) extraChannels() (names []string) {
+	for _, m := range g.modules {
+		if m.Delivery == nil {
+			continue
+		}
+		if spec := m.Delivery.Spec(); spec.Personal && spec != via.WebPush && spec != email.Via {
+			names = append(names, spec.Name)
+		}
+	}
+	return names
 }
 
 // loadKinds reads the catalogue for the start. Only now may the file be a pipe.

@@ -54,7 +54,7 @@ func (d *Document) Patch(body []byte) error {
 			return d.patchChannels(value)
 		case "quietHours":
 			return d.patchQuietHours(value)
-		case "kinds", "warnings":
+		case "kinds", "extraChannels", "warnings":
 			return nil
 		}
 		return unknown("field", "muted", "channels", "quietHours")

@@ -13,7 +13,7 @@ import (
 func TestPatchMerges(t *testing.T) {
 	const before = `{"muted":["a"],"quietHours":{"from":"22:00","to":"07:00","timezone":"Europe/Berlin"},"channels":{"b*":{"email":false,"webpush":true}}}`
 	for patch, want := range map[string]string{
-		`{"kinds":[1]}`: before,
+		`{"kinds":[1],"extraChannels":["mobile"]}`:                                                                before,
 		`{"muted":null,"quietHours":null,"channels":null}`:                                                        `{}`,
 		`{"muted":["c","c"],"quietHours":{"to":"8 AM","timezone":null},"channels":{"b*":null}}`:                   `{"muted":["c"],"quietHours":{"from":"22:00","to":"08:00"}}`,
 		`{"muted":[],"quietHours":null,"channels":{"b*":{"email":null,"inbox":false},"c":[],"d":{"email":null}}}`: `{"channels":{"b*":{"inbox":false,"webpush":true}}}`,

@@ -73,6 +73,11 @@ func TestScenesOfTheDemo(t *testing.T) {
 	p.await("what the page learns", `/^notificationaction.*action: "accept"/s.test(document.querySelector("#requests pre").textContent)`)
 	p.await("what the backend learns", `/"action": "accept"/.test(document.querySelector("#requests p").textContent)`)
 
+	const speak = `Object.assign(document.getElementById("language"), {value: %q}).dispatchEvent(new Event("change"))`
+	p.run(fmt.Sprintf(speak, "de"))
+	p.awaitItem(id, "Dein Export ist fertig")
+	p.run(fmt.Sprintf(speak, "en"))
+
 	p.play("digest", 1)
 	p.awaitDigest("Dave assigned you")
 	p.awaitDigest("6 unread") // without the invitation
