@@ -23,9 +23,9 @@ func on(pattern string, guard module.Guard, handlers ...fiber.Handler) route {
 	return route{Route: module.Route{Pattern: pattern, Guard: guard}, handlers: handlers}
 }
 
-func (r route) goneIf(gone func(*fiber.Ctx, error) bool) route            { r.gone = gone; return r }
-func (r route) confirming() route                                         { r.Confirm = true; return r }
-func (r route) streaming() route                                          { r.stream = true; return r }
+func (r route) goneIf(gone func(*fiber.Ctx, error) bool) route { r.gone = gone; return r }
+func (r route) confirming() route                              { r.Confirm = true; return r }
+func (r route) streaming() route                               { r.stream = true; return r }
 
 func (r route) method() string { method, _, _ := strings.Cut(r.Pattern, " "); return method }
 func (r route) path() string   { _, path, _ := strings.Cut(r.Pattern, " "); return path }
