@@ -2068,8 +2068,8 @@ paths:
                         type: array
                         items: { type: string }
               examples:
-                preferences:
-                  value: { muted: ['marketing.*'] }
+                none:
+                  value: {}
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
