@@ -39,10 +39,7 @@ func Fallbacks(keys redisx.Keyspace) delayed.Keys {
 func planned(d *notify.Draft) bool { return d.Fallback != nil && !d.Ephemeral && d.Skip == 0 }
 
 func laneOf(d *notify.Draft) string {
-	if d.Fallback.Digest > 0 { // a 0.2.0 node would drop it
-		return via.SecondLane
-	}
-	return via.LaneOf(d.Fallback.Via, d.Group != nil)
+	return via.LaneOf(d.Fallback.Via, d.Group != nil || d.Fallback.Digest > 0)
 }
 
 // appendCode appends what begins the entry of a draft.

@@ -43,6 +43,8 @@ tags:
     description: What a user wants to get, see [preferences](muting.md).
   - name: E-mail
     description: Addresses and unsubscribe links, see [e-mail](email.md).
+  - name: Phones
+    description: Devices that get [pushes](mobile.md) through FCM, APNs or Expo.
   - name: Web Push
     description: Browsers that get notifications without an open page.
   - name: Log-in
@@ -600,7 +602,7 @@ paths:
                           properties:
                             after: { type: string, description: 'Seconds with the unit: `600s`' }
                             unless: { enum: [acked, seen, read] }
-                            via: { type: array, items: { enum: [webpush, webhook, email] } }
+                            via: { type: array, items: { enum: [webpush, webhook, email, mobile] } }
                             digest: { type: string, description: As `after` }
                         traceparent: { type: string }
                         broadcast: { $ref: '#/components/schemas/BroadcastId' }
@@ -1491,6 +1493,192 @@ paths:
       operationId: removePushSubscription
       tags: [Web Push]
       summary: Remove a push subscription
+      security:
+        - apiKey: [sessions]
+        - jwt: [sessions]
+      responses:
+        '200':
+          description: It is removed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [removed]
+                properties:
+                  removed: { const: 1 }
+              examples:
+                removed:
+                  value: { removed: 1 }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /devices:
+    post:
+      operationId: registerDevice
+      tags: [Phones]
+      summary: Register or renew a phone
+      security:
+        - jwt: []
+        - session: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/DeviceRegistration' }
+            examples:
+              device:
+                value: { app: expo, token: 'ExponentPushToken[xxxxxxxxxxxxxxxxxxxxxx]', locale: de }
+      responses:
+        '200':
+          description: Registered or renewed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id]
+                properties:
+                  id: { type: string }
+              examples:
+                registered:
+                  value: { id: BP_ftPf0KP_UAuGS }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /devices/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The device's `id`.
+        schema: { type: string }
+        example: BP_ftPf0KP_UAuGS
+    delete:
+      operationId: removeDevice
+      tags: [Phones]
+      summary: Remove a phone
+      security:
+        - jwt: []
+        - session: []
+      responses:
+        '200':
+          description: It is removed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [removed]
+                properties:
+                  removed: { const: 1 }
+              examples:
+                removed:
+                  value: { removed: 1 }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/devices:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    post:
+      operationId: registerUserDevice
+      tags: [Phones]
+      summary: Register or renew a user's phone
+      security:
+        - apiKey: [sessions]
+        - jwt: [sessions]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/DeviceRegistration' }
+            examples:
+              device:
+                value: { app: expo, token: 'ExponentPushToken[xxxxxxxxxxxxxxxxxxxxxx]', locale: de }
+      responses:
+        '200':
+          description: Registered or renewed
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id]
+                properties:
+                  id: { type: string }
+              examples:
+                registered:
+                  value: { id: BP_ftPf0KP_UAuGS }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    get:
+      operationId: listUserDevices
+      tags: [Phones]
+      summary: List a user's phones
+      security:
+        - apiKey: [sessions]
+        - jwt: [sessions]
+      responses:
+        '200':
+          description: The devices without their tokens, the most recently renewed first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [devices]
+                properties:
+                  devices:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, app, locale, renewedAt]
+                      properties:
+                        id: { type: string }
+                        app: { type: string }
+                        locale: { type: string, description: Empty without one. }
+                        renewedAt: { type: string, format: date-time }
+                        suspended: { const: true, description: Its login is in doubt. }
+              examples:
+                one:
+                  value:
+                    devices:
+                      - { id: BP_ftPf0KP_UAuGS, app: expo, locale: de, renewedAt: '2026-01-05T09:30:00Z' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/devices/{id}:
+    parameters:
+      - $ref: '#/components/parameters/User'
+      - name: id
+        in: path
+        required: true
+        description: The device's `id`.
+        schema: { type: string }
+        example: BP_ftPf0KP_UAuGS
+    delete:
+      operationId: removeUserDevice
+      tags: [Phones]
+      summary: Remove a user's phone
       security:
         - apiKey: [sessions]
         - jwt: [sessions]
@@ -3479,6 +3667,15 @@ components:
                 error: method_not_implemented
 
   schemas:
+    DeviceRegistration:
+      description: A token has one owner. A user has at most ten devices; the oldest is removed.
+      type: object
+      required: [app, token]
+      additionalProperties: false
+      properties:
+        app: { type: string, description: A name in `HERALD_MOBILE_APPS_FILE`. }
+        token: { type: string, maxLength: 1000, description: "From FCM, APNs (in hex) or Expo." }
+        locale: { type: [string, 'null'], maxLength: 35, description: 'A language tag, for [translations](languages.md)' }
     UserId:
       description: 1–128 bytes of UTF-8 without control characters, compared byte for byte.
       type: string
@@ -3556,7 +3753,7 @@ components:
       minLength: 1
       maxLength: 128
     Switches:
-      description: On or off, by channel (`inbox`, `webpush`, `webhook` or `email`).
+      description: On or off, by channel (`inbox`, `webpush`, `webhook`, `email` or `mobile`).
       type: object
       additionalProperties: { type: boolean }
     QuietHours:
@@ -3789,10 +3986,10 @@ components:
               description: Then nothing is sent. Default `acked`.
               enum: [acked, seen, read, null]
             via:
-              description: By default `webpush` and `webhook`.
+              description: By default `webpush`, `webhook` and, with mobile apps, `mobile`.
               type: [array, 'null']
               minItems: 1
-              items: { enum: [webpush, webhook, email] }
+              items: { enum: [webpush, webhook, email, mobile] }
         urgency:
           description: '`high` is announced in quiet hours too. Default `normal`.'
           enum: [low, normal, high, null]

@@ -19,7 +19,8 @@
 // first attempt.
 //
 // A 0.2.0 node knows only webpush and webhook. Fallbacks with another channel, a digest or a group
-// therefore use a second queue, fallback2, and receipt records that such a node skips.
+// therefore use a second queue, fallback2, and receipt records that such a node skips. Those with a channel that
+// 0.3.0 does not know use fallback3.
 package fallback
 
 import (
@@ -130,7 +131,7 @@ const (
 )
 
 // lanes are the results of via.LaneOf.
-var lanes = []string{via.Lane(via.Original), via.SecondLane}
+var lanes = []string{via.Lane(via.Original), via.SecondLane, via.ThirdLane}
 
 // patience is how long the attempts at a message may fail.
 const patience = digests.Patience

@@ -86,6 +86,13 @@ func (f *Fallback) Names(way string) bool {
 	return f != nil && !f.defaultVia && slices.Contains(f.Via, way)
 }
 
+// ExtendDefault adds channels to a fallback whose request had no via. f may be nil.
+func (f *Fallback) ExtendDefault(names []string) {
+	if f != nil && f.defaultVia && len(names) > 0 {
+		f.Via = slices.Concat(via.Original, names)
+	}
+}
+
 func parseWord(value []byte, words []string) (string, error) {
 	s, _ := decodeString(value) // what is no string is none of the words
 	return s, checkWord(s, words)

@@ -48,11 +48,13 @@ type Schedule interface {
 // Publisher publishes the requests of all clients. Every field is required, except Recipients and
 // Fallbacks: without Recipients everyone wants everything.
 type Publisher struct {
-	Broker      *broker.Broker
-	Limit       *limiter.Limiter // by client; 1 for each recipient of each notification
-	Recipients  Recipients
-	Schedule    Schedule
-	Fallbacks   []notify.FallbackRule                     // for notifications that name no fallback
+	Broker     *broker.Broker
+	Limit      *limiter.Limiter // by client; 1 for each recipient of each notification
+	Recipients Recipients
+	Schedule   Schedule
+	Fallbacks  []notify.FallbackRule // for notifications that name no fallback
+	// DefaultVia names channels that join webpush and webhook in a fallback without a via.
+	DefaultVia  []string
 	Idempotency func(client string) *idempotent.Processor // for requests with scheduled notifications
 	Broadcasts  Broadcasts                                // nil: requests for topics and everyone are rejected
 	History     *history.Log                              // remembers what users will miss; nil: nothing does
@@ -97,6 +99,7 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 	if p.Plain(r) {
 		return p.publishAdmitted(ctx, client, r)
 	}
+	p.extendDefaults(r)
 	if d, ok := p.Recipients.(directory); ok && d.Overloaded() {
 		return Outcome{Decision: p.Limit.Ask(ctx, client, 0)}, redisx.ErrOverloaded
 	}
@@ -182,6 +185,7 @@ func (p *Publisher) publishAdmitted(ctx context.Context, client string, r *Reque
 // job returns a plain request as the broker takes it.
 func (p *Publisher) job(client string, r *Request) *broker.Job {
 	p.countDirect()
+	p.extendDefaults(r)
 	p.plan(r.drafts)
 	r.job.Drafts, r.job.Idempotency, r.job.AdmitKey = r.drafts, r.Idempotency, p.Limit.Key(client)
 	return &r.job
@@ -225,6 +229,13 @@ func (p *Publisher) admitted(r *Request, err error) (Outcome, error) {
 		out.Body, err = p.render(r, []Receipt{{Receipt: r.job.Receipts[0]}})
 	}
 	return out, err
+}
+
+// extendDefaults adds DefaultVia to the fallbacks of a request. An item shares its fallback with its drafts.
+func (p *Publisher) extendDefaults(r *Request) {
+	for i := range r.Items {
+		r.Items[i].Fallback.ExtendDefault(p.DefaultVia)
+	}
 }
 
 // plan gives each draft that names no fallback the one of its kind, if there is a rule.

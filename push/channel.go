@@ -53,3 +53,14 @@ func (c channel) Send(ctx context.Context, m delivery.Message) (list []delivery.
 	}
 	return list, err
 }
+
+// Text returns what a push shows of a message, also of a digest, in a language. The title is never empty.
+func Text(m delivery.Message, locale string) (title, body, link string) {
+	n := Notification{Message: messageOf(m.Frame)}
+	if m.Digest != nil {
+		n = n.summarize(m.Digest)
+	}
+	n.locale = locale
+	c := n.content()
+	return c.title, c.body, c.link
+}

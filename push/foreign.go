@@ -21,7 +21,11 @@ const (
 // lookQueue has an entry for each subscription of a foreign session that expires. Its text is the
 // subscription's id.
 func (s *Sender) lookQueue() *delayed.Keys {
-	return &delayed.Keys{Keyspace: s.o.Keys, Queue: "push:sessions"}
+	return &delayed.Keys{Keyspace: s.o.Keys, Queue: s.name + ":sessions"}
+}
+
+func (s *Sender) newLooks() *delayed.Queue {
+	return delayed.New(s.rdb, *s.lookQueue(), s.look, delayed.Options{Budget: s.o.Budget, Pending: queueLook, Log: s.o.Log})
 }
 
 // nextLook returns the pause before a session that has some time left is looked up again.

@@ -28,6 +28,10 @@ type Login struct {
 // because it may belong to another login now. It works while Redis is out of memory, and fails with
 // redisx.ErrUnavailable.
 func (s *Sender) End(ctx context.Context, userID string, ends func(Subscription) bool) error {
+	return s.inEachStore(func(store *Sender) error { return store.end(ctx, userID, ends) })
+}
+
+func (s *Sender) end(ctx context.Context, userID string, ends func(Subscription) bool) error {
 	all, err := s.read(ctx, userID)
 	if err != nil {
 		return err
@@ -44,6 +48,10 @@ func (s *Sender) EndSession(ctx context.Context, handle string) error {
 
 // EndSessionIf is EndSession for only those subscriptions for which ends returns true.
 func (s *Sender) EndSessionIf(ctx context.Context, handle string, ends func(Subscription) bool) error {
+	return s.inEachStore(func(store *Sender) error { return store.endSession(ctx, handle, ends) })
+}
+
+func (s *Sender) endSession(ctx context.Context, handle string, ends func(Subscription) bool) error {
 	redisCtx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
 	found, err := s.rdb.Get(redisCtx, s.loginKey(handle)).Result()
@@ -57,12 +65,16 @@ func (s *Sender) EndSessionIf(ctx context.Context, handle string, ends func(Subs
 		return redisx.Unavailable("push subscription", err)
 	}
 	_, userID, _ := strings.Cut(found, " ")
-	return s.End(ctx, userID, func(sub Subscription) bool { return sub.Login.Session == handle && ends(sub) })
+	return s.end(ctx, userID, func(sub Subscription) bool { return sub.Login.Session == handle && ends(sub) })
 }
 
 // Suspend stops the messages to a session's subscriptions until a page renews them. It fails with
 // redisx.ErrUnavailable, also while Redis is out of memory.
 func (s *Sender) Suspend(ctx context.Context, userID, handle string) error {
+	return s.inEachStore(func(store *Sender) error { return store.suspend(ctx, userID, handle) })
+}
+
+func (s *Sender) suspend(ctx context.Context, userID, handle string) error {
 	all, err := s.read(ctx, userID)
 	list, _ := s.sort(all)
 	for _, sub := range list {
@@ -121,7 +133,9 @@ func (s *Sender) Run(ctx context.Context) {
 	var looks sync.WaitGroup
 	defer looks.Wait()
 	if s.o.Foreign != nil {
-		looks.Go(func() { s.looks.Run(ctx) })
+		for _, store := range s.stores() {
+			looks.Go(func() { store.looks.Run(ctx) })
+		}
 	}
 	looks.Go(func() { s.restoreKey(ctx) })
 	for {

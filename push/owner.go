@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -11,19 +12,54 @@ import (
 )
 
 // A browser keeps its endpoint when another user logs in. It then belongs to the user who subscribed last.
+//
+// Users are in different slots, so no script can move an endpoint. Instead all claims of an endpoint are
+// ordered by (At, user). The owner's record keeps the greatest, and whoever meets another claim there removes
+// the lesser of the two, unless that has been renewed since. Concurrent claims so leave exactly one.
 
-// own makes a user the owner of a subscription's endpoint, and removes the previous owner's subscription.
-func (s *Sender) own(ctx context.Context, userID string, sub Subscription) error {
+// stamp returns the time of a new claim. It follows the owner's even if this node's clock is behind.
+func (s *Sender) stamp(ctx context.Context, userID string, sub Subscription) int64 {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	previous, err := ownScript.Run(ctx, s.rdb, []string{s.ownerKey(sub.ID())}, userID, sub.At, s.o.Lifetime.Milliseconds()).Text()
+	at, owner := parseOwner(s.rdb.Get(ctx, s.ownerKey(sub.ID())).Val()) // own reports a failure
+	if owner != userID {
+		at++
+	}
+	return max(at, time.Now().UnixMilli())
+}
+
+func parseOwner(record string) (at int64, userID string) {
+	since, userID, _ := strings.Cut(record, " ")
+	at, _ = strconv.ParseInt(since, 10, 64)
+	return at, userID
+}
+
+// own claims a subscription's endpoint for a user, and removes the subscription that loses.
+func (s *Sender) own(ctx context.Context, userID string, sub Subscription) error {
+	redisCtx, cancel := context.WithTimeout(ctx, s.o.Budget)
+	defer cancel()
+	record, err := ownScript.Run(redisCtx, s.rdb, []string{s.ownerKey(sub.ID())}, userID, sub.At, s.o.Lifetime.Milliseconds()).Text()
 	if err != nil {
 		return redisx.Unavailable("push subscription", err)
 	}
-	if previous != "" && previous != userID {
-		_, err = s.Remove(ctx, previous, sub.ID())
+	at, loser := parseOwner(record)
+	if loser == "" || loser == userID {
+		return nil
 	}
-	return err
+	winner := userID
+	if !follows(sub.At, userID, at, loser) {
+		winner, loser = loser, userID
+	}
+	list, err := s.find(ctx, loser, sub.ID())
+	if len(list) == 0 || !follows(max(at, sub.At), winner, list[0].At, loser) {
+		return err
+	}
+	return s.drop(ctx, loser, list)
+}
+
+// follows reports whether a claim is greater than another, as own.lua compares them.
+func follows(at int64, userID string, otherAt int64, other string) bool {
+	return at > otherAt || at == otherAt && userID > other
 }
 
 // disown removes the records of those endpoints that the user owns.
@@ -57,9 +93,8 @@ func (s *Sender) taken(ctx context.Context, userID string, list []Subscription) 
 	}
 	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) { owners[i] = p.Get(ctx, keys[i]) })
 	for i, sub := range list {
-		since, owner, _ := strings.Cut(owners[i].Val(), " ")
-		at, _ := strconv.ParseInt(since, 10, 64)
-		taken[i] = owner != userID && at > sub.At
+		at, owner := parseOwner(owners[i].Val())
+		taken[i] = owner != userID && follows(at, owner, sub.At, userID)
 	}
 	return taken
 }

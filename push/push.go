@@ -22,15 +22,15 @@ import (
 
 // subscriptionsKey: hash; id of a subscription → the subscription as JSON. It has at most
 // maxSubscriptions fields. TTL: Options.Lifetime after the last Subscribe.
-func (s *Sender) subscriptionsKey(userID string) string { return s.o.Keys.UserKey(userID, "push") }
+func (s *Sender) subscriptionsKey(userID string) string { return s.o.Keys.UserKey(userID, s.name) }
 
 // ownerKey: string; "<Unix ms> <user id>", who subscribed an endpoint last, and when. It is removed
 // with that subscription. TTL: Options.Lifetime.
-func (s *Sender) ownerKey(id string) string { return s.o.Keys.Key("push:owner:" + id) }
+func (s *Sender) ownerKey(id string) string { return s.o.Keys.Key(s.name + ":owner:" + id) }
 
 // loginKey: string; the id of the subscription that a session made last. It outlives the session, so that
 // a logout after the session's expiry finds the user. TTL: Options.Lifetime.
-func (s *Sender) loginKey(handle string) string { return s.o.Keys.Key("push:login:" + handle) }
+func (s *Sender) loginKey(handle string) string { return s.o.Keys.Key(s.name + ":login:" + handle) }
 
 // vapidKey: string; the generated private key, in base64url. It has no TTL, because browsers
 // must subscribe again when the key changes.
@@ -63,6 +63,9 @@ type Sender struct {
 	http *http.Client
 	o    Options
 
+	name       string    // begins the names of the keys: "push", or that of a Registry
+	registries []*Sender // the stores behind Registry, whose entries end with the same logins
+
 	revoked chan revocation // for Run; never closed
 	lost    chan struct{}   // holds a token after DataLost; never closed
 	looks   *delayed.Queue  // when to look up a subscription's foreign session
@@ -85,11 +88,11 @@ func New(rdb redis.UniversalClient, dial func(ctx context.Context, network, addr
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Sender{rdb: rdb, o: o, revoked: make(chan revocation, maxRevocations), lost: make(chan struct{}, 1), http: &http.Client{
+	s := &Sender{rdb: rdb, o: o, name: "push", revoked: make(chan revocation, maxRevocations), lost: make(chan struct{}, 1), http: &http.Client{
 		Timeout: o.Timeout, Transport: fetch.Transport(dial),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
-	s.looks = delayed.New(rdb, *s.lookQueue(), s.look, delayed.Options{Budget: o.Budget, Pending: queueLook, Log: o.Log})
+	s.looks = s.newLooks()
 	return s
 }
 

@@ -22,7 +22,11 @@ func (s *Sender) Subscribe(ctx context.Context, userID string, sub Subscription)
 	if !s.o.Hosts.allow(sub.Endpoint) {
 		return &notify.FieldError{Field: "endpoint", Problem: "is none of a push service in HERALD_PUSH_HOSTS"}
 	}
-	sub.At = time.Now().UnixMilli()
+	return s.put(ctx, userID, sub)
+}
+
+func (s *Sender) put(ctx context.Context, userID string, sub Subscription) error {
+	sub.At = s.stamp(ctx, userID, sub)
 	redisCtx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
 	key := s.subscriptionsKey(userID)
@@ -128,6 +132,11 @@ func (s *Sender) tidy(ctx context.Context, userID string, ids []string) {
 	if len(ids) > 0 {
 		_ = s.disown(ctx, userID, ids)
 		s.forgetLooks(ctx, userID, ids)
+		// One that was renewed between its removal and now has just lost these records.
+		renewed, _ := s.find(ctx, userID, ids...)
+		for _, sub := range renewed {
+			_ = errors.Join(s.own(ctx, userID, sub), s.planLook(ctx, userID, sub))
+		}
 	}
 }
 
@@ -171,6 +180,13 @@ func (s *Sender) ListAll(ctx context.Context, userID string) (valid []Subscripti
 	}
 	_ = s.drop(ctx, userID, ended) // the next call tries again
 	return valid, nil
+}
+
+// find returns those of the user's subscriptions that have one of the ids.
+func (s *Sender) find(ctx context.Context, userID string, ids ...string) ([]Subscription, error) {
+	all, err := s.read(ctx, userID)
+	list, _ := s.sort(all)
+	return slices.DeleteFunc(list, func(sub Subscription) bool { return !slices.Contains(ids, sub.ID()) }), err
 }
 
 func (s *Sender) read(ctx context.Context, userID string) (map[string]string, error) {

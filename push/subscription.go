@@ -31,6 +31,8 @@ type Subscription struct {
 	At     int64  `json:"at,omitempty"`     // Unix ms of the last Subscribe
 	Login  Login  `json:"login,omitzero"`   // zero if release 0.2.0 stored it
 
+	App string `json:"app,omitempty"` // in a Registry: to which Endpoint belongs
+
 	Suspended bool `json:"suspended,omitempty"` // its login is in doubt, so it gets no messages
 
 	stored  string // the value in Redis, if it was read there
@@ -69,7 +71,7 @@ func ParseSubscription(body []byte) (Subscription, error) {
 	}
 	s := fields.Subscription
 	s.Locale, s.warning = parseLocale(fields.Locale)
-	s.Origin, s.At, s.Login, s.Suspended = "", 0, Login{}, false
+	s.Origin, s.App, s.At, s.Login, s.Suspended = "", "", 0, Login{}, false
 	if s.Endpoint == "" || len(s.Endpoint) > maxEndpoint {
 		return s, &notify.FieldError{Field: "endpoint", Problem: "must be the URL of a push service"}
 	}

@@ -199,6 +199,27 @@ groups:
             The mail server is down, rejects the login or the sender, or reports a quota. The log
             has its words. Messages wait for up to 7 days.
 
+      - alert: HeraldMobilePaused
+        # The gauge alone would stay at 1 after another gateway has sent everything.
+        expr: herald_mobile_paused == 1 and ignoring (result) increase(herald_mobile_attempts_total{result="bad_credentials"}[30m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A mobile app's credentials are rejected
+          description: >-
+            The log and `gateway doctor` name the app and the cause. Its pushes wait for up to 7 days.
+
+      - alert: HeraldMobileTokensFail
+        expr: >-
+          sum without (result) (increase(herald_mobile_attempts_total{result="bad_token"}[1h])) >
+          clamp_min(sum without (result) (increase(herald_mobile_attempts_total{result="sent"}[1h])), 5)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Most of a mobile app's tokens are rejected
+          description: >-
+            They belong to another project, bundle or environment, or the project lacks a platform's key.
+
       - alert: HeraldFallbackFailed
         expr: sum without (outcome) (increase(herald_fallback_total{outcome=~"given_up|refused"}[1h])) > 0
         labels: {severity: warning}

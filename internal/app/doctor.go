@@ -39,6 +39,11 @@ func Diagnose(cfg *Config) Diagnosis {
 	return d
 }
 
+// storedFinder is a Feature whose nodes leave findings for the doctor in Redis.
+type storedFinder interface {
+	storedFindings(rdb redisx.Commands, keys redisx.Keyspace) []redisinfo.Finding
+}
+
 // probes is the number of round trips that the doctor measures.
 const probes = 20
 
@@ -65,6 +70,11 @@ func examine(cfg *Config) Diagnosis {
 		d.Findings = append(d.Findings, redisinfo.Examine(r, redisinfo.Circumstances{Budget: cfg.RedisTimeout, WaitReplicas: cfg.WaitReplicas})...)
 		d.Findings = append(d.Findings, rehearse(cfg, c, rdb)...)
 		d.Findings = append(d.Findings, examineNodes(cfg, rdb)...)
+		for _, f := range cfg.features {
+			if f, ok := f.(storedFinder); ok {
+				d.Findings = append(d.Findings, f.storedFindings(rdb, redisx.Keyspace{Prefix: cfg.KeyPrefix, DB: t.DB})...)
+			}
+		}
 	}
 	if t.Shape == redisx.Sentinel {
 		d.Findings = append(d.Findings, examineSentinels(c.Sentinels(context.Background())))

@@ -36,6 +36,7 @@ func (c *Config) list(more []Feature) []Feature {
 		new(emailSettings),
 		FeatureFunc(topicMembers),
 		FeatureFunc(publisher),
+		new(mobileSettings),
 		FeatureFunc(scheduler),
 		new(broadcastSettings),
 	}, more, []Feature{ // these use the modules above

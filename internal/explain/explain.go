@@ -44,6 +44,7 @@ type Deps struct {
 
 	RedisStarted func(ctx context.Context) time.Time                                      // no later than it returns; zero: unknown; optional
 	Browsers     func(ctx context.Context, userID string) (n int, _ error)                // that take push messages; optional
+	Phones       func(ctx context.Context, userID string) (n int, _ error)                // registered devices; optional
 	Sessions     func(ctx context.Context, userID string) (n int, _ error)                // live ones; optional
 	Preferences  func(ctx context.Context, userID string) (recipients.Preferences, error) // optional
 }
@@ -148,6 +149,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n inbox.N
 	a = e.undelivered(ctx, f, a)
 	a.Also = strings.TrimSpace(a.Also + " " + f.fallback(id))
 	a.Also = strings.TrimSpace(a.Also + " " + e.unmailed(ctx, f, id, n))
+	a.Also = strings.TrimSpace(a.Also + " " + unpushed(n))
 	a.Also = strings.TrimSpace(a.Also + " " + e.digests(ctx, f.userID, id))
 	return a
 }

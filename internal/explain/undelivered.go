@@ -219,7 +219,7 @@ func fallbackText(e history.Event) string {
 		}
 	}
 	if why == history.Unreached {
-		return "there was no browser to send a push message to, and no backend to tell"
+		return "there was no browser or phone to send a push message to, and no backend to tell"
 	}
 	return "its fallback had the outcome " + why // on a node of a later release
 }

@@ -28,6 +28,7 @@ type User struct {
 
 	Sessions    *int                    `json:"sessions,omitempty"`    // live ones; absent if another program keeps them
 	Browsers    *int                    `json:"browsers,omitempty"`    // that take push messages
+	Phones      int                     `json:"phones,omitempty"`      // registered devices
 	Email       *bool                   `json:"email,omitempty"`       // whether an address is stored; absent without a mail server
 	Preferences *recipients.Preferences `json:"preferences,omitempty"` // of HERALD_RECIPIENTS_URL
 	Stored      *recipients.Document    `json:"storedPreferences,omitempty"`
@@ -70,6 +71,9 @@ func (e *Explainer) User(ctx context.Context, userID string) User {
 		u.Problem = cause(err).Error()
 	}
 	u.Sessions, u.Browsers = count(ctx, e.Sessions, userID), count(ctx, e.Browsers, userID)
+	if n := count(ctx, e.Phones, userID); n != nil {
+		u.Phones = *n
+	}
 	if u.Problem == "" {
 		u.Stored, u.Email = e.storedPreferences(ctx, userID), e.hasAddress(ctx, userID)
 	}
@@ -192,7 +196,7 @@ func (u *User) sum(f facts) {
 		}
 	}
 	has := func(n *int) bool { return n != nil && *n > 0 }
-	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || u.Stored != nil || u.Email != nil && *u.Email
+	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || u.Phones > 0 || u.Stored != nil || u.Email != nil && *u.Email
 	switch {
 	case u.Problem != "":
 		u.Text = "Redis does not answer, so users get nothing new: " + u.Problem + "."

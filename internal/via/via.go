@@ -91,11 +91,18 @@ func Names() []string {
 // Newer reports whether a 0.2.0 node does not know a channel.
 func Newer(name string) bool { return !slices.Contains(Original, name) }
 
-// Lane returns the suffix of the queue's name for a fallback via these channels. A 0.2.0 node drops
-// the channels that it does not know, so a fallback that names one gets a queue which that node never reads.
+// ThirdLane is the Lane that a 0.3.0 node never reads either.
+const ThirdLane = "3"
+
+// Lane returns the suffix of the queue's name for a fallback via these channels. A 0.2.0 node drops the
+// channels that it does not know, and a 0.3.0 node holds the whole fallback back, so a fallback that names one
+// gets a queue which that node never reads.
 func Lane(names []string) string {
-	if slices.ContainsFunc(names, Newer) {
-		return "2"
+	switch {
+	case slices.ContainsFunc(names, func(name string) bool { return Newer(name) && name != "email" }):
+		return ThirdLane
+	case slices.ContainsFunc(names, Newer):
+		return SecondLane
 	}
 	return ""
 }

@@ -108,6 +108,7 @@ var settingGroups = []struct {
 	{"Preferences", []string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"}},
 	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_WEBHOOK_"}},
 	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
+	{"Phones", []string{"HERALD_MOBILE_"}},
 	{"E-mail", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},
 	{"Process", []string{"HERALD_PING", "HERALD_DRAIN", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"}},
 }

@@ -65,6 +65,7 @@ var packageRules = []struct {
 	{"internal/translation", nil, "notify checks the languages of a message", "notify"},
 	{"internal/via", nil, "notify validates the names of channels", "notify"},
 	{"internal/delivery", slices.Concat(base, tools, []string{"limiter"}), "a channel sends; whether and when is decided elsewhere", "fallback"},
+	{"internal/delivery/mobile", slices.Concat(base, tools, []string{"push"}), "phones are kept as browsers are; whether and when to send is decided elsewhere", "fallback"},
 	{"internal/recent", nil, "forgetting does not depend on what is forgotten", "notify"},
 	{"internal/histogram", nil, "counting does not depend on what is counted", "notify"},
 	{"internal/quiet", nil, "it watches times for its caller, without Redis or sockets", "hub"},

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"cmp"
+	"time"
+
+	"herald/auth"
+	"herald/internal/delivery/mobile"
+	"herald/internal/login"
+	"herald/internal/module"
+	"herald/push"
+	"herald/stream"
+)
+
+var (
+	metricMobileAttempts = module.NewMetric("mobile_attempts_total", "Pushes to phones: sent, gone (the device is removed), bad_token (the device is kept), refused, retry, bad_credentials (it paused the app), postponed (during a pause) or ticketed (Expo's receipt is counted later).", "app", "result")
+	metricMobilePaused   = module.NewMetric("mobile_paused", "1 from a rejection of an app's credentials until they change or are accepted.", "app")
+)
+
+// Devices lets apps and backends register phones. browsers is the Sender of channel. logins may be nil.
+func Devices(channel *mobile.Channel, browsers *push.Sender, store stream.Sessions, logins *login.Checker) module.Module {
+	api, backend := devicesAPI{channel, pushAPI{browsers, store, logins}}, module.Backend(auth.ScopeSessions)
+	return module.Module{
+		Routes: []module.Route{
+			{Pattern: "POST /devices", Guard: module.User, Handle: api.registerOwn, Confirm: true},
+			{Pattern: "DELETE /devices/:id", Guard: module.User, Handle: func(r module.Request) (any, error) { return api.remove(r, r.Principal().UserID) }},
+			{Pattern: "GET /users/:user/devices", Guard: backend, Handle: module.OfUser(api.list)},
+			{Pattern: "POST /users/:user/devices", Guard: backend, Handle: module.OfUser(api.register), Confirm: true},
+			{Pattern: "DELETE /users/:user/devices/:id", Guard: backend, Handle: module.OfUser(api.remove)},
+		},
+		Erase: channel.Erase, EraseStage: module.Sources,
+		Health: func(fields map[string]any) {
+			if stats := channel.Stats(); len(stats) > 0 {
+				fields["mobile"] = mobileHealth(stats)
+			}
+		},
+		Metrics: func(m module.Metrics) {
+			for app, st := range channel.Stats() {
+				module.CountEach(m, metricMobileAttempts, st.Results, app)
+				m.Gauge(metricMobilePaused, module.OneIf(st.Paused != ""), app)
+			}
+		},
+	}
+}
+
+// mobileHealth is the field mobile of GET /health.
+func mobileHealth(stats map[string]mobile.AppStats) map[string]any {
+	paused := map[string]string{}
+	for app, st := range stats {
+		if st.Paused != "" {
+			paused[app] = st.Paused
+		}
+	}
+	if len(paused) == 0 {
+		return map[string]any{"status": "ok"}
+	}
+	return map[string]any{"status": "paused", "apps": paused}
+}
+
+type devicesAPI struct {
+	channel *mobile.Channel
+	logins  pushAPI
+}
+
+func (a devicesAPI) registerOwn(r module.Request) (any, error) {
+	d, err := parseBody(r, a.channel.ParseDevice)
+	if err != nil {
+		return nil, err
+	}
+	d.Login = a.logins.login(r)
+	err = a.channel.Register(r.Context(), r.Principal().UserID, d)
+	return map[string]string{"id": d.ID()}, cmp.Or(a.logins.confirmLogin(r), err) // after an error it may be stored too
+}
+
+// register stores a device that belongs to no session, like one that was registered with a token.
+func (a devicesAPI) register(r module.Request, userID string) (any, error) {
+	d, err := parseBody(r, a.channel.ParseDevice)
+	if err != nil {
+		return nil, err
+	}
+	d.Login.Token = true
+	return map[string]string{"id": d.ID()}, a.channel.Register(r.Context(), userID, d)
+}
+
+// deviceBody is a device without its token, which is a secret.
+type deviceBody struct {
+	ID        string    `json:"id"`
+	App       string    `json:"app"`
+	Locale    string    `json:"locale"`
+	RenewedAt time.Time `json:"renewedAt"`
+	Suspended bool      `json:"suspended,omitempty"`
+}
+
+func (a devicesAPI) list(r module.Request, userID string) (any, error) {
+	list, err := a.channel.Devices(r.Context(), userID)
+	out := make([]deviceBody, len(list))
+	for i, d := range list {
+		out[i] = deviceBody{d.ID(), d.App, d.Locale, time.UnixMilli(d.At).UTC(), d.Suspended}
+	}
+	return map[string]any{"devices": out}, err
+}
+
+var errNoDevice = &module.Problem{Status: 404, Code: "not_found", Detail: "the user has no device with this id"}
+
+func (a devicesAPI) remove(r module.Request, userID string) (any, error) {
+	id, err := r.Param("id")
+	if err != nil {
+		return nil, err
+	}
+	removed, err := a.channel.Remove(r.Context(), userID, id)
+	if err == nil && !removed {
+		err = errNoDevice
+	}
+	return removedBody{1}, err
+}

@@ -1,0 +1,98 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"herald/broker"
+	"herald/internal/api"
+	"herald/internal/config"
+	"herald/internal/delivery"
+	"herald/internal/delivery/mobile"
+	"herald/internal/inbox"
+	"herald/internal/module"
+	"herald/internal/redisinfo"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// mobileSettings are those of package mobile.
+type mobileSettings struct {
+	MobileAppsFile string `placeholder:"PATH" help:"JSON file with your mobile apps and their credentials for FCM, APNs or Expo. Reloaded on change."`
+
+	names []string // of the apps at the start
+}
+
+// Checks implements Checker.
+func (s *mobileSettings) Checks(*Config) []config.Check {
+	return []config.Check{config.IfSet("HERALD_MOBILE_APPS_FILE", s.MobileAppsFile, func(path string) error {
+		apps, err := mobile.LoadApps(path, config.ReadAgain, nil)
+		if err == nil {
+			s.names = apps.Names()
+		}
+		return err
+	})}
+}
+
+// Module implements Feature. A node without apps still lists, removes and erases devices, and ends them at a
+// logout.
+func (s *mobileSettings) Module(g *Gateway) (module.Module, error) {
+	channel := mobile.New(g.commands, g.push, mobileUsers{g.broker}, mobile.Options{Keys: g.keys, Budget: g.budget, Log: g.log, Added: g.members.Signal})
+	m := api.Devices(channel, g.push, g.sessions.store, g.logins)
+	g.mobile = channel
+	if s.MobileAppsFile == "" {
+		g.warnOfMissing(g.publisher, mobile.Via.Name, "HERALD_MOBILE_APPS_FILE is not set")
+		return m, nil
+	}
+	g.publisher.DefaultVia = append(g.publisher.DefaultVia, mobile.Via.Name)
+	load := func(_ []string, read module.ReadFile) (func(), error) {
+		apps, err := mobile.LoadApps(s.MobileAppsFile, read, channel.Apps())
+		return func() { channel.SetApps(apps) }, err
+	}
+	apply, err := load(nil, config.ReadAgain)
+	if err != nil {
+		return m, fmt.Errorf("HERALD_MOBILE_APPS_FILE: %w", err)
+	}
+	apply()
+	m.Delivery, m.Run, m.Wake, m.Close = channel, channel.Run, channel.Look, channel.Close
+	m.Reloads = []module.Reload{{Setting: "HERALD_MOBILE_APPS_FILE", OtherFiles: true, Parse: load}}
+	return m, nil
+}
+
+// storedFindings implements storedFinder.
+func (s *mobileSettings) storedFindings(rdb redisx.Commands, keys redisx.Keyspace) (list []redisinfo.Finding) {
+	ctx, cancel := context.WithTimeout(context.Background(), doctorBudget)
+	defer cancel()
+	for _, name := range s.names {
+		f := redisinfo.Finding{Name: "mobile", Text: "no node reports that the credentials of the app " + name + " are rejected"}
+		if why := mobile.Paused(ctx, rdb, keys, name); why != "" {
+			f.Level, f.Text = redisinfo.Fail, "the app "+name+" is paused on a node: "+why
+			f.Advice = "its pushes are kept; correct its credentials in HERALD_MOBILE_APPS_FILE, which needs no restart"
+		}
+		list = append(list, f)
+	}
+	return list
+}
+
+// mobileUsers is a mobile.Users.
+type mobileUsers struct{ broker *broker.Broker }
+
+func (u mobileUsers) Unread(ctx context.Context, userID string) (int, error) {
+	state, err := u.broker.Boxes().State(ctx, userID)
+	return state.Unread, err
+}
+
+func (u mobileUsers) Locale(ctx context.Context, userID string) (string, error) {
+	contact, err := u.broker.Preferences().Contact(ctx, userID)
+	return contact.Locale, err
+}
+
+// Undelivered corrects the notification's receipt. If Redis fails, the receipt still says "sent".
+func (u mobileUsers) Undelivered(ctx context.Context, userID string, id notify.ID, o delivery.Outcome) {
+	d := inbox.Delivery{Channel: mobile.Via.Name, Subscription: o.Receiver, Host: o.Host, Outcome: inbox.DeliveryRefused, Status: o.Status, At: time.Now().UnixMilli()}
+	if o.Result == delivery.Gone {
+		d.Outcome = inbox.DeliveryExpired
+	}
+	_ = u.broker.Boxes().Reached(ctx, userID, id, d)
+}
