@@ -814,6 +814,7 @@ paths:
                     type: object
                     properties:
                       email: { type: array, items: { $ref: '#/components/schemas/EmailReceipt' } }
+                      mobile: { type: array, items: { $ref: '#/components/schemas/MobileReceipt' } }
                   webhook:
                     description: |
                       What became of the `notification.unacked` of its fallback. `null` until that
@@ -1544,7 +1545,7 @@ paths:
                   id: { type: string }
               examples:
                 registered:
-                  value: { id: BP_ftPf0KP_UAuGS }
+                  value: { id: V7Iv0KL8PUAp1G09 }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
@@ -1561,7 +1562,7 @@ paths:
         required: true
         description: The device's `id`.
         schema: { type: string }
-        example: BP_ftPf0KP_UAuGS
+        example: V7Iv0KL8PUAp1G09
     delete:
       operationId: removeDevice
       tags: [Phones]
@@ -1620,7 +1621,7 @@ paths:
                   id: { type: string }
               examples:
                 registered:
-                  value: { id: BP_ftPf0KP_UAuGS }
+                  value: { id: V7Iv0KL8PUAp1G09 }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -1659,7 +1660,7 @@ paths:
                 one:
                   value:
                     devices:
-                      - { id: BP_ftPf0KP_UAuGS, app: expo, locale: de, renewedAt: '2026-01-05T09:30:00Z' }
+                      - { id: V7Iv0KL8PUAp1G09, app: expo, locale: de, renewedAt: '2026-01-05T09:30:00Z' }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -1674,7 +1675,7 @@ paths:
         required: true
         description: The device's `id`.
         schema: { type: string }
-        example: BP_ftPf0KP_UAuGS
+        example: V7Iv0KL8PUAp1G09
     delete:
       operationId: removeUserDevice
       tags: [Phones]
@@ -2612,6 +2613,13 @@ paths:
                       status: { enum: [ok, failing, disabled] }
                       since: { type: string, format: date-time, description: Of the first failure }
                       pausedUntil: { type: string, format: date-time, description: As the receiver has asked }
+                  mobile:
+                    description: If mobile apps are configured.
+                    type: object
+                    required: [status]
+                    properties:
+                      status: { enum: [ok, paused] }
+                      apps: { type: object, additionalProperties: { type: string }, description: Why each paused app is paused }
                   email:
                     description: If e-mail is configured.
                     type: object
@@ -3798,6 +3806,15 @@ components:
         host: { type: string, description: Of the mail server }
         outcome: { enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet] }
         status: { type: integer, description: The last SMTP reply code }
+        at: { $ref: '#/components/schemas/OutcomeTime' }
+    MobileReceipt:
+      type: object
+      required: [subscription, outcome, at]
+      properties:
+        subscription: { type: string, description: "The device's id, or `*` if preferences have decided" }
+        host: { type: string, description: Of the service }
+        outcome: { enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet] }
+        status: { type: integer, description: The last HTTP status }
         at: { $ref: '#/components/schemas/OutcomeTime' }
     PushReceipt:
       description: Subscription and host are `*` if preferences have decided for all browsers.

@@ -13,5 +13,6 @@ var lua = &redisx.Lua{Name: "push", Files: luaFiles}
 
 var (
 	ownScript     = lua.Script("push", "own.lua")
+	putScript     = lua.Script("push", "put.lua")
 	replaceScript = lua.Script("push", "replace.lua")
 )

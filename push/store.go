@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redisx"
 	"herald/notify"
 )
@@ -29,25 +27,21 @@ func (s *Sender) put(ctx context.Context, userID string, sub Subscription) error
 	sub.At = s.stamp(ctx, userID, sub)
 	redisCtx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	key := s.subscriptionsKey(userID)
-	var before *redis.SliceCmd
-	var all *redis.MapStringStringCmd
-	_, err := s.rdb.Pipelined(redisCtx, func(p redis.Pipeliner) error {
-		before = p.HMGet(redisCtx, key, sub.ID())
-		p.HSet(redisCtx, key, sub.ID(), sub.encode())
-		p.PExpire(redisCtx, key, s.o.Lifetime)
-		all = p.HGetAll(redisCtx, key)
-		return nil
-	})
+	reply, err := putScript.Run(redisCtx, s.rdb, []string{s.subscriptionsKey(userID)}, sub.ID(), string(sub.encode()), s.o.Lifetime.Milliseconds()).StringSlice()
 	if err != nil {
 		return redisx.Unavailable("push subscription", err)
 	}
+	all := map[string]string{}
+	for pair := range slices.Chunk(reply[1:], 2) {
+		all[pair[0]] = pair[1]
+	}
 	var previous Subscription
-	if text, renewed := before.Val()[0].(string); renewed && json.Unmarshal([]byte(text), &previous) == nil && previous.Login.Session != sub.Login.Session {
+	renewed := json.Unmarshal([]byte(reply[0]), &previous) == nil
+	if sub.At = max(sub.At, previous.At); renewed && previous.Login.Session != sub.Login.Session {
 		s.forgetLogin(ctx, previous.Login)
 	}
 	// Concurrent calls may both remove the same ones, but none too many.
-	valid, gone := s.sort(all.Val())
+	valid, gone := s.sort(all)
 	for _, old := range valid[min(len(valid), maxSubscriptions):] {
 		gone = append(gone, old.ID())
 	}

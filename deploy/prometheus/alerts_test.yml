@@ -80,6 +80,12 @@ tests:
       - {series: 'herald_fallback_total{outcome="given_up"}', values: 0+1x120}
       - {series: 'herald_email_paused', values: 1+0x120}
       - {series: 'herald_email_attempts_total{result="failed"}', values: 0+1x120}
+      - {series: 'herald_mobile_paused{app="ios"}', values: 1+0x120}
+      - {series: 'herald_mobile_attempts_total{app="ios",result="bad_credentials"}', values: 0+1x120}
+      - {series: 'herald_mobile_attempts_total{app="ios",result="bad_token"}', values: 0+2x120}
+      - {series: 'herald_mobile_attempts_total{app="ios",result="sent"}', values: 0+1x120}
+      - {series: 'herald_mobile_attempts_total{app="expo",result="bad_token"}', values: 0+2x120}
+      - {series: 'herald_mobile_attempts_total{app="expo",result="sent"}', values: 0+3x120}
       - {series: 'herald_scheduled_late_seconds_sum', values: 0+60x120}
       - {series: 'herald_scheduled_late_seconds_count', values: 0+10x120}
       - {series: 'herald_broadcast_retries_total', values: 0+240x120}
@@ -112,6 +118,8 @@ tests:
           - {labels: '{alertname="HeraldWebhookDisabled"}', value: 1}
           - {labels: '{alertname="HeraldWebhooksLost"}', value: 1}
           - {labels: '{alertname="HeraldEmailPaused"}', value: 1}
+          - {labels: '{alertname="HeraldMobilePaused"}', value: 1}
+          - {labels: '{alertname="HeraldMobileTokensFail"}', value: 1}
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
           - {labels: '{alertname="HeraldScheduledLate"}', value: 1}
           - {labels: '{alertname="HeraldBroadcastPaused"}', value: 1}

@@ -13,6 +13,7 @@ import (
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
+	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/pushtest"
 	"herald/internal/testing/redistest"
 )
@@ -36,7 +37,8 @@ func TestOnePublishReachesEachMemberInTheirLanguage(t *testing.T) {
 	}))
 	t.Cleanup(backend.Close)
 	mock, service := mailtest.StartMock(t, mailtest.MockOptions{}), pushtest.Start(t)
-	g := apptest.Start(t, mailSettings("smtp://"+mock.Addr, "REDIS_URL="+redistest.Start(t).URL(), "HERALD_PUSH_HOSTS=127.0.0.1",
+	ios := mobiletest.NewAPNs(t)
+	g := apptest.Start(t, mailSettings("smtp://"+mock.Addr, withApps(t, ios.App()), "REDIS_URL="+redistest.Start(t).URL(), "HERALD_PUSH_HOSTS=127.0.0.1",
 		"HERALD_WEBHOOK_URL="+backend.URL, "HERALD_WEBHOOK_SECRET=whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=")...)
 	titles, browsers := map[string]string{"de-AT": "Eingeladen", "pt_br": "Você foi convidado", "ja": "招待されました"}, map[*pushtest.Browser]string{}
 	for locale, title := range titles { // each user's id is the locale
@@ -46,13 +48,21 @@ func TestOnePublishReachesEachMemberInTheirLanguage(t *testing.T) {
 		subscribeIn(g, locale, `null`, plain)
 		subscribeIn(g, locale, `"en"`, english)
 		browsers[plain], browsers[english] = title, "Invited"
+		addDevice(t, g, locale, ios.Token(locale), "")
+		addDevice(t, g, locale, ios.Token(locale+" in English"), "en")
 	}
-	if a := g.Backend("POST", "/notify", `{"topics":["team"],"message":`+message+`,"fallback":{"after":1,"via":["email","webpush","webhook"]}}`); a.Status >= 300 || strings.Contains(a.Body, "warnings") {
+	if a := g.Backend("POST", "/notify", `{"topics":["team"],"message":`+message+`,"fallback":{"after":1,"via":["email","webpush","mobile","webhook"]}}`); a.Status >= 300 || strings.Contains(a.Body, "warnings") {
 		t.Fatalf("%d %s", a.Status, a.Body)
 	}
 	for b, title := range browsers {
 		if got := b.Await(t, 1).Payload; !strings.Contains(got, `"title":"`+title+`"`) {
 			t.Errorf("want %s in %s", title, got)
+		}
+	}
+	for locale, title := range titles {
+		own, english := awaitPush(t, ios.Service, ios.Token(locale), 1), awaitPush(t, ios.Service, ios.Token(locale+" in English"), 1)
+		if own.Title != title || english.Title != "Invited" {
+			t.Errorf("the phones of %s show %q and %q", locale, own.Title, english.Title)
 		}
 	}
 	for _, text := range awaitMails(t, mock, len(titles)) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/openapi"
 	"herald/internal/testing/redistest"
 )
@@ -68,8 +69,14 @@ func TestOpenAPIIsValid(t *testing.T) {
 func TestOpenAPIExamples(t *testing.T) {
 	t.Parallel()
 	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_PUBLISH_LIMIT=10000/1m")...)
+	apps := mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()})
+	withApps := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_MOBILE_APPS_FILE="+apps)...)
 	users := 0
 	for _, o := range operations() {
+		g := g
+		if strings.Contains(o.path, "/devices") {
+			g = withApps
+		}
 		list := o.examples()
 		if len(list) == 0 {
 			t.Errorf("%s %s has no example", o.method, o.path)
@@ -218,6 +225,10 @@ func (e example) run(c *cast, scheme string) {
 	if strings.HasPrefix(e.path, "/users/{user}/push/") { // only here: other examples have fallbacks
 		body := documented().Root.Child("paths", "/push/subscriptions", "post", "requestBody", "content", "application/json", "examples", "subscription", "value")
 		c.g.Do("POST", "/push/subscriptions", encode(c.t, body.Value), c.session.Cookie(), c.g.Origin())
+	}
+	if strings.Contains(e.path, "/devices") {
+		body := documented().Root.Child("paths", "/devices", "post", "requestBody", "content", "application/json", "examples", "device", "value")
+		c.g.Do("POST", "/devices", encode(c.t, body.Value), bearer(c.user))
 	}
 	if e.path == "/inbox/action" {
 		c.g.Backend("PATCH", c.names.Replace("/users/42/notifications/1764000000018"), `{"message":{"actions":[{"id":"accept"},{"id":"decline"}]}}`)
