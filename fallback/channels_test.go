@@ -104,7 +104,7 @@ func TestANewerChannelUsesKeysThatAnOldNodeDoesNotRead(t *testing.T) {
 		}
 		r.Fallback.After = time.Hour
 		_, _, err = b.Publish(t.Context(), []notify.Draft{r.Draft}, broker.Idempotency{})
-		list, _ := keys.In("2").Of(t.Context(), rdb, "alice", time.Hour)
+		list, _ := keys.In("3").Of(t.Context(), rdb, "alice", time.Hour)
 		before := rdb.LLen(t.Context(), list).Val()
 		if err := errors.Join(err, f.Forget(t.Context(), "alice")); err != nil || before != 1 || rdb.LLen(t.Context(), list).Val() != 0 {
 			t.Errorf("%d entries were not forgotten: %v", before, err)

@@ -58,13 +58,15 @@ func (o *office) join(text string) notify.ID {
 // timers removes alice's timers from the queue and returns them, the earliest first.
 func (o *office) timers() (list []delayed.Entry) {
 	keys := broker.Fallbacks(redisx.Keyspace{})
-	_, due := keys.In(via.SecondLane).Of(o.Context(), o.rdb, "alice", 0)
-	for _, member := range o.rdb.ZRange(o.Context(), due, 0, -1).Val() {
-		if added, text, ok := strings.Cut(member, " alice "); ok {
-			e := delayed.Entry{UserID: "alice", Text: text}
-			e.Added, _ = strconv.ParseInt(added, 10, 64)
-			list = append(list, e)
-			o.must(o.rdb.ZRem(o.Context(), due, member).Err())
+	for _, lane := range []string{via.SecondLane, via.ThirdLane} {
+		_, due := keys.In(lane).Of(o.Context(), o.rdb, "alice", 0)
+		for _, member := range o.rdb.ZRange(o.Context(), due, 0, -1).Val() {
+			if added, text, ok := strings.Cut(member, " alice "); ok {
+				e := delayed.Entry{UserID: "alice", Text: text}
+				e.Added, _ = strconv.ParseInt(added, 10, 64)
+				list = append(list, e)
+				o.must(o.rdb.ZRem(o.Context(), due, member).Err())
+			}
 		}
 	}
 	return list
