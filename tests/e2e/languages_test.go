@@ -1,0 +1,55 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	devtools "github.com/chromedp/cdproto/browser"
+
+	"herald/internal/testing/mobiletest"
+	"herald/internal/testing/pushtest"
+)
+
+func TestInboxShowsMessagesInItsLanguage(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata", "HERALD_MOBILE_APPS_FILE="+mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}))
+	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	speak := func(lang string) { p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang)) }
+	p.await("a connection", pageClient+`?.state === "open"`)
+	speak("de_AT")
+	s.g.PublishBody(`{"userId":"alice","group":{"key":"k","actor":{"id":"bo","name":"Bo"}},"message":{"title":"Hello","url":"#en","actions":[{"id":"a","label":"Accept"}],
+		"translations":{"de":{"title":"Hallo","url":"#de","actions":{"a":"Annehmen"}},"pt-BR":{"title":"Olá","url":"javascript:1"}}}}`)
+	p.await("a toast in German", part("toast")+`.length === 1 && `+texts("link", "Hallo")+` && `+texts("action", "Annehmen"))
+	p.run(theInbox + `.show()`)
+	speak("pt-BR")
+	p.await("Portuguese, and no link to a script", texts("item-title", "Olá")+` && `+texts("link")+` && `+texts("action", "Accept"))
+	speak("de")
+	p.await("the German link", part("link")+`[0]?.hash === "#de"`)
+	p.run(theInbox + `.renderers = {"*": ({message}) => message.title + Object.keys(message.translations)}`)
+	p.await("what a renderer gets", texts("item-text", "Hallode,pt-BR"))
+	p.run(`addEventListener("notificationclick", ({detail}) => { document.title = detail.message.url; }); ` + part("item") + `[0].click()`)
+	p.await("what the event has", `document.title === "#de"`)
+
+	p.run(part("settings") + `[0].click()`)
+	p.await("a column for phones", part("preferences")+`[0]?.firstChild?.shadowRoot.querySelector("thead").textContent.includes("Handy")`)
+	p.run(part("preferences") + `[0].firstChild.shadowRoot.querySelector("[name=mobile]").click()`)
+	awaitStored(t, s.g, "channels", `{"*":{"mobile":false}}`)
+}
+
+func TestPushSubscriptionFollowsThePagesLanguage(t *testing.T) {
+	t.Parallel()
+	site, g, _, _ := pushSite(t)
+	page := startBrowser(t, g).openSubscribing(site, "/", pushtest.Start(t).Subscribe())
+	page.allowNotifications(site, devtools.PermissionSettingGranted)
+	page.await("a switch that is off", textOf("push")+` === "Notify me"`)
+	for i, lang := range []string{"de-AT", "ja"} {
+		page.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang))
+		if i == 0 {
+			page.do(click("push"))
+		}
+		eventually(t, "a subscription in "+lang, func() bool {
+			return strings.Contains(string(g.Backend("GET", "/users/alice/push/subscriptions", "").Body), `"locale":"`+lang+`"`)
+		})
+	}
+}
