@@ -21,7 +21,6 @@ var (
 	logKey        = brokertest.LogKey
 	stateKey      = brokertest.StateKey
 	draft         = brokertest.Draft
-	collapsing    = brokertest.Collapsing
 	planned1s     = brokertest.Planned1s
 	groupEvent    = brokertest.GroupEvent
 	groupsOf      = brokertest.GroupsOf
