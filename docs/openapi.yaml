@@ -1544,7 +1544,7 @@ paths:
                 properties:
                   id: { type: string }
               examples:
-                registered:
+                device:
                   value: { id: V7Iv0KL8PUAp1G09 }
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
@@ -1620,7 +1620,7 @@ paths:
                 properties:
                   id: { type: string }
               examples:
-                registered:
+                device:
                   value: { id: V7Iv0KL8PUAp1G09 }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
@@ -2375,6 +2375,14 @@ paths:
                     p256dh: >-
                       BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4
                     auth: BTBZMqHH6r4Tts7J_aSIgg
+              ignored:
+                value:
+                  endpoint: https://updates.push.services.mozilla.com/wpush/v2/gAAAAABk
+                  keys:
+                    p256dh: >-
+                      BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4
+                    auth: BTBZMqHH6r4Tts7J_aSIgg
+                  locale: not a tag
       responses:
         '200':
           description: Subscribed, but `locale` is not a language tag and is ignored
@@ -3906,6 +3914,11 @@ components:
         Any JSON, at most 64 KiB and nested at most 100 deep. It reaches the browser byte for byte.
         An object may have `translations`: a `Translation` for each language tag. What has another
         shape there is ignored, with a warning.
+      anyOf:
+        - type: object
+          properties:
+            translations: { type: object, additionalProperties: { $ref: '#/components/schemas/Translation' } }
+        - description: Any other JSON
 
     Translation:
       description: A message's strings in one language, see [languages](languages.md).
