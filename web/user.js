@@ -65,7 +65,7 @@ function figures(u) {
     : [['Last id', u.lastId || 'none'], ['Read up to', u.readUpTo || 'nothing'], ['Unread', u.unread]];
   if (u.sessions !== undefined) rows.push(['Live sessions', u.sessions]);
   if (u.browsers !== undefined) rows.push(['Browsers that take push messages', u.browsers]);
-  if (u.phones) rows.push(['Phones that take pushes', u.phones]);
+  if (u.reachableVia) rows.push(['Has devices for', u.reachableVia.join(', ')]);
   for (const {muted, channels = {}, quietHours: quiet} of [u.storedPreferences ?? {}, u.preferences ?? {}]) {
     if (muted?.length) rows.push(['Muted', muted.join(', ')]);
     if (quiet) rows.push(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);

@@ -25,10 +25,7 @@ func explainer(g *Gateway) module.Module {
 			return r.At.Truncate(time.Second).Add(time.Second - r.Info.Uptime) // Redis counts whole seconds
 		},
 	}
-	d.Phones = func(ctx context.Context, userID string) (int, error) {
-		list, err := g.mobile.Devices(ctx, userID)
-		return len(list), err
-	}
+	d.Channels = g.channels()
 	if g.directory != nil {
 		d.Preferences = g.directory.Preferences
 	}

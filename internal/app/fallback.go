@@ -5,6 +5,7 @@ import (
 	"herald/internal/api"
 	"herald/internal/config"
 	"herald/internal/delayed"
+	"herald/internal/delivery"
 	"herald/internal/module"
 	"herald/notify"
 )
@@ -23,11 +24,7 @@ func (s *fallbackSettings) Checks(*Config) []config.Check {
 // Module sends fallbacks on the channels of the modules before it.
 func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	d := fallback.Deps{Inbox: g.broker, InAudience: g.broadcasts.Reaches, OlderNodes: g.members.Older}
-	for _, m := range g.modules {
-		if m.Delivery != nil {
-			d.Channels = append(d.Channels, m.Delivery)
-		}
-	}
+	d.Channels = g.channels()
 	if g.directory != nil {
 		d.Mark, d.QuietUntil = g.directory.Mark, g.directory.QuietUntil
 	}
@@ -36,4 +33,14 @@ func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
 	return api.Fallback(g.fallback), nil
+}
+
+// channels returns those of the modules that have been built so far.
+func (g *Gateway) channels() (list []delivery.Channel) {
+	for _, m := range g.modules {
+		if m.Delivery != nil {
+			list = append(list, m.Delivery)
+		}
+	}
+	return list
 }

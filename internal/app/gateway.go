@@ -26,7 +26,6 @@ import (
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/config"
-	"herald/internal/delivery/mobile"
 	"herald/internal/explain"
 	"herald/internal/history"
 	"herald/internal/login"
@@ -97,7 +96,6 @@ type Gateway struct {
 	credentials   *credentials
 	resume        *auth.Tickets
 	push          *push.Sender
-	mobile        *mobile.Channel
 	publisher     *publishing.Publisher
 	schedule      *schedule.Scheduler
 	broadcasts    *broadcast.Broadcasts

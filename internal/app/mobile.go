@@ -40,7 +40,6 @@ func (s *mobileSettings) Checks(*Config) []config.Check {
 func (s *mobileSettings) Module(g *Gateway) (module.Module, error) {
 	channel := mobile.New(g.commands, g.push, mobileUsers{g.broker}, mobile.Options{Keys: g.keys, Budget: g.budget, Log: g.log, Added: g.members.Signal})
 	m := api.Devices(channel, g.push, g.sessions.store, g.logins)
-	g.mobile = channel
 	if s.MobileAppsFile == "" {
 		g.warnOfMissing(g.publisher, mobile.Via.Name, "HERALD_MOBILE_APPS_FILE is not set")
 		return m, nil

@@ -3,6 +3,7 @@ package app_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"slices"
@@ -58,7 +59,7 @@ func TestEveryKindOfFallbackReachesPhones(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := apptest.Start(t, withApps(t, ios.App()), "REDIS_URL="+redis.URL(), "HERALD_KINDS_FILE="+kinds)
-	for _, userID := range strings.Fields("plain later member group digest off locked quiet") {
+	for _, userID := range strings.Fields("plain later member group digest off locked quiet visible hidden") {
 		addDevice(t, g, userID, ios.Token(userID), "")
 	}
 	succeed(t, g, "POST", "/topics/t/members", `{"add":["member"]}`)
@@ -73,6 +74,12 @@ func TestEveryKindOfFallbackReachesPhones(t *testing.T) {
 	off, quiet := publish(`"userId":"off"`, ""), publish(`"userId":"quiet"`, "")
 	plain := publish(`"userId":"plain","kind":"order","workspace":"acme","collapseKey":"c"`, "")
 	succeed(t, g, "POST", "/notify", `{"userId":"plain","message":"after the fallback was planned"}`)
+	for userID, hidden := range map[string]bool{"visible": false, "hidden": true} {
+		ack := fmt.Sprintf(`{"upTo":%s,"hidden":%t}`, publish(`"userId":"`+userID+`"`, ""), hidden)
+		if a := g.Do("POST", "/inbox/ack", ack, "Authorization: Bearer "+gatewaytest.UserToken(userID)); a.Status >= 300 {
+			t.Fatalf("%d %s", a.Status, a.Body)
+		}
+	}
 	publish(`"userId":"locked","kind":"security"`, "")
 	publish(`"userId":"later","delay":1`, "")
 	publish(`"topics":["t"]`, "")
@@ -88,7 +95,7 @@ func TestEveryKindOfFallbackReachesPhones(t *testing.T) {
 	if got := fmt.Sprint(p.Title, p.Text, p.Badge, p.Collapse, p.Data); got != "TX2cmap[id:"+plain+" kind:order url:/u workspace:acme]" {
 		t.Errorf("the push is %s", got)
 	}
-	for userID, want := range map[string]string{"later": "T 1", "member": "T 1", "locked": "T 1", "group": "T 1", "digest": "T (+1) 2"} {
+	for userID, want := range map[string]string{"hidden": "T 1", "later": "T 1", "member": "T 1", "locked": "T 1", "group": "T 1", "digest": "T (+1) 2"} {
 		if p := awaitPush(t, ios.Service, ios.Token(userID), 1); fmt.Sprint(p.Title, " ", p.Badge) != want {
 			t.Errorf("%s: %+v, want the title and badge %s", userID, p, want)
 		}
@@ -102,8 +109,8 @@ func TestEveryKindOfFallbackReachesPhones(t *testing.T) {
 			return len(r.Channels.Mobile) == 1 && r.Channels.Mobile[0].Outcome == outcome
 		})
 	}
-	if n := len(ios.Pushes()); n != 6 {
-		t.Errorf("%d pushes, want 6", n)
+	if n := len(ios.Pushes()); n != 7 {
+		t.Errorf("%d pushes, want 7", n)
 	}
 	succeed(t, g, "PUT", "/users/quiet/preferences", `{}`)
 	awaitPush(t, ios.Service, ios.Token("quiet"), 1)
@@ -186,6 +193,15 @@ func TestAPausedAppIsReportedAndKeepsItsPushes(t *testing.T) {
 	if health := g.Do("GET", "/health", "").Body; !strings.Contains(health, `"mobile":{"apps":{"ios":`) {
 		t.Errorf("/health is %s", health)
 	}
+	await.True(t, "the explanation", func() bool {
+		resp, err := http.Get(g.AdminURL + "/explain.json?user=ana")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		body, _ := io.ReadAll(resp.Body)
+		return strings.Contains(string(body), `"reachableVia":["mobile"]`) && strings.Contains(string(body), "The message via mobile to the device")
+	})
 
 	_, path, _ := strings.Cut(settings[0], "=")
 	good, _ := os.ReadFile(path)

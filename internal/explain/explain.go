@@ -15,6 +15,7 @@ import (
 	"herald/broker"
 	"herald/hub"
 	"herald/internal/broadcast"
+	"herald/internal/delivery"
 	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/internal/inbox/digests"
@@ -35,6 +36,7 @@ type Deps struct {
 
 	Broadcasts *broadcast.Broadcasts // optional
 	Digests    *digests.Store        // optional
+	Channels   []delivery.Channel    // those of this node
 	Email      bool                  // this node sends e-mail
 
 	Transport func(hub.Framing) string // how a client with that framing is connected
@@ -44,7 +46,6 @@ type Deps struct {
 
 	RedisStarted func(ctx context.Context) time.Time                                      // no later than it returns; zero: unknown; optional
 	Browsers     func(ctx context.Context, userID string) (n int, _ error)                // that take push messages; optional
-	Phones       func(ctx context.Context, userID string) (n int, _ error)                // registered devices; optional
 	Sessions     func(ctx context.Context, userID string) (n int, _ error)                // live ones; optional
 	Preferences  func(ctx context.Context, userID string) (recipients.Preferences, error) // optional
 }
@@ -149,7 +150,7 @@ func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n inbox.N
 	a = e.undelivered(ctx, f, a)
 	a.Also = strings.TrimSpace(a.Also + " " + f.fallback(id))
 	a.Also = strings.TrimSpace(a.Also + " " + e.unmailed(ctx, f, id, n))
-	a.Also = strings.TrimSpace(a.Also + " " + unpushed(n))
+	a.Also = strings.TrimSpace(a.Also + " " + unreachedDevice(n))
 	a.Also = strings.TrimSpace(a.Also + " " + e.digests(ctx, f.userID, id))
 	return a
 }

@@ -26,11 +26,11 @@ type User struct {
 	ReadUpTo notify.ID `json:"readUpTo"`
 	Devices  []Device  `json:"devices"` // that have acknowledged notifications
 
-	Sessions    *int                    `json:"sessions,omitempty"`    // live ones; absent if another program keeps them
-	Browsers    *int                    `json:"browsers,omitempty"`    // that take push messages
-	Phones      int                     `json:"phones,omitempty"`      // registered devices
-	Email       *bool                   `json:"email,omitempty"`       // whether an address is stored; absent without a mail server
-	Preferences *recipients.Preferences `json:"preferences,omitempty"` // of HERALD_RECIPIENTS_URL
+	Sessions    *int                    `json:"sessions,omitempty"`     // live ones; absent if another program keeps them
+	Browsers    *int                    `json:"browsers,omitempty"`     // that take push messages
+	Reachable   []string                `json:"reachableVia,omitempty"` // further channels on which the user has a device
+	Email       *bool                   `json:"email,omitempty"`        // whether an address is stored; absent without a mail server
+	Preferences *recipients.Preferences `json:"preferences,omitempty"`  // of HERALD_RECIPIENTS_URL
 	Stored      *recipients.Document    `json:"storedPreferences,omitempty"`
 
 	Scheduled     []Later  `json:"scheduled"`       // the next ones
@@ -71,9 +71,7 @@ func (e *Explainer) User(ctx context.Context, userID string) User {
 		u.Problem = cause(err).Error()
 	}
 	u.Sessions, u.Browsers = count(ctx, e.Sessions, userID), count(ctx, e.Browsers, userID)
-	if n := count(ctx, e.Phones, userID); n != nil {
-		u.Phones = *n
-	}
+	u.Reachable = e.reachable(ctx, userID)
 	if u.Problem == "" {
 		u.Stored, u.Email = e.storedPreferences(ctx, userID), e.hasAddress(ctx, userID)
 	}
@@ -196,7 +194,7 @@ func (u *User) sum(f facts) {
 		}
 	}
 	has := func(n *int) bool { return n != nil && *n > 0 }
-	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || u.Phones > 0 || u.Stored != nil || u.Email != nil && *u.Email
+	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || u.Email != nil && *u.Email
 	switch {
 	case u.Problem != "":
 		u.Text = "Redis does not answer, so users get nothing new: " + u.Problem + "."

@@ -106,7 +106,7 @@ var packageRules = []struct {
 	{"internal/broadcast", slices.Concat(base, tools, parts), "its copies go to an interface, like those of the schedule", "publishing"},
 	{"internal/login", slices.Concat(base, tools, []string{"auth", "sessions", "patterns/cache"}), "a login is looked up without knowing the request or connection", "hub"},
 	{"fallback", slices.Concat(base, tools, parts), "it decides, and parts send", "webhook"},
-	{"internal/explain", slices.Concat(base, tools, parts, []string{"internal/broadcast", "internal/delivery/mobile"}), "it asks parts, and serves the command line as well as a page", "server"},
+	{"internal/explain", slices.Concat(base, tools, parts, []string{"internal/broadcast"}), "it asks parts, and serves the command line as well as a page", "server"},
 	{"webhook", slices.Concat(base, tools, []string{"internal/outbox"}), "an event is sent without knowing who caused it", "presence"},
 	{"stream", slices.Concat(base, tools, parts, []string{"internal/handshake"}), "a client's life is tested over net.Pipe, without HTTP", "server"},
 	{"sdk", nil, "a backend that imports it must not link the gateway", "notify"},
