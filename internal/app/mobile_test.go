@@ -187,21 +187,24 @@ func TestAPausedAppIsReportedAndKeepsItsPushes(t *testing.T) {
 	}
 	addDevice(t, g, "ana", ios.Token("ana"), "")
 	ios.RevokeKey()
-	succeed(t, g, "POST", "/notify", `{"userId":"ana","message":"kept","fallback":{"after":1}}`)
+	var kept struct{ ID json.Number }
+	succeed(t, g, "POST", "/notify", `{"userId":"ana","message":"kept","fallback":{"after":1}}`).Decode(t, &kept)
 	await.True(t, "the pause", func() bool { return strings.Contains(g.Metrics(), `herald_mobile_paused{app="ios"} 1`) })
 	await.True(t, "the doctor reports it", doctorFails)
 	if health := g.Do("GET", "/health", "").Body; !strings.Contains(health, `"mobile":{"apps":{"ios":`) {
 		t.Errorf("/health is %s", health)
 	}
-	await.True(t, "the explanation", func() bool {
-		resp, err := http.Get(g.AdminURL + "/explain.json?user=ana")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer resp.Body.Close()
-		body, _ := io.ReadAll(resp.Body)
-		return strings.Contains(string(body), `"reachableVia":["mobile"]`) && strings.Contains(string(body), "The message via mobile to the device")
-	})
+	for query, want := range map[string]string{"": `"reachableVia":["mobile"]`, "&notification=" + kept.ID.String(): "The message via mobile to the device"} {
+		await.True(t, "explain says "+want, func() bool {
+			resp, err := http.Get(g.AdminURL + "/explain.json?user=ana" + query)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			body, _ := io.ReadAll(resp.Body)
+			return strings.Contains(string(body), want)
+		})
+	}
 
 	_, path, _ := strings.Cut(settings[0], "=")
 	good, _ := os.ReadFile(path)
