@@ -7,16 +7,20 @@
 --
 -- In acks, a device has everything up to its newest step, which is how release 0.2.0 reads it. Any
 -- other ack goes to ranges (ranges.lua).
+--
+-- Most acks use no key but acks. A single server needs no declaration of the others, which would cost every ack.
 
 --#include batch.lua clock.lua steps.lua ranges.lua
 --#settings LIFETIME KEEP_ACKS ACK_SLACK
---#keys acks state log
+--#keys acks
+--#keys state log if CLUSTERED
 --#fields device upTo after? hidden:bool? unchecked:bool?
 
 local function newestID(op)
-  local last = redis.call('HGET', op.state, 'last')
+  local prefix = string.sub(op.acks, 1, -#'acks' - 1)
+  local last = redis.call('HGET', op.state or prefix .. 'state', 'last')
   if not last then
-    local newest = redis.call('XREVRANGE', op.log, '+', '-', 'COUNT', '1')[1]
+    local newest = redis.call('XREVRANGE', op.log or prefix .. 'log', '+', '-', 'COUNT', '1')[1]
     last = newest and string.match(newest[1], '%d+') or '0'
   end
   return last

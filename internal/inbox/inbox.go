@@ -70,7 +70,7 @@ func New(rdb redisx.Commands, node Node, o Options) *Boxes {
 	if o.States == nil {
 		o.States = rdb
 	}
-	b := &Boxes{rdb: rdb, writes: redisx.NewPatient(rdb), node: node, o: o, keys: Keys{o.Keys}, scripts: newScripts(o)}
+	b := &Boxes{rdb: rdb, writes: redisx.NewPatient(rdb), node: node, o: o, keys: Keys{o.Keys}, scripts: newScripts(o, redisx.Clustered(rdb))}
 	b.acking = newBatcher(rdb, b.scripts.ack, maxAckBatch)
 	b.changing = map[*redisx.Script]*batcher{
 		b.scripts.mark: newBatcher(rdb, b.scripts.mark, maxChangeBatch),

@@ -5,11 +5,13 @@
 
 --#include clock.lua steps.lua
 --#settings LIFETIME KEEP_ACKS ACK_RANGES HIDDEN_MARK
---#keys ranges
+--#keys acks
+--#keys ranges if CLUSTERED
 
 -- Records an ack (ack.lua) of the ids after one, up to another.
 local function addRange(op, after, upTo)
-  local ranges, field = op.ranges, op.hidden and op.device .. HIDDEN_MARK or op.device
+  local ranges = op.ranges or string.sub(op.acks, 1, -#'acks' - 1) .. 'ranges'
+  local field = op.hidden and op.device .. HIDDEN_MARK or op.device
   local known, times = string.match(redis.call('HGET', ranges, field) or '|', '^([^|]*)|(.*)$')
   local from, to, news, list, older = after, upTo, after, {}, {}
   for text, high, width in string.gmatch(known, '((%d+) (%d+) 0;)') do

@@ -45,8 +45,9 @@ var (
 	_ = defaultScripts.mark.Variant("event", redisx.Settings{"REPORT_READ": true})
 )
 
-func newScripts(o Options) scripts {
+func newScripts(o Options, clustered bool) scripts {
 	s, settings := defaultScripts, o.Settings()
+	settings["CLUSTERED"] = clustered
 	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow} {
 		*script = (*script).With(settings)
 	}
@@ -92,7 +93,7 @@ func (o Options) Settings() redisx.Settings {
 		"DEVICES": maxDevices, "STEP_BYTES": maxStepBytes, "ACK_RANGES": maxAckRanges, "HIDDEN_MARK": hiddenMark,
 		"KEEP_ACKS": strconv.FormatInt(retention+slack, 10), "ACK_SLACK": min(slack, ackSlack.Milliseconds()), "FAILED": failedMark,
 		"MARK_BYTES": strconv.Itoa(markBytes), "HOLES_FROM": strconv.FormatInt(firstHole, 10), "HOLES_UP_TO": strconv.FormatInt(afterHoles-1, 10),
-		"TIDIES":      false,
+		"TIDIES": false, "CLUSTERED": false,
 		"REPORT_READ": o.ReadEvents != nil, "REPORT_EXPIRED": o.ExpiryEvents != nil, "QUEUE_ITEM": queueItem(o.ReadEvents),
 	}
 }
