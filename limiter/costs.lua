@@ -13,15 +13,16 @@
 
 --#include window.lua
 
-local key, limit, window, costs = KEYS[1], tonumber(ARGV[1]), tonumber(ARGV[2]), ARGV[3]
+local key, limit, window, costs = KEYS[1], ARGV[1] + 0, ARGV[2] + 0, ARGV[3]
 local t = redis.call('TIME')
 local clock = t[1] * 1000000 + t[2]
 local w = open(key, window, clock)
 local held, admitted = w.held, 0
 local waits = {} -- equal needs are looked up once
-local reply = { clock }
+local reply, size = { clock }, 1
+local reset = w.oldest and w.oldest + window - w.now
 for text in string.gmatch(costs, '%d+') do
-  local cost, delay = tonumber(text), 0
+  local cost, delay = text == '1' and 1 or text + 0, 0
   if cost > limit then
     delay = window
   elseif cost > 0 and held + cost > limit then
@@ -31,9 +32,10 @@ for text in string.gmatch(costs, '%d+') do
   else
     held, admitted = held + cost, admitted + cost
   end
-  reply[#reply + 1] = delay
-  reply[#reply + 1] = math.max(0, limit - held)
-  reply[#reply + 1] = w.oldest and w.oldest + window - w.now or held > 0 and window or 0
+  reply[size + 1] = delay
+  reply[size + 2] = held < limit and limit - held or 0
+  reply[size + 3] = reset or held > 0 and window or 0
+  size = size + 3
 end
 count(key, window, w, admitted, 1)
 return reply

@@ -29,18 +29,16 @@
 --
 -- Under OOM, ZADD fails before anything has been removed that still counts.
 --
--- Functions here are few, because Redis creates them anew in each run.
+-- Functions here are few, because Redis creates them anew in each run. tonumber parses a string twice where
+-- + 0 does so once.
 
 -- Returns when the entry was made that ZRANGE or ZRANGEBYSCORE has found, its sum, cost and skew; nil
 -- if there is none.
 local function parse(e)
   local member = e[1]
   if not member then return nil end
-  local cost, skew = tonumber(string.sub(member, 18)), 0
-  if not cost then
-    cost, skew = string.match(member, ':(%d+):(%d+)')
-  end
-  return tonumber(e[2]), tonumber(string.sub(member, 1, 16)), tonumber(cost), tonumber(skew)
+  local sum, cost, skew = string.match(member, '^0*(%d+):(%d+):?(%d*)') -- the embedded Redis reads 010 + 0 as octal
+  return e[2] + 0, sum + 0, cost + 0, skew ~= '' and skew + 0 or 0
 end
 
 local function add(key, window, at, sum, cost, skew)
