@@ -1,7 +1,7 @@
 -- Collapse keys: a notification replaces the user's unread one with the same key. collapseKey is as
 -- inbox.CollapseName returns it.
 
---#include start.lua inbox/inbox.lua inbox/changeset.lua inbox/tidy.lua inbox/remove.lua
+--#include start.lua inbox/inbox.lua inbox/edits.lua inbox/changeset.lua inbox/tidy.lua inbox/remove.lua
 --#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK LOG_LENGTH MAXLEN
 --#fields user collapseKey?
 

@@ -12,7 +12,7 @@
 --   'p' and the id that 'f' had before, in case the later events are recalled
 --   'h' and the last events (inbox/earlier.lua)
 
---#include start.lua collapse.lua inbox/inbox.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
+--#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
 --#settings SHARDED GROUP GROUP_MARK EARLIER RECALLABLE RETENTION WIDTH
 
 local MOST_ACTORS = 1000

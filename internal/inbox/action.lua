@@ -9,7 +9,7 @@
 -- Returns {} if there is no such notification, and {frame} if it has another revision. Otherwise the values
 -- of stateOf, how many values queueItem has returned for the first event, and those for both events.
 
---#include change.lua frame.lua revise.lua marking.lua event.lua
+--#include change.lua edits.lua frame.lua revise.lua marking.lua event.lua
 --#fields id revision:number action device actionEvent readEvent
 
 local frame = frameOf(box, op.id + 0)

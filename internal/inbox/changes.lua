@@ -6,7 +6,7 @@
 --
 -- Returns {time of the last change, 1 without frames if it has missed too much, frame, …}.
 
---#include inbox.lua frame.lua tidy.lua
+--#include inbox.lua edits.lua frame.lua tidy.lua
 --#settings GONE CHANGED WIDTH
 --#fields had:number since:number
 

@@ -1,6 +1,6 @@
 -- Reads a notification and who has it.
 
---#include inbox.lua
+--#include inbox.lua edits.lua
 --#settings REACHED
 --#keys reads acks ranges
 

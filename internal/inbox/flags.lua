@@ -27,10 +27,11 @@ local function bytesOf(n)
   return string.char((n - rest) / 65536, (rest - low) / 256, low)
 end
 
--- Returns the four lists. Each has its size, and either its text or the number of its first record.
+-- Returns the four lists. Each has its size, and either its text or the number of its first record. The
+-- lists after the number used are empty.
 local function readLists(key)
   local text = redis.call('GETRANGE', key, '0', '523') or '' -- Kvrocks returns nil for a missing key
-  local lists, start = { NO_RECORDS, NO_RECORDS, NO_RECORDS, NO_RECORDS }, 0
+  local lists, start = { NO_RECORDS, NO_RECORDS, NO_RECORDS, NO_RECORDS, used = 0 }, 0
   for i = 1, 4 do
     if #text < 524 and #text <= 12 + 8 * start then -- the whole string, and nothing is left of it
       break
@@ -42,7 +43,7 @@ local function readLists(key)
     elseif size > 0 then
       lists[i], lists.key, lists.blocks = { start = start, size = size }, key, lists.blocks or { [0] = string.sub(text, 13) }
     end
-    start = start + size
+    start, lists.used = start + size, i
   end
   return lists
 end

@@ -31,7 +31,7 @@
 --#include clock.lua digits.lua entry.lua flags.lua announce.lua
 --#settings LIFETIME KEEP_LOG WIDTH STORED_PREV UNMARKED READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
 --#settings CHANNEL_PREFIX CHANNEL_SUFFIX TOLD_MARK SHARDED_PREFIX SHARDED_SUFFIX SHARDED_TOLD
---#keys log state expiring presence? changes edits flags
+--#keys log state expiring presence? changes flags
 
 local function idOf(entry) return string.sub(entry[1], 1, -3) + 0 end
 
@@ -98,22 +98,28 @@ local function recordOf(id, sort, time)
   return bytesOf(high) .. bytesOf(low) .. string.char(8 * halvings + (age - age % 256) / 256, age % 256)
 end
 
+-- Returns the number of the list (flags.lua) in which a mark belongs.
+local function listOf(box, id, sort)
+  return sort == UNREAD and 2 or sort == ARCHIVED_UNREAD and 3 or sort ~= UNMARKED and id > box.read and 1 or 4
+end
+
 -- Sets marks, which are changed at that time. They are sorts by id, false to have no record. Nothing is
 -- written before saveMarks.
 local function setMarks(box, marks, time)
   local lists, ids = box.lists, {}
-  for id in pairs(marks) do
+  for id, sort in pairs(marks) do
     ids[#ids + 1] = id
+    lists.used = math.max(lists.used, sort and listOf(box, id, sort) or 0)
   end
   if ids[2] then
     table.sort(ids)
   end
-  for i = 1, 4 do
+  for i = 1, lists.used do
     local size, from, parts = lists[i].size, 0, nil
     for j = 1, #ids do
       local id = ids[j]
-      local sort, n = marks[id], from < size and countBefore(lists, i, id, from) or from
-      local here = sort and i == (sort == UNREAD and 2 or sort == ARCHIVED_UNREAD and 3 or sort ~= UNMARKED and id > box.read and 1 or 4)
+      local sort, n = marks[id], countBefore(lists, i, id, from)
+      local here = sort and i == listOf(box, id, sort)
       local there = n < size and recordAt(lists, i, n) == id
       if here or there then
         parts = parts or {}
@@ -123,7 +129,7 @@ local function setMarks(box, marks, time)
     end
     if parts then
       local text = (parts[2] and table.concat(parts) or parts[1]) .. recordsOf(lists, i, from, size)
-      lists[i], box.altered = { text = text, size = #text / 8 }, true
+      lists[i], box.altered = { text = text, size = #text / 8, low = false }, true
     end
   end
 end
@@ -142,7 +148,7 @@ local function saveMarks(box, more, keepLife)
     return
   end
   local lists = box.lists
-  for i = 1, 4 do
+  for i = 1, lists.used do
     local list = lists[i]
     list.text = list.text or recordsOf(lists, i, 0, list.size) -- its place in the string is about to change
   end
@@ -166,7 +172,7 @@ end
 -- Returns a notification's mark, nil without one.
 local function markOf(box, id)
   local lists = loadMarks(box)
-  for i = 1, 4 do
+  for i = 1, lists.used do
     if lists[i].size > 0 then
       local found, sort = recordAt(lists, i, countBefore(lists, i, id))
       if found == id then
@@ -244,16 +250,6 @@ local function entryOf(box, id)
   local ends = entry and (entry[2][ENDS] or 0) + 0
   if entry and (ends == 0 or ends > now) then
     return entry, ends
-  end
-end
-
--- Returns the frame of a notification as clients get it now, and when it expires, 0 for never. Returns
--- nil if it is gone.
-local function frameOf(box, id)
-  local entry, ends = entryOf(box, id)
-  if entry then
-    local untouched = box.changed > 0 and box.changed < id -- an update sets changed to the newest id at least
-    return not untouched and redis.call('HGET', box.edits, digits(id)) or entry[2][FRAME], ends
   end
 end
 

@@ -6,7 +6,7 @@
 -- Returns {'1'}, or {'0'} if there is no such notification. If a fallback has lost all of its events, it
 -- returns {'1', the item's id, that of the newest event that is left, the collapse key}.
 
---#include change.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua
+--#include change.lua edits.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua
 --#fields id:number onlyEvent:bool isCopy:bool
 
 local id = op.id

@@ -1,6 +1,6 @@
 -- Finds and changes one of the last events of a group (earlier.lua).
 
---#include inbox.lua changeset.lua frame.lua revise.lua tally.lua earlier.lua
+--#include inbox.lua edits.lua changeset.lua frame.lua revise.lua tally.lua earlier.lua
 --#settings GROUP EARLIER RELABELED RECALLABLE WIDTH
 
 local function earlierMember(box, id) return redis.call('ZRANGEBYSCORE', box.changes, span(EARLIER, id, id))[1] end

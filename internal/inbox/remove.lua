@@ -1,6 +1,6 @@
 -- Removes notifications from a log, for a recall or a collapse.
 
---#include inbox.lua changeset.lua tidy.lua
+--#include inbox.lua edits.lua changeset.lua tidy.lua
 --#settings HOLE WIDTH
 
 -- Returns the score and the member of the hole that an entry leaves. Holes that meet become one.

@@ -1,6 +1,6 @@
 -- Stores the next revision of a notification, for an update or an action.
 
---#include inbox.lua frame.lua changeset.lua
+--#include inbox.lua edits.lua frame.lua changeset.lua
 
 -- Forgets the messages of notifications that the log has trimmed, once these are the most.
 local function prune(box)

@@ -35,7 +35,7 @@ local function tidy(box, marksOnly)
     survey(box)
   end
   local head = box.head and (box.head == box.first and box.oldest or idOf(box.head)) or math.huge
-  for i = 1, 4 do
+  for i = 1, lists.used do
     local size = lists[i].size
     local old = size > 0 and countBefore(lists, i, head) or 0
     if old > 0 and (i == 2 or i == 3 or old >= size / 8) then

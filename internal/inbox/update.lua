@@ -3,7 +3,7 @@
 -- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision}, or {'0'} if there is no such
 -- notification.
 
---#include change.lua frame.lua revise.lua regroup.lua
+--#include change.lua edits.lua frame.lua revise.lua regroup.lua
 --#fields id:number message isCopy:bool
 
 local id, message = op.id, op.message
