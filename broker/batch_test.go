@@ -287,6 +287,29 @@ end
 
 // What is not admitted is neither stored nor counted as failed, and each answer
 // is of its own key; where there is no answer everything passes.
+func TestJobsOfEveryShapeAreLimited(t *testing.T) {
+	t.Parallel()
+	onBoth(t, func(t *testing.T, rdb *redis.Client) {
+		b := New(rdb, Options{Budget: patience, Admit: admitThree})
+		for i := range 4 {
+			first := keyed(fmt.Sprint(i), "p", draft("first", "1"))
+			first.Idempotency.First = true
+			several := &Job{Drafts: []notify.Draft{draft("several", "1"), draft("other", "1")}}
+			for _, j := range []*Job{first, several} {
+				j.AdmitKey = j.Drafts[0].UserID
+				if err := b.Do(t.Context(), j); err != nil || !j.Admission.Asked || j.Admission.Denied() != (i == 3) {
+					t.Errorf("%s, job %d: %+v, %v", j.AdmitKey, i, j.Admission, err)
+				}
+			}
+		}
+		for _, user := range []string{"first", "several", "other"} {
+			if log := readAll(t, b, user); len(log) != 3 {
+				t.Errorf("%s has %d notifications, want 3", user, len(log))
+			}
+		}
+	})
+}
+
 func TestPublishAdmitted(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {

@@ -5,9 +5,11 @@
 -- for recordLife ms, and print is the fingerprint of the request.
 --
 -- Returns the lines of start.lua, with one for the request: the result of each row as announce returns
--- it, and a word with each row's '1' or '0'. It may also be FAILED, or a line of record.lua.
+-- it, and a word with each row's '1' or '0'. It may also be FAILED, DENIED, or a line of record.lua.
 
 --#include steps.lua record.lua
+--#include limit.lua if LIMITED
+--#settings LIMITED DENIED
 --#keys record?
 --#args print recordLife
 
@@ -54,6 +56,14 @@ local function publishAll(record)
   return results .. ' ' .. online
 end
 
-local ok, line = pcall(publishAll, rows[1].record)
-lines[2] = ok and line or failure(line)
+local admitted = 1
+if LIMITED then
+  admitted, lines[2] = admitRequests(1)
+end
+if admitted > 0 then
+  local ok, line = pcall(publishAll, rows[1].record)
+  lines[#lines + 1] = ok and line or failure(line)
+else
+  lines[#lines + 1] = DENIED
+end
 return table.concat(lines, '\n')

@@ -11,7 +11,7 @@
 
 local admitted = rowCount
 if LIMITED then
-  admitted, lines[2] = admitRows()
+  admitted, lines[2] = admitRequests(rowCount)
 end
 
 return publishEach(function(n, i)

@@ -39,7 +39,7 @@ type features struct {
 }
 
 func (f *features) add(r *request) {
-	f.limited = r.admitKey != "" && r.script == publishScript
+	f.limited = r.admitKey != ""
 	for i := range r.drafts {
 		d := &r.drafts[i]
 		f.ttls = f.ttls || d.TTL != 0

@@ -32,7 +32,7 @@ func TestRedisCompilesEveryFormOfEveryScript(t *testing.T) {
 			for bits := range 1 << 6 {
 				on := func(bit int) bool { return bits>>bit&1 == 1 }
 				f := features{limited: on(0), ttls: on(1), fallbacks: on(2), collapses: on(3), groups: on(4), sharded: on(5)}
-				if f.groups && !f.collapses || f.limited && (clustered || script != publishScript) {
+				if f.groups && !f.collapses || f.limited && (clustered || script == ticketsScript || script == copiesScript) {
 					continue // no call has these
 				}
 				for _, rows := range forms {
