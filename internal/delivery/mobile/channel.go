@@ -123,8 +123,10 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 	var requests sync.WaitGroup
 	for i, d := range list {
 		requests.Go(func() {
-			p := common
-			p.Title, p.Text, p.URL = push.Text(m, cmp.Or(d.Locale, locale))
+			p, locale := common, cmp.Or(d.Locale, locale)
+			if p.Title, p.Text, p.URL = push.Text(m, locale); m.Digest != nil { // a tap opens the item that it marks
+				_, _, p.URL = push.Text(delivery.Message{Frame: m.Frame}, locale)
+			}
 			outcomes[i] = c.attempt(ctx, m.UserID, d, p)
 		})
 	}
@@ -165,14 +167,14 @@ func (c *Channel) attempt(ctx context.Context, userID string, d Device, p Push) 
 		return o
 	}
 	o.Host = a.host
-	if wait := a.admit(); wait > 0 {
+	if wait := a.admit(d.ID()); wait > 0 {
 		a.counts.add(postponed)
 		o.RetryAfter, o.Blameless, o.Detail = wait, true, "the app is paused"
 		return o
 	}
 	sent := time.Now()
 	r := a.send(ctx, d.Endpoint, p)
-	c.judge(ctx, a, r)
+	c.judge(ctx, a, d.ID(), r)
 	o.Result, o.Status, o.Detail, o.RetryAfter = results[r.verdict], r.status, r.detail, r.retryAfter
 	switch {
 	case r.ticket != "":

@@ -243,3 +243,71 @@ func TestADeviceLastsFor270Days(t *testing.T) {
 		}
 	}
 }
+
+// Until Expo has accepted a push, its 403 can mean a foreign token as well as wrong credentials.
+func TestAForeignTokenHoldsNobodyBackOnANewNode(t *testing.T) {
+	t.Parallel()
+	service := mobiletest.NewExpo(t)
+	c := newChannel(t, embeddedRedis(t), map[string]map[string]any{"expo": service.App()})
+	for _, userID := range []string{"foreign", "ana"} {
+		register(t, c, userID, "expo", service.Token(userID))
+	}
+	service.Protected(service.Token("foreign"))
+	sendOne(t, c, "foreign", delivery.Retry)
+	c.apps.Load().byName["expo"].until = time.Now().Add(time.Hour)
+	sendOne(t, c, "ana", delivery.Sent)
+	sendOne(t, c, "foreign", delivery.Refused)
+	if st := c.Stats()["expo"]; st.Paused != "" || deviceCount(t, c, "foreign") != 1 {
+		t.Errorf("%+v", st)
+	}
+}
+
+func TestManyRejectedTokensPauseTheApp(t *testing.T) {
+	t.Parallel()
+	service := mobiletest.NewExpo(t)
+	entry := service.App()
+	delete(entry, "accessTokenFile")
+	c := newChannel(t, embeddedRedis(t), map[string]map[string]any{"expo": entry})
+	for i := range maxSuspects + 3 {
+		userID := fmt.Sprint("user", i)
+		register(t, c, userID, "expo", service.Token(userID))
+		sendOne(t, c, userID, delivery.Retry)
+		c.apps.Load().byName["expo"].until = time.Now().Add(time.Hour)
+	}
+	if st := c.Stats()["expo"]; st.Results["bad_credentials"] != maxSuspects || st.Results[postponed] != 3 {
+		t.Errorf("%+v", st)
+	}
+}
+
+func TestAPushThatNoServiceHasSeenEndsNoPause(t *testing.T) {
+	t.Parallel()
+	rdb, ios := embeddedRedis(t), mobiletest.NewAPNs(t)
+	c := newChannel(t, rdb, map[string]map[string]any{"ios": ios.App()})
+	register(t, c, "ana", "ios", ios.Token("ana"))
+	if err := c.Register(t.Context(), "bo", Device{App: "ios", Endpoint: "token-of-the-former-provider"}); err != nil {
+		t.Fatal(err)
+	}
+	ios.RevokeKey()
+	sendOne(t, c, "ana", delivery.Retry)
+	c.apps.Load().byName["ios"].until = time.Time{}
+	sendOne(t, c, "bo", delivery.Refused)
+	if c.Stats()["ios"].Paused == "" || Paused(t.Context(), rdb, c.o.Keys, "ios") == "" {
+		t.Error("the pause has ended")
+	}
+}
+
+func TestADigestOpensItsNewestItem(t *testing.T) {
+	t.Parallel()
+	ios := mobiletest.NewAPNs(t)
+	c := newChannel(t, embeddedRedis(t), map[string]map[string]any{"ios": ios.App()})
+	if err := c.Register(t.Context(), "ana", Device{App: "ios", Endpoint: ios.Token("ana"), Locale: "de-AT"}); err != nil {
+		t.Fatal(err)
+	}
+	frames := []string{`{"id":2,"message":{"title":"New","url":"/en","translations":{"de":{"title":"Neu","url":"/de"}}}}`, `{"id":1,"message":"old"}`}
+	if _, err := c.Send(t.Context(), delivery.Message{UserID: "ana", ID: 2, Frame: frames[0], Digest: &delivery.Digest{Window: 1, Frames: frames, Count: 2}}); err != nil {
+		t.Fatal(err)
+	}
+	if got := ios.Pushes(); len(got) != 1 || fmt.Sprint(got[0].Title, got[0].Data) != "Neu (+1)map[id:2 url:/de]" {
+		t.Errorf("%+v", got)
+	}
+}

@@ -90,7 +90,7 @@ func (e *expo) run(batch []*expoMessage) {
 	// Expo responds with 403 to a missing access token, but also to the token of another project that requires one.
 	foreign := sync.OnceValue(func() bool { return e.authorized(ctx) })
 	for _, m := range batch {
-		if m.result.status == http.StatusForbidden && foreign() {
+		if m.result.doubtful = m.result.status == http.StatusForbidden; m.result.doubtful && foreign() {
 			m.result.verdict = badToken
 		}
 		close(m.done)

@@ -3,6 +3,7 @@ package mobile
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ func pausedKey(keys redisx.Keyspace, app string) string { return keys.Key("mobil
 const (
 	firstPause, lastPause = 2 * time.Second, time.Minute
 	pausedFor             = time.Hour
+	maxSuspects           = 20 // devices that are rejected before the credentials count as the cause
 )
 
 // appSet is the apps that a node sends with. It never changes.
@@ -36,6 +38,7 @@ type liveApp struct {
 	pauses   int       // guarded by mu: probes since it last worked
 	until    time.Time // guarded by mu: the next probe
 	accepted bool      // guarded by mu: the service has accepted the credentials since the last rejection
+	suspects []string  // guarded by mu: the rejected devices, if every rejection of this pause was doubtful
 
 	gathering *receiptRequest // guarded by mu; may be nil
 }
@@ -59,10 +62,11 @@ func (c *Channel) SetApps(file *Apps) {
 }
 
 // admit returns 0 if a push may be sent, else the rest of the pause. After a pause one push probes the service.
-func (a *liveApp) admit() time.Duration {
+// While a few devices' tokens could be the cause, the pause is only for those devices.
+func (a *liveApp) admit(device string) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.problem == "" {
+	if a.problem == "" || a.suspects != nil && !slices.Contains(a.suspects, device) {
 		return 0
 	}
 	if wait := time.Until(a.until); wait > 0 {
@@ -74,15 +78,21 @@ func (a *liveApp) admit() time.Duration {
 }
 
 // record notes what a response says about the credentials, and reports whether that is news.
-func (a *liveApp) record(r response) (changed bool) {
+func (a *liveApp) record(device string, r response) (changed bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if r.verdict != badCredentials {
-		changed, a.accepted, a.problem, a.pauses = !a.accepted, true, "", 0
+		changed, a.accepted, a.problem, a.pauses, a.suspects = !a.accepted, true, "", 0, nil
 		return changed
 	}
 	if changed = a.problem == ""; changed {
 		a.until = time.Now().Add(firstPause)
+	}
+	if (changed || a.suspects != nil) && !slices.Contains(a.suspects, device) {
+		a.suspects = append(a.suspects, device)
+	}
+	if !r.doubtful || len(a.suspects) >= maxSuspects {
+		a.suspects = nil
 	}
 	a.accepted, a.problem = false, r.detail
 	return changed
@@ -90,13 +100,13 @@ func (a *liveApp) record(r response) (changed bool) {
 
 // judge counts the response to a push, and pauses or resumes its app. The key is only for the doctor, so a
 // failure of Redis is ignored.
-func (c *Channel) judge(ctx context.Context, a *liveApp, r response) {
-	if c.count(a, r); r.verdict == retry {
+func (c *Channel) judge(ctx context.Context, a *liveApp, device string, r response) {
+	if c.count(a, r); r.verdict == retry || r.verdict == badToken && r.status == 0 { // no word on the credentials
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.o.Budget)
 	defer cancel()
-	switch changed := a.record(r); {
+	switch changed := a.record(device, r); {
 	case r.verdict == badCredentials:
 		if changed {
 			c.o.Log.Error("a mobile app is paused, and its pushes are kept", "app", a.name, "error", r.detail)

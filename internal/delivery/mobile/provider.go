@@ -39,6 +39,7 @@ type response struct {
 	retryAfter time.Duration // 0: the caller decides
 	detail     string        // contains no token or key
 	goneAt     time.Time     // with gone, if known: a later registration of the token is valid
+	doubtful   bool          // with badCredentials: the device's token could be the cause instead
 	ticket     string        // with accepted, from Expo: the id of the receipt
 }
 
