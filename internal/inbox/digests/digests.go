@@ -231,7 +231,7 @@ func (s *Store) Seal(ctx context.Context, w Window) error {
 func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	args := redisx.Values{"name": w.name(), "waiting": strings.Join(waiting, " ")}
+	args := redisx.Values{"name": w.name(), "ends": redisx.Flag(len(waiting) == 0), "waiting": strings.Join(waiting, " ")}
 	return failure("settle a digest", s.run(ctx, settleScript, w.UserID, args).Err())
 }
 

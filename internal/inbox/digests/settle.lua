@@ -1,15 +1,15 @@
 -- Stores what is left of a window after an attempt: the receivers that are still waiting, or nothing.
 --
--- name is "<channel> <window>". waiting has the receivers, and is '' if the window ends.
+-- name is "<channel> <window>". Unless the window ends, waiting has the receivers. One may be ''.
 
 --#keys windows members log
---#args name waiting
+--#args name ends:bool waiting
 
 local keys = rowAt(1)
 local windows = keys.windows
 if redis.call('EXISTS', keys.log) == 0 then -- a notification may have joined while its user was being erased
   redis.call('DEL', windows, keys.members)
-elseif waiting == '' then
+elseif ends then
   for _, field in ipairs(redis.call('HKEYS', windows)) do
     if field == name or string.sub(field, 1, #name + 1) == name .. ' ' then
       redis.call('HDEL', windows, field)
