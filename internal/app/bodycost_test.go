@@ -15,7 +15,8 @@ import (
 func TestNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
 	g := apptest.Start(t)
 	user := []string{"Authorization: Bearer " + gatewaytest.UserToken("ana"), "Origin: " + g.URL}
-	expectAnswer(t, publishKind(g, "first"), 200, `"id"`) // loads the script
+	expectAnswer(t, publishKind(g, "first"), 200, `"id"`) // this and the next load the scripts
+	expectAnswer(t, g.Do("POST", "/notify", `{"userId":"a","group":{"key":"k"},"message":1}`, gatewaytest.BearerKey), 200, `"id"`)
 	const small, medium, large = 60 << 10, 180 << 10, 1000 << 10
 	fillings := map[int][]string{}
 	for _, size := range []int{small, medium, large} {
