@@ -158,7 +158,8 @@ export interface ScheduledNotification {
   workspace?: string;
   group?: GroupEvent & {key: string; actor?: {id: string}};
   urgency?: 'low' | 'high';
-  fallback?: Fallback;
+  /** `via` has names of channels. Releases add some, so no union would stay true. */
+  fallback?: Omit<Fallback, 'via'> & {via?: readonly any[]};
   traceparent?: string;
   broadcast?: string;
 }

@@ -150,7 +150,10 @@ export interface ScheduledNotification {
         };
     };
     urgency?: 'low' | 'high';
-    fallback?: Fallback;
+    /** `via` has names of channels. Releases add some, so no union would stay true. */
+    fallback?: Omit<Fallback, 'via'> & {
+        via?: readonly any[];
+    };
     traceparent?: string;
     broadcast?: string;
 }
