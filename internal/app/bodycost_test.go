@@ -15,8 +15,7 @@ import (
 func TestNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
 	g := apptest.Start(t)
 	user := []string{"Authorization: Bearer " + gatewaytest.UserToken("ana"), "Origin: " + g.URL}
-	expectAnswer(t, publishKind(g, "first"), 200, `"id"`) // this and the next load the scripts
-	expectAnswer(t, g.Do("POST", "/notify", `{"userId":"a","group":{"key":"k"},"message":1}`, gatewaytest.BearerKey), 200, `"id"`)
+	expectAnswer(t, publishKind(g, "first"), 200, `"id"`)
 	const small, medium, large = 60 << 10, 180 << 10, 1000 << 10
 	fillings := map[int][]string{}
 	for _, size := range []int{small, medium, large} {
@@ -57,6 +56,8 @@ func TestNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
 			header = user
 		}
 		for shape := range strings.FieldsSeq(route.bodies) {
+			// The embedded Redis compiles the script for this kind of request once, in this process.
+			g.Do(method, path, strings.Replace(shape, "@", "[1]", 1), header...)
 			for _, filling := range fillings[route.size] {
 				body := strings.Replace(shape, "@", filling, 1)
 				var before, after runtime.MemStats
