@@ -72,6 +72,12 @@ type Answer struct {
 	Text   string `json:"text"`             // the cause in a sentence
 	Advice string `json:"advice,omitempty"` // what to do
 	Also   string `json:"also,omitempty"`   // whether preferences were missing, and what became of the fallback
+
+	Title       string          `json:"title,omitempty"` // only with permission
+	SentAt      int64           `json:"sentAt"`          // At in Unix ms; 0 if it is not known
+	DeliveredAt *int64          `json:"deliveredAt"`     // of the first ack; null without one, or if the time is not known
+	ReadAt      *int64          `json:"readAt"`          // null if it is unread, or if the time is not known
+	Channels    map[string]Step `json:"channels"`        // those of its fallback
 }
 
 // because sets the cause, its sentence and the advice.

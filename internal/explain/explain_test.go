@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -90,7 +91,7 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 			if err != nil || a.Cause != row.cause || !strings.Contains(a.Text, row.text) || a.Kind != "order" {
 				t.Errorf("%+v, %v; want %s and %q", a, err, row.cause, row.text)
 			}
-			if u := e.User(t.Context(), "42"); len(u.Notifications) != 1 || u.Notifications[0] != a || !u.Known {
+			if u := e.User(t.Context(), "42"); len(u.Notifications) != 1 || !reflect.DeepEqual(u.Notifications[0], a) || !u.Known {
 				t.Errorf("the user's page says %+v", u)
 			}
 		})

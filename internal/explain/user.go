@@ -31,12 +31,12 @@ type User struct {
 	Reachable   []string                `json:"reachableVia,omitempty"` // further channels on which the user has a device
 	Email       *bool                   `json:"email,omitempty"`        // whether an address is stored; absent without a mail server
 	Preferences *recipients.Preferences `json:"preferences,omitempty"`  // of HERALD_RECIPIENTS_URL
-	Stored      *recipients.Document    `json:"storedPreferences,omitempty"`
 
-	Scheduled     []Later  `json:"scheduled"`       // the next ones
-	Notifications []Answer `json:"notifications"`   // the newest first, also those that were refused
-	Connections   []Past   `json:"pastConnections"` // the newest first
-	Nodes         []Node   `json:"nodes"`
+	Timeline
+	Private bool `json:"private"` // titles and addresses are included
+
+	Connections []Past `json:"pastConnections"` // the newest first
+	Nodes       []Node `json:"nodes"`
 
 	Problem string `json:"problem,omitempty"` // why Redis could not be read; then much is missing
 }
@@ -66,7 +66,7 @@ const listed = 20
 // User reports on a user, with an explanation for each recent notification.
 func (e *Explainer) User(ctx context.Context, userID string) User {
 	f := e.ask(ctx, userID)
-	u := User{UserID: userID, Nodes: f.nodes, Devices: []Device{}, Scheduled: []Later{}, Notifications: []Answer{}, Connections: f.past()}
+	u := User{UserID: userID, Nodes: f.nodes, Devices: []Device{}, Timeline: Timeline{Scheduled: []Later{}, Notifications: []Answer{}}, Connections: f.past()}
 	if err := e.readLog(ctx, f, &u); err != nil {
 		u.Problem = cause(err).Error()
 	}
