@@ -131,10 +131,10 @@ var (
 	listed = regexp.MustCompile("(?m)^\\| `(?:herald\\.)?(\\w+)[^|]*` \\|")
 )
 
-// TestDocumentsListTheClientsMembers compares the tables of docs/client.md with the types.
+// TestDocumentsListTheClientsMembers compares the tables of docs/browser.md with the types.
 func TestDocumentsListTheClientsMembers(t *testing.T) {
 	types := readAll(t, "client/dist/types")
-	page, err := os.ReadFile("../docs/client.md")
+	page, err := os.ReadFile("../docs/browser.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestDocumentsListTheClientsMembers(t *testing.T) {
 		_, section, _ := bytes.Cut(page, []byte("\n## "+heading+"\n"))
 		section, _, _ = bytes.Cut(section, []byte("\n## "))
 		if got := names(listed, section); len(want) < 5 || !slices.Equal(got, want) {
-			t.Errorf("docs/client.md, %s, lists\n%v, the types have\n%v", heading, got, want)
+			t.Errorf("docs/browser.md, %s, lists\n%v, the types have\n%v", heading, got, want)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 //
 // Go's scheduler wakes an idle thread whenever there may be work for it. A gateway has very short
 // work: it reads, asks Redis, and writes. So most of these threads find nothing, and they take time
-// from Redis if it runs on the same machine. docs/performance.md has the measurements.
+// from Redis if it runs on the same machine.
 //
 // With one processor a notification waits for every handshake that began before it. So a gateway uses
 // at least two while it delivers notifications and many clients arrive.

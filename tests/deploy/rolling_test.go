@@ -136,7 +136,7 @@ func (f *fleet) returned(since time.Time) (after []time.Duration) {
 }
 
 // TestARollingRestartLosesNothing replaces three gateways, one after the other, while a backend
-// publishes. With -rolling.long it prints the figures of docs/performance.md.
+// publishes. With -rolling.long it prints what clients noticed.
 func TestARollingRestartLosesNothing(t *testing.T) {
 	parallelUnlessLong(t)
 	shares := []int{10}
@@ -188,8 +188,8 @@ func (f *fleet) check(t *testing.T, p *publisher) {
 		len(p.accepted), len(p.failures), away[len(away)/2].Seconds(), away[len(away)*99/100].Seconds())
 }
 
-// TestClientsOfAKilledGatewayReturn kills one of three gateways. With -rolling.long it prints the
-// figures of docs/performance.md.
+// TestClientsOfAKilledGatewayReturn kills one of three gateways. With -rolling.long it prints how
+// long its clients were disconnected.
 func TestClientsOfAKilledGatewayReturn(t *testing.T) {
 	parallelUnlessLong(t)
 	for _, tickets := range []bool{true, false} {

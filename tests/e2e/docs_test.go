@@ -195,9 +195,6 @@ func runPage(t *testing.T, list []block) *reader {
 
 // pagesInABrowser are the documents that end with a web page, and what that page then shows.
 var pagesInABrowser = map[string]func(*reader, *browser){
-	"browser.md": func(r *reader, b *browser) {
-		b.openAt(r.addresses.Replace("http://127.0.0.1:3401/")).await("the notification", `document.getElementById("list").innerText === "Hello, page"`)
-	},
 	"getting-started.md": func(r *reader, b *browser) {
 		p := b.openAt(r.addresses.Replace("http://127.0.0.1:3800/"))
 		p.awaitText("badge", "3")

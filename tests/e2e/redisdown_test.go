@@ -47,8 +47,8 @@ var faults = []struct {
 
 var outageFigures = flag.Bool("outage.figures", false, "TestWhileRedisIsAway: use the default Redis timeout, which needs a quiet machine")
 
-// TestWhileRedisIsAway checks the table in docs/delivery.md. With -outage.figures it prints the
-// table's figures.
+// TestWhileRedisIsAway checks the table in docs/delivery.md. With -outage.figures it prints how
+// long callers wait.
 func TestWhileRedisIsAway(t *testing.T) {
 	t.Parallel()
 	timeout := "HERALD_REDIS_TIMEOUT=1s"

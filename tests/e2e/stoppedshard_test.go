@@ -118,7 +118,7 @@ func subscribedAt(t *testing.T, c *redistest.Cluster) int {
 }
 
 // TestIntegrationAStoppedShardFailsNoOtherUsers publishes for users of all shards while one is stopped. With
-// -shard.long it prints the figures of docs/performance.md.
+// -shard.long it prints their latencies.
 func TestIntegrationAStoppedShardFailsNoOtherUsers(t *testing.T) {
 	if !*shardLong { // other tests would distort the figures
 		t.Parallel()

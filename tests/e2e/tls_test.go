@@ -160,7 +160,7 @@ func TestTLSBehindThePROXYProtocol(t *testing.T) {
 }
 
 // BenchmarkMemoryOfIdleConnections reports the memory that the gateway has in use for each open
-// WebSocket, after a garbage collection. docs/performance.md has its results.
+// WebSocket, after a garbage collection.
 func BenchmarkMemoryOfIdleConnections(b *testing.B) {
 	const connections = 4000
 	for _, loop := range []string{"auto", "off"} {
