@@ -30,12 +30,12 @@ type cli struct {
 }
 
 const description = `Flags:
-  -h, --help       Show this help, or that of a command.
+  -h, --help       Show this help, or a command's help.
       --version    Print the version and exit.
 
 Herald is a self-hosted notification gateway that needs only Redis.
-Run "gateway" for a demo, "gateway serve --help" for the settings, and
-"gateway <command> --help" for the arguments of a command.`
+Run "gateway" for a demo, "gateway help serve" for the settings, and
+"gateway help <command>" for the arguments of a command.`
 
 func main() { os.Exit(run(os.Args[1:])) }
 

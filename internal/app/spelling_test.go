@@ -27,7 +27,6 @@ func TestACommonMistakeIsNamed(t *testing.T) {
 		"--allowed-origins=https://a.example;https://b.example": "separate origins by commas",
 		`--ping="25s"`: "HERALD_PING (--ping): begins with a quote", `--redis-url="redis://127.0.0.1"`: "REDIS_URL: begins with a quote",
 		"version": "did you mean --version?",
-		"help":    "did you mean --help?",
 	} {
 		if _, err := settingsOf([]string{args}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", args, err, want)

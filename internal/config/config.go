@@ -70,6 +70,7 @@ func (s *Settings) Read(args, environ []string) error {
 		name, value, _ := strings.Cut(entry, "=")
 		s.environ[name] = value
 	}
+	args = expandHelp(args)
 	parsed, err := s.parser.Parse(args)
 	if err != nil {
 		return plainly(s.parser, args, err)

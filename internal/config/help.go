@@ -9,6 +9,15 @@ import (
 	"github.com/alecthomas/kong"
 )
 
+// expandHelp turns "help COMMAND" into "COMMAND --help".
+func expandHelp(args []string) []string {
+	if len(args) == 0 || args[0] != "help" {
+		return args
+	}
+	rest := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "help" })
+	return append(rest, "--help")
+}
+
 // printHelp prints the list of commands, or one command with its own flags and the settings that its
 // tag shows names. The others are hidden, but every command accepts them.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {

@@ -145,6 +145,10 @@ func TestCLIHelp(t *testing.T) {
 	if len(lines) > 24 || slices.ContainsFunc(lines, func(l string) bool { return len(l) > 80 }) || lines[2] != "Commands:" {
 		t.Errorf("it does not start with the commands, or does not fit a screen:\n%s", help)
 	}
+	if newSubcommand(t, "help").start().exits(0) != help || newSubcommand(t, "help", "send").start().exits(0) != newSubcommand(t, "send", "--help").start().exits(0) {
+		t.Error("help differs from --help")
+	}
+	newSubcommand(t, "help", "sned").start().exits(2)
 	shown := map[string]string{
 		"serve": "--publish-limit=", "send": "--topic=", "tail": "--api-key=", "token": "--jwt-keys-file=", "explain": "--admin-listen=",
 		"doctor": "--redis-url=", "healthcheck": "--listen=", "export": "--redis-url=", "import": "--redis-url=", "script": "<name>",
