@@ -2,6 +2,7 @@ package server
 
 import (
 	"encoding/json"
+	"net/url"
 
 	"github.com/gofiber/fiber/v2"
 
@@ -58,6 +59,7 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 		return c.SendString("Nothing is unread, so no e-mail would be sent.")
 	}
 	letter := email.Letter{Sender: "Example Team", Count: int(page.State.Unread)}
+	letter.AppURL, _ = url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
 	for _, item := range page.Items {
 		letter.Frames = append(letter.Frames, item.JSON)
 	}

@@ -13,10 +13,10 @@ import (
 	"herald/internal/recipients"
 )
 
-// Contacts lets backends store users' addresses, and users unsubscribe. sender is the name that the
-// unsubscribe page shows.
-func Contacts(store *recipients.Store, sender string) module.Module {
-	a, backend := contactAPI{store, sender}, module.Backend(auth.ScopePublish)
+// Contacts lets backends store users' addresses, and users unsubscribe. sender and brand are for the
+// unsubscribe page.
+func Contacts(store *recipients.Store, sender string, brand email.Brand) module.Module {
+	a, backend := contactAPI{store, sender, brand}, module.Backend(auth.ScopePublish)
 	return module.Module{
 		Routes: []module.Route{
 			{Pattern: "GET /users/:user/contact", Guard: backend, Handle: module.OfUser(a.get)},
@@ -33,13 +33,18 @@ func Contacts(store *recipients.Store, sender string) module.Module {
 func ContactLookup(store *recipients.Store) email.Contacts {
 	return func(ctx context.Context, userID string) (email.Contact, error) {
 		c, err := store.Contact(ctx, userID)
-		return email.Contact(c), err
+		to := email.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey}
+		if c.Email != "" {
+			to.Zone = store.Zone(ctx, userID)
+		}
+		return to, err
 	}
 }
 
 type contactAPI struct {
 	store  *recipients.Store
 	sender string
+	brand  email.Brand
 }
 
 func (a contactAPI) get(r module.Request, userID string) (any, error) {
@@ -92,7 +97,7 @@ func (a contactAPI) linkPage(success email.Step) module.Handler {
 			locale = locale[:strings.IndexAny(locale, ",;")]
 		}
 		someLocked := slices.ContainsFunc(a.store.Catalogue().Kinds(), func(k recipients.Kind) bool { return slices.Contains(k.LockedChannels, email.Via.Name) })
-		html, err := email.UnsubscribePage(step, locale, a.sender, someLocked)
+		html, err := email.UnsubscribePage(step, locale, a.sender, a.brand, someLocked)
 		return module.Page{Status: status, HTML: html}, err
 	}
 }

@@ -35,7 +35,9 @@ type emailSettings struct {
 	EmailFrom       string `placeholder:"ADDRESS" help:"Sender of e-mails, such as Acme <notify@example.com>."`
 	EmailRate       string `default:"50/s" help:"E-mails of all nodes together in a sliding window, or off."`
 	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default e-mail. Reloaded on change."`
-	EmailAppURL     string `name:"email-app-url" placeholder:"URL" help:"Your app's URL, against which relative links in e-mails are resolved (default: the origin of HERALD_PUBLIC_URL)."`
+	EmailAppURL     string `name:"email-app-url" placeholder:"URL" help:"Your app's URL: the default link in e-mails, and the base of relative links (default: the origin of HERALD_PUBLIC_URL)."`
+	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Image at the top of e-mails, shown 32 pixels high (default: the sender's name)."`
+	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in e-mails (default: #2b5fde)."`
 	PublicURL       string `name:"public-url" placeholder:"URL" help:"URL at which users reach the gateway, for unsubscribe links."`
 
 	mailer   email.Options
@@ -66,6 +68,8 @@ func (s *emailSettings) Checks(c *Config) []config.Check {
 			return err
 		}),
 		config.IfSet("HERALD_EMAIL_APP_URL", s.EmailAppURL, func(v string) (err error) { o.AppURL, err = parseBaseURL(v); return }),
+		config.IfSet("HERALD_EMAIL_LOGO_URL", s.EmailLogoURL, func(v string) (err error) { o.Brand.Logo, err = email.ParseLogo(v); return }),
+		config.IfSet("HERALD_EMAIL_ACCENT", s.EmailAccent, func(v string) (err error) { o.Brand.Accent, err = email.ParseColor(v); return }),
 		config.That("HERALD_SMTP_HELO", func() (err error) {
 			if s.SMTPHelo != "" {
 				o.Server.Hello, err = email.ParseHello(s.SMTPHelo)
@@ -153,7 +157,7 @@ func (s *emailSettings) linkFinding() redisinfo.Finding {
 // Module implements Feature. Contacts and unsubscribe links also work on a node that sends no e-mail.
 func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	store := g.broker.Preferences()
-	if g.add(api.Contacts(store, cmp.Or(s.mailer.From, &mail.Address{}).Name)); s.SMTPURL == "" {
+	if g.add(api.Contacts(store, cmp.Or(s.mailer.From, &mail.Address{}).Name, s.mailer.Brand)); s.SMTPURL == "" {
 		return module.Module{}, nil
 	}
 	o := s.mailer

@@ -108,6 +108,7 @@ func TestEmailSettings(t *testing.T) {
 		"HERALD_EMAIL_FROM=a@example.com, <b@example.com>": "must be the sender", "HERALD_EMAIL_FROM=": "must be the sender",
 		"HERALD_SMTP_TLS=required": "", "HERALD_SMTP_TLS=unverified": "credentials are never sent", "HERALD_SMTP_TLS=off": "credentials are never sent",
 		"HERALD_SMTP_TLS=maybe": "HERALD_SMTP_TLS", "HERALD_SMTP_HELO=a b": "must be a domain", "HERALD_SMTP_URL=smtp://u@127.0.0.1": "HERALD_SMTP_TOKEN_FILE",
+		"HERALD_EMAIL_ACCENT=#FD0": "", "HERALD_EMAIL_ACCENT=yellow": "HERALD_EMAIL_ACCENT: must be a hex color", "HERALD_EMAIL_LOGO_URL=/a.png": "HERALD_EMAIL_LOGO_URL: must be an image URL",
 		"HERALD_SMTP_TOKEN_FILE=" + filepath.Join(t.TempDir(), "none"): "no such file",
 	} {
 		_, err := app.Parse(nil, gatewaytest.Settings("", mailSettings("smtp://u:p@127.0.0.1", setting)...))
@@ -117,6 +118,25 @@ func TestEmailSettings(t *testing.T) {
 	}
 	if warnings := fmt.Sprint(mailConfig(t, mailSettings("smtp://127.0.0.1")).Warnings); strings.Contains(warnings, "HERALD_EMAIL_FROM") {
 		t.Error(warnings)
+	}
+}
+
+func TestAnEmailHasTheBrandAndTheUsersTime(t *testing.T) {
+	t.Parallel()
+	server := mailtest.Start(t, mailtest.Plain)
+	g := apptest.Start(t, mailSettings(server.URL, "HERALD_EMAIL_ACCENT=#FD0", "HERALD_EMAIL_LOGO_URL=https://example.com/a.png?v=2")...)
+	g.Backend("PATCH", "/users/ana/preferences", `{"quietHours":{"from":"03:00","to":"03:01","timezone":"Asia/Tokyo"}}`)
+	g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+	g.Backend("POST", "/notify", `{"userId":"ana","message":"Hello","urgency":"high","fallback":{"after":1,"via":["email"]}}`)
+	m := server.Read(server.Await(1)[0])
+	for _, want := range []string{`src="https://example.com/a.png?v=2"`, `bgcolor="#ffdd00"`, `href="https://notify.example.com/"`, " JST<"} {
+		if !strings.Contains(m.HTML, want) {
+			t.Errorf("no %s in %s", want, m.HTML)
+		}
+	}
+	link := strings.TrimPrefix(strings.Trim(m.Header.Get("List-Unsubscribe"), "<>"), "https://notify.example.com")
+	if page := g.Do("GET", link, "").Body; !strings.Contains(page, "background: #ffdd00; color: #000000") {
+		t.Error(page)
 	}
 }
 

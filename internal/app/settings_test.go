@@ -174,7 +174,7 @@ func TestARollbackStartsWithSettingsOfANewerVersion(t *testing.T) {
 func TestEverySecretHasAFileForm(t *testing.T) {
 	known := map[string]bool{ // no secrets, or names of files and servers
 		"HERALD_AUTH_URL": true, "HERALD_JWKS_URL": true, "HERALD_RECIPIENTS_URL": true, "HERALD_WEBHOOK_URL": true, "HERALD_KEY_PREFIX": true, "HERALD_REDIS_KEY": true, "HERALD_TLS_KEY": true,
-		"HERALD_PUBLIC_URL": true, "HERALD_EMAIL_APP_URL": true, // every e-mail shows them
+		"HERALD_PUBLIC_URL": true, "HERALD_EMAIL_APP_URL": true, "HERALD_EMAIL_LOGO_URL": true, // every e-mail shows them
 	}
 	names := variables()
 	for _, flag := range allFlags() {

@@ -25,6 +25,17 @@ func (p *Preferences) QuietUntil(t time.Time) time.Time {
 	return end.In(t.Location())
 }
 
+// Zone returns the time zone of a user's quiet hours, which is the only one stored. It is UTC if there is none or it
+// cannot be read.
+func (s *Store) Zone(ctx context.Context, userID string) *time.Location {
+	if d, err := s.Get(ctx, userID); err == nil && d.QuietHours != nil {
+		if zone, err := location(d.QuietHours.Timezone); err == nil {
+			return zone
+		}
+	}
+	return time.UTC
+}
+
 // Now returns the moment of the choice, by Redis's clock.
 func (c *Choice) Now() time.Time { return c.now }
 

@@ -19,7 +19,8 @@ import (
 // Contact says how to reach a user, who has none if Email is empty.
 type Contact struct {
 	Email, Locale string
-	LinkKey       string // signs the user's unsubscribe links
+	LinkKey       string         // signs the user's unsubscribe links
+	Zone          *time.Location // default: UTC
 }
 
 // Contacts looks up a user's contact.
@@ -30,8 +31,9 @@ type Options struct {
 	Server Server
 	From   *mail.Address // see ParseSender
 
-	PublicURL   *url.URL      // of the gateway; default: messages have no link to unsubscribe
-	AppURL      *url.URL      // see Letter
+	PublicURL   *url.URL // of the gateway; default: messages have no link to unsubscribe
+	AppURL      *url.URL // see Letter
+	Brand       Brand
 	Connections int           // the most that are open; default 4
 	Rate        limiter.Limit // of all nodes together; default: none
 	// Locked reports whether users cannot unsubscribe from a kind. Default: they can from all.

@@ -21,7 +21,7 @@ func (c *Channel) compose(m delivery.Message, to Contact) (e envelope, err error
 	if e.to, err = punycode(to.Email); err != nil {
 		return e, errors.New("the domain of the address is not a valid international name")
 	}
-	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Sender: c.o.From.Name, AppURL: c.o.AppURL}
+	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Zone: to.Zone, Sender: c.o.From.Name, Brand: c.o.Brand, AppURL: c.o.AppURL}
 	about := fmt.Sprint("notification ", m.ID)
 	if d := m.Digest; d != nil {
 		l.Frames, l.Count, about = d.Frames, d.Count, fmt.Sprint("digest ", d.Window)

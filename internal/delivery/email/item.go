@@ -21,14 +21,15 @@ type Item struct {
 	Kind, Workspace string
 	Title, Text     string // at least one is set
 	URL, Avatar     string
+	Link            string    // URL, or else the app's
 	Severity        string    // info, success, warning, error or empty
 	SeverityLabel   string    // in the user's language
 	Actors          string    // "Ana, Bo and 3 others"
 	Progress        string    // "62%"
-	Time            string    // "2026-12-19 20:30 UTC", if SentAt is set
-	SentAt          time.Time // of a broadcast, which may reach a user much later; otherwise zero
+	Time            string    // SentAt as the user writes it: "19 Dec 2026, 20:30 CET"
+	SentAt          time.Time // in the user's time zone; zero in a test message
 	Actions         []Action
-	Message         map[string]any // if it is an object: as published, but with the translation applied
+	Message         map[string]any // if it is an object: as published, but translated and without null fields
 
 	TitleLanguage, TextLanguage Language
 }
@@ -54,10 +55,11 @@ const (
 )
 
 // item reads a frame. A message is any JSON, so a field of another type counts as absent.
-func item(frame, locale string, w *Words, base *url.URL) (Item, error) {
+func item(frame string, l Letter, w *Words) (Item, error) {
+	base := l.AppURL
 	var f struct {
 		Kind, Workspace string
-		SentAt          int64
+		SentAt, TS      int64
 		Message         json.RawMessage
 		Group           struct {
 			ActorCount int
@@ -67,7 +69,7 @@ func item(frame, locale string, w *Words, base *url.URL) (Item, error) {
 	if err := json.Unmarshal([]byte(frame), &f); err != nil {
 		return Item{}, fmt.Errorf("a frame of the log: %w", err)
 	}
-	message, found := localize(f.Message, locale)
+	message, found := localize(f.Message, l.Locale)
 	m, _ := message.(map[string]any)
 	it := Item{
 		Kind: f.Kind, Workspace: f.Workspace, Message: m,
@@ -79,9 +81,12 @@ func item(frame, locale string, w *Words, base *url.URL) (Item, error) {
 	if it.Title == "" && it.Text == "" {
 		it.Title = w.Untitled
 	}
-	if f.SentAt > 0 {
-		it.SentAt = time.UnixMilli(f.SentAt).UTC()
-		it.Time = it.SentAt.Format("2006-01-02 15:04 MST")
+	if it.Link = it.URL; it.Link == "" && base != nil {
+		it.Link = base.String()
+	}
+	if at := cmp.Or(f.SentAt, f.TS); at > 0 { // a broadcast's copy may be stored long after it was sent
+		it.SentAt = time.UnixMilli(at).In(cmp.Or(l.Zone, time.UTC))
+		it.Time = w.time(it.SentAt, l.Locale)
 	}
 	if i := slices.Index(severities, stringIn(m["severity"])); i >= 0 {
 		it.Severity, it.SeverityLabel = severities[i], w.severities[i]
@@ -97,8 +102,8 @@ func item(frame, locale string, w *Words, base *url.URL) (Item, error) {
 	for _, action := range actions {
 		a, _ := action.(map[string]any)
 		label := oneLine(stringIn(a["label"]), maxName)
-		// Without a URL of its own it leads to the notification's page, where the user can take it.
-		if link := cmp.Or(safeURL(stringIn(a["url"]), base, "mailto"), it.URL); label != "" && link != "" && len(it.Actions) < maxActions {
+		// Without a URL of its own it leads to the notification's page or the app, where the user can take it.
+		if link := cmp.Or(safeURL(stringIn(a["url"]), base, "mailto"), it.Link); label != "" && link != "" && len(it.Actions) < maxActions {
 			it.Actions = append(it.Actions, Action{label, link})
 		}
 	}
@@ -132,7 +137,24 @@ func decode(data json.RawMessage) (value any) {
 	numbers := json.NewDecoder(bytes.NewReader(data))
 	numbers.UseNumber() // so that a template prints an order number as it was sent
 	_ = numbers.Decode(&value)
+	dropNulls(value)
 	return value
+}
+
+// dropNulls removes null fields, because a template can look into a missing field but fails on a null one.
+func dropNulls(value any) {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, field := range v {
+			if dropNulls(field); field == nil {
+				delete(v, name)
+			}
+		}
+	case []any:
+		for _, element := range v {
+			dropNulls(element)
+		}
+	}
 }
 
 // actors names up to three actors, or two of more.

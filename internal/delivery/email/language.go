@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/text/feature/plural"
 	"golang.org/x/text/language"
@@ -22,6 +23,7 @@ type Words struct {
 	severities           [4]string // in the order of the variable
 	comma, and           string    // between names
 	unread, more, others forms
+	layout               string // of a date and time, for package time
 }
 
 var severities = []string{"info", "success", "warning", "error"}
@@ -35,6 +37,19 @@ func (w *Words) count(f forms, n int) string {
 		phrase = f[plural.Other]
 	}
 	return strings.Replace(phrase, "#", strconv.Itoa(n), 1)
+}
+
+// time formats t with the name of its time zone, which may not be the one that the user is in.
+func (w *Words) time(t time.Time, locale string) string {
+	layout := w.layout
+	if region, sure := language.Make(locale).Region(); w.Lang == "en" && sure == language.Exact && region.String() == "US" {
+		layout = "Jan 2, 2006, 3:04 PM"
+	}
+	zone, _ := t.Zone()
+	if strings.ContainsAny(zone, "+-") { // it has no abbreviation
+		zone = "UTC" + t.Format("-07:00")
+	}
+	return t.Format(layout) + " " + zone
 }
 
 // wordsFor returns the texts of a locale's language, or the English ones.
@@ -61,7 +76,7 @@ func direction(tag string) string {
 
 // All but English are model-translated.
 var languages = []*Words{{
-	Lang: "en", Dir: "ltr", Untitled: translation.Untitled("en"), Open: "Open", Unsubscribe: "Unsubscribe",
+	Lang: "en", Dir: "ltr", layout: "2 Jan 2006, 15:04", Untitled: translation.Untitled("en"), Open: "Open", Unsubscribe: "Unsubscribe",
 	Reason:   "You are receiving this e-mail because you have unread notifications.",
 	Question: "Unsubscribe from these e-mails?", Explanation: "You will still see your notifications in the app, where you can turn e-mail back on.",
 	Essential: "Essential e-mails will still be sent.",
@@ -71,7 +86,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "and # more"},
 	others: forms{plural.One: "# other", plural.Other: "# others"},
 }, {
-	Lang: "de", Dir: "ltr", Untitled: translation.Untitled("de"), Open: "Öffnen", Unsubscribe: "Abbestellen",
+	Lang: "de", Dir: "ltr", layout: "02.01.2006, 15:04", Untitled: translation.Untitled("de"), Open: "Öffnen", Unsubscribe: "Abbestellen",
 	Reason:   "Sie erhalten diese E-Mail, weil Sie ungelesene Benachrichtigungen haben.",
 	Question: "Diese E-Mails abbestellen?", Explanation: "Ihre Benachrichtigungen sehen Sie weiterhin in der App. Dort können Sie E-Mails wieder einschalten.",
 	Essential: "Notwendige E-Mails erhalten Sie weiterhin.",
@@ -81,7 +96,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "und # weitere"},
 	others: forms{plural.One: "# weitere Person", plural.Other: "# weitere Personen"},
 }, {
-	Lang: "fr", Dir: "ltr", Untitled: translation.Untitled("fr"), Open: "Ouvrir", Unsubscribe: "Se désabonner",
+	Lang: "fr", Dir: "ltr", layout: "02/01/2006 15:04", Untitled: translation.Untitled("fr"), Open: "Ouvrir", Unsubscribe: "Se désabonner",
 	Reason:   "Vous recevez cet e-mail parce que vous avez des notifications non lues.",
 	Question: "Se désabonner de ces e-mails\u00a0?", Explanation: "Vos notifications restent visibles dans l’application, où vous pouvez réactiver les e-mails.",
 	Essential: "Les e-mails essentiels vous seront toujours envoyés.",
@@ -91,7 +106,7 @@ var languages = []*Words{{
 	more:   forms{plural.One: "et # autre", plural.Other: "et # autres"},
 	others: forms{plural.One: "# autre personne", plural.Other: "# autres personnes"},
 }, {
-	Lang: "es", Dir: "ltr", Untitled: translation.Untitled("es"), Open: "Abrir", Unsubscribe: "Cancelar la suscripción",
+	Lang: "es", Dir: "ltr", layout: "2/1/2006, 15:04", Untitled: translation.Untitled("es"), Open: "Abrir", Unsubscribe: "Cancelar la suscripción",
 	Reason:   "Recibes este correo porque tienes notificaciones sin leer.",
 	Question: "¿Dejar de recibir estos correos?", Explanation: "Seguirás viendo tus notificaciones en la aplicación, donde puedes volver a activar el correo.",
 	Essential: "Seguirás recibiendo los correos esenciales.",
@@ -101,7 +116,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "y # más"},
 	others: forms{plural.One: "# persona más", plural.Other: "# personas más"},
 }, {
-	Lang: "pt", Dir: "ltr", Untitled: translation.Untitled("pt"), Open: "Abrir", Unsubscribe: "Cancelar inscrição",
+	Lang: "pt", Dir: "ltr", layout: "02/01/2006, 15:04", Untitled: translation.Untitled("pt"), Open: "Abrir", Unsubscribe: "Cancelar inscrição",
 	Reason:   "Você está recebendo este e-mail porque tem notificações não lidas.",
 	Question: "Deixar de receber estes e-mails?", Explanation: "Você continuará vendo suas notificações no aplicativo, onde pode reativar os e-mails.",
 	Essential: "Os e-mails essenciais continuarão sendo enviados.",
@@ -111,7 +126,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "e mais #"},
 	others: forms{plural.One: "mais # pessoa", plural.Other: "mais # pessoas"},
 }, {
-	Lang: "ja", Dir: "ltr", Untitled: translation.Untitled("ja"), Open: "開く", Unsubscribe: "配信を停止",
+	Lang: "ja", Dir: "ltr", layout: "2006年1月2日 15:04", Untitled: translation.Untitled("ja"), Open: "開く", Unsubscribe: "配信を停止",
 	Reason:   "未読の通知があるため、このメールをお送りしています。",
 	Question: "メールの配信を停止しますか？", Explanation: "通知は引き続きアプリで確認できます。メールの配信はアプリで再開できます。",
 	Essential: "重要なメールは引き続き送信されます。",
@@ -121,7 +136,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "他#件"},
 	others: forms{plural.Other: "他#人"},
 }, {
-	Lang: "zh", Dir: "ltr", Untitled: translation.Untitled("zh"), Open: "打开", Unsubscribe: "退订",
+	Lang: "zh", Dir: "ltr", layout: "2006年1月2日 15:04", Untitled: translation.Untitled("zh"), Open: "打开", Unsubscribe: "退订",
 	Reason:   "您收到这封邮件是因为您有未读通知。",
 	Question: "要退订这些邮件吗？", Explanation: "您仍可在应用中查看通知，也可在应用中重新开启邮件。",
 	Essential: "必要的邮件仍会继续发送。",
@@ -131,7 +146,7 @@ var languages = []*Words{{
 	more:   forms{plural.Other: "还有#条"},
 	others: forms{plural.Other: "另外#人"},
 }, {
-	Lang: "ar", Dir: "rtl", Untitled: translation.Untitled("ar"), Open: "فتح", Unsubscribe: "إلغاء الاشتراك",
+	Lang: "ar", Dir: "rtl", layout: "2006/01/02 15:04", Untitled: translation.Untitled("ar"), Open: "فتح", Unsubscribe: "إلغاء الاشتراك",
 	Reason:   "وصلتك هذه الرسالة لأن لديك إشعارات غير مقروءة.",
 	Question: "هل تريد إلغاء الاشتراك في هذه الرسائل؟", Explanation: "ستظل ترى إشعاراتك في التطبيق، ويمكنك إعادة تفعيل البريد الإلكتروني من هناك.",
 	Essential: "سيستمر إرسال الرسائل الضرورية.",

@@ -8,21 +8,25 @@ import (
 	htmltemplate "html/template"
 	"io"
 	"io/fs"
+	"mime/quotedprintable"
 	"net/url"
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"herald/internal/input"
 )
 
 // Letter is what one e-mail is about.
 type Letter struct {
-	Frames         []string // notifications as clients get them, newest first; at least one
-	Count          int      // of all notifications, also those beyond Frames; default: len(Frames)
-	Locale         string   // a language tag; default: English
+	Frames         []string       // notifications as clients get them, newest first; at least one
+	Count          int            // of all notifications, also those beyond Frames; default: len(Frames)
+	Locale         string         // a language tag; default: English
+	Zone           *time.Location // default: UTC
+	Brand          Brand
 	Sender         string   // the product's name; optional
-	AppURL         *url.URL // relative links are resolved against it; nil: they are left out
+	AppURL         *url.URL // the default link, and the base of relative ones; nil: those are left out
 	UnsubscribeURL string   // optional
 }
 
@@ -35,7 +39,8 @@ type Rendered struct {
 // Page is what a template gets.
 type Page struct {
 	*Words
-	Locale, Sender, AppURL, UnsubscribeURL string
+	Palette
+	Locale, Sender, Logo, AppURL, UnsubscribeURL string
 
 	Items   []Item
 	Count   int
@@ -54,7 +59,7 @@ type executor interface {
 var files embed.FS
 
 var standard = func() *Template {
-	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist })
+	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist }, true)
 	if err != nil {
 		panic(err)
 	}
@@ -68,27 +73,42 @@ func Render(l Letter) (Rendered, error) { return standard.Render(l) }
 // with fs.ErrNotExist it uses the default, but one of them must exist.
 func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 	found := false
-	t, err := parseTemplate(func(name string) ([]byte, error) {
-		text, err := read(name)
-		found = found || err == nil
-		return text, err
-	})
+	try := func(conditionals bool) (*Template, error) {
+		t, err := parseTemplate(func(name string) ([]byte, error) {
+			text, err := read(name)
+			found = found || err == nil
+			return text, err
+		}, conditionals)
+		if err != nil {
+			return nil, err
+		} else if !found {
+			return nil, errors.New("has none of subject.txt, body.txt and body.html")
+		}
+		return t, t.tryExamples()
+	}
+	t, err := try(true)
+	if _, malformed := errors.AsType[*htmltemplate.Error](err); malformed {
+		t, err = try(false) // 0.3.0 accepted malformed HTML inside comments, by dropping them
+	}
 	if err != nil {
 		return nil, err
-	} else if !found {
-		return nil, errors.New("has none of subject.txt, body.txt and body.html")
-	}
-	const example = `{"kind":"example","message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
-		`"severity":"info","actions":[{"label":"c"}]},"group":{"actorCount":1,"actors":[{"name":"d"}]}}`
-	for _, l := range []Letter{{Frames: []string{example}}, {Frames: []string{example, example}, Count: 3}} {
-		if _, err := t.Render(l); err != nil {
-			return nil, err
-		}
 	}
 	return t, nil
 }
 
-func parseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
+func (t *Template) tryExamples() error {
+	const example = `{"kind":"example","ts":1,"message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
+		`"severity":"info","actions":[{"label":"c"}]},"group":{"actorCount":1,"actors":[{"name":"d"}]}}`
+	for _, l := range []Letter{{Frames: []string{example}}, {Frames: []string{example, example}, Count: 3}} {
+		if _, err := t.Render(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parseTemplate keeps the conditional comments of body.html if conditionals is set.
+func parseTemplate(read func(name string) ([]byte, error), conditionals bool) (*Template, error) {
 	var failed error
 	source := func(name string) string {
 		text, err := read(name)
@@ -104,38 +124,55 @@ func parseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 		failed = cmp.Or(failed, err)
 		return s
 	}
-	subject, subjectErr := template.New("subject.txt").Parse(source("subject.txt"))
-	text, textErr := template.New("body.txt").Parse(source("body.txt"))
-	html, htmlErr := htmltemplate.New("body.html").Funcs(htmltemplate.FuncMap{"lines": lines}).Parse(source("body.html"))
-	return &Template{subject, text, html}, cmp.Or(failed, subjectErr, textErr, htmlErr)
+	funcs := template.FuncMap{"lines": lines, "button": button, "orBlank": orBlank}
+	subject, subjectErr := template.New("subject.txt").Funcs(funcs).Parse(source("subject.txt"))
+	text, textErr := template.New("body.txt").Funcs(funcs).Parse(source("body.txt"))
+	html, htmlErr := htmltemplate.New("body.html").Funcs(funcs).Parse(source("body.html"))
+	if err := cmp.Or(failed, subjectErr, textErr, htmlErr); err != nil {
+		return nil, err
+	}
+	for _, t := range slices.Concat(subject.Templates(), text.Templates()) {
+		walk(t.Root, blankArguments)
+		walk(t.Root, blankOutput)
+	}
+	for _, t := range html.Templates() {
+		if walk(t.Tree.Root, blankArguments); conditionals {
+			walk(t.Tree.Root, disguiseConditionals)
+		}
+	}
+	return &Template{subject, text, html}, nil
 }
+
+// button lets a template lay out a link like a notification's actions.
+func button(label, link string) []Action { return []Action{{label, link}} }
 
 func lines(s string) []string { return strings.Split(s, "\n") }
 
 const (
 	maxSubject = 150 // characters
-	// maxHTML keeps a message below the 102 KB at which Gmail hides the rest, with the link to unsubscribe.
-	maxHTML = 85_000
+	// maxBody is for both encoded parts. With the headers it keeps a message below the 102 KB at which Gmail hides
+	// the rest, including the unsubscribe link.
+	maxBody = 96_000
 )
 
-// Render makes an e-mail. It lists fewer notifications if the HTML would be too long.
+// Render makes an e-mail. It lists fewer notifications if the message would be too long.
 func (t *Template) Render(l Letter) (Rendered, error) {
 	if len(l.Frames) == 0 {
 		return Rendered{}, errors.New("an e-mail needs a notification")
 	}
 	w := wordsFor(l.Locale)
-	p := Page{Words: w, Locale: cmp.Or(l.Locale, w.Lang), Sender: l.Sender, UnsubscribeURL: l.UnsubscribeURL, Count: max(l.Count, len(l.Frames))}
+	p := Page{Words: w, Palette: l.Brand.palette(), Logo: l.Brand.Logo, Locale: cmp.Or(l.Locale, w.Lang), Sender: l.Sender, UnsubscribeURL: l.UnsubscribeURL, Count: max(l.Count, len(l.Frames))}
 	if p.Heading = w.count(w.unread, p.Count); l.AppURL != nil {
 		p.AppURL = l.AppURL.String()
 	}
 	for _, frame := range l.Frames {
-		it, err := item(frame, l.Locale, w, l.AppURL)
+		it, err := item(frame, l, w)
 		if err != nil {
 			return Rendered{}, err
 		}
 		p.Items = append(p.Items, it)
 	}
-	for ; ; p.Items = slices.Clip(p.Items[:len(p.Items)*3/4]) {
+	for {
 		if rest := p.Count - len(p.Items); rest > 0 {
 			p.More = w.count(w.more, rest)
 		}
@@ -143,10 +180,48 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		if err := cmp.Or(t.subject.Execute(&subject, p), t.text.Execute(&text, p), t.html.Execute(&html, p)); err != nil {
 			return Rendered{}, err
 		}
-		if html.Len() <= maxHTML || len(p.Items) == 1 {
-			return Rendered{cmp.Or(oneLine(subject.String(), maxSubject), p.Heading), text.String(), html.String(), p.languages()}, nil
+		r := Rendered{cmp.Or(oneLine(subject.String(), maxSubject), p.Heading), text.String(), restoreConditionals(html.String()), p.languages()}
+		size := encodedSize(r.Text) + encodedSize(r.HTML)
+		if size <= maxBody || len(p.Items) == 1 {
+			return r, nil
 		}
+		p.Items = p.Items[:max(1, len(p.Items)*3/4, len(p.Items)*maxBody/size)]
 	}
+}
+
+// encodedSize is the size of a part in quoted-printable, which triples every byte outside ASCII.
+func encodedSize(part string) int {
+	var encoded strings.Builder
+	w := quotedprintable.NewWriter(&encoded)
+	_, _ = io.WriteString(w, part) // a Builder does not fail
+	_ = w.Close()
+	return encoded.Len()
+}
+
+// Section is the part of a digest under one heading.
+type Section struct {
+	Workspace string // empty: there is no heading
+	Items     []Item
+}
+
+// Sections returns Items in one section or, if they are of several workspaces, in one for each. Items without a
+// workspace come first, then the workspace with the newest item.
+func (p Page) Sections() []Section {
+	sections := []Section{{}}
+	for _, it := range p.Items {
+		i := slices.IndexFunc(sections, func(s Section) bool { return s.Workspace == it.Workspace })
+		if i < 0 {
+			i, sections = len(sections), append(sections, Section{Workspace: it.Workspace})
+		}
+		sections[i].Items = append(sections[i].Items, it)
+	}
+	if named := len(sections) - 1; named < 2 {
+		return []Section{{Items: p.Items}}
+	}
+	for i, s := range sections {
+		sections[i].Workspace = oneLine(s.Workspace, maxTitle)
+	}
+	return slices.DeleteFunc(sections, func(s Section) bool { return len(s.Items) == 0 })
 }
 
 func (p Page) languages() string {

@@ -16,7 +16,7 @@ func TestAnEmailIsInTheContactsLanguage(t *testing.T) {
 		{"de", "Mitmachen", "de", "Ana und 2 weitere Personen\nMitmachen\nAm <b>Montag</b>\nhttps://app.example.com/de\nAnnehmen: https://app.example.com/de\n", "Am &lt;b&gt;Montag"},
 		{"de-AT", "Servus Bcc: x", "de", "Servus Bcc: x\nAm <b>Montag</b>\n", `dir="ltr" lang="de-AT" style="text-align:left`},
 		{"he-IL", "Apollo מחכה לך", "he, en", "Apollo מחכה לך\nOn Monday\n", `dir="rtl" lang="he" style="text-align:right`},
-		{"fr", "Join", "fr", "Join\nOn Monday\n\n", `dir="auto" style="text-align:left`}, // its url is rejected like any other
+		{"fr", "Join", "fr", "Join\nOn Monday\nAccept: https://app.example.com/\n", `dir="auto" style="text-align:left`}, // its url is rejected like any other
 	} {
 		r := mustRender(t, Letter{Frames: []string{translated}, Locale: c.locale, AppURL: app})
 		if r.Subject != c.subject || r.Language != c.language || !strings.Contains(r.Text, c.text) || !strings.Contains(r.HTML, c.html) || strings.Contains(r.Text+r.HTML, "javascript") {

@@ -61,10 +61,10 @@ var page = template.Must(template.ParseFS(files, "template/unsubscribe.html"))
 
 // UnsubscribePage returns HTML that loads nothing. sender is optional. someLocked says that some kinds are sent
 // in spite of an unsubscribe.
-func UnsubscribePage(step Step, locale, sender string, someLocked bool) (string, error) {
+func UnsubscribePage(step Step, locale, sender string, brand Brand, someLocked bool) (string, error) {
 	w := wordsFor(locale)
 	title := map[Step]string{Ask: w.Question, Done: w.Done, Invalid: w.Invalid, Failed: w.Failed}[step]
 	var html strings.Builder
-	err := page.Execute(&html, map[string]any{"Words": w, "Title": title, "Sender": sender, "Locked": someLocked, "Explain": step == Ask || step == Done, "Button": step == Ask || step == Failed})
+	err := page.Execute(&html, map[string]any{"Words": w, "Title": title, "Sender": sender, "Colors": brand.palette(), "Locked": someLocked, "Explain": step == Ask || step == Done, "Button": step == Ask || step == Failed})
 	return html.String(), err
 }

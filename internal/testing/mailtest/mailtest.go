@@ -56,7 +56,7 @@ func Start(t testing.TB, security Security) *Server {
 	s := &Server{t: t, Addr: freeAddr(t), api: freeAddr(t), http: http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	s.URL = "smtp://" + s.Addr
 	s.args = []string{"--smtp", s.Addr, "--listen", s.api, "--database", filepath.Join(dir, "mail.db"), "--max", "0",
-		"--disable-version-check", "--smtp-disable-rdns", "--smtp-strict-rfc-headers", "--enable-chaos", "--quiet"}
+		"--disable-version-check", "--block-remote-css-and-fonts", "--smtp-disable-rdns", "--smtp-strict-rfc-headers", "--enable-chaos", "--quiet"}
 	if security != Plain {
 		s.secure(dir)
 		s.URL = map[Security]string{StartTLS: "smtp://", ImplicitTLS: "smtps://"}[security] + Login + "@" + s.Addr
@@ -191,4 +191,23 @@ func (s *Server) Read(of Summary) (m Message) {
 	s.get("message/"+of.ID, &m)
 	s.get("message/"+of.ID+"/headers", &m.Header)
 	return m
+}
+
+// Support is the share of mail programs that support something, in percent.
+type Support struct{ Supported, Partial, Unsupported float64 }
+
+// HTMLCheck is mailpit's comparison of a message with its built-in copy of the data of caniemail.com.
+type HTMLCheck struct {
+	Total    Support
+	Warnings []struct {
+		Slug  string // of a feature that the message uses, such as css-padding
+		Score Support
+	}
+}
+
+// CheckHTML runs the HTML check on a message.
+func (s *Server) CheckHTML(of Summary) (c HTMLCheck) {
+	s.t.Helper()
+	s.get("message/"+of.ID+"/html-check", &c)
+	return c
 }
