@@ -16,7 +16,7 @@ func TestDocumentsListThePanelsNames(t *testing.T) {
 	}
 	var source []byte
 	for name, body := range readAll(t, "inbox") {
-		if strings.HasPrefix(name, "preferences") {
+		if strings.HasPrefix(name, "preferences") || name == "theme.css" {
 			source = append(source, body...)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mobiletest"
 )
 
 const someKinds = `[
@@ -112,6 +113,7 @@ func TestPreferencesPanel(t *testing.T) {
 	proxy := faultproxy.Start(t, g.Addr())
 	p := startBrowser(t, g).openAt(site.URL + "/dist/")
 	p.do(chromedp.EmulateViewport(560, 700))
+	logged := p.console()
 	p.run(fmt.Sprintf(`document.documentElement.lang = "en"; document.title = "Settings";
 		document.body.innerHTML = '<main><h1>Settings</h1><herald-preferences src="http://%s" token-url="/token?user=alice"></herald-preferences></main>';
 		void import("/dist/preferences.js")`, proxy.Addr))
@@ -136,10 +138,20 @@ func TestPreferencesPanel(t *testing.T) {
 	p.look("light")
 	p.run(`document.documentElement.style.colorScheme = "dark"`)
 	p.look("dark")
+	p.measure(`brandFaults(["#ffd400", "#001f5c"])`)
+	p.brand(yellowBrand)
+	p.look("yellow")
+	p.brand("")
 	p.run(`document.documentElement.style.colorScheme = "light"; document.documentElement.lang = "de"`)
 	p.do(chromedp.EmulateViewport(320, 760))
 	p.await("German", panelPart("kind-label")+`[1].textContent === "Abrechnung" && `+panelPart("kind-label")+`[0].textContent === "Alle Mitteilungen"`)
 	p.look("320")
+	p.run(thePanel + `.setAttribute("text-all", "Alle Benachrichtigungen")`)
+	p.await("a long word", panelPart("kind-label")+`[0].textContent === "Alle Benachrichtigungen"`)
+	p.await("labels above the checkboxes", panelPart("kinds")+`[0].className === "stacked"`)
+	p.measure(`brokenWords() + lookFaults()`)
+	p.look("long-word")
+	p.run(thePanel + `.removeAttribute("text-all")`)
 	p.run(`void Object.assign(document.documentElement, {lang: "ar", dir: "rtl"})`)
 	p.await("Arabic", panelPart("title")+`[0].textContent === "إعدادات الإشعارات"`)
 	p.look("rtl")
@@ -163,6 +175,9 @@ func TestPreferencesPanel(t *testing.T) {
 	p.run(thePanel + `.options = {user: null}`)
 	p.await("nothing after the logout", thePanel+`.shadowRoot.querySelector("tbody tr") === null && `+notice+`.trim() === "Disconnected"`)
 	eventually(t, "no connection", func() bool { return g.Metric("herald_connections") == 0 })
+	if text := logged(); strings.Contains(text, "herald-sw.js") {
+		t.Errorf("the site has no service worker, and the console says:\n%s", text)
+	}
 }
 
 // TestIntegrationPreferencesPanelSizes has no catalogue and a long one, under a strict Content-Security-Policy.
@@ -173,6 +188,8 @@ func TestIntegrationPreferencesPanelSizes(t *testing.T) {
 		kinds = append(kinds, fmt.Sprintf(`{"kind":"project.%d","label":"Activity in project %[1]d%s"}`, i, strings.Repeat("W", i%7/6*60)))
 	}
 	none, many := newSite(t, "testdata"), newSite(t, "testdata", kindsFile(t, "["+strings.Join(kinds, ",")+"]"))
+	phones := newSite(t, "testdata", kindsFile(t, someKinds),
+		"HERALD_MOBILE_APPS_FILE="+mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}))
 	b := startBrowser(t, none.g)
 	p := b.openAt(none.url + "/preferences.html")
 	p.do(chromedp.EmulateViewport(420, 600))
@@ -190,4 +207,16 @@ func TestIntegrationPreferencesPanelSizes(t *testing.T) {
 	awaitStored(t, many.g, "channels", `{"*":{"webpush":false}}`)
 	p.await("column names that stay in view", panelPart("column")+`[1].getBoundingClientRect().top === 0`)
 	p.look("100-kinds")
+
+	p = b.openAt(phones.url + "/inbox.html")
+	p.do(chromedp.EmulateViewport(375, 667))
+	p.run(theInbox + `.show()`)
+	p.await("the settings", part("settings")+`.length === 1 && (`+part("settings")+`[0].click(), true)`)
+	inner := part("preferences") + `[0]?.firstChild?.shadowRoot`
+	for lang, all := range map[string]string{"en": "All notifications", "de": "Alle Mitteilungen", "fr": "Toutes les notifications"} {
+		p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang))
+		p.await("four channels in "+lang, fmt.Sprintf(`%s?.querySelectorAll("[part=column]").length === 5 && %[1]s.querySelector("bdi").textContent === %q`, inner, all))
+		p.measure(`brokenWords()`)
+		p.look("375-" + lang)
+	}
 }

@@ -60,6 +60,7 @@ func TestIntegrationRichInboxByKeyboard(t *testing.T) {
 			p.await("one severity, with a name", part("severity")+`.map((e) => e.ariaLabel).join() === "Warning"`)
 			p.await("only the safe image", `[...`+theInbox+`.shadowRoot.querySelectorAll("img")].map((e) => e.naturalWidth > 0).join() === "true"`)
 			p.await("one text that is cut off", texts("more", "Show more"))
+			p.measure(`brandFaults() + coveredInitials()`)
 
 			press("Tab", "Tab", "Tab", "Tab", "Tab", "Tab", "Return") // the header's four, the item, its first button
 			p.await("the event and the link", `document.title === "accept ✉️" && location.hash === "#accepted"`)
@@ -178,10 +179,11 @@ func TestIntegrationPicturesOfTheInbox(t *testing.T) {
 			t.Errorf("%s: %s", name, f)
 		}
 		p.await("nothing wider than the panel: "+name, `[...`+part("panel")+`, ...`+part("scroller")+`].every((e) => e.scrollWidth <= e.clientWidth)`)
+		p.measure(`lookFaults() + coveredInitials()`)
 		p.picture("inbox-" + name + ".png")
 	}
 	scheme := func(name string) { p.run(fmt.Sprintf(`document.documentElement.style.colorScheme = %q`, name)) }
-	p.do(chromedp.EmulateViewport(480, 840))
+	p.do(chromedp.EmulateViewport(520, 840))
 	scheme("light")
 	p.run(theInbox + `.style.setProperty("--herald-height", "55em"); ` + theInbox + `.show()`)
 	p.await("an empty list", part("empty")+`.length === 1 && `+part("push")+`.length === 1`)
@@ -198,7 +200,22 @@ func TestIntegrationPicturesOfTheInbox(t *testing.T) {
 	look("light")
 	scheme("dark")
 	look("dark")
-	scheme("light")
+	p.run(part("read-all") + `[0].focus({focusVisible: true})`)
+	p.measure(`brandFaults() + fallbackFaults()`)
+	p.brand("color-scheme: light; --herald-surface: transparent")
+	p.measure(`lookFaults()`)
+	p.run(`document.querySelector("header").style.cssText = "background: #14213d; color: #fff"`)
+	p.brand("color-scheme: light;" + yellowBrand)
+	p.await("a bell in the header's colour", `getComputedStyle(`+part("bell")+`[0]).color === "rgb(255, 255, 255)"`)
+	look("yellow")
+	p.brand("color-scheme: light;" + violetBrand)
+	look("violet")
+	p.brand("color-scheme: light")
+	p.do(chromedp.EmulateViewport(375, 667))
+	p.checkSheet()
+	look("phone")
+	p.do(chromedp.EmulateViewport(520, 840))
+	p.await("a panel at the bell again", part("panel")+`[0].ariaModal === null`)
 	p.run(part("settings") + `[0].click()`)
 	p.await("the preferences", part("preferences")+`[0]?.firstChild?.shadowRoot.querySelector("[part~=push]") != null`)
 	look("settings")
@@ -211,11 +228,15 @@ func TestIntegrationPicturesOfTheInbox(t *testing.T) {
 	p.await("a header of one row", part("close")+`[0].offsetTop === `+part("settings")+`[0].offsetTop`)
 	look("320")
 
-	p.do(chromedp.EmulateViewport(480, 840))
+	p.do(chromedp.EmulateViewport(520, 840))
 	p.run(`document.documentElement.lang = "en"; ` + theInbox + `.hide()`)
 	s.g.Publish("alice", invitation)
 	p.await("a toast", part("toast")+`.length === 1 && (`+part("action")+`[0].focus(), true)`)
 	look("toast")
+	p.measure(`brandFaults()`)
+	p.brand("color-scheme: light;" + yellowBrand)
+	look("toast-yellow")
+	p.brand("color-scheme: light")
 	p.run(theInbox + `.show()`)
 	s.g.Pause()
 	p.await("the notice", part("notice")+`.length === 1 || `+goOffline)
@@ -236,7 +257,7 @@ func TestIntegrationInboxWithAThousandItems(t *testing.T) {
 		}
 	}
 	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
-	p.do(chromedp.EmulateViewport(480, 620))
+	p.do(chromedp.EmulateViewport(520, 620))
 	p.run(theInbox + `.show()`)
 	for n := 100; n <= 1000; n += 100 {
 		p.await(fmt.Sprint(n, " items"), fmt.Sprintf(`(%s[0]?.click(), %s[0]?.childElementCount >= %d)`, part("older"), part("list"), n))

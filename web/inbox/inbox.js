@@ -7,9 +7,10 @@ import {selects} from './filter.js';
 import css from './inbox.css';
 import {languageOf, watchLanguage} from './language.js';
 import {List, nothing} from './list.js';
-import {place} from './place.js';
+import {present} from './place.js';
 import {Settings} from './settings.js';
 import {Tabs} from './tabs.js';
+import theme from './theme.css';
 import {fetchToken} from './token.js';
 import {figureFor, loadWords, wordFor, words} from './words.js';
 
@@ -101,7 +102,7 @@ export class HeraldInbox extends Base {
     super();
     const root = this.attachShadow({mode: 'open'});
     const style = new CSSStyleSheet(); // no Content-Security-Policy forbids it
-    style.replaceSync(css);
+    style.replaceSync(theme + css);
     root.adoptedStyleSheets = [style];
     for (const named of [this.#panel, this.#tabs.node, this.#feed.node]) named.setAttribute('aria-labelledby', 'title');
     this.#bell.popoverTargetElement = this.#panel;
@@ -462,11 +463,8 @@ export class HeraldInbox extends Base {
     this.#toasts?.clear();
     if (this.#tabs.current.view !== 'inbox') this.#select(); // what has been read is still in it
     this.#draw();
-    const follow = () => place(this.#panel, this.#bell);
-    follow();
     const {signal} = this.#placing = new AbortController();
-    addEventListener('resize', follow, {signal});
-    addEventListener('scroll', follow, {signal, capture: true, passive: true});
+    present(this.#panel, this.#bell, signal);
     this.#panel.addEventListener('toggle', () => this.#panel.focus({preventScroll: true}), {signal, once: true});
   }
 

@@ -129,7 +129,7 @@ export class List {
     if (this.#filtered) {
       const body = JSON.stringify({...this.#filter, upTo: this.snapshot.items[0]?.id});
       const {ok, status} = await this.#herald.request('inbox/read', {method: 'POST', body});
-      if (!ok) throw new Error(`HTTP ${status}`);
+      if (!ok) throw new Error(`The gateway returned HTTP ${status}.`);
       return; // a state frame follows for each
     }
     this.#change({type: 'read', upTo: this.snapshot.items[0]?.id ?? 0});

@@ -7,7 +7,8 @@ import {Quiet} from './preferences/quiet.js';
 import {Store, unknown} from './preferences/store.js';
 import {Table} from './preferences/table.js';
 import english from './preferences/texts/en.js';
-import {PushSwitch} from './push-switch.js';
+import {PushSwitch, works} from './push-switch.js';
+import theme from './theme.css';
 
 // Each import is spelled out, so that an app's bundler finds the files.
 const translations = new Map(Object.entries({
@@ -51,7 +52,7 @@ export class HeraldPreferences extends Base {
   constructor() {
     super();
     const sheet = new CSSStyleSheet();
-    sheet.replaceSync(css);
+    sheet.replaceSync(theme + css);
     Object.assign(this.attachShadow({mode: 'open'}), {adoptedStyleSheets: [sheet]}).append(this.#panel);
   }
 
@@ -148,7 +149,7 @@ export class HeraldPreferences extends Base {
     const worker = this.getAttribute('push');
     if (!herald || worker === 'off') return;
     const push = herald.push ??= new Push(herald, {worker: worker || undefined});
-    if (!await push.available() || offered !== this.#offered) return;
+    if (!await works(push, worker) || offered !== this.#offered) return;
     this.#switch = new PushSwitch(push, this.#text);
     this.#switch.draw();
     this.#quiet.node.after(this.#switch.node);

@@ -1,6 +1,8 @@
 import {Push} from 'herald-client/push';
 import {h, say} from './dom.js';
 
+const SILENT_WORKER = 3_000; // ms; a copy of herald-sw.js up to 0.3.0 does not report
+
 /** What the switch says, as in words.js. The other languages are in lang/. */
 export const words = /** @type {Record<string, Record<string, string>>} */ ({
   en: {
@@ -50,7 +52,40 @@ export class PushSwitch {
 }
 
 /**
- * Returns the switch, or undefined if `Push.available()` says that it would fail.
+ * Whether the site lacks the worker. A 404 of `fetch` is an error in the console, and that of a worker's
+ * script is not, so the script is started as a plain worker, where it only reports that it is there.
+ *
+ * @param {Push} push
+ * @returns {Promise<boolean>} false if in doubt
+ */
+function lacksWorker({workerURL}) {
+  const worker = new Worker(workerURL);
+  return new Promise((done) => {
+    worker.onmessage = worker.onerror = (/** @type {Event} */ e) => {
+      e.preventDefault();
+      done(e.constructor === Event); // an ErrorEvent is from a script that has loaded
+    };
+    setTimeout(done, SILENT_WORKER, false);
+  }).finally(() => worker.terminate());
+}
+
+/**
+ * Whether a switch would work. A page that names its worker expects it, so there a 404 is worth logging.
+ *
+ * @param {Push} push
+ * @param {string|null} named the attribute `push`
+ */
+export async function works(push, named) {
+  try {
+    if (push.state === 'unsupported' || !named && push.state !== 'on' && await lacksWorker(push)) return false;
+  } catch {
+    // The page's Content-Security-Policy forbids the attempt.
+  }
+  return push.available();
+}
+
+/**
+ * Returns the switch, or undefined if it would fail.
  *
  * @param {any} herald `push` is the page's own `Push`, if it has one
  * @param {string|null} worker where the site has herald-sw.js; null or '': /herald-sw.js
@@ -59,7 +94,7 @@ export class PushSwitch {
  */
 export async function pushSwitch(herald, worker, all, text) {
   const push = herald.push ??= new Push(herald, {worker: worker || undefined});
-  if (!await push.available()) return undefined;
+  if (!await works(push, worker)) return undefined;
   for (const [lang, more] of Object.entries(words)) Object.assign(all[lang], more);
   return new PushSwitch(push, text);
 }

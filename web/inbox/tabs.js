@@ -21,7 +21,7 @@ function parse(tab) {
   if (label && typeof label === 'string' && Array.isArray(kinds) && kinds.length && kinds.length <= KINDS && kinds.every((k) => k && typeof k === 'string')) {
     return {view: 'inbox', label, kinds: [...kinds]};
   }
-  throw new TypeError(`bad tab ${JSON.stringify(tab)}`);
+  throw new TypeError(`${JSON.stringify(tab)} is not a valid tab`);
 }
 
 /** The tabs pattern of the WAI-ARIA Authoring Practices: one stop for Tab, and arrow keys select. */

@@ -20,7 +20,7 @@ const LOG_IN = 'Log in again, then call reconnect().';
 const ADVICE = /** @type {Record<number, string>} */ ({
   401: LOG_IN, 4001: LOG_IN, 4002: LOG_IN,
   403: 'See HERALD_ALLOWED_ORIGINS.',
-  4004: 'It returns when this page is shown again.',
+  4004: 'The client reconnects when this page is shown again.',
 });
 
 /**
@@ -200,7 +200,7 @@ export class Connection {
       const origin = env.location?.origin;
       const foreign = !signal.aborted && origin && !gateway.base.startsWith(origin) && await gateway.reach(GRACE);
       if (signal.aborted || this.#openedAt) return;
-      this.#retry(foreign ? `${gateway.base} lets this page read nothing. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
+      this.#retry(foreign ? `${gateway.base} does not allow requests from this page. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
     }
   }
 
@@ -208,7 +208,7 @@ export class Connection {
   #ended({code: ended = 0, status, reason, retryAfter, blocked = 0} = {}) {
     const {retryAfterMs, ...bye} = this.#bye ?? {}; // a close frame may be lost behind its bye
     const code = status ?? (ended >= 4000 ? ended : bye.code ?? ended);
-    const said = reason || bye.reason || (code ? `code ${code}` : 'connection lost');
+    const said = reason || bye.reason || (code ? `the connection ended with code ${code}` : 'The connection was lost.');
     const family = Math.floor(code / 100);
     if (!this.#openedAt && !blocked && !status && family < 40) return this.#probe(1);
     const {lost} = this;
@@ -233,7 +233,7 @@ export class Connection {
       this.#rung = (this.#rung + 1) % this.#o.transports.length;
     }
     // The gateway is there: no reason to wait, unless every transport has been tried.
-    this.#retry(blocked && !reason ? 'A proxy seems to block this connection.' : said, code, blocked && this.#attempt < 6 ? 0 : undefined);
+    this.#retry(blocked && !reason ? 'A proxy seems to be blocking this connection.' : said, code, blocked && this.#attempt < 6 ? 0 : undefined);
   }
 
   /**

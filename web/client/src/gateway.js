@@ -98,7 +98,7 @@ export class Gateway {
     return new Promise((resolve, reject) => {
       const stop = () => {
         end.abort();
-        reject(new Error('no answer'));
+        reject(new Error('The gateway did not respond in time.'));
       };
       const timer = this.#env.setTimeout(stop, ms);
       signal?.addEventListener('abort', stop);

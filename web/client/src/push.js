@@ -5,6 +5,12 @@ const USER = 'herald push'; // key in localStorage: the user whose notifications
 /** Makes the worker's address acceptable to a Content-Security-Policy with trusted types. */
 let policy = /** @type {any} */ (undefined);
 
+/** @param {URL} script */
+function trusted(script) {
+  policy ??= /** @type {any} */ (globalThis).trustedTypes?.createPolicy('herald-push', {createScriptURL: String});
+  return /** @type {URL} */ (policy?.createScriptURL(script) ?? script);
+}
+
 /** Sends a request as the subscribed user, also after the page has made a client for another one. */
 let asSubscriber = /** @type {import('./types.js').Clear['request']|undefined} */ (undefined);
 
@@ -112,6 +118,9 @@ export class Push {
     const user = subscribed();
     return Notification.permission === 'granted' && user !== null && user === (this.#herald.userId ?? user) ? 'on' : 'off';
   }
+
+  /** The worker's address, as trusted types require it. For the package's own elements. */
+  get workerURL() { return trusted(this.#worker().script); }
 
   /**
    * Whether `enable()` can work: the browser supports Web Push, the gateway has a key, and the site has
@@ -221,8 +230,7 @@ export class Push {
     const answer = await this.#ask('push/key');
     const {script, scope} = this.#worker();
     script.searchParams.set('gateway', new URL('..', answer.url).href);
-    policy ??= /** @type {any} */ (globalThis).trustedTypes?.createPolicy('herald-push', {createScriptURL: String});
-    const registration = await navigator.serviceWorker.register(policy?.createScriptURL(script) ?? script, {scope});
+    const registration = await navigator.serviceWorker.register(trusted(script), {scope});
     const worker = registration.installing ?? registration.waiting;
     while (worker && !registration.active && worker.state !== 'redundant') {
       await new Promise((done) => { worker.addEventListener('statechange', done, {once: true}); });

@@ -45,7 +45,7 @@ function receive(text, heard, ended) {
   try {
     frame = JSON.parse(text);
   } catch {
-    return ended({reason: 'A frame was damaged on its way.'});
+    return ended({reason: 'The client received a frame that is not valid JSON.'});
   }
   heard(frame);
   return frame;

@@ -98,3 +98,6 @@ import {subscriber} from './subscriber.js';
 
   worker.addEventListener('pushsubscriptionchange', (/** @type {any} */ event) => event.waitUntil(replace(event)));
 }
+
+// The inbox starts this file as a plain worker to learn whether the site has it. A service worker has no postMessage.
+/** @type {any} */ (globalThis).postMessage?.('herald');

@@ -337,7 +337,7 @@ test('a gateway that answers, but not to this page\'s origin, is recognised', as
     const run = await start();
     current().drop();
     await settle();
-    assert.equal(run.state().reason, 'http://gateway.test lets this page read nothing. Is https://app.test in HERALD_ALLOWED_ORIGINS?');
+    assert.equal(run.state().reason, 'http://gateway.test does not allow requests from this page. Is https://app.test in HERALD_ALLOWED_ORIGINS?');
   } finally {
     delete globalThis.location;
   }

@@ -148,7 +148,7 @@ export class Store {
     });
     if (!response.ok) {
       const problem = await response.json().catch(() => null);
-      throw Object.assign(new Error(problem?.detail || `HTTP ${response.status}`), {status: response.status});
+      throw Object.assign(new Error(problem?.detail || `The gateway returned HTTP ${response.status}.`), {status: response.status});
     }
     const document = await response.json();
     login.throwIfAborted();

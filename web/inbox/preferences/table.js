@@ -9,6 +9,7 @@ export class Table {
   #text;
   #change;
   #columns = ''; // as drawn
+  #fitted = ''; // the width and the texts at the last measurement
   #drawn = /** @type {Map<string, {node: HTMLElement, name: HTMLElement, hint: HTMLElement, boxes: HTMLInputElement[]}>} */ (new Map());
 
   /**
@@ -18,6 +19,8 @@ export class Table {
   constructor(text, change) {
     this.#text = text;
     this.#change = change;
+    // In the next frame: browsers report it as an error if an observer resizes what it observes.
+    new ResizeObserver(() => requestAnimationFrame(() => this.#fit())).observe(this.node);
   }
 
   /**
@@ -46,6 +49,19 @@ export class Table {
       if (node === next) next = next.nextElementSibling;
       else this.#body.insertBefore(node, next);
     }
+    this.#fit();
+  }
+
+  /** Puts the labels above their checkboxes if a word would have to be broken beside them. */
+  #fit() {
+    const {node} = this;
+    const now = `${node.offsetWidth} ${node.textContent}`;
+    if (now === this.#fitted) return; // measuring may move the scroll position
+    this.#fitted = now;
+    node.className = '';
+    const room = node.parentElement?.clientWidth ?? 0;
+    node.className = 'measured';
+    node.className = node.offsetWidth > room + 1 ? 'stacked' : '';
   }
 
   /**

@@ -22,6 +22,8 @@ export declare class Push {
     });
     /** @returns {PushState} */
     get state(): PushState;
+    /** The worker's address, as trusted types require it. For the package's own elements. */
+    get workerURL(): URL;
     /**
      * Whether `enable()` can work: the browser supports Web Push, the gateway has a key, and the site has
      * the service worker. So a page can hide a switch that would fail.

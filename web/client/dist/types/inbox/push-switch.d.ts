@@ -13,7 +13,14 @@ export declare class PushSwitch {
     draw(): void;
 }
 /**
- * Returns the switch, or undefined if `Push.available()` says that it would fail.
+ * Whether a switch would work. A page that names its worker expects it, so there a 404 is worth logging.
+ *
+ * @param {Push} push
+ * @param {string|null} named the attribute `push`
+ */
+export declare function works(push: Push, named: string | null): Promise<boolean>;
+/**
+ * Returns the switch, or undefined if it would fail.
  *
  * @param {any} herald `push` is the page's own `Push`, if it has one
  * @param {string|null} worker where the site has herald-sw.js; null or '': /herald-sw.js
