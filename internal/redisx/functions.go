@@ -45,18 +45,25 @@ func canMove(function, lines []string, at int, outer []string) bool {
 	if marginOf(lines[at]) == "" || !beginsStatement.MatchString(lines[at]) || continues.MatchString(lines[at-1]) {
 		return false
 	}
-	for at--; at >= 0; at-- {
-		for _, name := range append(namesIn(declaration, lines[at]), namesIn(parameters, lines[at])...) {
-			isItself := strings.HasPrefix(lines[at], "local function "+name+"(")
-			if !isItself && slices.Contains(outer, name) && len(linesWith(function, 0, name)) > 0 {
+	first := at - 1 // of the statement at the margin that encloses the line
+	for first > 0 && marginOf(lines[first]) != "" {
+		first--
+	}
+	for _, name := range outer {
+		if len(linesWith(function, 0, name)) == 0 {
+			continue
+		}
+		for _, i := range linesWith(lines[:at], first, name) {
+			if declares(lines[i], name) && !strings.HasPrefix(lines[i], "local function "+name+"(") {
 				return false
 			}
 		}
-		if marginOf(lines[at]) == "" {
-			break
-		}
 	}
 	return true
+}
+
+func declares(line, name string) bool {
+	return slices.Contains(namesIn(declaration, line), name) || slices.Contains(namesIn(parameters, line), name)
 }
 
 var (
@@ -77,8 +84,11 @@ func namesIn(pattern *regexp.Regexp, line string) (names []string) {
 // linesWith returns the index of a line for each time that a name occurs, from an index on.
 func linesWith(lines []string, from int, name string) (found []int) {
 	for i := from; i < len(lines); i++ {
-		for rest := lines[i]; strings.Contains(rest, name); rest = rest[tokenLength(rest):] {
-			if rest[:tokenLength(rest)] == name {
+		if !strings.Contains(lines[i], name) {
+			continue
+		}
+		for rest, n := lines[i], 0; rest != ""; rest = rest[n:] {
+			if n = tokenLength(rest); rest[:n] == name {
 				found = append(found, i)
 			}
 		}

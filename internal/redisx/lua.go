@@ -59,7 +59,7 @@ type Script struct {
 	names
 	body    string   // Text without the unpacking and the inserts
 	inserts []string // as in assembly
-	forms   sync.Map // form → *redis.Script
+	forms   sync.Map // form → func() *redis.Script
 }
 
 // assembled has the scripts that Scripts returns, by name.

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -98,11 +99,10 @@ type form struct {
 
 func (s *Script) inForm(f form) *redis.Script {
 	script, ok := s.forms.Load(f)
-	if !ok {
-		script = NewScript(s.call, s.text(f))
-		s.forms.Store(f, script)
+	if !ok { // calls that arrive together wait for one of them to make it
+		script, _ = s.forms.LoadOrStore(f, sync.OnceValue(func() *redis.Script { return NewScript(s.call, s.text(f)) }))
 	}
-	return script.(*redis.Script)
+	return script.(func() *redis.Script)()
 }
 
 // text returns the script in a form. Other packages' Lua comes last, because placeFunctions relies on our layout.
