@@ -123,7 +123,8 @@ func TestRepairsGoOnWhileAShardIsDown(t *testing.T) {
 		for left := slices.Clone(want); len(left) > 0; {
 			select {
 			case user := <-local.repaired:
-				if !slices.Contains(want, user) {
+				// A call to the running server that exceeds the budget is retried, so its users can come twice.
+				if !slices.Contains(want, user) && !slices.Contains(users[1], user) {
 					t.Errorf("%s: %s is repaired", what, user)
 				}
 				left = slices.DeleteFunc(left, func(u string) bool { return u == user })

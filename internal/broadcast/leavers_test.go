@@ -112,7 +112,7 @@ func TestAPausedJobLeavesOutWhoWasRemovedMeanwhile(t *testing.T) {
 	n := start(t, "REDIS_URL="+server.URL())
 	n.members("add", "t", "ana", "bo", "cy")
 	n.members("add", "other", "ana", "bo")
-	server.Client().Set(t.Context(), "ballast", strings.Repeat("x", 8<<20), 0)
+	server.Client().SetRange(t.Context(), "ballast", 8<<20, "x") // SET would need a buffer that Redis frees later
 	leaveRoom(t, server, -300_000)
 	id := n.send(`{"topics":["t"],"message":1}`)
 	n.reach(id, broadcast.Paused)
