@@ -155,6 +155,8 @@ func shapes() map[string]shape {
 		"BroadcastList":         of(sdk.BroadcastList{}, "", response("listBroadcasts")),
 		"Session":               of(sdk.Session{}, "", schema("Session"), response("createSession")),
 		"PushSubscription":      of(sdk.PushSubscription{}, "", response("listPushSubscriptions", props, "subscriptions", "items")),
+		"DeviceRegistration":    of(sdk.DeviceRegistration{}, "", body("registerUserDevice")),
+		"Device":                of(sdk.Device{}, "", response("listUserDevices", props, "devices", "items")),
 		"Presence":              of(sdk.Presence{}, "", response("getPresence"), response("queryPresence", props, "results", "items")),
 		"WebhookEvent":          of(sdk.WebhookEvent{}, "+id", events...), // from the header
 		"WebhookData":           of(sdk.WebhookData{}, "", data...),

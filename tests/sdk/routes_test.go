@@ -18,6 +18,7 @@ func everyRoute(s *scene) {
 	notificationRoutes(s, user)
 	broadcastRoutes(s, user)
 	recallRoutes(s, user+"-recalls")
+	deviceRoutes(s, user)
 	userRoutes(s, user)
 	// `type` is another name of `kind`.
 	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
@@ -106,6 +107,16 @@ func recallRoutes(s *scene, user string) {
 	s.ok("notify", obj{"userId": user, "message": "work", "workspace": "a&b"})
 	s.ok("recallWorkspace", user, "a&b").is(1)
 	holds("ana")
+}
+
+func deviceRoutes(s *scene, user string) {
+	phone := obj{"app": "expo", "token": "ExponentPushToken[aaaaaaaaaaaaaaaaaaaaaa]", "locale": "pt_BR"}
+	id := s.ok("registerDevice", user, phone).v
+	s.ok("registerDevice", user, phone).is(id)
+	s.ok("listDevices", user).is(list{obj{"id": id, "app": "expo", "locale": "pt-BR", "token": nil}})
+	s.fails("bad_request", "registerDevice", user, obj{"app": "other", "token": phone["token"]}).at("detail").says("app")
+	s.ok("removeDevice", user, id)
+	s.ok("listDevices", user).is(list{})
 }
 
 func userRoutes(s *scene, user string) {

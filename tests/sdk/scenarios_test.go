@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/redistest"
 )
 
@@ -51,7 +52,8 @@ func runScenarios(t *testing.T, brief bool) {
 		t.Run(language.name, func(t *testing.T) {
 			t.Parallel()
 			redis := redistest.Start(t)
-			g := gatewaytest.Start(t, gatewaytest.Settings(redis.URL(), "HERALD_PUSH_HOSTS=127.0.0.1",
+			apps := mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()})
+			g := gatewaytest.Start(t, gatewaytest.Settings(redis.URL(), "HERALD_PUSH_HOSTS=127.0.0.1", "HERALD_MOBILE_APPS_FILE="+apps,
 				"HERALD_JWT_KEYS=k1=HS256:"+gatewaytest.JWTSecret+",k2==HS512:"+longSecret)...)
 			drive := language.start(t)
 			for _, scenario := range scenarios {

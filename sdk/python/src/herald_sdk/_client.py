@@ -301,6 +301,16 @@ class Herald:
     def remove_push_subscriptions(self, user_id: UserId) -> None:
         self._send("DELETE", _path("users", user_id, "push", "subscriptions"))
 
+    def register_device(self, user_id: UserId, device: schema.DeviceRegistration) -> str:
+        """Stores or renews a user's phone, and returns its id. Another user loses the token."""
+        return str(self._send("POST", _path("users", user_id, "devices"), device)["id"])
+
+    def list_devices(self, user_id: UserId) -> list[schema.Device]:
+        return list(self._send("GET", _path("users", user_id, "devices"))["devices"])
+
+    def remove_device(self, user_id: UserId, id: str) -> None:
+        self._send("DELETE", _path("users", user_id, "devices", id))
+
     def get_presence(self, user_id: UserId) -> schema.Presence:
         return cast(schema.Presence, self._send("GET", _path("users", user_id, "presence")))
 

@@ -356,6 +356,30 @@ class PushSubscription(_PushSubscription, total=False):
     suspended: bool
 
 
+class _DeviceRegistration(TypedDict):
+    app: str
+    """A name in HERALD_MOBILE_APPS_FILE."""
+    token: str
+
+
+class DeviceRegistration(_DeviceRegistration, total=False):
+    """How to reach a phone."""
+
+    locale: str
+
+
+class _Device(TypedDict):
+    id: str
+    app: str
+    renewedAt: str
+
+
+class Device(_Device, total=False):
+    """A phone that gets pushes. The gateway never returns its token."""
+
+    locale: str
+
+
 class Presence(TypedDict, total=False):
     userId: str
     """Only from query_presence."""

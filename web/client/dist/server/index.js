@@ -459,6 +459,16 @@ var Herald = class {
   async removePushSubscriptions(userId, options) {
     await this.#send("DELETE", path`/users/${userId}/push/subscriptions`, options);
   }
+  /** Stores or renews a user's phone, and returns its id. Another user who has registered the token loses it. */
+  async registerDevice(userId, device, options) {
+    return (await this.#send("POST", path`/users/${userId}/devices`, options, device)).id;
+  }
+  async listDevices(userId, options) {
+    return (await this.#send("GET", path`/users/${userId}/devices`, options)).devices;
+  }
+  async removeDevice(userId, id, options) {
+    await this.#send("DELETE", path`/users/${userId}/devices/${id}`, options);
+  }
   async getPresence(userId, options) {
     return this.#send("GET", path`/users/${userId}/presence`, options);
   }

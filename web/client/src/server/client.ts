@@ -4,7 +4,7 @@ import {encode} from './json.js';
 import {notify, notifyBatch} from './publish.js';
 import type {NotifyOptions} from './publish.js';
 import type {
-  Broadcast, BroadcastList, Contact, Counts, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification,
+  Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification,
   NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId,
 } from './schema.js';
 import {Transport} from './transport.js';
@@ -230,6 +230,19 @@ export class Herald {
 
   async removePushSubscriptions(userId: UserId, options?: CallOptions): Promise<void> {
     await this.#send('DELETE', path`/users/${userId}/push/subscriptions`, options);
+  }
+
+  /** Stores or renews a user's phone, and returns its id. Another user who has registered the token loses it. */
+  async registerDevice(userId: UserId, device: DeviceRegistration, options?: CallOptions): Promise<string> {
+    return (await this.#send<{id: string}>('POST', path`/users/${userId}/devices`, options, device)).id;
+  }
+
+  async listDevices(userId: UserId, options?: CallOptions): Promise<Device[]> {
+    return (await this.#send<{devices: Device[]}>('GET', path`/users/${userId}/devices`, options)).devices;
+  }
+
+  async removeDevice(userId: UserId, id: string, options?: CallOptions): Promise<void> {
+    await this.#send('DELETE', path`/users/${userId}/devices/${id}`, options);
   }
 
   async getPresence(userId: UserId, options?: CallOptions): Promise<Presence> {

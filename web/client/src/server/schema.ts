@@ -292,6 +292,24 @@ export interface PushSubscription {
   suspended?: boolean;
 }
 
+/** How to reach a phone. */
+export interface DeviceRegistration {
+  /** A name in `HERALD_MOBILE_APPS_FILE`. */
+  app: string;
+  /** From FCM, APNs or Expo. */
+  token: string;
+  /** Selects a message's translation. */
+  locale?: string;
+}
+
+/** A phone that gets pushes. The gateway never returns its token. */
+export interface Device {
+  id: string;
+  app: string;
+  locale?: string;
+  renewedAt: string;
+}
+
 export interface Presence {
   /** Only from `queryPresence`. */
   userId?: string;

@@ -1,5 +1,5 @@
 import type { NotifyOptions } from './publish.js';
-import type { Broadcast, BroadcastList, Contact, Counts, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId } from './schema.js';
+import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId } from './schema.js';
 import type { CallOptions, Options } from './transport.js';
 export interface Selection {
     /** This workspace, and notifications without one. */
@@ -81,6 +81,10 @@ export declare class Herald {
     listPushSubscriptions(userId: UserId, options?: CallOptions): Promise<PushSubscription[]>;
     removePushSubscription(userId: UserId, id: string, options?: CallOptions): Promise<void>;
     removePushSubscriptions(userId: UserId, options?: CallOptions): Promise<void>;
+    /** Stores or renews a user's phone, and returns its id. Another user who has registered the token loses it. */
+    registerDevice(userId: UserId, device: DeviceRegistration, options?: CallOptions): Promise<string>;
+    listDevices(userId: UserId, options?: CallOptions): Promise<Device[]>;
+    removeDevice(userId: UserId, id: string, options?: CallOptions): Promise<void>;
     getPresence(userId: UserId, options?: CallOptions): Promise<Presence>;
     /** Returns the presence of any number of users, in order and without duplicates. */
     queryPresence(userIds: readonly UserId[], options?: CallOptions): Promise<Presence[]>;
