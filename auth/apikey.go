@@ -68,7 +68,7 @@ func parseAPIKey(entry string) (key apiKey, err error) {
 	key.name = name
 	secret, scopes, limited := strings.Cut(rest, ":")
 	if secret == "" {
-		return key, fmt.Errorf("its secret must be %s, but is empty: a variable may not be set here", apiKeySecretForm)
+		return key, fmt.Errorf("its secret must be %s, but is empty: check for an unset variable", apiKeySecretForm)
 	}
 	if len(secret) < minAPIKeySecret || len(secret) > maxAPIKeySecret || !visible(strings.ReplaceAll(secret, ",", "")) {
 		return key, fmt.Errorf("its secret must be %s", apiKeySecretForm)
@@ -85,7 +85,7 @@ func parseScopes(list string) (all Scopes, err error) {
 	for name := range strings.SplitSeq(list, "+") {
 		s := scopeNamed(name)
 		if s == 0 {
-			return 0, fmt.Errorf("its scopes must be some of %s, joined by + (and its secret cannot hold a colon)",
+			return 0, fmt.Errorf("its scopes must be one or more of %s, joined by + (and its secret cannot contain a colon)",
 				strings.ReplaceAll((^Scopes(0)).String(), " ", ", "))
 		}
 		all |= s

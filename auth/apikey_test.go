@@ -19,7 +19,7 @@ func TestParseAPIKeysRefuses(t *testing.T) {
 		{"name not ASCII", "ä:" + secret, "API key 1: its name must be"},
 		{"second entry empty", "a:" + secret + ",,b:" + secret, "API key 2: must have the form"},
 		{"trailing comma", "a:" + secret + ",", "API key 2: must have the form"},
-		{"no secret", "a:", `API key "a": its secret must be 16 to 1024 visible ASCII characters without a colon, but is empty: a variable`},
+		{"no secret", "a:", `API key "a": its secret must be 16 to 1024 visible ASCII characters without a colon, but is empty: check for an unset variable`},
 		{"secret of 15 bytes", "a:" + secret[:15], `API key "a": its secret must be`},
 		{"no secret but scopes", "a::publish", `API key "a": its secret must be`},
 		{"secret too long", "a:" + strings.Repeat("s", 1025), `API key "a": its secret must be`},

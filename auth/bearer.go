@@ -5,7 +5,7 @@ import "strings"
 var (
 	errTwoAuthorizations = refuse(ErrCredentials, "several Authorization headers")
 	errAuthorization     = refuse(ErrCredentials, "malformed Authorization header")
-	errEmptyBearer       = refuse(ErrCredentials, "Authorization has no token behind Bearer: a variable may not be set")
+	errEmptyBearer       = refuse(ErrCredentials, "the Authorization header has no token after 'Bearer': check for an unset variable")
 	errTwoTokens         = refuse(ErrCredentials, "several token parameters")
 )
 

@@ -18,14 +18,14 @@ const maxNumericDate = 253402300799
 
 var (
 	errJSON      = refuse(ErrCredentials, "token is not valid JSON")
-	errRepeated  = refuse(ErrCredentials, "token has a repeated member")
+	errRepeated  = refuse(ErrCredentials, "token has a duplicate field")
 	errNoSubject = refuse(ErrCredentials, "token has no sub")
 	errSubject   = refuse(ErrCredentials, "token's sub is not a user id")
 	errNumber    = refuse(ErrCredentials, "token's sub is a number, but not an unsigned 64-bit integer")
 	errNoExpiry  = refuse(ErrCredentials, "token has no exp")
-	errExpiry    = refuse(ErrCredentials, "token's exp is not a date in seconds")
-	errBadBefore = refuse(ErrCredentials, "token's nbf is not a date in seconds")
-	errBadIssued = refuse(ErrCredentials, "token's iat is not a date in seconds")
+	errExpiry    = refuse(ErrCredentials, "token's exp is not a Unix time in seconds")
+	errBadBefore = refuse(ErrCredentials, "token's nbf is not a Unix time in seconds")
+	errBadIssued = refuse(ErrCredentials, "token's iat is not a Unix time in seconds")
 )
 
 // claims are a token's claims as golang-jwt decodes and validates them.

@@ -60,10 +60,10 @@ var (
 	errUnknownKey  = refuse(ErrCredentials, "unknown API key")
 	errKeyPair     = refuse(ErrCredentials, "unknown API key: it has a colon; send the secret alone, without name and scopes")
 	errKeyOfUser   = refuse(ErrCredentials, "this is an API key, which belongs to no user: send a session cookie or a JWT")
-	errSession     = refuse(ErrCredentials, "session unknown or over")
-	errSessionForm = refuse(ErrCredentials, "session unknown or over")
+	errSession     = refuse(ErrCredentials, "the session is unknown or has expired")
+	errSessionForm = refuse(ErrCredentials, "the session is unknown or has expired")
 	errSessionUser = refuse(ErrCredentials, "session has no valid user id")
-	errTwoUsers    = refuse(ErrTwoUsers, "credentials of two different users")
+	errTwoUsers    = refuse(ErrTwoUsers, "the credentials belong to two different users")
 )
 
 // Authenticator verifies a request's credentials and returns its Principal. It is safe
@@ -243,7 +243,7 @@ func sessionPrincipal(ctx context.Context, id string, lookup SessionLookup) (Pri
 	case errors.Is(err, ErrNoSession):
 		return Principal{}, fmt.Errorf("%w: %w", errSession, err)
 	case err != nil:
-		return Principal{}, &refusal{kind: ErrUnavailable, detail: "sessions cannot be checked now", cause: err}
+		return Principal{}, &refusal{kind: ErrUnavailable, detail: "sessions cannot be checked right now", cause: err}
 	case !notify.ValidUserID(s.UserID):
 		// Other programs write sessions too.
 		return Principal{}, errSessionUser

@@ -67,10 +67,10 @@ func (e *explanation) form(token string) bool {
 	case len(parts) == 5:
 		return e.problem("form", "it has five parts: it is encrypted (JWE)", "have the issuer sign its tokens without encrypting them: Auth0 does if the app asks for an audience")
 	case len(parts) != 3:
-		return e.problem("form", fmt.Sprintf("it is not a JWT: a JWT has two dots, and this text has %d", len(parts)-1),
+		return e.problem("form", fmt.Sprintf("it is not a JWT: a JWT has two dots, and this string has %d", len(parts)-1),
 			"send a JWT: many issuers make opaque tokens unless the app asks for an audience, such as Auth0's parameter audience")
 	case !only(token, isTokenByte):
-		return e.problem("form", "it has characters that no JWT has", "copy the token without quotes, spaces and line breaks")
+		return e.problem("form", "it contains characters that are not valid in a JWT", "copy the token without quotes, spaces and line breaks")
 	}
 	for i, part := range parts {
 		if _, err := tokenBase64.DecodeString(part); err != nil {
@@ -91,15 +91,15 @@ func (e *explanation) header(token string) bool {
 	o, _ := readObject(decoded)
 	switch err {
 	case errCritical:
-		return e.problem("header", "it demands extensions (crit), and none is supported", "have the issuer leave crit out")
+		return e.problem("header", "it requires extensions (crit), and none is supported", "have the issuer leave crit out")
 	case errTyp:
-		return e.problem("type", "typ is "+shown(o["typ"])+"; accepted are JWT and at+jwt, or no typ",
+		return e.problem("type", "typ is "+shown(o["typ"])+"; accepted values: JWT and at+jwt, or no typ",
 			"send the access token or the id token: this one has another purpose")
 	case errAlgorithm:
-		return e.problem("algorithm", "alg is "+shown(o["alg"])+"; accepted are "+strings.Join(algorithms(), " "),
+		return e.problem("algorithm", "alg is "+shown(o["alg"])+"; accepted values: "+strings.Join(algorithms(), " "),
 			"have the issuer sign with one of these")
 	case errRepeated:
-		return e.problem("header", "it names a member twice", "have the issuer correct it: two readers could see two different tokens")
+		return e.problem("header", "it has a duplicate field", "have the issuer correct it: two readers could see two different tokens")
 	}
 	return e.problem("header", "it is not a JSON object in UTF-8", "copy the whole token")
 }
@@ -108,7 +108,7 @@ func (e *explanation) decode(token string) bool {
 	decoded, _ := tokenBase64.DecodeString(strings.Split(token, ".")[1])
 	o, err := readObject(decoded)
 	if err == errRepeated {
-		return e.problem("claims", "they name a member twice", "have the issuer correct it: two readers could see two different users")
+		return e.problem("claims", "they have a duplicate field", "have the issuer correct it: two readers could see two different users")
 	}
 	if err != nil {
 		return e.problem("claims", "they are not a JSON object in UTF-8", "copy the whole token")
@@ -127,7 +127,7 @@ func (e *explanation) issuerAndKey(ctx context.Context, token string) {
 	case err == errNoKeys:
 		e.problem("key", "no key that verifies JWTs is configured", e.suggestKeys(iss))
 	case err == errIssuer:
-		e.problem("issuer", fmt.Sprintf("iss is %s; accepted are %s", shown(e.claims.object["iss"]), e.accepted()), e.suggestIssuer(iss))
+		e.problem("issuer", fmt.Sprintf("iss is %s; accepted values: %s", shown(e.claims.object["iss"]), e.accepted()), e.suggestIssuer(iss))
 	case errors.Is(err, ErrUnavailable):
 		e.problem("key", "the keys cannot be fetched: "+cause(err), "correct HERALD_OIDC_ISSUER or HERALD_JWKS_URL, and let this machine reach it")
 	case err == errKeyID:
@@ -153,13 +153,13 @@ func (e *explanation) signature(ctx context.Context, token string, chosen candid
 	case err == nil:
 		e.ok("signature", "right, by "+e.h.alg)
 	case errors.Is(err, ErrUnavailable):
-		e.problem("signature", "no known key fits, and further keys cannot be fetched: "+cause(err),
+		e.problem("signature", "no known key matches, and more keys cannot be fetched: "+cause(err),
 			"correct HERALD_OIDC_ISSUER or HERALD_JWKS_URL, and let this machine reach it")
 	case symmetric(methodOf(e.h.alg)):
-		e.problem("signature", "it is wrong: the token was signed with another secret than that of "+e.tried(chosen),
+		e.problem("signature", "it is invalid: the token was not signed with the secret of "+e.tried(chosen),
 			"set HERALD_JWT_KEYS to the issuer's secret, byte for byte. From a file, only one line break at its end is ignored")
 	default:
-		e.problem("signature", "it is wrong: the token was signed with another key than "+e.tried(chosen), "set HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER to the issuer's keys")
+		e.problem("signature", "it is invalid: the token was not signed with "+e.tried(chosen), "set HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER to the issuer's keys")
 	}
 }
 
@@ -273,7 +273,7 @@ func (e *explanation) dates() {
 			e.problem("dates", "it has no exp, so it would never expire", "have the issuer set exp: no setting accepts a token without it")
 		case !present:
 		case !ok:
-			e.problem("dates", name+" is "+shown(o[name])+", not a number of seconds since 1970", "have the issuer write seconds, not milliseconds or a text")
+			e.problem("dates", name+" is "+shown(o[name])+", not a number of seconds since 1970", "have the issuer write seconds, not milliseconds or a string")
 		case name == "exp" && off <= -e.v.o.Leeway:
 			e.problem("dates", fmt.Sprintf("expired %s ago (exp %s)", round(-off), t.UTC().Format(time.RFC3339)), leewayFor("get a new token", -off))
 		case name == "nbf" && off > e.v.o.Leeway:
@@ -313,13 +313,13 @@ func (e *explanation) audience() {
 	case len(e.v.o.Audiences) == 0 && (len(e.v.o.Require) > 0 || symmetric(methodOf(e.h.alg))):
 		e.ok("audience", "not checked: HERALD_JWT_AUDIENCE is not set")
 	case len(e.v.o.Audiences) == 0:
-		e.hint("audience", "not checked: tokens that the issuer makes for other apps get in too", e.suggestAudience(aud))
+		e.hint("audience", "not checked: tokens that the issuer signs for other apps are accepted too", e.suggestAudience(aud))
 	case !present:
-		e.problem("audience", "it has no aud; accepted are "+quoted(e.v.o.Audiences), "leave HERALD_JWT_AUDIENCE out, and "+e.suggestAudience(nil))
+		e.problem("audience", "it has no aud; accepted values: "+quoted(e.v.o.Audiences), "leave HERALD_JWT_AUDIENCE out, and "+e.suggestAudience(nil))
 	case len(aud) == 0:
-		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+", neither a text nor texts", "have the issuer correct it, or leave HERALD_JWT_AUDIENCE out")
+		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+", neither a string nor an array of strings", "have the issuer correct it, or leave HERALD_JWT_AUDIENCE out")
 	default:
-		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+"; accepted are "+quoted(e.v.o.Audiences),
+		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+"; accepted values: "+quoted(e.v.o.Audiences),
 			e.suggestAudience(aud)+" if that is this app, or request a token for an accepted one")
 	}
 }
@@ -357,7 +357,7 @@ func (e *explanation) required() {
 		text := fmt.Sprintf("%s is %s, as HERALD_JWT_REQUIRE requires", quotable(r.claim, "the claim"), shown(raw))
 		switch {
 		case err != nil:
-			e.problem("required claims", "a member on the path "+quotable(r.claim, "of a required claim")+" is there twice", "have the issuer correct it")
+			e.problem("required claims", "a field on the path "+quotable(r.claim, "of a required claim")+" appears twice", "have the issuer correct it")
 		case r.check(e.claims.object) == nil:
 			e.ok("required claims", text)
 		case raw == nil:

@@ -103,7 +103,7 @@ func TestExplainSaysWhatIsWrongAndWhatWouldChangeIt(t *testing.T) {
 			[]string{`"b"`, `"a" for HS256`, "HERALD_JWT_KEYS=b=HS256:SECRET"}, "key"},
 		"another algorithm": {"a=RS256:@rsa.pem", hmac, mint(t, jwt.SigningMethodPS256, k.rsa, `{"alg":"PS256","kid":"a"}`, claimsOf("42")),
 			[]string{"PS256", `"a" for RS256`, "HERALD_JWT_KEYS=a=PS256:@public.pem"}, "key"},
-		"another secret":   {"a=HS256:" + secretB, hmac, hs256(t, claimsOf("42")), []string{"another secret", `"a"`, "HERALD_JWT_KEYS"}, "signature"},
+		"another secret":   {"a=HS256:" + secretB, hmac, hs256(t, claimsOf("42")), []string{"not signed with the secret of", `"a"`, "HERALD_JWT_KEYS"}, "signature"},
 		"expired by a bit": {"a=HS256:" + secretA, hmac, hs256(t, fmt.Sprintf(`{"sub":"42","exp":%d}`, now.Unix()-45)), []string{"45s ago", "HERALD_JWT_LEEWAY=46s"}, "dates"},
 		"milliseconds":     {"a=HS256:" + secretA, hmac, hs256(t, fmt.Sprintf(`{"sub":"42","exp":%d000}`, now.Unix())), []string{"milliseconds"}, "dates"},
 		"another audience": {"a=HS256:" + secretA, VerifierOptions{Audiences: []string{"api"}, Now: atNow}, hs256(t, claimsOf("42", `"aud":"web"`)),

@@ -207,7 +207,7 @@ func TestTokensWithoutWhatTheSettingsRequireAreRefused(t *testing.T) {
 		issuer, old, new string
 		want             string
 	}{
-		"another audience":       {"Auth0 access token", `"https://api.example.com"`, `"https://other.example.com"`, "token for another audience"},
+		"another audience":       {"Auth0 access token", `"https://api.example.com"`, `"https://other.example.com"`, "token has the wrong audience"},
 		"another client":         {"Cognito access token", `"client_id": "3n4b5urk1ft4fl3mg5e62d9ado"`, `"client_id": "x"`, "token's client_id is missing or not as required"},
 		"an id token":            {"Cognito access token", `"token_use": "access"`, `"token_use": "id"`, "token's token_use is missing or not as required"},
 		"no such claim":          {"Keycloak", `"azp"`, `"azp2"`, "token's azp is missing or not as required"},
@@ -215,13 +215,13 @@ func TestTokensWithoutWhatTheSettingsRequireAreRefused(t *testing.T) {
 		"a path without end":     {"nested claim", `{"id": 7}`, `{}`, "token has no data.user.id"},
 		"a path into a text":     {"nested claim", `{"id": 7}`, `"7"`, "token has no data.user.id"},
 		"a path to an object":    {"nested claim", `{"id": 7}`, `{"id": {}}`, "token's data.user.id is not a user id"},
-		"a path that repeats":    {"nested claim", `{"id": 7}`, `{"id": 7, "id": 8}`, "token has a repeated member"},
+		"a path that repeats":    {"nested claim", `{"id": 7}`, `{"id": 7, "id": 8}`, "token has a duplicate field"},
 		"a float":                {"nested claim", `{"id": 7}`, `{"id": 7.5}`, "token's data.user.id is a number, but not an unsigned 64-bit integer"},
 		"an id that is too long": {"Entra ID v2", `"690222be-`, `"` + strings.Repeat("x", 128), "token's oid is not a user id"},
-		"another issuer":         {"Auth0 access token", `"iss": "https://tenant.eu.auth0.com/"`, `"iss": "https://evil.example/"`, "token of another issuer"},
-		"no issuer":              {"Auth0 access token", `"iss"`, `"iss2"`, "token of another issuer"},
+		"another issuer":         {"Auth0 access token", `"iss": "https://tenant.eu.auth0.com/"`, `"iss": "https://evil.example/"`, "token has the wrong issuer"},
+		"no issuer":              {"Auth0 access token", `"iss"`, `"iss2"`, "token has the wrong issuer"},
 		"an issuer without its slash": {"Auth0 access token", `"iss": "https://tenant.eu.auth0.com/"`, `"iss": "https://tenant.eu.auth0.com"`,
-			"token of another issuer"},
+			"token has the wrong issuer"},
 		"a clock 31 s ahead":  {"issuer's clock 20 s ahead", `"iat": "NOW+20"`, `"iat": "NOW+31"`, "token issued in the future"},
 		"valid in 31 s":       {"issuer's clock 20 s ahead", `"nbf": "NOW+20"`, `"nbf": "NOW+31"`, "token not valid yet"},
 		"expired before 30 s": {"issuer's clock 20 s ahead", `"exp": "NOW+600"`, `"exp": "NOW-30"`, "token expired"},

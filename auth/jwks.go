@@ -192,7 +192,7 @@ func (j *JWKS) ask(ctx context.Context, renew bool) {
 	j.keys, j.got = keys, now
 }
 
-var errNoKeySet = &refusal{kind: ErrUnavailable, detail: "the keys of tokens are not available now"}
+var errNoKeySet = &refusal{kind: ErrUnavailable, detail: "the keys for verifying tokens are unavailable"}
 
 func noKeySet(cause error) error {
 	return &refusal{kind: ErrUnavailable, detail: errNoKeySet.detail, cause: cause}
@@ -203,7 +203,7 @@ func noKeySet(cause error) error {
 func CheckKeySet(text []byte) error {
 	set, err := parseKeySet(text)
 	if err == nil && set.Len() == 0 {
-		err = errors.New("it holds no key that can be used: RSA of 2048 bits or more, P-256, P-384, P-521 or Ed25519, for signatures")
+		err = errors.New("it contains no usable key: RSA of 2048 bits or more, P-256, P-384, P-521 or Ed25519, for signatures")
 	}
 	return err
 }

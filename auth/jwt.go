@@ -20,21 +20,21 @@ const maxTokenBytes = 16 << 10
 
 var (
 	errNotAToken  = refuse(ErrCredentials, "not a JWT")
-	errTokenSize  = refuse(ErrCredentials, "token over 16384 bytes")
-	errCritical   = refuse(ErrCredentials, "token demands extensions (crit)")
-	errTyp        = refuse(ErrCredentials, "token is of another type (typ)")
+	errTokenSize  = refuse(ErrCredentials, "token is longer than 16384 bytes")
+	errCritical   = refuse(ErrCredentials, "token requires extensions (crit)")
+	errTyp        = refuse(ErrCredentials, "token has the wrong type (typ)")
 	errKeyID      = refuse(ErrCredentials, "unknown key id")
 	errAlgorithm  = refuse(ErrCredentials, "algorithm not allowed")
-	errSignature  = refuse(ErrCredentials, "token signature is wrong")
+	errSignature  = refuse(ErrCredentials, "token signature is invalid")
 	errExpired    = refuse(ErrCredentials, "token expired")
 	errNotYet     = refuse(ErrCredentials, "token not valid yet")
 	errFromFuture = refuse(ErrCredentials, "token issued in the future")
-	errIssuer     = refuse(ErrCredentials, "token of another issuer")
-	errAudience   = refuse(ErrCredentials, "token for another audience")
+	errIssuer     = refuse(ErrCredentials, "token has the wrong issuer")
+	errAudience   = refuse(ErrCredentials, "token has the wrong audience")
 	errNoKeys     = refuse(ErrCredentials, "no JWT is accepted here: set HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER")
 )
 
-var errIssuerSlash = fmt.Errorf("%w: %w", refuse(ErrCredentials, "token of another issuer: its iss differs from HERALD_JWT_ISSUER by a trailing slash"), errIssuer)
+var errIssuerSlash = fmt.Errorf("%w: %w", refuse(ErrCredentials, "token has the wrong issuer: its iss differs from HERALD_JWT_ISSUER by a trailing slash"), errIssuer)
 
 var (
 	tokenBase64 = base64.RawURLEncoding.Strict()

@@ -223,7 +223,7 @@ func hmacFile(data []byte) (any, error) {
 
 func hmacSecret(secret []byte) (any, error) {
 	if bytes.Contains(input.Text(secret), []byte(pemBegin)) {
-		return nil, errors.New("its file holds PEM; an HMAC secret must be random bytes")
+		return nil, errors.New("its file contains PEM; an HMAC secret must be random bytes")
 	}
 	if len(secret) < minHMACSecret {
 		return nil, fmt.Errorf("its HMAC secret must have at least %d bytes", minHMACSecret)
@@ -241,17 +241,17 @@ func withoutNewline(data []byte) []byte {
 func publicKey(data []byte) (crypto.PublicKey, error) {
 	data, err := input.PEM(data)
 	if err != nil {
-		return nil, fmt.Errorf("its file must hold one PEM block, not 0: %w", err)
+		return nil, fmt.Errorf("its file must contain one PEM block, not 0: %w", err)
 	}
 	var blocks []*pem.Block
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if strings.Contains(block.Type, "PRIVATE KEY") {
-			return nil, errors.New("its file holds a private key; give the public one")
+			return nil, errors.New("its file contains a private key; give the public one")
 		}
 		blocks = append(blocks, block)
 	}
 	if len(blocks) != 1 {
-		return nil, fmt.Errorf("its file must hold one PEM block, not %d", len(blocks))
+		return nil, fmt.Errorf("its file must contain one PEM block, not %d", len(blocks))
 	}
 	key, err := parseBlock(blocks[0])
 	if err != nil {
@@ -293,7 +293,7 @@ func suited(method jwt.SigningMethod, public crypto.PublicKey) (any, error) {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("its file holds no key for %s", method.Alg())
+	return nil, fmt.Errorf("its file contains no key for %s", method.Alg())
 }
 
 func rsaProblem(key *rsa.PublicKey) error {

@@ -66,7 +66,7 @@ func IssuerKeys(ctx context.Context, issuer string, get func(ctx context.Context
 		return nil, fmt.Errorf("the configuration of the issuer is not valid JSON: %w", err)
 	}
 	if !sameIssuer(document.Issuer, issuer) {
-		return nil, fmt.Errorf("the configuration is of the issuer %q: set HERALD_OIDC_ISSUER to that if you trust it", document.Issuer)
+		return nil, fmt.Errorf("the configuration belongs to the issuer %q: set HERALD_OIDC_ISSUER to that if you trust it", document.Issuer)
 	}
 	if err := checkKeysOf(issuer, document.Keys); err != nil {
 		return nil, fmt.Errorf("the jwks_uri of the issuer: %w", err)

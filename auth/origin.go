@@ -58,7 +58,7 @@ func (o *Origins) add(entry string) error {
 	}
 	scheme, parent, _ = strings.Cut(origin, "://")
 	if host, _, _ := strings.Cut(parent, ":"); !strings.Contains(host, ".") && host != "localhost" || isAddress(parent) {
-		return errors.New("its wildcard covers a whole top-level domain, or is in front of an address: write scheme://*.example.com")
+		return errors.New("its wildcard covers a whole top-level domain, or precedes an IP address: write scheme://*.example.com")
 	}
 	o.oneLabel = append(o.oneLabel, scheme+"://."+parent)
 	return nil
@@ -69,7 +69,7 @@ func hint(entry string, err error) error {
 	scheme, authority, ok := strings.Cut(entry, "://")
 	switch {
 	case entry == "*":
-		return errors.New("name each site, or scheme://*.example.com: any site is not possible, because cookies would let every page act for its visitor")
+		return errors.New("name each site, or scheme://*.example.com: all sites cannot be allowed, because cookies would let every page act for its visitor")
 	case strings.EqualFold(scheme, "ws") || strings.EqualFold(scheme, "wss"):
 		return errors.New("write the page's origin, with https:// or http://: browsers send no ws:// or wss:// here")
 	case strings.EqualFold(scheme, "file"):

@@ -88,9 +88,9 @@ func (t *Tickets) mixLocked() {
 
 // ErrTicket means that a request has a ticket that is not accepted, and no other credentials.
 // The client should send these. 401.
-var ErrTicket = refuse(ErrNoCredentials, "the ticket is not accepted, or not now: send a session cookie or a token")
+var ErrTicket = refuse(ErrNoCredentials, "the ticket is invalid or cannot be used right now: send a session cookie or a token")
 
-var errTickets = refuse(ErrCredentials, "malformed or several tickets")
+var errTickets = refuse(ErrCredentials, "the ticket is malformed, or there is more than one")
 
 // Ticket returns the ticket of a stream's request, from the unescaped values of the query
 // parameter "ticket" and the fields of Sec-WebSocket-Protocol (ticket.<ticket>).

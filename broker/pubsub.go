@@ -63,7 +63,7 @@ func (s servers) All(ctx context.Context) (all []*pubsub.Server) {
 	return all
 }
 
-var errSilent = errors.New("no answer from Redis")
+var errSilent = errors.New("no response from Redis")
 
 // silencePast is how long Redis may be silent, beyond the budget, until publishes are refused
 // without being sent.

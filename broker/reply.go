@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	errLate  = errors.New("it reached Redis too late, and was refused")
+	errLate  = errors.New("it reached Redis too late, and was rejected")
 	errReply = errors.New("unexpected reply")
 )
 

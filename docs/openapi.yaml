@@ -1869,7 +1869,7 @@ paths:
                     type: about:blank
                     title: Upgrade Required
                     status: 426
-                    detail: 'this path speaks WebSocket: ask for it with Upgrade: websocket'
+                    detail: 'this path requires a WebSocket: send Upgrade: websocket'
                     error: upgrade_required
         '429': { $ref: '#/components/responses/RateLimited' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -2505,7 +2505,7 @@ paths:
                     type: about:blank
                     title: Not Found
                     status: 404
-                    detail: old is no push subscription of this user
+                    detail: old is not one of this user's push subscriptions
                     error: not_found
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
@@ -3406,7 +3406,7 @@ components:
                 type: about:blank
                 title: Bad Request
                 status: 400
-                detail: credentials of two different users
+                detail: the credentials belong to two different users
                 error: two_users
     Unauthorized:
       description: '`unauthorized`: there are no credentials, or they are not valid'
@@ -3538,7 +3538,7 @@ components:
                 title: Conflict
                 status: 409
                 detail: >-
-                  sessions are kept by another program here (HERALD_SESSION_FORMAT): create, change,
+                  sessions are managed by another program (HERALD_SESSION_FORMAT): create, change,
                   list and end them there
                 error: foreign_sessions
     TooLarge:
@@ -3590,7 +3590,7 @@ components:
                 type: about:blank
                 title: Unprocessable Entity
                 status: 422
-                detail: this Idempotency-Key was used before with another request
+                detail: this Idempotency-Key was already used with a different request
                 error: idempotency_mismatch
     RateLimited:
       description: '`rate_limited`: over a [limit](http-api.md#rate-limits)'
@@ -3638,7 +3638,7 @@ components:
                 type: about:blank
                 title: Service Unavailable
                 status: 503
-                detail: this node has as many new connections as it admits in a second
+                detail: this node has reached its limit of new connections per second
                 error: overloaded
             draining:
               value:
@@ -3672,7 +3672,7 @@ components:
                 type: about:blank
                 title: Request Header Fields Too Large
                 status: 431
-                detail: the request's head, with its cookies and token, is larger than 32 KiB
+                detail: the request headers, including cookies and token, are larger than 32 KiB
                 error: header_too_large
             method_not_implemented:
               value:

@@ -111,7 +111,7 @@ func ParseProxies(csv string) (p Proxies, _ error) {
 }
 
 var (
-	errNotPrefix  = errors.New("want an address, a CIDR prefix such as 10.0.0.0/8, or unix")
+	errNotPrefix  = errors.New("must be an address, a CIDR prefix such as 10.0.0.0/8, or unix")
 	errHalfMapped = errors.New("an IPv4-mapped prefix shorter than /96 means no set of IPv4 addresses")
 )
 

@@ -35,7 +35,7 @@ func ParseLimit(s string) (Limit, error) {
 	}
 	count, per, ok := strings.Cut(s, "/")
 	if !ok {
-		return Limit{}, fmt.Errorf("limit %q: want n/duration such as 1000/1m, or off", s)
+		return Limit{}, fmt.Errorf("limit %q: must be n/duration such as 1000/1m, or off", s)
 	}
 	n, err := parseCount(count)
 	if err != nil {

@@ -19,7 +19,7 @@ type outage struct {
 // askEvery is the interval at which a request tries a server that does not answer.
 const askEvery = time.Second
 
-var errOutage = errors.New("its server in the Redis Cluster does not answer")
+var errOutage = errors.New("its server in the Redis Cluster does not respond")
 
 // outageOf returns the outage of the server that has the key.
 func (w *window) outageOf(ctx context.Context, key string) *outage {

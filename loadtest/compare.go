@@ -93,7 +93,7 @@ func (c compareCmd) finish(r *report.Report) error {
 	return nil
 }
 
-var errTimeIsUp = errors.New("the time limit was reached")
+var errTimeIsUp = errors.New("the timeout was reached")
 
 func (c compareCmd) kinds() []target.Kind {
 	if len(c.Only) == 0 {

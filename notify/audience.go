@@ -88,7 +88,7 @@ func (r *Request) completeAudience() error {
 	case r.UserID != "":
 		return a.conflict("cannot be combined with userId")
 	case a.Everyone && r.Fallback != nil:
-		return &FieldError{Field: fieldFallback, Problem: "cannot be combined with everyone: absent users are not known"}
+		return &FieldError{Field: fieldFallback, Problem: "cannot be combined with everyone: offline users are not known"}
 	case a.Everyone && r.Workspace != "":
 		return &FieldError{Field: fieldWorkspace, Problem: "cannot be combined with everyone: use a topic for the workspace"}
 	}

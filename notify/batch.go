@@ -21,7 +21,7 @@ func ParseBatch(body []byte) ([]BatchItem, error) {
 	if err != nil {
 		return nil, err
 	}
-	errCount := fmt.Errorf("must hold 1 to %d notifications", MaxRecipients)
+	errCount := fmt.Errorf("must contain 1 to %d notifications", MaxRecipients)
 	var items []BatchItem
 	var p parser
 	recipients := 0

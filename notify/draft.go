@@ -101,7 +101,7 @@ func (r *Request) complete() error {
 	case r.Message == nil:
 		return &FieldError{Field: fieldMessage, Problem: "is required"}
 	case r.Ephemeral && r.Fallback != nil:
-		return &FieldError{Field: fieldFallback, Problem: "cannot be combined with ephemeral: nobody could have it later"}
+		return &FieldError{Field: fieldFallback, Problem: "cannot be combined with ephemeral: it is not stored, so it cannot be sent later"}
 	}
 	if r.UserID != "" {
 		r.Users = []string{r.UserID}

@@ -19,7 +19,7 @@ var (
 	errObject = errors.New("must be a JSON object")
 	errArray  = errors.New("must be a JSON array")
 	errString = errors.New("must be a string")
-	errHalf   = errors.New("holds half of a UTF-16 surrogate pair")
+	errHalf   = errors.New("contains half of a UTF-16 surrogate pair")
 )
 
 // FieldError names the field of a request or frame that was wrong, as a path

@@ -109,7 +109,7 @@ const CloseAbnormal CloseCode = 1006
 func (c CloseCode) Reason() string {
 	switch c {
 	case CloseNormal:
-		return "goodbye"
+		return "normal closure"
 	case CloseProtocol:
 		return "protocol error"
 	case CloseUnsupported:
@@ -117,7 +117,7 @@ func (c CloseCode) Reason() string {
 	case CloseNotUTF8:
 		return "text is not UTF-8"
 	case CloseTooBig:
-		return "message over 4096 bytes"
+		return "message is larger than 4096 bytes"
 	case CloseExpired:
 		return "credentials expired"
 	case CloseRevoked:
@@ -129,7 +129,7 @@ func (c CloseCode) Reason() string {
 	case CloseDraining:
 		return "draining"
 	case CloseTooSlow:
-		return "too slow, resume"
+		return "client too slow, reconnect to resume"
 	case CloseOverloaded:
 		return "overloaded"
 	}

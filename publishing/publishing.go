@@ -28,7 +28,7 @@ import (
 
 // ErrDenied means that the publisher's limit refused the request. Outcome.Decision says
 // when to retry.
-var ErrDenied = errors.New("publishing: the publisher's limit refused this")
+var ErrDenied = errors.New("publishing: the publisher's rate limit was exceeded")
 
 // Recipients sets Skip and Quiet of drafts as their recipients want. It leaves a draft
 // unchanged if the preferences are not available.

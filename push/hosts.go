@@ -23,7 +23,7 @@ func ParseHosts(text string) (Hosts, error) {
 		name = strings.TrimSpace(name)
 		host := strings.TrimPrefix(name, "*.")
 		if u, err := url.Parse("https://" + host); err != nil || host == "" || u.Hostname() != host || strings.Contains(host, "*") {
-			return nil, fmt.Errorf("must be names of hosts such as push.example.com or *.example.com, not %q", name)
+			return nil, fmt.Errorf("must be host names such as push.example.com or *.example.com, not %q", name)
 		}
 		h = append(h, name)
 	}

@@ -132,7 +132,7 @@ func (s *Sender) send(ctx context.Context, key Key, sub Subscription, n Notifica
 		o.RetryAfter = fetch.RetryAfter(resp.Header)
 	}
 	if o.Result == Refused && s.refused.Allow() {
-		s.o.Log.Warn("a push service refuses a message", "host", o.Host, "error", o.Err)
+		s.o.Log.Warn("a push service rejected a message", "host", o.Host, "error", o.Err)
 	}
 	return o
 }

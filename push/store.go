@@ -18,7 +18,7 @@ import (
 // with redisx.ErrUnavailable.
 func (s *Sender) Subscribe(ctx context.Context, userID string, sub Subscription) error {
 	if !s.o.Hosts.allow(sub.Endpoint) {
-		return &notify.FieldError{Field: "endpoint", Problem: "is none of a push service in HERALD_PUSH_HOSTS"}
+		return &notify.FieldError{Field: "endpoint", Problem: "does not belong to a push service in HERALD_PUSH_HOSTS"}
 	}
 	return s.put(ctx, userID, sub)
 }

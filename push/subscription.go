@@ -106,7 +106,7 @@ func parseLocale(value json.RawMessage) (locale, warning string) {
 func ParseEndpoint(body []byte) (string, error) {
 	var s struct{ Endpoint string }
 	if json.Unmarshal(body, &s) != nil || s.Endpoint == "" {
-		return "", &notify.FieldError{Field: "endpoint", Problem: "is required, as text"}
+		return "", &notify.FieldError{Field: "endpoint", Problem: "is required and must be a string"}
 	}
 	return s.Endpoint, nil
 }

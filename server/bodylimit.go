@@ -20,7 +20,7 @@ func bodyGuards(r module.Route) []fiber.Handler {
 	}
 	return []fiber.Handler{func(c *fiber.Ctx) error {
 		if size, most := len(c.Request().Body()), limit(); size > most {
-			return &problem{status: errBody.status, code: errBody.code, detail: fmt.Sprintf("the body has %d bytes, and this route takes at most %d", size, most)}
+			return &problem{status: errBody.status, code: errBody.code, detail: fmt.Sprintf("the body has %d bytes, but this route accepts at most %d", size, most)}
 		}
 		return c.Next()
 	}}

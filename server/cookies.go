@@ -44,7 +44,7 @@ func (s *Server) refusedCookie(err error) {
 		}
 		r := &s.cookieRefusals[i]
 		if n := r.count.Add(1); r.log.Allow() {
-			s.o.Log.Info("refused a session cookie", "reason", reason.name, "times", n, "advice", reason.advice)
+			s.o.Log.Info("rejected a session cookie", "reason", reason.name, "times", n, "advice", reason.advice)
 		}
 		return
 	}

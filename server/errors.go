@@ -47,15 +47,15 @@ var (
 	errEncoding      = &problem{status: 415, code: "unsupported_encoding", detail: "Content-Encoding is not supported: send the body uncompressed"}
 	errType          = &problem{status: 415, code: "unsupported_media_type", detail: "Content-Type must be application/json"}
 	errBody          = &problem{status: 413, code: "too_large", detail: "the body is larger than 1 MiB, or than 64 KiB without a valid API key or token"}
-	errHead          = &problem{status: 431, code: "header_too_large", detail: "the request's head, with its cookies and token, is larger than 32 KiB"}
-	errUserRequests  = &problem{status: 429, code: "rate_limited", detail: "this user sends too many requests (HERALD_USER_REQUEST_LIMIT)", retryAfter: 1}
+	errHead          = &problem{status: 431, code: "header_too_large", detail: "the request headers, including cookies and token, are larger than 32 KiB"}
+	errUserRequests  = &problem{status: 429, code: "rate_limited", detail: "this user has sent too many requests (HERALD_USER_REQUEST_LIMIT)", retryAfter: 1}
 	errDraining      = &problem{status: 503, code: "draining", detail: "this node is shutting down", retryAfter: 1}
-	errOverloaded    = &problem{status: 503, code: "overloaded", detail: "this node has reached its maximum of connections", retryAfter: 5}
-	errBusy          = &problem{status: 503, code: "overloaded", detail: "this node gets more requests to publish than it can handle; nothing of this request was stored", retryAfter: 1}
+	errOverloaded    = &problem{status: 503, code: "overloaded", detail: "this node has reached its connection limit", retryAfter: 5}
+	errBusy          = &problem{status: 503, code: "overloaded", detail: "this node is receiving more publish requests than it can handle; nothing from this request was stored", retryAfter: 1}
 	errNotSubscribed = &problem{status: 503, code: "unavailable", detail: "this node has lost its subscription to Redis", retryAfter: 1}
 	errUnavailable   = &problem{status: 503, code: "unavailable", detail: "Redis is not available", retryAfter: 1}
 	errNoApp         = &problem{status: 503, code: "unavailable", detail: "the app did not say who is logged in (HERALD_AUTH_URL); the log of this node has the details", retryAfter: 1}
-	errFull          = &problem{status: 503, code: "unavailable", detail: "Redis is out of memory (maxmemory) and stores nothing new", retryAfter: 1}
+	errFull          = &problem{status: 503, code: "unavailable", detail: "Redis is out of memory (maxmemory) and cannot store new data", retryAfter: 1}
 	errForbidden     = &problem{status: 503, code: "unavailable", detail: "Redis does not have or permit a command that this request needs; gateway doctor names it", retryAfter: 1}
 	errUnconfirmed   = &problem{status: 503, code: "unconfirmed", detail: "too few Redis replicas confirmed this request in time (HERALD_WAIT_REPLICAS); it may have taken effect, and a failover may undo it: retry it", retryAfter: 1}
 	errSession       = &problem{status: 404, code: "not_found", detail: "this session does not exist, or has ended"}
@@ -122,7 +122,7 @@ func translate(err error) *problem {
 	case errors.As(err, &running), errors.Is(err, idempotent.ErrSuperseded), errors.Is(err, schedule.ErrFenced):
 		return errRunning
 	case errors.Is(err, broker.ErrMismatch), errors.Is(err, idempotent.ErrMismatch):
-		return &problem{status: 422, code: "idempotency_mismatch", detail: "this Idempotency-Key was used before with another request"}
+		return &problem{status: 422, code: "idempotency_mismatch", detail: "this Idempotency-Key was already used with a different request"}
 	case errors.Is(err, login.ErrUnavailable):
 		return errNoApp
 	case isOverload(err):
@@ -206,7 +206,7 @@ func (s *Server) fail(c *fiber.Ctx, err error) error {
 // logOutage logs, at most once a second, that requests fail because of Redis.
 func (s *Server) logOutage(c *fiber.Ctx, p *problem, err error) {
 	if (p == errUnavailable || p == errUnconfirmed || p == errFull || p == errForbidden) && s.outage.Allow() {
-		s.o.Log.Warn("answered 503", "path", c.Path(), "error", err)
+		s.o.Log.Warn("responded with 503", "path", c.Path(), "error", err)
 	}
 }
 
@@ -240,7 +240,7 @@ type problemBody struct {
 func answerJSON(c *fiber.Ctx, status int, v any) error {
 	body, err := json.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("encode answer: %w", err)
+		return fmt.Errorf("encode response: %w", err)
 	}
 	c.Status(status)
 	return sendJSON(c, body)

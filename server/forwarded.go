@@ -132,7 +132,7 @@ func (r *refusedAddress) add(addr netip.Addr) bool {
 // refusedByLimit warns once if the limit of connects only ever refuses one address.
 func (s *Server) refusedByLimit(addr netip.Addr) {
 	if s.proxies.refused.add(addr) {
-		s.o.Log.Warn("HERALD_CONNECT_LIMIT has refused one address only", "address", peerName(addr), "times", enoughRefusals,
+		s.o.Log.Warn("HERALD_CONNECT_LIMIT has rejected requests from only one address", "address", peerName(addr), "times", enoughRefusals,
 			"advice", "if it is your proxy, add it to HERALD_TRUSTED_PROXIES")
 	}
 }

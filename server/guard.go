@@ -51,7 +51,7 @@ func (s *Server) limited(c *fiber.Ctx, d limiter.Decision) error {
 	}
 	detail := "too many requests"
 	if d.TooCostly {
-		detail = "this costs more than the limit ever admits at once: split it"
+		detail = "this request is larger than the rate limit allows at once: split it"
 	}
 	if setting := limitSettings[d.Scope]; setting != "" {
 		detail += " (" + setting + " is " + d.Limit.String() + ")"
@@ -115,7 +115,7 @@ func queryValues(c *fiber.Ctx, name string) []string {
 func param(c *fiber.Ctx, name string) (string, error) {
 	v, err := url.PathUnescape(c.Params(name))
 	if err != nil {
-		return "", badRequest(name + " in the path is not validly escaped")
+		return "", badRequest(name + " in the path is not correctly percent-encoded")
 	}
 	return strings.Clone(v), nil
 }

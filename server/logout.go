@@ -13,7 +13,7 @@ import (
 	"herald/sessions"
 )
 
-var errAppLogin = &problem{status: 409, code: "foreign_sessions", detail: "this login is the app's (HERALD_AUTH_URL): log out there"}
+var errAppLogin = &problem{status: 409, code: "foreign_sessions", detail: "this login is managed by the app (HERALD_AUTH_URL): log out there"}
 
 // logOut is DELETE /sessions/current: it revokes the session and deletes the cookie. If the
 // request has several session cookies, it revokes all of their sessions: they are the same

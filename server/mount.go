@@ -52,7 +52,7 @@ func (s *Server) mount(all []route) error {
 		case r.Guard.Caller == 0:
 			return fmt.Errorf("route %q has no guard", r.Pattern)
 		case twice:
-			return fmt.Errorf("route %q is there twice", r.Pattern)
+			return fmt.Errorf("route %q appears twice", r.Pattern)
 		}
 		byPath[r.path()][r.method()] = r
 	}

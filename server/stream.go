@@ -220,7 +220,7 @@ func (s *Server) enter() error {
 // tooManyConnects is the answer to a connect beyond HERALD_CONNECT_RATE.
 func tooManyConnects(retryAfter time.Duration) error {
 	return &problem{
-		status: fiber.StatusServiceUnavailable, code: "overloaded", detail: "this node has as many new connections as it admits in a second",
+		status: fiber.StatusServiceUnavailable, code: "overloaded", detail: "this node has reached its limit of new connections per second",
 		retryAfter: int((retryAfter + time.Second - 1) / time.Second),
 	}
 }

@@ -42,7 +42,7 @@ func checkHandshake(c *fiber.Ctx) (r *http.Request, response handshake.Response,
 		c.Set(name, v[0])
 	}
 	if response.Status == http.StatusUpgradeRequired {
-		return nil, response, &problem{status: response.Status, code: "upgrade_required", detail: "this path speaks WebSocket: ask for it with Upgrade: websocket"}
+		return nil, response, &problem{status: response.Status, code: "upgrade_required", detail: "this path requires a WebSocket: send Upgrade: websocket"}
 	}
 	return nil, response, &problem{status: response.Status, code: "bad_handshake", detail: "the WebSocket handshake is not valid (RFC 6455, 4.2.1)"}
 }

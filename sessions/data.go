@@ -62,7 +62,7 @@ func (w *weight) add(bytes int) error {
 }
 
 var (
-	errMembers = fmt.Errorf("%w: more than %d members", ErrData, MaxMembers)
+	errMembers = fmt.Errorf("%w: more than %d fields", ErrData, MaxMembers)
 	errBytes   = fmt.Errorf("%w: more than %d bytes", ErrData, MaxDataBytes)
 )
 
@@ -88,7 +88,7 @@ func badMember(name, why string) error {
 	if len(name) > most {
 		name = name[:most] + "…"
 	}
-	return fmt.Errorf("%w: member %q: %s", ErrData, name, why)
+	return fmt.Errorf("%w: field %q: %s", ErrData, name, why)
 }
 
 // isNull reports whether valid JSON is null, possibly surrounded by white space.

@@ -65,18 +65,18 @@ func TestDataRefused(t *testing.T) {
 	_, _, s := onMini(t, Options{})
 	_, session := create(t, s, "42", nil)
 	for _, c := range []struct{ name, value, text string }{
-		{"n", ``, `member "n"`},
-		{"n", `{`, `member "n"`},
-		{"n", `1 2`, `member "n"`},
-		{"n", `NaN`, `member "n"`},
-		{"n", "\"\xff\"", `member "n"`},
-		{"a\nb", `1`, `member "a\nb"`},
-		{"a\x00", `1`, `member "a\x00"`},
-		{"a\x7f", `1`, `member "a\x7f"`},
-		{"a\u0085", `1`, `member "a\u0085"`},
-		{"a\n", `null`, `member "a\n"`},
-		{"a\xff", `1`, `member "a\xff"`},
-		{strings.Repeat("n", 1000), `{`, `member "` + strings.Repeat("n", 64) + `…"`},
+		{"n", ``, `field "n"`},
+		{"n", `{`, `field "n"`},
+		{"n", `1 2`, `field "n"`},
+		{"n", `NaN`, `field "n"`},
+		{"n", "\"\xff\"", `field "n"`},
+		{"a\nb", `1`, `field "a\nb"`},
+		{"a\x00", `1`, `field "a\x00"`},
+		{"a\x7f", `1`, `field "a\x7f"`},
+		{"a\u0085", `1`, `field "a\u0085"`},
+		{"a\n", `null`, `field "a\n"`},
+		{"a\xff", `1`, `field "a\xff"`},
+		{strings.Repeat("n", 1000), `{`, `field "` + strings.Repeat("n", 64) + `…"`},
 	} {
 		_, _, err := s.Create(t.Context(), "42", data{c.name: json.RawMessage(c.value)})
 		wantRefused(t, err, c.text)
@@ -104,10 +104,10 @@ func numbered(prefix string, n int, value string) data {
 func TestMemberLimit(t *testing.T) {
 	onBoth(t, Options{}, func(t *testing.T, _ *redis.Client, s *Store) {
 		_, _, err := s.Create(t.Context(), "42", numbered("a", MaxMembers+1, "1"))
-		wantRefused(t, err, "128 members")
+		wantRefused(t, err, "128 fields")
 		_, session := create(t, s, "42", numbered("a", MaxMembers, "1"))
 		_, err = s.Update(t.Context(), session.Handle, data{"b": json.RawMessage(`1`)})
-		wantRefused(t, err, "128 members")
+		wantRefused(t, err, "128 fields")
 		peeked, err := s.Peek(t.Context(), session.Handle)
 		if err != nil || !sameData(peeked.Data, session.Data) {
 			t.Errorf("a refused update changed the data: %v", err)
@@ -121,7 +121,7 @@ func TestMemberLimit(t *testing.T) {
 			t.Errorf("swapping all members: %d left, %v", len(updated.Data), err)
 		}
 		_, err = s.Update(t.Context(), session.Handle, numbered("c", MaxMembers+1, "null"))
-		wantRefused(t, err, "128 members")
+		wantRefused(t, err, "128 fields")
 	})
 }
 

@@ -37,12 +37,12 @@ var (
 	ErrNotFound = errors.New("no such session")
 
 	// Why a cookie has no session, for logs and metrics. Each is an ErrNotFound.
-	ErrMalformed = fmt.Errorf("%w: the cookie holds no session id", ErrNotFound)
+	ErrMalformed = fmt.Errorf("%w: the cookie contains no session id", ErrNotFound)
 	ErrSignature = fmt.Errorf("%w: the cookie was signed with another secret", ErrNotFound)
 	ErrNoUser    = fmt.Errorf("%w: the session names no user", ErrNotFound)
 
 	// ErrData means that a data member was refused; the text says which and why.
-	ErrData = errors.New("session data refused")
+	ErrData = errors.New("session data rejected")
 )
 
 // Session is the state of a session at the time of the call. Times are by Redis's clock,

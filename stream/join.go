@@ -69,7 +69,7 @@ func (st *stream) enter(a Admission, r receiver) bool {
 func (st *stream) greet(a Admission, state inbox.State, err error, r receiver) {
 	if err != nil {
 		if st.s.unavailable.Allow() {
-			st.s.o.Log.Warn("refused a stream", "error", err)
+			st.s.o.Log.Warn("rejected a stream", "error", err)
 		}
 		r.unavailable()
 		return

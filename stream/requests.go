@@ -105,11 +105,11 @@ func (q *requests) add(f notify.ClientFrame) (start bool, err error) {
 	w := &q.waiting
 	switch {
 	case f.Kind == notify.ClientToken && len(w.tokens) == maxTokens:
-		return false, errors.New("token refused: too many at once")
+		return false, errors.New("token rejected: too many at once")
 	case f.Kind == notify.ClientToken:
 		w.tokens = append(w.tokens, f.Token)
 	case f.Kind == notify.ClientState && len(w.marks) == maxMarks:
-		return false, errors.New("state refused: too many at once")
+		return false, errors.New("state rejected: too many at once")
 	case f.Kind == notify.ClientState:
 		w.marks = append(w.marks, pendingMark{f.Marks, w.upTo[notify.ClientRead]})
 		delete(w.upTo, notify.ClientRead)
@@ -235,11 +235,11 @@ func (st *stream) extend(token string) error {
 	p, err := st.s.Tokens.Verify(st.s.ctx, token)
 	switch {
 	case err != nil:
-		return errors.New("token refused: " + auth.Detail(err))
+		return errors.New("token rejected: " + auth.Detail(err))
 	case p.UserID != st.sock.UserID:
-		return errors.New("token refused: it is another user's")
+		return errors.New("token rejected: it belongs to another user")
 	case st.sock.Session != "":
-		return errors.New("token refused: this connection lives as long as its session")
+		return errors.New("token rejected: this connection lives as long as its session")
 	}
 	if p.Expires.After(st.expiry()) {
 		st.setExpiry(p.Expires)

@@ -111,7 +111,7 @@ func (s *Sender) logAttempt(err error, retryAfter time.Duration) {
 func (s *Sender) report(changed bool) {
 	switch h := s.Health(); {
 	case changed && h.Status == "disabled":
-		s.log.Error("the webhook endpoint is disabled until it answers a probe", "since", h.Since, "error", h.Cause)
+		s.log.Error("the webhook endpoint is disabled until it responds to a probe", "since", h.Since, "error", h.Cause)
 	case changed:
 		s.log.Info("the webhook endpoint is enabled again")
 	}

@@ -90,7 +90,7 @@ const timeout = 25 * time.Second
 // statusError is an answer that refuses an event.
 type statusError int
 
-func (s statusError) Error() string { return fmt.Sprintf("answered with status %d", int(s)) }
+func (s statusError) Error() string { return fmt.Sprintf("responded with status %d", int(s)) }
 
 // Sender sends events to one endpoint. It is safe for concurrent use. A nil Sender sends nothing.
 type Sender struct {

@@ -271,7 +271,7 @@ func TestEndpointIsDisabledAfterADay(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var e endpoint
-		failure := errors.New("answered with status 500")
+		failure := errors.New("responded with status 500")
 		e.record(failure, false)
 		time.Sleep(25 * time.Hour) // nothing was sent, so nothing is known
 		if e.record(failure, false) {

@@ -121,7 +121,7 @@ func diagnosisText(d app.Diagnosis) string {
 			fmt.Fprintf(&b, "        %-22s  → %s\n", "", printable(f.Advice))
 		}
 	}
-	fmt.Fprintf(&b, "\n%d must be changed, %d could be better, %d could not be examined.\n",
+	fmt.Fprintf(&b, "\n%d must be changed, %d could be better, %d could not be checked.\n",
 		counts[redisinfo.Fail], counts[redisinfo.Warn], counts[redisinfo.Unknown])
 	return b.String()
 }

@@ -194,13 +194,13 @@ func ask(at, path string) error {
 	}}
 	resp, err := client.Get(scheme + "://localhost" + path)
 	if err != nil {
-		return fmt.Errorf("the gateway at %s does not answer: %w", address, app.Cause(err))
+		return fmt.Errorf("the gateway at %s does not respond: %w", address, app.Cause(err))
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		var problem struct{ Detail string }
 		_ = json.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&problem)
-		return fmt.Errorf("the gateway at %s answers %s: %s", address, resp.Status, problem.Detail)
+		return fmt.Errorf("the gateway at %s returned %s: %s", address, resp.Status, problem.Detail)
 	}
 	return nil
 }

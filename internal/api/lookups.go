@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	metricCache      = module.NewMetric("cache_total", "Cache events. hit, stale and miss are answers; wait, load, load_error, redis_error, late and skipped are the work behind them.", "cache", "outcome")
+	metricCache      = module.NewMetric("cache_total", "Cache events. hit, stale and miss are results; wait, load, load_error, redis_error, late and skipped are the work behind them.", "cache", "outcome")
 	metricRecipients = module.NewMetric("recipients_total", "Notifications by their recipients' preferences; failed_open: delivered because those were unknown.", "decision")
 )
 

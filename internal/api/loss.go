@@ -7,7 +7,7 @@ import (
 	"herald/internal/redisinfo"
 )
 
-var metricDataLost = module.NewMetric("redis_data_lost_total", "Times that this node found Redis, or a shard of it, empty or set back.")
+var metricDataLost = module.NewMetric("redis_data_lost_total", "Times that this node found Redis, or a shard of it, empty or rolled back.")
 
 // Losses exports how often Redis has lost data.
 func Losses(pulse *redisinfo.Pulse) module.Module {

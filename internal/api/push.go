@@ -74,7 +74,7 @@ func (a pushAPI) unsubscribe(r module.Request) (any, error) {
 	return nil, a.sender.Unsubscribe(r.Context(), r.Principal().UserID, endpoint)
 }
 
-var errNothingToReplace = &module.Problem{Status: 404, Code: "not_found", Detail: "old is no push subscription of this user"}
+var errNothingToReplace = &module.Problem{Status: 404, Code: "not_found", Detail: "old is not one of this user's push subscriptions"}
 
 // replace has its credential in the body. Only checkLogin reads cookies, so otherwise the Origin does not
 // matter.

@@ -20,7 +20,7 @@ var (
 	metricAdded     = module.NewMetric("scheduled_total", "Notifications scheduled through this node.")
 	metricPublished = module.NewMetric("scheduled_delivered_total", "Scheduled notifications published by this node.")
 	metricCancelled = module.NewMetric("scheduled_cancelled_total", "Scheduled notifications cancelled through this node.")
-	metricPostponed = module.NewMetric("scheduled_postponed_total", "Scheduled notifications that Redis refused to publish and that are postponed by a minute.")
+	metricPostponed = module.NewMetric("scheduled_postponed_total", "Scheduled notifications that Redis failed to publish and that are postponed by a minute.")
 	metricTakenBack = module.NewMetric("scheduled_taken_back_total", "Scheduled notifications removed by this node, because the request that they came with failed.")
 	metricLate      = module.NewMetric("scheduled_late_seconds", "Delay of scheduled notifications that this node delivered.")
 )

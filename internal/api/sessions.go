@@ -72,7 +72,7 @@ type Logins struct {
 	endLogins func(ctx context.Context, userID string) error // may be nil
 }
 
-var errForeign = &module.Problem{Status: 409, Code: "foreign_sessions", Detail: "sessions are kept by another program here (HERALD_SESSION_FORMAT): create, change, list and end them there"}
+var errForeign = &module.Problem{Status: 409, Code: "foreign_sessions", Detail: "sessions are managed by another program (HERALD_SESSION_FORMAT): create, change, list and end them there"}
 
 // NewLogins fails with a 409 problem if another program keeps the sessions.
 func NewLogins(store stream.Sessions, sender *push.Sender) (Logins, error) {

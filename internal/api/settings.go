@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	metricSettings    = module.NewMetric("settings_refused", "Settings whose changed files are refused; they keep their old values.")
+	metricSettings    = module.NewMetric("settings_refused", "Settings whose changed files were rejected; they keep their old values.")
 	metricCertificate = module.NewMetric("tls_certificate_expiry_timestamp_seconds", "When the certificate of HERALD_TLS_CERT expires, in Unix time.")
 )
 

@@ -7,7 +7,7 @@ import (
 
 var (
 	metricOutbox       = module.NewMetric("outbox_items_total", "Items of an outbox, such as webhooks, by what this node did with them. retried: failed attempts; refused: no longer true or wanted; dropped: the outbox was full.", "outbox", "outcome")
-	metricOutboxQueues = module.NewMetric("outbox_queues", "Users with items in an outbox at the last look of this node.", "outbox")
+	metricOutboxQueues = module.NewMetric("outbox_queues", "Users with items in an outbox at this node's last poll.", "outbox")
 	metricWebhook      = module.NewMetric("webhook_disabled", "1 while the webhook endpoint is disabled, because all attempts of a day have failed.")
 )
 

@@ -10,7 +10,7 @@ import (
 )
 
 type broadcastSettings struct {
-	BroadcastBacklog int `default:"10000" help:"Most broadcasts that may be scheduled, and most that may be running; further ones get 429."`
+	BroadcastBacklog int `default:"10000" help:"Maximum number of scheduled broadcasts, and of running ones; further ones get 429."`
 }
 
 // Checks implements Checker.

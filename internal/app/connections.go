@@ -20,7 +20,7 @@ import (
 
 type connectionSettings struct {
 	MaxConnectionsPerUser int           `default:"20" help:"Connections per user on this node; 0 is unlimited."`
-	TooMany               string        `enum:"oldest,refuse" default:"oldest" placeholder:"oldest|refuse" help:"Beyond that limit, close the user's longest-silent connection (oldest) or the new one (refuse)."`
+	TooMany               string        `enum:"oldest,refuse" default:"oldest" placeholder:"oldest|refuse" help:"At that limit, close the user's longest-idle connection (oldest) or the new one (refuse)."`
 	MaxConnections        int           `placeholder:"N" default:"0" help:"Connections on this node (default: the limit on open files minus 256)."`
 	Ping                  time.Duration `default:"25s" help:"Ping interval. A client that is silent for 2.5 intervals is disconnected."`
 	DrainDelay            time.Duration `default:"5s" help:"How long to keep serving after SIGTERM while reporting not ready."`

@@ -66,7 +66,7 @@ func examine(cfg *Config) Diagnosis {
 		d.Findings = append(d.Findings, unreachable(t, err))
 	} else {
 		d.Report = &r
-		d.Findings = append(d.Findings, redisinfo.Finding{Name: "Redis", Text: "answers at " + t.String()})
+		d.Findings = append(d.Findings, redisinfo.Finding{Name: "Redis", Text: "responds at " + t.String()})
 		d.Findings = append(d.Findings, redisinfo.Examine(r, redisinfo.Circumstances{Budget: cfg.RedisTimeout, WaitReplicas: cfg.WaitReplicas})...)
 		d.Findings = append(d.Findings, rehearse(cfg, c, rdb)...)
 		d.Findings = append(d.Findings, examineNodes(cfg, rdb)...)
@@ -118,14 +118,14 @@ func examineSentinels(states []redisx.SentinelState) redisinfo.Finding {
 		len(states)-len(silent), len(states), strings.Join(slices.Sorted(maps.Keys(named)), " or "))}
 	switch {
 	case len(named) == 0:
-		f.Level, f.Text = redisinfo.Fail, "none names the primary: "+strings.Join(silent, "; ")
+		f.Level, f.Text = redisinfo.Fail, "no Sentinel reports a primary: "+strings.Join(silent, "; ")
 		f.Advice = "correct the hosts or the name of the primary in REDIS_URL, or REDIS_SENTINEL_PASSWORD"
 	case len(cannot) > 0:
 		f.Level, f.Text = redisinfo.Fail, f.Text+"; "+strings.Join(cannot, "; ")
-		f.Advice = "start the Sentinels that are missing: without a majority of them nothing replaces a primary that fails"
+		f.Advice = "start the Sentinels that are missing: failover needs a majority of them"
 	case len(silent) > 0 || len(named) > 1:
 		f.Level, f.Text = redisinfo.Warn, f.Text+"; "+strings.Join(silent, "; ")
-		f.Advice = "look at the Sentinels that do not answer, or that name another primary"
+		f.Advice = "check the Sentinels that do not respond, or that report a different primary"
 	case len(states) < 3:
 		f.Level = redisinfo.Warn
 		f.Advice = "name three Sentinels or more in REDIS_URL: the gateway asks only these"
@@ -143,8 +143,8 @@ func examineClusterRouting(routing string) redisinfo.Finding {
 }
 
 func unreachable(t redisx.Topology, err error) redisinfo.Finding {
-	f := redisinfo.Finding{Name: "Redis", Level: redisinfo.Fail, Text: fmt.Sprintf("does not answer at %s: %v", t, Cause(err)),
-		Advice: "start it, or correct REDIS_URL: until it answers, the gateway answers publishing, sessions and cookies with 503"}
+	f := redisinfo.Finding{Name: "Redis", Level: redisinfo.Fail, Text: fmt.Sprintf("does not respond at %s: %v", t, Cause(err)),
+		Advice: "start it, or correct REDIS_URL: until it responds, requests that publish or use a session get 503"}
 	switch text := err.Error(); {
 	case strings.Contains(text, "WRONGPASS"), strings.Contains(text, "NOAUTH"), strings.Contains(text, "AUTH"):
 		f.Advice = "correct the user and password in REDIS_URL"

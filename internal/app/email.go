@@ -31,7 +31,7 @@ type emailSettings struct {
 	SMTPCAFile      string `name:"smtp-ca-file" placeholder:"FILE" help:"Certificate authorities of the mail server, or its own certificate, in PEM (default: the system's)."`
 	SMTPTokenFile   string `name:"smtp-token-file" placeholder:"FILE" help:"Access token for XOAUTH2, in place of a password. Read at every login."`
 	SMTPHelo        string `name:"smtp-helo" placeholder:"HOST" help:"Name in EHLO (default: the host of HERALD_PUBLIC_URL, else the sender's domain)."`
-	SMTPConnections int    `name:"smtp-connections" default:"4" help:"Most connections from this node to the mail server, 1 to 100."`
+	SMTPConnections int    `name:"smtp-connections" default:"4" help:"Maximum connections from this node to the mail server, 1 to 100."`
 	EmailFrom       string `placeholder:"ADDRESS" help:"Sender of e-mails, such as Acme <notify@example.com>."`
 	EmailRate       string `default:"50/s" help:"E-mails of all nodes together in a sliding window, or off."`
 	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default e-mail. Reloaded on change."`

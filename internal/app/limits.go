@@ -10,9 +10,9 @@ import (
 type limitSettings struct {
 	PublishLimit     string `default:"1000/1m" help:"Notifications per API key in a sliding window, or off."`
 	ConnectLimit     string `default:"60/1m" help:"Rejected credentials per client address before they get 429, or off."`
-	UserConnectLimit string `default:"60/1m" help:"Connects per user in a sliding window, or off."`
+	UserConnectLimit string `default:"60/1m" help:"Connection attempts per user in a sliding window, or off."`
 	UserRequestLimit string `default:"6000/1m" help:"Requests and frames per user on this node: a burst of this size, then a steady rate; or off."`
-	ConnectRate      string `default:"1000/s" help:"Connects that this node accepts, or off. Others get 503 with Retry-After."`
+	ConnectRate      string `default:"1000/s" help:"Rate of new connections that this node accepts, or off. Others get 503 with Retry-After."`
 
 	publish, connect, userConnect, userRequest, connectRate limiter.Limit
 }

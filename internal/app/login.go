@@ -21,8 +21,8 @@ type loginSettings struct {
 	AuthURL            string         `name:"auth-url" placeholder:"URL" help:"Your app's route that says who is logged in. It gets the request's cookies if no token or session decides."`
 	AuthUserPath       *string        `placeholder:"PATH" help:"Path of the user id in that route's JSON, such as user.id (default userId)."`
 	AuthTTL            *time.Duration `name:"auth-ttl" placeholder:"60s" help:"How long its response is cached, and how often open connections are checked again, 1s to 24h (default 60s)."`
-	AuthForward        string         `placeholder:"LIST" help:"What that route gets beside the cookies, comma-separated: origin, proto, host, agent (default: nothing)."`
-	AuthRollingCookies string         `placeholder:"NAMES" help:"Cookies that the route sets anew, but whose old values stay valid, comma-separated. Any other replaced cookie makes the browser reconnect."`
+	AuthForward        string         `placeholder:"LIST" help:"What that route gets besides the cookies, comma-separated: origin, proto, host, agent (default: nothing)."`
+	AuthRollingCookies string         `placeholder:"NAMES" help:"Cookies that the route reissues, but whose old values stay valid, comma-separated. Any other replaced cookie makes the browser reconnect."`
 
 	forward login.Forward
 	rolling []string

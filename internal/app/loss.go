@@ -24,7 +24,7 @@ func lossWatch(g *Gateway) module.Module {
 
 // dataLost reports a loss, and makes the modules read Redis again.
 func (g *Gateway) dataLost(loss redisinfo.Loss) {
-	attrs := []any{"found", "set back to an earlier state"}
+	attrs := []any{"found", "rolled back to an earlier state"}
 	if loss.Empty {
 		attrs[1] = "empty, or as it was before this node started"
 	}

@@ -223,7 +223,7 @@ func TestErasureGoesByStageAndStopsAtAnError(t *testing.T) {
 func TestABadRouteStopsTheStartAndClosesTheModules(t *testing.T) {
 	for want, route := range map[string]module.Route{
 		"has no guard":                {Pattern: "GET /open"},
-		"is there twice":              {Pattern: "POST /notify", Guard: module.Anyone},
+		"appears twice":               {Pattern: "POST /notify", Guard: module.Anyone},
 		"must be a method and a path": {Pattern: "/path", Guard: module.Anyone},
 	} {
 		closed := false

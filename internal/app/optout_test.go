@@ -59,7 +59,7 @@ func TestALargeBodyIsRejectedByItsSize(t *testing.T) {
 		"POST /push/subscriptions", "DELETE /push/subscriptions", "POST /push/replacement",
 	} {
 		method, path, _ := strings.Cut(route, " ")
-		if a := g.Do(method, path, body, user...); a.Status != 413 || !strings.Contains(a.Body, "this route takes at most") {
+		if a := g.Do(method, path, body, user...); a.Status != 413 || !strings.Contains(a.Body, "this route accepts at most") {
 			t.Errorf("%s: %d %s", route, a.Status, a.Body)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 type programSettings struct {
 	LogFormat string `enum:"text,json,auto" default:"auto" placeholder:"text|json|auto" help:"Log format. auto is text on a terminal and JSON otherwise."`
 	LogLevel  string `file:"" reload:"" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"Log level: debug, info, warn or error."`
-	Unknown   string `enum:"refuse,warn" default:"refuse" placeholder:"refuse|warn" help:"Whether unknown HERALD_* variables stop the start. Use warn for a rollback."`
+	Unknown   string `enum:"refuse,warn" default:"refuse" placeholder:"refuse|warn" help:"Whether unknown HERALD_* variables prevent startup. Use warn for a rollback."`
 }
 
 // Checks implements Checker.

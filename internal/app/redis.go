@@ -144,7 +144,7 @@ func (s redisSettings) topology() (redisx.Topology, error) {
 		{&t.Username, s.RedisUsername, "REDIS_USERNAME"}, {&t.Password, s.RedisPassword, "REDIS_PASSWORD"},
 	} {
 		if *c.inURL != "" && c.other != "" && *c.inURL != c.other {
-			return t, fmt.Errorf("has another value than %s: remove one", c.named)
+			return t, fmt.Errorf("differs from %s: remove one", c.named)
 		}
 		if *c.inURL == "" {
 			*c.inURL = c.other
@@ -160,7 +160,7 @@ func (s redisSettings) checkTLS(encrypted bool) error {
 		return nil
 	}
 	if !encrypted {
-		return errors.New("HERALD_REDIS_CA, HERALD_REDIS_CERT, HERALD_REDIS_KEY and HERALD_REDIS_SERVER_NAME make sense only with TLS: write rediss:// in REDIS_URL")
+		return errors.New("HERALD_REDIS_CA, HERALD_REDIS_CERT, HERALD_REDIS_KEY and HERALD_REDIS_SERVER_NAME apply only with TLS: write rediss:// in REDIS_URL")
 	}
 	_, err := s.tls()
 	return err

@@ -45,7 +45,7 @@ func parseOrigins(c *Config) (err error) {
 
 func proxyProtocol(c *Config) error {
 	if c.ProxyProtocol && c.TrustedProxies == "" {
-		return errors.New("needs the proxies in HERALD_TRUSTED_PROXIES: no other peer may name its client")
+		return errors.New("needs the proxies in HERALD_TRUSTED_PROXIES: only they may report a client's address")
 	}
 	return nil
 }

@@ -68,21 +68,21 @@ func (s sessionSettings) sessionConfig(c *Config) (sessionConfig, error) {
 		check   func() error
 	}{
 		{"HERALD_SESSION_FORMAT", true, unless(own || !c.embedded, "with REDIS_URL: no other program writes sessions to the embedded Redis"), nil},
-		{"HERALD_DEMO", c.Demo == "on", unless(own, "with HERALD_SESSION_FORMAT=herald: its log-in creates sessions"), nil},
+		{"HERALD_DEMO", c.Demo == "on", unless(own, "with HERALD_SESSION_FORMAT=herald: its login creates sessions"), nil},
 		{"HERALD_SESSION_TTL", s.SessionTTL != nil, unless(own || slide, "with HERALD_SESSION_FORMAT=herald or HERALD_SESSION_SLIDE=on"), func() error { return config.AtLeast(out.ttl, time.Second) }},
 		{"HERALD_SESSION_MAX_AGE", s.SessionMaxAge != nil, unless(own, "with HERALD_SESSION_FORMAT=herald"), func() error { return config.AtLeast(out.maxAge, time.Second) }},
 		{"HERALD_SESSION_COOKIE", s.SessionCookie != nil, "", func() error { return cookieName(out.cookie) }},
 		{"HERALD_SESSION_PREFIX", s.SessionPrefix != nil, unless(other, "with HERALD_SESSION_FORMAT=json or express"), func() error { return keyPrefix(*s.SessionPrefix) }},
 		{"HERALD_SESSION_USER_PATH", s.SessionUserPath != nil, unless(other, "with HERALD_SESSION_FORMAT=json or express"), func() error { return userPath(*s.SessionUserPath) }},
 		{"HERALD_SESSION_SECRETS", s.SessionSecrets != nil || express, unless(express, "with HERALD_SESSION_FORMAT=express"), func() (err error) { out.foreign.Secrets, err = secrets(s.SessionSecrets); return }},
-		{"HERALD_SESSION_SLIDE", s.SessionSlide, unless(other, "with HERALD_SESSION_FORMAT=json or express: a use always extends our own"), nil},
+		{"HERALD_SESSION_SLIDE", s.SessionSlide, unless(other, "with HERALD_SESSION_FORMAT=json or express: the gateway's own sessions are always extended on use"), nil},
 		{"HERALD_SESSION_CHECK", s.SessionCheck != nil, unless(other, "with HERALD_SESSION_FORMAT=json or express"), func() error { return config.Within(out.check, time.Second, 30*time.Second) }},
 	} {
 		if !k.given {
 			continue
 		}
 		if k.only != "" {
-			return sessionConfig{}, fmt.Errorf("%s: makes sense only %s", c.NameOf(k.setting), k.only)
+			return sessionConfig{}, fmt.Errorf("%s: applies only %s", c.NameOf(k.setting), k.only)
 		}
 		if k.check != nil {
 			if err := k.check(); err != nil {
@@ -239,5 +239,5 @@ func (g *Gateway) logNotifications(ctx context.Context, store *foreign.Store) {
 		notifications = "off"
 	}
 	c := g.cfg.sessions
-	g.log.Info("sessions are another program's", "format", c.format, "notifications", notifications, "check", c.check)
+	g.log.Info("sessions are managed by another program", "format", c.format, "notifications", notifications, "check", c.check)
 }

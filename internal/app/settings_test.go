@@ -133,7 +133,7 @@ func TestLinksOfKubernetesAndDockerAreIgnoredAndTyposRefused(t *testing.T) {
 	for name, value := range map[string]string{
 		"HERALD_LISTN": "HERALD_LISTEN", "HERALD_PUBLISH_LIMITS": "HERALD_PUBLISH_LIMIT", "HERALD_PORT": "HERALD_LISTEN",
 		"HERALD_ORIGINS": "HERALD_ALLOWED_ORIGINS", "HERALD_REDIS_URL": "REDIS_URL", "HERALD_API_KEY": "HERALD_API_KEYS", "HERALD_JWT_SECRET": "HERALD_JWT_KEYS",
-		"HERALD_UNKOWN": "HERALD_UNKNOWN", "HERALD_LISTEN_FILE": "HERALD_LISTEN has no form _FILE", "HERALD_API_KEY_FILE": "HERALD_API_KEYS_FILE",
+		"HERALD_UNKOWN": "HERALD_UNKNOWN", "HERALD_LISTEN_FILE": "HERALD_LISTEN has no _FILE variant", "HERALD_API_KEY_FILE": "HERALD_API_KEYS_FILE",
 		"HERALD_NAME": "HERALD_", "HERALD_ENV_PATH": "no such setting", "HERALD_ADMIN_PORT": "HERALD_ADMIN_LISTEN", "HERALD_XYZ": "no such setting; gateway serve --help",
 	} {
 		got := unknownVariables(t, all, name+"=3000")
@@ -247,14 +247,14 @@ func TestAPasswordOfRedisNeedsNoEscapes(t *testing.T) {
 
 func TestSettingsOfRedisThatContradictEachOtherAreRefused(t *testing.T) {
 	for want, env := range map[string][]string{
-		"REDIS_URL: has another value than REDIS_PASSWORD: remove one": {"REDIS_URL=redis://:a-secret@h", "REDIS_PASSWORD=b-secret"},
-		"make sense only with TLS":                                     {"REDIS_URL=redis://h", "HERALD_REDIS_CA=/nowhere"},
-		"HERALD_REDIS_CA: open /nowhere: no such":                      {"REDIS_URL=rediss://h", "HERALD_REDIS_CA=/nowhere"},
-		"has no certificate in PEM":                                    {"REDIS_URL=rediss://h", "HERALD_REDIS_CA=settings_test.go"},
-		"HERALD_REDIS_CERT and HERALD_REDIS_KEY: open":                 {"REDIS_URL=rediss+cluster://h", "HERALD_REDIS_CERT=/nowhere"},
-		"HERALD_REDIS_TIMEOUT: must be from 10ms to 10s":               {"REDIS_URL=redis://h", "HERALD_REDIS_TIMEOUT=1ms"},
-		"HERALD_LOCK_REDIS_URLS: URL 2: host 1: the port":              {"REDIS_URL=redis://h", "HERALD_LOCK_REDIS_URLS=redis+sentinel://a,b/m,redis://h:x"},
-		"HERALD_LOCK_REDIS_URLS: URL 2 is a duplicate":                 {"REDIS_URL=redis://h", "HERALD_LOCK_REDIS_URLS=redis://a,redis://a"},
+		"REDIS_URL: differs from REDIS_PASSWORD: remove one": {"REDIS_URL=redis://:a-secret@h", "REDIS_PASSWORD=b-secret"},
+		"apply only with TLS":                                {"REDIS_URL=redis://h", "HERALD_REDIS_CA=/nowhere"},
+		"HERALD_REDIS_CA: open /nowhere: no such":            {"REDIS_URL=rediss://h", "HERALD_REDIS_CA=/nowhere"},
+		"has no certificate in PEM":                          {"REDIS_URL=rediss://h", "HERALD_REDIS_CA=settings_test.go"},
+		"HERALD_REDIS_CERT and HERALD_REDIS_KEY: open":       {"REDIS_URL=rediss+cluster://h", "HERALD_REDIS_CERT=/nowhere"},
+		"HERALD_REDIS_TIMEOUT: must be from 10ms to 10s":     {"REDIS_URL=redis://h", "HERALD_REDIS_TIMEOUT=1ms"},
+		"HERALD_LOCK_REDIS_URLS: URL 2: host 1: the port":    {"REDIS_URL=redis://h", "HERALD_LOCK_REDIS_URLS=redis+sentinel://a,b/m,redis://h:x"},
+		"HERALD_LOCK_REDIS_URLS: URL 2 is a duplicate":       {"REDIS_URL=redis://h", "HERALD_LOCK_REDIS_URLS=redis://a,redis://a"},
 	} {
 		t.Run(want, func(t *testing.T) {
 			if _, err := settingsOf(nil, env...); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "-secret") {
@@ -322,7 +322,7 @@ func TestAnAddressInUseSaysWhatToDo(t *testing.T) {
 		if err == nil {
 			_, err = New(cfg, Options{})
 		}
-		if err == nil || !strings.Contains(err.Error(), "address already in use: stop the program that has it, or "+remedy) {
+		if err == nil || !strings.Contains(err.Error(), "address already in use: stop the program that is using it, or "+remedy) {
 			t.Errorf("%s: %v", setting, err)
 		}
 	}

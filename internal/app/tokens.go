@@ -79,7 +79,7 @@ func (c *tokenConfig) addSources(setting, list string, check func(string) error)
 			return fmt.Errorf("entry %d of %d %w", i+1, len(addresses), err)
 		}
 		if same := strings.TrimSuffix(a, "/"); seen[same] {
-			return fmt.Errorf("entry %d of %d is there twice", i+1, len(addresses))
+			return fmt.Errorf("entry %d of %d appears twice", i+1, len(addresses))
 		} else {
 			seen[same] = true
 		}

@@ -52,7 +52,7 @@ func webhookEvents(s string) (types []string, _ error) {
 	for kind := range strings.SplitSeq(s, ",") {
 		kind = strings.TrimSpace(kind)
 		if !slices.Contains(webhook.Types, kind) {
-			return nil, fmt.Errorf("%q is none of %s", kind, strings.Join(webhook.Types, ", "))
+			return nil, fmt.Errorf("%q is not one of %s", kind, strings.Join(webhook.Types, ", "))
 		}
 		types = append(types, kind)
 	}

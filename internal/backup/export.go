@@ -63,7 +63,7 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (Exported, error) {
 	if now, err := b.slotOwners(ctx); err != nil {
 		return Exported{}, err
 	} else if migrating || !slices.Equal(now, slots) {
-		return Exported{}, errors.New("slots of the Redis Cluster have moved or are migrating, so records may be missing: export again when that is over")
+		return Exported{}, errors.New("slots of the Redis Cluster have moved or are migrating, so records may be missing: export again when the migration has finished")
 	}
 	fmt.Fprintf(e.out, "{\"type\":%q,\"records\":%d}\n", typeEnd, e.progress.Records)
 	return e.Exported, e.out.Flush()

@@ -25,7 +25,7 @@ const (
 
 var (
 	errEphemeral = errors.New("not an ephemeral broadcast")
-	errQueued    = errors.New("too many are queued at this node")
+	errQueued    = errors.New("too many are queued on this node")
 )
 
 func (b *Broadcasts) queueEphemeral(payload string) {

@@ -28,10 +28,10 @@ func unknownVariables(app *kong.Kong, values map[string]string) (unknown []strin
 
 func noSetting(name string, known []string) string {
 	if base, ok := strings.CutSuffix(name, "_FILE"); ok && slices.Contains(known, base) {
-		return base + " has no form _FILE: set the value itself"
+		return base + " has no _FILE variant: set the value itself"
 	}
 	if near := nearest(strings.TrimPrefix(name, "HERALD_"), known, "HERALD_"); near != "" {
-		return "there is no such setting, the nearest is " + near + "; gateway serve --help lists them"
+		return "there is no such setting, the closest is " + near + "; gateway serve --help lists them"
 	}
 	return "there is no such setting; gateway serve --help lists them"
 }

@@ -148,7 +148,7 @@ func (s *settingFile) lines(content []byte) (lines []string, err error) {
 	case len(lines) == 0:
 		return nil, errors.New(s.path + " is empty")
 	case len(lines) > 1 && s.flag.Target.Kind() == reflect.String:
-		return nil, fmt.Errorf("%s has %d lines, and this setting is one", s.path, len(lines))
+		return nil, fmt.Errorf("%s has %d lines, but this setting takes one", s.path, len(lines))
 	}
 	return lines, nil
 }

@@ -18,7 +18,7 @@ import (
 var unexpanded = regexp.MustCompile(`\$\{[A-Za-z_][\w.]{2,}(:?[-?=][^}]*)?\}|\$\([A-Z_][A-Z0-9_]{2,}\)|` +
 	`(^|:)["']?(\$[A-Z][A-Z0-9_]+|\$[a-z0-9]+(_[a-z0-9]+)+|%[A-Z][A-Z0-9]*_[A-Z0-9_]+%|\$\([a-z]+ [^)]*\)|\$?\{\{ ?[\w.][\w. |]+\}\})($|[:@\s"'])`)
 
-const unexpandedText = "contains a reference such as ${NAME} that nothing has expanded"
+const unexpandedText = "contains a reference such as ${NAME} that was not expanded"
 
 // leftovers are the signs that a value is not what its author meant.
 var leftovers = []struct {

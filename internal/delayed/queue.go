@@ -123,7 +123,7 @@ func New(rdb redisx.Commands, keys Keys, handle Handle, o Options) *Queue {
 	}
 	q.runner = due.New(rdb, keys.dueKey, q.claim, due.Options{
 		Concurrent: o.Concurrent, Claims: claims, Slow: o.Slow, Lease: o.Lease, OutagePause: outagePause,
-		Budget: o.Budget, Pending: o.Pending, Turn: o.Turn, Log: o.Log, Late: "what is due in the queue " + keys.Queue + " is delayed",
+		Budget: o.Budget, Pending: o.Pending, Turn: o.Turn, Log: o.Log, Late: "scheduled work in the queue " + keys.Queue + " is delayed",
 	})
 	return q
 }

@@ -148,7 +148,7 @@ func (q *Queue) HasReceiver(ctx context.Context, userID string) (bool, error) {
 }
 
 // ErrNotNow means that a message was not tried, because of a pause or the rate.
-var ErrNotNow = errors.New("the channel takes no message now")
+var ErrNotNow = errors.New("the channel is not accepting messages")
 
 // Send makes one attempt, and pauses the channel if an outcome asks for that. It fails with ErrNotNow, or
 // as Channel.Send does.

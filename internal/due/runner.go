@@ -107,7 +107,7 @@ func newRunner(clustered bool, claim Claim, o Options, read func(context.Context
 	o.Pending = cmp.Or(o.Pending, o.Recheck)
 	o.Claims = cmp.Or(o.Claims, MaxClaims)
 	o.OutagePause = cmp.Or(o.OutagePause, time.Second)
-	o.Late = cmp.Or(o.Late, "what is due is delayed")
+	o.Late = cmp.Or(o.Late, "scheduled work is delayed")
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.Clock = cmp.Or(o.Clock, redisx.NewClock())
 	if o.Turn == nil {

@@ -21,7 +21,7 @@ var (
 
 	// ErrAway means that the last requests got no answer, and that another request is
 	// probing the server.
-	ErrAway = errors.New("the server does not answer")
+	ErrAway = errors.New("the server does not respond")
 )
 
 // tolerated is the number of consecutive requests without an answer after which only one
@@ -108,9 +108,9 @@ func (c *Client) GetNow(ctx context.Context, address string) ([]byte, error) {
 	case resp.Status == http.StatusNotFound || resp.Status == http.StatusNoContent:
 		return nil, ErrNotFound
 	case resp.Status != http.StatusOK:
-		return nil, fmt.Errorf("answered with status %d", resp.Status)
+		return nil, fmt.Errorf("responded with status %d", resp.Status)
 	case resp.Cut:
-		return nil, fmt.Errorf("answered with more than %d bytes", c.o.MaxBytes)
+		return nil, fmt.Errorf("responded with more than %d bytes", c.o.MaxBytes)
 	}
 	return resp.Body, nil
 }

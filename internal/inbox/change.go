@@ -19,7 +19,7 @@ func (b *Boxes) view(ctx context.Context, s *redisx.Script, op *operation) ([]st
 // verdictLate begins the reply of a script that has arrived after its deadline.
 const verdictLate = "late"
 
-var errLate = errors.New("it reached Redis too late, and was refused")
+var errLate = errors.New("it reached Redis too late, and was rejected")
 
 // change runs a script that changes a user's inbox, and names what in its error. Redis runs it no later than
 // Options.Budget after it was sent, or after the context's deadline.

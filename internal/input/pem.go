@@ -44,11 +44,11 @@ func notPEM(data []byte) string {
 	case len(data) == 0:
 		return "it is empty"
 	case bytes.Contains(data, []byte(pemBegin)) && bytes.Contains(data, []byte(pemEnd)):
-		return "what stands between its BEGIN and END lines is not base64"
+		return "the content between its BEGIN and END lines is not base64"
 	case bytes.Contains(data, []byte(pemBegin)):
 		return "it has no -----END line: it may be cut off"
 	case begins("LS0tLS1CRUdJTi"):
-		return "it is PEM that was encoded in base64 once more: decode it with base64 -d"
+		return "it is PEM that was base64-encoded again: decode it with base64 -d"
 	case begins("ssh-"), begins("ecdsa-sha2-"):
 		return "it is an OpenSSH key: convert it to PEM"
 	case begins("{"):

@@ -109,7 +109,7 @@ func parseSocketPath(text string) (Place, error) {
 		octal, ok := strings.CutPrefix(query, "mode=")
 		mode, err := strconv.ParseUint(octal, 8, 32)
 		if !ok || err != nil || mode > 0o777 {
-			return p, fmt.Errorf("unix: behind the path there may be ?mode=660, not ?%s", query)
+			return p, fmt.Errorf("unix: only ?mode=660 may follow the path, not ?%s", query)
 		}
 		p.mode = fs.FileMode(mode)
 	}
@@ -149,7 +149,7 @@ func Open(places []Place, sockets func() []*os.File) (all []net.Listener, err er
 // InUse adds a remedy to err if another program has the address.
 func InUse(err error, remedy string) error {
 	if errors.Is(err, system.ErrAddressInUse) {
-		return fmt.Errorf("%w: stop the program that has it, or %s", err, remedy)
+		return fmt.Errorf("%w: stop the program that is using it, or %s", err, remedy)
 	}
 	return err
 }

@@ -23,7 +23,7 @@ const (
 	callerQueued = 1024
 )
 
-var errBusy = errors.New("no turn at the app")
+var errBusy = errors.New("timed out in the queue for the app")
 
 // turns bounds the requests to the app.
 type turns struct {

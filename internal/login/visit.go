@@ -19,7 +19,7 @@ func ParseForward(names []string) (f Forward, _ error) {
 	for _, name := range names {
 		field := fields[strings.ToLower(name)]
 		if field == nil {
-			return Forward{}, fmt.Errorf("%q is none of origin, proto, host and agent", name)
+			return Forward{}, fmt.Errorf("%q is not one of origin, proto, host and agent", name)
 		}
 		*field = true
 	}

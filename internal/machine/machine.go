@@ -83,7 +83,7 @@ func examineFiles(limit, connections int) redisinfo.Finding {
 func examineBacklog(n int) redisinfo.Finding {
 	f := redisinfo.Finding{Name: "accept backlog", Text: fmt.Sprintf("net.core.somaxconn is %d", n)}
 	if n < 1024 {
-		f.Level, f.Advice = redisinfo.Warn, "sysctl -w net.core.somaxconn=4096: when many clients reconnect at once, those over the backlog wait until they repeat their SYN"
+		f.Level, f.Advice = redisinfo.Warn, "sysctl -w net.core.somaxconn=4096: when many clients reconnect at once, those over the backlog wait until they retransmit their SYN"
 	}
 	return f
 }
@@ -99,7 +99,7 @@ func examinePorts(n, connections int) redisinfo.Finding {
 func examineOvercommit(n int) redisinfo.Finding {
 	f := redisinfo.Finding{Name: "overcommit", Text: fmt.Sprintf("vm.overcommit_memory is %d", n)}
 	if n != 1 {
-		f.Level, f.Advice = redisinfo.Warn, "sysctl -w vm.overcommit_memory=1: without it, a large Redis cannot fork to save when memory is half full, and then refuses writes"
+		f.Level, f.Advice = redisinfo.Warn, "sysctl -w vm.overcommit_memory=1: without it, a large Redis cannot fork to save when memory is half full, and then rejects writes"
 	}
 	return f
 }

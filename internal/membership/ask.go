@@ -26,9 +26,9 @@ const (
 
 var (
 	// ErrSilent means that a node is alive, and has not answered within Options.Patience.
-	ErrSilent = errors.New("the node does not answer")
+	ErrSilent = errors.New("the node does not respond")
 	// ErrOld means that a node's version does not know the question.
-	ErrOld = errors.New("the node's version is too old to answer")
+	ErrOld = errors.New("the node's version is too old to respond")
 )
 
 // Function answers a question for this node. ctx ends Options.Patience after the question arrived.
@@ -311,7 +311,7 @@ func (m *Membership) answer(ctx context.Context, q question) {
 		verdict, body = failing, []byte(err.Error())
 	}
 	if err := m.publish(ctx, m.answerChannel(q.node), q.number, m.Name(), verdict, string(body)); err != nil {
-		m.o.Log.Debug("cannot answer another node", "question", q.name, "error", err)
+		m.o.Log.Debug("cannot respond to another node", "question", q.name, "error", err)
 	}
 }
 
@@ -323,7 +323,7 @@ func (m *Membership) answerHere(ctx context.Context, name string, args []byte) (
 	}
 	body, err := f(ctx, args)
 	if err == nil && len(body) > MaxBody {
-		return nil, fmt.Errorf("the answer has %d bytes; the limit is %d", len(body), MaxBody)
+		return nil, fmt.Errorf("the response has %d bytes; the limit is %d", len(body), MaxBody)
 	}
 	return body, err
 }

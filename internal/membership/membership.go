@@ -214,7 +214,7 @@ func (m *Membership) see(name string, count *redis.IntCmd, all map[string]string
 	} else {
 		m.lives++
 		m.name, m.beats = m.nameOf(m.lives), 0
-		m.o.Log.Warn("the other nodes took this one for dead, or its heartbeat is missing; it joins again", "name", m.name)
+		m.o.Log.Warn("the other nodes considered this node dead, or its heartbeat is missing; rejoining", "name", m.name)
 	}
 	died := m.seeOthersLocked(all, passed)
 	signalled = joined && (n == 1 || died || all[signalField] != m.signalled)

@@ -114,7 +114,7 @@ func order(t *Trouble) int {
 
 // common returns the trouble of a cluster: nil while one of its servers has none.
 func common(shards []*Server) *Trouble {
-	worst := &Trouble{Cause: "no server of the Redis Cluster answers", silent: true, logged: true}
+	worst := &Trouble{Cause: "no server of the Redis Cluster responds", silent: true, logged: true}
 	for _, s := range shards {
 		switch t := s.trouble.Load(); {
 		case t == nil:

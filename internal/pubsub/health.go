@@ -34,7 +34,7 @@ func (b *Bus) Trouble() *Trouble {
 		return t
 	}
 	if mute := b.mute.Load(); mute != 0 && b.now()-time.Duration(mute) < muteFor {
-		return &Trouble{Cause: "Redis stores notifications and refuses to announce them (PUBLISH)", Reads: true}
+		return &Trouble{Cause: "Redis stores notifications but does not allow publishing them (PUBLISH)", Reads: true}
 	}
 	return nil
 }
@@ -107,14 +107,14 @@ func diagnose(err error, clustered bool) *Trouble {
 	}{
 		{"READONLY", Trouble{Cause: "Redis is a read-only replica: REDIS_URL must name the primary"}},
 		{"MASTERDOWN", Trouble{Cause: "Redis is a replica that has lost its primary: REDIS_URL must name the primary"}},
-		{"MISCONF", Trouble{Cause: "Redis refuses writes because it cannot save to disk (MISCONF)", Reads: true}},
-		{"NOREPLICAS", Trouble{Cause: "Redis refuses writes because it has too few replicas (min-replicas-to-write)", Reads: true}},
+		{"MISCONF", Trouble{Cause: "Redis rejects writes because it cannot save to disk (MISCONF)", Reads: true}},
+		{"NOREPLICAS", Trouble{Cause: "Redis rejects writes because it has too few replicas (min-replicas-to-write)", Reads: true}},
 		{"LOADING", Trouble{Cause: "Redis is loading its data"}},
 		{"CLUSTERDOWN", Trouble{Cause: clusterMode}},
 		{"MOVED", Trouble{Cause: clusterMode}},
 		{"This instance has cluster support disabled", Trouble{Cause: "Redis does not run in cluster mode: REDIS_URL must begin with redis://"}},
 		{"NOAUTH", Trouble{Cause: "Redis asks for a password: REDIS_URL has none"}},
-		{"WRONGPASS", Trouble{Cause: "Redis refuses the user or the password of REDIS_URL"}},
+		{"WRONGPASS", Trouble{Cause: "Redis rejects the user or the password of REDIS_URL"}},
 		{"NOPERM", Trouble{Cause: "the Redis user of REDIS_URL may not PUBLISH", Reads: true}},
 	} {
 		if redis.HasErrorPrefix(err, known.prefix) {
@@ -123,15 +123,15 @@ func diagnose(err error, clustered bool) *Trouble {
 	}
 	switch text := err.Error(); {
 	case redisx.IsReply(err):
-		return &Trouble{Cause: "Redis refuses to write: " + clip(text, 120)}
+		return &Trouble{Cause: "Redis rejects writes: " + clip(text, 120)}
 	case strings.Contains(text, "max number of clients"):
-		return &Trouble{Cause: "Redis has as many clients as it accepts (maxclients)", silent: true}
+		return &Trouble{Cause: "Redis has reached its client limit (maxclients)", silent: true}
 	case strings.Contains(text, "WRONGPASS"):
-		return &Trouble{Cause: "Redis refuses the user or the password of REDIS_URL", silent: true}
+		return &Trouble{Cause: "Redis rejects the user or the password of REDIS_URL", silent: true}
 	case errors.Is(err, redisx.ErrRefused) || errors.Is(err, system.ErrConnectionRefused):
 		return &Trouble{Cause: "Redis refuses connections", silent: true, logged: true}
 	}
-	return &Trouble{Cause: "Redis does not answer", silent: true, logged: true}
+	return &Trouble{Cause: "Redis does not respond", silent: true, logged: true}
 }
 
 // unreachable returns why no connection to Redis was opened, "" if err does not say so.
@@ -139,15 +139,15 @@ func unreachable(err error) string {
 	var certificate *tls.CertificateVerificationError
 	switch {
 	case errors.As(err, &certificate):
-		return "Redis's certificate is refused: HERALD_REDIS_CA and HERALD_REDIS_SERVER_NAME say which one is accepted"
+		return "Redis's certificate was rejected: HERALD_REDIS_CA and HERALD_REDIS_SERVER_NAME say which one is accepted"
 	case !errors.Is(err, redisx.ErrNoPrimary):
 		return ""
 	case redis.HasErrorPrefix(err, "NOAUTH"):
 		return "the Sentinels ask for a password: REDIS_SENTINEL_PASSWORD is not set"
 	case redis.HasErrorPrefix(err, "WRONGPASS"):
-		return "the Sentinels refuse REDIS_SENTINEL_USERNAME or REDIS_SENTINEL_PASSWORD"
+		return "the Sentinels reject REDIS_SENTINEL_USERNAME or REDIS_SENTINEL_PASSWORD"
 	case redis.HasErrorPrefix(err, "unknown command"):
-		return "REDIS_URL must name the Sentinels, usually with port 26379: there is another server"
+		return "REDIS_URL must name the Sentinels, usually with port 26379: this server is not a Sentinel"
 	}
 	return "the Sentinels name no primary: REDIS_URL must have the name under which they watch it"
 }

@@ -21,7 +21,7 @@ func TestWhyRedisCannotBeReached(t *testing.T) {
 	certificate := &tls.CertificateVerificationError{Err: errors.New("it is for another name")}
 	for want, err := range map[string]error{
 		"REDIS_SENTINEL_PASSWORD is not set": fmt.Errorf("%w: %w", redisx.ErrNoPrimary, answerError("NOAUTH Authentication required.")),
-		"refuse REDIS_SENTINEL_USERNAME":     fmt.Errorf("%w: %w", redisx.ErrNoPrimary, answerError("WRONGPASS invalid username-password pair")),
+		"reject REDIS_SENTINEL_USERNAME":     fmt.Errorf("%w: %w", redisx.ErrNoPrimary, answerError("WRONGPASS invalid username-password pair")),
 		"usually with port 26379":            fmt.Errorf("%w: %w", redisx.ErrNoPrimary, answerError("ERR unknown command 'sentinel'")),
 		"under which they watch it":          redisx.ErrNoPrimary,
 		"HERALD_REDIS_CA":                    fmt.Errorf("%w: %w", redisx.ErrRefused, certificate),

@@ -142,7 +142,7 @@ func TestReadyWhileOneShardServes(t *testing.T) {
 	for _, s := range cluster.Primaries[1:] {
 		s.Stop()
 	}
-	awaitTrouble("answer")
+	awaitTrouble("respond")
 	for _, s := range cluster.Primaries {
 		s.Continue()
 	}

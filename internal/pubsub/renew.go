@@ -100,7 +100,7 @@ func (r *receiver) tend(ctx context.Context, conn *subscriberConn, d duties) err
 	}
 }
 
-var errSilent = errors.New("no answer from Redis")
+var errSilent = errors.New("no response from Redis")
 
 // silentAfter is how long the canary may not come until a subscription is renewed. It may take
 // as long as any call. On a cluster canaries come only as often as a server that does not answer times out.

@@ -135,7 +135,7 @@ func (c *shardConn) receive(from source, channel, payload []byte, a *reply) erro
 	return nil
 }
 
-var errNoSharded = errors.New("it refuses SSUBSCRIBE")
+var errNoSharded = errors.New("it rejects SSUBSCRIBE")
 
 // message handles a message to a sharded channel. Both strings are valid until it returns.
 func (c *shardConn) message(ch, payload string) {

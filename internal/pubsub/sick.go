@@ -35,7 +35,7 @@ func (b *Bus) sickness(s *Server) string {
 	}
 	heard := time.Duration(s.heard.Load())
 	if heard != 0 && b.sharded.on() && b.now()-heard > b.silentAfter()+b.o.CanaryEvery {
-		return "this node does not hear its subscription there"
+		return "this node receives nothing on its subscription there"
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ import (
 	"herald/internal/redisx"
 )
 
-var errNoServer = errors.New("no server of the cluster answers")
+var errNoServer = errors.New("no server of the cluster responds")
 
 // pingCluster returns as soon as one server has answered. The goroutines of the others end
 // with the deadline of ctx.
@@ -44,10 +44,10 @@ func takeCluster(ctx context.Context, rdb redisx.Commands, o TakeOptions) (Repor
 	defer cancel()
 	servers, err := redisx.Primaries(brief, rdb)
 	if _, rejected := errors.AsType[redis.Error](err); rejected {
-		return Report{}, fmt.Errorf("look at Redis: %w", err)
+		return Report{}, fmt.Errorf("inspect Redis: %w", err)
 	}
 	if len(servers) == 0 {
-		return Report{}, fmt.Errorf("look at Redis: %w", errNoServer)
+		return Report{}, fmt.Errorf("inspect Redis: %w", errNoServer)
 	}
 	reports, errs := make([]Report, len(servers)), make([]error, len(servers))
 	var all sync.WaitGroup
@@ -177,8 +177,8 @@ func examineShards(r Report) Finding {
 	}
 	switch {
 	case len(r.Silent) > 0:
-		f.Level, f.Text = Fail, f.Text+"; no answer from "+strings.Join(r.Silent, ", ")
-		f.Advice = "start the servers that do not answer: their users get 503"
+		f.Level, f.Text = Fail, f.Text+"; no response from "+strings.Join(r.Silent, ", ")
+		f.Advice = "start the servers that do not respond: their users get 503"
 	case r.Config != nil && r.Config.FullCoverage:
 		f.Level, f.Text = Warn, f.Text+"; cluster-require-full-coverage is yes"
 		f.Advice = "CONFIG SET cluster-require-full-coverage no, on each server: otherwise one that is down stops all users, not only its own"

@@ -12,7 +12,7 @@ func examineRoundTrip(r Report, c Circumstances) Finding {
 	f := Finding{Name: "round trip", Text: fmt.Sprintf("%s (median of %d, slowest %s)", Brief(r.RoundTrip), r.Probes, Brief(r.Slowest))}
 	switch {
 	case r.RoundTrip >= c.Budget/3:
-		f.Level, f.Advice = Fail, fmt.Sprintf("bring Redis nearer, or find what slows it: calls that take longer than %s are answered with 503", c.Budget)
+		f.Level, f.Advice = Fail, fmt.Sprintf("move Redis closer, or find what slows it down: calls that take longer than %s cause a 503", c.Budget)
 	case r.RoundTrip >= slowRoundTrip:
 		f.Level, f.Advice = Warn, "run the nodes in Redis's own network: inside one, a round trip takes less than a millisecond"
 	}
@@ -84,12 +84,12 @@ func examinePolicy(i Info) Finding {
 
 func examineMemory(i Info) Finding {
 	f := Finding{Name: "memory", Text: fmt.Sprintf("%s used of %s, %s", Bytes(i.UsedMemory), Bytes(i.MaxMemory), plural(i.Keys, "key"))}
-	const advice = "raise maxmemory, or keep less (HERALD_LOG_LENGTH, HERALD_LOG_RETENTION): when it is full, publishing and log-in answer 503"
+	const advice = "raise maxmemory, or keep less (HERALD_LOG_LENGTH, HERALD_LOG_RETENTION): when it is full, publishing and login return 503"
 	switch part := share(i.UsedMemory, i.MaxMemory); {
 	case i.MaxMemory == 0:
 		f.Level = Warn
 		f.Text = fmt.Sprintf("%s used, %s, no maxmemory", Bytes(i.UsedMemory), plural(i.Keys, "key"))
-		f.Advice = "set maxmemory to what the machine can spare: without it the kernel kills Redis when memory runs out; with it Redis refuses writes"
+		f.Advice = "set maxmemory to what the machine can spare: without it the kernel kills Redis when memory runs out; with it Redis rejects writes"
 	case part >= 0.95:
 		f.Level, f.Advice = Fail, advice
 	case part >= 0.8:
@@ -119,7 +119,7 @@ func examinePersistence(i Info, c *Config) Finding {
 		}
 		f.Level = Fail
 		f.Text += "; the last " + what + " failed"
-		f.Advice = "look into Redis's log (disk full? no permission? no memory to fork?): it refuses writes while it cannot save"
+		f.Advice = "check Redis's log (disk full? no permission? no memory to fork?): it rejects writes while it cannot save"
 		return true
 	}
 	if failed("snapshot", i.Save) || failed("write of the append-only file", i.AOFWrite) || failed("rewrite of the append-only file", i.AOFRewrite) {
@@ -148,7 +148,7 @@ func examineReplication(i Info, c *Config, wanted int) Finding {
 	f := Finding{Name: "replication"}
 	if i.Role != "master" && i.Role != "" {
 		f.Level, f.Text = Fail, fmt.Sprintf("this is a replica (its link to the primary is %s)", i.PrimaryLink)
-		f.Advice = "let REDIS_URL name the primary: a replica refuses writes, and messages published on it reach no node"
+		f.Advice = "let REDIS_URL name the primary: a replica rejects writes, and messages published on it reach no node"
 		return f
 	}
 	online, told := 0, []string{plural(int64(len(i.Replicas)), "replica")}
@@ -162,7 +162,7 @@ func examineReplication(i Info, c *Config, wanted int) Finding {
 			online++
 		}
 		if r.State != "online" || r.Lag >= slowReplica {
-			f.Level, f.Advice = Warn, "look at the replica and the network to it: if it is promoted now, the missing writes are lost"
+			f.Level, f.Advice = Warn, "check the replica and its network connection: if it is promoted now, the missing writes are lost"
 		}
 	}
 	f.Text = strings.Join(told, "; ")
@@ -184,7 +184,7 @@ func examineReplication(i Info, c *Config, wanted int) Finding {
 func examineClients(i Info, t *Trend) Finding {
 	f := Finding{Name: "clients", Text: fmt.Sprintf("%d connected of %d", i.Clients, i.MaxClients)}
 	if i.Rejected > 0 {
-		f.Text += fmt.Sprintf("; %s turned away since its start", plural(i.Rejected, "connection"))
+		f.Text += fmt.Sprintf("; %s rejected since it started", plural(i.Rejected, "connection"))
 	}
 	const advice = "find the clients (CLIENT LIST), or raise maxclients and Redis's limit of open files: a node keeps up to 70 connections"
 	switch part := share(i.Clients, i.MaxClients); {
@@ -223,7 +223,7 @@ func examineBuffer(r Report) Finding {
 		}
 		if s := r.Subscribers; s != nil && (share(s.Largest, l.Hard) >= 0.5 || share(s.Largest, l.Soft) >= 0.5) {
 			f.Level = Warn
-			f.Advice = "look at the slowest subscriber's machine and network (CLIENT LIST TYPE pubsub, omem): Redis is about to drop it"
+			f.Advice = "check the slowest subscriber's machine and network (CLIENT LIST TYPE pubsub, omem): Redis is about to drop it"
 		}
 	}
 	f.Text = strings.Join(told, "; ")
@@ -244,11 +244,11 @@ func examineSlowLog(r Report) Finding {
 	if r.SlowLog == nil {
 		return unknown("SLOWLOG GET", "slow log")
 	}
-	f := Finding{Name: "slow log", Text: "nothing of " + Brief(SlowCommand) + " or longer"}
+	f := Finding{Name: "slow log", Text: "no command took " + Brief(SlowCommand) + " or longer"}
 	if c := r.Config; c != nil && (c.SlowerThan < 0 || c.SlowerThan > SlowCommand) {
 		f.Level, f.Text = Warn, "off"
 		if c.SlowerThan > 0 {
-			f.Text = "begins only at " + Brief(c.SlowerThan)
+			f.Text = "records only commands slower than " + Brief(c.SlowerThan)
 		}
 		f.Advice = fmt.Sprintf("CONFIG SET slowlog-log-slower-than %d: slow commands are not recorded now", SlowCommand.Microseconds())
 		return f

@@ -85,7 +85,7 @@ func Worst(found []Finding) Level {
 // unknown is the finding for a command that Redis does not permit.
 func unknown(command, what string) Finding {
 	return Finding{Name: command, Level: Unknown, Text: what + ": not permitted, or not known to this server",
-		Advice: "let the user of REDIS_URL run " + command + " if you want this examined"}
+		Advice: "let the user of REDIS_URL run " + command + " if you want this checked"}
 }
 
 // share returns the used part of a limit; 0 without a limit.

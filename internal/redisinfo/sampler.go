@@ -269,7 +269,7 @@ func (s *Sampler) tell(found []Finding, first bool) {
 			s.o.Log.Warn("Redis: "+f.Name, "severity", f.Level.String(), "is", f.Text, "advice", f.Advice)
 		case a.said > OK && a.well == calm:
 			a.said = OK
-			s.o.Log.Info("Redis: "+f.Name+" is well again", "is", f.Text)
+			s.o.Log.Info("Redis: "+f.Name+" has recovered", "is", f.Text)
 		}
 	}
 	if len(better) > 0 {

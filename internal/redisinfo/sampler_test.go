@@ -198,7 +198,7 @@ func TestGrowingClients(t *testing.T) {
 	for _, c := range leaked {
 		_ = c.Close()
 	}
-	await.True(t, "it is well again", func() bool { look(t, s, 1); return len(j.lines(t, "Redis: clients is well")) == 1 })
+	await.True(t, "the recovery", func() bool { look(t, s, 1); return len(j.lines(t, "Redis: clients has recovered")) == 1 })
 }
 
 // TestHitRatio watches Redis's own lookups and those of a cache.

@@ -46,10 +46,10 @@ func Take(ctx context.Context, rdb redisx.Commands, o TakeOptions) (Report, erro
 func takeServer(ctx context.Context, rdb redisx.Commands, o TakeOptions) (Report, error) {
 	r := Report{At: time.Now()}
 	if err := r.probe(ctx, rdb, o); err != nil {
-		return Report{}, fmt.Errorf("look at Redis: %w", err)
+		return Report{}, fmt.Errorf("inspect Redis: %w", err)
 	}
 	if err := r.ask(ctx, rdb, o); err != nil {
-		return Report{}, fmt.Errorf("look at Redis: %w", err)
+		return Report{}, fmt.Errorf("inspect Redis: %w", err)
 	}
 	return r, nil
 }

@@ -35,7 +35,7 @@ type Dials struct {
 }
 
 // ErrRefused means that Redis refused an earlier connection, and none was tried since.
-var ErrRefused = errors.New("refused by Redis")
+var ErrRefused = errors.New("rejected by Redis")
 
 // Dialer returns dial limited by d.
 func (d *Dials) Dialer(dial func(ctx context.Context, network, addr string) (net.Conn, error)) func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -217,7 +217,7 @@ func (c *dialled) Close() error {
 	case said != "":
 		c.judge(errors.New(said))
 	case c.written.Load():
-		c.judge(errors.New("it closed the connection, or did not answer"))
+		c.judge(errors.New("it closed the connection, or did not respond"))
 	default: // go-redis has only tried whether it can dial
 		c.judge(context.Canceled)
 	}

@@ -86,7 +86,7 @@ func CheckPrefix(prefix string) error {
 	}
 	switch {
 	case strings.Contains(prefix, "user:"):
-		return errors.New(`must not contain "user:": a deployment without it would hear this one's channels`)
+		return errors.New(`must not contain "user:": a deployment without it would receive this one's messages`)
 	case endsAsDatabase.MatchString(prefix):
 		return fmt.Errorf(`must not end with "%s<number>:", which marks the database in channels`, databaseMark)
 	}

@@ -7,7 +7,7 @@ import (
 
 // ErrOverloaded means that more was asked of Redis than it answered in time. The request was
 // not sent.
-var ErrOverloaded = errors.New("too many requests wait for Redis")
+var ErrOverloaded = errors.New("too many requests are waiting for Redis")
 
 // OverloadError is an ErrOverloaded that says when to try again.
 type OverloadError struct{ RetryAfter time.Duration }

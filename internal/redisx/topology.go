@@ -77,7 +77,7 @@ func Parse(text string) (Topology, error) {
 	scheme = strings.ToLower(scheme)
 	t, ok := schemes[scheme]
 	if !ok {
-		return Topology{}, errors.New("must be " + urlForms + ", and has another scheme")
+		return Topology{}, errors.New("must be " + urlForms + ", but has a different scheme")
 	}
 	rest, query, _ := strings.Cut(rest, "?")
 	authority, path := rest, ""
@@ -140,7 +140,7 @@ func (t *Topology) setHosts(text string) error {
 			return fmt.Errorf("host %d: %w", i+1, err)
 		}
 		if slices.Contains(t.Addrs, addr) {
-			return fmt.Errorf("host %d is there twice", i+1)
+			return fmt.Errorf("host %d appears twice", i+1)
 		}
 		t.Addrs = append(t.Addrs, addr)
 	}
@@ -175,7 +175,7 @@ func (t *Topology) setPath(path string) error {
 	switch t.Shape {
 	case Sentinel:
 		if len(parts) == 0 {
-			return errors.New("the name of the primary is missing: write it behind the hosts, as in redis+sentinel://host:26379/mymaster")
+			return errors.New("the name of the primary is missing: write it after the hosts, as in redis+sentinel://host:26379/mymaster")
 		}
 		name, err := url.PathUnescape(parts[0])
 		if err != nil {
@@ -184,7 +184,7 @@ func (t *Topology) setPath(path string) error {
 		t.Primary, parts = name, parts[1:]
 	case Cluster:
 		if len(parts) > 0 || t.DB != 0 {
-			return errors.New("a cluster has no databases: write nothing behind the hosts")
+			return errors.New("a cluster has no databases: write nothing after the hosts")
 		}
 	}
 	if len(parts) == 0 {

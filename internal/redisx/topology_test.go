@@ -42,7 +42,7 @@ func TestABadURLSaysWhichPartIsWrongAndKeepsThePassword(t *testing.T) {
 	for text, want := range map[string]string{
 		"localhost:6379":                   "no scheme",
 		"secret@localhost":                 "no scheme",
-		"http://:secret@h":                 "another scheme",
+		"http://:secret@h":                 "a different scheme",
 		"redis://:sec/ret@h:1":             "password has a /",
 		"redis://:sec?ret@h:1":             "password has a /",
 		"redis://:secret%@h:1":             "write %25",
@@ -57,7 +57,7 @@ func TestABadURLSaysWhichPartIsWrongAndKeepsThePassword(t *testing.T) {
 		"unix://run/redis.sock":            "unix:///run/redis.sock",
 		"unix://:secret@":                  "unix:///run/redis.sock",
 		"redis+sentinel://:secret@a,b":     "name of the primary is missing",
-		"redis+sentinel://:secret@a,a/m":   "host 2 is there twice",
+		"redis+sentinel://:secret@a,a/m":   "host 2 appears twice",
 		"redis+sentinel://:secret@a,b:x/m": "host 2: the port",
 		"redis+sentinel://:secret@a/m/x":   "database must be a number",
 		"redis+cluster://:secret@a,b/1":    "no databases",

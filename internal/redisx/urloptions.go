@@ -26,7 +26,7 @@ func (t *Topology) setOptions(query string) error {
 	}
 	o, err := redis.ParseURL(scheme + "://localhost?" + query)
 	if err != nil {
-		return fmt.Errorf("the options behind the ?: %s", strings.TrimPrefix(err.Error(), "redis: "))
+		return fmt.Errorf("the options after the ?: %s", strings.TrimPrefix(err.Error(), "redis: "))
 	}
 	if err := setPoolSize(o); err != nil {
 		return err

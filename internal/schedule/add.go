@@ -49,7 +49,7 @@ func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, e
 }
 
 // errLate means that Redis was reached after the deadline, and did nothing.
-var errLate = errors.New("it reached Redis too late, and was refused")
+var errLate = errors.New("it reached Redis too late, and was rejected")
 
 func (s *Scheduler) add(ctx context.Context, items []Item, f Fence, commit string) ([]Placed, error) {
 	a := s.pack(ctx, items, f.Key, commit)

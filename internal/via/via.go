@@ -42,7 +42,7 @@ var (
 	WebPush = Register(Spec{
 		Name: "webpush", Personal: true, Several: true,
 		Sent:    Report{"pushed", "a push message was sent to the user's browsers"},
-		Refused: Report{"push_refused", "push services refused the message to the user's browsers"},
+		Refused: Report{"push_refused", "push services rejected the message to the user's browsers"},
 	})
 	Webhook = Register(Spec{
 		Name: "webhook", Queued: true,
@@ -66,7 +66,7 @@ func Register(s Spec) Spec {
 		panic(fmt.Sprintf("via: the name %q is invalid or taken", s.Name))
 	}
 	s.Sent = cmp.Or(s.Sent, Report{s.Name + "_sent", "a message was sent via " + s.Name})
-	s.Refused = cmp.Or(s.Refused, Report{s.Name + "_refused", "the message via " + s.Name + " was refused"})
+	s.Refused = cmp.Or(s.Refused, Report{s.Name + "_refused", "the message via " + s.Name + " was rejected"})
 	registered = append(registered, s)
 	return s
 }

@@ -210,7 +210,7 @@ func (c Costs) Explain(l Load) string {
 	}
 	row("HERALD_ROUTING", func(n Need) string { return n.Routing })
 	row("gateways", func(n Need) string { return fmt.Sprintf("%d (%d spare)", n.Gateways, l.Spare) })
-	row("  processors in use, all", func(n Need) string { return measure.Cores.Format(n.GatewayCPU) })
+	row("  CPU cores in use, all", func(n Need) string { return measure.Cores.Format(n.GatewayCPU) })
 	row("  memory, each", func(n Need) string { return measure.Bytes.Format(n.GatewayRAM) })
 	row("Redis servers", func(n Need) string {
 		if n.Redis == 1 {
@@ -218,7 +218,7 @@ func (c Costs) Explain(l Load) string {
 		}
 		return fmt.Sprintf("%d (a cluster)", n.Redis)
 	})
-	row("  processors in use, all", func(n Need) string { return measure.Cores.Format(n.RedisCPU) })
+	row("  CPU cores in use, all", func(n Need) string { return measure.Cores.Format(n.RedisCPU) })
 	row("  memory, all", func(n Need) string { return measure.Bytes.Format(n.RedisRAM) })
 	row("    stored notifications", func(n Need) string { return measure.Bytes.Format(n.RedisInboxes) })
 	row("    connected users", func(n Need) string { return measure.Bytes.Format(n.RedisUsers) })

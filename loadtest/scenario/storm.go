@@ -45,7 +45,7 @@ func (st *Env) publishWhileAway(ctx context.Context, o Options) (int64, error) {
 		return 0, err
 	}
 	defer caller.Close()
-	st.phase("publishing while all are away", time.Duration(count)*200*time.Microsecond)
+	st.phase("publishing while all are offline", time.Duration(count)*200*time.Microsecond)
 	next := 0
 	inTurn := func() int { next++; return next % o.Connections }
 	a := caller.Do(ctx, clients.Work{Count: count, Request: st.publication(o.Message, inTurn)})

@@ -29,7 +29,7 @@ func ParseResponse(b []byte) (Response, int, error) {
 	end := bytes.Index(b, []byte("\r\n\r\n"))
 	if end < 0 {
 		if len(b) > maxHead {
-			return Response{}, 0, fmt.Errorf("%w: head over %d bytes", ErrResponse, maxHead)
+			return Response{}, 0, fmt.Errorf("%w: headers over %d bytes", ErrResponse, maxHead)
 		}
 		return Response{}, 0, nil
 	}

@@ -28,7 +28,7 @@ func ParseKey(v string) (string, error) {
 		return "", errors.New("must be 1 to 255 bytes long")
 	}
 	if strings.ContainsFunc(v, func(r rune) bool { return r < ' ' || r == 0x7f }) {
-		return "", errors.New("must not hold control characters")
+		return "", errors.New("must not contain control characters")
 	}
 	return v, nil
 }

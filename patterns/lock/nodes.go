@@ -37,7 +37,7 @@ func ask[T any](ctx context.Context, l *Locker, budget time.Duration, f func(con
 		}
 	}
 	if len(got) < l.quorum {
-		return got, fmt.Errorf("%w: %d of %d answered, %d needed: %w", ErrUnavailable, len(got), len(l.nodes), l.quorum, errors.Join(errs...))
+		return got, fmt.Errorf("%w: %d of %d responded, %d needed: %w", ErrUnavailable, len(got), len(l.nodes), l.quorum, errors.Join(errs...))
 	}
 	return got, nil
 }

@@ -50,12 +50,12 @@ func parseRow(cmd *redis.Cmd) (row, error) {
 	}
 	pair, _ := v.([]any)
 	if len(pair) != 2 {
-		return row{}, redisx.Unavailable("sessions", fmt.Errorf("unexpected answer of type %T", v))
+		return row{}, redisx.Unavailable("sessions", fmt.Errorf("unexpected reply of type %T", v))
 	}
 	value, ok := pair[0].(string)
 	ms, ok2 := pair[1].(int64)
 	if !ok || !ok2 {
-		return row{}, redisx.Unavailable("sessions", fmt.Errorf("unexpected answer of types %T, %T", pair[0], pair[1]))
+		return row{}, redisx.Unavailable("sessions", fmt.Errorf("unexpected reply of types %T, %T", pair[0], pair[1]))
 	}
 	r := row{value: []byte(value)}
 	if ms >= 0 {

@@ -57,7 +57,7 @@ func testFrames(t *testing.T, g *target) {
 	t.Run("another user's token", func(t *testing.T) {
 		t.Parallel()
 		s, victim := connect(t, g, t.Name()), t.Name()+"/victim"
-		s.checkTokenRefused(t, token(victim), "another user's")
+		s.checkTokenRefused(t, token(victim), "another user")
 		g.For(t).Publish(victim, `"private"`)
 		g.For(t).Publish(t.Name(), `"own"`)
 		if got, err := s.notification(); !strings.Contains(got, `"own"`) {

@@ -163,7 +163,7 @@ func testKeyRotation(t *testing.T, g *target) {
 	if got := thief.rest(t); got != "4001" {
 		t.Errorf("the connection of the removed key: %q, want 4001", got)
 	}
-	owner.checkTokenRefused(t, stolen, "token refused")
+	owner.checkTokenRefused(t, stolen, "token rejected")
 	if got := owner.outcome(t); got != "open" {
 		t.Errorf("the connection of another key: %q, want open", got)
 	}

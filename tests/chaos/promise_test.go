@@ -223,7 +223,7 @@ func (c promiseCase) run(t *testing.T, length time.Duration, r *rand.Rand) {
 		t.Errorf("%d publishes were answered 200, want %d", n, enough)
 	}
 	for line := range strings.Lines(g.Log()) {
-		if strings.Contains(line, "answered 503") {
+		if strings.Contains(line, "responded with 503") {
 			t.Log(line)
 		}
 	}

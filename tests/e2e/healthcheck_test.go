@@ -51,7 +51,7 @@ func TestHealthcheckSeesTheFlagsOfTheProcess(t *testing.T) {
 	checkHealthy(t, nil, dir, "HERALD_NO_SETTING=1", "REDIS_URL=redis://127.0.0.1:1") // what stops a start says nothing
 	checkUnhealthy(t, "127.0.0.1:1", nil, dir, "HERALD_LISTEN=127.0.0.1:1", "RUNTIME_DIRECTORY="+t.TempDir())
 	g.Kill() // it leaves its record
-	checkUnhealthy(t, "127.0.0.1:1 does not answer", nil, dir, overridden)
+	checkUnhealthy(t, "127.0.0.1:1 does not respond", nil, dir, overridden)
 }
 
 func TestARedisOutageRestartsNobody(t *testing.T) {
@@ -80,7 +80,7 @@ func TestHealthcheckOfSeveralGatewaysOnOneMachine(t *testing.T) {
 	hung := gatewaytest.Start(t, dir, "HERALD_LISTEN="+ports[1])
 	checkHealthy(t, nil, dir)
 	hung.Pause()
-	checkUnhealthy(t, ports[1]+" does not answer", nil, dir)
+	checkUnhealthy(t, ports[1]+" does not respond", nil, dir)
 	checkHealthy(t, []string{"--listen=" + ports[0]}, dir)
 	checkUnhealthy(t, ports[1], []string{"--listen", ports[1]}, dir)
 	checkUnhealthy(t, ports[1], nil, dir, "HERALD_LISTEN="+ports[1])

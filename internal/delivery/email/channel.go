@@ -124,7 +124,7 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact) d
 	e, err := c.compose(m, to)
 	if err != nil {
 		detail := oneLine(mask(err.Error(), to.Email), maxReply)
-		c.o.Log.Error("an e-mail cannot be made", "user", mask(m.UserID, ""), "error", detail)
+		c.o.Log.Error("an e-mail cannot be composed", "user", mask(m.UserID, ""), "error", detail)
 		c.judge.count(func(s *Stats) { s.Refused++ })
 		return delivery.Outcome{Result: delivery.Refused, Detail: detail}
 	}

@@ -12,5 +12,5 @@ import "herald/internal/via"
 var Via = via.Register(via.Spec{
 	Name: "email", Personal: true,
 	Sent:    via.Report{Label: "emailed", Text: "the mail server accepted an e-mail to the user"},
-	Refused: via.Report{Label: "email_refused", Text: "the mail server rejected the e-mail to the user for good (the receipt has its status)"},
+	Refused: via.Report{Label: "email_refused", Text: "the mail server rejected the e-mail to the user permanently (the receipt has its status)"},
 })

@@ -117,7 +117,7 @@ func (j *judge) failed(f *Failure, userID string, e envelope) delivery.Outcome {
 		return f.outcome(delivery.Pause, pause)
 	}
 	if j.rejections.Allow() {
-		j.log.Warn("the mail server did not take an e-mail", "user", mask(userID, ""), "status", f.Status, "error", f.text)
+		j.log.Warn("the mail server did not accept an e-mail", "user", mask(userID, ""), "status", f.Status, "error", f.text)
 	}
 	if f.Blame == TheMessage && f.Status >= 500 {
 		j.stats.Refused++
