@@ -18,6 +18,7 @@ type Device struct {
 	App       string    `json:"app"`
 	Locale    string    `json:"locale,omitzero"`
 	RenewedAt time.Time `json:"renewedAt"`
+	Suspended bool      `json:"suspended,omitzero"` // its login is in doubt, so it gets no pushes
 }
 
 // RegisterDevice stores or renews a user's phone, and returns its id. Another user who has registered the

@@ -378,6 +378,7 @@ class Device(_Device, total=False):
     """A phone that gets pushes. The gateway never returns its token."""
 
     locale: str
+    suspended: bool
 
 
 class Presence(TypedDict, total=False):

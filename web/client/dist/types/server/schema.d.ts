@@ -285,6 +285,8 @@ export interface Device {
     app: string;
     locale?: string;
     renewedAt: string;
+    /** Its login is in doubt, so it gets no pushes. */
+    suspended?: boolean;
 }
 export interface Presence {
     /** Only from `queryPresence`. */
