@@ -1069,13 +1069,28 @@ paths:
     get:
       operationId: listBroadcasts
       tags: [Broadcasts]
-      summary: List unfinished broadcasts
+      summary: List broadcasts
       security:
         - apiKey: [broadcast]
         - jwt: [broadcast]
+      parameters:
+        - name: state
+          in: query
+          description: |
+            `all` also lists live announcements, and the last 10,000 finished broadcasts that are
+            within the retention.
+          schema: { enum: [unfinished, all], default: unfinished }
+        - name: before
+          in: query
+          description: With `state=all`, the `next` of the previous page. Empty means the first page.
+          schema: { type: string, pattern: '^([0-9a-f]{22})?$' }
+        - name: limit
+          in: query
+          description: With `state=all`, the size of a page
+          schema: { type: integer, minimum: 1, maximum: 100, default: 100 }
       responses:
         '200':
-          description: Up to 100, first those that have begun
+          description: Up to 100, first those that have begun; with `state=all`, the last accepted first
           content:
             application/json:
               schema:
@@ -1083,7 +1098,8 @@ paths:
                 required: [broadcasts, unfinished]
                 properties:
                   broadcasts: { type: array, items: { $ref: '#/components/schemas/Broadcast' } }
-                  unfinished: { type: integer, description: How many there are in all }
+                  unfinished: { type: integer, description: How many are unfinished in all }
+                  next: { type: [string, 'null'], description: 'With `state=all`, the `before` of the next page, or null on the last' }
               examples:
                 scheduled:
                   value:
@@ -1095,6 +1111,7 @@ paths:
                         skipped: 0
                         topics: ['project:7']
                         deliverAt: '2026-01-31T09:35:00Z'
+        '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }

@@ -108,6 +108,13 @@ func (c *Client) ListBroadcasts(ctx context.Context) (BroadcastList, error) {
 	return call[BroadcastList](ctx, c, to("GET", "broadcasts"), nil)
 }
 
+// ListAllBroadcasts lists unfinished and finished broadcasts and live announcements, newest first.
+func (c *Client) ListAllBroadcasts(ctx context.Context) iter.Seq2[Broadcast, error] {
+	r := to("GET", "broadcasts")
+	r.query = url.Values{"state": {"all"}, "before": {""}, "limit": {"100"}}
+	return list(ctx, c, r, func(p BroadcastList) []Broadcast { return p.Broadcasts })
+}
+
 // GetBroadcast returns the status of the broadcast that Receipt.Broadcast names.
 func (c *Client) GetBroadcast(ctx context.Context, id string) (Broadcast, error) {
 	return call[Broadcast](ctx, c, to("GET", "broadcasts", id), nil)

@@ -38,6 +38,42 @@ func Broadcasts(b *broadcast.Broadcasts) module.Module {
 // listedBroadcasts is the most that GET /broadcasts returns.
 const listedBroadcasts = 100
 
+// listBroadcasts is GET /broadcasts.
+func listBroadcasts(r module.Request, b *broadcast.Broadcasts) (any, error) {
+	first := func(name string) string { return append(r.Query(name), "")[0] }
+	switch state, before := first("state"), first("before"); {
+	case state == "all" && before != "" && !broadcast.ValidID(before):
+		return nil, &notify.FieldError{Field: "before", Problem: "must be the id of a broadcast, such as the next of the previous page"}
+	case state == "all":
+		return allBroadcasts(r, b, before)
+	case state != "" && state != "unfinished":
+		return nil, &notify.FieldError{Field: "state", Problem: `must be "unfinished" or "all"`}
+	case before != "":
+		return nil, &notify.FieldError{Field: "before", Problem: "needs state=all"}
+	}
+	list, all, err := b.Unfinished(r.Context(), listedBroadcasts)
+	return map[string]any{"broadcasts": list, "unfinished": all}, err
+}
+
+func allBroadcasts(r module.Request, b *broadcast.Broadcasts, before string) (_ any, err error) {
+	limit := listedBroadcasts
+	if v := r.Query("limit"); len(v) > 0 {
+		if limit, err = PageLimit(v); err != nil {
+			return nil, err
+		}
+	}
+	list, next, err := b.All(r.Context(), before, limit)
+	if err != nil {
+		return nil, err
+	}
+	unfinished, err := b.CountUnfinished(r.Context())
+	page := map[string]any{"broadcasts": list, "unfinished": unfinished, "next": nil}
+	if next != "" {
+		page["next"] = next
+	}
+	return page, err
+}
+
 func broadcastRoutes(b *broadcast.Broadcasts) []module.Route {
 	guard := module.Backend(auth.ScopeBroadcast)
 	route := func(method string, handle func(r module.Request, id string) (broadcast.Status, error)) module.Route {
@@ -53,10 +89,7 @@ func broadcastRoutes(b *broadcast.Broadcasts) []module.Route {
 		}
 	}
 	return []module.Route{
-		{Pattern: "GET /broadcasts", Guard: guard, Handle: func(r module.Request) (any, error) {
-			list, all, err := b.Unfinished(r.Context(), listedBroadcasts)
-			return map[string]any{"broadcasts": list, "unfinished": all}, err
-		}},
+		{Pattern: "GET /broadcasts", Guard: guard, Handle: func(r module.Request) (any, error) { return listBroadcasts(r, b) }},
 		route("GET", func(r module.Request, id string) (broadcast.Status, error) { return b.Status(r.Context(), id) }),
 		route("DELETE", func(r module.Request, id string) (broadcast.Status, error) {
 			event, err := notify.ParseOnly(r.Query("only"))

@@ -44,6 +44,9 @@ func newID() string {
 	return hex.EncodeToString(id[1:])
 }
 
+// idLength is that of every id.
+const idLength = 22
+
 var idForm = regexp.MustCompile(`^[0-9a-f]{22}$`)
 
 // ValidID reports whether a text has the form of a broadcast's id.

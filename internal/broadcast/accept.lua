@@ -1,7 +1,7 @@
 -- Accepts a broadcast, once for each idempotency key.
 --
--- KEYS  1 to 8 as in queue.lua
---       9 the idempotency record; optional
+-- KEYS  1 to 9 as in queue.lua
+--       10 the idempotency record; optional
 -- ARGV  1 its id
 --       2 Redis time in ms after which the publisher has got a 503
 --       3 the fingerprint of the request
@@ -14,7 +14,7 @@
 --#include queue.lua
 --#settings KEEP TOPICS EVERYONE KEY_LIFE BACKLOG MAX_LIVE
 
-local record, deadline, fingerprint, when, mode = KEYS[9], ARGV[2] + 0, ARGV[3], ARGV[4], ARGV[7]
+local record, deadline, fingerprint, when, mode = KEYS[10], ARGV[2] + 0, ARGV[3], ARGV[4], ARGV[7]
 
 if now > deadline then
   return reply('late')

@@ -89,6 +89,7 @@ type Broadcasts struct {
 	heardBytes atomic.Int64
 	memory     memory
 	live       announcements
+	adoption   adoption
 	failures   redisx.Throttle // of log lines
 	counts     counts
 }

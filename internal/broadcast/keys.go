@@ -38,6 +38,10 @@ func (b *Broadcasts) liveKey() string { return b.jobKey("live") }
 // unless its job is late. Lives until the last of these times.
 func (b *Broadcasts) exceptingKey() string { return b.jobKey("excepting") }
 
+// finishedKey: zset; the ids of the newest maxFinished finished broadcasts, all with score 0, so that they sort by
+// the time of their acceptance. Some may have no record any more. Lives as the job that was finished last.
+func (b *Broadcasts) finishedKey() string { return b.jobKey("finished") }
+
 // absentKey never exists. Redis runs a script that names it only while all keys of the slot are on one
 // server, so the script may empty a key and write it again.
 func (b *Broadcasts) absentKey() string { return b.jobKey("absent") }
@@ -57,5 +61,5 @@ func channel(k redisx.Keyspace) string { return k.Channel("herald:broadcast") }
 
 // keysOf returns the KEYS of queue.lua.
 func (b *Broadcasts) keysOf(id string) []string {
-	return []string{b.jobKey(id), b.pagesKey(id), b.dueKey(), b.openKey(), b.linesKey(), b.liveKey(), b.exceptingKey(), b.absentKey()}
+	return []string{b.jobKey(id), b.pagesKey(id), b.dueKey(), b.openKey(), b.linesKey(), b.liveKey(), b.exceptingKey(), b.finishedKey(), b.absentKey()}
 }

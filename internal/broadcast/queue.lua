@@ -1,13 +1,13 @@
 -- What the scripts of one broadcast share.
 --
--- KEYS  job, pages, due, open, lines, live, excepting, absent (keys.go)
+-- KEYS  job, pages, due, open, lines, live, excepting, finished, absent (keys.go)
 -- ARGV  1 its id
 
 --#include clock.lua
---#settings KEEP CHANNEL TOPICS EVERYONE
+--#settings KEEP CHANNEL TOPICS EVERYONE MAX_FINISHED
 
 local job, pages, due, open, lines, live = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5], KEYS[6]
-local excepting, id = KEYS[7], ARGV[1]
+local excepting, finished, id = KEYS[7], KEYS[8], ARGV[1]
 
 -- Returns the fields of the job that scripts act on (record.go), false for a missing one.
 local function load()
@@ -81,6 +81,9 @@ local function finish(j)
   redis.call('HSET', job, 'finished', digits(now))
   redis.call('PEXPIRE', job, KEEP)
   redis.call('PEXPIRE', pages, KEEP)
+  redis.call('ZADD', finished, 0, id)
+  redis.call('ZREMRANGEBYRANK', finished, 0, digits(-MAX_FINISHED - 1))
+  redis.call('PEXPIRE', finished, KEEP)
 end
 
 -- Sends an ephemeral broadcast to all nodes; ephemeral.go reads it.

@@ -36,7 +36,7 @@ func newScripts(o Options) scripts {
 func settings(o Options) redisx.Settings {
 	return redisx.Settings{
 		"KEEP": (o.Retention + time.Hour).Milliseconds(), "KEY_LIFE": o.KeyLife.Milliseconds(), "LEASE": o.Lease.Milliseconds(),
-		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "CHANNEL": channel(o.Keys),
+		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "MAX_FINISHED": maxFinished, "CHANNEL": channel(o.Keys),
 		"TOPICS": modeTopics, "EVERYONE": modeEveryone,
 	}
 }

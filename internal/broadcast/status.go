@@ -113,10 +113,8 @@ func (b *Broadcasts) Unfinished(ctx context.Context, most int) (list []Status, a
 	if err != nil {
 		return nil, 0, err
 	}
-	within, cancel := b.budget(ctx)
-	defer cancel()
-	if all, err = b.rdb.ZCard(within, b.openKey()).Result(); err != nil {
-		return nil, 0, redisx.Unavailable("count broadcasts", err)
+	if all, err = b.CountUnfinished(ctx); err != nil {
+		return nil, 0, err
 	}
 	records, err := b.read(ctx, statusFields, ids[:min(most, len(ids))]...)
 	list = make([]Status, len(records))
@@ -124,6 +122,17 @@ func (b *Broadcasts) Unfinished(ctx context.Context, most int) (list []Status, a
 		list[i] = r.status()
 	}
 	return list, all, err
+}
+
+// CountUnfinished returns how many jobs are not finished. It fails with redisx.ErrUnavailable.
+func (b *Broadcasts) CountUnfinished(ctx context.Context) (int64, error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+	n, err := b.rdb.ZCard(ctx, b.openKey()).Result()
+	if err != nil {
+		return 0, redisx.Unavailable("count broadcasts", err)
+	}
+	return n, nil
 }
 
 // oldest returns the ids of up to most unfinished jobs that have begun, and then of as many scheduled ones.

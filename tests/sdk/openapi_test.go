@@ -152,7 +152,7 @@ func shapes() map[string]shape {
 		"MemberChange":          of(sdk.MemberChange{}, "", body("changeMembers")),
 		"MemberCount":           of(sdk.MemberCount{}, "", response("changeMembers")),
 		"Broadcast":             of(sdk.Broadcast{}, "", schema("Broadcast")),
-		"BroadcastList":         of(sdk.BroadcastList{}, "", response("listBroadcasts")),
+		"BroadcastList":         of(sdk.BroadcastList{}, "-next", response("listBroadcasts")),
 		"Session":               of(sdk.Session{}, "", schema("Session"), response("createSession")),
 		"PushSubscription":      of(sdk.PushSubscription{}, "", response("listPushSubscriptions", props, "subscriptions", "items")),
 		"DeviceRegistration":    of(sdk.DeviceRegistration{}, "", body("registerUserDevice")),

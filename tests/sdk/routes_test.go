@@ -71,7 +71,15 @@ func broadcastRoutes(s *scene, user string) {
 	s.ok("getBroadcast", id).is(obj{"id": id, "delivered": 1, "topics": list{"team"}})
 	await.True(s.T, "the copy is edited", func() bool { return s.stored(user).at("1").v == "edited" })
 
+	done := id
 	id = s.ok("notify", obj{"everyone": true, "message": "soon", "delay": 3600}).at("broadcast").v
+	s.ok("listAllBroadcasts").says(fmt.Sprint(id))
+	s.stub(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, `{"broadcasts":[],"unfinished":0,"next":%q}`, id)
+	})
+	if older := fmt.Sprint(s.ok("listAllBroadcasts").v); !strings.Contains(older, fmt.Sprint(done)) || strings.Contains(older, fmt.Sprint(id)) {
+		s.Errorf("the page before %s: %s", id, older)
+	}
 	s.ok("listBroadcasts").at("broadcasts").says(fmt.Sprint(id))
 	s.ok("recallBroadcast", id)
 	s.ok("getBroadcast", id).is(obj{"state": "recalled", "everyone": true})

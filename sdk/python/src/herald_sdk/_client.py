@@ -255,6 +255,11 @@ class Herald:
         """Returns the unfinished broadcasts."""
         return cast(schema.BroadcastList, self._send("GET", "/broadcasts"))
 
+    def list_all_broadcasts(self) -> Iterator[schema.Broadcast]:
+        """Lists unfinished and finished broadcasts and live announcements, newest first."""
+        for page in self._pages("/broadcasts", state="all", before="", limit=100):
+            yield from page["broadcasts"]
+
     def get_broadcast(self, id: str) -> schema.Broadcast:
         return cast(schema.Broadcast, self._send("GET", _path("broadcasts", id)))
 

@@ -417,6 +417,10 @@ var Herald = class {
   async listBroadcasts(options) {
     return this.#send("GET", "/broadcasts", options);
   }
+  /** Lists unfinished and finished broadcasts and live announcements, newest first. */
+  async *listAllBroadcasts(options) {
+    for await (const page of this.#pages("/broadcasts", { state: "all", before: "", limit: 100 }, options)) yield* page.broadcasts;
+  }
   async getBroadcast(id, options) {
     return this.#send("GET", path`/broadcasts/${id}`, options);
   }

@@ -178,6 +178,11 @@ export class Herald {
     return this.#send('GET', '/broadcasts', options);
   }
 
+  /** Lists unfinished and finished broadcasts and live announcements, newest first. */
+  async *listAllBroadcasts(options?: CallOptions): AsyncGenerator<Broadcast, void> {
+    for await (const page of this.#pages<BroadcastList>('/broadcasts', {state: 'all', before: '', limit: 100}, options)) yield* page.broadcasts;
+  }
+
   async getBroadcast(id: string, options?: CallOptions): Promise<Broadcast> {
     return this.#send('GET', path`/broadcasts/${id}`, options);
   }

@@ -61,6 +61,8 @@ export declare class Herald {
     deleteTopic(topic: string, options?: CallOptions): Promise<void>;
     /** Returns the unfinished broadcasts. */
     listBroadcasts(options?: CallOptions): Promise<BroadcastList>;
+    /** Lists unfinished and finished broadcasts and live announcements, newest first. */
+    listAllBroadcasts(options?: CallOptions): AsyncGenerator<Broadcast, void>;
     getBroadcast(id: string, options?: CallOptions): Promise<Broadcast>;
     /** Replaces the message of every copy. */
     updateBroadcast(id: string, message: unknown, options?: CallOptions): Promise<void>;
