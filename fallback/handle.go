@@ -245,6 +245,7 @@ func (f *Fallback) giveUp(ctx context.Context, e delayed.Entry, c check) {
 	f.countGivenUp(1, "user", e.UserID)
 	need, _ := f.look(ctx, e, &c) // after an error it needs nothing
 	for _, ch := range c.channels {
+		ch.queue.GiveUp(1)
 		if d, ok := ch.waiting(c.only, need.Notification); ok && (!ch.Queued || slices.Contains(need.channels, ch)) {
 			d.Outcome = inbox.DeliveryGivenUp
 			f.record(ctx, e.UserID, c.id, ch.Name, d)

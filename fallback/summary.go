@@ -244,6 +244,7 @@ func (d *summary) giveUp(ctx context.Context, receivers []string) {
 		return
 	}
 	d.f.countGivenUp(1, "user", d.e.UserID)
+	d.ch.queue.GiveUp(1)
 	for _, it := range d.listed {
 		for _, receiver := range orEvery(receivers) {
 			if r, ok := d.ch.waiting(receiver, it.Notification); ok {

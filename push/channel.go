@@ -47,6 +47,9 @@ func (c channel) Send(ctx context.Context, m delivery.Message) (list []delivery.
 	for _, o := range outcomes {
 		failure = cmp.Or(failure, o.Err)
 		list = append(list, delivery.Outcome{Receiver: o.Subscription, Host: o.Host, Result: results[o.Result], Status: o.Status, RetryAfter: o.RetryAfter})
+		if o.Err != nil && o.Status == 0 { // the body of a response may quote the endpoint
+			list[len(list)-1].Detail = o.Err.Error()
+		}
 	}
 	if len(outcomes) > 0 || err != nil { // a user without a browser gets no span
 		span.End(failure)

@@ -103,6 +103,7 @@ type Sender struct {
 	secrets atomic.Pointer[[]Secret]
 
 	endpoint endpoint
+	tally    delivery.Tally
 	failures redisx.Throttle // of log lines
 	warned   atomic.Bool     // the log's last word is that the endpoint fails
 }
@@ -238,6 +239,7 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	}
 	s.report(s.endpoint.record(err, answer.Status == http.StatusGone))
 	s.logAttempt(err, answer.RetryAfter)
+	s.tallyAttempt(err)
 	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: strings.TrimPrefix(it.ID, idPrefix), Status: answer.Status, Sent: err == nil})
 	if err != nil {
 		return s.endpoint.outcome(err, answer)

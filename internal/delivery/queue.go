@@ -84,6 +84,7 @@ type Queue struct {
 	lost    chan struct{} // holds a token after DataLost; never closed
 
 	gate      gate
+	tally     Tally
 	backlog   atomic.Bool  // as far as this node knows, items are waiting for their turn
 	sending   atomic.Int64 // calls of Channel.Send
 	uncounted atomic.Int64 // turns that the rate does not know of yet
@@ -168,7 +169,7 @@ func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome,
 	q.sending.Add(1)
 	defer q.sending.Add(-1)
 	outcomes, err := q.channel.Send(ctx, m)
-	if q.gate.record(outcomes) {
+	if q.tally.Record(outcomes...); q.gate.record(outcomes) {
 		q.signal() // another node may be able to send
 	}
 	return outcomes, err

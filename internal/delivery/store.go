@@ -119,7 +119,7 @@ func (q *Queue) expire(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
 	n, err := expireScript.Run(ctx, q.rdb, []string{q.itemsKey()}, longestLife.Milliseconds(), lastRank).Int()
-	if n > 0 && q.o.Expired != nil {
+	if q.GiveUp(n); n > 0 && q.o.Expired != nil {
 		q.o.Expired(n)
 	}
 	return err

@@ -24,6 +24,7 @@ import (
 	"herald/internal/module"
 	"herald/internal/recipients"
 	"herald/internal/redisinfo"
+	"herald/internal/redisx"
 	"herald/internal/schedule"
 	"herald/limiter"
 	"herald/patterns/cache"
@@ -82,7 +83,7 @@ type Deps struct {
 	CertificateExpires func() time.Time // when the public listener's certificate expires; zero: there is none
 
 	// Modules are the features whose metrics are exported. If they are given, Schedule, Locks, Janitor,
-	// Recipients, Caches, Webhooks, Fallback, SettingsRefused and CertificateExpires are not used.
+	// Recipients, Caches, SettingsRefused and CertificateExpires are not used.
 	Modules []module.Module
 }
 
@@ -103,10 +104,11 @@ func (d Deps) modules() []module.Module {
 
 // Options configures an Admin. The zero value works.
 type Options struct {
-	Listen  string         // the configured address; its host is accepted in Host headers
-	Version string         // shown on the dashboard
-	Log     *slog.Logger   // default: discarded
-	Level   *slog.LevelVar // Log's; /log-level shows and changes it
+	Listen  string          // the configured address; its host is accepted in Host headers
+	Version string          // shown on the dashboard
+	Keys    redisx.Keyspace // the dashboard names its prefix and database
+	Log     *slog.Logger    // default: discarded
+	Level   *slog.LevelVar  // Log's; /log-level shows and changes it
 }
 
 // Admin is the operators' HTTP server.
@@ -136,6 +138,7 @@ func New(d Deps, o Options) *Admin {
 	mux.HandleFunc("GET /assets/{name}", asset)
 	mux.HandleFunc("GET /stats.json", a.stats)
 	mux.HandleFunc("GET /nodes.json", a.nodes)
+	mux.HandleFunc("GET /channels.json", a.channels)
 	mux.HandleFunc("GET /broadcasts.json", a.broadcasts)
 	mux.HandleFunc("GET /explain.json", a.explain)
 	mux.HandleFunc("GET /user", userPage)
@@ -148,7 +151,7 @@ func New(d Deps, o Options) *Admin {
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	d.Members.Answer(figuresQuestion, a.answerFigures)
-	a.http = http.Server{Handler: newHosts(o.Listen).only(mux), ReadHeaderTimeout: headTimeout, IdleTimeout: idleTimeout}
+	a.http = http.Server{Handler: newHosts(o.Listen).only(relativeRedirects(mux)), ReadHeaderTimeout: headTimeout, IdleTimeout: idleTimeout}
 	return a
 }
 

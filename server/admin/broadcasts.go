@@ -1,33 +1,46 @@
 package admin
 
 import (
-	"errors"
+	"context"
 	"net/http"
 
 	"herald/internal/broadcast"
-	"herald/internal/redisx"
 )
 
-// shownBroadcasts is the most that the dashboard lists.
-const shownBroadcasts = 10
+// The most that the dashboard lists.
+const shownBroadcasts, shownFinished = 10, 5
 
-// broadcasts is GET /broadcasts.json: the first unfinished jobs, and how many there are. Redis is read only
-// for this request, so a dashboard that nobody has open costs nothing.
+// broadcastList is the body of /broadcasts.json.
+type broadcastList struct {
+	Broadcasts    []broadcast.Status `json:"broadcasts"` // the first unfinished jobs
+	Unfinished    int64              `json:"unfinished"`
+	Finished      []broadcast.Status `json:"finished"`          // the newest, without live announcements
+	Announcements []broadcast.Status `json:"announcements"`     // all live ones, newest first
+	Problem       string             `json:"problem,omitempty"` // why they could not be read
+}
+
+// broadcasts is GET /broadcasts.json. Redis is read only for this request, so a dashboard that nobody has open
+// costs nothing.
 func (a *Admin) broadcasts(w http.ResponseWriter, r *http.Request) {
-	body := struct {
-		Broadcasts []broadcast.Status `json:"broadcasts"`
-		Unfinished int64              `json:"unfinished"`
-		Problem    string             `json:"problem,omitempty"` // why they could not be read
-	}{Broadcasts: []broadcast.Status{}}
+	none := []broadcast.Status{}
+	body := broadcastList{Broadcasts: none, Finished: none, Announcements: none}
 	if a.Broadcasts != nil {
-		switch list, all, err := a.Broadcasts.Unfinished(r.Context(), shownBroadcasts); {
-		case errors.Is(err, redisx.ErrUnavailable):
-			body.Problem = "Redis is unavailable" // the page names the cause with the node's state
-		case err != nil:
-			body.Problem = err.Error()
-		default:
-			body.Broadcasts, body.Unfinished = list, all
+		if list, err := a.readBroadcasts(r.Context()); err != nil {
+			body.Problem = problem(err)
+		} else {
+			body = list
 		}
 	}
 	a.answerJSON(w, r, body)
+}
+
+func (a *Admin) readBroadcasts(ctx context.Context) (l broadcastList, err error) {
+	if l.Broadcasts, l.Unfinished, err = a.Broadcasts.Unfinished(ctx, shownBroadcasts); err != nil {
+		return l, err
+	}
+	if l.Announcements, err = a.Broadcasts.Live(ctx); err != nil {
+		return l, err
+	}
+	l.Finished, err = a.Broadcasts.Finished(ctx, shownFinished)
+	return l, err
 }

@@ -63,6 +63,8 @@ func (a *Admin) answerJSON(w http.ResponseWriter, r *http.Request, answer any) {
 type snapshot struct {
 	figures
 	Version       string  `json:"version"`
+	KeyPrefix     string  `json:"keyPrefix"`
+	Database      int     `json:"database"`
 	UptimeSeconds float64 `json:"uptimeSeconds"`
 	Goroutines    int     `json:"goroutines"`
 
@@ -116,6 +118,7 @@ func (a *Admin) snapshot(ctx context.Context) snapshot {
 	hub, sub, srv := a.Hub.Stats(), a.Broker.Bus().SubscriptionStats(), a.Server.Counters()
 	n := snapshot{
 		figures: a.figures(), Version: a.o.Version, UptimeSeconds: time.Since(srv.Started).Seconds(), Goroutines: runtime.NumGoroutine(),
+		KeyPrefix: a.o.Keys.Prefix, Database: a.o.Keys.DB,
 		Absent: hub.Absent, Duplicates: hub.Duplicates,
 		Repairs: hub.Repairs, Repaired: hub.Repaired, Gaps: hub.Gaps, Dead: hub.Dead,
 		Received: sub.ForUsers, Foreign: sub.Foreign, Malformed: sub.Malformed, Subscriptions: sub.Subscriptions, Lost: sub.Lost,

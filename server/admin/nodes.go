@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/delivery"
 	"herald/internal/membership"
 	"herald/internal/processors"
 	"herald/internal/redisx"
@@ -37,6 +38,8 @@ type figures struct {
 	Processors  int     `json:"processors"` // that the node can use
 	Routing     string  `json:"routing"`    // pattern or user
 
+	Channels map[string]delivery.Report `json:"channels"` // those of the node, by name; a 0.3.0 node sends none
+
 	Warning *Warning `json:"warning,omitempty"` // the last one in the node's log
 }
 
@@ -44,7 +47,7 @@ func (a *Admin) figures() figures {
 	f := figures{
 		At: time.Now(), StartedAt: a.Server.Counters().Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
 		MemoryBytes: goMemory(), CPUSeconds: processors.Used().Seconds(), Processors: processors.Most(),
-		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(),
+		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(), Channels: a.reports(),
 	}
 	f.Connections, f.Users = a.Hub.Count()
 	if l := a.Limits["publish"]; l != nil {

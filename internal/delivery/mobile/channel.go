@@ -61,6 +61,7 @@ type Channel struct {
 	tickets *delayed.Queue
 
 	apps     atomic.Pointer[appSet]
+	late     delivery.Tally  // pushes that have failed after a service accepted them
 	failures redisx.Throttle // of log lines
 }
 

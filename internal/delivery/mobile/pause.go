@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"herald/internal/delivery"
 	"herald/internal/due"
 	"herald/internal/redisx"
 )
@@ -148,6 +149,17 @@ func (c *Channel) count(a *liveApp, r response) {
 	a.counts.add(labels[r.verdict])
 	if r.verdict != accepted && r.verdict != gone && r.verdict != badCredentials && c.failures.Allow() {
 		c.o.Log.Warn("a push to a phone has failed", "app", a.name, "result", labels[r.verdict], "error", r.detail)
+	}
+}
+
+// Amend implements delivery.Amender. The channel counts as paused while one of its apps is.
+func (c *Channel) Amend(r *delivery.Report) {
+	r.Add(c.late.Report())
+	apps := c.Stats()
+	for _, name := range slices.Sorted(maps.Keys(apps)) {
+		if why := apps[name].Paused; why != "" && r.LastError != nil {
+			r.Paused, r.LastError = true, &delivery.Failure{At: r.LastError.At, Text: "the app " + name + ": " + why}
+		}
 	}
 }
 

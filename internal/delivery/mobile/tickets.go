@@ -126,6 +126,7 @@ func (c *Channel) settle(ctx context.Context, a *liveApp, e delayed.Entry, t tic
 	}
 	r.ticket = ""
 	if c.count(a, r); r.verdict != accepted {
+		c.late.Record(o)
 		c.users.Undelivered(ctx, e.UserID, t.notification, o)
 	}
 	return true

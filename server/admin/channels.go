@@ -1,0 +1,105 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"herald/internal/delivery"
+	"herald/internal/redisx"
+	"herald/internal/via"
+)
+
+// channelState is a channel in /channels.json. Its report is the sum of the nodes that have responded.
+type channelState struct {
+	Name string `json:"name"`
+	delivery.Report
+	Waiting     *int64 `json:"waiting"`     // in Redis; null if that cannot be read
+	Nodes       int    `json:"nodes"`       // that have the channel
+	PausedNodes int    `json:"pausedNodes"` // a pause is per node
+}
+
+// channelList is the body of /channels.json.
+type channelList struct {
+	Channels   []channelState `json:"channels"`
+	Nodes      int            `json:"nodes"`             // that are counted
+	Unreported int            `json:"unreported"`        // nodes that did not respond, or whose version has no reports
+	AtLeast    bool           `json:"atLeast,omitempty"` // more messages wait than were counted
+	Problem    string         `json:"problem,omitempty"` // why waiting is null
+}
+
+// reports returns those of this node's channels, by name.
+func (a *Admin) reports() map[string]delivery.Report {
+	reports := map[string]delivery.Report{}
+	if a.Fallback != nil {
+		reports = a.Fallback.Reports()
+	}
+	if a.Webhooks != nil {
+		reports[via.Webhook.Name] = a.Webhooks.Report()
+	}
+	return reports
+}
+
+// channels is GET /channels.json. It has no titles and no addresses of users, so it needs no key.
+func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
+	var list channelList
+	for _, name := range via.Names() {
+		list.Channels = append(list.Channels, channelState{Name: name})
+	}
+	for _, answer := range a.Members.Ask(r.Context(), figuresQuestion, nil) {
+		var f figures
+		if answer.Err != nil || json.Unmarshal(answer.Body, &f) != nil || f.Channels == nil {
+			list.Unreported++
+		} else {
+			list.addNode(f.Channels)
+		}
+	}
+	if err := a.addWaiting(r.Context(), &list); err != nil {
+		list.Problem = problem(err)
+	}
+	a.answerJSON(w, r, list)
+}
+
+func (l *channelList) addNode(reports map[string]delivery.Report) {
+	l.Nodes++
+	for i := range l.Channels {
+		c := &l.Channels[i]
+		if report, ok := reports[c.Name]; ok {
+			c.Add(report)
+			if c.Nodes++; report.Paused {
+				c.PausedNodes++
+			}
+		}
+	}
+}
+
+func (a *Admin) addWaiting(ctx context.Context, l *channelList) (err error) {
+	counts := map[string]int64{}
+	if a.Fallback != nil {
+		if counts, l.AtLeast, err = a.Fallback.Waiting(ctx); err != nil {
+			return err
+		}
+	}
+	if a.Webhooks != nil {
+		events, err := a.Webhooks.Waiting(ctx)
+		if err != nil {
+			return err
+		}
+		counts[via.Webhook.Name] += events
+	}
+	for i, c := range l.Channels {
+		if unread := c.Name == via.Webhook.Name && c.Nodes > 0 && a.Webhooks == nil; !unread { // only other nodes have the outbox
+			l.Channels[i].Waiting = new(counts[c.Name])
+		}
+	}
+	return nil
+}
+
+// problem says why something could not be read.
+func problem(err error) string {
+	if errors.Is(err, redisx.ErrUnavailable) {
+		return "Redis is unavailable" // the page names the cause with the node's state
+	}
+	return err.Error()
+}
