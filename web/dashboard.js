@@ -1,13 +1,15 @@
 // The dashboard's part about one node and its Redis: polls /stats.json once a second, computes
 // rates from its counters, and draws the last five minutes. The node's own samples supply the time in
-// which the page did not poll. It also lists the unfinished broadcasts.
-import { bytes, clock, count, element, fill, millis, span } from './format.js';
+// which the page did not poll.
+import './channels.js';
+import { $, bytes, clock, count, counted, element, fill, millis, span } from './format.js';
+import './jobs.js';
+import { load } from './load.js';
 import { report } from './nodes.js';
 
 const second = 1000;
 const kept = 300; // seconds of a chart
 const longestPause = 10; // seconds between two polls, beyond which the node's samples fill the gap
-const $ = (id) => document.getElementById(id);
 
 // value is a figure of one snapshot; rate of two, per second.
 const value = (pick) => (now) => pick(now);
@@ -36,8 +38,8 @@ const charts = {
       ['sent away for a moment', rate((s) => s.limiters['connect-rate'].denied)],
       ['bad credentials', rate((s) => s.limiters.connect.allowed + s.limiters.connect.denied)],
     ]],
-    ['repairs', 'Repairs per second', count, [['repairs', rate((s) => s.repairs)], ['repaired', rate((s) => s.repaired)], ['gaps', rate((s) => s.gaps)]]],
     ['memory', 'Memory of this process', bytes, [['held by Go', value((s) => s.memoryBytes)]]],
+    ['repairs', 'Repairs per second', count, [['repairs', rate((s) => s.repairs)], ['repaired', rate((s) => s.repaired)], ['gaps', rate((s) => s.gaps)]]],
   ],
   'redis-charts': [
     ['round-trip', 'Round trip', millis, [['median', value((s) => (s.redis.up ? s.redis.report.roundTripNanoseconds / 1e6 : null))]]],
@@ -117,18 +119,15 @@ function rows(id, pairs, empty) {
   fill($(id), ...(list.length ? list : [element('tr', {}, element('td', { className: 'soft none' }, empty))]));
 }
 
-// counted leaves out what has not happened.
-const counted = (pairs) => pairs.filter(([, n]) => n).map(([name, n]) => [name, n.toLocaleString()]);
-
 const meanings = {
-  1000: 'closed by the client', 1002: 'broken WebSocket', 1003: 'binary frame',
-  1006: 'cut without a goodbye', 1007: 'not UTF-8', 1009: 'too big',
-  4001: 'credentials expired', 4002: 'session revoked', 4003: 'protocol misuse', 4004: 'too many connections of a user',
-  4101: 'draining', 4102: 'too slow', 4103: 'overloaded',
+  1000: 'Client disconnected', 1002: 'WebSocket protocol error', 1003: 'Binary frame received',
+  1006: 'Connection lost', 1007: 'Invalid UTF-8', 1009: 'Message too large',
+  4001: 'Credentials expired', 4002: 'Session revoked', 4003: 'Too many invalid frames', 4004: 'Too many connections for one user',
+  4101: 'Node shutting down', 4102: 'Client too slow', 4103: 'Node overloaded',
 };
 
 function showTables(s) {
-  rows('closes', Object.entries(s.closed).map(([code, n]) => [`${code} ${meanings[code] ?? ''}`, n.toLocaleString()]), 'none so far');
+  rows('closes', Object.entries(s.closed).map(([code, n]) => [`${meanings[code] ?? 'Other'} (${code})`, n.toLocaleString()]), 'none so far');
   rows('totals', [
     ['Redis sends', s.routing === 'user' ? `messages for ${s.followed.toLocaleString()} users of this node` : 'messages for all users'],
     ...(s.sharded ? [['messages are published', 'to the user’s shard of the Redis Cluster only']] : []),
@@ -145,7 +144,7 @@ function showTables(s) {
 
 function aboutRedis({ up, embedded, ageSeconds, report: { info: i } }) {
   if (embedded) return 'embedded in this node, for trials: its data is lost on exit. Set REDIS_URL to keep it, and to run several nodes.';
-  if (!up) return `does not answer; figures are ${span(ageSeconds)} old`;
+  if (!up) return `does not respond; figures are ${span(ageSeconds)} old`;
   return i ? `${i.product || i.version}, ${i.role}, up ${span(i.uptimeNanoseconds / 1e9)}` : 'INFO is not permitted';
 }
 
@@ -185,65 +184,6 @@ function reportRedis({ redis, sickShards }) {
   ]);
 }
 
-const namedTopics = 3;
-
-// audience names the first topics of a job. <bdi> keeps a right-to-left name from reordering the others.
-function audience({ topics }) {
-  if (!topics) return [element('b', {}, 'everyone')];
-  const more = topics.length - namedTopics;
-  return [...topics.slice(0, namedTopics).map((name) => element('bdi', {}, name)), more > 0 ? element('span', { className: 'soft' }, `and ${more} more`) : ''];
-}
-
-// phase returns a job's label, its level, and what the job does or waits for.
-function phase(job) {
-  if (job.state === 'paused') return ['paused', 'bad', job.reason];
-  if (job.state === 'scheduled') return ['scheduled', 'none', `due ${new Date(job.deliverAt).toLocaleString([], { dateStyle: 'medium', timeStyle: 'long' })}`];
-  if (job.changing) return job.changing === 'recall' ? ['recalling', 'wait', 'removing the copies'] : ['editing', 'wait', 'updating the copies'];
-  if (job.state === 'running' && !job.members) return ['queued', 'none', 'starts after earlier jobs that share a topic'];
-  return [job.state, 'ok', ''];
-}
-
-// progress returns a job's bar and counts. members is an upper bound: it includes the users in
-// except, and counts a member of two topics twice.
-function progress({ id, members, delivered, skipped, failed = 0, changing }) {
-  if (!members) return [];
-  const counts = [`${delivered.toLocaleString()} delivered`, ...counted([['skipped', skipped], ['failed', failed]]).map(([name, n]) => `${n} ${name}`)];
-  return [
-    changing ? '' : element('progress', { max: members, value: delivered + skipped + failed, ariaLabel: `Progress of ${id}` }),
-    element('p', {}, `${counts.join(', ')} · up to ${members.toLocaleString()} members`),
-  ];
-}
-
-function jobItem(job) {
-  const [label, level, detail] = phase(job);
-  return element('li', {},
-    element('span', { className: 'level', data: { level } }, label),
-    element('div', {}, element('p', { className: 'topics' }, ...audience(job)), element('code', { className: 'soft' }, job.id)),
-    element('div', {}, ...progress(job), element('p', { className: 'soft' }, detail)));
-}
-
-function showJobs({ broadcasts = [], unfinished = 0, problem }) {
-  const more = unfinished - broadcasts.length;
-  fill($('jobs'), ...broadcasts.map(jobItem));
-  $('jobs').hidden = !broadcasts.length;
-  $('jobs-note').hidden = broadcasts.length > 0 && more <= 0;
-  if (problem) $('jobs-note').textContent = `The jobs cannot be read: ${problem}`;
-  else $('jobs-note').textContent = broadcasts.length ? `and ${more.toLocaleString()} more` : 'None is running or scheduled.';
-  const reasons = new Set(broadcasts.filter((job) => job.state === 'paused').map((job) => job.reason));
-  report('broadcasts', [...reasons].map((reason) => ['Paused broadcast', reason]));
-}
-
-// pollJobs skips a hidden tab, because each request reads Redis and there is no chart to keep filled.
-async function pollJobs() {
-  try {
-    if (!document.hidden) showJobs(await load('/broadcasts.json'));
-  } catch (err) {
-    showJobs({ problem: `this node does not respond (${err.message})` });
-  } finally {
-    setTimeout(pollJobs, second);
-  }
-}
-
 function showState(state, text) {
   $('state').dataset.state = state;
   $('state').textContent = text;
@@ -254,12 +194,6 @@ const drawAll = () => all.forEach((c) => c.draw());
 
 let before = null;
 
-async function load(path) {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(5 * second), cache: 'no-store' });
-  if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
-  return answer.json();
-}
-
 const secondsOf = (time) => Date.parse(time) / second;
 
 // continues reports whether a snapshot follows the last one without a gap, on the same node.
@@ -267,10 +201,10 @@ const continues = (s) => s.startedAt === before.startedAt && secondsOf(s.at) - b
 
 async function poll() {
   try {
-    const s = before && await load('/stats.json');
-    show(s && continues(s) ? s : await load('/stats.json?history'));
+    const s = before && await load('stats.json');
+    show(s && continues(s) ? s : await load('stats.json?history'));
   } catch (err) {
-    showState('bad', `this node does not answer (${err.message})`);
+    showState('bad', `this node does not respond (${err.message})`);
   } finally {
     setTimeout(poll, second);
   }
@@ -315,6 +249,7 @@ function show(s) {
   chart(s);
   showState(s.status === 'ok' ? 'ok' : 'bad', s.status === 'ok' ? 'ready' : `not ready: ${s.detail}`);
   $('about').textContent = `version ${s.version}, up ${span(s.uptimeSeconds)}`;
+  fill($('keyspace'), ...(s.keyPrefix ? ['key prefix ', element('code', {}, s.keyPrefix)] : ['no key prefix']), s.database ? `, database ${s.database}` : '');
   showTables(s);
   showRedis(s);
   reportRedis(s);
@@ -324,4 +259,3 @@ drawAll();
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', drawAll);
 new ResizeObserver(() => all.forEach((c) => c.fit())).observe(document.body);
 poll();
-pollJobs();

@@ -19,8 +19,29 @@ export const span = (seconds) => {
 
 export const clock = (ms) => new Date(ms).toTimeString().slice(0, 8);
 
+// moment is a local time, with the date unless it is today.
+export function moment(time) {
+  const at = new Date(time);
+  if (at.toDateString() === new Date().toDateString()) return clock(at);
+  return `${at.toLocaleDateString([], { dateStyle: 'medium' })}, ${clock(at).slice(0, 5)}`;
+}
+
+// counted leaves out what has not happened.
+export const counted = (pairs) => pairs.filter(([, n]) => n).map(([name, n]) => [name, n.toLocaleString()]);
+
+const channels = new Map([['email', 'E-mail'], ['webpush', 'Web Push'], ['mobile', 'Phones'], ['webhook', 'Webhooks']]);
+export const channelName = (name) => channels.get(name) ?? name;
+
+// channelOrder sorts the names of channels, unknown ones last.
+export function channelOrder(a, b) {
+  const place = (name) => [...channels.keys(), name].indexOf(name);
+  return place(a) - place(b);
+}
+
 // visible spells out the characters that would reverse the text around a kind or an error.
 const visible = (text) => text.replace(/\p{Bidi_Control}/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+export const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
 // element creates an element with text and children; nothing is parsed as HTML.
 export function element(name, properties = {}, ...children) {

@@ -1,15 +1,15 @@
 // The dashboard's overview: what is wrong, and every node of the cluster. It polls /nodes.json, for
 // which the gateway asks all nodes.
-import { bytes, clock, count, element, fill, span } from './format.js';
+import { $, bytes, clock, count, element, fill, span } from './format.js';
+import { load } from './load.js';
 
 const second = 1000;
 const every = 2 * second;
-const $ = (id) => document.getElementById(id);
 
 // The states of nodes, in the order of the table. Problems are listed above it too.
 const states = {
   lost: { says: 'died', level: 'bad', problem: true },
-  silent: { says: 'no answer', level: 'bad', problem: true },
+  silent: { says: 'no response', level: 'bad', problem: true },
   unready: { says: 'not ready', level: 'bad', problem: true },
   unknown: { says: 'unknown', level: 'wait' },
   draining: { says: 'draining', level: 'wait' },
@@ -32,7 +32,8 @@ export function report(source, found) {
   const text = JSON.stringify([headline, all]);
   if ($('verdict').dataset.shown === text) return; // screen readers read each change
   Object.assign($('verdict').dataset, { shown: text, level: all.length ? 'bad' : headline.level });
-  $('verdict').replaceChildren(element('p', {}, headline.text), ...all.map(([who, what]) => element('p', { className: 'problem' }, element('b', {}, who), ` ${what}`)));
+  const but = all.length && headline.level === 'ok' ? `, but there ${all.length === 1 ? 'is a problem' : `are ${all.length} problems`}` : '';
+  $('verdict').replaceChildren(element('p', {}, headline.text + but), ...all.map(([who, what]) => element('p', { className: 'problem' }, element('b', {}, who), ` ${what}`)));
   document.title = all.length ? `✗ ${all.length === 1 ? '1 problem' : `${all.length} problems`} · Herald` : 'Herald: dashboard';
 }
 
@@ -136,13 +137,11 @@ let answered = Date.now();
 
 async function poll() {
   try {
-    const answer = await fetch('/nodes.json', { signal: AbortSignal.timeout(5 * second), cache: 'no-store' });
-    if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
-    show((await answer.json()).nodes);
+    show((await load('nodes.json')).nodes);
     answered = Date.now();
   } catch (err) {
     headline = { text: 'No news', level: 'wait' };
-    report('page', [['This dashboard', `gets no answer from its node since ${clock(answered)} (${err.message}). What is below is old.`]]);
+    report('page', [['This dashboard', `has had no response from its node since ${clock(answered)} (${err.message}). What is below is old.`]]);
   } finally {
     setTimeout(poll, every);
   }

@@ -99,14 +99,18 @@ func TestPageKeepsItsHooks(t *testing.T) {
 
 // Every id that the dashboard's script asks for is in its document.
 func TestDashboardAndScriptAgreeOnIDs(t *testing.T) {
-	script, _, _, _ := DashboardAsset("dashboard.js")
-	asked := regexp.MustCompile(`(?:\$|rows)\('([\w-]+)'|'([\w-]+-charts)': \[`).FindAllSubmatch(script, -1)
-	if len(asked) < 12 {
-		t.Fatalf("found only %d ids in dashboard.js", len(asked))
-	}
-	for _, m := range asked {
-		if id := string(m[1]) + string(m[2]); !bytes.Contains(Dashboard(), []byte(`id="`+id+`"`)) {
-			t.Errorf("dashboard.js asks for #%s, which dashboard.html lacks", id)
+	for name, page := range map[string][]byte{
+		"dashboard.js": Dashboard(), "nodes.js": Dashboard(), "channels.js": Dashboard(), "jobs.js": Dashboard(), "user.js": User(), "profile.js": User(),
+	} {
+		script, _, _, _ := DashboardAsset(name)
+		asked := regexp.MustCompile(`(?:\$|rows|list)\('([\w-]+)'|'([\w-]+-charts)': \[`).FindAllSubmatch(script, -1)
+		if len(asked) < 4 {
+			t.Fatalf("found only %d ids in %s", len(asked), name)
+		}
+		for _, m := range asked {
+			if id := string(m[1]) + string(m[2]); !bytes.Contains(page, []byte(`id="`+id+`"`)) {
+				t.Errorf("%s asks for #%s, which its page lacks", name, id)
+			}
 		}
 	}
 }
@@ -162,9 +166,25 @@ func blockedIn(name string, attributes map[string]string) (found []string) {
 }
 
 func TestPageWorksUnderTheContentSecurityPolicy(t *testing.T) {
-	for _, page := range [][]byte{Page(true), Page(false), Dashboard()} {
+	for _, page := range [][]byte{Page(true), Page(false)} {
 		if found := inlineIn(string(page)); len(found) > 0 {
 			t.Errorf("blocked, or from elsewhere: %v", found)
+		}
+	}
+}
+
+// A proxy may serve the admin pages under a path, so each of their addresses is relative and stays below it.
+func TestAdminPagesHaveOnlyRelativeAddresses(t *testing.T) {
+	address := regexp.MustCompile(` (?:src|href|action)="([^"]*)"`)
+	below := regexp.MustCompile(`^(\./|\w+(/\w*)*(\.\w+)*)$`)
+	for _, page := range []string{string(Dashboard()), string(User())} {
+		for _, m := range address.FindAllStringSubmatch(page, -1) {
+			if !below.MatchString(m[1]) {
+				t.Errorf("%s may leave the path", m[0])
+			}
+		}
+		if found := inlineIn(address.ReplaceAllString(page, ` src="/"`)); len(found) > 0 {
+			t.Errorf("blocked: %v", found)
 		}
 	}
 }

@@ -15,16 +15,16 @@ import (
 const legible = `!/\de[+-]\d|\b0, 0, 0\b|NaN|undefined|null|unknown/.test(document.querySelector("main").innerText) &&
 	[...document.querySelectorAll(".chart:not([hidden]) .now span:not([hidden])")].every((e) => /\d/.test(e.querySelector("b").textContent))`
 
-// TestDashboard opens the dashboard in a browser, as an operator does. There are two nodes.
+// TestDashboard opens the dashboard in a browser, as an operator does, behind a login proxy. There are two nodes.
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	r := redistest.Start(t, "--maxmemory-policy", "allkeys-lru", "--enable-debug-command", "yes")
-	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings)...) // a browser may have to wait for minutes
-	other := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings, "HERALD_ADMIN_LISTEN=off")...)
+	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings, "HERALD_KEY_PREFIX=shop:")...) // a browser may have to wait for minutes
+	other := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings, "HERALD_KEY_PREFIX=shop:", "HERALD_ADMIN_LISTEN=off")...)
 	s := connectAs(t, g, "alice")
 	connectAs(t, other, "bob")
-	b := startBrowser(t, g)
-	p := b.openAt(g.AdminURL + "/")
+	admin := behindLoginProxy(t, g)
+	p := startBrowser(t, g).openAt(admin + "/")
 	p.await("both nodes", textOf("verdict")+`.startsWith("Both nodes are ready")`)
 	p.await("the connections of both", `[...document.querySelectorAll("#nodes [data-title=Connections]")].map((e) => e.textContent).join() === "2,1,1"`)
 	p.await("ready", textOf("state")+` === "ready"`)
@@ -49,6 +49,16 @@ func TestDashboard(t *testing.T) {
 	p.await("its own styles", `getComputedStyle(document.getElementById("state")).borderRadius === "16px"`)
 	p.await("what is wrong with Redis, above all", textOf("verdict")+`.includes("Redis: memory policy")`)
 	p.await("figures for people", legible)
+	p.await("the prefix", textOf("keyspace")+` === "key prefix shop:"`)
+	p.await("the channels", `[...document.querySelectorAll("#channels tbody")].map((e) => e.querySelector("th").textContent + " " + e.querySelector(".level").textContent).join() ===
+		"E-mail off,Web Push on,Phones off,Webhooks off"`)
+	var job, announcement struct{ Broadcast string }
+	g.Backend("POST", "/notify", `{"topics":["<i>team"],"message":1}`).Decode(t, &job)
+	g.Backend("POST", "/notify", `{"everyone":true,"message":1}`).Decode(t, &announcement)
+	p.awaitRow("finished", "done", "<i>team", job.Broadcast)
+	p.awaitRow("announcements", "live", announcement.Broadcast)
+	p.await("each broadcast once", `document.querySelectorAll(".jobs li").length === 2`)
+	p.await("addresses below the proxy's path", linksStayBelow)
 	p.picture("dashboard.png")
 
 	other.Kill()
@@ -59,11 +69,12 @@ func TestDashboard(t *testing.T) {
 	}
 	r.Stop()
 	p.await("that Redis is away", textOf("state")+`.startsWith("not ready")`)
-	p.await("that Redis's figures are old", textOf("redis-about")+`.startsWith("does not answer")`)
+	p.await("that Redis's figures are old", textOf("redis-about")+`.startsWith("does not respond")`)
+	p.await("that nothing can be counted", textOf("channels-note")+`.includes("Redis is unavailable")`)
 	r.Continue()
 	p.await("ready again", textOf("state")+` === "ready"`)
 	g.Kill()
-	p.await("that the node is gone", textOf("state")+`.startsWith("this node does not answer")`)
+	p.await("that the node is gone", textOf("state")+`.startsWith("this node does not respond")`)
 }
 
 func TestAdminListener(t *testing.T) {

@@ -19,7 +19,8 @@ func (p *tab) awaitRow(id string, texts ...string) {
 func TestUserPage(t *testing.T) {
 	t.Parallel()
 	app := startBackend(t)
-	a, b, r := twoNodes(t, app.settings(rarePings)...)
+	a, b, r := twoNodes(t, app.settings(rarePings, "HERALD_PUSH_HOSTS=127.0.0.1")...)
+	admin := behindLoginProxy(t, a)
 	browser := startBrowser(t, a)
 	host, err := os.Hostname()
 	if err != nil {
@@ -38,7 +39,7 @@ func TestUserPage(t *testing.T) {
 	s.first(t, "notification")
 	events.expect(t, "notification")
 
-	p, device := browser.openAt(a.AdminURL+"/user?user=alice"), "session "+session.Handle[:12]+"…"
+	p, device := browser.openAt(admin+"/user?user=alice"), "session "+session.Handle[:12]+"…"
 	p.awaitRow("verdict", "2 open connections on 2 gateways, and 2 unread")
 	p.awaitRow("open", "WebSocket to "+host, device, "at id "+last+", up to date")
 	p.awaitRow("open", "event stream to "+host, "token", "at id "+last+", up to date")
@@ -65,5 +66,5 @@ func TestUserPage(t *testing.T) {
 	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("open", "at id "+urgent+", behind the last one")
 
 	r.Kill()
-	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not answer")
+	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not respond")
 }

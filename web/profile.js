@@ -1,0 +1,100 @@
+// What stands beside a user's notifications: contact, preferences, topics, devices and connections.
+import { $, bytes, channelName, element } from './format.js';
+import { time } from './timeline.js';
+
+/**
+ * @typedef {import('./client/src/server/schema.js').Preferences} Preferences
+ * @typedef {{openedAt: string, transport: string, session?: string, position?: number, waitingBytes?: number}} Connection
+ * @typedef {{name: string, host?: string, silent?: string, problem?: string, connections: Connection[]}} Gateway
+ * @typedef {{problem?: string, private: boolean, lastId: number, readUpTo: number, unread: number, sessions?: number,
+ *   browsers?: number, email?: boolean, contact: {email: string, locale?: string} | null,
+ *   storedPreferences: Preferences | null, preferences?: Preferences, topics: string[] | null, moreTopics?: boolean,
+ *   mobileDevices: {id: string, app: string, renewedAt: string, suspended?: boolean}[] | null,
+ *   devices: {name: string, acknowledgedUpTo: number}[], nodes: Gateway[], pastConnections: {at: string, text: string}[],
+ *   scheduled: {id: string, deliverAt: string, kind?: string, title?: string}[]}} User
+ */
+
+/** @param {(Node | string)[]} content */
+const item = (...content) => element('li', {}, ...content);
+
+/**
+ * list fills an element, or says that there is nothing.
+ * @param {string} id @param {Node[]} items @param {string} none
+ */
+function list(id, items, none) {
+  $(id).replaceChildren(...(items.length ? items : [element('li', { className: 'soft' }, none)]));
+}
+
+/** @param {string} [session] */
+const device = (session) => (session && session !== 'token' ? `session ${session.slice(0, 12)}…` : 'token');
+
+/**
+ * position says how far a connection is in the user's log. lastId is 0 if Redis does not respond.
+ * @param {Connection} c @param {number} lastId
+ */
+function position(c, lastId) {
+  if (!c.position) return lastId ? 'no position yet' : 'no notification yet';
+  if (c.position < lastId) return `at id ${c.position}, behind the last one`;
+  return `at id ${c.position}${lastId && !c.waitingBytes ? ', up to date' : ''}`;
+}
+
+/** @param {User} user */
+function connections({ nodes, lastId }) {
+  return nodes.flatMap((n) => {
+    const gateway = n.host ? `${n.host} (${n.name})` : n.name; // a host may run several
+    if (n.silent) return [element('li', {}, `${gateway} does not respond: ${n.silent}`)];
+    return n.connections.map((c) => element('li', {}, time(c.openedAt), ` ${c.transport} to ${gateway}`,
+      element('small', {}, `${device(c.session)}${c.waitingBytes ? `, ${bytes(c.waitingBytes)} wait for it` : ''}${n.problem ? `. This gateway is not ready: ${n.problem}` : ''}`),
+      element('small', {}, position(c, lastId))));
+  });
+}
+
+/** @param {User} u */
+function figures(u) {
+  const rows = u.problem && !u.lastId
+    ? [['Last id', 'Redis does not respond']]
+    : [['Last id', u.lastId || 'none'], ['Read up to', u.readUpTo || 'nothing'], ['Unread', u.unread]];
+  if (u.sessions !== undefined) rows.push(['Live sessions', u.sessions]);
+  for (const d of u.devices) rows.push([`Acknowledged by ${device(d.name)}`, d.acknowledgedUpTo]);
+  return rows.map(([name, value]) => element('tr', {}, element('th', { scope: 'row' }, name), element('td', { className: typeof value === 'number' ? 'id' : '' }, String(value))));
+}
+
+/**
+ * contact says at most whether there is an address, unless the response is for a key.
+ * @param {User} u
+ */
+function contact(u) {
+  if (u.contact) return [item(element('bdi', {}, u.contact.email || 'No e-mail address'), element('small', {}, u.contact.locale ? `locale ${u.contact.locale}` : ''))];
+  if (u.private || u.problem || u.email === false) return [];
+  return [element('li', { className: 'soft' }, u.email ? 'An address is stored. Enter a key to see it.' : 'Enter a key to see it.')];
+}
+
+/** @param {Preferences} document */
+function preferences({ muted, channels = {}, quietHours: quiet }, source = '') {
+  const lines = Object.entries(channels).map(([kind, on]) => [kind === '*' ? 'All kinds' : kind, Object.entries(on).map(([name, wanted]) => `${channelName(name)} ${wanted ? 'on' : 'off'}`).join(', ')]);
+  if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
+  if (muted?.length) lines.unshift(['Muted', muted.join(', ')]);
+  return lines.map(([name, value]) => item(element('span', { className: 'soft' }, `${name}: `), value, element('small', {}, source)));
+}
+
+/** @param {User} u */
+function devices(u) {
+  const phones = (u.mobileDevices ?? []).map((d) => item(`Phone with the app ${d.app}${d.suspended ? ', suspended' : ''}`,
+    element('small', {}, `${d.id.slice(0, 8)}, renewed `, time(d.renewedAt))));
+  return [...(u.browsers ? [item(`${u.browsers === 1 ? '1 browser' : `${u.browsers} browsers`} with Web Push`)] : []), ...phones];
+}
+
+/** @param {User} u */
+export function showProfile(u) {
+  /** @param {string} text */
+  const none = (text) => (u.problem ? 'Not known.' : text);
+  list('contact', contact(u), none('No e-mail address.'));
+  list('preferences', [...preferences(u.storedPreferences ?? {}), ...preferences(u.preferences ?? {}, 'from your backend')], none('The defaults.'));
+  list('topics', [...(u.topics ?? []).map((name) => item(element('bdi', {}, name))), ...(u.moreTopics ? [element('li', { className: 'soft' }, 'and more')] : [])], none('None.'));
+  list('devices', devices(u), none('None.'));
+  list('open', connections(u), 'None.');
+  list('past', u.pastConnections.map((p) => item(time(p.at), ` ${p.text}`)), 'None that the gateways remember.');
+  list('scheduled', u.scheduled.map((s) => item(time(s.deliverAt), ' ', element('bdi', {}, s.title || s.kind || ''), element('small', {}, s.id))), 'None.');
+  $('later').hidden = !u.scheduled.length;
+  $('figures').replaceChildren(...figures(u));
+}

@@ -1,0 +1,103 @@
+// The table of a user's notifications: a row for each, with a state per channel. The sentences that give the
+// reasons appear when a row is opened.
+import { channelName, channelOrder, element } from './format.js';
+
+/**
+ * @typedef {{state: string, at: number | null, reason: string, detail: string, receivers?: Record<string, Step>}} Step
+ * @typedef {{userId: string, id?: number, broadcast?: string, kind?: string, title?: string, cause: string, text: string,
+ *   note?: string, advice?: string, sentAt: number, deliveredAt: number | null, readAt: number | null,
+ *   channels: Record<string, Step> | null}} Answer
+ */
+
+// Causes that need no action, and those that the user or the backend wanted. All others are faults.
+const fine = new Set(['delivered', 'read', 'archived']);
+const wanted = new Set(['muted', 'quiet_hours', 'scheduled', 'cancelled', 'ephemeral', 'recalled', 'replaced', 'erased', 'offline',
+  'excepted', 'not_member', 'left_out', 'job_waiting', 'job_running', 'awaits_contact', 'announcement_ended', 'unacknowledged', 'opened_later']);
+/** @param {string} cause */
+export const levelOf = (cause) => (fine.has(cause) ? 'ok' : wanted.has(cause) ? 'none' : 'bad');
+
+/** @type {Record<string, string>} */
+const stateLevels = { sent: 'ok', pending: 'wait', skipped: 'none', failed: 'bad' };
+
+const today = new Date().toISOString().slice(0, 10);
+
+/**
+ * time returns a time in UTC, with the date if it is not today.
+ * @param {string | number} text
+ */
+export function time(text) {
+  const at = new Date(text).toISOString();
+  const short = at.slice(11, 19);
+  return element('time', { dateTime: at, title: at }, at.startsWith(today) ? short : `${at.slice(0, 10)} ${short}`);
+}
+
+/** @param {string} cause */
+const words = (cause) => cause.replaceAll('_', ' ');
+/** @param {string} level @param {string} text */
+const badge = (level, text) => element('span', { className: 'level', data: { level } }, text);
+/** @param {string} title @param {(Node | string)[]} content */
+const cell = (title, ...content) => element('td', { role: 'cell', data: { title } }, ...content);
+/** @param {Answer} a */
+const channelsOf = (a) => Object.entries(a.channels ?? {}).sort(([x], [y]) => channelOrder(x, y));
+
+/**
+ * step is a channel's state, with its time or a word for its reason.
+ * @param {Step} step
+ */
+function step({ state, at, reason }) {
+  let brief = reason && reason !== state ? [words(reason)] : [];
+  if (at && state === 'sent') brief = [time(at)];
+  else if (at && state === 'pending') brief = ['until ', time(at)];
+  return [badge(stateLevels[state] ?? 'none', state), element('small', {}, ...brief)];
+}
+
+/**
+ * reasons returns the sentences about a notification.
+ * @param {Answer} a
+ */
+export function reasons(a) {
+  /** @param {string} name @param {Step} s */
+  const line = (name, s) => element('p', {}, element('b', {}, `${name}: ${s.state}.`), ` ${s.detail}`);
+  const channels = channelsOf(a).flatMap(([name, s]) => {
+    const receivers = Object.entries(s.receivers ?? {});
+    return [line(channelName(name), s), ...(receivers.length > 1 ? receivers.map(([id, r]) => line(`${channelName(name)}, device ${id.slice(0, 8)}`, r)) : [])];
+  });
+  /** @param {string} [text] */
+  const sentence = (text) => (text ? [element('p', {}, text)] : []);
+  return [...sentence(a.text), ...channels, ...sentence(a.note), ...sentence(a.advice)];
+}
+
+/** @param {Answer} a */
+function history(a) {
+  const times = [['Published', a.sentAt], ['delivered', a.deliveredAt], ['read', a.readAt]].filter(([, at]) => at);
+  return element('p', { className: 'soft' }, ...times.flatMap(([what, at], i) => [`${i ? ' · ' : ''}${what} `, time(Number(at))]));
+}
+
+/** @param {Answer} a @param {string[]} channels */
+function item(a, channels) {
+  const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'no kind');
+  const reference = a.id ?? a.broadcast;
+  const link = reference ? element('a', { href: `user?${new URLSearchParams({ user: a.userId, notification: String(reference) })}` }, String(reference)) : 'not stored';
+  const seen = a.readAt ?? a.deliveredAt;
+  const body = element('tbody', { role: 'rowgroup' }, element('tr', { role: 'row' },
+    cell('Time', a.sentAt ? time(a.sentAt) : ''),
+    element('th', { scope: 'row', role: 'rowheader' }, name, element('small', {}, a.title && a.kind ? `${a.kind} · ` : '', link)),
+    cell('Inbox', badge(levelOf(a.cause), words(a.cause)), element('small', {}, seen ? time(seen) : '')),
+    ...channels.map((channel) => cell(channelName(channel), ...(a.channels?.[channel] ? step(a.channels[channel]) : [])))));
+  name.onclick = () => {
+    name.ariaExpanded = String(body.rows.length === 1);
+    if (body.rows.length > 1) body.deleteRow(1);
+    else body.append(element('tr', { role: 'row' }, element('td', { role: 'cell', className: 'reasons', colSpan: channels.length + 3 }, ...reasons(a), history(a))));
+  };
+  return body;
+}
+
+/**
+ * timeline returns the parts of the table. It has a column for each channel that occurs.
+ * @param {Answer[]} notifications
+ */
+export function timeline(notifications) {
+  const channels = [...new Set(notifications.flatMap((a) => Object.keys(a.channels ?? {})))].sort(channelOrder);
+  const head = ['Time', 'Notification', 'Inbox', ...channels.map(channelName)].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
+  return [element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...notifications.map((a) => item(a, channels))];
+}
