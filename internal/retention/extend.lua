@@ -1,6 +1,7 @@
 -- Extends keys that got their expiry under a shorter retention. It shortens none, and gives none an expiry.
 --
--- KEYS  a user's log, state, and the keys that describe the log's entries; or a broadcast's job and pages
+-- KEYS  a user's log, state, and the keys that describe the log's entries; or a broadcast's job, its pages,
+--       and the list of finished ones
 -- ARGV  1 'log' or 'job'  2 how long the first key is needed after its last use, ms
 --       3 the lifetime that it gets from that use on, ms  4 how much longer a state lives, ms
 -- Returns 1 if it has extended the first key.

@@ -111,9 +111,9 @@ func (e *Extender) extendAll(ctx context.Context) error {
 		for _, key := range keys {
 			if userID, _, ok := e.keys.CutUserKey(key); ok && key == e.keys.Log(userID) {
 				calls = append(calls, e.logCall(userID))
-			} else if id, ok := strings.CutPrefix(key, jobs); ok && !strings.Contains(id, ":") {
+			} else if id, ok := strings.CutPrefix(key, jobs); ok && !strings.Contains(id, ":") && id != "finished" {
 				// Edits and recalls of a broadcast need its record for as long as there are copies.
-				calls = append(calls, redisx.Call{Keys: []string{key, key + ":pages"}, Args: []any{"job", e.o.Inbox.LogRetention.Milliseconds(), e.life + time.Hour.Milliseconds()}})
+				calls = append(calls, redisx.Call{Keys: []string{key, key + ":pages", jobs + "finished"}, Args: []any{"job", e.o.Inbox.LogRetention.Milliseconds(), e.life + time.Hour.Milliseconds()}})
 			}
 		}
 		n, err := e.extend(ctx, calls)
