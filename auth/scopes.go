@@ -5,7 +5,7 @@ import "strings"
 // Scopes is a set of permissions of a backend.
 type Scopes uint8
 
-// The scopes. An API key without a scope list has ScopesAll and ScopeBroadcast, which allow
+// The scopes. An API key without a scope list has ScopesAll and all later ones, which allow
 // everything. ScopesAll keeps the value with which it was released.
 const (
 	ScopePublish   Scopes = 1 << iota // send notifications
@@ -13,6 +13,7 @@ const (
 	ScopePresence                     // ask who is online, and read any user's inbox
 	ScopeOnline                       // only ask who is online; whatever admits it admits ScopePresence too
 	ScopeBroadcast                    // manage topics, and publish to topics and to everyone
+	ScopeTimeline                     // read any user's timeline, with titles and addresses
 
 	ScopesAll = ScopePublish | ScopeSessions | ScopePresence
 )
@@ -28,6 +29,7 @@ var scopeNames = []struct {
 	{ScopePresence, "presence"},
 	{ScopeOnline, "online"},
 	{ScopeBroadcast, "broadcast"},
+	{ScopeTimeline, "timeline"},
 }
 
 // String returns the names of the scopes, separated by spaces (RFC 6749, section 3.3).

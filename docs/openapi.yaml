@@ -25,6 +25,8 @@ tags:
     description: For backends, with the scope `publish`.
   - name: Notifications
     description: What became of a notification. For backends, with the scope `publish`.
+  - name: Support
+    description: Why a user did not get a notification. For backends, with the scope `timeline`.
   - name: Scheduling
     description: Notifications for later. For backends, with the scope `publish`.
   - name: Topics
@@ -1025,6 +1027,97 @@ paths:
               examples:
                 example:
                   value: { deleted: true }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/timeline:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    get:
+      operationId: getTimeline
+      tags: [Support]
+      summary: Show what became of a user's notifications
+      description: |
+        Newest first, including muted, expired, recalled and replaced ones. Entries of the same
+        millisecond stay on one page, so a page may be shorter than `limit`, or longer if it has
+        only such entries. It only reads, so it delivers no announcement.
+      security:
+        - apiKey: [timeline]
+        - jwt: [timeline]
+      parameters:
+        - name: notification
+          in: query
+          description: |
+            Returns exactly one entry, also for an unknown id: that of a notification, a scheduled one
+            or a broadcast, or the one nearest to a time in RFC 3339. It excludes `before`.
+          schema: { type: string }
+        - name: before
+          in: query
+          description: The `next` of the previous page, or a notification's id.
+          schema: { type: integer, minimum: 1 }
+        - name: limit
+          in: query
+          schema: { type: integer, minimum: 1, maximum: 100, default: 20 }
+      responses:
+        '200':
+          description: A page of the timeline
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [notifications, next, contact, storedPreferences, topics, mobileDevices, scheduled]
+                properties:
+                  notifications: { type: array, items: { $ref: '#/components/schemas/TimelineEntry' } }
+                  next: { type: [integer, 'null'], description: The next page's `before`; null on the last page. }
+                  contact: { oneOf: [{ $ref: '#/components/schemas/Contact' }, { type: 'null' }] }
+                  storedPreferences: { oneOf: [{ $ref: '#/components/schemas/Preferences' }, { type: 'null' }] }
+                  topics: { type: array, maxItems: 1000, items: { $ref: '#/components/schemas/UserId' } }
+                  moreTopics: { const: true, description: The user has more than these }
+                  mobileDevices:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, app, locale, renewedAt]
+                      properties:
+                        id: { type: string }
+                        app: { type: string }
+                        locale: { type: string }
+                        renewedAt: { type: string, format: date-time }
+                        suspended: { const: true }
+                  scheduled:
+                    description: The next 20 scheduled notifications.
+                    type: array
+                    items:
+                      type: object
+                      required: [id, deliverAt]
+                      properties:
+                        id: { $ref: '#/components/schemas/ScheduledId' }
+                        deliverAt: { type: string, format: date-time }
+                        kind: { type: string }
+                        title: { type: string }
+              examples:
+                example:
+                  value:
+                    notifications:
+                      - userId: '42'
+                        id: 1764000000018
+                        kind: order.shipped
+                        title: Your parcel is on its way
+                        sentAt: 1764000000018
+                        deliveredAt: null
+                        readAt: null
+                        cause: offline
+                        text: 'The user is not connected: a connection ended at 15:58:12 UTC, because the client closed it.'
+                        channels: {}
+                    next: null
+                    contact: null
+                    storedPreferences: null
+                    topics: ['project:7']
+                    mobileDevices: []
+                    scheduled: []
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -3832,6 +3925,9 @@ components:
         outcome: { enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet] }
         status: { type: integer, description: The last SMTP reply code }
         at: { $ref: '#/components/schemas/OutcomeTime' }
+        detail: { $ref: '#/components/schemas/OutcomeDetail' }
+        retryAt: { $ref: '#/components/schemas/RetryAt' }
+        paused: { $ref: '#/components/schemas/Paused' }
     MobileReceipt:
       type: object
       required: [subscription, outcome, at]
@@ -3841,6 +3937,9 @@ components:
         outcome: { enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet] }
         status: { type: integer, description: The last HTTP status }
         at: { $ref: '#/components/schemas/OutcomeTime' }
+        detail: { $ref: '#/components/schemas/OutcomeDetail' }
+        retryAt: { $ref: '#/components/schemas/RetryAt' }
+        paused: { $ref: '#/components/schemas/Paused' }
     PushReceipt:
       description: Subscription and host are `*` if preferences have decided for all browsers.
       type: object
@@ -3860,6 +3959,9 @@ components:
           enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet]
         status: { $ref: '#/components/schemas/AnswerStatus' }
         at: { $ref: '#/components/schemas/OutcomeTime' }
+        detail: { $ref: '#/components/schemas/OutcomeDetail' }
+        retryAt: { $ref: '#/components/schemas/RetryAt' }
+        paused: { $ref: '#/components/schemas/Paused' }
     WebhookReceipt:
       type: object
       required: [outcome, at]
@@ -3872,6 +3974,47 @@ components:
           enum: [sent, waiting, given_up, cancelled, muted, turned_off]
         status: { $ref: '#/components/schemas/AnswerStatus' }
         at: { $ref: '#/components/schemas/OutcomeTime' }
+        detail: { $ref: '#/components/schemas/OutcomeDetail' }
+        retryAt: { $ref: '#/components/schemas/RetryAt' }
+        paused: { $ref: '#/components/schemas/Paused' }
+    OutcomeDetail: { type: string, description: "The service's words, with addresses masked." }
+    RetryAt: { type: integer, description: 'While waiting: Unix ms before which there is no attempt.' }
+    Paused: { const: true, description: 'While waiting: the service took no message at all.' }
+    TimelineEntry:
+      description: What became of one notification. Times in numbers are Unix ms.
+      type: object
+      required: [userId, cause, text, sentAt, deliveredAt, readAt, channels]
+      properties:
+        userId: { $ref: '#/components/schemas/UserId' }
+        id: { type: integer, description: Absent if it was never stored }
+        kind: { type: string }
+        title: { type: string, maxLength: 200, description: "The message's title or else its text, while that is stored" }
+        broadcast: { $ref: '#/components/schemas/BroadcastId' }
+        sentAt: { type: integer, description: 'When it was published, skipped or cancelled; 0 if not known' }
+        at: { type: string, format: date-time, description: The same as `sentAt` }
+        deliveredAt: { type: [integer, 'null'], description: Of the first ack; null without one or if no longer known }
+        readAt: { type: [integer, 'null'], description: Null if it is unread or the time is no longer known }
+        cause: { type: string, description: 'Its state in the inbox, see [troubleshooting](troubleshooting.md)' }
+        text: { type: string, description: The cause in a sentence }
+        advice: { type: string }
+        note: { type: string, description: What else is known or not known }
+        also: { type: string, description: '`note`, and `channels` in sentences' }
+        channels:
+          description: Those of its fallback, by name.
+          type: object
+          additionalProperties: { $ref: '#/components/schemas/TimelineStep' }
+    TimelineStep:
+      type: object
+      required: [state, at, reason, detail]
+      properties:
+        state: { enum: [pending, sent, skipped, failed], description: The best that any receiver has reached }
+        at: { type: [integer, 'null'], description: 'Until when it is pending, or when it ended; null if not known' }
+        reason: { type: string, description: 'A word, see [troubleshooting](troubleshooting.md)' }
+        detail: { type: string, description: The reason in sentences }
+        receivers:
+          description: The same four fields for each browser or phone, by its id.
+          type: object
+          additionalProperties: { type: object, required: [state, at, reason, detail] }
     AnswerStatus:
       description: HTTP status of the last response, if there was one.
       type: integer

@@ -91,7 +91,7 @@ type Options struct {
 	Queue delayed.Options
 	Log   *slog.Logger // default: nothing is logged
 
-	History *history.Log    // remembers what was sent for whom; default: nothing does
+	History *history.Log    // is told why messages are not sent; default: nothing is
 	Tracer  *tracing.Tracer // of the messages of Deps.Push for traced notifications; default: none is traced
 }
 

@@ -1,6 +1,7 @@
 package fallback
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/notify"
 )
@@ -113,6 +115,7 @@ type needs struct {
 	read      time.Time  // when it was looked up
 	channels  []*channel // those of the entry that nothing has cancelled
 	cancelled bool       // the user has the notification or has muted it, or it is gone
+	why       string     // with cancelled: a reason of history.Channel
 	quiet     bool       // personal channels must wait
 	early     bool       // a device is likely to acknowledge it within ackTime
 }
@@ -147,7 +150,7 @@ func (f *Fallback) look(ctx context.Context, e delayed.Entry, c *check) (need ne
 		d := [1]notify.Draft{{UserID: e.UserID, Kind: notify.KindOf(need.JSON), Urgency: c.urgency}}
 		f.d.Mark(ctx, d[:])
 		if d[0].Skip != 0 { // muted since it was published
-			return needs{Notification: need.Notification, cancelled: true}, nil
+			return needs{Notification: need.Notification, cancelled: true, why: history.Muted}, nil
 		}
 		need.quiet = d[0].Quiet
 	}
@@ -165,7 +168,7 @@ func (f *Fallback) checkAudience(ctx context.Context, userID string, need *needs
 	}
 	in, err := f.d.InAudience(ctx, userID, need.broadcast)
 	if !in && err == nil {
-		need.channels, need.cancelled = nil, true
+		need.channels, need.cancelled, need.why = nil, true, history.LeftTopic
 	}
 	return err
 }
@@ -187,28 +190,17 @@ func (f *Fallback) receipt(ctx context.Context, userID string, c check) (needs, 
 }
 
 func (c check) needs(n inbox.Notification, found bool) needs {
-	hasIt, onVisiblePage := c.met(n)
-	need := needs{Notification: n, read: time.Now(), cancelled: !found || hasIt}
+	why, onVisiblePage := n.Meets(c.Unless)
+	if !found {
+		why = history.Gone
+	}
+	need := needs{Notification: n, read: time.Now(), cancelled: why != "", why: why}
 	for _, ch := range c.channels {
 		if !need.cancelled || found && ch.Personal && !onVisiblePage {
 			need.channels = append(need.channels, ch)
 		}
 	}
 	return need
-}
-
-// met reports whether the user has done what Unless asks for, and whether that also holds without the
-// acks of hidden pages.
-func (c check) met(n inbox.Notification) (met, visibly bool) {
-	if n.Read || n.Archived || n.Seen && c.Unless != notify.FallbackRead {
-		return true, true
-	}
-	for _, h := range n.Devices {
-		if h.Acknowledged && c.Unless == notify.FallbackAcked {
-			met, visibly = true, visibly || !h.Hidden
-		}
-	}
-	return met, visibly
 }
 
 // persist calls try until it succeeds, for up to linePatience. The entry stays in line meanwhile, so no
@@ -249,6 +241,8 @@ func (f *Fallback) giveUp(ctx context.Context, e delayed.Entry, c check) {
 		if d, ok := ch.waiting(c.only, need.Notification); ok && (!ch.Queued || slices.Contains(need.channels, ch)) {
 			d.Outcome = inbox.DeliveryGivenUp
 			f.record(ctx, e.UserID, c.id, ch.Name, d)
+		} else if c.only == "" {
+			f.note(e.UserID, c.id, cmp.Or(need.why, history.GivenUp), ch)
 		}
 	}
 }

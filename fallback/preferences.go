@@ -6,7 +6,6 @@ import (
 
 	"herald/broker"
 	"herald/internal/delayed"
-	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/internal/recipients"
 	"herald/notify"
@@ -85,5 +84,4 @@ func (f *Fallback) withhold(ctx context.Context, e delayed.Entry, c check, ch *c
 	}
 	d.Outcome, need.cancelled = why, true
 	f.record(ctx, e.UserID, c.id, ch.Name, d)
-	f.past.Add(history.Event{What: history.Fallback, UserID: e.UserID, ID: c.id, Why: history.Unwanted, Ref: ch.Name})
 }

@@ -18,11 +18,15 @@ var recorded = map[delivery.Result]inbox.DeliveryOutcome{
 	delivery.Retry: inbox.DeliveryWaiting, delivery.Pause: inbox.DeliveryWaiting, delivery.Refused: inbox.DeliveryRefused,
 }
 
-// deliveries returns what an attempt changes in the receipt of n.
-func (ch *channel) deliveries(outcomes []delivery.Outcome, only string, n inbox.Notification) (list []inbox.Delivery) {
+// deliveries returns what an attempt changes in the receipt of n. late is the message's lateness.
+func (ch *channel) deliveries(outcomes []delivery.Outcome, only string, n inbox.Notification, late time.Duration) (list []inbox.Delivery) {
 	for _, o := range outcomes {
 		if !ch.Queued || o.Result != delivery.Sent { // a stored message is still waiting
-			list = append(list, inbox.Delivery{Subscription: o.Receiver, Host: o.Host, Outcome: recorded[o.Result], Status: o.Status})
+			d := inbox.Delivery{Subscription: o.Receiver, Host: o.Host, Outcome: recorded[o.Result], Status: o.Status, Detail: o.Detail}
+			if d.Paused = o.Result == delivery.Pause || o.Blameless; !d.Paused {
+				d.RetryAt = time.Now().Add(busyPause(o.RetryAfter, late)).UnixMilli()
+			}
+			list = append(list, d)
 		}
 	}
 	if d, ok := ch.waiting(only, n); ok && len(outcomes) == 0 { // the receiver no longer exists
@@ -59,6 +63,8 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 		d.Outcome = inbox.DeliverySent
 	case a.GivenUp:
 		d.Outcome = inbox.DeliveryGivenUp
+	case a.Status == 0:
+		d.Detail = "no response"
 	}
 	if id, ok := delivery.ParseEventID(a.ID); ok {
 		f.record(ctx, a.UserID, id, channel, d)
@@ -75,6 +81,9 @@ func (f *Fallback) record(ctx context.Context, userID string, id notify.ID, chan
 	for i := range deliveries {
 		if deliveries[i].At = time.Now().UnixMilli(); via.Newer(channel) {
 			deliveries[i].Channel = channel
+		}
+		if d := &deliveries[i]; d.Outcome != inbox.DeliveryWaiting {
+			d.RetryAt, d.Paused = 0, false
 		}
 	}
 	if err := f.boxes().Reached(ctx, userID, id, deliveries...); err != nil && f.failures.Allow() {

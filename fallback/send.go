@@ -28,6 +28,7 @@ type retry struct {
 
 // reach sends what a user needs, and returns what is to be sent later.
 func (f *Fallback) reach(ctx context.Context, e delayed.Entry, c check, need needs) (later []retry) {
+	f.noteUnneeded(e.UserID, c, need)
 	for _, ch := range c.channels {
 		if !slices.Contains(need.channels, ch) {
 			f.endWaiting(ctx, e.UserID, c, ch, need.Notification, deliveryCancelled)
@@ -40,8 +41,10 @@ func (f *Fallback) reach(ctx context.Context, e delayed.Entry, c check, need nee
 		var err error
 		switch quiet := ch.Personal && need.quiet; {
 		case quiet && f.polls():
+			f.note(e.UserID, c.id, history.Postponed, ch)
 			later = append(later, retry{ch.Name, c.only, quietPause})
 		case quiet:
+			f.note(e.UserID, c.id, history.Postponed, ch)
 			reached, err = true, f.postpone(ctx, ch, c.item(e, ch, need))
 		case ch.inLine():
 			queued = append(queued, ch)
@@ -60,20 +63,19 @@ func (f *Fallback) reach(ctx context.Context, e delayed.Entry, c check, need nee
 		reached, later = reached || r.reached, append(later, r.later...)
 	}
 	if !reached && len(later) == 0 {
-		f.countUnsent(e, c, need)
+		f.countUnsent(c, need)
 	}
 	return later
 }
 
 // countUnsent counts a fallback that ends without a message.
-func (f *Fallback) countUnsent(e delayed.Entry, c check, need needs) {
+func (f *Fallback) countUnsent(c check, need needs) {
 	switch {
 	case c.id == 0:
 	case need.cancelled:
 		f.counts[needless].Add(1)
 	default:
 		f.counts[unreached].Add(1)
-		f.remember(e, c, history.Unreached)
 	}
 }
 
@@ -118,6 +120,9 @@ func (f *Fallback) enqueue(ctx context.Context, e delayed.Entry, c check, ch *ch
 		}
 		if time.Since(need.read) >= retryPause { // it may have been read or recalled meanwhile
 			if need, err = f.receipt(ctx, e.UserID, c); err != nil || !slices.Contains(need.channels, ch) {
+				if err == nil {
+					f.note(e.UserID, c.id, need.why, ch)
+				}
 				r.reached = true // it does not count as unreached
 				return err
 			}
@@ -144,43 +149,38 @@ func (f *Fallback) send(ctx context.Context, e delayed.Entry, c check, ch *chann
 	if err != nil {
 		return r, err
 	}
-	f.record(ctx, e.UserID, c.id, ch.Name, ch.deliveries(outcomes, c.only, n)...)
-	var why string
-	why, r.later = f.count(ch, outcomes, c.late)
-	if r.reached = why != ""; r.reached {
-		f.remember(e, c, why)
+	f.record(ctx, e.UserID, c.id, ch.Name, ch.deliveries(outcomes, c.only, n, c.late)...)
+	if len(outcomes) == 0 && c.only == "" {
+		f.note(e.UserID, c.id, history.NoReceiver, ch)
 	}
+	r.reached, r.later = f.count(ch, outcomes, c.late)
 	return r, nil
 }
 
-// count counts the outcomes of a message. It returns their label for the history, "" unless a receiver has
-// accepted the message or all have refused it, and the receivers that are busy.
-func (f *Fallback) count(ch *channel, outcomes []delivery.Outcome, overdue time.Duration) (why string, later []retry) {
+// count counts the outcomes of a message. It reports whether a receiver has accepted the message or all
+// have refused it, and returns the receivers that are busy.
+func (f *Fallback) count(ch *channel, outcomes []delivery.Outcome, overdue time.Duration) (reached bool, later []retry) {
 	anyRefused := false
 	for _, o := range outcomes {
 		switch o.Result {
 		case delivery.Sent:
-			why = ch.Sent.Label
-			f.counts[why].Add(1)
+			reached = true
+			f.counts[ch.Sent.Label].Add(1)
 		case delivery.Refused:
 			anyRefused = true
 		case delivery.Retry, delivery.Pause:
 			later = append(later, retry{ch.Name, o.Receiver, busyPause(o.RetryAfter, overdue)})
 		}
 	}
-	if anyRefused && why == "" && len(later) == 0 {
-		why = ch.Refused.Label
+	if anyRefused && !reached && len(later) == 0 {
+		reached = true
 		f.counts[refused].Add(1)
 	}
-	return why, later
+	return reached, later
 }
 
 // busyPause returns the time until a busy receiver gets a message again: what it has asked for, or a
 // minute. The pause grows with the time that the message is overdue.
 func busyPause(asked, overdue time.Duration) time.Duration {
 	return min(max(cmp.Or(asked, time.Minute), time.Second, min(overdue/2, 15*time.Minute)), patience/4)
-}
-
-func (f *Fallback) remember(e delayed.Entry, c check, why string) {
-	f.past.Add(history.Event{What: history.Fallback, UserID: e.UserID, ID: c.id, Why: why})
 }

@@ -1,10 +1,12 @@
 package fallback
 
 import (
+	"cmp"
 	"context"
 
 	"herald/broker"
 	"herald/internal/delayed"
+	"herald/internal/history"
 	"herald/internal/inbox"
 )
 
@@ -17,7 +19,7 @@ var _ sifter = (*broker.Broker)(nil)
 
 // sift is delayed.Options.Sift. Most users have the notification by the time its fallback is due, and their
 // entries end here. Whatever is in doubt is left to handle.
-func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) (handled []bool) {
+func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) []bool {
 	n := len(entries)
 	usual, references, checks, places := make([]delayed.Entry, 0, n), make([]string, 0, n), make([]check, 0, n), make([]int, 0, n)
 	for i, e := range entries {
@@ -25,13 +27,15 @@ func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) 
 			usual, references, checks, places = append(usual, e), append(references, c.reference), append(checks, c), append(places, i)
 		}
 	}
-	handled = make([]bool, n)
+	handled, reasons := make([]bool, n), make([]string, len(checks))
 	for i, dropped := range s.DropNeedless(ctx, usual, references, func(i int, n inbox.Notification) bool {
 		need := checks[i].needs(n, true)
+		checks[i].id, reasons[i] = n.Asked, need.why
 		return need.cancelled && len(need.channels) == 0
 	}) {
 		if handled[places[i]] = dropped; dropped {
 			f.counts[needless].Add(1)
+			f.note(usual[i].UserID, checks[i].id, cmp.Or(reasons[i], history.Gone), checks[i].channels...)
 		}
 	}
 	return handled

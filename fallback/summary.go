@@ -103,6 +103,9 @@ func (d *summary) obey(ctx context.Context, items []*item, drafts []notify.Draft
 				it.withheld = deliveryTurnedOff
 			}
 		}
+		if draft.Skip != 0 {
+			it.why = history.Muted
+		}
 		if it.quiet = draft.Quiet; draft.Skip != 0 || it.withheld != "" {
 			d.unlisted = append(d.unlisted, it)
 		} else {
@@ -121,6 +124,7 @@ func (d *summary) quiet() bool {
 // postpone waits for the end of the quiet hours. It returns what closeWindow does.
 func (d *summary) postpone(ctx context.Context) (again time.Duration, _ error) {
 	for _, it := range d.listed {
+		d.f.note(d.e.UserID, it.id, history.Postponed, d.ch)
 		if !slices.ContainsFunc(it.Deliveries, func(r inbox.Delivery) bool { return r.Via() == d.ch.Name }) {
 			d.record(ctx, it, d.ch.forAll(deliveryQuiet))
 		}
@@ -204,18 +208,17 @@ func (d *summary) send(ctx context.Context, receivers []string) (waiting []strin
 			waiting, again = append(waiting, m.Receiver), max(again, retryPause)
 			continue
 		}
-		why, later := d.f.count(d.ch, outcomes, d.late)
+		reached, later := d.f.count(d.ch, outcomes, d.late)
 		for _, r := range later {
 			waiting, again = append(waiting, r.only), max(again, r.after)
 		}
-		if first && why == "" && len(later) == 0 {
-			why = history.Unreached
+		if first && !reached && len(later) == 0 {
 			d.f.counts[unreached].Add(1)
 		}
 		for _, it := range d.listed {
-			d.record(ctx, it, d.ch.deliveries(outcomes, m.Receiver, it.Notification)...)
-			if why != "" {
-				d.f.remember(d.e, it.check, why)
+			d.record(ctx, it, d.ch.deliveries(outcomes, m.Receiver, it.Notification, d.late)...)
+			if len(outcomes) == 0 && m.Receiver == "" && !d.ch.empty { // else wait has noted it
+				d.f.note(d.e.UserID, it.id, history.NoReceiver, d.ch)
 			}
 		}
 	}
@@ -228,6 +231,9 @@ func (d *summary) reportUnlisted(ctx context.Context, receivers []string) {
 	for _, it := range d.unlisted {
 		if receivers == nil {
 			d.f.counts[needless].Add(1)
+		}
+		if it.withheld == "" {
+			d.f.note(d.e.UserID, it.id, it.why, d.ch)
 		}
 		if it.withheld != "" && receivers == nil {
 			d.f.withhold(ctx, d.e, it.check, d.ch, &it.needs, it.withheld)
@@ -250,6 +256,8 @@ func (d *summary) giveUp(ctx context.Context, receivers []string) {
 			if r, ok := d.ch.waiting(receiver, it.Notification); ok {
 				r.Outcome = inbox.DeliveryGivenUp
 				d.record(ctx, it, r)
+			} else if receiver == "" {
+				d.f.note(d.e.UserID, it.id, history.GivenUp, d.ch)
 			}
 		}
 	}

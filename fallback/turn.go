@@ -7,6 +7,7 @@ import (
 	"herald/broker"
 	"herald/internal/delayed"
 	"herald/internal/delivery"
+	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/internal/via"
 	"herald/notify"
@@ -70,15 +71,24 @@ func (c check) item(e delayed.Entry, ch *channel, need needs) delivery.Item {
 }
 
 // wait puts an item into the channel's queue, and notes that in the receipts of the notifications. It reports
-// false, and does nothing, if the user has no receiver.
+// false, and queues nothing, if the user has no receiver.
 func (f *Fallback) wait(ctx context.Context, ch *channel, it delivery.Item, ids ...notify.ID) (queued bool, _ error) {
-	if has, err := ch.queue.HasReceiver(ctx, it.UserID); !has || err != nil {
+	has, err := ch.queue.HasReceiver(ctx, it.UserID)
+	if err != nil {
 		return false, err
 	}
 	for _, id := range ids { // first, because the turn may come at once
-		if ch.here && !ch.Several {
+		switch {
+		case !has:
+			f.note(it.UserID, id, history.NoReceiver, ch)
+		case ch.here && !ch.Several:
 			f.record(ctx, it.UserID, id, ch.Name, inbox.Delivery{Outcome: inbox.DeliveryWaiting})
+		default:
+			f.note(it.UserID, id, history.Queued, ch)
 		}
+	}
+	if !has {
+		return false, nil
 	}
 	return true, ch.queue.Add(ctx, it)
 }

@@ -42,8 +42,8 @@ func (f *Fallback) addTimer(ctx context.Context, w digests.Window, closes int64)
 // collect puts a notification into the windows of the channels that the user needs. A channel that fails
 // does not hold back the others.
 func (f *Fallback) collect(ctx context.Context, e delayed.Entry, c check, need needs) (failed error) {
-	if len(need.channels) == 0 {
-		f.countUnsent(e, c, need)
+	if f.noteUnneeded(e.UserID, c, need); len(need.channels) == 0 {
+		f.countUnsent(c, need)
 		return nil
 	}
 	group := ""

@@ -43,7 +43,7 @@ func (p *Publisher) rememberUnwanted(drafts []notify.Draft, receipts []Receipt) 
 		switch {
 		case r.Skip != d.Skip:
 		case r.Skip != 0:
-			p.History.Add(history.Event{What: history.Skipped, UserID: d.UserID, Why: r.Skip.String(), Kind: d.Kind})
+			p.History.Add(history.Event{What: history.Skipped, UserID: d.UserID, Why: r.Skip.String(), Kind: d.Kind, Ref: d.Broadcast})
 		case r.FailedOpen:
 			p.rememberFailedOpen(d.UserID, r.ID)
 		case d.Quiet && r.ID != 0:

@@ -68,6 +68,9 @@ type Delivery struct {
 	Status       int    `json:"status,omitzero"`
 	Subscription string `json:"subscription,omitzero"`
 	Host         string `json:"host,omitzero"`
+	Detail       string `json:"detail,omitzero"`  // the service's words
+	RetryAt      int64  `json:"retryAt,omitzero"` // Unix milliseconds
+	Paused       bool   `json:"paused,omitzero"`
 }
 
 // GetNotification returns a notification, and who has it.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,9 @@ import (
 // explainCommand is `gateway explain`. It asks a running gateway, so it needs no settings.
 type explainCommand struct {
 	User         string `arg:"" help:"User id."`
-	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as 2026-01-31T09:30:00Z (default: all recent ones)."`
+	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as 2026-01-31T09:30:00Z (default: the last 20)."`
+	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
+	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline, to show titles and the address (default: the first suitable one of HERALD_API_KEYS)."`
 	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
 }
 
@@ -30,10 +33,12 @@ func (explainCommand) Help() string {
 // explainTimeout is longer than a gateway takes to ask the others and to search Redis.
 const explainTimeout = 10 * time.Second
 
-// run asks the gateway whose operators' listener has the address. If that was not given, it first
+// run asks the gateway at --admin-listen. If that was not given, it first
 // asks those that run on this machine or in this container. It returns the exit code: 1 without an
-// answer, 2 for a bad id.
-func (x explainCommand) run(address string, given bool, w io.Writer) int {
+// answer, 2 for a bad id or key.
+func (x explainCommand) run(cfg *app.Config, w io.Writer) int {
+	address, given := cfg.AdminListen, cfg.Flagged("admin-listen") || cfg.Variable("HERALD_ADMIN_LISTEN") != ""
+	key, _, _ := remoteFlags{APIKey: x.APIKey}.key(cfg, []string{"timeline"}) // without one there are no titles
 	var at []string
 	if !given {
 		at = runningAdmins()
@@ -41,11 +46,11 @@ func (x explainCommand) run(address string, given bool, w io.Writer) int {
 	at = append(at, strings.TrimSuffix(strings.TrimPrefix(address, "http://"), "/")) // as the dashboard has it
 	var failed error
 	for _, address := range at {
-		body, status, err := x.ask(address)
+		body, status, err := x.ask(address, key)
 		switch {
 		case err != nil:
 			failed = errors.Join(failed, err)
-		case status == http.StatusBadRequest:
+		case status != http.StatusOK:
 			return complain(errors.New(printable(strings.TrimSpace(string(body)))), 2)
 		default:
 			if err := x.print(body, w); err != nil {
@@ -69,22 +74,27 @@ func runningAdmins() (addresses []string) {
 	return addresses
 }
 
-func (x explainCommand) ask(address string) (body []byte, status int, _ error) {
+func (x explainCommand) ask(address, key string) (body []byte, status int, _ error) {
 	client := http.Client{Timeout: explainTimeout, Transport: &http.Transport{DisableKeepAlives: true}} // without a proxy
-	query := url.Values{"user": {x.User}, "notification": {x.Notification}}
+	query := url.Values{"user": {x.User}, "notification": {x.Notification}, "before": {x.Before}}
 	req, err := http.NewRequest(http.MethodGet, "http://"+listen.Dialable(address)+"/explain.json?"+query.Encode(), nil)
 	if err != nil {
 		return nil, 0, err
 	}
 	req.Host = "localhost" // the listener checks the names that browsers ask for
+	if x.APIKey != "" {
+		req.Header.Set("Herald-Key", key)
+	} else if key != "" { // it may be another deployment's, which the listener then ignores
+		req.Header.Set("Authorization", "Bearer "+key)
+	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, 0, fmt.Errorf("no gateway answers at %s: %w", address, app.Cause(err))
+		return nil, 0, fmt.Errorf("no gateway responds at %s: %w", address, app.Cause(err))
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err = io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusBadRequest {
-		err = fmt.Errorf("what listens at %s is no gateway, or one of an older version: it answers %s", address, resp.Status)
+	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}, resp.StatusCode) {
+		err = fmt.Errorf("what listens at %s is not a gateway, or is an older version: it responds with %s", address, resp.Status)
 	}
 	return body, resp.StatusCode, err
 }
@@ -116,17 +126,46 @@ func (x explainCommand) print(body []byte, w io.Writer) error {
 func answerText(a explain.Answer) string {
 	var s screen
 	writeAnswer(&s, "", a)
+	if !a.At.IsZero() && a.ID != 0 {
+		s.line("%s  %s", a.At.UTC().Format(time.DateTime), heading(a))
+	}
 	return s.String()
 }
 
 func writeAnswer(s *screen, indent string, a explain.Answer) {
 	s.line("%s%s: %s", indent, a.Cause, a.Text)
-	if a.Also != "" {
-		s.line("%s  %s", indent, a.Also)
+	note := a.Note
+	if len(a.Channels) == 0 {
+		note = a.Also // all that an older gateway has
+	}
+	for _, line := range slices.Concat(moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), a.Steps(), []string{note}) {
+		if line != "" {
+			s.line("%s  %s", indent, line)
+		}
 	}
 	if a.Advice != "" {
 		s.line("%s  → %s", indent, a.Advice)
 	}
+}
+
+// moment returns a line about a time in Unix ms, or none for nil.
+func moment(what string, at *int64) []string {
+	if at == nil {
+		return nil
+	}
+	return []string{what + " at " + time.UnixMilli(*at).UTC().Format(time.DateTime)}
+}
+
+func heading(a explain.Answer) string {
+	if a.ID == 0 {
+		return joined("not stored", a.Kind, a.Title)
+	}
+	return joined(fmt.Sprint(a.ID), a.Kind, a.Title)
+}
+
+// joined leaves out the empty parts.
+func joined(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
 // userText lists the recent notifications, the newest first, and then what happened to connections.
@@ -137,22 +176,22 @@ func userText(u explain.User) string {
 		s.line("%s  %s", at.UTC().Format(time.DateTime), text)
 	}
 	s.line("%s", u.Text)
+	if u.Contact != nil {
+		s.line("E-mail: %s", u.Contact.Email)
+	}
 	for _, a := range u.Notifications {
-		title := "not stored"
-		if a.ID != 0 {
-			title = fmt.Sprint(a.ID)
-		}
-		if a.Kind != "" {
-			title += ", " + a.Kind
-		}
-		event(a.At, title)
+		event(a.At, heading(a))
 		writeAnswer(&s, "  ", a)
+	}
+	if u.Next != nil {
+		s.line("")
+		s.line("For older ones add --before %d", *u.Next)
 	}
 	for _, c := range u.Connections {
 		event(c.At, c.Text)
 	}
 	for _, scheduled := range u.Scheduled {
-		event(scheduled.At, fmt.Sprint("scheduled as ", scheduled.ID))
+		event(scheduled.At, joined("scheduled as "+scheduled.ID, scheduled.Kind, scheduled.Title))
 	}
 	return s.String()
 }

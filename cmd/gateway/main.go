@@ -58,7 +58,7 @@ func run(args []string) int {
 	case "script":
 		return c.Script.run(os.Stdout)
 	case "explain":
-		return c.Explain.run(cfg.AdminListen, cfg.Flagged("admin-listen") || cfg.Variable("HERALD_ADMIN_LISTEN") != "", os.Stdout)
+		return c.Explain.run(cfg, os.Stdout)
 	case "healthcheck":
 		given := ""
 		if cfg.Flagged("listen") {

@@ -12,7 +12,7 @@ func dashboard(g *Gateway) module.Module {
 		Server: g.server, Hub: g.hub, Broker: g.broker, Members: g.members, Warning: g.warning.Load,
 		Limits: map[string]admin.Limit{"publish": l.publishes, "connect": l.refused, "user-connect": l.connects, "connect-rate": l.rate},
 		Redis:  g.sampler, RedisCalls: g.connector.Calls, Latency: g.latency, Explainer: g.explainer,
-		Broadcasts: g.broadcasts, Fallback: g.fallback, Webhooks: g.webhooks, Modules: g.modules,
+		Broadcasts: g.broadcasts, Fallback: g.fallback, Webhooks: g.webhooks, Modules: g.modules, Auth: g.credentials.auth,
 	}, admin.Options{Listen: g.cfg.AdminListen, Level: g.cfg.Level, Version: g.o.Version, Keys: g.keys, Log: g.log})
 	return module.Module{}
 }

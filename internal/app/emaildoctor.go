@@ -37,11 +37,17 @@ func (e emailTrouble) store(ctx context.Context, t email.Trouble) {
 	}
 }
 
-func (e emailTrouble) findings() []redisinfo.Finding {
-	ctx, cancel := context.WithTimeout(context.Background(), e.budget)
+func (e emailTrouble) load(ctx context.Context) (t email.Trouble, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, e.budget)
 	defer cancel()
-	var t email.Trouble
-	if text, ok := strings.CutPrefix(e.rdb.Get(ctx, e.key()).Val(), troubleVersion); !ok || json.Unmarshal([]byte(text), &t) != nil {
+	text, ok := strings.CutPrefix(e.rdb.Get(ctx, e.key()).Val(), troubleVersion)
+	ok = ok && json.Unmarshal([]byte(text), &t) == nil
+	return t, ok
+}
+
+func (e emailTrouble) findings() []redisinfo.Finding {
+	t, ok := e.load(context.Background())
+	if !ok {
 		return nil
 	}
 	f := redisinfo.Finding{

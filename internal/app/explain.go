@@ -4,9 +4,12 @@ import (
 	"context"
 	"time"
 
+	"herald/internal/api"
+	"herald/internal/delivery/email"
 	"herald/internal/explain"
 	"herald/internal/inbox/digests"
 	"herald/internal/module"
+	"herald/internal/topics"
 	"herald/sessions"
 	"herald/stream"
 )
@@ -16,6 +19,17 @@ func explainer(g *Gateway) module.Module {
 	d := explain.Deps{
 		Broker: g.broker, Schedule: g.schedule, Hub: g.hub, History: g.history, Ask: g.members.Ask, Broadcasts: g.broadcasts,
 		Transport: stream.Transport, Browsers: g.push.Browsers, Email: g.sendsEmail(), Digests: digests.New(g.commands, g.keys, g.budget),
+		Redis: g.commands, Keys: g.keys, Journal: explain.NewJournal(g.commands, g.keys, g.budget, g.cfg.LogRetention, g.log),
+		Topics: topics.New(g.commands, topics.Options{Keys: g.keys, Budget: g.budget}), Phones: g.phones.Devices,
+		Paused: func(ctx context.Context, channel string) string {
+			if channel != email.Via.Name { // the receipts of the others tell
+				return ""
+			}
+			if t, _ := (emailTrouble{g.commands, g.keys, g.budget}).load(ctx); t.Paused {
+				return t.Reply
+			}
+			return ""
+		},
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
 		RedisStarted: func(ctx context.Context) time.Time {
 			r := g.sampler.Fresh(ctx, time.Second).Report
@@ -35,7 +49,7 @@ func explainer(g *Gateway) module.Module {
 			return len(list), err
 		}
 	}
-	g.explainer = explain.New(d)
+	g.explainer, g.history.Keep = explain.New(d), d.Journal.Keep
 	g.members.Answer(explain.Question, g.explainer.Answer)
-	return module.Module{}
+	return api.Timeline(g.explainer)
 }

@@ -26,6 +26,7 @@ import (
 	"herald/hub"
 	"herald/internal/broadcast"
 	"herald/internal/config"
+	"herald/internal/delivery/mobile"
 	"herald/internal/explain"
 	"herald/internal/history"
 	"herald/internal/login"
@@ -96,6 +97,7 @@ type Gateway struct {
 	credentials   *credentials
 	resume        *auth.Tickets
 	push          *push.Sender
+	phones        *mobile.Channel
 	publisher     *publishing.Publisher
 	schedule      *schedule.Scheduler
 	broadcasts    *broadcast.Broadcasts

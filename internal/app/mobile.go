@@ -39,6 +39,7 @@ func (s *mobileSettings) Checks(*Config) []config.Check {
 // logout.
 func (s *mobileSettings) Module(g *Gateway) (module.Module, error) {
 	channel := mobile.New(g.commands, g.push, mobileUsers{g.broker}, mobile.Options{Keys: g.keys, Budget: g.budget, Log: g.log, Added: g.members.Signal})
+	g.phones = channel
 	m := api.Devices(channel, g.push, g.sessions.store, g.logins)
 	if s.MobileAppsFile == "" {
 		g.warnOfMissing(g.publisher, mobile.Via.Name, "HERALD_MOBILE_APPS_FILE is not set")
@@ -89,7 +90,7 @@ func (u mobileUsers) Locale(ctx context.Context, userID string) (string, error) 
 
 // Undelivered corrects the notification's receipt. If Redis fails, the receipt still says "sent".
 func (u mobileUsers) Undelivered(ctx context.Context, userID string, id notify.ID, o delivery.Outcome) {
-	d := inbox.Delivery{Channel: mobile.Via.Name, Subscription: o.Receiver, Host: o.Host, Outcome: inbox.DeliveryRefused, Status: o.Status, At: time.Now().UnixMilli()}
+	d := inbox.Delivery{Channel: mobile.Via.Name, Subscription: o.Receiver, Host: o.Host, Outcome: inbox.DeliveryRefused, Status: o.Status, Detail: o.Detail, At: time.Now().UnixMilli()}
 	if o.Result == delivery.Gone {
 		d.Outcome = inbox.DeliveryExpired
 	}

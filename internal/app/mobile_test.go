@@ -194,7 +194,7 @@ func TestAPausedAppIsReportedAndKeepsItsPushes(t *testing.T) {
 	if health := g.Do("GET", "/health", "").Body; !strings.Contains(health, `"mobile":{"apps":{"ios":`) {
 		t.Errorf("/health is %s", health)
 	}
-	for query, want := range map[string]string{"": `"reachableVia":["mobile"]`, "&notification=" + kept.ID.String(): "The message via mobile to the device"} {
+	for query, want := range map[string]string{"": `"reachableVia":["mobile"]`, "&notification=" + kept.ID.String(): "mobile pending: To the device"} {
 		await.True(t, "explain says "+want, func() bool {
 			resp, err := http.Get(g.AdminURL + "/explain.json?user=ana" + query)
 			if err != nil {

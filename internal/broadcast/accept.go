@@ -149,7 +149,21 @@ func (b *Broadcasts) fieldsOf(mode string, d *notify.Draft, to *notify.Audience)
 	return []any{
 		"mode", mode, "audience", audience, "draft", notify.AppendPacked(nil, &head), "message", d.Message,
 		"v", recordVersion, "topics", strings.Join(to.Topics, "\n"), "lasts", lasts.Milliseconds(), "rev", 1, "applied", 1,
+		"kind", d.Kind, "title", shortTitle(d.Message),
 	}
+}
+
+// compactValue is the longest value, in bytes, with which a hash keeps Redis's compact encoding.
+const compactValue = 64
+
+// shortTitle returns the beginning of a message's field title, if it has one.
+func shortTitle(message []byte) string {
+	var m struct{ Title string }
+	_ = json.Unmarshal(message, &m) // a message may be any JSON
+	if len(m.Title) > compactValue {
+		return strings.ToValidUTF8(m.Title[:compactValue-len("…")], "") + "…"
+	}
+	return m.Title
 }
 
 // changed starts the work that a new or changed broadcast causes.

@@ -21,7 +21,7 @@ end
 if message ~= '' then
   redis.call('HSET', job, 'message', message)
 else
-  redis.call('HDEL', job, 'message') -- after this write a full Redis accepts the others
+  redis.call('HDEL', job, 'message', 'title') -- after this write a full Redis accepts the others
   redis.call('HSET', job, 'recalled', digits(now), 'only', ARGV[3])
 end
 if not j.begun then -- there are no copies

@@ -57,6 +57,15 @@ func withoutForeign(receipts []broker.Receipt, err error) ([]broker.Receipt, err
 	return receipts, nil
 }
 
+// skipBarred is the reason with which bar skips copies. Preferences give it only to ephemeral notifications,
+// which have no copies.
+const skipBarred = notify.SkipQuiet
+
+// wasMuted reports whether a score of a broker.Copy.Key is that of a copy which preferences have ruled out.
+func wasMuted(score float64) bool {
+	return notify.Skip(math.Round(8*(score-math.Trunc(score)))) == notify.SkipMuted
+}
+
 // copyID returns the notification that a score of a broker.Copy.Key names; 0 for a skipped copy.
 func copyID(score float64) notify.ID {
 	if score != math.Trunc(score) {

@@ -17,7 +17,9 @@ type Fate struct {
 	Status // zero if the broadcast is unknown; the user may still have a copy
 
 	Copy      notify.ID // 0: none was stored
-	SkippedAt time.Time // when preferences or a recall ruled the copy out; zero: they did not
+	SkippedAt time.Time // when preferences ruled the copy out; zero: they did not
+
+	Kind, Title string // as published; Title may be cut, and is "" after a recall
 
 	Recalled  bool // also while the recall has not reached every copy
 	Ephemeral bool
@@ -29,8 +31,8 @@ type Fate struct {
 	Waiting   bool // for an earlier job that shares a topic
 }
 
-// fateFields add how far a job has got.
-var fateFields = slices.Concat(allFields, []string{"cursor", "page", "sent"})
+// fateFields add how far a job has got, and what it is about.
+var fateFields = slices.Concat(allFields, []string{"cursor", "page", "sent", "kind", "title"})
 
 // Fate looks up a user's copy of the broadcast with a ValidID. It only reads, so it is not a contact. It fails
 // with redisx.ErrUnavailable, or for a record of a later release.
@@ -55,7 +57,7 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 		if note == nil {
 			continue
 		}
-		if f.Copy = copyID(*note); f.Copy == 0 {
+		if f.Copy = copyID(*note); wasMuted(*note) {
 			f.SkippedAt = time.UnixMilli(int64(*note))
 		}
 	}
@@ -64,11 +66,9 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 	}
 	r := list[0]
 	f.Status, f.Recalled, f.Ephemeral = r.status(), r.recalled, r.mode == modeEphemeral
+	f.Kind, f.Title = r.kind, r.title
 	f.Excepted = r.audience.Excludes(userID)
 	f.Member = slices.ContainsFunc(memberships, func(score *float64) bool { return score != nil })
-	if r.mode == modeTopics && !f.Member {
-		f.SkippedAt = time.Time{} // that note also bars a member who has left
-	}
 	if r.begun != 0 {
 		f.Ended = r.mode == modeEveryone && r.begun+r.lasts <= b.now()
 		f.Outlived = r.begun+b.o.Retention.Milliseconds() <= b.now()
@@ -76,6 +76,30 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 		f.Waiting = r.finished == 0 && r.cursor == "" && due == nil
 	}
 	return f, nil
+}
+
+// Notes returns the broadcasts that have visited a user: the ids of the copies, and for the others when they were
+// ruled out. It fails with redisx.ErrUnavailable.
+func (b *Broadcasts) Notes(ctx context.Context, userID string) (copies map[notify.ID]string, skipped map[string]time.Time, _ error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+	copies, skipped = map[notify.ID]string{}, map[string]time.Time{}
+	for _, key := range []string{b.copiesKey(userID), b.announcedKey(userID)} {
+		notes, err := b.rdb.ZRangeWithScores(ctx, key, 0, -1).Result()
+		if err != nil && !foreign(err) {
+			return nil, nil, redisx.Unavailable("look up a user's copies of broadcasts", err)
+		}
+		for _, note := range notes {
+			switch id, _ := note.Member.(string); {
+			case !ValidID(id): // a revision
+			case copyID(note.Score) != 0:
+				copies[copyID(note.Score)] = id
+			default:
+				skipped[id] = time.UnixMilli(int64(note.Score))
+			}
+		}
+	}
+	return copies, skipped, nil
 }
 
 // lookup names a member of a zset.

@@ -28,11 +28,12 @@ type record struct {
 	id string
 
 	// Written by accept.lua. A finished job has neither audience nor draft.
-	mode     string
-	audience notify.Audience // as JSON; the field topics has those too, with '\n' between them
-	draft    notify.Draft    // the first line of notify.AppendPacked; its message is a field of its own
-	at       int64           // when it is due
-	lasts    int64           // ms for which one to everyone reaches users
+	mode        string
+	audience    notify.Audience // as JSON; the field topics has those too, with '\n' between them
+	draft       notify.Draft    // the first line of notify.AppendPacked; its message is a field of its own
+	kind, title string          // as published; they outlast the draft, for the timelines of users without a copy
+	at          int64           // when it is due
+	lasts       int64           // ms for which one to everyone reaches users
 
 	// Written by scripts.
 	begun, finished int64
@@ -67,6 +68,7 @@ func parseRecord(id string, fields map[string]string) (*record, error) {
 	}
 	number := func(name string) int64 { n, _ := strconv.ParseInt(fields[name], 10, 64); return n }
 	r := &record{
+		kind: fields["kind"], title: fields["title"],
 		id: id, mode: fields["mode"], at: number("at"), lasts: number("lasts"), begun: number("begun"), finished: number("finished"),
 		rev: number("rev"), recalled: fields["recalled"] != "", cursor: fields["cursor"], page: fields["page"], sent: fields["sent"] != "",
 		applied: number("applied"), fixing: number("fixing"), fixed: fields["fixed"], paused: fields["paused"], members: number("members"),

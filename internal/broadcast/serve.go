@@ -71,7 +71,7 @@ func (j *job) copy(ctx context.Context, users []string) ([]broker.Receipt, error
 
 // bar makes sure that no node gives users a copy of a job any more. The receipts tell who has one already.
 func (b *Broadcasts) bar(ctx context.Context, id string, users []string) ([]broker.Receipt, error) {
-	drafts, copies := b.copiesOf(id, notify.Draft{Skip: notify.SkipMuted}, users)
+	drafts, copies := b.copiesOf(id, notify.Draft{Skip: skipBarred}, users)
 	return withoutForeign(b.broker.PublishCopies(ctx, drafts, copies))
 }
 

@@ -12,7 +12,15 @@ import (
 
 // servedKey: string; "1". Exists while a node has the channel, and for servedFor after that, so that a
 // restart of the only such node loses nothing.
-func (q *Queue) servedKey() string { return q.o.Keys.Key("delivery1:{" + q.spec.Name + "}:served") }
+func servedKey(keys redisx.Keyspace, channel string) string {
+	return keys.Key("delivery1:{" + channel + "}:served")
+}
+
+// Served reports whether any node has a channel.
+func Served(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, channel string) (bool, error) {
+	n, err := rdb.Exists(ctx, servedKey(keys, channel)).Result()
+	return n == 1, err
+}
 
 const (
 	servedFor = time.Hour
@@ -55,7 +63,7 @@ func (q *Queue) DataLost() {
 func (q *Queue) advertise(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
-	return redisx.Insist(ctx, q.rdb, q.rdb.Set(ctx, q.servedKey(), 1, servedFor))
+	return redisx.Insist(ctx, q.rdb, q.rdb.Set(ctx, servedKey(q.o.Keys, q.spec.Name), 1, servedFor))
 }
 
 // elsewhere is what a node without the channel has last read of servedKey.
@@ -79,8 +87,8 @@ func (q *Queue) Served(ctx context.Context) (bool, error) {
 	if time.Since(e.at) > servedMemory {
 		ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 		defer cancel()
-		if n, err := q.rdb.Exists(ctx, q.servedKey()).Result(); err == nil {
-			e.served, e.known, e.err = n == 1, true, nil
+		if served, err := Served(ctx, q.rdb, q.o.Keys, q.spec.Name); err == nil {
+			e.served, e.known, e.err = served, true, nil
 		} else if !e.known {
 			e.err = redisx.Unavailable("find a node for "+q.spec.Name, err)
 		}

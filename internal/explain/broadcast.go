@@ -9,17 +9,19 @@ import (
 )
 
 // broadcast explains the user's copy of a broadcast.
-func (e *Explainer) broadcast(ctx context.Context, f facts, id string) (Answer, error) {
+func (e *Explainer) broadcast(ctx context.Context, f *facts, id string) (Answer, error) {
 	fate, err := e.Broadcasts.Fate(ctx, id, f.userID)
 	if err != nil {
 		return Answer{}, err
 	}
-	a := Answer{UserID: f.userID, ID: fate.Copy, At: fate.DeliverAt}
+	a := Answer{UserID: f.userID, ID: fate.Copy, At: fate.DeliverAt, Kind: fate.Kind, Title: f.reveal(fate.Title)}
 	switch {
-	case fate.Recalled:
-		a, err = e.recalledCopy(ctx, a, fate)
 	case fate.Copy != 0:
-		a, err = e.notification(ctx, f, fate.Copy)
+		if a, err = e.notification(ctx, f, fate.Copy); fate.Recalled && a.Cause != Recalled {
+			a = recalledCopy(a, fate)
+		}
+	case fate.Recalled:
+		a = a.because(Recalled, "A backend recalled the broadcast, and the user has no copy.")
 	default:
 		a = f.withoutCopy(a, fate)
 	}
@@ -27,36 +29,31 @@ func (e *Explainer) broadcast(ctx context.Context, f facts, id string) (Answer, 
 	return a, err
 }
 
-// recalledCopy explains a recalled broadcast, whose copy may still be in the log.
-func (e *Explainer) recalledCopy(ctx context.Context, a Answer, fate broadcast.Fate) (Answer, error) {
-	if fate.Copy == 0 {
-		return a.because(Recalled, "A backend recalled the broadcast, and the user has no copy."), nil
-	}
-	_, there, err := e.Broker.Boxes().Notification(ctx, a.UserID, fate.Copy)
+// recalledCopy explains the copy of a recalled broadcast that the recall has not removed.
+func recalledCopy(a Answer, fate broadcast.Fate) Answer {
 	switch {
-	case err != nil:
-		return Answer{}, err
-	case !there:
-		return a.because(Recalled, "A backend recalled the broadcast, and the user's copy is gone."), nil
+	case !a.stored:
+		return a.because(Recalled, "A backend recalled the broadcast, and the user's copy is gone.")
 	case fate.Everyone:
-		return a.because(Recalled, "A backend recalled the announcement. The user's copy is removed at the next contact."), nil
+		return a.because(Recalled, "A backend recalled the announcement. The user's copy is removed at the next contact.")
 	}
-	return a.because(Recalled, "A backend recalled the broadcast. Its job has not removed the user's copy yet."), nil
+	return a.because(Recalled, "A backend recalled the broadcast. Its job has not removed the user's copy yet.")
 }
 
 // withoutCopy explains a broadcast of which the user has no copy.
-func (f facts) withoutCopy(a Answer, fate broadcast.Fate) Answer {
+func (f *facts) withoutCopy(a Answer, fate broadcast.Fate) Answer {
 	erased, wasErased := f.erasedAfter(a.At)
 	switch {
 	case !fate.SkippedAt.IsZero():
-		return a.because(Muted, "It was skipped at %s, because the user's preferences turned off notifications of its kind.", clock(fate.SkippedAt))
+		a.At = fate.SkippedAt
+		return a.because(Muted, "It was skipped at %s, because the user's preferences muted notifications of its kind.", clock(fate.SkippedAt))
 	case fate.State == "":
 		return a.because(UnknownBroadcast, "Redis has no broadcast with this id.")
 	case fate.Excepted:
 		return a.because(Excepted, "The publisher listed the user in except.")
 	case fate.State == broadcast.Scheduled:
 		if a = a.because(Scheduled, "The broadcast is scheduled, and due at %s.", clock(a.At)); !fate.Everyone && !fate.Member {
-			a.Also = fmt.Sprintf("The user is not a member of %s, and must join by then.", topicsOf(fate))
+			a.Note = fmt.Sprintf("The user is not a member of %s, and must join by then.", topicsOf(fate))
 		}
 		return a
 	case fate.Ephemeral:
@@ -73,11 +70,11 @@ func (f facts) withoutCopy(a Answer, fate broadcast.Fate) Answer {
 	return unserved(a, fate)
 }
 
-func (f facts) awaitedContact(a Answer, fate broadcast.Fate) Answer {
+func (f *facts) awaitedContact(a Answer, fate broadcast.Fate) Answer {
 	a = a.because(AwaitsContact, "The announcement waits for the user's next contact, until %s.", clock(fate.ExpiresAt))
 	for _, n := range f.nodes {
 		if len(n.Connections) > 0 {
-			a.Also = "The user is connected, so the copy follows in a moment unless Redis is nearly full."
+			a.Note = "The user is connected, so the copy follows in a moment unless Redis is nearly full."
 		}
 	}
 	return a
@@ -91,7 +88,7 @@ func unserved(a Answer, fate broadcast.Fate) Answer {
 	case fate.Passed:
 		a = a.because(LeftOut, "The user is a member now, but the job stored no copy: the user was listed in except, or joined too late.")
 		if fate.Failed > 0 {
-			a.Also = fmt.Sprintf("The user may also be among the %d for whom it failed, because their Redis keys hold another program's data.", fate.Failed)
+			a.Note = fmt.Sprintf("The user may also be among the %d for whom it failed, because their Redis keys hold another program's data.", fate.Failed)
 		}
 		return a
 	case fate.State == broadcast.Paused:

@@ -94,7 +94,7 @@ var advice = map[Cause]string{
 	DataLost: "Let Redis keep its data on disk; gateway doctor says how.",
 
 	QuietHours:     "The user gets it when the quiet hours end. Publish with urgency high what cannot wait.",
-	Offline:        "The user gets it with the next connect. Publish with a fallback what cannot wait.",
+	Offline:        "The user gets it with the next connect.",
 	TokenExpired:   "Let the page get a new token: give herald.js a function that returns one.",
 	SessionRevoked: "The user must log in again.",
 	TooMany:        "Let the user close other pages, or raise HERALD_MAX_CONNECTIONS_PER_USER.",

@@ -1,15 +1,13 @@
-// Package explain says why a user did not get a notification, and what to do about it. It reads the
-// user's log, and asks every node for the user's connections and for what recently went wrong with
-// them. Its answer is one cause, in a plain sentence.
+// Package explain builds a user's timeline: what became of each notification, in the inbox and on each channel, and
+// why. It reads that from Redis: the log and its receipts, the queue of fallbacks, the notes of broadcasts, and a
+// journal of the decisions that leave no other trace. The nodes add the user's connections and rejected publishes.
 package explain
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"herald/broker"
@@ -24,7 +22,9 @@ import (
 	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/internal/schedule"
+	"herald/internal/topics"
 	"herald/notify"
+	"herald/push"
 )
 
 // Deps are what an Explainer asks. Those marked optional may be nil.
@@ -33,9 +33,13 @@ type Deps struct {
 	Schedule *schedule.Scheduler
 	Hub      *hub.Hub
 	History  *history.Log
+	Journal  *Journal
+	Redis    redisx.Commands
+	Keys     redisx.Keyspace
 
 	Broadcasts *broadcast.Broadcasts // optional
 	Digests    *digests.Store        // optional
+	Topics     *topics.Store         // optional
 	Channels   []delivery.Channel    // those of this node
 	Email      bool                  // this node sends e-mail
 
@@ -46,6 +50,8 @@ type Deps struct {
 
 	RedisStarted func(ctx context.Context) time.Time                                      // no later than it returns; zero: unknown; optional
 	Browsers     func(ctx context.Context, userID string) (n int, _ error)                // that take push messages; optional
+	Phones       func(ctx context.Context, userID string) ([]push.Subscription, error)    // optional
+	Paused       func(ctx context.Context, channel string) (why string)                   // "": it is not; optional
 	Sessions     func(ctx context.Context, userID string) (n int, _ error)                // live ones; optional
 	Preferences  func(ctx context.Context, userID string) (recipients.Preferences, error) // optional
 }
@@ -71,13 +77,16 @@ type Answer struct {
 	Cause  Cause  `json:"cause"`
 	Text   string `json:"text"`             // the cause in a sentence
 	Advice string `json:"advice,omitempty"` // what to do
-	Also   string `json:"also,omitempty"`   // whether preferences were missing, and what became of the fallback
+	Also   string `json:"also,omitempty"`   // Note, and Channels in sentences
+	Note   string `json:"note,omitempty"`   // what else is known, or not known
 
 	Title       string          `json:"title,omitempty"` // only with permission
 	SentAt      int64           `json:"sentAt"`          // At in Unix ms; 0 if it is not known
 	DeliveredAt *int64          `json:"deliveredAt"`     // of the first ack; null without one, or if the time is not known
 	ReadAt      *int64          `json:"readAt"`          // null if it is unread, or if the time is not known
 	Channels    map[string]Step `json:"channels"`        // those of its fallback
+
+	stored bool // the log has it
 }
 
 // because sets the cause, its sentence and the advice.
@@ -89,31 +98,38 @@ func (a Answer) because(c Cause, format string, args ...any) Answer {
 // ErrReference refuses a text that names no notification.
 var ErrReference = errors.New("must be the id of a notification, a scheduled one or a broadcast, or a time with a zone such as 2026-01-31T09:30:00Z")
 
-// Explain says why the user did not get a notification, or that the user has it. reference is its
-// id, the id of a scheduled one or of a broadcast, or about when it was published (RFC 3339). The only
-// error is ErrReference.
-func (e *Explainer) Explain(ctx context.Context, userID, reference string) (Answer, error) {
-	var a Answer
-	f := e.ask(ctx, userID)
-	at, owner, scheduled := schedule.ParseID(reference)
-	id, err := notify.ParseID(reference)
-	when, noTime := input.Time(reference)
+func (e *Explainer) isReference(reference string) bool {
+	_, _, scheduled := schedule.ParseID(reference)
+	_, noID := notify.ParseID(reference)
+	_, noTime := input.Time(reference)
+	return scheduled || noID == nil || noTime == nil || e.Broadcasts != nil && broadcast.ValidID(reference)
+}
+
+// Explain returns the notification of a Query with a Reference. The only error is ErrReference.
+func (e *Explainer) Explain(ctx context.Context, q Query) (Answer, error) {
+	t, err := e.Timeline(ctx, q)
 	switch {
-	case e.Broadcasts != nil && broadcast.ValidID(reference):
-		a, err = e.broadcast(ctx, f, reference)
-	case scheduled:
-		a, err = e.scheduled(ctx, f, reference, at, owner)
-	case err == nil:
-		a, err = e.notification(ctx, f, id)
-	case noTime == nil:
-		a, err = e.around(ctx, f, when)
-	default:
-		return Answer{}, ErrReference
+	case len(t.Notifications) > 0:
+		return t.Notifications[0], nil
+	case errors.Is(err, ErrReference):
+		return Answer{}, err
 	}
-	if err != nil {
-		a = Answer{UserID: userID}.because(RedisDown, "Redis does not answer, so users get nothing new, and publishers get 503: %v.", cause(err))
+	return Answer{UserID: q.UserID}.because(RedisDown, "Redis does not answer, so users get nothing new, and publishers get 503: %v.", cause(err)).finished(), nil
+}
+
+// referenced explains the notification of a reference that isReference accepts.
+func (e *Explainer) referenced(ctx context.Context, f *facts, reference string) (Answer, error) {
+	if e.Broadcasts != nil && broadcast.ValidID(reference) {
+		return e.broadcast(ctx, f, reference)
 	}
-	return a, nil
+	if at, owner, ok := schedule.ParseID(reference); ok {
+		return e.scheduled(ctx, f, reference, at, owner)
+	}
+	if id, err := notify.ParseID(reference); err == nil {
+		return e.notification(ctx, f, id)
+	}
+	when, _ := input.Time(reference)
+	return e.around(ctx, f, when)
 }
 
 // cause returns what Redis has said.
@@ -124,45 +140,8 @@ func cause(err error) error {
 	return err
 }
 
-// notification explains the one with an id.
-func (e *Explainer) notification(ctx context.Context, f facts, id notify.ID) (Answer, error) {
-	n, found, err := e.Broker.Boxes().Notification(ctx, f.userID, id)
-	switch {
-	case err != nil:
-		return Answer{}, err
-	case !found:
-		return e.missing(ctx, f, id)
-	}
-	return e.stored(ctx, f, id, n), nil
-}
-
-// stored explains a notification that the user's log has.
-func (e *Explainer) stored(ctx context.Context, f facts, id notify.ID, n inbox.Notification) Answer {
-	var frame struct {
-		Kind      string `json:"kind"`
-		TS        int64  `json:"ts"`
-		Broadcast string `json:"broadcast"`
-	}
-	_ = json.Unmarshal([]byte(n.JSON), &frame) // it is ours
-	a := Answer{UserID: f.userID, ID: id, Kind: frame.Kind, At: time.UnixMilli(frame.TS), Broadcast: frame.Broadcast, Also: f.failedOpen(id)}
-	switch {
-	case n.Archived:
-		return a.because(Archived, "The user has archived it%s.", f.receipt(a, n.Acknowledged()))
-	case n.Read:
-		return a.because(Read, "It was read on one of the user's devices%s.", f.receipt(a, n.Acknowledged()))
-	case len(n.Acknowledged()) > 0:
-		return a.because(Delivered, "It was delivered%s.", f.receipt(a, n.Acknowledged()))
-	}
-	a = e.undelivered(ctx, f, a)
-	a.Also = strings.TrimSpace(a.Also + " " + f.fallback(id))
-	a.Also = strings.TrimSpace(a.Also + " " + e.unmailed(ctx, f, id, n))
-	a.Also = strings.TrimSpace(a.Also + " " + unreachedDevice(n))
-	a.Also = strings.TrimSpace(a.Also + " " + e.digests(ctx, f.userID, id))
-	return a
-}
-
 // around explains what was published nearest to a time, within a minute.
-func (e *Explainer) around(ctx context.Context, f facts, at time.Time) (Answer, error) {
+func (e *Explainer) around(ctx context.Context, f *facts, at time.Time) (Answer, error) {
 	page, err := e.Broker.Boxes().After(ctx, f.userID, notify.ID(at.Add(-nearby).UnixMilli()), inbox.MaxPage, pageBytes)
 	if err != nil {
 		return Answer{}, err
@@ -190,7 +169,7 @@ const nearby = time.Minute
 const pageBytes = 256 << 10
 
 // scheduled explains a notification for later.
-func (e *Explainer) scheduled(ctx context.Context, f facts, id string, at time.Time, owner string) (Answer, error) {
+func (e *Explainer) scheduled(ctx context.Context, f *facts, id string, at time.Time, owner string) (Answer, error) {
 	a := Answer{UserID: f.userID, At: at}
 	if owner != f.userID {
 		return a.because(OtherUser, "It is scheduled for another user: %s.", owner), nil
@@ -205,8 +184,6 @@ func (e *Explainer) scheduled(ctx context.Context, f facts, id string, at time.T
 	events := f.events()
 	i := slices.IndexFunc(events, func(e history.Event) bool { return e.Ref == id })
 	switch {
-	case i >= 0 && events[i].What == history.Cancelled:
-		return a.because(Cancelled, "It was scheduled for %s, and cancelled at %s.", clock(at), clock(events[i].At)), nil
 	case i >= 0 && events[i].ID != 0:
 		return e.notification(ctx, f, events[i].ID)
 	case i >= 0:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"reflect"
 	"strconv"
 	"strings"
@@ -16,7 +17,6 @@ import (
 	"herald/broker"
 	"herald/internal/history"
 	"herald/internal/membership"
-	"herald/internal/recipients"
 	"herald/internal/redisx"
 	"herald/internal/schedule"
 	"herald/notify"
@@ -36,6 +36,7 @@ func newExplainer(t *testing.T, ask func(id notify.ID) []Node) (*Explainer, noti
 	}
 	id := receipts[0].ID
 	return New(Deps{
+		Redis: rdb, Journal: NewJournal(rdb, redisx.Keyspace{}, 10*time.Second, time.Hour, slog.Default()),
 		Broker: b, Schedule: schedule.New(rdb, "n", nil, schedule.Options{Budget: 10 * time.Second}),
 		Ask: func(context.Context, string, []byte) (answers []membership.Answer) {
 			for _, n := range ask(id) {
@@ -87,34 +88,14 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, id := newExplainer(t, row.nodes)
-			a, err := e.Explain(t.Context(), "42", strconv.FormatInt(int64(id), 10))
+			a, err := e.Explain(t.Context(), Query{UserID: "42", Reference: strconv.FormatInt(int64(id), 10)})
 			if err != nil || a.Cause != row.cause || !strings.Contains(a.Text, row.text) || a.Kind != "order" {
 				t.Errorf("%+v, %v; want %s and %q", a, err, row.cause, row.text)
 			}
-			if u := e.User(t.Context(), "42"); len(u.Notifications) != 1 || !reflect.DeepEqual(u.Notifications[0], a) || !u.Known {
+			if u := e.User(t.Context(), Query{UserID: "42"}); len(u.Notifications) != 1 || !reflect.DeepEqual(u.Notifications[0], a) || !u.Known {
 				t.Errorf("the user's page says %+v", u)
 			}
 		})
-	}
-}
-
-func TestQuietHoursThatNoNodeRemembers(t *testing.T) {
-	e, id := newExplainer(t, func(notify.ID) []Node { return []Node{{Name: "a", Since: time.Now()}} })
-	e.Preferences = func(context.Context, string) (recipients.Preferences, error) {
-		now := time.Now().UTC()
-		return recipients.Preferences{QuietHours: &recipients.QuietHours{From: now.Add(-time.Hour).Format("15:04"), To: now.Add(time.Hour).Format("15:04")}}, nil
-	}
-	if a, _ := e.Explain(t.Context(), "42", strconv.FormatInt(int64(id), 10)); a.Cause != QuietHours {
-		t.Errorf("%+v", a)
-	}
-}
-
-func TestTheFallbackIsTold(t *testing.T) {
-	e, id := newExplainer(t, func(id notify.ID) []Node {
-		return []Node{{Name: "a", Events: []history.Event{{What: history.Fallback, At: time.Now(), ID: id, Why: "pushed"}}}}
-	})
-	if a, _ := e.Explain(t.Context(), "42", strconv.FormatInt(int64(id), 10)); !strings.Contains(a.Also, "a push message was sent") {
-		t.Errorf("%+v", a)
 	}
 }
 
@@ -130,7 +111,7 @@ func TestAConnectionWithoutNotificationsHasItsDuration(t *testing.T) {
 	now := time.Now()
 	for lasted, want := range map[time.Duration]string{0: "ended at once", time.Hour: "ended after 1h0m0s"} {
 		closed := history.Event{What: history.Closed, Why: history.Lost, At: now, Opened: now.Add(-lasted)}
-		if got := (facts{nodes: []Node{{Events: []history.Event{closed}}}}).past()[0].Text; !strings.Contains(got, want) {
+		if got := (&facts{nodes: []Node{{Events: []history.Event{closed}}}}).past()[0].Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -1,36 +1,84 @@
 package explain
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"strings"
 	"time"
 
+	"herald/internal/broadcast"
 	"herald/internal/history"
 	"herald/internal/inbox"
+	"herald/internal/schedule"
 	"herald/notify"
 )
 
-// missing explains a notification that the user's log does not have.
-func (e *Explainer) missing(ctx context.Context, f facts, id notify.ID) (Answer, error) {
-	a := Answer{UserID: f.userID, ID: id, At: time.UnixMilli(int64(id))}
-	absent, err := e.Broker.Boxes().Absence(ctx, f.userID, id)
+// missing explains a notification that the user's log does not have, and adds to t what is left of it.
+func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (Answer, error) {
+	a.At, a.Broadcast = time.UnixMilli(int64(a.ID)), f.copies[a.ID]
+	absent, err := e.Broker.Boxes().Absence(ctx, f.userID, a.ID)
 	if err != nil {
 		return Answer{}, err
 	}
-	switch absent.Why {
-	case inbox.Expired:
-		return a.because(Expired, "Its ttl ended at %s, and clients that come later do not get it.", clock(absent.At)), nil
+	switch t.gone = Cause(history.Gone); absent.Why {
 	case inbox.Trimmed:
 		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil
 	case inbox.Outlived:
 		return a.because(TooOld, "It is older than the log keeps notifications."), nil
-	case inbox.Recalled:
-		return a.because(Recalled, "A backend recalled it at %s.", clock(absent.At)), nil
-	case inbox.Replaced:
-		return e.replaced(ctx, a, absent)
+	case inbox.Expired, inbox.Recalled, inbox.Replaced:
+	default:
+		return e.unknown(ctx, f, a, absent), nil
 	}
-	return e.unknown(ctx, f, a, absent), nil
+	var unsure bool
+	if t.Notification, unsure, err = e.Broker.Boxes().Remains(ctx, f.userID, a.ID, absent.At); err != nil {
+		return Answer{}, err
+	}
+	if absent.Frame != "" {
+		a = f.describe(a, parseFrame(absent.Frame))
+	}
+	if a = f.received(a, t.Notification); a.Cause == "" && unsure {
+		a = a.noting("Whether a device got it before then is no longer known.")
+	}
+	var fate broadcast.Fate
+	if a.Broadcast != "" && e.Broadcasts != nil {
+		if fate, err = e.Broadcasts.Fate(ctx, a.Broadcast, f.userID); err != nil {
+			return Answer{}, err
+		}
+		a.Kind, a.Title = cmp.Or(a.Kind, fate.Kind), cmp.Or(a.Title, f.reveal(fate.Title))
+	}
+	if absent.Why == inbox.Expired {
+		t.gone = Expired
+		return expired(a, absent.At, fate.Everyone), nil
+	}
+	if a = a.noting(a.Text); absent.Why == inbox.Recalled {
+		t.gone = Recalled
+		return recalled(a, absent.At, fate), nil
+	}
+	if t.gone = Replaced; t.plan.group { // it is about the newest item now
+		t.plan = plan{}
+	}
+	return e.replaced(ctx, a, absent)
+}
+
+func expired(a Answer, at time.Time, announcement bool) Answer {
+	switch {
+	case a.Cause != "": // the user had it in time
+		a.Advice = ""
+		return a.noting("It left the inbox at " + clock(at) + ", as planned.")
+	case announcement:
+		return a.because(AnnouncementEnded, "The user got a copy at %s, when connecting or loading the inbox. The announcement ended at %s, and no ack from before then is known.", clock(a.At), clock(at))
+	}
+	return a.because(Expired, "Its ttl ended at %s, and clients that come later do not get it.", clock(at))
+}
+
+func recalled(a Answer, at time.Time, fate broadcast.Fate) Answer {
+	switch {
+	case fate.Recalled:
+		return a.because(Recalled, "A backend recalled the broadcast, and the user's copy is gone since %s.", clock(at))
+	case len(fate.Topics) > 0 && !fate.Member:
+		return a.because(Recalled, "It was recalled at %s. The user was removed from %s.", clock(at), topicsOf(fate))
+	}
+	return a.because(Recalled, "A backend recalled it at %s.", clock(at))
 }
 
 // replaced explains a notification that a newer one has replaced. Only the newer frame tells whether they
@@ -40,9 +88,8 @@ func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence
 	if err != nil {
 		return Answer{}, err
 	}
-	var frame struct{ Group *struct{ Count int } }
-	switch {
-	case !found || json.Unmarshal([]byte(newer.JSON), &frame) != nil:
+	switch frame := parseFrame(newer.JSON); {
+	case !found:
 		a = a.because(Replaced, "The newer notification %d with the same group or collapse key replaced it at %s, and is gone too.", absent.By, clock(absent.At))
 		a.Advice = "Explain the user without an id to see the newest notifications."
 	case frame.Group != nil:
@@ -55,7 +102,7 @@ func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence
 }
 
 // erasedAfter returns the newest erasure of the user after a time, if a node remembers one.
-func (f facts) erasedAfter(at time.Time) (history.Event, bool) {
+func (f *facts) erasedAfter(at time.Time) (history.Event, bool) {
 	for _, event := range f.events() {
 		if event.What == history.Erased && event.At.After(at) {
 			return event, true
@@ -68,7 +115,7 @@ func (f facts) erasedAfter(at time.Time) (history.Event, bool) {
 const search = 2 * time.Second
 
 // unknown explains an id that the user's log never had, as far as Redis knows.
-func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent inbox.Absence) Answer {
+func (e *Explainer) unknown(ctx context.Context, f *facts, a Answer, absent inbox.Absence) Answer {
 	if a.At.After(time.Now().Add(nearby)) {
 		return a.because(NeverPublished, "No notification has this id yet: ids are times, and this one is in the future.")
 	}
@@ -87,7 +134,7 @@ func (e *Explainer) unknown(ctx context.Context, f facts, a Answer, absent inbox
 	if e.lost(ctx, a, absent) {
 		return a.because(DataLost, "Redis was started after that time, and has nothing of the user from before: it has lost its data.")
 	}
-	a = a.because(NeverPublished, "Redis has no trace of this id for the user.")
+	a = a.because(NeverPublished, "Redis has no trace of this id for the user. It would have none either if the user was erased since.")
 	if !complete {
 		a.Text += " There was no time to look at all other users."
 	}
@@ -105,7 +152,7 @@ func (e *Explainer) lost(ctx context.Context, a Answer, absent inbox.Absence) bo
 }
 
 // unsent returns the event, nearest to a time, of a notification that was not stored for the user.
-func (f facts) unsent(at time.Time) (nearest history.Event, ok bool) {
+func (f *facts) unsent(at time.Time) (nearest history.Event, ok bool) {
 	for _, e := range f.events() {
 		distance := e.At.Sub(at).Abs()
 		if isUnsent(e) && distance <= nearby && (!ok || distance < nearest.At.Sub(at).Abs()) {
@@ -116,13 +163,16 @@ func (f facts) unsent(at time.Time) (nearest history.Event, ok bool) {
 }
 
 func isUnsent(e history.Event) bool {
-	return e.What == history.Denied || e.What == history.Failed || e.What == history.Skipped
+	return e.What == history.Denied || e.What == history.Failed || e.What == history.Skipped && e.Ref == "" // else Broadcasts.Notes has it
 }
 
 // explainUnsent explains a notification that was not stored, and so has no id.
-func (f facts) explainUnsent(e history.Event) Answer {
-	a := Answer{UserID: f.userID, At: e.At}
+func (f *facts) explainUnsent(e history.Event) Answer {
+	a := Answer{UserID: f.userID, At: e.At, Kind: e.Kind}
 	switch {
+	case e.What == history.Cancelled:
+		due, _, _ := schedule.ParseID(e.Ref)
+		return a.because(Cancelled, "It was scheduled for %s, and cancelled at %s.", clock(due), clock(e.At))
 	case e.What == history.Denied:
 		return a.because(RateLimited, "It was not published: the rate limit refused the publisher %s at %s.", e.Ref, clock(e.At))
 	case e.What == history.Failed && e.Why != "":
@@ -134,6 +184,5 @@ func (f facts) explainUnsent(e history.Event) Answer {
 	case e.Why == notify.SkipQuiet.String():
 		return a.because(QuietHours, "It was not delivered at %s, because of the user's quiet hours. It was ephemeral, so it was not stored.", clock(e.At))
 	}
-	a.Kind = e.Kind
 	return a.because(Muted, "It was not delivered at %s: the user has muted notifications of this kind.", clock(e.At))
 }

@@ -3,7 +3,6 @@ package explain
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"herald/internal/history"
@@ -65,14 +64,9 @@ func (e *Explainer) Written(ctx context.Context, userID string, id notify.ID) ma
 	return e.ask(ctx, userID).written(Answer{ID: id, At: time.UnixMilli(int64(id))})
 }
 
-// facts are what the nodes report about a user.
-type facts struct {
-	userID string
-	nodes  []Node
-}
-
-func (e *Explainer) ask(ctx context.Context, userID string) facts {
-	f := facts{userID: userID}
+// ask returns what the nodes report about a user.
+func (e *Explainer) ask(ctx context.Context, userID string) *facts {
+	f := &facts{userID: userID, searched: map[notify.ID]bool{}, plans: map[notify.ID]plan{}, channels: map[string]channelFacts{}}
 	for _, a := range e.Ask(ctx, Question, []byte(userID)) {
 		var n Node
 		err := a.Err
@@ -86,23 +80,4 @@ func (e *Explainer) ask(ctx context.Context, userID string) facts {
 		f.nodes = append(f.nodes, n)
 	}
 	return f
-}
-
-// events returns those of all nodes, the newest first.
-func (f facts) events() (all []history.Event) {
-	for _, n := range f.nodes {
-		all = append(all, n.Events...)
-	}
-	slices.SortStableFunc(all, func(a, b history.Event) int { return b.At.Compare(a.At) })
-	return all
-}
-
-// since returns when the nodes begin to remember.
-func (f facts) since() (latest time.Time) {
-	for _, n := range f.nodes {
-		if n.Since.After(latest) {
-			latest = n.Since
-		}
-	}
-	return latest
 }

@@ -1,9 +1,16 @@
 package explain
 
 import (
+	"cmp"
+	"context"
+	"slices"
 	"time"
 
+	"herald/internal/history"
 	"herald/internal/recipients"
+	"herald/internal/topics"
+	"herald/notify"
+	"herald/push"
 )
 
 // Timeline is the response of GET /users/<id>/timeline.
@@ -28,23 +35,145 @@ type MobileDevice struct {
 	Suspended bool      `json:"suspended,omitempty"`
 }
 
-// State says how far a message has got.
-type State string
+// Later is a scheduled notification.
+type Later struct {
+	ID    string    `json:"id"`
+	At    time.Time `json:"deliverAt"`
+	Kind  string    `json:"kind,omitempty"`
+	Title string    `json:"title,omitempty"` // only with permission
+}
 
-// The states.
+// Query selects a part of a user's timeline.
+type Query struct {
+	UserID string
+	// Reference selects one notification by its id, the id of a scheduled one or of a broadcast, or about when it was
+	// published (RFC 3339). Default: a page.
+	Reference string
+	Before    notify.ID // the page ends before this id or Unix ms; 0: it is the newest
+	Limit     int       // of the page; default 20
+	Private   bool      // include titles and addresses
+}
+
 const (
-	Pending State = "pending"
-	Sent    State = "sent"
-	Skipped State = "skipped"
-	Failed  State = "failed"
+	listed       = 20   // the default page, and the length of the other lists
+	listedTopics = 1000 // of a user
 )
 
-// Step is what became of a notification on one channel, or at one of the channel's receivers.
-type Step struct {
-	State  State  `json:"state"`
-	At     *int64 `json:"at"`     // Unix ms: until when it is pending, or when it ended; null if that is not known
-	Reason string `json:"reason"` // a word for programs
-	Detail string `json:"detail"` // the reason in a sentence
+// Timeline says what became of a user's notifications. It only reads, so it delivers no announcement. It fails with
+// ErrReference or redisx.ErrUnavailable.
+func (e *Explainer) Timeline(ctx context.Context, q Query) (Timeline, error) {
+	return e.timeline(ctx, e.ask(ctx, q.UserID), q)
+}
 
-	Receivers map[string]Step `json:"receivers,omitempty"` // by the id of a browser or phone
+// timeline returns what it has read so far even with an error.
+func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline, err error) {
+	t = Timeline{Notifications: []Answer{}, Topics: []string{}, MobileDevices: []MobileDevice{}, Scheduled: []Later{}}
+	rows := []row{{explain: func() (Answer, error) { return e.referenced(ctx, f, q.Reference) }}}
+	if q.Reference != "" && !e.isReference(q.Reference) {
+		return t, ErrReference
+	}
+	f.private = q.Private
+	if err = e.load(ctx, f); err == nil && q.Reference == "" {
+		rows, t.Next, err = e.page(ctx, f, cmp.Or(q.Before, notify.MaxID), cmp.Or(q.Limit, listed))
+	}
+	if err != nil {
+		return t, err
+	}
+	for _, r := range rows {
+		a, err := r.explain()
+		if err != nil {
+			return t, err
+		}
+		t.Notifications = append(t.Notifications, a.finished())
+	}
+	return t, e.addProfile(ctx, f, &t)
+}
+
+// row is a notification of a page.
+type row struct {
+	place     int64 // its id, or without one its time in Unix ms
+	published int64 // Unix ms; 0 if it was never stored
+	explain   func() (Answer, error)
+}
+
+// page merges the log with what was removed from it, or never reached it.
+func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit int) (rows []row, next *int64, _ error) {
+	log, err := e.Broker.Boxes().Before(ctx, f.userID, before, limit+1, (limit+1)*pageBytes)
+	if err != nil {
+		return nil, nil, err
+	}
+	removed, err := e.Broker.Boxes().Removed(ctx, f.userID)
+	if err != nil {
+		return nil, nil, err
+	}
+	published := map[notify.ID]int64{}
+	for _, id := range removed {
+		published[id] = int64(id)
+	}
+	for _, m := range log.Entries {
+		published[m.ID] = cmp.Or(parseFrame(m.JSON).TS, int64(m.ID))
+	}
+	for id, at := range published {
+		rows = append(rows, row{int64(id), at, func() (Answer, error) { return e.notification(ctx, f, id) }})
+	}
+	for id, at := range f.skipped {
+		rows = append(rows, row{place: at.UnixMilli(), explain: func() (Answer, error) { return e.broadcast(ctx, f, id) }})
+	}
+	for _, event := range f.events() {
+		if isUnsent(event) || event.What == history.Cancelled {
+			rows = append(rows, row{place: event.At.UnixMilli(), explain: func() (Answer, error) { return f.explainUnsent(event), nil }})
+		}
+	}
+	rows, next = cutPage(rows, int64(before), limit)
+	clear(published)
+	for _, r := range rows {
+		if r.published != 0 {
+			published[notify.ID(r.place)] = r.published
+		}
+	}
+	return rows, next, e.findPlans(ctx, f, published)
+}
+
+// cutPage returns the newest rows before a place. Rows with the same place stay together, so a page that has only
+// such rows may exceed the limit.
+func cutPage(rows []row, before int64, limit int) (_ []row, next *int64) {
+	rows = slices.DeleteFunc(rows, func(r row) bool { return r.place >= before })
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.place, a.place) })
+	if len(rows) <= limit {
+		return rows, nil
+	}
+	end := slices.IndexFunc(rows, func(r row) bool { return r.place == rows[limit].place })
+	if end == 0 {
+		if end = slices.IndexFunc(rows, func(r row) bool { return r.place != rows[0].place }); end < 0 {
+			return rows, nil
+		}
+	}
+	return rows[:end], &rows[end-1].place
+}
+
+// addProfile adds what decides about a user's next notifications.
+func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error {
+	if f.private && f.contact.Email != "" {
+		t.Contact = &f.contact
+	}
+	if !f.choice.Document.Empty() {
+		t.Stored = &f.choice.Document
+	}
+	later, _, err := e.Schedule.List(ctx, f.userID, "", listed)
+	for _, s := range later {
+		t.Scheduled = append(t.Scheduled, Later{s.ID, s.At, s.Draft.Kind, f.title(s.Draft.Message)})
+	}
+	if e.Topics != nil && err == nil {
+		var page topics.Page
+		page, err = e.Topics.Topics(ctx, f.userID, "", listedTopics)
+		t.Topics, t.MoreTopics = append(t.Topics, page.Names...), page.Next != ""
+	}
+	if e.Phones != nil && err == nil {
+		var phones []push.Subscription
+		phones, err = e.Phones(ctx, f.userID)
+		for _, d := range phones {
+			t.MobileDevices = append(t.MobileDevices, MobileDevice{d.ID(), d.App, d.Locale, time.UnixMilli(d.At).UTC(), d.Suspended})
+		}
+	}
+	return err
 }

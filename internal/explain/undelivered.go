@@ -1,20 +1,19 @@
 package explain
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"herald/internal/history"
 	"herald/internal/inbox"
-	"herald/internal/via"
 	"herald/notify"
 )
 
 // receipt names the devices that have acknowledged a notification: ": device … got it at … and acknowledged it".
-func (f facts) receipt(a Answer, devices []string) string {
+func (f *facts) receipt(a Answer, devices []string) string {
 	if len(devices) == 0 {
 		return ""
 	}
@@ -42,7 +41,7 @@ func short(handle string) string {
 
 // written returns to which devices a notification was written, and when: as it was published, or when
 // the device came back for it. Connections that no node remembers are missing.
-func (f facts) written(a Answer) map[string]time.Time {
+func (f *facts) written(a Answer) map[string]time.Time {
 	devices := map[string]time.Time{}
 	consider := func(session string, opened time.Time, position notify.ID, resumed bool) {
 		if position < a.ID || opened.After(a.At) && !resumed {
@@ -74,13 +73,14 @@ func (f facts) written(a Answer) map[string]time.Time {
 // tooSlow is the reason of history.Closed for a client that did not take what was sent.
 var tooSlow = strconv.Itoa(int(notify.CloseTooSlow))
 
-// undelivered explains a stored notification that no device has acknowledged.
-func (e *Explainer) undelivered(ctx context.Context, f facts, a Answer) Answer {
+// undelivered explains a stored notification that no device has acknowledged. quiet is its frame's field, which
+// release 0.3.0 does not write.
+func (f *facts) undelivered(a Answer, quiet bool) Answer {
 	sent, late, behind := f.connected(a)
 	switch {
 	case len(sent) > 0:
 		return f.unacknowledged(a, sent)
-	case e.quiet(ctx, f, a):
+	case quiet || slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.Quiet && e.ID == a.ID }):
 		return a.because(QuietHours, "It was stored without being announced, because of the user's quiet hours.")
 	case len(late) > 0:
 		return a.because(OpenedLater, "The page that is open now connected at %s, after it was published, and did not ask for what it had missed.", clock(late[0].Opened))
@@ -89,12 +89,15 @@ func (e *Explainer) undelivered(ctx context.Context, f facts, a Answer) Answer {
 	case behind != nil:
 		return a.because(NodeDeaf, "The user is connected to the gateway %s, which has not heard of it yet.", behind.title())
 	}
-	return f.offline(a)
+	if a = f.offline(a); len(f.positions) == 0 && a.Cause == Offline {
+		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected.")
+	}
+	return a
 }
 
 // connected returns the open connections that were sent a notification, and those that began behind
 // it. behind is a node with a connection that lacks it.
-func (f facts) connected(a Answer) (sent, late []Connection, behind *Node) {
+func (f *facts) connected(a Answer) (sent, late []Connection, behind *Node) {
 	for i, n := range f.nodes {
 		for _, c := range n.Connections {
 			switch {
@@ -117,7 +120,7 @@ func (n *Node) title() string {
 	return fmt.Sprintf("%s (%s)", n.Host, n.Name)
 }
 
-func (f facts) unacknowledged(a Answer, sent []Connection) Answer {
+func (f *facts) unacknowledged(a Answer, sent []Connection) Answer {
 	waiting := 0
 	for _, c := range sent {
 		waiting = max(waiting, c.Waiting)
@@ -128,29 +131,8 @@ func (f facts) unacknowledged(a Answer, sent []Connection) Answer {
 	return a.because(Unacknowledged, "It was written to an open connection (%s), and the client has not acknowledged it.", sent[0].Transport)
 }
 
-// quiet reports whether a notification came in quiet hours. If no node remembers it, today's
-// preferences decide.
-func (e *Explainer) quiet(ctx context.Context, f facts, a Answer) bool {
-	for _, event := range f.events() {
-		if event.What == history.Quiet && event.ID == a.ID {
-			return true
-		}
-	}
-	if a.At.After(f.since()) {
-		return false
-	}
-	if d := e.storedPreferences(ctx, f.userID); d != nil && d.QuietAt(a.At) {
-		return true
-	}
-	if e.Preferences == nil {
-		return false
-	}
-	p, err := e.Preferences(ctx, f.userID)
-	return err == nil && p.QuietAt(a.At)
-}
-
 // offline explains why the user is not connected. A gateway that does not answer may know better.
-func (f facts) offline(a Answer) Answer {
+func (f *facts) offline(a Answer) Answer {
 	a = f.disconnected(a)
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.Silent != "" {
@@ -161,7 +143,7 @@ func (f facts) offline(a Answer) Answer {
 	return a
 }
 
-func (f facts) disconnected(a Answer) Answer {
+func (f *facts) disconnected(a Answer) Answer {
 	last, ok := f.lastEnding()
 	if !ok {
 		return a.because(Offline, "The user has not been connected since %s, which is as far back as the gateways remember.", clock(f.since()))
@@ -178,7 +160,7 @@ func (f facts) disconnected(a Answer) Answer {
 
 // lastEnding returns the event that explains best why the user has no connection. Those before the
 // newest connection was opened do not count: the user was back after them.
-func (f facts) lastEnding() (best history.Event, ok bool) {
+func (f *facts) lastEnding() (best history.Event, ok bool) {
 	events := f.events()
 	var opened time.Time
 	for _, e := range events {
@@ -193,33 +175,4 @@ func (f facts) lastEnding() (best history.Event, ok bool) {
 		}
 	}
 	return best, ok
-}
-
-// fallback says what became of a notification's fallback, "" if no node remembers one.
-func (f facts) fallback(id notify.ID) string {
-	for _, e := range f.events() {
-		if e.What == history.Fallback && e.ID == id {
-			return fmt.Sprintf("At %s %s.", clock(e.At), fallbackText(e))
-		}
-	}
-	return ""
-}
-
-// fallbackText describes the outcome that an event of history.Fallback names.
-func fallbackText(e history.Event) string {
-	why := e.Why
-	if why == history.Unwanted {
-		return "nothing was sent via " + e.Ref + ", because of the user's preferences"
-	}
-	for _, s := range via.All() {
-		for _, r := range []via.Report{s.Sent, s.Refused} {
-			if r.Label == why {
-				return r.Text
-			}
-		}
-	}
-	if why == history.Unreached {
-		return "there was no browser or phone to send a push message to, and no backend to tell"
-	}
-	return "its fallback had the outcome " + why // on a node of a later release
 }

@@ -3,18 +3,19 @@ package explain
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"herald/internal/delivery"
 	"herald/internal/history"
 	"herald/internal/inbox"
 	"herald/internal/recipients"
+	"herald/internal/via"
 	"herald/notify"
 )
 
-// User is what Herald reports about a user. It has no messages: the listener that shows it has no
-// authentication.
+// User is what Herald reports about a user. It adds to the timeline what operators need.
 type User struct {
 	UserID string `json:"userId"`
 	Known  bool   `json:"known"` // there is anything about the user
@@ -53,36 +54,41 @@ type Past struct {
 	Text string    `json:"text"`
 }
 
-// Later is a scheduled notification.
-type Later struct {
-	ID   string    `json:"id"`
-	At   time.Time `json:"deliverAt"`
-	Kind string    `json:"kind,omitempty"`
-}
-
-// listed is how many notifications of each list are shown.
-const listed = 20
-
-// User reports on a user, with an explanation for each recent notification.
-func (e *Explainer) User(ctx context.Context, userID string) User {
-	f := e.ask(ctx, userID)
-	u := User{UserID: userID, Nodes: f.nodes, Devices: []Device{}, Timeline: Timeline{Scheduled: []Later{}, Notifications: []Answer{}}, Connections: f.past()}
-	if err := e.readLog(ctx, f, &u); err != nil {
+// User reports on a user, with a page of the timeline. q must have no Reference.
+func (e *Explainer) User(ctx context.Context, q Query) User {
+	f := e.ask(ctx, q.UserID)
+	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past(), Private: q.Private}
+	var state inbox.State
+	var err error
+	if u.Timeline, err = e.timeline(ctx, f, q); err == nil {
+		state, err = e.Broker.Boxes().State(ctx, q.UserID)
+	}
+	if err != nil {
 		u.Problem = cause(err).Error()
+		u.addUnsent(f)
+	} else if e.Email {
+		u.Email = new(f.contact.Email != "")
 	}
-	u.Sessions, u.Browsers = count(ctx, e.Sessions, userID), count(ctx, e.Browsers, userID)
-	u.Reachable = e.reachable(ctx, userID)
-	if u.Problem == "" {
-		u.Stored, u.Email = e.storedPreferences(ctx, userID), e.hasAddress(ctx, userID)
+	u.Unread, u.Unseen, u.LastID, u.ReadUpTo = state.Unread, state.Unseen, state.Last, state.Read
+	for _, device := range slices.Sorted(maps.Keys(f.positions)) {
+		u.Devices = append(u.Devices, Device{device, f.positions[device]})
 	}
-	if e.Preferences != nil {
-		if p, err := e.Preferences(ctx, userID); err == nil {
-			u.Preferences = &p
-		}
-	}
-	u.addUnsent(f)
+	u.Sessions, u.Browsers = count(ctx, e.Sessions, q.UserID), count(ctx, e.Browsers, q.UserID)
+	u.Reachable, u.Preferences = e.reachable(ctx, q.UserID), e.fetchedPreferences(ctx, q.UserID)
 	u.sum(f)
 	return u
+}
+
+// reachable names the further channels on which the user has a device.
+func (e *Explainer) reachable(ctx context.Context, userID string) (names []string) {
+	for _, ch := range e.Channels {
+		if addressed, ok := ch.(delivery.Addressed); ok && via.Newer(ch.Spec().Name) && ch.Spec().Several {
+			if has, _ := addressed.HasReceiver(ctx, userID); has { // User.Problem reports a failure of Redis
+				names = append(names, ch.Spec().Name)
+			}
+		}
+	}
+	return names
 }
 
 // count returns nil if the number is not known.
@@ -97,52 +103,8 @@ func count(ctx context.Context, of func(context.Context, string) (int, error), u
 	return &n
 }
 
-// readLog reads what Redis has, and explains the newest notifications.
-func (e *Explainer) readLog(ctx context.Context, f facts, u *User) error {
-	state, err := e.Broker.Boxes().State(ctx, f.userID)
-	if err != nil {
-		return err
-	}
-	u.Unread, u.Unseen, u.LastID, u.ReadUpTo = state.Unread, state.Unseen, state.Last, state.Read
-	positions, err := e.Broker.Boxes().Positions(ctx, f.userID)
-	if err != nil {
-		return err
-	}
-	for device, upTo := range positions {
-		u.Devices = append(u.Devices, Device{device, upTo})
-	}
-	slices.SortFunc(u.Devices, func(a, b Device) int { return strings.Compare(a.Name, b.Name) })
-	later, _, err := e.Schedule.List(ctx, f.userID, "", listed)
-	if err != nil {
-		return err
-	}
-	for _, s := range later {
-		u.Scheduled = append(u.Scheduled, Later{s.ID, s.At, s.Draft.Kind})
-	}
-	return e.explainNewest(ctx, f, u, state)
-}
-
-func (e *Explainer) explainNewest(ctx context.Context, f facts, u *User, state inbox.State) error {
-	page, err := e.Broker.Boxes().Before(ctx, f.userID, notify.MaxID, listed, pageBytes)
-	if err != nil {
-		return err
-	}
-	for _, item := range page.Items(state.Read) {
-		a := Answer{}
-		if item.JSON == "" {
-			if a, err = e.missing(ctx, f, item.ID); err != nil {
-				return err
-			}
-		} else {
-			a = e.stored(ctx, f, item.ID, inbox.Notification{JSON: item.JSON, Read: item.Read, Archived: item.Archived, Devices: u.devicesWith(item.ID)})
-		}
-		u.Notifications = append(u.Notifications, a)
-	}
-	return nil
-}
-
 // past lists what happened to the user's connections.
-func (f facts) past() []Past {
+func (f *facts) past() []Past {
 	list := []Past{}
 	for _, e := range f.events() {
 		text := ""
@@ -166,27 +128,18 @@ func (f facts) past() []Past {
 	return list
 }
 
-func (u *User) devicesWith(id notify.ID) (devices []inbox.Holder) {
-	for _, d := range u.Devices {
-		if d.UpTo >= id {
-			devices = append(devices, inbox.Holder{Device: d.Name, Acknowledged: true})
-		}
-	}
-	return devices
-}
-
-// addUnsent adds the notifications that were never stored.
-func (u *User) addUnsent(f facts) {
+// addUnsent lists what the nodes remember while Redis cannot be read.
+func (u *User) addUnsent(f *facts) {
+	u.Notifications = []Answer{}
 	for _, e := range f.events() {
-		if isUnsent(e) && len(u.Notifications) < 2*listed {
-			u.Notifications = append(u.Notifications, f.explainUnsent(e))
+		if isUnsent(e) && len(u.Notifications) < listed {
+			u.Notifications = append(u.Notifications, f.explainUnsent(e).finished())
 		}
 	}
-	slices.SortStableFunc(u.Notifications, func(a, b Answer) int { return b.At.Compare(a.At) })
 }
 
 // sum says the most important in a sentence.
-func (u *User) sum(f facts) {
+func (u *User) sum(f *facts) {
 	connections, nodes := 0, 0
 	for _, n := range f.nodes {
 		if connections += len(n.Connections); len(n.Connections) > 0 {
@@ -194,7 +147,7 @@ func (u *User) sum(f facts) {
 		}
 	}
 	has := func(n *int) bool { return n != nil && *n > 0 }
-	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || u.Email != nil && *u.Email
+	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || f.contact.Email != "" || len(u.Topics) > 0 || len(u.Notifications) > 0
 	switch {
 	case u.Problem != "":
 		u.Text = "Redis does not answer, so users get nothing new: " + u.Problem + "."

@@ -27,11 +27,10 @@ const (
 const (
 	Denied    What = "denied"    // the publisher's limit refused it; Ref is the publisher
 	Failed    What = "failed"    // Redis did not take it, and the publisher got 503
-	Skipped   What = "skipped"   // the recipient does not want it; Why is notify.Skip's text
+	Skipped   What = "skipped"   // the recipient does not want it; Why is notify.Skip's text, Ref its broadcast if any
 	Quiet     What = "quiet"     // stored as ID in quiet hours, and not announced
 	Due       What = "due"       // the scheduled notification Ref was stored as ID; 0: it was not stored
 	Cancelled What = "cancelled" // the scheduled notification Ref was cancelled
-	Fallback  What = "fallback"  // of the notification ID; Why says what was sent
 	Erased    What = "erased"    // all data of the user was removed
 )
 
@@ -40,9 +39,6 @@ const (
 	Lost = "lost" // the connection ended without a goodbye
 	Dead = "dead" // the client was silent for too long, or took no byte
 )
-
-// Unreached is the reason of Fallback if no channel had a receiver. The others are labels of a via.Spec.
-const Unreached = "unreached"
 
 // Overloaded is the reason of Failed if the publish was not sent to Redis; otherwise there is none.
 const Overloaded = "overloaded"
@@ -69,13 +65,25 @@ type Event struct {
 	Times int `json:"times,omitempty"` // how often it has happened in a row, if more than once
 }
 
+// lasts reports whether an event is for Log.Keep. A skipped copy of a broadcast has a record already, and a
+// rejected publish must not add to the load on Redis.
+func (e Event) lasts() bool {
+	return e.What == Channel || e.What == Due || e.What == Cancelled || e.What == FailedOpen || e.What == Skipped && e.Ref == ""
+}
+
 // most is how many events of each kind are remembered.
 const most = 4096
 
 // Log remembers events. Connections cannot push out events of notifications, nor these the
 // others. It is safe for concurrent use. The zero value is ready to use; a nil Log remembers
 // nothing.
-type Log struct{ connections, notifications, erasures ring }
+type Log struct {
+	// Keep gets the events that must outlast a restart, and Erased. Only for Erased may it block. Set it before
+	// the first event; nil: nothing keeps them.
+	Keep func(Event)
+
+	connections, notifications, erasures ring
+}
 
 type ring struct {
 	mu     sync.Mutex
@@ -103,9 +111,13 @@ func (l *Log) Add(e Event) {
 	if e.At.IsZero() {
 		e.At = time.Now()
 	}
+	if l.Keep != nil && e.lasts() {
+		l.Keep(e)
+	}
 	kept := entry{hash(e.UserID), e}
 	kept.UserID = ""
 	switch e.What {
+	case Channel: // there are too many
 	case Closed:
 		if !l.erasures.after(kept.user, e.Opened) {
 			l.connections.add(kept)
@@ -122,6 +134,9 @@ func (l *Log) Add(e Event) {
 func (l *Log) Erase(userID string) {
 	if l == nil {
 		return
+	}
+	if l.Keep != nil {
+		l.Keep(Event{At: time.Now(), UserID: userID, What: Erased})
 	}
 	user := hash(userID)
 	l.erasures.add(entry{user, Event{At: time.Now(), What: Erased}})

@@ -3,6 +3,3 @@ package history
 // FailedOpen means that the notification ID was delivered without its recipient's preferences,
 // because they were not available.
 const FailedOpen What = "failed_open"
-
-// Unwanted is the reason of Fallback if stored preferences have ruled out the channel Ref.
-const Unwanted = "unwanted"

@@ -25,7 +25,7 @@ type Question struct {
 //
 // false proves nothing: only Notification can tell then. That is also the result where Redis fails. enough
 // may be called twice for a question, and gets a lower bound: Read, Archived, Seen and the acks in Devices
-// are true if they are set, and the other fields are missing.
+// are true if they are set, and the other fields but Asked are missing.
 func (b *Boxes) DealtWith(ctx context.Context, questions []Question, enough func(i int, n Notification) bool) []bool {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
@@ -41,7 +41,7 @@ func (b *Boxes) DealtWith(ctx context.Context, questions []Question, enough func
 		redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { learn[i] = round(open[i], ctx, p, b.keys) })
 		for i, q := range open {
 			ok := learn[i]()
-			dealt[q.index] = ok && (q.removed || enough(q.index, q.known))
+			dealt[q.index] = ok && (enough(q.index, q.known) || q.removed)
 			q.closed = dealt[q.index] || !ok
 		}
 		open = slices.DeleteFunc(open, func(q *inquiry) bool { return q.closed })
@@ -81,7 +81,7 @@ func (q *inquiry) askAcks(ctx context.Context, p redis.Pipeliner, keys Keys) fun
 		if q.Field != "" {
 			q.ID = id(3)
 		}
-		q.read = id(1)
+		q.read, q.known.Asked = id(1), q.ID
 		q.known.Seen = q.ID <= max(q.read, id(2))
 		var all acks // without their times, which take long to parse
 		for device, text := range positions.Val() {

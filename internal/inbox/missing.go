@@ -32,6 +32,7 @@ type Absence struct {
 	Why    Missing   // "": it is there
 	At     time.Time // of Expired, Recalled and Replaced
 	By     notify.ID // of Replaced: the newer one
+	Frame  string    // of Expired
 	Newest notify.ID // the user's newest id
 	Oldest notify.ID // the oldest id that the log has; 0: none
 }
@@ -57,7 +58,9 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 		}
 		return a, err
 	}
-	a.Why, a.At = r.missing(r.now)
+	if a.Why, a.At = r.missing(r.now); a.Why == Expired {
+		a.Frame = frameIn(r.next[0])
+	}
 	return a, nil
 }
 

@@ -18,7 +18,8 @@ func Device(session string) string { return cmp.Or(session, "token") }
 
 // Notification is one of a user's log, as it is now.
 type Notification struct {
-	JSON           string // its frame
+	Asked          notify.ID // set only by DealtWith: its id
+	JSON           string    // its frame
 	Read, Archived bool
 	Seen           bool          // the user has looked at the inbox since
 	TTL            time.Duration // until it expires; 0: never
@@ -44,6 +45,25 @@ func (n Notification) Acknowledged() (devices []string) {
 		}
 	}
 	return devices
+}
+
+// Meets returns how the user has done what a fallback's Unless asks for: "read", "archived", "seen" or "acked",
+// and "" if not. visibly reports whether that also holds without the acks of hidden pages.
+func (n Notification) Meets(unless string) (how string, visibly bool) {
+	switch {
+	case n.Read:
+		return notify.FallbackRead, true
+	case n.Archived:
+		return "archived", true
+	case n.Seen && unless != notify.FallbackRead:
+		return notify.FallbackSeen, true
+	}
+	for _, h := range n.Devices {
+		if h.Acknowledged && unless == notify.FallbackAcked {
+			how, visibly = notify.FallbackAcked, visibly || !h.Hidden
+		}
+	}
+	return how, visibly
 }
 
 // Notification returns a notification. found is false if there is none with this id.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"herald/auth"
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
@@ -77,6 +78,7 @@ type Deps struct {
 	Latency    *Latency                      // optional
 	Broadcasts *broadcast.Broadcasts         // optional
 	Explainer  *explain.Explainer
+	Auth       *auth.Authenticator // of the keys that reveal titles and addresses; optional
 
 	RedisCalls         func() map[string]histogram.Counts[time.Duration]
 	SettingsRefused    func() int64     // number of settings whose changed files are refused

@@ -2,8 +2,11 @@ package admin
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 
+	"herald/auth"
+	"herald/internal/api"
 	"herald/notify"
 	"herald/web"
 )
@@ -14,23 +17,50 @@ func userPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.User()) 
 // explain is GET /explain.json?user=<id>: a report on the user. With notification=<id> it is
 // why the user did not get that one.
 func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
-	userID, reference := r.FormValue("user"), r.FormValue("notification")
+	userID := r.FormValue("user")
 	if !notify.ValidUserID(userID) {
 		http.Error(w, "user "+notify.ErrUserID.Error(), http.StatusBadRequest)
 		return
 	}
+	q, err := api.TimelineQuery(userID, func(name string) []string { return r.Form[name] })
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if q.Private, err = a.mayReadPrivate(r); errors.Is(err, auth.ErrScope) {
+		http.Error(w, "this key lacks the scope timeline", http.StatusForbidden)
+		return
+	} else if err != nil {
+		http.Error(w, "unknown API key: send the secret of a key in HERALD_API_KEYS", http.StatusUnauthorized)
+		return
+	}
 	var answer any
-	if reference == "" {
-		answer = a.Explainer.User(r.Context(), userID)
-	} else {
-		one, err := a.Explainer.Explain(r.Context(), userID, reference)
-		if err != nil {
-			http.Error(w, "notification "+err.Error(), http.StatusBadRequest)
-			return
-		}
-		answer = one
+	if q.Reference == "" {
+		answer = a.Explainer.User(r.Context(), q)
+	} else if answer, err = a.Explainer.Explain(r.Context(), q); err != nil {
+		http.Error(w, "notification "+err.Error(), http.StatusBadRequest)
+		return
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	_ = json.NewEncoder(w).Encode(answer) // an error means that the client has gone
+}
+
+// mayReadPrivate reports whether a request has an API key with the scope timeline. It fails if the header Herald-Key
+// has anything else. Authorization may belong to a login proxy, so a wrong one is ignored.
+func (a *Admin) mayReadPrivate(r *http.Request) (bool, error) {
+	if a.Auth == nil {
+		return false, nil
+	}
+	secret := r.Header.Get("Herald-Key")
+	if secret == "" {
+		_, ok := a.Auth.KeyHolder(auth.Given(auth.ParseBearer(r.Header.Values("Authorization"))), auth.ScopeTimeline)
+		return ok, nil
+	}
+	key, known := a.Auth.Keys().Lookup(secret)
+	if !known {
+		return false, auth.ErrCredentials
+	}
+	err := key.Require(auth.ScopeTimeline)
+	return err == nil, err
 }

@@ -130,7 +130,7 @@ func TestIntegrationOperatingEmail(t *testing.T) {
 	server.Fail("Recipient", 550, 100)
 	id := publishByEmail(g, "ana")
 	awaitEmailReceipt(t, g, id, `"outcome":"refused","status":550`)
-	explains(id, "rejected the e-mail")
+	explains(id, "email failed: It was rejected permanently")
 
 	server.Fail("Recipient", 451, 100)
 	id = publishByEmail(g, "ana")

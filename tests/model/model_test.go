@@ -16,32 +16,37 @@ type world struct {
 }
 
 type user struct {
-	topics    map[string]bool
-	muted     []string
-	inbox     map[string]bool // "inbox" of the channels, by pattern
-	items     []*item
-	announced map[*broadcast]bool
-	keyed     map[string]int // by collapse key, the number of the newest draft that the user has got
-	scheduled []string       // ids, in the order of delivery
-	quiet     bool           // it is in the user's quiet hours
-	waits     bool           // these hold a notification back
+	topics      map[string]bool
+	muted       []string
+	inbox       map[string]bool // "inbox" of the channels, by pattern
+	items       []*item
+	received    []*item  // also those that are gone
+	mutedKinds  []string // of the direct notifications that were skipped
+	mutedCopies []*broadcast
+	announced   map[*broadcast]bool
+	keyed       map[string]int // by collapse key, the number of the newest draft that the user has got
+	scheduled   []string       // ids, in the order of delivery
+	quiet       bool           // it is in the user's quiet hours
+	waits       bool           // these hold a notification back
 }
 
 // draft is a publish without its audience.
 type draft struct {
 	message, kind, workspace, collapseKey, group, actor string
 	number                                              int // grows with each draft
-	urgent, expires                                     bool
+	urgent, expires, fallback                           bool
 }
 
 type item struct {
 	draft
-	read   bool
-	quiet  bool
-	action string
-	of     *broadcast // nil: a direct publish
-	count  int
-	actors []string // all distinct ones, newest first
+	read    bool
+	quiet   bool
+	covered bool // by the fallback of an earlier event of its group
+	action  string
+	end     string     // "replaced" or "expired"; anything else that is gone was recalled
+	of      *broadcast // nil: a direct publish
+	count   int
+	actors  []string // all distinct ones, newest first
 }
 
 type broadcast struct {
@@ -86,6 +91,11 @@ func (u *user) wants(kind string) bool {
 // receive reports whether the user wanted it.
 func (u *user) receive(d draft, of *broadcast) bool {
 	if !u.wants(d.kind) {
+		if of == nil {
+			u.mutedKinds = append(u.mutedKinds, d.kind)
+		} else {
+			u.mutedCopies = append(u.mutedCopies, of)
+		}
 		return false
 	}
 	fresh := &item{draft: d, of: of, quiet: u.quiet && !d.urgent}
@@ -95,6 +105,10 @@ func (u *user) receive(d draft, of *broadcast) bool {
 			d.group != "" && old.group == d.group && old.workspace == d.workspace)
 		if replaced {
 			fresh.count, fresh.actors = old.count, old.actors
+			old.end = "replaced"
+			if d.group != "" { // the group has one fallback, which is about its newest item
+				fresh.covered, old.fallback = old.covered || old.fallback, false
+			}
 		}
 		return replaced
 	})
@@ -104,7 +118,7 @@ func (u *user) receive(d draft, of *broadcast) bool {
 	if d.actor != "" {
 		fresh.actors = slices.Insert(slices.DeleteFunc(fresh.actors, func(a string) bool { return a == d.actor }), 0, d.actor)
 	}
-	u.items = append(u.items, fresh)
+	u.items, u.received = append(u.items, fresh), append(u.received, fresh)
 	return true
 }
 

@@ -72,6 +72,9 @@ func (w *walker) newDraft(workspaces []string) (draft, object) {
 	if d.expires = w.r.IntN(4) == 0; d.expires {
 		body["ttl"] = lasting
 	}
+	if d.fallback = w.r.IntN(3) == 0; d.fallback {
+		body["fallback"] = object{"after": lasting, "unless": "read", "via": []string{"webpush"}}
+	}
 	maps.DeleteFunc(body, func(_ string, value any) bool { return value == "" })
 	return d, body
 }
@@ -160,6 +163,8 @@ func (w *walker) announce() {
 		return
 	}
 	d, body := w.newDraft([]string{""})
+	d.fallback = false
+	delete(body, "fallback")
 	d.expires, body["everyone"] = true, true // with or without a ttl
 	b := w.broadcast(d, body, names[4:])     // the others stay erasable
 	b.everyone, w.announcements = true, append(w.announcements, b)
@@ -357,6 +362,7 @@ func (w *walker) compareUser(name string) {
 	u, _ := w.compareItems(name, filter{})
 
 	w.compareScheduled(name)
+	w.compareTimeline(name)
 
 	var stored struct {
 		Topics, Muted []string

@@ -47,6 +47,7 @@ func (w *walker) expire() {
 		if !u.receive(d, nil) {
 			continue
 		}
+		u.items[len(u.items)-1].end = "expired"
 		u.items, paths = u.items[:len(u.items)-1], append(paths, fmt.Sprint(pathOf(name), "/notifications/", id))
 		if p := w.pages[name]; p != nil {
 			p.expired[d.message] = true

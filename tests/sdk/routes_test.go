@@ -43,6 +43,9 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("listInbox", user, with{"unread": true}).at("*.message").is(list{2})
 	s.ok("recallNotification", user, id)
 	s.fails("not_found", "getNotification", user, id)
+	next := s.ok("getTimeline", user, with{"limit": 1}).at("next").v
+	s.ok("getTimeline", user, with{"before": next}).is(obj{"next": nil, "notifications": list{obj{"id": id, "cause": "recalled"}}})
+	s.ok("getTimeline", user, with{"notification": fmt.Sprintf("%.0f", id)}).at("notifications.*.cause").is(list{"recalled"})
 
 	fallback := obj{"after": 600, "unless": "read", "via": list{"webpush"}, "digest": 3600}
 	at := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)

@@ -109,6 +109,18 @@ class Herald:
         path = _path("users", user_id, "notifications", id)
         return cast(schema.NotificationStatus, self._send("GET", path))
 
+    def get_timeline(
+        self,
+        user_id: UserId,
+        *,
+        notification: str | int | None = None,
+        before: int | None = None,
+        limit: int | None = None,
+    ) -> schema.Timeline:
+        """Says what became of a user's notifications, and why. It needs the scope timeline."""
+        query = _search({"notification": notification, "before": before, "limit": limit})
+        return cast(schema.Timeline, self._send("GET", _path("users", user_id, "timeline") + query))
+
     def update_notification(self, user_id: UserId, id: int, message: Any) -> None:
         """Replaces a notification's message."""
         self._send("PATCH", _path("users", user_id, "notifications", id), {"message": message})

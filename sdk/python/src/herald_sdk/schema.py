@@ -169,6 +169,9 @@ class Delivery(_Delivery, total=False):
     status: int
     subscription: str
     host: str
+    detail: str
+    retryAt: int
+    paused: bool
 
 
 class _NotificationStatus(InboxItem):
@@ -280,6 +283,70 @@ class _Contact(TypedDict):
 
 class Contact(_Contact, total=False):
     locale: str
+
+
+class _TimelineStep(TypedDict):
+    state: Literal["pending", "sent", "skipped", "failed"]
+    at: Optional[int]
+    """Until when it is pending, or when it ended, in Unix ms."""
+    reason: str
+    detail: str
+
+
+class TimelineStep(_TimelineStep, total=False):
+    """What became of a notification on a channel, or at one of its receivers."""
+
+    receivers: dict[str, "TimelineStep"]
+
+
+class _TimelineEntry(TypedDict):
+    userId: str
+    sentAt: int
+    deliveredAt: Optional[int]
+    readAt: Optional[int]
+    cause: str
+    text: str
+    channels: dict[str, TimelineStep]
+
+
+class TimelineEntry(_TimelineEntry, total=False):
+    """What became of one notification. Times in numbers are Unix ms."""
+
+    id: int
+    kind: str
+    title: str
+    broadcast: str
+    at: str
+    advice: str
+    note: str
+    also: str
+
+
+class _TimelineScheduled(TypedDict):
+    id: str
+    deliverAt: str
+
+
+class TimelineScheduled(_TimelineScheduled, total=False):
+    kind: str
+    title: str
+
+
+class _Timeline(TypedDict):
+    notifications: list[TimelineEntry]
+    next: Optional[int]
+    """The next page's `before`."""
+    contact: Optional[Contact]
+    storedPreferences: Optional[Preferences]
+    topics: list[str]
+    mobileDevices: list["Device"]
+    scheduled: list[TimelineScheduled]
+
+
+class Timeline(_Timeline, total=False):
+    """A page of what became of a user's notifications, newest first."""
+
+    moreTopics: bool
 
 
 class MemberChange(TypedDict, total=False):

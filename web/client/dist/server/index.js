@@ -320,6 +320,10 @@ var Herald = class {
   async getNotification(userId, id, options) {
     return this.#send("GET", path`/users/${userId}/notifications/${id}`, options);
   }
+  /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
+  async getTimeline(userId, { notification, before, limit } = {}, options) {
+    return this.#send("GET", path`/users/${userId}/timeline` + search({ notification, before, limit }), options);
+  }
   /** Replaces a notification's message. */
   async updateNotification(userId, id, message, options) {
     await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message });

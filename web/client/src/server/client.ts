@@ -5,7 +5,7 @@ import {notify, notifyBatch} from './publish.js';
 import type {NotifyOptions} from './publish.js';
 import type {
   Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification,
-  NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId,
+  NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, Timeline, UserId,
 } from './schema.js';
 import {Transport} from './transport.js';
 import type {CallOptions, Options} from './transport.js';
@@ -25,6 +25,15 @@ export interface InboxFilter extends Selection {
   after?: number;
   /** Lists those before this id. */
   before?: number;
+}
+
+export interface TimelineFilter {
+  /** Only this one: its id, a scheduled id, a broadcast's id, or a time in RFC 3339. */
+  notification?: string | number;
+  /** The `next` of the previous page. */
+  before?: number;
+  /** 1 to 100. Default: 20. */
+  limit?: number;
 }
 
 type Page<T> = T & {next: string | number | null};
@@ -54,6 +63,11 @@ export class Herald {
   /** Returns a notification, and who has it. */
   async getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus> {
     return this.#send('GET', path`/users/${userId}/notifications/${id}`, options);
+  }
+
+  /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
+  async getTimeline(userId: UserId, {notification, before, limit}: TimelineFilter = {}, options?: CallOptions): Promise<Timeline> {
+    return this.#send('GET', path`/users/${userId}/timeline` + search({notification, before, limit}), options);
   }
 
   /** Replaces a notification's message. */

@@ -1,5 +1,5 @@
 import type { NotifyOptions } from './publish.js';
-import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, UserId } from './schema.js';
+import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, InboxCounts, InboxItem, Marks, MemberChange, MemberCount, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, Timeline, UserId } from './schema.js';
 import type { CallOptions, Options } from './transport.js';
 export interface Selection {
     /** This workspace, and notifications without one. */
@@ -16,6 +16,14 @@ export interface InboxFilter extends Selection {
     /** Lists those before this id. */
     before?: number;
 }
+export interface TimelineFilter {
+    /** Only this one: its id, a scheduled id, a broadcast's id, or a time in RFC 3339. */
+    notification?: string | number;
+    /** The `next` of the previous page. */
+    before?: number;
+    /** 1 to 100. Default: 20. */
+    limit?: number;
+}
 /** A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError. */
 export declare class Herald {
     #private;
@@ -26,6 +34,8 @@ export declare class Herald {
     notifyBatch(notifications: readonly Notification[], options?: Omit<NotifyOptions, 'waitForAckMs'>): Promise<Receipt>;
     /** Returns a notification, and who has it. */
     getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus>;
+    /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
+    getTimeline(userId: UserId, { notification, before, limit }?: TimelineFilter, options?: CallOptions): Promise<Timeline>;
     /** Replaces a notification's message. */
     updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void>;
     recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void>;

@@ -133,6 +133,56 @@ export interface Delivery {
     status?: number;
     subscription?: string;
     host?: string;
+    /** The service's words. */
+    detail?: string;
+    retryAt?: number;
+    paused?: boolean;
+}
+/** A page of what became of a user's notifications, newest first. */
+export interface Timeline {
+    notifications: TimelineEntry[];
+    /** The next page's `before`. */
+    next: number | null;
+    contact: Contact | null;
+    storedPreferences: Preferences | null;
+    topics: string[];
+    moreTopics?: boolean;
+    mobileDevices: Device[];
+    scheduled: TimelineScheduled[];
+}
+/** What became of one notification. Times in numbers are Unix ms. */
+export interface TimelineEntry {
+    userId: string;
+    /** Absent if it was never stored. */
+    id?: number;
+    kind?: string;
+    title?: string;
+    broadcast?: string;
+    sentAt: number;
+    at?: string;
+    deliveredAt: number | null;
+    readAt: number | null;
+    cause: string;
+    text: string;
+    advice?: string;
+    note?: string;
+    also?: string;
+    channels: Record<string, TimelineStep>;
+}
+/** What became of a notification on a channel, or at one of its receivers. */
+export interface TimelineStep {
+    state: 'pending' | 'sent' | 'skipped' | 'failed';
+    /** Until when it is pending, or when it ended. */
+    at: number | null;
+    reason: string;
+    detail: string;
+    receivers?: Record<string, TimelineStep>;
+}
+export interface TimelineScheduled {
+    id: string;
+    deliverAt: string;
+    kind?: string;
+    title?: string;
 }
 export interface ScheduledNotification {
     id: string;

@@ -1,0 +1,144 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/broker"
+	"herald/internal/delayed"
+	"herald/internal/history"
+	"herald/internal/inbox"
+	"herald/internal/recipients"
+	"herald/internal/redisx"
+	"herald/internal/via"
+	"herald/notify"
+)
+
+// facts are what one request has learned about a user. It is owned by that request.
+type facts struct {
+	userID  string
+	private bool // titles and addresses may be shown
+	nodes   []Node
+
+	// Set by load.
+	journal      []history.Event
+	journalSince time.Time            // older events may be missing; zero: none is
+	copies       map[notify.ID]string // the broadcast of each copy
+	skipped      map[string]time.Time // the broadcasts that have stored no copy
+	positions    map[string]notify.ID // by device
+	contact      recipients.Contact
+	choice       recipients.Choice
+
+	// Set by findPlans.
+	searched   map[notify.ID]bool
+	plans      map[notify.ID]plan // by the notification that has planned it
+	incomplete bool               // the search has not ended
+
+	channels map[string]channelFacts // filled as they are needed
+}
+
+// load reads what Redis has about the user, beside the notifications.
+func (e *Explainer) load(ctx context.Context, f *facts) (err error) {
+	if f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID); err != nil {
+		return err
+	}
+	if f.positions, err = e.Broker.Boxes().Positions(ctx, f.userID); err != nil {
+		return err
+	}
+	if f.contact, err = e.Broker.Preferences().Contact(ctx, f.userID); err != nil {
+		return err
+	}
+	choices, errs := e.Broker.Preferences().ReadEach(ctx, []string{f.userID})
+	if f.choice = choices[0]; errs[0] != nil || e.Broadcasts == nil {
+		return errs[0]
+	}
+	f.copies, f.skipped, err = e.Broadcasts.Notes(ctx, f.userID)
+	return err
+}
+
+// events returns those of the journal and those that only nodes remember, the newest first.
+func (f *facts) events() []history.Event {
+	type identity struct {
+		at   int64
+		what history.What
+	}
+	all, stored := slices.Clone(f.journal), map[identity]bool{}
+	for _, e := range f.journal {
+		stored[identity{e.At.UnixMilli(), e.What}] = true
+	}
+	for _, n := range f.nodes {
+		for _, e := range n.Events {
+			if !stored[identity{e.At.UnixMilli(), e.What}] {
+				all = append(all, e)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b history.Event) int { return b.At.Compare(a.At) })
+	return all
+}
+
+// since returns when the nodes begin to remember.
+func (f *facts) since() (latest time.Time) {
+	for _, n := range f.nodes {
+		if n.Since.After(latest) {
+			latest = n.Since
+		}
+	}
+	return latest
+}
+
+// plan is a fallback that is still in the queue into which its publish has put it.
+type plan struct {
+	notify.Fallback
+	due   time.Time
+	group bool
+}
+
+// findPlans looks for the fallbacks of notifications, given the times of their publishes. A fallback moves from its
+// queue to the journal, a digest or the receipt, so those must be read afterwards.
+func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notify.ID]int64) (err error) {
+	before, after := time.Second, time.Duration(0) // an id may be ahead of its time
+	if redisx.Clustered(e.Redis) {                 // the entry is added first, perhaps by another server's clock
+		before, after = inbox.PublishTime, time.Second
+	}
+	var spans []delayed.Span
+	for id, at := range published {
+		if !f.searched[id] {
+			f.searched[id], spans = true, append(spans, delayed.Span{From: at - before.Milliseconds(), To: at + after.Milliseconds()})
+		}
+	}
+	if len(spans) == 0 {
+		return nil
+	}
+	within, cancel := context.WithTimeout(ctx, search)
+	defer cancel()
+	keys := broker.Fallbacks(e.Keys)
+	for _, lane := range []string{via.Lane(via.Original), via.SecondLane, via.ThirdLane} {
+		entries, err := keys.In(lane).Find(within, e.Redis, f.userID, spans)
+		f.incomplete = f.incomplete || err != nil
+		for _, entry := range entries {
+			e.addPlan(within, f, entry)
+		}
+	}
+	f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID)
+	return err
+}
+
+func (e *Explainer) addPlan(ctx context.Context, f *facts, entry delayed.Entry) {
+	words := append(strings.SplitN(entry.Text, " ", 3), "")
+	code, group := strings.CutSuffix(words[0], via.GroupMark)
+	fallback, _, ok := notify.ParseFallbackCode(code)
+	if !ok { // the timer of a digest
+		return
+	}
+	id, err := e.Broker.FallbackID(ctx, entry, words[1])
+	if err != nil {
+		f.incomplete = f.incomplete || !errors.Is(err, broker.ErrNotYet)
+		return
+	}
+	fallback.Via = slices.Concat(fallback.Via, f.plans[id].Via) // each retry has its own entry
+	f.plans[id] = plan{fallback, time.UnixMilli(entry.Added).Add(fallback.After), group}
+}

@@ -1,0 +1,191 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/history"
+	"herald/internal/redisx"
+	"herald/notify"
+)
+
+// key: list; a user's last journalLength events, newest first: "1", Unix ms, What, Why, ID, Ref and Kind, with tabs
+// between them. Lives for Journal.life after the last one.
+func (j *Journal) key(userID string) string { return j.keys.UserKey(userID, "journal") }
+
+const (
+	journalLength = 1000
+	mostUnwritten = 50_000      // events; further ones are dropped while Redis is slow
+	usersAtOnce   = 200         // in one round trip
+	erasureMemory = time.Minute // longer than work on an erased user's notifications goes on
+)
+
+// Journal stores the events that say why nothing was stored or sent for a user (history.Log.Keep). It writes in the
+// background, so a crash or a failure of Redis loses the last ones. It is safe for concurrent use.
+type Journal struct {
+	// Static after construction.
+	rdb          redisx.Commands
+	keys         redisx.Keyspace
+	budget, life time.Duration
+	log          *slog.Logger
+	wake         chan struct{} // capacity 1; never closed
+
+	writing  sync.Mutex // held during a flush; taken before mu
+	failures redisx.Throttle
+
+	mu        sync.Mutex
+	unwritten map[string][]any     // guarded by mu: lines by user, oldest first
+	waiting   int                  // guarded by mu: lines in unwritten
+	erased    map[string]time.Time // guarded by mu: by user, for at least erasureMemory
+	pruned    time.Time            // guarded by mu: when erased was last pruned
+}
+
+// NewJournal returns a Journal. budget is the timeout of one round trip, and retention that of the users' logs. Call
+// Run to write.
+func NewJournal(rdb redisx.Commands, keys redisx.Keyspace, budget, retention time.Duration, log *slog.Logger) *Journal {
+	return &Journal{
+		rdb: rdb, keys: keys, budget: budget, life: retention + time.Hour, log: log,
+		wake: make(chan struct{}, 1), unwritten: map[string][]any{}, erased: map[string]time.Time{},
+	}
+}
+
+// Keep is history.Log.Keep.
+func (j *Journal) Keep(e history.Event) {
+	if e.What == history.Erased {
+		j.forget(e.UserID, e.At)
+		return
+	}
+	line := fmt.Sprintf("1\t%d\t%s\t%s\t%d\t%s\t%s", e.At.UnixMilli(), e.What, e.Why, int64(e.ID), e.Ref, e.Kind)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if at, ok := j.erased[e.UserID]; j.waiting == mostUnwritten || ok && e.ID != 0 && int64(e.ID) <= at.UnixMilli() {
+		return
+	}
+	j.unwritten[strings.Clone(e.UserID)] = append(j.unwritten[e.UserID], line) // the id may be part of a reused request
+	j.waiting++
+	select {
+	case j.wake <- struct{}{}:
+	default:
+	}
+}
+
+// forget returns when this node will write nothing more about what a user had until then.
+func (j *Journal) forget(userID string, at time.Time) {
+	j.writing.Lock()
+	defer j.writing.Unlock()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.waiting -= len(j.unwritten[userID])
+	delete(j.unwritten, userID)
+	j.erased[userID] = at
+}
+
+// Run writes until ctx ends. Call Flush when nothing adds events any more.
+func (j *Journal) Run(ctx context.Context) {
+	for {
+		select {
+		case <-j.wake:
+			j.Flush()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Flush writes the events that Keep has got so far. After a failure it drops the rest.
+func (j *Journal) Flush() {
+	j.writing.Lock()
+	defer j.writing.Unlock()
+	lines := j.take()
+	for users := range slices.Chunk(slices.Collect(maps.Keys(lines)), usersAtOnce) {
+		if written, err := j.write(users, lines); err != nil {
+			if j.failures.Allow() {
+				j.log.Warn("timelines will lack some reasons", "error", err)
+			}
+			if !written { // else only one shard or key has failed
+				return
+			}
+		}
+	}
+}
+
+func (j *Journal) take() map[string][]any {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if time.Since(j.pruned) > erasureMemory {
+		maps.DeleteFunc(j.erased, func(_ string, at time.Time) bool { return time.Since(at) > erasureMemory })
+		j.pruned = time.Now()
+	}
+	lines := j.unwritten
+	j.unwritten, j.waiting = map[string][]any{}, 0
+	return lines
+}
+
+func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), j.budget)
+	defer cancel()
+	keys, pushed := make([]string, len(users)), make([]*redis.IntCmd, len(users))
+	for i, userID := range users {
+		keys[i] = j.key(userID)
+	}
+	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
+		pushed[i] = p.LPush(ctx, keys[i], lines[users[i]]...)
+		p.PExpire(ctx, keys[i], j.life)
+		p.LTrim(ctx, keys[i], 0, journalLength-1)
+	})
+	for _, cmd := range pushed {
+		if cmd.Err() != nil {
+			err = cmd.Err()
+		} else {
+			anyWritten = true
+		}
+	}
+	return anyWritten, err
+}
+
+// Erase removes a user's journal, after all nodes have had history.Erased. It fails with redisx.ErrUnavailable.
+func (j *Journal) Erase(ctx context.Context, userID string) error {
+	ctx, cancel := context.WithTimeout(ctx, j.budget)
+	defer cancel()
+	if err := j.rdb.Del(ctx, j.key(userID)).Err(); err != nil {
+		return redisx.Unavailable("erase a journal", err)
+	}
+	return nil
+}
+
+// read returns a user's events within the retention, newest first. since is the time of the oldest one if older
+// ones may have been trimmed.
+func (j *Journal) read(ctx context.Context, userID string) (events []history.Event, since time.Time, _ error) {
+	j.Flush()
+	ctx, cancel := context.WithTimeout(ctx, j.budget)
+	defer cancel()
+	lines, err := j.rdb.LRange(ctx, j.key(userID), 0, -1).Result()
+	if err != nil {
+		return nil, since, redisx.Unavailable("read a journal", err)
+	}
+	for _, line := range lines {
+		v := strings.SplitN(line, "\t", 7)
+		if len(v) < 7 || v[0] != "1" {
+			continue
+		}
+		ms, _ := strconv.ParseInt(v[1], 10, 64) // Keep has written both
+		id, _ := notify.ParseID(v[4])
+		e := history.Event{At: time.UnixMilli(ms), What: history.What(v[2]), Why: v[3], ID: id, Ref: v[5], Kind: v[6]}
+		if time.Since(e.At) < j.life {
+			events = append(events, e)
+		}
+		if len(lines) >= journalLength {
+			since = e.At
+		}
+	}
+	return events, since, nil
+}

@@ -1,0 +1,165 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/history"
+	"herald/internal/inbox"
+	"herald/notify"
+)
+
+// frame has the fields of a stored notification that a timeline needs.
+type frame struct {
+	Kind, Broadcast string
+	TS              int64
+	Quiet           bool
+	Group           *struct{ Count int }
+	Message         json.RawMessage
+}
+
+// parseFrame returns the zero value for "".
+func parseFrame(text string) (fr frame) {
+	_ = json.Unmarshal([]byte(text), &fr) // it is ours
+	return fr
+}
+
+// maxTitle is the most characters of a title.
+const maxTitle = 200
+
+// title returns what names a message: its title, or else its text.
+func (f *facts) title(message []byte) (title string) {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(message, &fields) // a message may be any JSON
+	for _, value := range [][]byte{message, fields["title"], fields["text"], fields["body"]} {
+		if json.Unmarshal(value, &title) == nil && title != "" {
+			break
+		}
+	}
+	return f.reveal(title)
+}
+
+// reveal returns a title as the request may see it.
+func (f *facts) reveal(title string) string {
+	if !f.private {
+		return ""
+	}
+	if runes := []rune(title); len(runes) > maxTitle {
+		return string(runes[:maxTitle-1]) + "…"
+	}
+	return title
+}
+
+// describe adds what a frame says.
+func (f *facts) describe(a Answer, fr frame) Answer {
+	a.Kind, a.At, a.Broadcast, a.Title = fr.Kind, time.UnixMilli(fr.TS), fr.Broadcast, f.title(fr.Message)
+	return a
+}
+
+// notification returns the timeline of the one with an id.
+func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (Answer, error) {
+	n, found, err := e.Broker.Boxes().Notification(ctx, f.userID, id)
+	fr, planner := parseFrame(n.JSON), id
+	if err == nil && (fr.Group != nil || !found) {
+		planner, err = e.Broker.Boxes().Planner(ctx, f.userID, id)
+		planner = cmp.Or(planner, id)
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+	if !f.searched[planner] {
+		if err := e.findPlans(ctx, f, map[notify.ID]int64{planner: min(int64(planner), cmp.Or(fr.TS, int64(id)))}); err != nil {
+			return Answer{}, err
+		}
+		return e.notification(ctx, f, id) // see findPlans
+	}
+	a, t := Answer{UserID: f.userID, ID: id, stored: found}, trail{Notification: n, plan: f.plans[planner]}
+	if found {
+		a = f.received(f.describe(a, fr), n)
+	} else if a, err = e.missing(ctx, f, a, &t); err != nil {
+		return Answer{}, err
+	}
+	if a.Channels, err = e.channels(ctx, f, id, t); err != nil {
+		return Answer{}, err
+	}
+	if a.Cause == "" {
+		a = f.withoutFallback(f.undelivered(a, fr.Quiet))
+	}
+	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {
+		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
+	}
+	if f.incomplete && len(a.Channels) == 0 {
+		a = a.noting("Whether a fallback is pending is not known, because the search of the queues did not finish.")
+	}
+	return a, nil
+}
+
+// received adds what the user's devices have done. It sets no cause if none has the notification.
+func (f *facts) received(a Answer, n inbox.Notification) Answer {
+	for _, h := range n.Devices {
+		if at := millis(h.AcknowledgedAt); h.Acknowledged && at != nil && (a.DeliveredAt == nil || *at < *a.DeliveredAt) {
+			a.DeliveredAt = at
+		}
+		if h.Read {
+			a.ReadAt = millis(h.ReadAt)
+		}
+	}
+	if n.Read && a.ReadAt == nil {
+		a = a.noting("When it was read is no longer known.")
+	}
+	if len(n.Acknowledged()) > 0 && a.DeliveredAt == nil {
+		a = a.noting("When it was delivered is no longer known.")
+	}
+	switch {
+	case n.Archived:
+		return a.because(Archived, "The user has archived it%s.", f.receipt(a, n.Acknowledged()))
+	case n.Read:
+		return a.because(Read, "It was read on one of the user's devices%s.", f.receipt(a, n.Acknowledged()))
+	case len(n.Acknowledged()) > 0:
+		return a.because(Delivered, "It was delivered%s.", f.receipt(a, n.Acknowledged()))
+	}
+	return a
+}
+
+// withoutFallback says so if an undelivered notification has none.
+func (f *facts) withoutFallback(a Answer) Answer {
+	switch {
+	case len(a.Channels) > 0 || f.incomplete:
+		return a
+	case !a.At.After(f.journalSince):
+		return a.noting("Whether it had a fallback is no longer known.")
+	case a.Cause == Offline:
+		a.Advice += " Publish with a fallback what cannot wait."
+	}
+	return a.noting("Redis has no record of a fallback for it.")
+}
+
+func (a Answer) noting(sentence string) Answer {
+	a.Note = strings.TrimSpace(a.Note + " " + sentence)
+	return a
+}
+
+// finished sets the fields that follow from the others.
+func (a Answer) finished() Answer {
+	if !a.At.IsZero() {
+		a.SentAt = a.At.UnixMilli()
+	}
+	if a.Channels == nil {
+		a.Channels = map[string]Step{}
+	}
+	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Steps(), " "))
+	return a
+}
+
+// Steps describes each channel in a line.
+func (a Answer) Steps() (lines []string) {
+	for _, name := range slices.Sorted(maps.Keys(a.Channels)) {
+		lines = append(lines, name+" "+string(a.Channels[name].State)+": "+a.Channels[name].Detail)
+	}
+	return lines
+}

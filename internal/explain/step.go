@@ -1,0 +1,167 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/history"
+	"herald/internal/inbox"
+	"herald/internal/via"
+	"herald/notify"
+)
+
+// State says how far a message has got.
+type State string
+
+// The states.
+const (
+	Pending State = "pending"
+	Sent    State = "sent"
+	Skipped State = "skipped"
+	Failed  State = "failed"
+)
+
+// Step is what became of a notification on one channel, or at one of the channel's receivers.
+type Step struct {
+	State  State  `json:"state"`
+	At     *int64 `json:"at"`     // Unix ms: until when it is pending, or when it ended; null if that is not known
+	Reason string `json:"reason"` // a word for programs
+	Detail string `json:"detail"` // the reason in a sentence
+
+	Receivers map[string]Step `json:"receivers,omitempty"` // by the id of a browser or phone
+}
+
+func step(state State, at time.Time, reason, format string, args ...any) Step {
+	return Step{State: state, At: millis(at), Reason: reason, Detail: fmt.Sprintf(format, args...)}
+}
+
+// millis returns nil for the zero time.
+func millis(t time.Time) *int64 {
+	if t.IsZero() {
+		return nil
+	}
+	return new(t.UnixMilli())
+}
+
+// skips are the reasons for which nothing is sent, as journals and receipts have them.
+var skips = map[string]string{
+	notify.FallbackRead:  "the user read it in time",
+	notify.FallbackSeen:  "the user saw it in the inbox in time",
+	notify.FallbackAcked: "a device of the user acknowledged it in time",
+	"archived":           "the user archived it in time",
+	"turned_off":         "the user has turned off this channel for its kind, or has unsubscribed",
+	"cancelled":          "it was no longer needed; the reason is not known",
+	history.Muted:        "the user has muted its kind",
+	history.LeftTopic:    "the user was removed from the topic",
+	history.Unserved:     "no gateway has this channel configured",
+	history.Gone:         "the notification was removed first",
+	string(Expired):      "its ttl ended first",
+	string(Recalled):     "it was recalled first",
+	string(Replaced):     "a newer notification replaced it first",
+}
+
+// wording has the words that differ between channels.
+type wording struct{ receiver, service, none, gone string }
+
+func wordingOf(channel string) wording {
+	switch channel {
+	case "email":
+		return wording{"address", "the mail server", "No e-mail address is stored for the user (PUT /users/<id>/contact)", ""}
+	case notify.ViaWebPush:
+		return wording{"browser", "the push service", "The user has no browser with a push subscription", "its subscription had ended"}
+	case notify.ViaWebhook:
+		return wording{"backend", "your backend", "No backend takes the event notification.unacked", ""}
+	}
+	return wording{"device", "the service", "The user has no registered device", "its token was no longer valid, or it was unregistered"}
+}
+
+func skipped(channel string, at time.Time, reason string) Step {
+	if reason == history.NoReceiver {
+		return step(Skipped, at, reason, "%s, so nothing was sent.", wordingOf(channel).none)
+	}
+	return step(Skipped, at, reason, "Not sent, because %s.", cmp.Or(skips[reason], "of a reason that this version does not know: "+reason))
+}
+
+func givenUp(at time.Time, response string) Step {
+	return step(Failed, at, history.GivenUp, "It was given up at %s, after a day of retries or a week in the queue%s.", clock(at), response)
+}
+
+// attempted describes the record of one receiver.
+func attempted(d inbox.Delivery) Step {
+	w, at := wordingOf(d.Via()), time.UnixMilli(d.At)
+	response := ""
+	if d.Status != 0 {
+		response = fmt.Sprintf(": %s responded with %d", w.service, d.Status)
+	}
+	if d.Detail != "" {
+		response += " (" + d.Detail + ")"
+	}
+	switch d.Outcome {
+	case inbox.DeliverySent:
+		if d.Subscription == "" {
+			return step(Sent, at, "sent", "At %s %s.", clock(at), specOf(d.Via()).Sent.Text)
+		}
+		return step(Sent, at, "sent", "At %s %s accepted it.", clock(at), w.service)
+	case inbox.DeliveryRefused:
+		return step(Failed, at, "rejected", "It was rejected permanently at %s%s.", clock(at), response)
+	case inbox.DeliveryExpired:
+		if w.gone == "" {
+			return skipped(d.Via(), at, history.NoReceiver)
+		}
+		return step(Failed, at, "receiver_gone", "It was not delivered at %s, because %s%s.", clock(at), w.gone, response)
+	case inbox.DeliveryGivenUp:
+		return givenUp(at, response)
+	case inbox.DeliveryWaiting:
+		return retried(d, response)
+	}
+	return skipped(d.Via(), at, string(d.Outcome))
+}
+
+func retried(d inbox.Delivery, response string) Step {
+	at := clock(time.UnixMilli(d.At))
+	switch next := time.UnixMilli(d.RetryAt); {
+	case d.Paused:
+		return step(Pending, time.Time{}, "paused", "It is kept until the channel works again, which was paused at %s%s.", at, response)
+	case d.RetryAt != 0:
+		return step(Pending, next, "retrying", "It will be retried from %s on. The attempt at %s failed%s.", clock(next), at, response)
+	case response != "":
+		return step(Pending, time.Time{}, "retrying", "It will be retried; the time is not known. The attempt at %s failed%s.", at, response)
+	}
+	return queued(time.UnixMilli(d.At))
+}
+
+func queued(since time.Time) Step {
+	return step(Pending, time.Time{}, history.Queued, "It has been waiting for its turn in the channel's queue since %s.", clock(since))
+}
+
+func specOf(channel string) via.Spec {
+	for _, s := range via.All() {
+		if s.Name == channel {
+			return s
+		}
+	}
+	return via.Spec{Sent: via.Report{Text: "it was sent"}} // by a node of a later release
+}
+
+// combine returns the step of a channel from those of its receivers. Its state is the best that any has reached, and
+// its detail names them all.
+func combine(channel string, receivers map[string]Step) (all Step) {
+	if one, ok := receivers[""]; ok {
+		return one
+	}
+	order := []State{Sent, Pending, Failed, Skipped, ""}
+	var details []string
+	for _, name := range slices.Sorted(maps.Keys(receivers)) {
+		s := receivers[name]
+		if slices.Index(order, s.State) < slices.Index(order, all.State) {
+			all = s
+		}
+		details = append(details, fmt.Sprintf("To the %s %s: %s", wordingOf(channel).receiver, name, s.Detail))
+	}
+	all.Detail, all.Receivers = strings.Join(details, " "), receivers
+	return all
+}
