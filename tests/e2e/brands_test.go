@@ -97,9 +97,9 @@ func (p *tab) checkSheet() {
 		p.await("that "+by+" closes the sheet", `!`+theInbox+`.open && `+focused+` === `+part("bell")+`[0] && !window.reached`)
 		open()
 	}
-	p.run(theInbox + `.hide(); document.getElementById("before").onclick = () => { window.reached = true; }`)
+	p.run(theInbox + `.hide(); document.querySelector("header").onclick = (e) => { window.reached ||= e.target !== ` + theInbox + `; }`)
 	open()
-	p.do(chromedp.MouseClickXY(30, 20)) // over the page's button
+	p.do(chromedp.MouseClickXY(30, 20)) // over the page's header
 	closed("the backdrop")
 	p.pressKey("Escape", 27)
 	closed("Escape")
