@@ -73,7 +73,7 @@ export class Push {
   #herald;
   #script;
   #renewed = false; // since the user's credentials last changed
-  #locale = ''; // of the last renewal
+  #locale = ''; // last sent to the gateway, or about to be
 
   /**
    * @param {import('./client.js').Client<any>} herald
@@ -150,6 +150,7 @@ export class Push {
       await this.#subscribe(userId);
       localStorage.setItem(USER, userId);
       if (userId !== this.#herald.userId) await this.disable(); // the user has logged out meanwhile
+      else if (this.#locale !== language()) await this.#renew(userId);
     }
     return this.state;
   }
@@ -256,7 +257,7 @@ export class Push {
     let locale;
     do {
       if (userId !== this.#herald.userId) throw new Error('The user has logged out.');
-      locale = language();
+      locale = this.#locale = language();
       await this.#ask('push/subscriptions', 'POST', {...subscription, locale});
     } while (locale !== language()); // the request with the newer language may have overtaken this one
     await subscriber({userId, key, subscription, locale});
