@@ -4014,7 +4014,7 @@ components:
         receivers:
           description: The same four fields for each browser or phone, by its id.
           type: object
-          additionalProperties: { type: object, required: [state, at, reason, detail] }
+          additionalProperties: { $ref: '#/components/schemas/TimelineStep' }
     AnswerStatus:
       description: HTTP status of the last response, if there was one.
       type: integer

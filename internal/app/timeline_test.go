@@ -104,6 +104,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 		}
 	}
 	expo.Kill(expo.Token("late"))
+	expo.Kill(expo.Token("digest"))
 	expo.KillAtOnce(expo.Token("early"))
 	ways := []struct {
 		user       string
@@ -112,7 +113,10 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	}{
 		{"away", sends(""), "offline", "never have connected"},
 		{"planned", sends(later), "offline email=pending/planned", "is due at"},
-		{"grouped", func(v visitor) { v.send(me + later + `,"group":{"key":"k"}`); v.send(me + later + `,"group":{"key":"k"}`) }, "offline email=pending/planned", "Hello"},
+		{"grouped", func(v visitor) {
+			v.send(me + later + `,"group":{"key":"k"}`)
+			v.send(me + later + `,"group":{"key":"k"}`)
+		}, "offline email=pending/planned", "Hello"},
 		{"mailed", sends(soon), "offline email=sent/sent", "accepted"},
 		{"reader", reads(soon), "read email=skipped/read", "read it in time"},
 		{"early-reader", reads(later), "read email=skipped/read", "read it in time"},
@@ -128,6 +132,12 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No e-mail address"},
 		{"rejected", sends(soon), "offline email=failed/rejected", "no such user"},
 		{"dead", phones("expo", expo.Token("late"), expo.Token("early")), "offline mobile=failed/receiver_gone", "DeviceNotRegistered). To the device"},
+		{"dead-digest", func(v visitor) {
+			v.do("POST", "/users/$/devices", fmt.Sprintf(`{"app":"expo","token":%q}`, expo.Token("digest")))
+			for range 2 {
+				v.send(me + `,"fallback":{"after":1,"via":["mobile"],"digest":1}`)
+			}
+		}, "offline mobile=failed/receiver_gone", "DeviceNotRegistered"},
 		{"paused", phones("ios", ios.Token("paused")), "offline mobile=pending/paused", "paused"},
 		{"expired", sends(`,"ttl":1` + soon), "expired email=skipped/expired", "Hello"},
 		{"acked-too-late", func(v visitor) { v.send(me + `,"ttl":1`) }, "expired", "ttl"},
@@ -166,6 +176,9 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	}
 	check(g, 20*time.Second)
 	visitor{t, g, "acked-too-late"}.ack(fmt.Sprint(timelineOf(t, g, "acked-too-late", "").Notifications[0].ID))
+	await.True(t, "the correction of the whole digest", func() bool {
+		return timelineOf(t, g, "dead-digest", "").Notifications[1].Channels["mobile"].State != explain.Sent
+	})
 	g.Stop()
 	g = apptest.Start(t, settings...)
 	check(g, time.Millisecond)

@@ -71,7 +71,7 @@ var advice = map[Cause]string{
 	Delivered: "If the user saw nothing, look at the page: it has the notification.",
 	Read:      "The user's other devices show it as read, and make no sound for it.",
 
-	Muted:          "The user can unmute this kind in the stored preferences, or in those that HERALD_RECIPIENTS_URL answers with. HERALD_KINDS_FILE may turn it off by default.",
+	Muted:          "The user can unmute this kind in the stored preferences, or in those that HERALD_RECIPIENTS_URL returns. HERALD_KINDS_FILE may turn it off by default.",
 	RateLimited:    "Publish it again after the Retry-After of the answer, or raise HERALD_PUBLISH_LIMIT.",
 	Refused:        "Publish it again. gateway doctor says what is wrong with Redis.",
 	Scheduled:      "Wait, or cancel it and publish it now.",
@@ -127,8 +127,8 @@ var endings = map[string]ending{
 	"4102": {TooSlow, "the client read too slowly", 2},
 	"4103": {ConnectRefused, "the gateway could not serve it", 1},
 
-	history.Lost: {ConnectionLost, "the network, a proxy or the browser cut it without a goodbye", 1},
-	history.Dead: {ConnectionLost, "the client did not answer any more", 1},
+	history.Lost: {ConnectionLost, "the network, a proxy or the browser dropped it without closing it", 1},
+	history.Dead: {ConnectionLost, "the client stopped responding", 1},
 
 	history.TokenExpired: {TokenExpired, "its token had expired", 2},
 	"rate_limited":       {ConnectRefused, "the user connects too often", 2},
@@ -141,7 +141,7 @@ func endingOf(e history.Event) ending {
 	case ok:
 		return known
 	case e.What == history.Refused:
-		return ending{ConnectRefused, "the gateway answered " + e.Why, 1}
+		return ending{ConnectRefused, "the gateway responded with " + e.Why, 1}
 	}
 	return ending{Misuse, "the client broke the protocol (" + e.Why + ")", 2}
 }

@@ -114,7 +114,7 @@ func (e *Explainer) Explain(ctx context.Context, q Query) (Answer, error) {
 	case errors.Is(err, ErrReference):
 		return Answer{}, err
 	}
-	return Answer{UserID: q.UserID}.because(RedisDown, "Redis does not answer, so users get nothing new, and publishers get 503: %v.", cause(err)).finished(), nil
+	return Answer{UserID: q.UserID}.because(RedisDown, "Redis does not respond, so users get nothing new, and publishers get 503: %v.", cause(err)).finished(), nil
 }
 
 // referenced explains the notification of a reference that isReference accepts.

@@ -72,13 +72,13 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 		}, Unacknowledged, "4000 bytes wait"},
 		"a client that fell silent": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Events: []history.Event{closed(0, history.Dead, 7)}}}
-		}, ConnectionLost, "did not answer any more"},
+		}, ConnectionLost, "stopped responding"},
 		"the newest node knows more": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Events: []history.Event{closed(-time.Hour, "4002", 7)}}, {Name: "b", Events: []history.Event{closed(0, "1000", 7)}}}
 		}, Offline, "the client closed it"},
 		"a refused connect after the end": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Events: []history.Event{closed(0, "1000", 7), {What: history.Refused, At: began.Add(time.Second), Why: "overloaded"}}}}
-		}, ConnectRefused, "the gateway answered overloaded"},
+		}, ConnectRefused, "the gateway responded with overloaded"},
 		"a client that breaks the protocol": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Events: []history.Event{closed(0, "1002", 7)}}}
 		}, Misuse, "(1002)"},

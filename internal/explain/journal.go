@@ -18,7 +18,7 @@ import (
 	"herald/notify"
 )
 
-// key: list; a user's last journalLength events, newest first: "1", Unix ms, What, Why, ID, Ref and Kind, with tabs
+// key: list; a user's last journalLength events, oldest first: "1", Unix ms, What, Why, ID, Ref and Kind, with tabs
 // between them. Lives for Journal.life after the last one.
 func (j *Journal) key(userID string) string { return j.keys.UserKey(userID, "journal") }
 
@@ -138,9 +138,9 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 		keys[i] = j.key(userID)
 	}
 	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
-		pushed[i] = p.LPush(ctx, keys[i], lines[users[i]]...)
+		pushed[i] = p.RPush(ctx, keys[i], lines[users[i]]...)
 		p.PExpire(ctx, keys[i], j.life)
-		p.LTrim(ctx, keys[i], 0, journalLength-1)
+		p.LTrim(ctx, keys[i], -journalLength, -1)
 	})
 	for _, cmd := range pushed {
 		if cmd.Err() != nil {
@@ -172,7 +172,7 @@ func (j *Journal) read(ctx context.Context, userID string) (events []history.Eve
 	if err != nil {
 		return nil, since, redisx.Unavailable("read a journal", err)
 	}
-	for _, line := range lines {
+	for _, line := range slices.Backward(lines) {
 		v := strings.SplitN(line, "\t", 7)
 		if len(v) < 7 || v[0] != "1" {
 			continue

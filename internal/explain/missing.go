@@ -178,7 +178,7 @@ func (f *facts) explainUnsent(e history.Event) Answer {
 	case e.What == history.Failed && e.Why != "":
 		return a.because(Refused, "It was not published: at %s more was published than Redis could take, and the publisher %s got 503 overloaded.", clock(e.At), e.Ref)
 	case e.What == history.Failed:
-		return a.because(Refused, "It was not published: Redis did not answer at %s, and the publisher %s got 503.", clock(e.At), e.Ref)
+		return a.because(Refused, "It was not published: Redis did not respond at %s, and the publisher %s got 503.", clock(e.At), e.Ref)
 	case e.What == history.Due && e.Why == "":
 		return a.because(Ephemeral, "It was announced at %s and never stored, because it was ephemeral: only the pages that were open then got it.", clock(e.At))
 	case e.Why == notify.SkipQuiet.String():

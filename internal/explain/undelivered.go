@@ -136,7 +136,7 @@ func (f *facts) offline(a Answer) Answer {
 	a = f.disconnected(a)
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.Silent != "" {
-			a.Text += fmt.Sprintf(" But the gateway %s did not answer, and the user may be connected there.", n.title())
+			a.Text += fmt.Sprintf(" But the gateway %s did not respond, and the user may be connected there.", n.title())
 			break
 		}
 	}

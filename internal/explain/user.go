@@ -150,7 +150,7 @@ func (u *User) sum(f *facts) {
 	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || f.contact.Email != "" || len(u.Topics) > 0 || len(u.Notifications) > 0
 	switch {
 	case u.Problem != "":
-		u.Text = "Redis does not answer, so users get nothing new: " + u.Problem + "."
+		u.Text = "Redis does not respond, so users get nothing new: " + u.Problem + "."
 	case !u.Known:
 		u.Text = "Herald knows nothing of this user. Ids are case-sensitive, and must be those that your backend publishes to."
 	case connections > 0:

@@ -43,7 +43,7 @@ func TestUserPage(t *testing.T) {
 	p.awaitRow("verdict", "2 open connections on 2 gateways, and 2 unread")
 	p.awaitRow("open", "WebSocket to "+host, device, "at id "+last+", up to date")
 	p.awaitRow("open", "event stream to "+host, "token", "at id "+last+", up to date")
-	p.awaitRow("past", "(WebSocket)", "cut it without a goodbye")
+	p.awaitRow("past", "(WebSocket)", "dropped it without closing it")
 	p.awaitRow("figures", "Last id", last)
 	p.awaitRow("figures", "Read up to", read)
 	p.awaitRow("figures", "Unread", "2")

@@ -220,6 +220,19 @@ func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[s
 	return closes, failure("read a digest", err)
 }
 
+// Companions returns the members of the window that has a notification on a channel; none if no window has it.
+func (s *Store) Companions(ctx context.Context, userID, channel string, id notify.ID) ([]Member, error) {
+	within, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: decimal(id), Max: decimal(id)}).Result()
+	for _, member := range members {
+		if rest, ok := strings.CutPrefix(member, channel+" "); ok {
+			return s.Members(ctx, Window{userID, channel, parseMember(rest).ID})
+		}
+	}
+	return nil, failure("read a digest", err)
+}
+
 // Seal fixes the members of a window.
 func (s *Store) Seal(ctx context.Context, w Window) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
