@@ -1,7 +1,7 @@
 # `make` alone lists the targets. .ci/run calls `make test` and `make integration`.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: run quick test integration first-tier second-tier race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices clean help
+.PHONY: run quick test integration first-tier second-tier race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -222,6 +222,9 @@ release: ## dist/: archives for linux and darwin, amd64 and arm64, their modules
 
 notices: ## THIRD_PARTY_NOTICES, from the licences of what the gateway links
 	scripts/notices.sh >THIRD_PARTY_NOTICES
+
+screenshots: deps ## the pictures of the README and the guides, in docs/img
+	go test -count=1 -run 'PicturesOfThePages|ScreenshotsOfTheGuides' ./tests/e2e -pictures $(CURDIR)/docs/img
 
 clean: ## remove the files that builds and tests leave
 	rm -rf bin dist artefacts coverage.out

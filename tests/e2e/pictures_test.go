@@ -11,7 +11,7 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-var pictures = flag.String("pictures", "", "folder for the README's pictures; without it they are only in artefacts/")
+var pictures = flag.String("pictures", "", "folder for the manual's pictures; without it they are only in artefacts/")
 
 // TestIntegrationPicturesOfThePages takes the README's two pictures, and pictures of the demo and
 // the dashboard in both colour schemes, on a desktop and on a phone. Nothing on a page
