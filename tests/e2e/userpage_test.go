@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/pushtest"
 )
 
 // awaitRow waits until a child of an element contains all the texts.
@@ -54,6 +57,8 @@ func TestUserPage(t *testing.T) {
 	p.await("cards that hold their ids on a phone", `[...document.querySelectorAll(".card")].every((e) => e.scrollWidth <= e.clientWidth)`)
 	p.picture("user-two-nodes-phone.png")
 
+	showsTitlesWithAKey(p, g)
+
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")
 	p = browser.openAt(a.AdminURL + "/user?user=bob")
@@ -67,4 +72,46 @@ func TestUserPage(t *testing.T) {
 
 	r.Kill()
 	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not respond")
+}
+
+// submit fills in a field and submits its form.
+func (p *tab) submit(id, value string) {
+	p.t.Helper()
+	p.run(`((e) => { e.value = ` + jsonText(value) + `; e.form.requestSubmit(); })(document.getElementById("` + id + `"))`)
+}
+
+func showsTitlesWithAKey(p *tab, g lossy) {
+	const title, address = "<img src=x> Salary & bonus", "carol@example.com"
+	const hidden = `!/Salary|carol@/.test(document.documentElement.outerHTML)`
+	g.done(g.Backend("PUT", "/users/carol/contact", `{"email":"`+address+`"}`))
+	g.done(g.Backend("PUT", "/users/carol/preferences", `{"muted":["tips"]}`))
+	g.done(g.Backend("POST", "/topics/payroll/members", `{"add":["carol"]}`))
+	g.PublishBody(`{"userId":"carol","kind":"pay","message":{"title":"` + title + `"},"fallback":{"after":"1h","via":["webpush"]}}`)
+	g.PublishBody(`{"userId":"carol","kind":"pay","message":"another"}`)
+	g.Do("POST", "/push/subscriptions", pushtest.Start(g.t).Subscribe().Subscription, bearer("carol"))
+
+	p.submit("user", "carol")
+	p.awaitRow("notifications", "pay", "pending", "until")
+	p.awaitRow("preferences", "Muted", "tips")
+	p.awaitRow("topics", "payroll")
+	p.awaitRow("devices", "1 browser")
+	p.await("no title and no address", hidden)
+	p.await("no sentence in a row", `!/\w\.( |$)/.test(`+textOf("notifications")+`)`)
+	p.submit("key", "not-the-key-of-anybody")
+	p.await("the rejection", textOf("key-note")+`.includes("rejected") && !document.getElementById("about").hidden && `+hidden)
+
+	p.submit("key", gatewaytest.Key)
+	p.awaitRow("notifications", title)
+	p.awaitRow("contact", address)
+	p.run(`document.querySelector("#notifications tbody:last-child .subject").click()`)
+	p.awaitRow("notifications", title, "Web Push: pending.")
+	p.await("addresses below the proxy's path", linksStayBelow)
+	for _, f := range p.axe() {
+		p.t.Errorf("the page with titles: %s", f)
+	}
+	p.run(`document.querySelector("#notifications a").click()`)
+	p.await("one notification", `location.search.includes("notification=")`)
+	p.awaitRow("contact", address) // the key is kept
+	p.run(`document.getElementById("key-button").click()`)
+	p.await("that the key is forgotten", `!document.getElementById("about").hidden && `+hidden)
 }
