@@ -25,7 +25,7 @@ async function ask(parameters) {
   try {
     return await load(`explain.json?${new URLSearchParams(parameters)}`, { headers: key ? { 'Herald-Key': key } : {}, timeout: 30_000 });
   } catch (error) {
-    if (!key || ![401, 403].includes(error.status)) throw error;
+    if (!key || error.status !== 403) throw error;
     setKey('', `The key was rejected: ${error.message}`);
     return ask(parameters);
   }

@@ -93,7 +93,7 @@ func (x explainCommand) ask(address, key string) (body []byte, status int, _ err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err = io.ReadAll(resp.Body)
-	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}, resp.StatusCode) {
+	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusForbidden}, resp.StatusCode) {
 		err = fmt.Errorf("what listens at %s is not a gateway, or is an older version: it responds with %s", address, resp.Status)
 	}
 	return body, resp.StatusCode, err

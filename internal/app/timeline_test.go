@@ -230,7 +230,7 @@ func TestTheTimelineGuardsItsInputAndItsTitles(t *testing.T) {
 	admin.URL = g.AdminURL
 	for header, want := range map[string]string{
 		"Accept: */*": "200 false", "Authorization: Basic cHJveHk6": "200 false", "Authorization: Bearer " + publisher: "200 false",
-		"Authorization: Bearer " + support: "200 true", "Herald-Key: " + support: "200 true", "Herald-Key: " + publisher: "403 false", "Herald-Key: x": "401 false",
+		"Authorization: Bearer " + support: "200 true", "Herald-Key: " + support: "200 true", "Herald-Key: " + publisher: "403 false", "Herald-Key: x": "403 false",
 	} {
 		for _, query := range []string{"", "&notification=" + id} {
 			a := admin.Do("GET", "/explain.json?user=ana"+query, "", header)

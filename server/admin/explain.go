@@ -30,8 +30,8 @@ func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 	if q.Private, err = a.mayReadPrivate(r); errors.Is(err, auth.ErrScope) {
 		http.Error(w, "this key lacks the scope timeline", http.StatusForbidden)
 		return
-	} else if err != nil {
-		http.Error(w, "unknown API key: send the secret of a key in HERALD_API_KEYS", http.StatusUnauthorized)
+	} else if err != nil { // after a 401, a browser would forget its login at a proxy
+		http.Error(w, "unknown API key: send the secret of a key in HERALD_API_KEYS", http.StatusForbidden)
 		return
 	}
 	var answer any
