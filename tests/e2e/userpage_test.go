@@ -58,6 +58,13 @@ func TestUserPage(t *testing.T) {
 	p.picture("user-two-nodes-phone.png")
 
 	showsTitlesWithAKey(p, g)
+	for range 55 {
+		g.publish("dave", "")
+	}
+	p.submit("user", "dave")
+	p.await("a first page", `!document.getElementById("older").hidden`)
+	p.await("each notification once, after all pages", `((older) => older.hidden || older.click())(document.getElementById("older")) &&
+		((links) => links.length === 55 && new Set(links).size === 55)([...document.querySelectorAll("#notifications a")].map((a) => a.href))`)
 
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")
