@@ -23,7 +23,9 @@ func TestFindBisectsALongList(t *testing.T) {
 	if err != nil || len(found) > 4*findChunk {
 		t.Fatalf("read %d entries, %v", len(found), err)
 	}
-	has := func(text string) bool { return slices.ContainsFunc(found, func(e Entry) bool { return e.Text == text }) }
+	has := func(text string) bool {
+		return slices.ContainsFunc(found, func(e Entry) bool { return e.Text == text })
+	}
 	for i := range entries {
 		if at := i / 300; (at == 0 || at == 9 || at == 10) && has(fmt.Sprint(i)) != (i%2 == 0) {
 			t.Fatalf("the entry %d: found is %t", i, i%2 != 0)
