@@ -134,11 +134,11 @@ func answerText(a explain.Answer) string {
 
 func writeAnswer(s *screen, indent string, a explain.Answer) {
 	s.line("%s%s: %s", indent, a.Cause, a.Text)
-	note := a.Note
-	if len(a.Channels) == 0 {
+	steps, note := a.Channels.Lines(), a.Note
+	if len(steps) == 0 {
 		note = a.Also // all that an older gateway has
 	}
-	for _, line := range slices.Concat(moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), a.Steps(), []string{note}) {
+	for _, line := range slices.Concat(moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), steps, []string{note}) {
 		if line != "" {
 			s.line("%s  %s", indent, line)
 		}

@@ -31,7 +31,7 @@ func summarize(line explain.Timeline) (summary, words string) {
 	a := line.Notifications[0]
 	summary = string(a.Cause)
 	for _, name := range []string{"email", "mobile", "webhook", "webpush"} {
-		if s, ok := a.Channels[name]; ok {
+		if s, ok := (*a.Channels)[name]; ok {
 			summary += fmt.Sprintf(" %s=%s/%s", name, s.State, s.Reason)
 		}
 	}
@@ -177,14 +177,14 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	check(g, 20*time.Second)
 	visitor{t, g, "acked-too-late"}.ack(fmt.Sprint(timelineOf(t, g, "acked-too-late", "").Notifications[0].ID))
 	await.True(t, "the correction of the whole digest", func() bool {
-		return timelineOf(t, g, "dead-digest", "").Notifications[1].Channels["mobile"].State != explain.Sent
+		return (*timelineOf(t, g, "dead-digest", "").Notifications[1].Channels)["mobile"].State != explain.Sent
 	})
 	g.Stop()
 	g = apptest.Start(t, settings...)
 	check(g, time.Millisecond)
 
 	planned := timelineOf(t, g, "planned", "")
-	if a := planned.Notifications[0]; *a.Channels["email"].At != a.SentAt+3600_000 || planned.Contact.Email != "planned@example.com" {
+	if a := planned.Notifications[0]; *(*a.Channels)["email"].At != a.SentAt+3600_000 || planned.Contact.Email != "planned@example.com" {
 		t.Errorf("%+v", planned)
 	}
 	if a := timelineOf(t, g, "reader", "").Notifications[0]; a.ReadAt == nil || *a.ReadAt < a.SentAt {

@@ -25,20 +25,20 @@ type trail struct {
 }
 
 // channels returns what became of a notification's fallback.
-func (e *Explainer) channels(ctx context.Context, f *facts, id notify.ID, t trail) (_ map[string]Step, err error) {
+func (e *Explainer) channels(ctx context.Context, f *facts, id notify.ID, t trail) (_ *Steps, err error) {
 	if e.Digests != nil {
 		if t.digests, err = e.Digests.Pending(ctx, f.userID, id); err != nil {
 			return nil, err
 		}
 	}
 	t.sort(f.journal, id)
-	steps := map[string]Step{}
+	steps := Steps{}
 	for _, name := range slices.Concat(t.plan.Via, slices.Collect(maps.Keys(t.digests)), slices.Collect(maps.Keys(t.notes)), slices.Collect(maps.Keys(t.records))) {
 		if _, done := steps[name]; !done {
 			steps[name] = t.step(name, func() channelFacts { return e.channelFacts(ctx, f, name) })
 		}
 	}
-	return steps, nil
+	return &steps, nil
 }
 
 // sort sets notes and records.

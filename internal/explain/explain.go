@@ -80,11 +80,11 @@ type Answer struct {
 	Also   string `json:"also,omitempty"`   // Note, and Channels in sentences
 	Note   string `json:"note,omitempty"`   // what else is known, or not known
 
-	Title       string          `json:"title,omitempty"` // only with permission
-	SentAt      int64           `json:"sentAt"`          // At in Unix ms; 0 if it is not known
-	DeliveredAt *int64          `json:"deliveredAt"`     // of the first ack; null without one, or if the time is not known
-	ReadAt      *int64          `json:"readAt"`          // null if it is unread, or if the time is not known
-	Channels    map[string]Step `json:"channels"`        // those of its fallback
+	Title       string `json:"title,omitempty"` // only with permission
+	SentAt      int64  `json:"sentAt"`          // At in Unix ms; 0 if it is not known
+	DeliveredAt *int64 `json:"deliveredAt"`     // of the first ack; null without one, or if the time is not known
+	ReadAt      *int64 `json:"readAt"`          // null if it is unread, or if the time is not known
+	Channels    *Steps `json:"channels"`        // those of its fallback; a pointer keeps Answer comparable
 
 	stored bool // the log has it
 }
@@ -105,8 +105,16 @@ func (e *Explainer) isReference(reference string) bool {
 	return scheduled || noID == nil || noTime == nil || e.Broadcasts != nil && broadcast.ValidID(reference)
 }
 
-// Explain returns the notification of a Query with a Reference. The only error is ErrReference.
-func (e *Explainer) Explain(ctx context.Context, q Query) (Answer, error) {
+// Explain is One without the title.
+func (e *Explainer) Explain(ctx context.Context, userID, reference string) (Answer, error) {
+	return e.One(ctx, Query{UserID: userID, Reference: reference})
+}
+
+// One returns the notification that a Query's Reference names. The only error is ErrReference.
+func (e *Explainer) One(ctx context.Context, q Query) (Answer, error) {
+	if q.Reference == "" {
+		return Answer{}, ErrReference
+	}
 	t, err := e.Timeline(ctx, q)
 	switch {
 	case len(t.Notifications) > 0:

@@ -88,11 +88,11 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, id := newExplainer(t, row.nodes)
-			a, err := e.Explain(t.Context(), Query{UserID: "42", Reference: strconv.FormatInt(int64(id), 10)})
+			a, err := e.Explain(t.Context(), "42", strconv.FormatInt(int64(id), 10))
 			if err != nil || a.Cause != row.cause || !strings.Contains(a.Text, row.text) || a.Kind != "order" {
 				t.Errorf("%+v, %v; want %s and %q", a, err, row.cause, row.text)
 			}
-			if u := e.User(t.Context(), Query{UserID: "42"}); len(u.Notifications) != 1 || !reflect.DeepEqual(u.Notifications[0], a) || !u.Known {
+			if u := e.User(t.Context(), "42"); len(u.Notifications) != 1 || !reflect.DeepEqual(u.Notifications[0], a) || !u.Known {
 				t.Errorf("the user's page says %+v", u)
 			}
 		})
@@ -114,5 +114,18 @@ func TestAConnectionWithoutNotificationsHasItsDuration(t *testing.T) {
 		if got := (&facts{nodes: []Node{{Events: []history.Event{closed}}}}).past()[0].Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestLateWorkWritesNothingForAnErasedUser(t *testing.T) {
+	e, id := newExplainer(t, nil)
+	past := history.Log{Keep: e.Journal.Keep}
+	late := history.Event{What: history.Channel, UserID: "42", ID: id, Why: history.Gone, Ref: "email"}
+	past.Add(late)
+	e.Journal.Keep(history.Event{What: history.Erased, UserID: "42", At: time.UnixMilli(int64(id))})
+	past.Add(late)
+	past.Add(history.Event{What: history.Skipped, UserID: "42", Kind: "afterwards"})
+	if events, _, err := e.Journal.read(t.Context(), "42"); err != nil || len(events) != 1 || events[0].Kind != "afterwards" {
+		t.Errorf("%+v, %v", events, err)
 	}
 }

@@ -45,8 +45,7 @@ type Journal struct {
 	mu        sync.Mutex
 	unwritten map[string][]any     // guarded by mu: lines by user, oldest first
 	waiting   int                  // guarded by mu: lines in unwritten
-	erased    map[string]time.Time // guarded by mu: by user, for at least erasureMemory
-	pruned    time.Time            // guarded by mu: when erased was last pruned
+	erased    map[string]time.Time // guarded by mu: by user, for erasureMemory
 }
 
 // NewJournal returns a Journal. budget is the timeout of one round trip, and retention that of the users' logs. Call
@@ -87,6 +86,13 @@ func (j *Journal) forget(userID string, at time.Time) {
 	j.waiting -= len(j.unwritten[userID])
 	delete(j.unwritten, userID)
 	j.erased[userID] = at
+	time.AfterFunc(erasureMemory, func() {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		if j.erased[userID].Equal(at) {
+			delete(j.erased, userID)
+		}
+	})
 }
 
 // Run writes until ctx ends. Call Flush when nothing adds events any more.
@@ -121,10 +127,6 @@ func (j *Journal) Flush() {
 func (j *Journal) take() map[string][]any {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if time.Since(j.pruned) > erasureMemory {
-		maps.DeleteFunc(j.erased, func(_ string, at time.Time) bool { return time.Since(at) > erasureMemory })
-		j.pruned = time.Now()
-	}
 	lines := j.unwritten
 	j.unwritten, j.waiting = map[string][]any{}, 0
 	return lines

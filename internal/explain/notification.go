@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -93,7 +92,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {
 		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
 	}
-	if f.incomplete && len(a.Channels) == 0 {
+	if f.incomplete && len(*a.Channels) == 0 {
 		a = a.noting("Whether a fallback is pending is not known, because the search of the queues did not finish.")
 	}
 	return a, nil
@@ -129,7 +128,7 @@ func (f *facts) received(a Answer, n inbox.Notification) Answer {
 // withoutFallback says so if an undelivered notification has none.
 func (f *facts) withoutFallback(a Answer) Answer {
 	switch {
-	case len(a.Channels) > 0 || f.incomplete:
+	case len(*a.Channels) > 0 || f.incomplete:
 		return a
 	case !a.At.After(f.journalSince):
 		return a.noting("Whether it had a fallback is no longer known.")
@@ -150,16 +149,8 @@ func (a Answer) finished() Answer {
 		a.SentAt = a.At.UnixMilli()
 	}
 	if a.Channels == nil {
-		a.Channels = map[string]Step{}
+		a.Channels = &Steps{}
 	}
-	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Steps(), " "))
+	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Channels.Lines(), " "))
 	return a
-}
-
-// Steps describes each channel in a line.
-func (a Answer) Steps() (lines []string) {
-	for _, name := range slices.Sorted(maps.Keys(a.Channels)) {
-		lines = append(lines, name+" "+string(a.Channels[name].State)+": "+a.Channels[name].Detail)
-	}
-	return lines
 }

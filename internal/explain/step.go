@@ -35,6 +35,20 @@ type Step struct {
 	Receivers map[string]Step `json:"receivers,omitempty"` // by the id of a browser or phone
 }
 
+// Steps are those of a notification, by channel.
+type Steps map[string]Step
+
+// Lines describes each channel in a line. s may be nil.
+func (s *Steps) Lines() (lines []string) {
+	if s == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(*s)) {
+		lines = append(lines, name+" "+string((*s)[name].State)+": "+(*s)[name].Detail)
+	}
+	return lines
+}
+
 func step(state State, at time.Time, reason, format string, args ...any) Step {
 	return Step{State: state, At: millis(at), Reason: reason, Detail: fmt.Sprintf(format, args...)}
 }

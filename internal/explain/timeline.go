@@ -18,12 +18,17 @@ type Timeline struct {
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last
 
-	Contact       *recipients.Contact  `json:"contact"` // null without one, or without permission
-	Stored        *recipients.Document `json:"storedPreferences"`
-	Topics        []string             `json:"topics"`
-	MoreTopics    bool                 `json:"moreTopics,omitempty"` // Topics is only the first page
-	MobileDevices []MobileDevice       `json:"mobileDevices"`
-	Scheduled     []Later              `json:"scheduled"` // the next ones
+	Scheduled []Later              `json:"scheduled"` // the next ones
+	Stored    *recipients.Document `json:"storedPreferences"`
+	Profile
+}
+
+// Profile says how a user is reached.
+type Profile struct {
+	Contact       *recipients.Contact `json:"contact"` // null without one, or without permission
+	Topics        []string            `json:"topics"`
+	MoreTopics    bool                `json:"moreTopics,omitempty"` // Topics is only the first page
+	MobileDevices []MobileDevice      `json:"mobileDevices"`
 }
 
 // MobileDevice is a phone without its token, which is a secret.
@@ -67,7 +72,7 @@ func (e *Explainer) Timeline(ctx context.Context, q Query) (Timeline, error) {
 
 // timeline returns what it has read so far even with an error.
 func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline, err error) {
-	t = Timeline{Notifications: []Answer{}, Topics: []string{}, MobileDevices: []MobileDevice{}, Scheduled: []Later{}}
+	t = Timeline{Notifications: []Answer{}, Scheduled: []Later{}, Profile: Profile{Topics: []string{}, MobileDevices: []MobileDevice{}}}
 	rows := []row{{explain: func() (Answer, error) { return e.referenced(ctx, f, q.Reference) }}}
 	if q.Reference != "" && !e.isReference(q.Reference) {
 		return t, ErrReference

@@ -33,7 +33,12 @@ type User struct {
 	Email       *bool                   `json:"email,omitempty"`        // whether an address is stored; absent without a mail server
 	Preferences *recipients.Preferences `json:"preferences,omitempty"`  // of HERALD_RECIPIENTS_URL
 
-	Timeline
+	// As in Timeline, which cannot be embedded: these fields are part of the exported API through admin.Deps.
+	Notifications []Answer             `json:"notifications"`
+	Next          *int64               `json:"next"`
+	Scheduled     []Later              `json:"scheduled"`
+	Stored        *recipients.Document `json:"storedPreferences"`
+	Profile
 	Private bool `json:"private"` // titles and addresses are included
 
 	Connections []Past `json:"pastConnections"` // the newest first
@@ -54,13 +59,19 @@ type Past struct {
 	Text string    `json:"text"`
 }
 
-// User reports on a user, with a page of the timeline. q must have no Reference.
-func (e *Explainer) User(ctx context.Context, q Query) User {
+// User is Report for the newest page, without titles and addresses.
+func (e *Explainer) User(ctx context.Context, userID string) User {
+	return e.Report(ctx, Query{UserID: userID})
+}
+
+// Report reports on a user, with a page of the timeline. q must have no Reference.
+func (e *Explainer) Report(ctx context.Context, q Query) User {
 	f := e.ask(ctx, q.UserID)
 	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past(), Private: q.Private}
 	var state inbox.State
-	var err error
-	if u.Timeline, err = e.timeline(ctx, f, q); err == nil {
+	t, err := e.timeline(ctx, f, q)
+	u.Notifications, u.Next, u.Scheduled, u.Stored, u.Profile = t.Notifications, t.Next, t.Scheduled, t.Stored, t.Profile
+	if err == nil {
 		state, err = e.Broker.Boxes().State(ctx, q.UserID)
 	}
 	if err != nil {

@@ -36,8 +36,8 @@ func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 	}
 	var answer any
 	if q.Reference == "" {
-		answer = a.Explainer.User(r.Context(), q)
-	} else if answer, err = a.Explainer.Explain(r.Context(), q); err != nil {
+		answer = a.Explainer.Report(r.Context(), q)
+	} else if answer, err = a.Explainer.One(r.Context(), q); err != nil {
 		http.Error(w, "notification "+err.Error(), http.StatusBadRequest)
 		return
 	}
