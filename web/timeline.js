@@ -32,7 +32,7 @@ export function time(text) {
 }
 
 /** @param {string} cause */
-const words = (cause) => cause.replaceAll('_', ' ');
+const words = (cause) => (cause === 'opened_later' ? 'unacknowledged' : cause.replaceAll('_', ' '));
 /** @param {string} level @param {string} text */
 const badge = (level, text) => element('span', { className: 'level', data: { level } }, text);
 /** @param {string} title @param {(Node | string)[]} content */
@@ -75,7 +75,7 @@ function history(a) {
 
 /** @param {Answer} a @param {string[]} channels */
 function item(a, channels) {
-  const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'no kind');
+  const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'Notification');
   const reference = a.id ?? a.broadcast;
   const link = reference ? element('a', { href: `user?${new URLSearchParams({ user: a.userId, notification: String(reference) })}` }, String(reference)) : 'not stored';
   const seen = a.readAt ?? a.deliveredAt;
