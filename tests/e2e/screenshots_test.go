@@ -67,7 +67,7 @@ func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	p = b.openAt(g.AdminURL + "/user?user=alice")
 	p.run(fmt.Sprintf(`Object.assign(document.getElementById("key"), {value: %q}).form.requestSubmit()`, gatewaytest.Key))
 	p.await("the titles", `document.querySelector("#notifications .subject bdi") !== null`)
-	p.screenshot("timeline", 1200, 629)
+	p.screenshot("timeline", 1280, 629)
 
 	p = b.openAt(g.AdminURL + "/")
 	p.await("the channels", `document.querySelector("#channels tbody [data-title=Sent]") !== null`)
