@@ -66,9 +66,14 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 	}
 	r := list[0]
 	f.Status, f.Recalled, f.Ephemeral = r.status(), r.recalled, r.mode == modeEphemeral
-	f.Kind, f.Title = r.kind, r.title
+	if f.Kind = r.kind; !r.recalled { // a 0.3.0 node leaves the title
+		f.Title = r.title
+	}
 	f.Excepted = r.audience.Excludes(userID)
 	f.Member = slices.ContainsFunc(memberships, func(score *float64) bool { return score != nil })
+	if r.older && r.mode == modeTopics && !f.Member {
+		f.SkippedAt = time.Time{} // that release also bars a member who has left with this note
+	}
 	if r.begun != 0 {
 		f.Ended = r.mode == modeEveryone && r.begun+r.lasts <= b.now()
 		f.Outlived = r.begun+b.o.Retention.Milliseconds() <= b.now()

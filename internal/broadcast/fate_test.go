@@ -11,6 +11,7 @@ import (
 	"herald/internal/broadcast"
 	"herald/internal/explain"
 	"herald/internal/testing/await"
+	"herald/internal/testing/redistest"
 )
 
 func (n node) explain(user string, reference any) (a explain.Answer) {
@@ -145,4 +146,24 @@ func TestExplainGroupsAndStoredPreferences(t *testing.T) {
 		n.reach(id, broadcast.Done)
 		n.explains("bo", id, explain.QuietHours, "")
 	})
+}
+
+// Release 0.3.0 bars a member who has left with the note of a muted copy, and leaves the title at a recall.
+func TestExplainWhatAnOlderReleaseHasStored(t *testing.T) {
+	t.Parallel()
+	redis := redistest.Start(t)
+	n := start(t, "REDIS_URL="+redis.URL())
+	n.members("add", "t", "bo")
+	n.ok("PUT", "/users/bo/preferences", `{"muted":["news"]}`)
+	id := n.send(`{"topics":["t"],"kind":"news","message":{"title":"Secret"}}`)
+	n.reach(id, broadcast.Done)
+	n.members("remove", "t", "bo")
+	n.explains("bo", id, explain.Muted, "")
+	redis.Client().HDel(t.Context(), "broadcast:{jobs}:"+id, "kind")
+	n.explains("bo", id, explain.NotMember, "")
+
+	redis.Client().HSet(t.Context(), "broadcast:{jobs}:"+id, "recalled", 1)
+	if body := n.ok("GET", "/users/bo/timeline", "").Body; !strings.Contains(body, `"recalled"`) || strings.Contains(body, "Secret") {
+		t.Errorf("after a recall: %s", body)
+	}
 }

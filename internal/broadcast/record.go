@@ -32,6 +32,7 @@ type record struct {
 	audience    notify.Audience // as JSON; the field topics has those too, with '\n' between them
 	draft       notify.Draft    // the first line of notify.AppendPacked; its message is a field of its own
 	kind, title string          // as published; they outlast the draft, for the timelines of users without a copy
+	older       bool            // release 0.3.0 has accepted it, so it has neither
 	at          int64           // when it is due
 	lasts       int64           // ms for which one to everyone reaches users
 
@@ -67,8 +68,9 @@ func parseRecord(id string, fields map[string]string) (*record, error) {
 		return nil, fmt.Errorf("broadcast %s has version %q, which this node does not know", id, v)
 	}
 	number := func(name string) int64 { n, _ := strconv.ParseInt(fields[name], 10, 64); return n }
+	kind, hasKind := fields["kind"]
 	r := &record{
-		kind: fields["kind"], title: fields["title"],
+		kind: kind, title: fields["title"], older: !hasKind,
 		id: id, mode: fields["mode"], at: number("at"), lasts: number("lasts"), begun: number("begun"), finished: number("finished"),
 		rev: number("rev"), recalled: fields["recalled"] != "", cursor: fields["cursor"], page: fields["page"], sent: fields["sent"] != "",
 		applied: number("applied"), fixing: number("fixing"), fixed: fields["fixed"], paused: fields["paused"], members: number("members"),
@@ -124,7 +126,9 @@ func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) (l
 	for i, cmd := range cmds {
 		fields := map[string]string{}
 		for n, value := range cmd.Val() {
-			fields[names[n]], _ = value.(string)
+			if text, ok := value.(string); ok {
+				fields[names[n]] = text
+			}
 		}
 		r, err := parseRecord(ids[i], fields)
 		if err != nil {
