@@ -18,27 +18,38 @@ import (
 type trail struct {
 	inbox.Notification
 	gone    Cause                    // why the notification is gone; "": it is there
+	pruned  bool                     // its receipt may have been removed, because the log has nothing older
 	plan    plan                     // zero once it was due
 	digests map[string]int64         // by channel, when the digest that has it is due
 	notes   map[string]history.Event // by channel, the newest decision for all of its receivers
 	records map[string][]inbox.Delivery
 }
 
-// channels returns what became of a notification's fallback.
-func (e *Explainer) channels(ctx context.Context, f *facts, id notify.ID, t trail) (_ *Steps, err error) {
+// channels returns what became of a notification's fallback, and the channels for which that is no longer known.
+func (e *Explainer) channels(ctx context.Context, f *facts, id notify.ID, t trail) (_ *Steps, forgotten []string, err error) {
 	if e.Digests != nil {
 		if t.digests, err = e.Digests.Pending(ctx, f.userID, id); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	t.sort(f.journal, id)
 	steps := Steps{}
 	for _, name := range slices.Concat(t.plan.Via, slices.Collect(maps.Keys(t.digests)), slices.Collect(maps.Keys(t.notes)), slices.Collect(maps.Keys(t.records))) {
-		if _, done := steps[name]; !done {
+		if t.forgotten(name) {
+			forgotten = append(forgotten, name)
+		} else if _, done := steps[name]; !done {
 			steps[name] = t.step(name, func() channelFacts { return e.channelFacts(ctx, f, name) })
 		}
 	}
-	return &steps, nil
+	slices.Sort(forgotten)
+	return &steps, forgotten, nil
+}
+
+// forgotten reports whether a message was waiting, and the record of its end may have been removed.
+func (t *trail) forgotten(name string) bool {
+	why := t.notes[name].Why
+	return t.pruned && (why == history.Queued || why == history.Postponed) &&
+		len(t.Deliveries) == 0 && t.digests[name] == 0 && !slices.Contains(t.plan.Via, name)
 }
 
 // sort sets notes and records.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"reflect"
 	"strconv"
@@ -16,6 +17,7 @@ import (
 
 	"herald/broker"
 	"herald/internal/history"
+	"herald/internal/inbox"
 	"herald/internal/membership"
 	"herald/internal/redisx"
 	"herald/internal/schedule"
@@ -127,5 +129,40 @@ func TestLateWorkWritesNothingForAnErasedUser(t *testing.T) {
 	past.Add(history.Event{What: history.Skipped, UserID: "42", Kind: "afterwards"})
 	if events, _, err := e.Journal.read(t.Context(), "42"); err != nil || len(events) != 1 || events[0].Kind != "afterwards" {
 		t.Errorf("%+v, %v", events, err)
+	}
+}
+
+func TestAForgottenReceiptIsNotCalledSkipped(t *testing.T) {
+	e, first := newExplainer(t, func(notify.ID) []Node { return nil })
+	ctx, boxes := t.Context(), e.Broker.Boxes()
+	receipts, _, err := e.Broker.Publish(ctx, []notify.Draft{{UserID: "42", Message: []byte("2")}}, broker.Idempotency{})
+	e.Journal.Keep(history.Event{At: time.Now(), UserID: "42", What: history.Channel, ID: first, Why: history.Postponed, Ref: notify.ViaWebPush})
+	sent := inbox.Delivery{Subscription: "s", Outcome: inbox.DeliverySent, At: time.Now().UnixMilli()}
+	if err = errors.Join(err, boxes.Reached(ctx, "42", first, sent)); err == nil {
+		_, err = boxes.Recall(ctx, "42", first)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a, _ := e.Explain(ctx, "42", fmt.Sprint(first)); (*a.Channels)[notify.ViaWebPush].State != Sent || a.Note != "" {
+		t.Errorf("with its receipt: %+v", a)
+	}
+	if err := boxes.Reached(ctx, "42", receipts[0].ID, sent); err != nil { // which removes the older record
+		t.Fatal(err)
+	}
+	if a, _ := e.Explain(ctx, "42", fmt.Sprint(first)); a.Cause != Recalled || len(*a.Channels) > 0 || !strings.Contains(a.Note, "no longer known") {
+		t.Errorf("without its receipt: %+v", a)
+	}
+}
+
+func TestTheSearchesOfARequestShareOneTimeout(t *testing.T) {
+	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
+	f := e.ask(t.Context(), "42")
+	if err := e.findPlans(t.Context(), f, map[notify.ID]int64{1: 1}); err != nil || f.searchTime == 0 {
+		t.Fatalf("a search has used %v: %v", f.searchTime, err)
+	}
+	f.searchTime, f.incomplete = search, false
+	if a, err := e.notification(t.Context(), f, id); err != nil || !strings.Contains(a.Note, "did not finish") {
+		t.Errorf("%+v, %v", a, err)
 	}
 }

@@ -35,6 +35,7 @@ type facts struct {
 	// Set by findPlans.
 	searched   map[notify.ID]bool
 	plans      map[notify.ID]plan // by the notification that has planned it
+	searchTime time.Duration      // of all searches so far; each group of a page needs another
 	incomplete bool               // the search has not ended
 
 	channels map[string]channelFacts // filled as they are needed
@@ -113,7 +114,8 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 	if len(spans) == 0 {
 		return nil
 	}
-	within, cancel := context.WithTimeout(ctx, search)
+	began := time.Now()
+	within, cancel := context.WithTimeout(ctx, search-f.searchTime)
 	defer cancel()
 	keys := broker.Fallbacks(e.Keys)
 	for _, lane := range []string{via.Lane(via.Original), via.SecondLane, via.ThirdLane} {
@@ -123,6 +125,7 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 			e.addPlan(within, f, entry)
 		}
 	}
+	f.searchTime += time.Since(began)
 	f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID)
 	return err
 }

@@ -20,6 +20,7 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	if err != nil {
 		return Answer{}, err
 	}
+	t.pruned = absent.Oldest == 0 || a.ID < absent.Oldest
 	switch t.gone = Cause(history.Gone); absent.Why {
 	case inbox.Trimmed:
 		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil

@@ -83,8 +83,12 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	} else if a, err = e.missing(ctx, f, a, &t); err != nil {
 		return Answer{}, err
 	}
-	if a.Channels, err = e.channels(ctx, f, id, t); err != nil {
+	var forgotten []string
+	if a.Channels, forgotten, err = e.channels(ctx, f, id, t); err != nil {
 		return Answer{}, err
+	}
+	if len(forgotten) > 0 {
+		a = a.noting("Whether it was sent via " + strings.Join(forgotten, " or ") + " before then is no longer known.")
 	}
 	if a.Cause == "" {
 		a = f.withoutFallback(f.undelivered(a, fr.Quiet))
