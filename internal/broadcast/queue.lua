@@ -63,7 +63,7 @@ local BLANK = { [''] = true, ['0'] = true }
 local function compact()
   local fields, kept = redis.call('HGETALL', job), {}
   for i = 1, #fields, 2 do
-    if not SPENT[fields[i]] and (fields[i] == 'topics' or not BLANK[fields[i + 1]]) then
+    if not SPENT[fields[i]] and (fields[i] == 'topics' or fields[i] == 'kind' or not BLANK[fields[i + 1]]) then
       kept[#kept + 1], kept[#kept + 2] = fields[i], fields[i + 1]
     end
   end

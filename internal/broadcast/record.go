@@ -32,7 +32,7 @@ type record struct {
 	audience    notify.Audience // as JSON; the field topics has those too, with '\n' between them
 	draft       notify.Draft    // the first line of notify.AppendPacked; its message is a field of its own
 	kind, title string          // as published; they outlast the draft, for the timelines of users without a copy
-	older       bool            // release 0.3.0 has accepted it, so it has neither
+	older       bool            // it has no field kind, not even an empty one, as in release 0.3.0
 	at          int64           // when it is due
 	lasts       int64           // ms for which one to everyone reaches users
 
