@@ -1075,6 +1075,7 @@ paths:
                   contact: { oneOf: [{ $ref: '#/components/schemas/Contact' }, { type: 'null' }] }
                   storedPreferences: { oneOf: [{ $ref: '#/components/schemas/Preferences' }, { type: 'null' }] }
                   topics: { type: array, maxItems: 1000, items: { $ref: '#/components/schemas/UserId' } }
+                  note: { type: string, description: What an empty first page means }
                   moreTopics: { const: true, description: The user has more than these }
                   mobileDevices:
                     type: array
@@ -4056,6 +4057,7 @@ components:
         delivered: { type: integer, description: Copies that were stored }
         skipped: { type: integer, description: Members whose preferences mute it }
         failed: { type: integer, description: Members whose Redis keys hold another program's data }
+        kind: { type: string, description: As published }
         topics: { type: array, items: { type: string } }
         everyone: { const: true }
         members: { type: integer, description: The sizes of its topics added up }

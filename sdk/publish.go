@@ -100,7 +100,7 @@ func (c *Client) publish(ctx context.Context, requests []request, o NotifyOption
 		err := c.send(ctx, r, func(body []byte) *Error {
 			var response Receipt
 			if decode(body, &response) != nil || !response.OK && response.Error == "" {
-				return &Error{Status: http.StatusOK, Code: "unexpected_response", Detail: "the response is no receipt; check the URL"}
+				return &Error{Status: http.StatusOK, Code: "unexpected_response", Detail: "the response is not a receipt; check the URL"}
 			}
 			responses = append(responses[:i], response)
 			for _, code := range response.failures() {

@@ -86,6 +86,7 @@ type Broadcast struct {
 	Delivered  int       `json:"delivered"`
 	Skipped    int       `json:"skipped"`
 	Failed     int       `json:"failed,omitzero"`
+	Kind       string    `json:"kind,omitzero"`
 	Topics     []string  `json:"topics,omitzero"`
 	Everyone   bool      `json:"everyone,omitzero"`
 	Members    int       `json:"members,omitzero"`

@@ -26,10 +26,10 @@ function state({ nodes, pausedNodes, failing }, unreported) {
 const cell = (title, ...content) => element('td', { role: 'cell', data: { title } }, ...content);
 
 /** @param {Channel} c @param {number} [unreported] */
-function lastError(c, unreported) {
-  if (c.lastError) return cell('Last error', element('span', { className: 'soft' }, moment(c.lastError.at)), ' ', c.lastError.text);
+function details(c, unreported) {
+  if (c.lastError) return cell('Details', element('p', { className: 'soft' }, `Last error: ${moment(c.lastError.at)}`), element('p', {}, c.lastError.text));
   const unset = !c.nodes && !unreported && settings[c.name];
-  return Object.assign(cell('Last error', unset ? `Set ${unset} to use it.` : ''), { className: 'soft hint' });
+  return Object.assign(cell('Details', unset ? `Set ${unset} to use it.` : ''), { className: 'soft' });
 }
 
 /** @param {Channel} c @param {List} list */
@@ -41,7 +41,7 @@ function row(c, { unreported, atLeast }) {
     element('th', { scope: 'row', role: 'rowheader' }, element('b', {}, channelName(c.name))),
     cell('State', element('span', { className: 'level', data: { level } }, label)),
     figure('Sent', c.sent), figure('Waiting', c.waiting, atLeast && c.waiting ? '+' : ''), figure('Failed', c.failed),
-    lastError(c, unreported)));
+    details(c, unreported)));
 }
 
 /** @param {List} list */
@@ -56,7 +56,7 @@ function note({ channels, unreported, problem }) {
 /** @param {List} list */
 function show(list) {
   const channels = (list.channels ?? []).sort((a, b) => channelOrder(a.name, b.name));
-  const head = ['Channel', 'State', 'Sent', 'Waiting', 'Failed', 'Last error'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
+  const head = ['Channel', 'State', 'Sent', 'Waiting', 'Failed', 'Details'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
   fill($('channels'), element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...channels.map((c) => row(c, list)));
   $('channels').hidden = !channels.length;
   $('channels-note').textContent = note(list);

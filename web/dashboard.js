@@ -2,7 +2,7 @@
 // rates from its counters, and draws the last five minutes. The node's own samples supply the time in
 // which the page did not poll.
 import './channels.js';
-import { $, bytes, clock, count, counted, element, fill, millis, span } from './format.js';
+import { $, bytes, clock, count, counted, element, fill, millis, span, zone } from './format.js';
 import './jobs.js';
 import { load } from './load.js';
 import { report } from './nodes.js';
@@ -81,7 +81,7 @@ class Chart {
       scales: { x: { range: timeRange }, y: { range: (_, min, max) => [0, max > 0 ? max * 1.15 : 1] } },
       axes: [
         { ...axis, size: 22, space: 70, values: (_, ticks) => ticks.map((t) => new Date(t * second).toTimeString().slice(0, 8)) },
-        { ...axis, size: 52, space: 28, values: (_, ticks) => ticks.map(this.format) },
+        { ...axis, size: 52, space: 28, values: (_, ticks) => ticks.map((t) => (this.format === count && t < 1000 ? String(Number(t.toFixed(3))) : this.format(t))) },
       ],
       series: [{}, ...this.series.map((_, i) => ({ stroke: color(`s${i + 1}`), width: 1.75, points: { show: false }, fill: i === 0 && this.series.length === 1 ? `${color('s1')}22` : undefined }))],
     }, this.data(), this.plot);
@@ -136,7 +136,7 @@ function showTables(s) {
       ['repairs', s.repairs], ['messages repaired', s.repaired], ['gaps', s.gaps],
       ['duplicates dropped', s.duplicates], ['malformed messages dropped', s.malformed],
       ['times the subscription was lost', s.lost], ['dead connections closed', s.dead],
-      ...Object.entries(s.refused).map(([status, n]) => [`requests refused with ${status}`, n]),
+      ...Object.entries(s.refused).map(([status, n]) => [`requests rejected with ${status === 'other' ? 'another status' : `status ${status}`}`, n]),
       ['goroutines', s.goroutines],
     ]),
   ]);
@@ -168,7 +168,7 @@ function showRedis({ redis }) {
     element('b', {}, f.name), element('p', {}, f.text), element('p', { className: 'soft' }, f.advice ?? ''))));
   rows('figures', [
     ...(i ? infoFigures(i, config) : []),
-    ...Object.entries(redis.hitRatios ?? {}).filter(([, r]) => r.lookups).map(([name, r]) => [`hit ratio of ${name}`, `${(100 * r.hits / r.lookups).toFixed(0)} % of ${r.lookups.toLocaleString()}`]),
+    ...Object.entries(redis.hitRatios ?? {}).filter(([, r]) => r.lookups).map(([name, r]) => [name === 'redis' ? 'hit ratio of all key lookups' : `hit ratio of the cache ${name}`, `${(100 * r.hits / r.lookups).toFixed(0)} % of ${r.lookups.toLocaleString()}`]),
     ...(subscribers?.largestBufferBytes ? [['waits for this node', bytes(subscribers.ownBufferBytes)], ['waits for the slowest subscriber', bytes(subscribers.largestBufferBytes)]] : []),
     ...(difference == null ? [] : [['clock difference', millis(difference / 1e6)]]),
     ...(notPermitted.length ? [['not permitted', notPermitted.join(', ')]] : []),
@@ -248,7 +248,7 @@ function chart(s) {
 function show(s) {
   chart(s);
   showState(s.status === 'ok' ? 'ok' : 'bad', s.status === 'ok' ? 'ready' : `not ready: ${s.detail}`);
-  $('about').textContent = `version ${s.version}, up ${span(s.uptimeSeconds)}`;
+  $('about').textContent = `version ${s.version}, up ${span(s.uptimeSeconds)}; times are ${zone()}`;
   fill($('keyspace'), ...(s.keyPrefix ? ['key prefix ', element('code', {}, s.keyPrefix)] : ['no key prefix']), s.database ? `, database ${s.database}` : '');
   showTables(s);
   showRedis(s);

@@ -19,11 +19,14 @@ export const span = (seconds) => {
 
 export const clock = (ms) => new Date(ms).toTimeString().slice(0, 8);
 
-// moment is a local time, with the date unless it is today.
+// zone names the local time zone at a time.
+export const zone = (at = new Date()) => new Intl.DateTimeFormat('en', { timeZoneName: 'short' }).formatToParts(at).find((part) => part.type === 'timeZoneName')?.value ?? '';
+
+// moment is a local time and its zone, with the date unless it is today.
 export function moment(time) {
   const at = new Date(time);
-  if (at.toDateString() === new Date().toDateString()) return clock(at);
-  return `${at.toLocaleDateString([], { dateStyle: 'medium' })}, ${clock(at).slice(0, 5)}`;
+  if (at.toDateString() === new Date().toDateString()) return `${clock(at)} ${zone(at)}`;
+  return `${at.toLocaleDateString([], { dateStyle: 'medium' })}, ${clock(at).slice(0, 5)} ${zone(at)}`;
 }
 
 // counted leaves out what has not happened.

@@ -45,21 +45,24 @@ function progress({ id, members = 0, delivered, skipped, failed = 0, changing, f
   ];
 }
 
+/** @param {{kind?: string}} job */
+const kindOf = ({ kind }) => (kind ? element('span', { className: 'soft' }, `kind ${kind}`) : '');
+
 /** @param {Job} job */
 function jobItem(job) {
   const [label, level, detail] = phase(job);
   return element('li', {},
     element('span', { className: 'level', data: { level } }, label),
-    element('div', {}, element('p', { className: 'topics' }, ...audience(job)), element('code', { className: 'soft' }, job.id)),
+    element('div', {}, element('p', { className: 'topics' }, ...audience(job), kindOf(job)), element('code', { className: 'soft' }, job.id)),
     element('div', {}, ...progress(job), element('p', { className: 'soft' }, detail)));
 }
 
 /** @param {Job} job */
-function announcement({ id, deliverAt, expiresAt }) {
+function announcement({ id, kind, deliverAt, expiresAt }) {
   return element('li', {},
     element('span', { className: 'level', data: { level: 'ok' } }, 'live'),
     element('div', {}, element('p', {}, element('b', {}, `until ${moment(expiresAt)}`)),
-      element('p', { className: 'soft topics' }, element('code', {}, id), element('span', {}, `since ${moment(deliverAt)}`))));
+      element('p', { className: 'soft topics' }, element('code', {}, id), kindOf({ kind }), element('span', {}, `since ${moment(deliverAt)}`))));
 }
 
 const shownAnnouncements = 6;

@@ -10,8 +10,7 @@ import { time } from './timeline.js';
  *   browsers?: number, email?: boolean, contact: {email: string, locale?: string} | null,
  *   storedPreferences: Preferences | null, preferences?: Preferences, topics: string[] | null, moreTopics?: boolean,
  *   mobileDevices: {id: string, app: string, renewedAt: string, suspended?: boolean}[] | null,
- *   devices: {name: string, acknowledgedUpTo: number}[], nodes: Gateway[], pastConnections: {at: string, text: string}[],
- *   scheduled: {id: string, deliverAt: string, kind?: string, title?: string}[]}} User
+ *   devices: {name: string, acknowledgedUpTo: number}[], nodes: Gateway[], pastConnections: {at: string, text: string}[]}} User
  */
 
 /** @param {(Node | string)[]} content */
@@ -94,7 +93,5 @@ export function showProfile(u) {
   list('devices', devices(u), none('None.'));
   list('open', connections(u), 'None.');
   list('past', u.pastConnections.map((p) => item(time(p.at), ` ${p.text}`)), 'None that the gateways remember.');
-  list('scheduled', u.scheduled.map((s) => item(time(s.deliverAt), ' ', element('bdi', {}, s.title || s.kind || ''), element('small', {}, s.id))), 'None.');
-  $('later').hidden = !u.scheduled.length;
   $('figures').replaceChildren(...figures(u));
 }

@@ -4,7 +4,7 @@ import { channelName, channelOrder, element } from './format.js';
 
 /**
  * @typedef {{state: string, at: number | null, reason: string, detail: string, receivers?: Record<string, Step>}} Step
- * @typedef {{userId: string, id?: number, broadcast?: string, kind?: string, title?: string, cause: string, text: string,
+ * @typedef {{userId: string, id?: number, broadcast?: string, scheduled?: string, kind?: string, title?: string, cause: string, text: string,
  *   note?: string, advice?: string, sentAt: number, deliveredAt: number | null, readAt: number | null,
  *   channels: Record<string, Step> | null}} Answer
  */
@@ -69,14 +69,14 @@ export function reasons(a) {
 
 /** @param {Answer} a */
 function history(a) {
-  const times = [['Published', a.sentAt], ['delivered', a.deliveredAt], ['read', a.readAt]].filter(([, at]) => at);
+  const times = [[a.scheduled ? 'Due' : 'Published', a.sentAt], ['delivered', a.deliveredAt], ['read', a.readAt]].filter(([, at]) => at);
   return element('p', { className: 'soft' }, ...times.flatMap(([what, at], i) => [`${i ? ' · ' : ''}${what} `, time(Number(at))]));
 }
 
 /** @param {Answer} a @param {string[]} channels */
 function item(a, channels) {
   const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'Notification');
-  const reference = a.id ?? a.broadcast;
+  const reference = a.id ?? a.broadcast ?? a.scheduled;
   const link = reference ? element('a', { href: `user?${new URLSearchParams({ user: a.userId, notification: String(reference) })}` }, String(reference)) : 'not stored';
   const seen = a.readAt ?? a.deliveredAt;
   const body = element('tbody', { role: 'rowgroup' }, element('tr', { role: 'row' },

@@ -38,11 +38,16 @@ function verdict(level, ...lines) {
 
 const fail = (error) => verdict('bad', error.status === 400 ? `The ${error.message}` : `The gateway did not respond: ${error.message}`);
 
-function showNotifications({ userId, next, problem }, list, search) {
+// upcoming returns the rows of the scheduled notifications, the latest first.
+const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind, title }) => ({
+  userId, scheduled: id, kind, title, cause: 'scheduled', text: 'It is not due yet, and will be published at this time.', sentAt: Date.parse(deliverAt),
+})).reverse();
+
+function showNotifications({ userId, next, note, problem }, list, search) {
   $('notifications').replaceChildren(...timeline(list));
   $('notifications').hidden = !list.length;
   $('nothing').hidden = list.length > 0;
-  $('nothing').textContent = problem ? 'They cannot be read.' : 'None.';
+  $('nothing').textContent = problem ? 'They cannot be read.' : note ?? 'None.';
   $('older').hidden = !next;
   $('older').onclick = () => ask({ user: userId, before: next }).then((u) => {
     if (u.problem) verdict('bad', u.text);
@@ -57,7 +62,7 @@ async function show() {
   $('user').value = user;
   $('notification').value = notification;
   $('about').hidden = true;
-  for (const id of ['notifications', 'contact', 'scheduled']) $(id).replaceChildren(); // they may be from a key that is forgotten now
+  for (const id of ['notifications', 'contact']) $(id).replaceChildren(); // they may be from a key that is forgotten now
   $('title').replaceChildren(element('span', {}, (notification && user ? `${notification} for ${user}` : user) || heading));
   document.title = `${user || 'A user'} · Herald`;
   if (!user) return verdict('none', 'Enter the id of the user. Without the id of a notification you see all recent ones.');
@@ -69,7 +74,7 @@ async function show() {
     if (one) verdict(levelOf(one.cause), ...reasons(one));
     else verdict(u.problem ? 'bad' : 'none', u.text);
     $('about').hidden = !u.known && !u.problem;
-    showNotifications(u, u.notifications, search);
+    showNotifications(u, [...upcoming(u), ...u.notifications], search);
     showProfile(u);
   } catch (error) {
     if (search === searches) fail(error);

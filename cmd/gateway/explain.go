@@ -19,7 +19,7 @@ import (
 // explainCommand is `gateway explain`. It asks a running gateway, so it needs no settings.
 type explainCommand struct {
 	User         string `arg:"" help:"User id."`
-	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as 2026-01-31T09:30:00Z (default: the last 20)."`
+	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as '2026-01-31 09:30:00' in UTC (default: the last 20)."`
 	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
 	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline, to show titles and the address (default: the first suitable one of HERALD_API_KEYS)."`
 	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
@@ -35,8 +35,11 @@ const explainTimeout = 10 * time.Second
 
 // run asks the gateway at --admin-listen. If that was not given, it first
 // asks those that run on this machine or in this container. It returns the exit code: 1 without an
-// answer, 2 for a bad id or key.
+// answer, 2 for a bad id, key or listener.
 func (x explainCommand) run(cfg *app.Config, w io.Writer) int {
+	if cfg.AdminListen == "off" {
+		return complain(errors.New("--admin-listen (HERALD_ADMIN_LISTEN) is off, and explain needs a gateway's admin listener: give its address, or use GET /users/<id>/timeline"), 2)
+	}
 	address, given := cfg.AdminListen, cfg.Flagged("admin-listen") || cfg.Variable("HERALD_ADMIN_LISTEN") != ""
 	key, _, _ := remoteFlags{APIKey: x.APIKey}.key(cfg, []string{"timeline"}) // without one there are no titles
 	var at []string
@@ -56,11 +59,16 @@ func (x explainCommand) run(cfg *app.Config, w io.Writer) int {
 			if err := x.print(body, w); err != nil {
 				return complain(err, 1)
 			}
+			if key == "" && x.Notification != "" && !x.JSON { // a list says so itself
+				_, _ = fmt.Fprintln(w, "\n"+hiddenHint)
+			}
 			return 0
 		}
 	}
 	return complain(fmt.Errorf("%w; name the operators' listener of a running gateway with --admin-listen", failed), 1)
 }
+
+const hiddenHint = "Titles and the address are hidden. To see them, give a key with the scope timeline in --api-key or HERALD_API_KEYS."
 
 // runningAdmins returns the operators' listeners of the gateways that run here.
 func runningAdmins() (addresses []string) {
@@ -125,20 +133,23 @@ func (x explainCommand) print(body []byte, w io.Writer) error {
 // answerText has the cause in the first line, and what to do below it.
 func answerText(a explain.Answer) string {
 	var s screen
-	writeAnswer(&s, "", a)
+	about := ""
 	if !a.At.IsZero() && a.ID != 0 {
-		s.line("%s  %s", a.At.UTC().Format(time.DateTime), heading(a))
+		about = stamp(a.At) + "  " + heading(a)
 	}
+	writeAnswer(&s, "", about, a)
 	return s.String()
 }
 
-func writeAnswer(s *screen, indent string, a explain.Answer) {
+func stamp(at time.Time) string { return at.UTC().Format(time.DateTime + " UTC") }
+
+func writeAnswer(s *screen, indent, about string, a explain.Answer) {
 	s.line("%s%s: %s", indent, a.Cause, a.Text)
 	steps, note := a.Channels.Lines(), a.Note
 	if len(steps) == 0 {
 		note = a.Also // all that an older gateway has
 	}
-	for _, line := range slices.Concat(moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), steps, []string{note}) {
+	for _, line := range slices.Concat([]string{about}, moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), steps, []string{note}) {
 		if line != "" {
 			s.line("%s  %s", indent, line)
 		}
@@ -153,7 +164,7 @@ func moment(what string, at *int64) []string {
 	if at == nil {
 		return nil
 	}
-	return []string{what + " at " + time.UnixMilli(*at).UTC().Format(time.DateTime)}
+	return []string{what + " at " + stamp(time.UnixMilli(*at))}
 }
 
 func heading(a explain.Answer) string {
@@ -168,20 +179,27 @@ func joined(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
-// userText lists the recent notifications, the newest first, and then what happened to connections.
+// userText lists the scheduled and recent notifications, the newest first, and then what happened to connections.
 func userText(u explain.User) string {
 	var s screen
 	event := func(at time.Time, text string) {
 		s.line("")
-		s.line("%s  %s", at.UTC().Format(time.DateTime), text)
+		s.line("%s  %s", stamp(at), text)
 	}
 	s.line("%s", u.Text)
 	if u.Contact != nil {
 		s.line("E-mail: %s", u.Contact.Email)
 	}
+	if u.Note != "" {
+		s.line("%s", u.Note)
+	}
+	for _, later := range slices.Backward(u.Scheduled) {
+		event(later.At, joined("scheduled as "+later.ID, later.Kind, later.Title))
+		s.line("  %s: It is not due yet, and will be published at %s.", explain.Scheduled, stamp(later.At))
+	}
 	for _, a := range u.Notifications {
 		event(a.At, heading(a))
-		writeAnswer(&s, "  ", a)
+		writeAnswer(&s, "  ", "", a)
 	}
 	if u.Next != nil {
 		s.line("")
@@ -190,8 +208,9 @@ func userText(u explain.User) string {
 	for _, c := range u.Connections {
 		event(c.At, c.Text)
 	}
-	for _, scheduled := range u.Scheduled {
-		event(scheduled.At, joined("scheduled as "+scheduled.ID, scheduled.Kind, scheduled.Title))
+	if u.Known && !u.Private {
+		s.line("")
+		s.line("%s", hiddenHint)
 	}
 	return s.String()
 }

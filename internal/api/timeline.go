@@ -43,7 +43,7 @@ func TimelineQuery(userID string, query func(name string) []string) (q explain.Q
 	}
 	if before != "" {
 		if q.Before, err = notify.ParseID(before); err != nil || q.Before == 0 {
-			return q, &notify.FieldError{Field: "before", Problem: "must be the next of a page, or the id of a notification"}
+			return q, &notify.FieldError{Field: "before", Problem: "must be the value of next from the previous page, or the id of a notification"}
 		} else if q.Reference != "" {
 			return q, &notify.FieldError{Field: "before", Problem: "cannot be combined with notification"}
 		}

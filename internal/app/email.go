@@ -135,6 +135,11 @@ func (s *emailSettings) loadToken(path string) error {
 }
 
 func (s *emailSettings) readTemplate(read module.ReadFile) (*email.Template, error) {
+	if info, err := os.Stat(s.EmailTemplates); errors.Is(err, os.ErrNotExist) {
+		return nil, errors.New("this directory does not exist")
+	} else if err == nil && !info.IsDir() {
+		return nil, errors.New("must be a directory, not a file")
+	}
 	return email.ParseTemplate(func(name string) ([]byte, error) { return read(filepath.Join(s.EmailTemplates, name)) })
 }
 

@@ -31,6 +31,7 @@ func explainer(g *Gateway) module.Module {
 			return ""
 		},
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
+		SawLoss: g.sawLoss.Load,
 		RedisStarted: func(ctx context.Context) time.Time {
 			r := g.sampler.Fresh(ctx, time.Second).Report
 			if r.Info == nil || r.Info.Uptime == 0 {

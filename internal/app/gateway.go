@@ -109,6 +109,8 @@ type Gateway struct {
 	admin         *admin.Admin // also answers other nodes, so it exists without a listener
 
 	stopped bool // Run has shut the server down
+
+	sawLoss atomic.Bool // set once Redis was found empty or set back
 }
 
 // New opens the listeners and builds all features. The caller must call Close.

@@ -24,6 +24,7 @@ func lossWatch(g *Gateway) module.Module {
 
 // dataLost reports a loss, and makes the modules read Redis again.
 func (g *Gateway) dataLost(loss redisinfo.Loss) {
+	g.sawLoss.Store(true)
 	attrs := []any{"found", "rolled back to an earlier state"}
 	if loss.Empty {
 		attrs[1] = "empty, or as it was before this node started"

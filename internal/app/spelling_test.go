@@ -21,12 +21,20 @@ func TestALineBreakBehindAValueDoesNotCount(t *testing.T) {
 	}
 }
 
+func TestAMissingDirectoryOfTemplatesIsNamed(t *testing.T) {
+	s := emailSettings{EmailTemplates: t.TempDir() + "/missing"}
+	if _, err := s.readTemplate(nil); err == nil || !strings.Contains(err.Error(), "does not exist") {
+		t.Error(err)
+	}
+}
+
 func TestACommonMistakeIsNamed(t *testing.T) {
 	for args, want := range map[string]string{
 		"--allowed-origins=https://a.example https://b.example": "separate origins by commas",
 		"--allowed-origins=https://a.example;https://b.example": "separate origins by commas",
 		`--ping="25s"`: "HERALD_PING (--ping): begins with a quote", `--redis-url="redis://127.0.0.1"`: "REDIS_URL: begins with a quote",
-		"version": "did you mean --version?",
+		"--email-logo=x": "did you mean --email-logo-url?",
+		"version":        "did you mean --version?",
 	} {
 		if _, err := settingsOf([]string{args}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", args, err, want)

@@ -118,19 +118,20 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 			v.send(me + later + `,"group":{"key":"k"}`)
 		}, "offline email=pending/planned", "Hello"},
 		{"mailed", sends(soon), "offline email=sent/sent", "accepted"},
-		{"reader", reads(soon), "read email=skipped/read", "read it in time"},
-		{"early-reader", reads(later), "read email=skipped/read", "read it in time"},
+		{"reader", reads(soon), "read email=skipped/read", "A backend marked it as read"},
+		{"early-reader", reads(later), "read email=skipped/read", "marked as read in time"},
 		{"muted", prefers(`{"muted":["news"]}`, ""), "muted", "muted"},
 		{"muted-member", func(v visitor) { v.do("PUT", "/users/$/preferences", `{"muted":["news"]}`); v.toTopic("") }, "muted", "Hello"},
 		{"off", prefers(`{"channels":{"*":{"email":false}}}`, soon), "offline email=skipped/turned_off", "unsubscribed"},
+		{"kind-off", prefers(`{"channels":{"news":{"email":false}}}`, soon), "offline email=skipped/turned_off", "not for all kinds"},
 		{"night", prefers(`{"quietHours":{"from":"00:00","to":"24:00"}}`, soon), "quiet_hours email=pending/quiet_hours", "until"},
 		{"urgent", prefers(`{"quietHours":{"from":"00:00","to":"24:00"}}`, `,"urgency":"high"`), "offline", "Publish with a fallback"},
 		{"digest", sends(`,"fallback":{"after":1,"via":["email"],"digest":"1h"}`), "offline email=pending/digest", "digest"},
 		{"unreachable", func(v visitor) {
 			v.do("DELETE", "/users/$/contact", "")
 			v.send(me + `,"fallback":{"after":1,"via":["email","mobile","webpush","webhook"]}`)
-		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No e-mail address"},
-		{"rejected", sends(soon), "offline email=failed/rejected", "no such user"},
+		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No e-mail address was stored"},
+		{"rejected", sends(soon), "offline email=failed/rejected", "no such user. Check the address"},
 		{"dead", phones("expo", expo.Token("late"), expo.Token("early")), "offline mobile=failed/receiver_gone", "DeviceNotRegistered). To the device"},
 		{"dead-digest", func(v visitor) {
 			v.do("POST", "/users/$/devices", fmt.Sprintf(`{"app":"expo","token":%q}`, expo.Token("digest")))
@@ -138,14 +139,14 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 				v.send(me + `,"fallback":{"after":1,"via":["mobile"],"digest":1}`)
 			}
 		}, "offline mobile=failed/receiver_gone", "DeviceNotRegistered"},
-		{"paused", phones("ios", ios.Token("paused")), "offline mobile=pending/paused", "paused"},
+		{"paused", phones("ios", ios.Token("paused")), "offline mobile=pending/paused", "Fix the channel mobile"},
 		{"expired", sends(`,"ttl":1` + soon), "expired email=skipped/expired", "Hello"},
 		{"acked-too-late", func(v visitor) { v.send(me + `,"ttl":1`) }, "expired", "ttl"},
 		{"acked-in-time", func(v visitor) { v.ack(v.send(me + `,"ttl":3`)) }, "delivered", "left the inbox"},
-		{"recalled", func(v visitor) { v.do("DELETE", "/users/$/notifications/"+v.send(me+soon), "") }, "recalled email=skipped/recalled", "recalled"},
+		{"recalled", func(v visitor) { v.do("DELETE", "/users/$/notifications/"+v.send(me+soon), "") }, "recalled email=skipped/recalled", "kind and title were not kept"},
 		{"later", sends(`,"delay":"1h"`), "scheduled:1", ""},
 		{"cancelled", func(v visitor) { v.do("DELETE", "/scheduled/"+v.send(me+`,"delay":"1h"`), "") }, "cancelled", "cancelled"},
-		{"leaver", func(v visitor) { v.toTopic(soon); v.do("POST", "/topics/$/members", `{"remove":["$"]}`) }, "offline email=skipped/left_topic", "removed from the topic"},
+		{"leaver", func(v visitor) { v.toTopic(soon); v.do("POST", "/topics/$/members", `{"remove":["$"]}`) }, "offline email=skipped/left_topic", "members of the topic leaver"},
 		{"withdrawn", func(v visitor) { v.toTopic(""); v.do("POST", "/topics/$/members", `{"remove":["$"],"recall":true}`) }, "recalled", "removed from the topic withdrawn"},
 		{"announced", func(v visitor) { // last, or the others would get it too
 			v.send(`"everyone":true,"ttl":3`)

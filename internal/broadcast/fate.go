@@ -19,7 +19,7 @@ type Fate struct {
 	Copy      notify.ID // 0: none was stored
 	SkippedAt time.Time // when preferences ruled the copy out; zero: they did not
 
-	Kind, Title string // as published; Title may be cut, and is "" after a recall
+	Title string // as published; it may be cut, and is "" after a recall
 
 	Recalled  bool // also while the recall has not reached every copy
 	Ephemeral bool
@@ -32,7 +32,7 @@ type Fate struct {
 }
 
 // fateFields add how far a job has got, and what it is about.
-var fateFields = slices.Concat(allFields, []string{"cursor", "page", "sent", "kind", "title"})
+var fateFields = slices.Concat(allFields, []string{"cursor", "page", "sent", "title"})
 
 // Fate looks up a user's copy of the broadcast with a ValidID. It only reads, so it is not a contact. It fails
 // with redisx.ErrUnavailable, or for a record of a later release.
@@ -66,7 +66,7 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 	}
 	r := list[0]
 	f.Status, f.Recalled, f.Ephemeral = r.status(), r.recalled, r.mode == modeEphemeral
-	if f.Kind = r.kind; !r.recalled { // a 0.3.0 node leaves the title
+	if !r.recalled { // a 0.3.0 node leaves the title
 		f.Title = r.title
 	}
 	f.Excepted = r.audience.Excludes(userID)

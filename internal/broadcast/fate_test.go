@@ -80,7 +80,18 @@ func TestExplainAnAnnouncement(t *testing.T) {
 		n.has("bo")
 		n.explains("bo", id, explain.Muted, "")
 		n.has("ana", `1`)
-		n.explains("ana", id, explain.Offline, "")
+		if a := n.explains("ana", id, explain.Offline, "has no fallback"); strings.Contains(a.Advice, "fallback") {
+			t.Errorf("the advice is %q", a.Advice)
+		}
+		for user, want := range map[string]explain.Cause{"ana": explain.Offline, "bo": explain.Muted, "cy": explain.Excepted, "dan": explain.AwaitsContact} {
+			var line explain.Timeline
+			if n.ok("GET", "/users/"+user+"/timeline", "").Decode(t, &line); len(line.Notifications) != 1 || line.Notifications[0].Cause != want {
+				t.Errorf("%s has %+v, want %s", user, line.Notifications, want)
+			}
+		}
+		if list := n.ok("GET", "/broadcasts?state=all", "").Body; !strings.Contains(list, `"kind":"news"`) {
+			t.Errorf("no kind in %s", list)
+		}
 
 		n.ok("DELETE", "/broadcasts/"+id, "")
 		n.explains("ana", id, explain.Recalled, "at the next contact")

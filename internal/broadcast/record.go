@@ -102,7 +102,7 @@ func split(lines string) []string {
 }
 
 // statusFields are those of a record that a Status needs.
-var statusFields = strings.Fields("v mode topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
+var statusFields = strings.Fields("v mode kind topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
 
 // allFields adds what a copy needs.
 var allFields = append([]string{"audience", "draft", "message"}, statusFields...)

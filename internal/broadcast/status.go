@@ -42,6 +42,7 @@ type Status struct {
 	Skipped   int64  `json:"skipped"`          // by their preferences
 	Failed    int64  `json:"failed,omitempty"` // another program has put something else under a key of theirs
 
+	Kind     string   `json:"kind,omitempty"`
 	Topics   []string `json:"topics,omitempty"`
 	Everyone bool     `json:"everyone,omitempty"`
 	Members  int64    `json:"members,omitempty"`  // when the job began; a member of two topics counts twice
@@ -58,7 +59,7 @@ type Status struct {
 func (r *record) status() Status {
 	s := Status{
 		ID: r.id, State: Running, Delivered: r.delivered, Skipped: r.skipped, Failed: r.failed, Topics: r.audience.Topics,
-		Everyone: r.audience.Topics == nil, Members: r.members, DeliverAt: time.UnixMilli(r.at).UTC(),
+		Kind: r.kind, Everyone: r.audience.Topics == nil, Members: r.members, DeliverAt: time.UnixMilli(r.at).UTC(),
 	}
 	switch {
 	case r.finished != 0 && r.recalled:

@@ -162,6 +162,11 @@ func nearest(name string, known []string, prefix string) string {
 			}
 		}
 	}
+	for _, k := range known { // a name that lacks its last words is closer than one with other letters
+		if strings.HasPrefix(strings.TrimPrefix(k, prefix), name+"_") && !slices.Contains(known, prefix+name) {
+			return k
+		}
+	}
 	best, least := "", len(name)/3+1
 	for _, k := range known {
 		if d := levenshtein.ComputeDistance(name, strings.TrimPrefix(k, prefix)); d <= least && (best == "" || d < least) {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -48,6 +49,7 @@ type Deps struct {
 	// Ask asks all nodes. Each must answer Question with Explainer.Answer.
 	Ask func(ctx context.Context, question string, args []byte) []membership.Answer
 
+	SawLoss      func() bool                                                              // this node has found Redis empty or set back; optional
 	RedisStarted func(ctx context.Context) time.Time                                      // no later than it returns; zero: unknown; optional
 	Browsers     func(ctx context.Context, userID string) (n int, _ error)                // that take push messages; optional
 	Phones       func(ctx context.Context, userID string) ([]push.Subscription, error)    // optional
@@ -96,12 +98,23 @@ func (a Answer) because(c Cause, format string, args ...any) Answer {
 }
 
 // ErrReference refuses a text that names no notification.
-var ErrReference = errors.New("must be the id of a notification, a scheduled one or a broadcast, or a time with a zone such as 2026-01-31T09:30:00Z")
+var ErrReference = errors.New("must be the id of a notification, a scheduled one or a broadcast, or a time such as 2026-01-31 09:30:00, which is UTC unless it has a zone")
+
+// parseTime also reads the times that explanations show: UTC is the default zone, and today the default date.
+func parseTime(text string) (t time.Time, err error) {
+	today := time.Now().UTC().Format(time.DateOnly) + " "
+	for _, full := range []string{text, text + " UTC", today + text, today + text + " UTC"} {
+		if t, err = input.Time(full); err == nil {
+			break
+		}
+	}
+	return t, err
+}
 
 func (e *Explainer) isReference(reference string) bool {
 	_, _, scheduled := schedule.ParseID(reference)
 	_, noID := notify.ParseID(reference)
-	_, noTime := input.Time(reference)
+	_, noTime := parseTime(reference)
 	return scheduled || noID == nil || noTime == nil || e.Broadcasts != nil && broadcast.ValidID(reference)
 }
 
@@ -136,14 +149,17 @@ func (e *Explainer) referenced(ctx context.Context, f *facts, reference string) 
 	if id, err := notify.ParseID(reference); err == nil {
 		return e.notification(ctx, f, id)
 	}
-	when, _ := input.Time(reference)
+	when, _ := parseTime(reference)
 	return e.around(ctx, f, when)
 }
 
 // cause returns what Redis has said.
 func cause(err error) error {
 	if list, ok := err.(interface{ Unwrap() []error }); ok && errors.Is(err, redisx.ErrUnavailable) {
-		return list.Unwrap()[len(list.Unwrap())-1]
+		err = list.Unwrap()[len(list.Unwrap())-1]
+	}
+	if dial, ok := errors.AsType[*net.OpError](err); ok { // redisx calls a failed dial a rejection
+		return dial
 	}
 	return err
 }
@@ -167,8 +183,13 @@ func (e *Explainer) around(ctx context.Context, f *facts, at time.Time) (Answer,
 	if nearest != 0 {
 		return e.notification(ctx, f, nearest)
 	}
-	return Answer{UserID: f.userID}.because(NeverPublished, "Nothing was published for the user within a minute of %s.", clock(at)), nil
+	a := Answer{UserID: f.userID}.because(NeverPublished, "Nothing is stored for the user within a minute of %s.", clock(at))
+	a.Advice = "Ask with the id from the publisher's response, which may be that of a broadcast."
+	return a.noting(traceless), nil
 }
+
+// traceless names the publishes that a user's timeline cannot show.
+const traceless = "Ephemeral notifications leave no trace, nor do broadcasts to topics that left the user out."
 
 // nearby is how far a notification may be from the time in a question.
 const nearby = time.Minute
@@ -207,5 +228,5 @@ func clock(t time.Time) string {
 	if t = t.UTC(); t.Format(time.DateOnly) == time.Now().UTC().Format(time.DateOnly) {
 		return t.Format("15:04:05 UTC")
 	}
-	return t.Format("2 January, 15:04:05 UTC")
+	return t.Format(time.DateTime + " UTC")
 }

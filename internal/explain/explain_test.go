@@ -86,7 +86,7 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 		}, Misuse, "(1002)"},
 		"a node that does not answer": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Since: began}, {Name: "b", Silent: "the node does not answer"}}
-		}, Offline, "has not been connected since"},
+		}, Offline, "no device has acknowledged it. But the gateway b did not respond"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, id := newExplainer(t, row.nodes)
@@ -98,6 +98,43 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 				t.Errorf("the user's page says %+v", u)
 			}
 		})
+	}
+}
+
+func TestALossIsClaimedOnlyWithEvidence(t *testing.T) {
+	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
+	e.started, e.RedisStarted = time.Now().Add(-time.Hour), func(context.Context) time.Time { return time.UnixMilli(int64(id)) }
+	for _, row := range []struct {
+		id    notify.ID
+		saw   bool
+		cause Cause
+		says  string
+	}{
+		{17, true, NeverPublished, "13 digits"}, {id / 10, true, NeverPublished, "13 digits"},
+		{id - 1000, false, NeverPublished, "If the id is right"}, {id - 2*3600_000, true, NeverPublished, "no trace"},
+		{id - 1000, true, DataLost, "seen Redis lose data"},
+	} {
+		e.SawLoss = func() bool { return row.saw }
+		a, err := e.Explain(t.Context(), "43", strconv.FormatInt(int64(row.id), 10))
+		if err != nil || a.Cause != row.cause || !strings.Contains(a.Text+a.Note, row.says) || a.At.Year() == 1970 {
+			t.Errorf("%+v: %+v, %v", row, a, err)
+		}
+	}
+}
+
+func TestAPrintedTimeIsAReference(t *testing.T) {
+	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
+	at := time.UnixMilli(int64(id)).UTC()
+	for _, text := range []string{at.Format(time.DateTime), at.Format(time.DateTime) + " UTC", clock(at), strings.TrimSuffix(clock(at), " UTC")} {
+		if a, err := e.Explain(t.Context(), "42", text); err != nil || a.ID != id {
+			t.Errorf("%s: %+v, %v", text, a, err)
+		}
+	}
+	if a, err := e.Explain(t.Context(), "42", clock(at.Add(-48*time.Hour))); err != nil || !strings.HasPrefix(a.Text, "Nothing is stored") || a.Note != traceless {
+		t.Errorf("%+v, %v", a, err)
+	}
+	if u := e.User(t.Context(), "43"); !strings.Contains(u.Note, traceless) {
+		t.Errorf("an empty timeline says %q", u.Note)
 	}
 }
 
@@ -144,7 +181,7 @@ func TestAForgottenReceiptIsNotCalledSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, _ := e.Explain(ctx, "42", fmt.Sprint(first)); (*a.Channels)[notify.ViaWebPush].State != Sent || a.Note != "" {
+	if a, _ := e.Explain(ctx, "42", fmt.Sprint(first)); (*a.Channels)[notify.ViaWebPush].State != Sent || a.Note != "Its kind and title were not kept." {
 		t.Errorf("with its receipt: %+v", a)
 	}
 	if err := boxes.Reached(ctx, "42", receipts[0].ID, sent); err != nil { // which removes the older record

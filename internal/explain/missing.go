@@ -13,8 +13,15 @@ import (
 	"herald/notify"
 )
 
+// firstID is the lowest id with 13 digits. Ids are times in Unix ms, so a lower one is mistyped.
+const firstID notify.ID = 1e12
+
 // missing explains a notification that the user's log does not have, and adds to t what is left of it.
 func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (Answer, error) {
+	if a.ID < firstID {
+		t.gone = Cause(history.Gone)
+		return a.because(NeverPublished, "No notification has this id: ids have 13 digits."), nil
+	}
 	a.At, a.Broadcast = time.UnixMilli(int64(a.ID)), f.copies[a.ID]
 	absent, err := e.Broker.Boxes().Absence(ctx, f.userID, a.ID)
 	if err != nil {
@@ -132,18 +139,22 @@ func (e *Explainer) unknown(ctx context.Context, f *facts, a Answer, absent inbo
 	if event, ok := f.unsent(a.At); ok {
 		return f.explainUnsent(event)
 	}
-	if e.lost(ctx, a, absent) {
-		return a.because(DataLost, "Redis was started after that time, and has nothing of the user from before: it has lost its data.")
+	restarted := e.restartedSince(ctx, a, absent)
+	if restarted && e.SawLoss != nil && e.SawLoss() && a.At.After(e.started) {
+		return a.because(DataLost, "This gateway has seen Redis lose data since that time, and Redis has nothing of the user from before.")
 	}
 	a = a.because(NeverPublished, "Redis has no trace of this id for the user. It would have none either if the user was erased since.")
 	if !complete {
 		a.Text += " There was no time to look at all other users."
 	}
+	if restarted {
+		a = a.noting("Redis was started after that time. If the id is right, check with gateway doctor whether Redis keeps its data.")
+	}
 	return a
 }
 
-// lost reports whether Redis has started since a notification was published, without the user's data.
-func (e *Explainer) lost(ctx context.Context, a Answer, absent inbox.Absence) bool {
+// restartedSince reports whether Redis has started since a notification was published, without the user's data.
+func (e *Explainer) restartedSince(ctx context.Context, a Answer, absent inbox.Absence) bool {
 	if e.RedisStarted == nil {
 		return false
 	}
@@ -185,5 +196,5 @@ func (f *facts) explainUnsent(e history.Event) Answer {
 	case e.Why == notify.SkipQuiet.String():
 		return a.because(QuietHours, "It was not delivered at %s, because of the user's quiet hours. It was ephemeral, so it was not stored.", clock(e.At))
 	}
-	return a.because(Muted, "It was not delivered at %s: the user has muted notifications of this kind.", clock(e.At))
+	return a.because(Muted, "It was not delivered at %s: the user had muted notifications of this kind.", clock(e.At))
 }

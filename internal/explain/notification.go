@@ -90,8 +90,8 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	if len(forgotten) > 0 {
 		a = a.noting("Whether it was sent via " + strings.Join(forgotten, " or ") + " before then is no longer known.")
 	}
-	if a.Cause == "" {
-		a = f.withoutFallback(f.undelivered(a, fr.Quiet))
+	if e.elaborate(ctx, f, a); a.Cause == "" {
+		a = e.withFallback(ctx, f, f.undelivered(a, fr.Quiet))
 	}
 	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {
 		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
@@ -102,14 +102,18 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	return a, nil
 }
 
+// backendDevice is the device in the receipt of what a backend has marked as read.
+const backendDevice = "backend"
+
 // received adds what the user's devices have done. It sets no cause if none has the notification.
 func (f *facts) received(a Answer, n inbox.Notification) Answer {
+	reader := ""
 	for _, h := range n.Devices {
 		if at := millis(h.AcknowledgedAt); h.Acknowledged && at != nil && (a.DeliveredAt == nil || *at < *a.DeliveredAt) {
 			a.DeliveredAt = at
 		}
 		if h.Read {
-			a.ReadAt = millis(h.ReadAt)
+			a.ReadAt, reader = millis(h.ReadAt), h.Device
 		}
 	}
 	if n.Read && a.ReadAt == nil {
@@ -120,26 +124,19 @@ func (f *facts) received(a Answer, n inbox.Notification) Answer {
 	}
 	switch {
 	case n.Archived:
-		return a.because(Archived, "The user has archived it%s.", f.receipt(a, n.Acknowledged()))
+		return a.because(Archived, "It was archived%s.", f.receipt(a, n.Acknowledged()))
+	case n.Read && reader == backendDevice:
+		a = a.because(Read, "A backend marked it as read%s.", f.receipt(a, n.Acknowledged()))
+		a.Advice = "The user may not have seen it. Check why your backend marked it."
+		return a
+	case n.Read && reader == "":
+		return a.because(Read, "It was marked as read%s.", f.receipt(a, n.Acknowledged()))
 	case n.Read:
 		return a.because(Read, "It was read on one of the user's devices%s.", f.receipt(a, n.Acknowledged()))
 	case len(n.Acknowledged()) > 0:
 		return a.because(Delivered, "It was delivered%s.", f.receipt(a, n.Acknowledged()))
 	}
 	return a
-}
-
-// withoutFallback says so if an undelivered notification has none.
-func (f *facts) withoutFallback(a Answer) Answer {
-	switch {
-	case len(*a.Channels) > 0 || f.incomplete:
-		return a
-	case !a.At.After(f.journalSince):
-		return a.noting("Whether it had a fallback is no longer known.")
-	case a.Cause == Offline:
-		a.Advice += " Publish with a fallback what cannot wait."
-	}
-	return a.noting("Redis has no record of a fallback for it.")
 }
 
 func (a Answer) noting(sentence string) Answer {
@@ -154,6 +151,9 @@ func (a Answer) finished() Answer {
 	}
 	if a.Channels == nil {
 		a.Channels = &Steps{}
+	}
+	if removed := a.Cause == Recalled || a.Cause == Replaced || a.Cause == Cancelled; removed && a.Kind+a.Title+a.Broadcast == "" {
+		a = a.noting("Its kind and title were not kept.")
 	}
 	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Channels.Lines(), " "))
 	return a

@@ -61,17 +61,20 @@ func millis(t time.Time) *int64 {
 	return new(t.UnixMilli())
 }
 
+// turnedOff is the reason of a channel that preferences have ruled out.
+const turnedOff = "turned_off"
+
 // skips are the reasons for which nothing is sent, as journals and receipts have them.
 var skips = map[string]string{
-	notify.FallbackRead:  "the user read it in time",
+	notify.FallbackRead:  "it was marked as read in time",
 	notify.FallbackSeen:  "the user saw it in the inbox in time",
 	notify.FallbackAcked: "a device of the user acknowledged it in time",
-	"archived":           "the user archived it in time",
-	"turned_off":         "the user has turned off this channel for its kind, or has unsubscribed",
+	"archived":           "it was archived in time",
+	turnedOff:            "the user's preferences had this channel turned off",
 	"cancelled":          "it was no longer needed; the reason is not known",
-	history.Muted:        "the user has muted its kind",
+	history.Muted:        "the user had muted its kind",
 	history.LeftTopic:    "the user was removed from the topic",
-	history.Unserved:     "no gateway has this channel configured",
+	history.Unserved:     "no gateway had this channel configured",
 	history.Gone:         "the notification was removed first",
 	string(Expired):      "its ttl ended first",
 	string(Recalled):     "it was recalled first",
@@ -79,23 +82,36 @@ var skips = map[string]string{
 }
 
 // wording has the words that differ between channels.
-type wording struct{ receiver, service, none, gone string }
+type wording struct {
+	receiver, service string
+	none, noneThen    string // that the user has no receiver, and had none
+	add               string // how to get one
+	gone              string // why a receiver has ceased to be one
+}
 
 func wordingOf(channel string) wording {
 	switch channel {
 	case "email":
-		return wording{"address", "the mail server", "No e-mail address is stored for the user (PUT /users/<id>/contact)", ""}
+		return wording{"address", "the mail server",
+			"No e-mail address is stored for the user", "No e-mail address was stored for the user",
+			"Store an address with PUT /users/<id>/contact, for later notifications.", ""}
 	case notify.ViaWebPush:
-		return wording{"browser", "the push service", "The user has no browser with a push subscription", "its subscription had ended"}
+		return wording{"browser", "the push service",
+			"The user has no browser with a push subscription", "The user had no browser with a push subscription",
+			"Ask the user to turn on push notifications in a browser.", "its subscription had ended"}
 	case notify.ViaWebhook:
-		return wording{"backend", "your backend", "No backend takes the event notification.unacked", ""}
+		return wording{"backend", "your backend",
+			"No backend takes the event notification.unacked", "No backend took the event notification.unacked",
+			"Check that your webhook takes the event notification.unacked.", ""}
 	}
-	return wording{"device", "the service", "The user has no registered device", "its token was no longer valid, or it was unregistered"}
+	return wording{"device", "the service",
+		"The user has no registered device", "The user had no registered device",
+		"Let your app register the device's current token.", "its token was no longer valid, or it was unregistered"}
 }
 
 func skipped(channel string, at time.Time, reason string) Step {
 	if reason == history.NoReceiver {
-		return step(Skipped, at, reason, "%s, so nothing was sent.", wordingOf(channel).none)
+		return step(Skipped, at, reason, "%s at the time, so nothing was sent.", wordingOf(channel).noneThen)
 	}
 	return step(Skipped, at, reason, "Not sent, because %s.", cmp.Or(skips[reason], "of a reason that this version does not know: "+reason))
 }
@@ -108,11 +124,14 @@ func givenUp(at time.Time, response string) Step {
 func attempted(d inbox.Delivery) Step {
 	w, at := wordingOf(d.Via()), time.UnixMilli(d.At)
 	response := ""
-	if d.Status != 0 {
-		response = fmt.Sprintf(": %s responded with %d", w.service, d.Status)
-	}
-	if d.Detail != "" {
-		response += " (" + d.Detail + ")"
+	switch responded := fmt.Sprintf(": %s responded with %d", w.service, d.Status); {
+	case d.Detail == "" && d.Status == 0:
+	case d.Detail == "":
+		response = responded
+	case d.Status == 0 || strings.Contains(d.Detail, fmt.Sprintf(": %d ", d.Status)): // it quotes the response
+		response = ": " + strings.TrimSuffix(d.Detail, ".")
+	default:
+		response = responded + " (" + d.Detail + ")"
 	}
 	switch d.Outcome {
 	case inbox.DeliverySent:
@@ -139,7 +158,7 @@ func retried(d inbox.Delivery, response string) Step {
 	at := clock(time.UnixMilli(d.At))
 	switch next := time.UnixMilli(d.RetryAt); {
 	case d.Paused:
-		return step(Pending, time.Time{}, "paused", "It is kept until the channel works again, which was paused at %s%s.", at, response)
+		return step(Pending, time.Time{}, "paused", "It is kept until the channel works again. The channel was still paused at %s%s.", at, response)
 	case d.RetryAt != 0:
 		return step(Pending, next, "retrying", "It will be retried from %s on. The attempt at %s failed%s.", clock(next), at, response)
 	case response != "":

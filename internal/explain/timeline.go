@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 type Timeline struct {
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last
+
+	Note string `json:"note,omitempty"` // what an empty first page means
 
 	Scheduled []Later              `json:"scheduled"` // the next ones
 	Stored    *recipients.Document `json:"storedPreferences"`
@@ -91,7 +94,10 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 		}
 		t.Notifications = append(t.Notifications, a.finished())
 	}
-	return t, e.addProfile(ctx, f, &t)
+	if err = e.addProfile(ctx, f, &t); err == nil && len(rows)+len(t.Scheduled) == 0 && q.Before == 0 {
+		t.Note = "No notifications are stored for the user. " + traceless + " To check a broadcast, ask with its id."
+	}
+	return t, err
 }
 
 // row is a notification of a page.
@@ -115,13 +121,19 @@ func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit 
 	for _, id := range removed {
 		published[id] = int64(id)
 	}
+	copied := slices.Collect(maps.Values(f.copies))
 	for _, m := range log.Entries {
-		published[m.ID] = cmp.Or(parseFrame(m.JSON).TS, int64(m.ID))
+		fr := parseFrame(m.JSON)
+		published[m.ID], copied = cmp.Or(fr.TS, int64(m.ID)), append(copied, fr.Broadcast)
+	}
+	withoutCopy, err := e.withoutCopy(ctx, f, copied)
+	if err != nil {
+		return nil, nil, err
 	}
 	for id, at := range published {
 		rows = append(rows, row{int64(id), at, func() (Answer, error) { return e.notification(ctx, f, id) }})
 	}
-	for id, at := range f.skipped {
+	for id, at := range withoutCopy {
 		rows = append(rows, row{place: at.UnixMilli(), explain: func() (Answer, error) { return e.broadcast(ctx, f, id) }})
 	}
 	for _, event := range f.events() {
@@ -137,6 +149,23 @@ func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit 
 		}
 	}
 	return rows, next, e.findPlans(ctx, f, published)
+}
+
+// withoutCopy returns the times of the broadcasts that have skipped the user, and of the live announcements that
+// are not among those copied.
+func (e *Explainer) withoutCopy(ctx context.Context, f *facts, copied []string) (map[string]time.Time, error) {
+	times := map[string]time.Time{}
+	if e.Broadcasts == nil {
+		return times, nil
+	}
+	live, err := e.Broadcasts.Live(ctx)
+	for _, s := range live {
+		if !slices.Contains(copied, s.ID) {
+			times[s.ID] = s.DeliverAt
+		}
+	}
+	maps.Copy(times, f.skipped)
+	return times, err
 }
 
 // cutPage returns the newest rows before a place. Rows with the same place stay together, so a page that has only

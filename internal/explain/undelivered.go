@@ -89,10 +89,7 @@ func (f *facts) undelivered(a Answer, quiet bool) Answer {
 	case behind != nil:
 		return a.because(NodeDeaf, "The user is connected to the gateway %s, which has not heard of it yet.", behind.title())
 	}
-	if a = f.offline(a); len(f.positions) == 0 && a.Cause == Offline {
-		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected.")
-	}
-	return a
+	return f.offline(a)
 }
 
 // connected returns the open connections that were sent a notification, and those that began behind
@@ -145,8 +142,10 @@ func (f *facts) offline(a Answer) Answer {
 
 func (f *facts) disconnected(a Answer) Answer {
 	last, ok := f.lastEnding()
-	if !ok {
-		return a.because(Offline, "The user has not been connected since %s, which is as far back as the gateways remember.", clock(f.since()))
+	if !ok && a.ID == notify.MaxID { // about the user, not a notification
+		return a.because(Offline, "The user is not connected. The gateways remember no connection, but know nothing from before %s.", clock(f.since()))
+	} else if !ok {
+		return a.because(Offline, "The user is not connected, and no device has acknowledged it.")
 	}
 	end := endingOf(last)
 	switch {

@@ -36,6 +36,7 @@ type User struct {
 	// As in Timeline, which cannot be embedded: these fields are part of the exported API through admin.Deps.
 	Notifications []Answer             `json:"notifications"`
 	Next          *int64               `json:"next"`
+	Note          string               `json:"note,omitempty"`
 	Scheduled     []Later              `json:"scheduled"`
 	Stored        *recipients.Document `json:"storedPreferences"`
 	Profile
@@ -70,7 +71,7 @@ func (e *Explainer) Report(ctx context.Context, q Query) User {
 	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past(), Private: q.Private}
 	var state inbox.State
 	t, err := e.timeline(ctx, f, q)
-	u.Notifications, u.Next, u.Scheduled, u.Stored, u.Profile = t.Notifications, t.Next, t.Scheduled, t.Stored, t.Profile
+	u.Notifications, u.Next, u.Note, u.Scheduled, u.Stored, u.Profile = t.Notifications, t.Next, t.Note, t.Scheduled, t.Stored, t.Profile
 	if err == nil {
 		state, err = e.Broker.Boxes().State(ctx, q.UserID)
 	}
@@ -158,16 +159,17 @@ func (u *User) sum(f *facts) {
 		}
 	}
 	has := func(n *int) bool { return n != nil && *n > 0 }
-	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || f.contact.Email != "" || len(u.Topics) > 0 || len(u.Notifications) > 0
-	switch {
+	personal := func(a Answer) bool { return a.Cause != AwaitsContact } // an announcement waits for any id
+	u.Known = u.LastID != 0 || connections > 0 || len(f.events()) > 0 || len(u.Scheduled) > 0 || has(u.Sessions) || has(u.Browsers) || len(u.Reachable) > 0 || u.Stored != nil || f.contact.Email != "" || len(u.Topics) > 0 || slices.ContainsFunc(u.Notifications, personal)
+	switch unread := many(u.Unread, "unread notification"); {
 	case u.Problem != "":
 		u.Text = "Redis does not respond, so users get nothing new: " + u.Problem + "."
 	case !u.Known:
 		u.Text = "Herald knows nothing of this user. Ids are case-sensitive, and must be those that your backend publishes to."
 	case connections > 0:
-		u.Text = fmt.Sprintf("The user has %s on %s, and %d unread.", many(connections, "open connection"), many(nodes, "gateway"), u.Unread)
+		u.Text = fmt.Sprintf("The user has %s on %s, and %s.", many(connections, "open connection"), many(nodes, "gateway"), unread)
 	default:
-		u.Text = fmt.Sprintf("%s The user has %d unread.", f.offline(Answer{ID: notify.MaxID}).Text, u.Unread)
+		u.Text = fmt.Sprintf("%s The user has %s.", f.offline(Answer{ID: notify.MaxID}).Text, unread)
 	}
 }
 

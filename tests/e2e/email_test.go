@@ -122,7 +122,7 @@ func TestIntegrationOperatingEmail(t *testing.T) {
 			return strings.Contains(g.Admin(fmt.Sprintf("/explain.json?user=ana&notification=%d", id)).Body, part)
 		})
 	}
-	explains(publishByEmail(g, "ana"), "email skipped: No e-mail address is stored")
+	explains(publishByEmail(g, "ana"), "email skipped: No e-mail address was stored")
 	g.Backend("PUT", "/users/ana/contact", anaContact)
 
 	explains(g.PublishBody(`{"userId":"ana","message":1,"fallback":{"after":1,"via":["email"],"digest":"1h"}}`).ID, "It is in a digest via email")

@@ -285,7 +285,12 @@ func tellsTheCommandLine(t *testing.T, g lossy, dir string) {
 		code int
 		want string
 	}{
-		{[]string{admin, "cli", id}, 0, "offline: The user has not been connected since"},
+		{[]string{admin, "cli", id}, 0, "offline: The user is not connected"},
+		{[]string{admin, "cli", id}, 0, " UTC  " + id + ", order\n  No device"},
+		{[]string{admin, "cli", id}, 0, "Titles and the address are hidden"},
+		{[]string{admin, "cli"}, 0, "Titles and the address are hidden"},
+		{[]string{admin, "later"}, 0, "scheduled: It is not due yet"},
+		{[]string{admin, "nobody"}, 0, "No notifications are stored"},
 		{[]string{admin, "cli"}, 0, id + ", order"},
 		{[]string{admin, "mute"}, 0, "not stored, digest\n  muted: "},
 		{[]string{admin, "--json", "cli", id}, 0, `"cause":"offline"`},

@@ -97,6 +97,10 @@ func showsTitlesWithAKey(p *tab, g lossy) {
 	g.PublishBody(`{"userId":"carol","kind":"pay","message":"another"}`)
 	g.Do("POST", "/push/subscriptions", pushtest.Start(g.t).Subscribe().Subscription, bearer("carol"))
 
+	g.schedule("erin", `,"delay":3600,"kind":"reminder"`)
+	p.submit("user", "erin")
+	p.awaitRow("notifications", "reminder", "scheduled")
+
 	p.submit("user", "carol")
 	p.awaitRow("notifications", "pay", "pending", "until")
 	p.awaitRow("preferences", "Muted", "tips")

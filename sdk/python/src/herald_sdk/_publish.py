@@ -34,7 +34,7 @@ def publish(
 
     def check(chunk: int, response: Receipt) -> None:
         if not isinstance(response.get("ok"), bool):
-            detail = "the response is no receipt; check the URL"
+            detail = "the response is not a receipt; check the URL"
             raise HeraldError("unexpected_response", detail, status=200)
         responses[chunk:] = [response]
         for code in _failures(response):

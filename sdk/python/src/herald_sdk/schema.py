@@ -346,6 +346,7 @@ class _Timeline(TypedDict):
 class Timeline(_Timeline, total=False):
     """A page of what became of a user's notifications, newest first."""
 
+    note: str
     moreTopics: bool
 
 
@@ -378,6 +379,7 @@ class _Broadcast(TypedDict):
 
 class Broadcast(_Broadcast, total=False):
     failed: int
+    kind: str
     topics: list[str]
     everyone: bool
     members: int

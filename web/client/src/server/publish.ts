@@ -53,7 +53,7 @@ async function publish(
   try {
     for (const [i, request] of requests.entries()) {
       const check = (response: Receipt) => {
-        if (typeof response.ok !== 'boolean') throw new HeraldError('unexpected_response', 'the response is no receipt; check the URL', {status: 200});
+        if (typeof response.ok !== 'boolean') throw new HeraldError('unexpected_response', 'the response is not a receipt; check the URL', {status: 200});
         responses[i] = response;
         const missed = failures(response).find((error) => TEMPORARY.includes(error));
         if (missed) throw new HeraldError(missed, 'some recipients were not served', {status: 200, retryable: true});

@@ -159,6 +159,8 @@ export interface Timeline {
   contact: Contact | null;
   storedPreferences: Preferences | null;
   topics: string[];
+  /** What an empty first page means. */
+  note?: string;
   moreTopics?: boolean;
   mobileDevices: Device[];
   scheduled: TimelineScheduled[];
@@ -305,6 +307,7 @@ export interface Broadcast {
   delivered: number;
   skipped: number;
   failed?: number;
+  kind?: string;
   topics?: string[];
   everyone?: boolean;
   members?: number;
