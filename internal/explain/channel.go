@@ -117,7 +117,7 @@ func (t *trail) noted(name string, note history.Event, now func() channelFacts) 
 		if end := now().quietUntil; !end.IsZero() {
 			return step(Pending, end, note.Why, "It is postponed by the user's quiet hours, until at least %s.", clock(end))
 		}
-		return step(Pending, time.Time{}, history.Queued, "It was postponed by the user's quiet hours. They have ended, so it waits for its turn.")
+		return step(Pending, time.Time{}, history.Queued, "It was postponed by the user's quiet hours. They have ended as far as is known, so it waits for its turn.")
 	case history.Gone:
 		if skips[string(t.gone)] != "" {
 			return skipped(name, note.At, string(t.gone))

@@ -96,6 +96,9 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {
 		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
 	}
+	if (a.Cause == Trimmed || a.Cause == TooOld) && len(*a.Channels) == 0 && !strings.Contains(a.Note, "no longer known") {
+		a = a.noting("Whether it was delivered, or a fallback was sent, is no longer known.")
+	}
 	if f.incomplete && len(*a.Channels) == 0 {
 		a = a.noting("Whether a fallback is pending is not known, because the search of the queues did not finish.")
 	}

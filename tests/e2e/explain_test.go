@@ -254,7 +254,9 @@ func TestExplainNamesTheRetention(t *testing.T) {
 	t.Parallel()
 	gateway, _ := node(t, "HERALD_LOG_RETENTION=1s")
 	g := lossy{t: t, Gateway: gateway}
-	g.explain("alice", g.publish("alice", ""), "too_old")
+	if e := g.explain("alice", g.publish("alice", ""), "too_old"); !strings.Contains(e.Also, "no longer known") {
+		t.Errorf("%+v", e)
+	}
 }
 
 // A gateway forgets its closes when it exits, so the cause has a name only during the drain.
