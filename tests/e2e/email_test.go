@@ -134,7 +134,7 @@ func TestIntegrationOperatingEmail(t *testing.T) {
 
 	server.Fail("Recipient", 451, 100)
 	id = publishByEmail(g, "ana")
-	explains(id, "the mail server responded with 451")
+	explains(id, "failed: the recipient is not accepted: 451 ")
 	server.Heal()
 	explains(id, "accepted an e-mail")
 	if list := server.List(); len(list) != 1 || list[0].Subject != "New" || g.Metric(`herald_email_attempts_total{result="refused"}`) != 1 || g.Metric(`herald_email_attempts_total{result="deferred"}`) == 0 {
