@@ -1,8 +1,14 @@
 package mobile
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"herald/internal/testing/mobiletest"
 )
@@ -14,15 +20,21 @@ func TestExpoBatchesWithinItsLimitsAndReportsDeadTokens(t *testing.T) {
 	s.Kill(s.token("650"))
 	mock.KillAtOnce(s.token("3"))
 	responses := s.sendAll(701)
+	requests := s.Requests()
 	var tickets []string
 	for i, r := range responses {
+		for r.status == http.StatusTooManyRequests { // batches that were sent at the right pace can arrive together
+			mock.Advance(time.Second)
+			r = s.send(t.Context(), s.token(fmt.Sprint(i)), hello)
+			responses[i] = r
+		}
 		if r.verdict != map[int]verdict{3: gone}[i] {
 			t.Fatalf("push %d: %+v", i, r)
 		}
 		tickets = append(tickets, r.ticket, fmt.Sprint("unknown", i))
 	}
-	if s.Requests() > 70 {
-		t.Errorf("%d requests", s.Requests())
+	if requests > 70 {
+		t.Errorf("%d requests", requests)
 	}
 	receipts, err := e.receipts(t.Context(), tickets)
 	if err != nil || len(receipts) != 700 {
@@ -37,6 +49,43 @@ func TestExpoBatchesWithinItsLimitsAndReportsDeadTokens(t *testing.T) {
 	if _, err := e.receipts(t.Context(), tickets); err == nil {
 		t.Error("no error with a revoked access token")
 	}
+}
+
+// paceRecorder notes when each message of a request to Expo was sent.
+type paceRecorder struct {
+	mu    sync.Mutex
+	times []time.Time
+}
+
+func (p *paceRecorder) RoundTrip(r *http.Request) (*http.Response, error) {
+	var messages []json.RawMessage
+	err := json.NewDecoder(r.Body).Decode(&messages)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.times = append(p.times, slices.Repeat([]time.Time{time.Now()}, len(messages))...)
+	return &http.Response{StatusCode: http.StatusServiceUnavailable, Body: http.NoBody}, err
+}
+
+func TestExpoIsSentAtMost600MessagesASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const n, limit = 1300, 600
+		var sent paceRecorder
+		e := &expo{url: "http://127.0.0.1/", transport: &sent, slots: make(chan struct{}, expoRequests)}
+		var wg sync.WaitGroup
+		for range n {
+			wg.Go(func() { e.send(t.Context(), "ExpoPushToken[a]", hello) })
+		}
+		wg.Wait()
+		time.Sleep(time.Second) // the dispatcher ends
+		if len(sent.times) != n {
+			t.Fatalf("%d messages were sent", len(sent.times))
+		}
+		for i, at := range sent.times[limit:] {
+			if d := at.Sub(sent.times[i]); d < time.Second {
+				t.Fatalf("%d messages in %v", limit+1, d)
+			}
+		}
+	})
 }
 
 // runBatch sends one batch to n tokens, named by their numbers.
