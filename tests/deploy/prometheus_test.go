@@ -21,6 +21,7 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/redistest"
 )
 
@@ -169,6 +170,7 @@ func everyFeature(t *testing.T) []string {
 		"HERALD_WEBHOOK_URL=http://127.0.0.1:1/", "HERALD_WEBHOOK_SECRET=whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u",
 		"HERALD_SMTP_URL=smtp://127.0.0.1:1", "HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com",
 		"HERALD_JANITOR=03:30",
+		"HERALD_MOBILE_APPS_FILE=" + mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}),
 	}
 }
 
