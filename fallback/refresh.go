@@ -44,14 +44,18 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 
 // gatherOne is gather for a single notification. If it was an item of a group, the group's newest stands for it.
 func (d *summary) gatherOne(ctx context.Context, id notify.ID, frame string) error {
-	if content, _ := (delivery.Message{Frame: frame}).Content(); content.Group != nil {
-		newest, err := d.f.windows.Newest(ctx, d.e.UserID, content.CollapseKey, id)
-		if err != nil {
+	content, _ := delivery.Message{Frame: frame}.Content()
+	for {
+		err := d.judge(ctx, []check{{Fallback: notify.Fallback{Unless: notify.FallbackRead}, id: id}})
+		if err != nil || len(d.listed) > 0 || content.Group == nil {
 			return err
 		}
-		id = max(id, newest)
+		newest, err := d.f.windows.Newest(ctx, d.e.UserID, content.CollapseKey, id)
+		if err != nil || newest <= id {
+			return err
+		}
+		id, d.unlisted = newest, nil // it too may be replaced before it is judged
 	}
-	return d.judge(ctx, []check{{Fallback: notify.Fallback{Unless: notify.FallbackRead}, id: id}})
 }
 
 // deliveryCancelled is the outcome of a message that was waiting, and is not needed any more.

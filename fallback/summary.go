@@ -55,6 +55,24 @@ func (d *summary) gather(ctx context.Context) error {
 	return d.judge(ctx, checks)
 }
 
+// gatherNewest is gather with the newest item of each of the window's groups. An event can replace that item
+// before it is judged, so a group that is not listed is followed again until it has not moved.
+func (d *summary) gatherNewest(ctx context.Context, state digests.State) error {
+	for first := true; ; first = false {
+		moved, err := d.f.windows.FollowGroups(ctx, d.window, state)
+		if err != nil || !moved && !first {
+			return err
+		}
+		if err := d.gather(ctx); err != nil {
+			return err
+		}
+		for _, it := range d.listed {
+			content, _ := delivery.Message{Frame: it.JSON}.Content()
+			state.Forget(content.CollapseKey)
+		}
+	}
+}
+
 // judge adds each notification to listed or unlisted.
 func (d *summary) judge(ctx context.Context, checks []check) error {
 	var needed []*item

@@ -100,11 +100,11 @@ func (f *Fallback) closeWindow(ctx context.Context, d *summary) (again time.Dura
 		return 0, f.addTimer(ctx, w, state.Closes)
 	}
 	if state.Open || slices.Equal(state.Waiting, everyReceiver) { // nobody has the message yet
-		if err := f.windows.FollowGroups(ctx, w, state); err != nil {
-			return 0, err
-		}
+		err = d.gatherNewest(ctx, state)
+	} else {
+		err = d.gather(ctx)
 	}
-	if err := d.gather(ctx); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	overdue := d.late > patience

@@ -155,35 +155,44 @@ func (s *Store) State(ctx context.Context, w Window) (State, error) {
 	return state, failure("read a digest", err)
 }
 
-// FollowGroups adds the items that have replaced those of a window's groups. Their own fallbacks then
-// find that they are members already.
-func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
+// Forget stops FollowGroups from following a group.
+func (state State) Forget(key string) { delete(state.groups, key) }
+
+// FollowGroups adds the items that have replaced those of a window's groups, and reports whether there were
+// any since the last call with this state. Their own fallbacks then find that they are members already.
+func (s *Store) FollowGroups(ctx context.Context, w Window, state State) (moved bool, _ error) {
 	for key, m := range state.groups {
 		id, err := s.Newest(ctx, w.UserID, key, m.ID)
-		if id != 0 {
-			_, _, err = s.join(ctx, w, Member{id, m.Code}, "")
+		if id > m.ID {
+			state.groups[key], moved = Member{id, m.Code}, true
+			_, _, err = s.join(ctx, w, state.groups[key], "")
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return moved, nil
 }
 
 // Newest returns the newest item of the group that a member was an item of, or 0 if the key has a new group.
 func (s *Store) Newest(ctx context.Context, userID, key string, member notify.ID) (notify.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)).Result()
-	if err != nil {
-		return 0, failure("follow a group", err)
+	for last := notify.ID(0); ; { // an event between the two commands removes the record of the item before it
+		score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)).Result()
+		id := inbox.CollapsedID(score)
+		if err != nil || id == last {
+			return 0, failure("follow a group", err)
+		}
+		about, err := s.rdb.ZRangeByScore(ctx, s.keys.Changes(userID), &redis.ZRangeBy{Min: inbox.GroupScore(id), Max: inbox.GroupScore(id)}).Result()
+		switch origin := inbox.GroupOrigin(about); {
+		case err != nil || origin > member:
+			return 0, failure("follow a group", err)
+		case origin != 0:
+			return id, nil
+		}
+		last = id
 	}
-	id := inbox.CollapsedID(score)
-	about, err := s.rdb.ZRangeByScore(ctx, s.keys.Changes(userID), &redis.ZRangeBy{Min: inbox.GroupScore(id), Max: inbox.GroupScore(id)}).Result()
-	if origin := inbox.GroupOrigin(about); origin == 0 || origin > member {
-		return 0, failure("follow a group", err)
-	}
-	return id, nil
 }
 
 // Members returns the members of a window, newest first, also after it has ended.
