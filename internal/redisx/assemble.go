@@ -129,6 +129,9 @@ func (a *assembly) setting(s *source, name string) any {
 // substitute returns a line without its comment, and with the values of the file's settings. Our Lua has no
 // long strings or long comments.
 func (s *source) substitute(line string) string {
+	if !strings.Contains(line, "--") && !s.mentionsSetting(line) {
+		return line
+	}
 	var out strings.Builder
 	for line != "" && !strings.HasPrefix(line, "--") {
 		token := line[:tokenLength(line)]
@@ -139,6 +142,15 @@ func (s *source) substitute(line string) string {
 		out.WriteString(token)
 	}
 	return strings.TrimRight(out.String(), " ")
+}
+
+func (s *source) mentionsSetting(line string) bool {
+	for name := range s.settings {
+		if strings.Contains(line, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // tokenLength returns the length of the string or the word that begins a text, or else 1.

@@ -15,7 +15,7 @@ func placeFunctions(text string, move bool) string {
 	lines := slices.Collect(strings.Lines(text))
 	var outer []string // the names that are declared at the margin
 	for _, line := range lines {
-		if strings.HasPrefix(line, "local ") {
+		if move && strings.HasPrefix(line, "local ") {
 			outer = append(outer, namesIn(declaration, line)...)
 		}
 	}
@@ -28,7 +28,8 @@ func placeFunctions(text string, move bool) string {
 			end += slices.Index(lines[end:], "end\n") + 1
 		}
 		function := slices.Clone(lines[start:end])
-		uses := linesWith(lines, end, namesIn(declaration, lines[start])[0])
+		name := strings.TrimPrefix(lines[start], "local function ")
+		uses := linesWith(lines, end, name[:tokenLength(name)])
 		if move && len(uses) == 1 && canMove(function, lines, uses[0], outer) {
 			lines = slices.Insert(lines, uses[0], indent(function, marginOf(lines[uses[0]]))...)
 		} else if len(uses) > 0 {

@@ -127,10 +127,10 @@ func (s *appSettings) preferHTTP2(e *endpoint) http.RoundTripper {
 	})
 }
 
-var apnsToken = regexp.MustCompile(`^[0-9A-Fa-f]{1,512}$`)
+var apnsToken = regexp.MustCompile(`^[0-9A-Fa-f]+$`)
 
 func (*apns) checkToken(token string) error {
-	if !apnsToken.MatchString(token) {
+	if len(token) > 512 || !apnsToken.MatchString(token) {
 		return errors.New("must be an APNs device token: up to 512 hexadecimal digits")
 	}
 	return nil

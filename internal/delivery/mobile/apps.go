@@ -31,9 +31,11 @@ type app struct {
 
 const maxApps = 100
 
+const maxAppWord = 512 // bytes
+
 var (
 	appName = regexp.MustCompile(`^[\w.-]{1,64}$`)
-	appWord = regexp.MustCompile(`^[\w.+/=~-]{1,512}$`)
+	appWord = regexp.MustCompile(`^[\w.+/=~-]+$`)
 )
 
 // services has each provider's constructor, which may return nil after an error, and its own fields.
@@ -179,7 +181,7 @@ func (s *appSettings) text(field string) (value string) {
 
 func (s *appSettings) word(field string) string {
 	value := s.text(field)
-	if !appWord.MatchString(value) {
+	if len(value) > maxAppWord || !appWord.MatchString(value) {
 		s.check(field, errors.New("must be up to 512 letters, digits, '.' or '-', without spaces"))
 	}
 	return value

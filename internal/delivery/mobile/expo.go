@@ -53,7 +53,7 @@ func newExpo(s *appSettings) provider {
 	e, header := s.origin("https://exp.host"), map[string]string{"Accept": "application/json"}
 	if s.has(field) {
 		token := bytes.TrimSpace(input.Text(s.file(field)))
-		if !appWord.Match(token) {
+		if len(token) > maxAppWord || !appWord.Match(token) {
 			s.check(field, errors.New("must contain an access token and nothing else"))
 		}
 		header["Authorization"] = "Bearer " + string(token)

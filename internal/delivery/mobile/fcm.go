@@ -111,10 +111,10 @@ func accessToken(ctx context.Context, config *grant.Config, t http.RoundTripper)
 	return token.AccessToken, life * 9 / 10, nil
 }
 
-var fcmToken = regexp.MustCompile(`^[\w:.+/=~-]{1,1000}$`)
+var fcmToken = regexp.MustCompile(`^[\w:.+/=~-]+$`)
 
 func (*fcm) checkToken(token string) error {
-	if !fcmToken.MatchString(token) {
+	if len(token) > 1000 || !fcmToken.MatchString(token) {
 		return errors.New("must be an FCM registration token: up to 1,000 letters, digits and characters of _-:.+/=~")
 	}
 	return nil
