@@ -22,7 +22,7 @@ type always string
 func (v always) Value(string) string { return string(v) }
 
 // Scripts are assembled when a call first needs them, so a rare combination must not be the first to fail.
-func TestRedisCompilesEveryFormOfEveryScript(t *testing.T) {
+func TestIntegrationRedisCompilesEveryFormOfEveryScript(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.Start(t).Client()
 	forms := [][]always{{"1"}, {"", ""}} // one row with all optional columns, and several with none

@@ -10,9 +10,9 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// TestNoBodyTakesMuchMoreMemoryThanItsSize fills each list and object of each route with the shortest entries.
+// TestIntegrationNoBodyTakesMuchMoreMemoryThanItsSize fills each list and object of each route with the shortest entries.
 // It is not parallel, because it counts the allocations of the process.
-func TestNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
+func TestIntegrationNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
 	g := apptest.Start(t)
 	user := []string{"Authorization: Bearer " + gatewaytest.UserToken("ana"), "Origin: " + g.URL}
 	expectAnswer(t, publishKind(g, "first"), 200, `"id"`)
