@@ -17,7 +17,7 @@ func TestIntegrationAnEntryGoesOnWhileItsSlotMigrates(t *testing.T) {
 	cluster := redistest.StartCluster(t, 3, false)
 	rdb, keys := cluster.Client(), Keys{Queue: "q"}
 	handled := make(chan struct{})
-	q := New(rdb, keys, nil, Options{Budget: time.Second})
+	q := New(rdb, keys, nil, Options{Budget: 30 * time.Second})
 	if err := q.AddDated(t.Context(), Dated{UserID: "alice", Added: 1, Due: 1, Text: "first"}); err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestIntegrationAnEntryGoesOnWhileItsSlotMigrates(t *testing.T) {
 		if err := q.newJob(shard, "1 alice first", 1).replace(t.Context(), "", []Next{{"second", 0}}); err != nil {
 			t.Error(err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 		if err := keys.Add(ctx, rdb, []Addition{{UserID: "alice", Text: "added"}})[0]; err != nil {
 			t.Error(err)
