@@ -3,6 +3,7 @@ package fallback
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -59,8 +60,8 @@ func (d *summary) gather(ctx context.Context) error {
 // before it is judged, so a group that is not listed is followed again until it has not moved.
 func (d *summary) gatherNewest(ctx context.Context, state digests.State) error {
 	for first := true; ; first = false {
-		moved, err := d.f.windows.FollowGroups(ctx, d.window, state)
-		if err != nil || !moved && !first {
+		before := maps.Clone(state.Groups)
+		if err := d.f.windows.FollowGroups(ctx, d.window, state); err != nil || !first && maps.Equal(before, state.Groups) {
 			return err
 		}
 		if err := d.gather(ctx); err != nil {
@@ -68,7 +69,7 @@ func (d *summary) gatherNewest(ctx context.Context, state digests.State) error {
 		}
 		for _, it := range d.listed {
 			content, _ := delivery.Message{Frame: it.JSON}.Content()
-			state.Forget(content.CollapseKey)
+			delete(state.Groups, content.CollapseKey)
 		}
 	}
 }

@@ -133,7 +133,7 @@ type State struct {
 	Open    bool     // notifications can still join
 	Waiting []string // after an attempt: the receivers that get another
 
-	groups map[string]Member // by collapse key
+	Groups map[string]Member // by collapse key
 }
 
 // State returns the state of a window.
@@ -142,36 +142,33 @@ func (s *Store) State(ctx context.Context, w Window) (State, error) {
 	defer cancel()
 	fields, err := s.rdb.HGetAll(ctx, s.windowsKey(w.UserID)).Result()
 	name := w.name()
-	state := State{Open: w.Channel+" "+fields[w.Channel] == name, groups: map[string]Member{}}
+	state := State{Open: w.Channel+" "+fields[w.Channel] == name, Groups: map[string]Member{}}
 	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
 	if receivers, ok := fields[name+" r"]; ok {
 		state.Waiting = strings.Split(receivers, " ")
 	}
 	for field, member := range fields {
 		if key, ok := strings.CutPrefix(field, name+" g"); ok {
-			state.groups[key] = parseMember(member)
+			state.Groups[key] = parseMember(member)
 		}
 	}
 	return state, failure("read a digest", err)
 }
 
-// Forget stops FollowGroups from following a group.
-func (state State) Forget(key string) { delete(state.groups, key) }
-
-// FollowGroups adds the items that have replaced those of a window's groups, and reports whether there were
-// any since the last call with this state. Their own fallbacks then find that they are members already.
-func (s *Store) FollowGroups(ctx context.Context, w Window, state State) (moved bool, _ error) {
-	for key, m := range state.groups {
+// FollowGroups adds the items that have replaced those of state.Groups, to the window and to that map. Their
+// own fallbacks then find that they are members already.
+func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
+	for key, m := range state.Groups {
 		id, err := s.Newest(ctx, w.UserID, key, m.ID)
 		if id > m.ID {
-			state.groups[key], moved = Member{id, m.Code}, true
-			_, _, err = s.join(ctx, w, state.groups[key], "")
+			state.Groups[key] = Member{id, m.Code}
+			_, _, err = s.join(ctx, w, state.Groups[key], "")
 		}
 		if err != nil {
-			return false, err
+			return err
 		}
 	}
-	return moved, nil
+	return nil
 }
 
 // Newest returns the newest item of the group that a member was an item of, or 0 if the key has a new group.
