@@ -33,11 +33,7 @@ func Contacts(store *recipients.Store, sender string, brand email.Brand) module.
 func ContactLookup(store *recipients.Store) email.Contacts {
 	return func(ctx context.Context, userID string) (email.Contact, error) {
 		c, err := store.Contact(ctx, userID)
-		to := email.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey}
-		if c.Email != "" {
-			to.Zone = store.Zone(ctx, userID)
-		}
-		return to, err
+		return email.Contact(c), err
 	}
 }
 

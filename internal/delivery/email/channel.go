@@ -19,8 +19,7 @@ import (
 // Contact says how to reach a user, who has none if Email is empty.
 type Contact struct {
 	Email, Locale string
-	LinkKey       string         // signs the user's unsubscribe links
-	Zone          *time.Location // default: UTC
+	LinkKey       string // signs the user's unsubscribe links
 }
 
 // Contacts looks up a user's contact.
@@ -38,6 +37,8 @@ type Options struct {
 	Rate        limiter.Limit // of all nodes together; default: none
 	// Locked reports whether users cannot unsubscribe from a kind. Default: they can from all.
 	Locked func(kind string) bool
+	// Zone returns a user's time zone. Default: UTC.
+	Zone func(ctx context.Context, userID string) *time.Location
 	// Report is called by Run when Stats.Trouble has changed. Optional.
 	Report func(context.Context, Trouble)
 	Log    *slog.Logger // default: nothing is logged
@@ -121,7 +122,7 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact) d
 	if o, paused := c.judge.paused(); paused {
 		return o
 	}
-	e, err := c.compose(m, to)
+	e, err := c.compose(ctx, m, to)
 	if err != nil {
 		detail := oneLine(mask(err.Error(), to.Email), maxReply)
 		c.o.Log.Error("an e-mail cannot be composed", "user", mask(m.UserID, ""), "error", detail)

@@ -15,7 +15,7 @@ const testFrame = `{"kind":"test","message":{"title":"Test message from Herald",
 func (c *Channel) Check(ctx context.Context, address string) (encrypted bool, err error) {
 	e := envelope{from: c.o.From.Address, to: c.o.From.Address}
 	if address != "" { // a random user gives each test its own Message-ID, or Gmail would hide a second one
-		if e, err = c.compose(delivery.Message{UserID: rand.Text(), Frame: testFrame}, Contact{Email: address}); err != nil {
+		if e, err = c.compose(ctx, delivery.Message{UserID: rand.Text(), Frame: testFrame}, Contact{Email: address}); err != nil {
 			return false, err
 		}
 	}

@@ -2,6 +2,7 @@ package email
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -16,12 +17,15 @@ import (
 )
 
 // compose makes the message. Its Message-ID is the same in every attempt, on every node.
-func (c *Channel) compose(m delivery.Message, to Contact) (e envelope, err error) {
+func (c *Channel) compose(ctx context.Context, m delivery.Message, to Contact) (e envelope, err error) {
 	e.id, e.from = m.EventID(), c.o.From.Address
 	if e.to, err = punycode(to.Email); err != nil {
 		return e, errors.New("the domain of the address is not a valid international name")
 	}
-	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Zone: to.Zone, Sender: c.o.From.Name, Brand: c.o.Brand, AppURL: c.o.AppURL}
+	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Sender: c.o.From.Name, Brand: c.o.Brand, AppURL: c.o.AppURL}
+	if c.o.Zone != nil {
+		l.Zone = c.o.Zone(ctx, m.UserID)
+	}
 	about := fmt.Sprint("notification ", m.ID)
 	if d := m.Digest; d != nil {
 		l.Frames, l.Count, about = d.Frames, d.Count, fmt.Sprint("digest ", d.Window)

@@ -97,7 +97,7 @@ func TestGmailClipsNoDigest(t *testing.T) {
 	r := newRig(t, "smtp://127.0.0.1:1", anyone)
 	for text, least := range map[string]int{strings.Repeat("語", 5000): 6, strings.Repeat("я=", 300): 10, strings.Repeat("<", 600): 15, "Looks good to me": 50} {
 		frames := slices.Repeat([]string{fmt.Sprintf(`{"ts":1,"message":{"title":"Title","text":%q,"url":"https://example.com/a"}}`, text)}, 50)
-		e, err := r.compose(delivery.Message{UserID: "ana", Digest: &delivery.Digest{Frames: frames, Count: 50}}, Contact{Email: "ana@example.com", LinkKey: "key"})
+		e, err := r.compose(t.Context(), delivery.Message{UserID: "ana", Digest: &delivery.Digest{Frames: frames, Count: 50}}, Contact{Email: "ana@example.com", LinkKey: "key"})
 		plain := mustRender(t, Letter{Frames: frames}).Text
 		listed := strings.Count(plain, "Title")
 		if err != nil || len(e.content) > 102_000 || listed < least || listed < 50 && !strings.Contains(plain, fmt.Sprintf("and %d more", 50-listed)) {

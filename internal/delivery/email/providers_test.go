@@ -236,7 +236,7 @@ func TestALockedKindOffersNoUnsubscribe(t *testing.T) {
 		{Frame: locked}, {Digest: &delivery.Digest{Frames: []string{locked, locked}, Count: 2}},
 		{Frame: other}, {Digest: &delivery.Digest{Frames: []string{locked, other}, Count: 2}}, {Digest: &delivery.Digest{Frames: []string{locked}, Count: 2}},
 	} {
-		e, err := c.compose(m, Contact{Email: "ana@example.com", LinkKey: "key"})
+		e, err := c.compose(t.Context(), m, Contact{Email: "ana@example.com", LinkKey: "key"})
 		if offered := strings.Contains(strings.ToLower(string(e.content)), "unsubscribe"); err != nil || offered != (i >= 2) {
 			t.Errorf("message %d: offered %v, %v", i, offered, err)
 		}
