@@ -69,9 +69,7 @@ func (s *snapshot) loadIndex(ctx context.Context, fresh bool) (index, markLists,
 			flags = p.Get(within, b.keys.Flags(userID))
 		}
 		if s.edited {
-			relabeled = p.ZRangeByScore(within, b.keys.Changes(userID), &redis.ZRangeBy{
-				Min: strconv.FormatInt(sortRelabeled<<sortBits, 10), Max: strconv.FormatInt((sortRelabeled+1)<<sortBits-1, 10),
-			})
+			relabeled = p.ZRangeByScore(within, b.keys.Changes(userID), scores(sortRelabeled, 0, 1<<sortBits-1))
 		}
 		return nil
 	})
