@@ -106,7 +106,7 @@ type Fallback struct {
 	budget   time.Duration
 	channels []*channel // all that are registered
 	alarms   *delayed.Queue
-	queues   []*delayed.Queue // one for each of lanes
+	queues   []*delayed.Queue // one for each of via.Lanes
 	windows  *digests.Store
 	counts   map[string]*atomic.Uint64 // by outcome
 
@@ -129,9 +129,6 @@ const (
 	refused   = "refused"
 	givenUp   = "given_up"
 )
-
-// lanes are the results of via.LaneOf.
-var lanes = []string{via.Lane(via.Original), via.SecondLane, via.ThirdLane}
 
 // patience is how long the attempts at a message may fail.
 const patience = digests.Patience
@@ -176,7 +173,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 	}
 	f.windows = digests.New(rdb, o.Keys, f.budget)
 	keys := broker.Fallbacks(o.Keys)
-	for _, lane := range lanes {
+	for _, lane := range via.Lanes {
 		f.queues = append(f.queues, delayed.New(rdb, *keys.In(lane), f.handle, o.Queue))
 	}
 	return f
@@ -221,7 +218,7 @@ func (f *Fallback) Notice() {
 }
 
 // NoticeIn is Notice for the one queue that broker.Options.PlannedIn names.
-func (f *Fallback) NoticeIn(lane string) { f.queues[slices.Index(lanes, lane)].Notice() }
+func (f *Fallback) NoticeIn(lane string) { f.queues[slices.Index(via.Lanes, lane)].Notice() }
 
 // Look makes Run look for what other nodes have stored. It never blocks.
 func (f *Fallback) Look() {

@@ -36,7 +36,7 @@ func parseTimer(e delayed.Entry) (w digests.Window, ok bool) {
 
 func (f *Fallback) addTimer(ctx context.Context, w digests.Window, closes int64) error {
 	text := timerMark + w.Channel + " " + strconv.FormatInt(int64(w.ID), 10)
-	return f.queues[slices.Index(lanes, via.LaneOf([]string{w.Channel}, true))].AddDated(ctx, delayed.Dated{UserID: w.UserID, Added: closes, Due: closes, Text: text})
+	return f.queues[slices.Index(via.Lanes, via.LaneOf([]string{w.Channel}, true))].AddDated(ctx, delayed.Dated{UserID: w.UserID, Added: closes, Due: closes, Text: text})
 }
 
 // collect puts a notification into the windows of the channels that the user needs. A channel that fails

@@ -38,12 +38,14 @@ type facts struct {
 	searchTime time.Duration      // of all searches so far; each group of a page needs another
 	incomplete bool               // the search has not ended
 
-	channels map[string]channelFacts // filled as they are needed
+	// Filled as they are needed.
+	channels map[string]channelFacts
+	merged   []history.Event // the result of events
 }
 
 // load reads what Redis has about the user, beside the notifications.
 func (e *Explainer) load(ctx context.Context, f *facts) (err error) {
-	if f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID); err != nil {
+	if err = e.readJournal(ctx, f); err != nil {
 		return err
 	}
 	if f.positions, err = e.Broker.Boxes().Positions(ctx, f.userID); err != nil {
@@ -60,8 +62,18 @@ func (e *Explainer) load(ctx context.Context, f *facts) (err error) {
 	return err
 }
 
-// events returns those of the journal and those that only nodes remember, the newest first.
+func (e *Explainer) readJournal(ctx context.Context, f *facts) (err error) {
+	f.merged = nil
+	f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID)
+	return err
+}
+
+// events returns those of the journal and those that only nodes remember, the newest first. The caller must not
+// change them.
 func (f *facts) events() []history.Event {
+	if f.merged != nil {
+		return f.merged
+	}
 	type identity struct {
 		at   int64
 		what history.What
@@ -78,6 +90,7 @@ func (f *facts) events() []history.Event {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b history.Event) int { return b.At.Compare(a.At) })
+	f.merged = all
 	return all
 }
 
@@ -100,7 +113,7 @@ type plan struct {
 
 // findPlans looks for the fallbacks of notifications, given the times of their publishes. A fallback moves from its
 // queue to the journal, a digest or the receipt, so those must be read afterwards.
-func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notify.ID]int64) (err error) {
+func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notify.ID]int64) error {
 	before, after := time.Second, time.Duration(0) // an id may be ahead of its time
 	if redisx.Clustered(e.Redis) {                 // the entry is added first, perhaps by another server's clock
 		before, after = inbox.PublishTime, time.Second
@@ -118,7 +131,7 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 	within, cancel := context.WithTimeout(ctx, search-f.searchTime)
 	defer cancel()
 	keys := broker.Fallbacks(e.Keys)
-	for _, lane := range []string{via.Lane(via.Original), via.SecondLane, via.ThirdLane} {
+	for _, lane := range via.Lanes {
 		entries, err := keys.In(lane).Find(within, e.Redis, f.userID, spans)
 		f.incomplete = f.incomplete || err != nil
 		for _, entry := range entries {
@@ -126,8 +139,7 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 		}
 	}
 	f.searchTime += time.Since(began)
-	f.journal, f.journalSince, err = e.Journal.read(ctx, f.userID)
-	return err
+	return e.readJournal(ctx, f)
 }
 
 func (e *Explainer) addPlan(ctx context.Context, f *facts, entry delayed.Entry) {

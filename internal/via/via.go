@@ -94,6 +94,9 @@ func Newer(name string) bool { return !slices.Contains(Original, name) }
 // ThirdLane is the Lane that a 0.3.0 node never reads either.
 const ThirdLane = "3"
 
+// Lanes are all results of Lane and LaneOf.
+var Lanes = []string{Lane(Original), SecondLane, ThirdLane}
+
 // Lane returns the suffix of the queue's name for a fallback via these channels. A 0.2.0 node drops the
 // channels that it does not know, and a 0.3.0 node holds the whole fallback back, so a fallback that names one
 // gets a queue which that node never reads.
