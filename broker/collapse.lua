@@ -56,7 +56,7 @@ local function replaceOlder(n, id, known)
   local entry = old ~= box.oldest and known.entry or entryOf(box, old)
   if entry then
     local coming = id == box.last and 1 or countAfter(box, id - 1) -- the new one and the rest of its request, which clients get next
-    local unread, unseen = remove(box, old, entry)
+    local unread, unseen = remove(box, old, entry, id)
     local quiet = n.quiet and ',"quiet":true' or ''
     tell(box, '{"type":"recall","id":' .. digits(old) .. quiet .. tail(id - 1, unread - coming, unseen - coming))
   end

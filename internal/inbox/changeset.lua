@@ -4,7 +4,7 @@
 -- also forgets the old ones of that sort.
 
 --#include inbox.lua
---#settings GONE CHANGED WIDTH
+--#settings GONE CHANGED REMOVER WIDTH
 
 -- Makes the zset outlast the log.
 local function keepChanges(box)
@@ -33,7 +33,9 @@ local function recordChange(box, id, kind, ...)
   if box.seq > 500 then -- a notification has two such members at most
     local from, upTo = span(CHANGED, 0)
     if redis.call('ZCOUNT', box.changes, from, upTo) > 1000 then
-      redis.call('ZREM', box.changes, redis.call('ZRANGEBYSCORE', box.changes, from, upTo, 'LIMIT', '0', '1')[1])
+      local oldest = redis.call('ZRANGEBYSCORE', box.changes, from, upTo, 'WITHSCORES', 'LIMIT', '0', '1')
+      redis.call('ZREM', box.changes, oldest[1])
+      redis.call('ZREMRANGEBYSCORE', box.changes, span(REMOVER, 0, oldest[2] - CHANGED * WIDTH))
     end
   end
   redis.call('HSET', box.state, 'changed', digits(time))

@@ -17,6 +17,7 @@ const sortGroup = 12
 const (
 	sortEarlier   = 20
 	sortRelabeled = 21
+	sortRemover   = 22
 )
 
 // recallable is how many of a group's last events can be recalled alone.

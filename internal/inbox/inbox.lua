@@ -23,6 +23,9 @@
 --   EARLIER                  an event of a group, which a later one has replaced (earlier.lua)
 --   RELABELED                the member is 'l', an id, a space and the kind that the item has since an
 --                            event of its group was recalled. The log and the index have the old one
+--   REMOVER                  the member is 'b', the id of a removed notification, a space and the id of the
+--                            one that replaced it, 0 for a recall. The score has the time of that change.
+--                            A replacement has no member if that time is the newer id, as it usually is
 --
 -- Every mark and every collapse runs this code, so it avoids what Redis's Lua makes expensive. Loading an
 -- entry of the log costs as much as nine simple commands. Formatting a number or making a table costs

@@ -121,17 +121,16 @@ func (r *traces) removed() bool {
 
 func (r *traces) there() bool { return len(r.next) > 0 && idOf(r.next[0]) == r.id }
 
-// replacement returns the notification that has replaced the removed one; 0 if none has. The time of a
-// change is never before the newest id. So that of a replacement is the id of the newer notification,
-// and that of a recall is later than any.
+// replacement returns the notification that has replaced the removed one; 0 if none has. Without a member of
+// the sort REMOVER (inbox.lua), it is the one whose id is the time of the change. Release 0.3.0 writes no such
+// members, so there may be no such notification.
 func (r *traces) replacement(ctx context.Context) (notify.ID, error) {
-	if r.changed == int64(r.id) { // recalled in the millisecond of its publish
-		return 0, nil
-	}
-	by := strconv.FormatInt(r.changed, 10)
+	at, by := notify.ID(r.changed), strconv.FormatInt(r.changed, 10)
+	var noted *redis.StringSliceCmd
 	var entry *redis.XMessageSliceCmd
 	var gone *redis.FloatCmd
 	_, err := r.b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		noted = p.ZRangeByScore(ctx, r.b.keys.Changes(r.userID), scores(sortRemover, at, at))
 		entry = p.XRange(ctx, r.b.keys.Log(r.userID), by, by)
 		gone = p.ZScore(ctx, r.b.keys.Changes(r.userID), "c"+by) // replaced as well
 		return nil
@@ -139,8 +138,13 @@ func (r *traces) replacement(ctx context.Context) (notify.ID, error) {
 	if err != nil && !isNil(err) {
 		return 0, redisx.Unavailable("look for a notification", err)
 	}
-	if gone.Val() != 0 || len(entry.Val()) > 0 {
-		return notify.ID(r.changed), nil
+	if members := noted.Val(); len(members) > 0 {
+		_, remover, _ := strings.Cut(members[0], " ")
+		id, err := strconv.ParseInt(remover, 10, 64)
+		return notify.ID(id), err
+	}
+	if at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0) {
+		return at, nil
 	}
 	return 0, nil
 }

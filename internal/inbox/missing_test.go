@@ -91,3 +91,32 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 		t.Errorf("found %q, %v", owners, complete)
 	}
 }
+
+// TestRemovalsInOneMillisecond: the time of a removal does not tell who caused it when the clock stands still.
+func TestRemovalsInOneMillisecond(t *testing.T) {
+	t.Parallel()
+	m := miniredis.RunT(t)
+	now := time.Now().Truncate(time.Millisecond)
+	m.SetTime(now)
+	b := newNode(client(t, m.Addr()), broker.Options{Budget: patience})
+	keyed := func(key string) notify.Draft {
+		d := draft("ada", "1")
+		d.CollapseKey = key
+		return d
+	}
+	stored := func(d notify.Draft) notify.ID { return publish(t, b, d)[0].ID }
+	recalled, cart, order := stored(keyed("")), stored(keyed("cart")), stored(keyed("order"))
+
+	m.SetTime(now.Add(time.Second))
+	if found, err := b.Recall(t.Context(), "ada", recalled); !found || err != nil {
+		t.Fatal(found, err)
+	}
+	newCart, newOrder := stored(keyed("cart")), stored(keyed("order"))
+	for id, want := range map[notify.ID]inbox.Absence{
+		recalled: {Why: inbox.Recalled}, cart: {Why: inbox.Replaced, By: newCart}, order: {Why: inbox.Replaced, By: newOrder},
+	} {
+		if got, err := b.Absence(t.Context(), "ada", id); err != nil || got.Why != want.Why || got.By != want.By {
+			t.Errorf("%d is %s by %d, want %s by %d (%v)", id, got.Why, got.By, want.Why, want.By, err)
+		}
+	}
+}

@@ -31,7 +31,7 @@ if op.onlyEvent or not entry or op.isCopy and redis.call('HEXISTS', box.edits, d
   id = group.item
   entry = entryOf(box, id)
 end
-local unread, unseen = remove(box, id, entry)
+local unread, unseen = remove(box, id, entry, 0)
 forgetGroups(box, id, id)
 keepChanges(box)
 tell(box, '{"type":"recall","id":' .. digits(id) .. tail(box.last, unread, unseen))

@@ -1,7 +1,7 @@
 -- Removes notifications from a log, for a recall or a collapse.
 
 --#include inbox.lua edits.lua changeset.lua tidy.lua
---#settings HOLE WIDTH
+--#settings HOLE REMOVER WIDTH
 
 -- Returns the score and the member of the hole that an entry leaves. Holes that meet become one.
 local function holeOf(box, id, entry)
@@ -23,10 +23,10 @@ local function holeOf(box, id, entry)
 end
 
 -- Removes a notification, whose entry is as entryOf returns it. Call tidy before, and see to keepChanges.
--- box.unedited may say that it has no edit.
+-- by is the id of the one that replaces it, 0 for a recall. box.unedited may say that it has no edit.
 -- Returns the numbers of unread and of unseen notifications that are left. They are derived from the counts
 -- before, which saves surveying the log again; so the box cannot count afterwards.
-local function remove(box, id, entry)
+local function remove(box, id, entry, by)
   local mark = markOf(box, id)
   local read, archived = standing(box, id, mark)
   local unread, unseen = counts(box)
@@ -36,6 +36,9 @@ local function remove(box, id, entry)
   -- The first write, because a full Redis accepts a deletion, and then all further writes of the script.
   redis.call('XDEL', box.log, entry[1])
   recordChange(box, id, 'c', holeOf(box, id, entry))
+  if by ~= box.changed then
+    redis.call('ZADD', box.changes, digits(REMOVER * WIDTH + box.changed), 'b' .. digits(id) .. ' ' .. digits(by))
+  end
   if mark or entry ~= box.head then -- the oldest entry leaves no gap in the numbers
     markGone(box, { id })
   end
