@@ -298,7 +298,7 @@ func TestCancelledFunctionHoldsTheLockUntilItReturns(t *testing.T) {
 	t.Parallel()
 	l := locker(t, addrs(servers(t, 3)), patient()) // a short TTL shortens the budget, so it may take several tries
 	ctx, cancel := context.WithCancel(t.Context())
-	err := l.WithLock(ctx, "r", 3*time.Second, func(ctx context.Context, _ Token) error {
+	err := l.WithLock(ctx, "r", 12*time.Second, func(ctx context.Context, _ Token) error {
 		before := l.Stats().Extended
 		cancel()
 		<-ctx.Done()
