@@ -2,7 +2,6 @@ package redisx
 
 import (
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 )
@@ -37,12 +36,12 @@ func (a *assembly) include(l *Lua, file string) {
 		return
 	}
 	a.included[s.path] = true
-	text, err := fs.ReadFile(l.Files, file)
+	lines, err := l.linesOf(file)
 	if err != nil {
 		s.fail("%v", err)
 	}
-	for line := range strings.Lines(string(text)) {
-		a.line(s, strings.TrimRight(line, " \r\n"))
+	for _, line := range lines {
+		a.line(s, line)
 	}
 	if s.skipTo != "" {
 		s.fail("a statement that depends on a setting has no line %q", s.skipTo)
@@ -53,36 +52,41 @@ func (s *source) fail(format string, args ...any) {
 	panic("redisx: " + s.path + ": " + fmt.Sprintf(format, args...))
 }
 
-func (a *assembly) line(s *source, line string) {
-	code := strings.TrimLeft(line, " ")
-	margin := line[:len(line)-len(code)]
+func (a *assembly) line(s *source, line sourceLine) {
 	switch {
-	case line == s.skipTo:
-		s.skipTo = ""
 	case s.skipTo != "":
-		if strings.HasPrefix(line, strings.TrimSuffix(s.skipTo, "end")+"else") {
+		if line.text == s.skipTo {
+			s.skipTo = ""
+		} else if strings.HasPrefix(line.text, strings.TrimSuffix(s.skipTo, "end")+"else") {
 			s.fail("a statement that depends on a setting cannot have an else")
 		}
-	case strings.HasPrefix(code, "--#"):
-		a.directive(s, strings.Fields(code[len("--#"):]))
-	case s.never(code):
-		s.skipTo = margin + "end"
+	case line.directive != nil:
+		a.directive(s, line.directive)
+	case s.never(line.text[line.margin:]):
+		s.skipTo = line.text[:line.margin] + "end"
 	default:
-		if line = s.substitute(line); line != "" {
-			if !s.hasCode {
-				a.text.WriteString("-- " + s.path + "\n")
-			}
-			s.hasCode = true
-			a.text.WriteString(line + "\n")
+		if !s.hasCode {
+			a.text.WriteString("-- " + s.path + "\n")
 		}
+		s.hasCode = true
+		for _, part := range line.parts {
+			if value, ok := s.settings[part]; ok {
+				part = literal(value)
+			}
+			a.text.WriteString(part)
+		}
+		a.text.WriteByte('\n')
 	}
 }
 
 // never reports whether a line begins an if statement whose condition a setting makes false.
 func (s *source) never(code string) bool {
 	condition, isIf := strings.CutPrefix(code, "if ")
+	if !isIf {
+		return false
+	}
 	name, rest, _ := strings.Cut(condition, " ")
-	return isIf && s.settings[name] == false && (rest == "then" ||
+	return s.settings[name] == false && (rest == "then" ||
 		strings.HasPrefix(rest, "and ") && strings.HasSuffix(rest, " then") && !strings.Contains(rest, " or "))
 }
 
@@ -124,49 +128,6 @@ func (a *assembly) setting(s *source, name string) any {
 		s.fail("there is no setting %s", name)
 	}
 	return value
-}
-
-// substitute returns a line without its comment, and with the values of the file's settings. Our Lua has no
-// long strings or long comments.
-func (s *source) substitute(line string) string {
-	if !strings.Contains(line, "--") && !s.mentionsSetting(line) {
-		return line
-	}
-	var out strings.Builder
-	for line != "" && !strings.HasPrefix(line, "--") {
-		token := line[:tokenLength(line)]
-		line = line[len(token):]
-		if value, ok := s.settings[token]; ok {
-			token = literal(value)
-		}
-		out.WriteString(token)
-	}
-	return strings.TrimRight(out.String(), " ")
-}
-
-func (s *source) mentionsSetting(line string) bool {
-	for name := range s.settings {
-		if strings.Contains(line, name) {
-			return true
-		}
-	}
-	return false
-}
-
-// tokenLength returns the length of the string or the word that begins a text, or else 1.
-func tokenLength(text string) (n int) {
-	if quote := text[0]; quote == '\'' || quote == '"' {
-		for n = 1; n < len(text) && text[n] != quote; n++ {
-			if text[n] == '\\' {
-				n++
-			}
-		}
-		return min(n+1, len(text))
-	}
-	for n < len(text) && (text[n] == '_' || '0' <= text[n] && text[n] <= '9' || 'a' <= text[n]|0x20 && text[n]|0x20 <= 'z') {
-		n++
-	}
-	return max(n, 1)
 }
 
 // literal returns a setting in the syntax of Lua 5.1, which has decimal escapes only.

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,10 +14,12 @@ import (
 // moved in front of that use. That is for a single row: with several, each would create it again.
 func placeFunctions(text string, move bool) string {
 	lines := slices.Collect(strings.Lines(text))
-	var outer []string // the names that are declared at the margin
+	outer := map[string]bool{} // the names that are declared at the margin
 	for _, line := range lines {
 		if move && strings.HasPrefix(line, "local ") {
-			outer = append(outer, namesIn(declaration, line)...)
+			for _, name := range namesIn(declaration, line) {
+				outer[name] = true
+			}
 		}
 	}
 	for start := len(lines) - 1; start >= 0; start-- { // a function can only be used after it
@@ -29,7 +32,7 @@ func placeFunctions(text string, move bool) string {
 		}
 		function := slices.Clone(lines[start:end])
 		name := strings.TrimPrefix(lines[start], "local function ")
-		uses := linesWith(lines, end, name[:tokenLength(name)])
+		uses := linesWith(lines, end, name[:tokenLength(name)], 2)
 		if move && len(uses) == 1 && canMove(function, lines, uses[0], outer) {
 			lines = slices.Insert(lines, uses[0], indent(function, marginOf(lines[uses[0]]))...)
 		} else if len(uses) > 0 {
@@ -42,7 +45,7 @@ func placeFunctions(text string, move bool) string {
 
 // canMove reports whether a function can stand in front of a line. That must begin a statement, and the
 // function must not use an outer name that may be hidden there.
-func canMove(function, lines []string, at int, outer []string) bool {
+func canMove(function, lines []string, at int, outer map[string]bool) bool {
 	if marginOf(lines[at]) == "" || !beginsStatement.MatchString(lines[at]) || continues.MatchString(lines[at-1]) {
 		return false
 	}
@@ -50,11 +53,11 @@ func canMove(function, lines []string, at int, outer []string) bool {
 	for first > 0 && marginOf(lines[first]) != "" {
 		first--
 	}
-	for _, name := range outer {
-		if len(linesWith(function, 0, name)) == 0 {
+	for name := range tokensOf(function) {
+		if !outer[name] {
 			continue
 		}
-		for _, i := range linesWith(lines[:at], first, name) {
+		for _, i := range linesWith(lines[:at], first, name, math.MaxInt) {
 			if declares(lines[i], name) && !strings.HasPrefix(lines[i], "local function "+name+"(") {
 				return false
 			}
@@ -64,7 +67,8 @@ func canMove(function, lines []string, at int, outer []string) bool {
 }
 
 func declares(line, name string) bool {
-	return slices.Contains(namesIn(declaration, line), name) || slices.Contains(namesIn(parameters, line), name)
+	return (strings.Contains(line, "local ") || strings.Contains(line, "for ")) && slices.Contains(namesIn(declaration, line), name) ||
+		strings.Contains(line, "function") && slices.Contains(namesIn(parameters, line), name)
 }
 
 var (
@@ -82,9 +86,23 @@ func namesIn(pattern *regexp.Regexp, line string) (names []string) {
 	return names
 }
 
-// linesWith returns the index of a line for each time that a name occurs, from an index on.
-func linesWith(lines []string, from int, name string) (found []int) {
-	for i := from; i < len(lines); i++ {
+// tokensOf returns the words and signs in some lines.
+func tokensOf(lines []string) map[string]bool {
+	tokens := map[string]bool{}
+	for _, line := range lines {
+		for n := 0; line != ""; line = line[n:] {
+			if n = tokenLength(line); line[0] != ' ' {
+				tokens[line[:n]] = true
+			}
+		}
+	}
+	return tokens
+}
+
+// linesWith returns the index of a line for each time that a name occurs, from an index on. It stops
+// after the line in which it has found enough.
+func linesWith(lines []string, from int, name string, enough int) (found []int) {
+	for i := from; i < len(lines) && len(found) < enough; i++ {
 		if !strings.Contains(lines[i], name) {
 			continue
 		}

@@ -39,6 +39,8 @@ type Lua struct {
 	Files    fs.FS
 	Uses     []*Lua
 	Defaults Settings // for every setting that its scripts need
+
+	read sync.Map // file → []sourceLine
 }
 
 //go:embed *.lua
@@ -46,7 +48,7 @@ var luaFiles embed.FS
 
 var lua = &Lua{Name: "redisx", Files: luaFiles}
 
-// Settings are values that are fixed for a script, by name: strings, integers and booleans.
+// Settings are values that are fixed for a script, by name: strings, integers and booleans. A name is in capitals.
 type Settings map[string]any
 
 // Script is an assembled script. It never changes. Command and Run send a form of it that suits their rows.
