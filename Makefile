@@ -1,7 +1,7 @@
 # `make` alone lists the targets. .ci/run calls `make test` and `make integration`.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: run quick test integration first-tier second-tier race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
+.PHONY: run quick test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -50,7 +50,7 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 # also between checkouts. It needs no debug information. Without inlining our packages compile in half
 # the time, but a test of limiter counts allocations that inlining removes. The embedded Redis's Lua
 # runs on one goroutine, so it needs no race detector.
-TESTING := test integration first-tier second-tier race windows lint released chaos
+TESTING := test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint released chaos
 CPUTIME := $(CURDIR)/scripts/cputime.sh
 ifndef TEST_GOFLAGS
 export TEST_GOFLAGS := -trimpath -ldflags=-w -gcflags=all=-dwarf=false "-gcflags=herald/...=-dwarf=false -l" -gcflags=herald/limiter=-dwarf=false \
@@ -91,18 +91,32 @@ integration: ## proxies, frameworks, other browsers, attacks, older releases, mo
 first-tier:
 	@$(call gotest,-skip ^TestIntegration,$(FIRST))
 
+# Two sequences run side by side, so that no core waits for the last package of a step.
+second-tier:
+	@$(MAKE) -k --no-print-directory second-black-box second-builds second-valkey & first=$$!; \
+	$(MAKE) -k --no-print-directory second-race; status=$$?; wait $$first && exit $$status
+
+second-black-box:
+	@status=0; \
+	$(call gotest,-run ^TestIntegration,$(filter $(BLACK_BOX),$(MIXED))) || status=1; \
+	$(call gotest,,$(filter $(BLACK_BOX),$(SECOND))) && exit $$status
+
+second-race:
+	@status=0; \
+	$(call gotest,-run ^TestIntegration,$(filter-out $(BLACK_BOX),$(MIXED))) || status=1; \
+	$(call gotest,,$(filter-out $(BLACK_BOX),$(SECOND))) && exit $$status
+
 # Some tests of the first tier run again with another build. internal/transport compiles other code under
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
 TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios
-second-tier:
-	@status=0; \
-	$(call gotest,-run ^TestIntegration,$(MIXED)) || status=1; \
-	$(call gotest,,$(SECOND)) || status=1; \
-	scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
-		'$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk' || status=1; \
-	echo "the model tests on Valkey:"; \
-	REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -race -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model' || status=1; \
-	exit $$status
+second-builds:
+	@scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
+		'$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk'
+
+# The first tier has run the same Go code under the race detector.
+second-valkey:
+	@echo "the model tests on Valkey:"
+	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model'
 
 race: deps ## all end-to-end tests with the race detector in their gateways
 	scripts/gotest.sh '$(GOTEST) -race ./tests/e2e'

@@ -48,6 +48,7 @@ need_test() {
 	need_npm web/client examples/team tests/e2e/node
 	for program in redis-server curl python3; do need_debian $program; done
 	need_debian chromium chromium fonts-liberation
+	need_debian chromium-headless-shell
 	need_debian luacheck lua-check
 	need_conda mailpit=1
 }

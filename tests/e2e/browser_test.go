@@ -14,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -35,32 +36,17 @@ func takeSeat(t *testing.T) {
 	t.Cleanup(func() { <-seats })
 }
 
-// chromiumFlags keep Chromium from reaching other hosts, and from starting what no test uses. Even
-// when headless, it would render parts of each window's toolbar as web pages, which takes more CPU
-// than most tests do.
-var chromiumFlags = []string{
-	"--no-sandbox", "--disable-gpu", "--disable-software-rasterizer", "--no-first-run", "--disable-quic",
-	"--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-breakpad",
-	"--disable-extensions", "--disable-component-extensions-with-background-pages", "--disable-default-apps",
-	"--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
-		"PreloadTopChromeWebUI,SpareRendererForSitePerProcess,OptimizationHints,MediaRouter,Translate",
-	"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+// startPushBrowser starts a browser that has notifications and push.
+func startPushBrowser(t *testing.T, g *gatewaytest.Gateway, more ...chromedp.ExecAllocatorOption) *browser {
+	t.Helper()
+	return startBrowser(t, g, append(more, chromedp.ExecPath(chromiumtest.Whole(t)))...)
 }
 
 func startBrowser(t *testing.T, g *gatewaytest.Gateway, more ...chromedp.ExecAllocatorOption) *browser {
 	t.Helper()
 	takeSeat(t)
-	options := []chromedp.ExecAllocatorOption{
-		chromedp.ExecPath(redistest.Require(t, "chromium")), // no profile in t.TempDir: child processes may outlive the browser, and write to it
-		chromedp.Headless, chromedp.WindowSize(1100, 800), chromedp.WSURLReadTimeout(patience),
-	}
-	for _, text := range chromiumFlags {
-		if name, value, ok := strings.Cut(text[len("--"):], "="); ok {
-			options = append(options, chromedp.Flag(name, value))
-		} else {
-			options = append(options, chromedp.Flag(name, true))
-		}
-	}
+	// No profile in t.TempDir: child processes may outlive the browser, and write to it.
+	options := append(chromiumtest.Options(chromiumtest.Light(t)), chromedp.WindowSize(1100, 800), chromedp.WSURLReadTimeout(patience))
 	allocator, release := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
 	ctx, cancel := chromedp.NewContext(allocator)
 	t.Cleanup(func() {

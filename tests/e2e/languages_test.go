@@ -14,7 +14,7 @@ import (
 func TestInboxShowsMessagesInItsLanguage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "testdata", "HERALD_MOBILE_APPS_FILE="+mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}))
-	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	p := startPushBrowser(t, s.g).openAt(s.url + "/inbox.html")
 	speak := func(lang string) { p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang)) }
 	p.await("a connection", pageClient+`?.state === "open"`)
 	speak("de_AT")
@@ -40,7 +40,7 @@ func TestInboxShowsMessagesInItsLanguage(t *testing.T) {
 func TestPushSubscriptionFollowsThePagesLanguage(t *testing.T) {
 	t.Parallel()
 	site, g, _, _ := pushSite(t)
-	page := startBrowser(t, g).openSubscribing(site, "/", pushtest.Start(t).Subscribe())
+	page := startPushBrowser(t, g).openSubscribing(site, "/", pushtest.Start(t).Subscribe())
 	page.allowNotifications(site, devtools.PermissionSettingGranted)
 	page.await("a switch that is off", textOf("push")+` === "Notify me"`)
 	for i, lang := range []string{"de-AT", "ja"} {

@@ -29,7 +29,7 @@ type sharedComputer struct {
 // newSharedComputer opens the page without a login.
 func newSharedComputer(t *testing.T) sharedComputer {
 	site, g, sender, _ := pushSite(t)
-	c := sharedComputer{startBrowser(t, g).openAt("about:blank"), site, sender, pushtest.Start(t)}
+	c := sharedComputer{startPushBrowser(t, g).openAt("about:blank"), site, sender, pushtest.Start(t)}
 	c.do(func(ctx context.Context, _ *chromedp.Target) (v chromedp.Void, err error) {
 		_, err = chromedp.Call(ctx, devpage.AddScriptToEvaluateOnNewDocument, devpage.AddScriptToEvaluateOnNewDocumentParams{
 			Source: fmt.Sprintf(subscribing, c.service.Subscribe().Subscription),

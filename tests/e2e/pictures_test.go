@@ -28,7 +28,7 @@ func TestIntegrationPicturesOfThePages(t *testing.T) {
 			} {
 				g.PublishBody(body)
 			}
-			b := startBrowser(t, g, chromedp.Flag("blink-settings", setting))
+			b := startPushBrowser(t, g, chromedp.Flag("blink-settings", setting))
 			demo, dashboard := b.openDemo("alice"), b.openAt(g.AdminURL+"/")
 			demo.awaitItem("bob", "Release 2.4")
 			demo.awaitItem("alice", "Invoice 2041")

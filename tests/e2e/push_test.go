@@ -132,7 +132,7 @@ func TestPushInABrowser(t *testing.T) {
 	site, g, sender, said := pushSite(t)
 	service := pushtest.Start(t)
 	device := service.Subscribe()
-	page := startBrowser(t, g).openSubscribing(site, "/", device)
+	page := startPushBrowser(t, g).openSubscribing(site, "/", device)
 	page.allowNotifications(site, devtools.PermissionSettingGranted)
 	page.await("a switch that is off", textOf("push")+` === "Notify me"`)
 	page.do(click("push"))
@@ -213,7 +213,7 @@ func TestPushInABrowser(t *testing.T) {
 func TestIntegrationPushSwitchOfTheInbox(t *testing.T) {
 	t.Parallel()
 	site, g, sender, _ := pushSite(t)
-	page := startBrowser(t, g).openSubscribing(site, "/inbox", pushtest.Start(t).Subscribe())
+	page := startPushBrowser(t, g).openSubscribing(site, "/inbox", pushtest.Start(t).Subscribe())
 	page.allowNotifications(site, devtools.PermissionSettingDenied)
 	page.await("a switch in the second inbox only", `[...document.querySelectorAll("herald-inbox")].map((e) => Boolean(e.shadowRoot.querySelector("[part=push]"))).join() === "false,true"`)
 	page.run(`document.querySelector("herald-inbox").remove()`)

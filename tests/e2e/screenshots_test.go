@@ -49,7 +49,7 @@ func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	publishSamples(t, g)
 	serve("/email", mail.Read(mail.Await(1)[0]).HTML)
 
-	b := startBrowser(t, g, chromedp.Flag("blink-settings", "preferredColorScheme=1"), chromedp.Flag("disable-lcd-text", true), chromedp.Flag("hide-scrollbars", true))
+	b := startPushBrowser(t, g, chromedp.Flag("blink-settings", "preferredColorScheme=1"), chromedp.Flag("disable-lcd-text", true), chromedp.Flag("hide-scrollbars", true))
 	p := b.openAt(app.URL + "/email")
 	p.screenshot("email", 640, 570)
 

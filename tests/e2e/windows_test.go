@@ -22,6 +22,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -30,7 +31,7 @@ import (
 // the pages of an app do what the test asks, in the same way in each browser.
 var engines = map[string]func(t *testing.T, dir, url string) *exec.Cmd{
 	"Chromium": func(t *testing.T, dir, url string) *exec.Cmd {
-		return exec.Command(redistest.Require(t, "chromium"), slices.Concat(chromiumFlags, []string{"--headless", "--user-data-dir=" + dir, "--disable-popup-blocking", url})...)
+		return exec.Command(chromiumtest.Whole(t), slices.Concat(chromiumtest.Flags, []string{"--user-data-dir=" + dir, "--disable-popup-blocking", url})...)
 	},
 	"Firefox": func(t *testing.T, dir, url string) *exec.Cmd {
 		program := redistest.Require(t, "firefox-esr")

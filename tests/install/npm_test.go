@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -77,12 +78,8 @@ func testNpm(t *testing.T, r repository) {
 // open shows a page in Chromium, and returns a function that waits until an expression is true there.
 func open(t *testing.T, address string) func(expression string) {
 	t.Helper()
-	allocator, release := chromedp.NewExecAllocator(context.Background(),
-		chromedp.ExecPath(redistest.Require(t, "chromium")), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU,
-		chromedp.NoFirstRun, chromedp.WSURLReadTimeout(2*time.Minute), chromedp.Flag("disable-background-networking", true),
-		chromedp.Flag("disable-component-update", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
-		// Even when headless, Chromium would spend seconds on rendering its toolbar.
-		chromedp.Flag("disable-features", "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI"))
+	options := append(chromiumtest.Options(chromiumtest.Light(t)), chromedp.WSURLReadTimeout(2*time.Minute))
+	allocator, release := chromedp.NewExecAllocator(context.Background(), options...)
 	t.Cleanup(release)
 	page, cancel := chromedp.NewContext(allocator)
 	t.Cleanup(func() { _ = chromedp.Cancel(page); cancel() })

@@ -9,11 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -30,7 +32,7 @@ func TestIntegrationClientInABrowser(t *testing.T) {
 
 func compareInABrowser(t *testing.T, releases ...gatewaytest.Release) {
 	t.Parallel()
-	chromium := redistest.Require(t, "chromium")
+	chromium := chromiumtest.Whole(t)
 	mux := http.NewServeMux()
 	site := httptest.NewServer(mux)
 	t.Cleanup(site.Close)
@@ -107,9 +109,7 @@ func startChromium(t *testing.T, chromium, url string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(chromium, "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
-		"--disable-component-update", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", // nothing leaves this machine
-		"--remote-debugging-port=0", "--user-data-dir="+profile, url)
+	cmd := exec.Command(chromium, slices.Concat(chromiumtest.Flags, []string{"--remote-debugging-port=0", "--user-data-dir=" + profile, url})...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
