@@ -59,16 +59,17 @@ func (b *Bus) Unannounced() { b.mute.Store(int64(b.now())) }
 // report records what a canary found, and logs the beginning and the end of a trouble, and
 // another cause.
 func (b *Bus) report(now *Trouble) {
-	before := b.trouble.Swap(now)
+	b.trouble.Store(now)
 	if now == nil || !now.silent {
-		if replied := b.replied.Swap(now); replied != nil && before.logged {
-			before = replied
-		}
+		b.replied.Store(now)
 	}
-	switch {
-	case now == nil && before != nil && !before.logged:
+	if now != nil && now.logged {
+		return
+	}
+	switch before := b.said.Swap(now); {
+	case now == nil && before != nil:
 		b.o.Log.Info("Redis can serve this node again", "cause", before.Cause)
-	case now == nil || now.logged || before != nil && before.Cause == now.Cause:
+	case now == nil || before != nil && before.Cause == now.Cause:
 	case now.full:
 		b.o.Log.Warn("Redis stores nothing new; reads and deletions still work", "cause", now.Cause)
 	default:

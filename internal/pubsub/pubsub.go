@@ -63,6 +63,7 @@ type Bus struct {
 	mute     atomic.Int64                 // ns since start when Redis last refused to announce; 0: never
 	trouble  atomic.Pointer[Trouble]      // what the last canary found
 	replied  atomic.Pointer[Trouble]      // what the last canary with a reply found
+	said     atomic.Pointer[Trouble]      // the trouble that report has logged, until it ends
 	examined atomic.Bool                  // false: the next canary examines the servers
 	sick     atomic.Pointer[[]SickShard]
 	served   atomic.Int64 // ns since start when a shard of a cluster last served its users
