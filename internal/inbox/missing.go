@@ -51,12 +51,11 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 		a.Oldest = idOf(r.first[0])
 	}
 	if r.removed() {
-		a.At = time.UnixMilli(r.changed)
-		by, err := r.replacement(ctx)
-		if a.Why, a.By = Recalled, by; by != 0 {
-			a.Why = Replaced
+		var err error
+		if a.Why, a.By, err = r.remover(ctx); a.Why != "" || err != nil {
+			a.At = time.UnixMilli(r.changed)
+			return a, err
 		}
-		return a, err
 	}
 	if a.Why, a.At = r.missing(r.now); a.Why == Expired {
 		a.Frame = frameIn(r.next[0])
@@ -121,10 +120,10 @@ func (r *traces) removed() bool {
 
 func (r *traces) there() bool { return len(r.next) > 0 && idOf(r.next[0]) == r.id }
 
-// replacement returns the notification that has replaced the removed one; 0 if none has. Without a member of
-// the sort REMOVER (inbox.lua), it is the one whose id is the time of the change. Release 0.3.0 writes no such
-// members, so there may be no such notification.
-func (r *traces) replacement(ctx context.Context) (notify.ID, error) {
+// remover returns Recalled, or Replaced and the newer notification. Without a member of the sort REMOVER
+// (inbox.lua), that is the one whose id is the time of the change; release 0.3.0 has no such members for recalls
+// either. It returns "" if the log has trimmed what could tell, and so would have trimmed this one too.
+func (r *traces) remover(ctx context.Context) (Missing, notify.ID, error) {
 	at, by := notify.ID(r.changed), strconv.FormatInt(r.changed, 10)
 	var noted *redis.StringSliceCmd
 	var entry *redis.XMessageSliceCmd
@@ -136,17 +135,26 @@ func (r *traces) replacement(ctx context.Context) (notify.ID, error) {
 		return nil
 	})
 	if err != nil && !isNil(err) {
-		return 0, redisx.Unavailable("look for a notification", err)
+		return "", 0, redisx.Unavailable("look for a notification", err)
 	}
 	if members := noted.Val(); len(members) > 0 {
-		_, remover, _ := strings.Cut(members[0], " ")
-		id, err := strconv.ParseInt(remover, 10, 64)
-		return notify.ID(id), err
+		_, text, _ := strings.Cut(members[0], " ")
+		if id, err := notify.ParseID(text); err == nil && id != 0 {
+			return Replaced, id, nil
+		}
+		return Recalled, 0, nil
 	}
-	if at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0) {
-		return at, nil
+	trimmed := r.last // the log has nothing up to this id
+	if len(r.first) > 0 {
+		trimmed = r.beforeFirst()
 	}
-	return 0, nil
+	switch holeEnd := notify.ID(int64(r.hole.Score) - sortHole<<sortBits); {
+	case at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0):
+		return Replaced, at, nil
+	case holeEnd < at && at <= trimmed:
+		return "", 0, nil
+	}
+	return Recalled, 0, nil
 }
 
 // missing judges by the entries around the id, of which none was removed.

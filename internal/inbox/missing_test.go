@@ -69,6 +69,10 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 	stored(one)
 	want("replaced", id, inbox.Replaced) // by one that was replaced too
 	want("replaced", second, inbox.Replaced)
+	for range 3 {
+		stored(draft("replaced", "2"))
+	}
+	want("replaced", second, inbox.Trimmed) // like the one that replaced it
 
 	one = draft("expired", "1")
 	one.TTL = time.Second
