@@ -106,6 +106,9 @@ func (a *assembly) directive(s *source, words []string) {
 		case "include":
 			a.include(s.lua, word)
 		case "settings":
+			if !isCapital(word[0]) {
+				s.fail("the setting %s must begin with a capital letter", word)
+			}
 			s.settings[word] = a.setting(s, word)
 			literal(s.settings[word]) // it panics for a wrong type, also if the setting is not used
 		case "keys", "fields":

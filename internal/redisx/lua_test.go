@@ -74,7 +74,7 @@ return { TEXT, 1 -N + 2 * N, tostring(ON), 'N --#settings X', f() }`)
 func TestMistakesInDirectivesPanic(t *testing.T) {
 	for text, want := range map[string]string{
 		"--#include none.lua": "none.lua", "--#settings NONE": "NONE", "--#insert NONE": "NONE",
-		"--#settings RATIO": "float64", "--#require a.lua": "require", "--#keys a if NONE": "NONE",
+		"--#settings RATIO": "float64", "--#require a.lua": "require", "--#keys a if NONE": "NONE", "--#settings limit": "capital",
 		"do\n  --#include a.lua\nend": "before the code", "--#fields a:list": "a:list", "--#fields a a:bool": "another type",
 		"--#settings OFF\nif OFF then\nelse\nend": "else", "--#settings OFF\nif OFF then\n  end": "no line",
 	} {

@@ -42,7 +42,7 @@ func (l *Lua) linesOf(file string) ([]sourceLine, error) {
 func partsOf(text string) (parts []string) {
 	from, at := 0, 0
 	for n := 0; at < len(text) && !strings.HasPrefix(text[at:], "--"); at += n {
-		if n = tokenLength(text[at:]); 'A' <= text[at] && text[at] <= 'Z' {
+		if n = tokenLength(text[at:]); isCapital(text[at]) {
 			parts, from = append(parts, text[from:at], text[at:at+n]), at+n
 		}
 	}
@@ -51,6 +51,8 @@ func partsOf(text string) (parts []string) {
 	}
 	return parts
 }
+
+func isCapital(c byte) bool { return 'A' <= c && c <= 'Z' }
 
 // tokenLength returns the length of the string or the word that begins a text, or else 1.
 func tokenLength(text string) (n int) {
