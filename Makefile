@@ -93,8 +93,7 @@ first-tier:
 
 # Two sequences run side by side, so that no core waits for the last package of a step.
 second-tier:
-	@$(MAKE) -k --no-print-directory second-black-box second-builds second-valkey & first=$$!; \
-	$(MAKE) -k --no-print-directory second-race; status=$$?; wait $$first && exit $$status
+	@printf '%s\n' 'second-black-box second-builds second-valkey' second-race | xargs -P 2 -L 1 $(MAKE) -k --no-print-directory
 
 second-black-box:
 	@status=0; \
@@ -110,13 +109,14 @@ second-race:
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
 TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios
 second-builds:
-	@scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
-		'$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk'
+	@status=0; \
+	scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' || status=1; \
+	scripts/gotest.sh '$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk' && exit $$status
 
 # The first tier has run the same Go code under the race detector.
 second-valkey:
 	@echo "the model tests on Valkey:"
-	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model'
+	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -p 1 -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model'
 
 race: deps ## all end-to-end tests with the race detector in their gateways
 	scripts/gotest.sh '$(GOTEST) -race ./tests/e2e'
