@@ -50,7 +50,7 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 # also between checkouts. It needs no debug information. Without inlining our packages compile in half
 # the time, but a test of limiter counts allocations that inlining removes. The embedded Redis's Lua
 # runs on one goroutine, so it needs no race detector.
-TESTING := test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint released chaos
+TESTING := test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint released chaos browsers compat
 CPUTIME := $(CURDIR)/scripts/cputime.sh
 ifndef TEST_GOFLAGS
 export TEST_GOFLAGS := -trimpath -ldflags=-w -gcflags=all=-dwarf=false "-gcflags=herald/...=-dwarf=false -l" -gcflags=herald/limiter=-dwarf=false \
@@ -171,13 +171,16 @@ bench-release: ## normal use and its parts against the last release, in about 15
 bench-instructions: ## Redis's instructions per operation against the last release; needs valgrind; LOADS=count-keyed selects
 	@$(MAKE) --no-print-directory bench-release LOADS=$(or $(LOADS),$(COUNTED))
 
+# With REDIS_TOPOLOGY it leaves out the tests that choose their own servers, which include Clusters.
 chaos: deps ## minutes of faults while clients listen; prints the cost of each; REDIS_TOPOLOGY=cluster
-	CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -v -timeout 60m -run 'Nothing|TheChecker' ./tests/chaos -chaos.long
-	go test -count=1 -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redisx -redisx.timed
+	CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -v -timeout 60m -run 'Nothing|TheChecker' $(if $(REDIS_TOPOLOGY),-skip NothingOfABroadcast) ./tests/chaos -chaos.long
 	go test -count=1 -run 'OfManyRecalled|TwoNodesDeliver|ScheduledSurvivesKills|ScheduledOnceThroughKills|ScheduledForTheSameSecond' ./tests/e2e -recalls.long -bulk.long
+ifndef REDIS_TOPOLOGY
+	go test -count=1 -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redisx -redisx.timed
 	go test -count=1 -run '^TestModel$$' ./internal/inbox -long
 	go test -count=1 -v -run 'DelaysBehind' ./fallback -backlog
-	go test -count=1 ./tests/model -model.steps 3000 -model.seed $$(date +%s)
+	go test -count=1 -timeout $(TIMEOUT) ./tests/model -model.steps 3000 -model.seed $$(date +%s)
+endif
 
 # The length of `make soak`, and the connections, which are fewer if files are limited.
 SOAK        ?= 15m
