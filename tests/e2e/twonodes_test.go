@@ -171,12 +171,11 @@ func compare(t *testing.T, who string, got []message, want []sent) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Errorf("%s: %d frames, want %d", who, len(got), len(want))
-		return
 	}
 	prev := int64(0)
 	for i, m := range got {
 		switch {
-		case m.Type != "notification":
+		case m.Type != "notification" || i >= len(want):
 			t.Errorf("%s: frame %d is %s", who, i, m.raw)
 		case m.ID != want[i].id:
 			t.Errorf("%s: frame %d has id %d, want %d", who, i, m.ID, want[i].id)
