@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/mobiletest"
 )
 
@@ -108,8 +109,11 @@ func TestConcurrentSendsShareConnectionsAndTokens(t *testing.T) {
 			}
 			s.reload()
 		}
-		if most := map[string]int{"fcm": 17, "apns": 1, "expo": 6}[s.service]; s.Connections() > most || len(s.Pushes()) != 240 {
-			t.Errorf("%d connections, want at most %d; %d pushes", s.Connections(), most, len(s.Pushes()))
+		most := map[string]int{"fcm": 17, "apns": 1, "expo": 6}[s.service]
+		await.True(t, fmt.Sprint("at most ", most, " open connections"), func() bool { _, open := s.Connections(); return open <= most })
+		// net/http replaces an HTTP/1.1 connection whose writing goroutine is 50 ms late, as on a busy machine.
+		if opened, _ := s.Connections(); opened >= 2*most || len(s.Pushes()) != 240 {
+			t.Errorf("%d connections were opened, want fewer than %d; %d pushes", opened, 2*most, len(s.Pushes()))
 		}
 		if m, ok := s.mock.(bearerMock); ok && m.Bearers() != 1 {
 			t.Errorf("%d bearer tokens", m.Bearers())

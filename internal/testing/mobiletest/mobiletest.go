@@ -51,6 +51,7 @@ type Service struct {
 	pushes      []Push
 	requests    int
 	connections int
+	closed      int
 	windows     map[string][]time.Time
 
 	// Set by each mock.
@@ -81,8 +82,11 @@ func (s *Service) start(handler http.Handler, start func(*httptest.Server)) {
 	}))
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
+		switch state {
+		case http.StateNew:
 			s.locked(func() { s.connections++ })
+		case http.StateClosed:
+			s.locked(func() { s.closed++ })
 		}
 	}
 	start(server)
@@ -151,10 +155,10 @@ func (s *Service) Requests() (n int) {
 	return n
 }
 
-// Connections counts the connections that were opened.
-func (s *Service) Connections() (n int) {
-	s.locked(func() { n = s.connections })
-	return n
+// Connections counts the connections that were opened, and those that are still open.
+func (s *Service) Connections() (opened, open int) {
+	s.locked(func() { opened, open = s.connections, s.connections-s.closed })
+	return opened, open
 }
 
 // scripted counts a request to send, and reports whether a script has responded.
