@@ -148,3 +148,20 @@ func TestTheLastThousandRemovalsAreKept(t *testing.T) {
 		t.Errorf("%d are kept", n)
 	}
 }
+
+// A recall, unlike most replacements, has a second member that names its cause.
+func TestTheCausesOfForgottenRemovalsAreForgotten(t *testing.T) {
+	t.Parallel()
+	rdb := client(t, redistest.Start(t).Addr)
+	b := newNode(rdb, broker.Options{Budget: patience})
+	for range 11 {
+		for _, id := range fill(t, b, "u", 100) {
+			if found, err := b.Recall(t.Context(), "u", id); !found || err != nil {
+				t.Fatal(found, err)
+			}
+		}
+	}
+	if n := rdb.ZCount(t.Context(), b.keys.Changes("u"), fmt.Sprint(22<<45), fmt.Sprint(23<<45-1)).Val(); n != 1000 {
+		t.Errorf("%d are kept", n)
+	}
+}
