@@ -2,6 +2,7 @@ package broadcast_test
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -114,21 +115,23 @@ func TestAnnouncementsAreBounded(t *testing.T) {
 		}
 	}
 	const now, later = `{"everyone":true,"message":1}`, `{"everyone":true,"delay":"30d","message":2}`
-	for range broadcast.MaxAnnouncements {
-		n.send(later)
+	// Each change makes the node read all announcements, which concurrent requests do together.
+	atOnce := func(request func(i int)) {
+		var all sync.WaitGroup
+		for i := range broadcast.MaxAnnouncements {
+			all.Go(func() { request(i) })
+		}
+		all.Wait()
 	}
+	atOnce(func(int) { n.send(later) })
 	rejects(later)
-	var ids []string
-	for range broadcast.MaxAnnouncements {
-		ids = append(ids, n.send(now))
-	}
+	ids := make([]string, broadcast.MaxAnnouncements)
+	atOnce(func(i int) { ids[i] = n.send(now) })
 	rejects(now)
 	if got := len(n.inbox("ana")); got != broadcast.MaxAnnouncements {
 		t.Errorf("a user has %d", got)
 	}
-	for _, id := range ids {
-		n.ok("DELETE", "/broadcasts/"+id, "")
-	}
+	atOnce(func(i int) { n.ok("DELETE", "/broadcasts/"+ids[i], "") })
 	n.send(`{"everyone":true,"message":"after the recalls"}`)
 	n.has("ana", `"after the recalls"`)
 }
