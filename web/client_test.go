@@ -59,11 +59,25 @@ var longWalk = flag.Bool("walk.long", false, "TestTabsThroughARandomWalk: 100,00
 // `node test/walk.mjs 100000 SEED` takes another way.
 func TestTabsThroughARandomWalk(t *testing.T) {
 	t.Parallel()
-	steps := "5000"
 	if *longWalk {
-		steps = "100000"
+		t.Logf("%s", runNode(t, 15*time.Minute, "test/walk.mjs", "100000", "1"))
+		return
 	}
-	t.Logf("%s", runNode(t, 15*time.Minute, "test/walk.mjs", steps, "1"))
+	walk(t, "5000", "1")
+}
+
+func TestIntegrationTabsThroughOtherWalks(t *testing.T) {
+	t.Parallel()
+	walk(t, "3000", "2")
+	walk(t, "3000", "3")
+}
+
+// walk fails unless each tab sees each notification once, and one tab toasts it.
+func walk(t *testing.T, steps, seed string) {
+	t.Helper()
+	if out := runNode(t, 15*time.Minute, "test/walk.mjs", steps, seed); !regexp.MustCompile(`^` + steps + ` steps.* 0 twice`).Match(out) {
+		t.Errorf("seed %s: %s", seed, out)
+	}
 }
 
 // TestClientIsBuilt: client/dist is what client/src gives.
