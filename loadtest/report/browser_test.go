@@ -5,11 +5,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
 
+	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/redistest"
 )
 
@@ -37,16 +39,15 @@ document.documentElement.textContent = 'LOOK' + JSON.stringify([...document.quer
 // A browser draws every chart in both colour schemes. The legend shows the value at the pointer,
 // or without one the last value.
 func TestPageInABrowser(t *testing.T) {
-	chromium := redistest.Require(t, "chromium")
+	chromium := chromiumtest.Light(t)
 	for scheme, flag := range map[string]string{"light": "1", "dark": "0"} {
 		dir := t.TempDir()
 		page := filepath.Join(dir, "page.html")
 		if err := os.WriteFile(page, []byte(render(t, example())+look), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		cmd := exec.CommandContext(t.Context(), chromium, "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--user-data-dir="+dir,
-			"--disable-background-networking", "--disable-component-update", "--disable-sync", "--host-resolver-rules=MAP * ~NOTFOUND",
-			"--window-size=1240,1600", "--blink-settings=preferredColorScheme="+flag, "--virtual-time-budget=2000", "--dump-dom", "file://"+page)
+		cmd := exec.CommandContext(t.Context(), chromium, append(slices.Clip(chromiumtest.Flags), "--user-data-dir="+dir, "--window-size=1240,1600",
+			"--blink-settings=preferredColorScheme="+flag, "--virtual-time-budget=2000", "--dump-dom", "file://"+page)...)
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%s: %v", scheme, err)

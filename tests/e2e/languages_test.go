@@ -14,7 +14,7 @@ import (
 func TestInboxShowsMessagesInItsLanguage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "testdata", "HERALD_MOBILE_APPS_FILE="+mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}))
-	p := startPushBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
 	speak := func(lang string) { p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang)) }
 	p.await("a connection", pageClient+`?.state === "open"`)
 	speak("de_AT")
@@ -37,7 +37,7 @@ func TestInboxShowsMessagesInItsLanguage(t *testing.T) {
 	awaitStored(t, s.g, "channels", `{"*":{"mobile":false}}`)
 }
 
-func TestPushSubscriptionFollowsThePagesLanguage(t *testing.T) {
+func TestIntegrationPushSubscriptionFollowsThePagesLanguage(t *testing.T) {
 	t.Parallel()
 	site, g, _, _ := pushSite(t)
 	page := startPushBrowser(t, g).openSubscribing(site, "/", pushtest.Start(t).Subscribe())

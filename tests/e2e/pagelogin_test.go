@@ -66,7 +66,7 @@ func (c sharedComputer) subscriptions(user string, want int) {
 	})
 }
 
-func TestAnotherUserLogsInByCookie(t *testing.T) {
+func TestIntegrationAnotherUserLogsInByCookie(t *testing.T) {
 	t.Parallel()
 	c := newSharedComputer(t)
 	logIn := func(user string) gatewaytest.Session {
@@ -103,7 +103,7 @@ func TestAnotherUserLogsInByCookie(t *testing.T) {
 	c.subscriptions("bob", 0)
 }
 
-func TestAnotherUserLogsInByToken(t *testing.T) {
+func TestIntegrationAnotherUserLogsInByToken(t *testing.T) {
 	t.Parallel()
 	c := newSharedComputer(t)
 	for _, how := range []string{
@@ -126,8 +126,8 @@ func TestAnotherUserLogsInByToken(t *testing.T) {
 	eventually(t, "no connection", func() bool { return c.g.Metric("herald_connections") == 0 })
 }
 
-// TestWorkerReplacesASubscriptionWithoutCredentials: the app has tokens, and no page is connected.
-func TestWorkerReplacesASubscriptionWithoutCredentials(t *testing.T) {
+// TestIntegrationWorkerReplacesASubscriptionWithoutCredentials: the app has tokens, and no page is connected.
+func TestIntegrationWorkerReplacesASubscriptionWithoutCredentials(t *testing.T) {
 	t.Parallel()
 	c := newSharedComputer(t)
 	c.run(fmt.Sprintf(`%s.options = {token: %q}`, theInbox, gatewaytest.UserToken("ann")))
