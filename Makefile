@@ -1,7 +1,8 @@
 # `make` alone lists the targets. .ci/run calls `make test` and `make integration`.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: run quick test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
+SECOND_STEPS := second-black-box second-race second-packages second-builds second-valkey
+.PHONY: run quick test integration first-tier second-tier $(SECOND_STEPS) race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -23,12 +24,12 @@ export PATH := $(PATH):$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/herald/bin
 
 # `make integration` runs the tests that are named TestIntegration..., and all tests of these packages.
 # `make test` runs the others.
-INTEGRATION := ./tests/attack ./tests/deploy ./tests/install ./loadtest ./loadtest/%
+INTEGRATION := ./tests/attack ./tests/deploy ./tests/install ./loadtest ./loadtest/% ./scripts
 # Tests of programs and files, which run without the race detector. So do the gateways that they start.
 BLACK_BOX := ./tests/e2e ./tests/release ./tests/sdk ./web ./scripts ./internal/testing/rules ./tests/install
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
 LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./internal/inbox ./broker ./server ./loadtest ./tests/attack ./tests/release \
-	./internal/app ./fallback ./patterns/lock ./publishing ./internal/pubsub ./internal/broadcast ./webhook ./internal/outbox
+	./web ./internal/app ./internal/broadcast ./tests/model ./cmd/gateway ./fallback ./patterns/lock ./publishing ./internal/pubsub ./webhook ./internal/outbox
 
 # $(call packages,PATTERN) lists the packages whose tests have a line that matches, the longest first.
 packages = $(call longest-first,$(sort $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=testdata --exclude-dir=chart '$(1)' .)))))
@@ -49,13 +50,14 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 # With the same flags, both tiers, the linters, the image and the release archive share one compilation,
 # also between checkouts. It needs no debug information. Without inlining our packages compile in half
 # the time, but a test of limiter counts allocations that inlining removes. The embedded Redis's Lua
-# runs on one goroutine, so it needs no race detector.
-TESTING := test integration first-tier second-tier second-black-box second-race second-builds second-valkey race windows lint released chaos browsers compat
+# and regexp work on data of their own, so they need no race detector. Other packages cannot go without:
+# their copies of generic code, such as sync.Map's, would replace the checked ones.
+TESTING := test integration first-tier second-tier $(SECOND_STEPS) race windows lint released chaos browsers compat
 CPUTIME := $(CURDIR)/scripts/cputime.sh
 ifndef TEST_GOFLAGS
 export TEST_GOFLAGS := -trimpath -ldflags=-w -gcflags=all=-dwarf=false "-gcflags=herald/...=-dwarf=false -l" -gcflags=herald/limiter=-dwarf=false \
 	"-gcflags=github.com/chromedp/...=-dwarf=false -N -l" "-gcflags=github.com/yuin/gopher-lua/...=-dwarf=false -race=false" \
-	"-toolexec='$(CPUTIME)' build" $(shell go env GOFLAGS)
+	"-gcflags=regexp=-dwarf=false -race=false" "-toolexec='$(CURDIR)/scripts/linkcache.sh' '$(CPUTIME)' build" $(shell go env GOFLAGS)
 endif
 $(TESTING): export GOFLAGS := $(TEST_GOFLAGS)
 $(TESTING): export CGO_ENABLED := 0
@@ -67,8 +69,8 @@ $(TESTING): export GORACE := atexit_sleep_ms=0 $(GORACE)
 GOTEST := -vet=off -count=1 -timeout $(TIMEOUT)
 
 # $(call gotest,ARGUMENTS,PACKAGES) runs the packages' tests, with the race detector unless they are
-# black-box tests. Four packages at once fill two cores; more starve the tests' processes.
-gotest = scripts/gotest.sh $(call one-run,-p 1 $(1),$(filter $(BLACK_BOX),$(2))) $(call one-run,-race -p 3 $(1),$(filter-out $(BLACK_BOX),$(2)))
+# black-box tests. Five packages at once fill two cores; more starve the tests' processes.
+gotest = scripts/gotest.sh $(call one-run,-p 2 $(1),$(filter $(BLACK_BOX),$(2))) $(call one-run,-race -p 3 $(1),$(filter-out $(BLACK_BOX),$(2)))
 one-run = $(if $(2),'$(GOTEST) $(1) $(2)')
 
 # $(call tier,TIER,WHILE INSTALLING,THEN) makes targets with one directory for the programs that tests
@@ -88,22 +90,23 @@ test: ## linters, package and end-to-end tests, the last release's guard; instal
 integration: ## proxies, frameworks, other browsers, attacks, older releases, more faults; installs them
 	$(call tier,integration,windows,second-tier)
 
+# The second tier runs its fault scenarios under the race detector.
+first-tier: BLACK_BOX += ./tests/chaos
 first-tier:
 	@$(call gotest,-skip ^TestIntegration,$(FIRST))
 
-# Two sequences run side by side, so that no core waits for the last package of a step.
+# Two steps run at a time, the longest first, so that no core waits for the last package of a step.
 second-tier:
-	@printf '%s\n' 'second-black-box second-builds second-valkey' second-race | xargs -P 2 -L 1 $(MAKE) -k --no-print-directory
+	@echo $(SECOND_STEPS) | xargs -P 2 -n 1 $(MAKE) --no-print-directory
 
 second-black-box:
-	@status=0; \
-	$(call gotest,-run ^TestIntegration,$(filter $(BLACK_BOX),$(MIXED))) || status=1; \
-	$(call gotest,,$(filter $(BLACK_BOX),$(SECOND))) && exit $$status
+	@$(call gotest,-run ^TestIntegration,$(filter $(BLACK_BOX),$(MIXED)))
 
 second-race:
-	@status=0; \
-	$(call gotest,-run ^TestIntegration,$(filter-out $(BLACK_BOX),$(MIXED))) || status=1; \
-	$(call gotest,,$(filter-out $(BLACK_BOX),$(SECOND))) && exit $$status
+	@$(call gotest,-run ^TestIntegration,$(filter-out $(BLACK_BOX),$(MIXED)))
+
+second-packages:
+	@$(call gotest,,$(SECOND))
 
 # Some tests of the first tier run again with another build. internal/transport compiles other code under
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
@@ -116,7 +119,7 @@ second-builds:
 # The first tier has run the same Go code under the race detector.
 second-valkey:
 	@echo "the model tests on Valkey:"
-	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -p 1 -run ^Test(AudiencesFollowThe)?Model$$ ./internal/inbox ./tests/model'
+	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -p 1 -run ^TestModel$$|AudiencesFollowTheModel ./internal/inbox ./tests/model'
 
 race: deps ## all end-to-end tests with the race detector in their gateways
 	scripts/gotest.sh '$(GOTEST) -race ./tests/e2e'

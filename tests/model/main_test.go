@@ -37,10 +37,11 @@ func TestAudiencesFollowTheModel(t *testing.T) {
 		t.Parallel()
 		walk(t, redistest.StartAlone(t).URL(), 2, *steps)
 	})
-	t.Run("cluster", func(t *testing.T) {
-		t.Parallel()
-		walk(t, redistest.StartCluster(t, 3, false).URL(), 3, *steps)
-	})
+}
+
+func TestIntegrationAudiencesFollowTheModelOnACluster(t *testing.T) {
+	t.Parallel()
+	walk(t, redistest.StartCluster(t, 3, false).URL(), 3, *steps)
 }
 
 // walker applies each step to the gateway and to the model.
