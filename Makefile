@@ -28,12 +28,14 @@ INTEGRATION := ./tests/attack ./tests/deploy ./tests/install ./loadtest ./loadte
 # Tests of programs and files, which run without the race detector. So do the gateways that they start.
 BLACK_BOX := ./tests/e2e ./tests/release ./tests/sdk ./web ./scripts ./internal/testing/rules ./tests/install
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
-LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./internal/inbox ./broker ./server ./loadtest ./tests/attack ./tests/release \
-	./web ./internal/app ./internal/broadcast ./tests/model ./cmd/gateway ./fallback ./patterns/lock ./publishing ./internal/pubsub ./webhook ./internal/outbox
+LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./broker ./loadtest ./tests/attack ./tests/release ./web \
+	./internal/app ./cmd/gateway ./fallback ./patterns/lock ./publishing ./internal/pubsub ./webhook ./internal/outbox
+# Packages whose tests hardly ever wait. They start last, when the others would leave a core idle.
+BUSIEST := ./server ./internal/broadcast ./tests/model ./internal/inbox
 
-# $(call packages,PATTERN) lists the packages whose tests have a line that matches, the longest first.
-packages = $(call longest-first,$(sort $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=testdata --exclude-dir=chart '$(1)' .)))))
-longest-first = $(filter $(1),$(LONGEST)) $(filter-out $(LONGEST),$(1))
+# $(call packages,PATTERN) lists the packages whose tests have a line that matches, in that order.
+packages = $(call in-order,$(sort $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=testdata --exclude-dir=chart '$(1)' .)))))
+in-order = $(filter $(1),$(LONGEST)) $(filter-out $(LONGEST) $(BUSIEST),$(1)) $(filter $(1),$(BUSIEST))
 FIRST  = $(filter-out $(INTEGRATION),$(call packages,^package))
 MIXED  = $(filter-out $(INTEGRATION),$(call packages,^func TestIntegration))
 SECOND = $(filter $(INTEGRATION),$(call packages,^package))
