@@ -22,6 +22,8 @@ const (
 	revokedMemory = 20 * time.Minute
 	keyPeriod     = time.Hour
 	keyRefresh    = time.Minute // interval at which a node reads the keys again
+	// replicaPause is the longest pause after a replica has rejected the keys.
+	replicaPause = 15 * time.Second
 )
 
 // record records a revocation before it happens, for nodes that miss its message. It may fail
@@ -107,14 +109,19 @@ func (t *TicketStore) Valid(userID, handle string) bool {
 }
 
 // Run reads keys and revocations from Redis until ctx ends: at the start, after each
-// subscription, and the keys every minute. While Redis is down it retries every second.
+// subscription, and the keys every minute. While Redis is down it retries every second. A
+// replica is asked less and less often, because each write that it rejects costs a connection.
 func (t *TicketStore) Run(ctx context.Context) {
-	failing := false
+	failing, pause := false, time.Duration(0)
 	for ctx.Err() == nil {
 		wait := keyRefresh
 		err := t.read(ctx)
+		if !redis.IsReadOnlyError(err) {
+			pause = 0
+		}
 		if err != nil {
-			wait = time.Second
+			pause = min(max(2*pause, time.Second), replicaPause)
+			wait = pause
 			if !failing && ctx.Err() == nil {
 				t.log.Info("resume tickets are not accepted now: clients use their credentials", "error", err)
 			}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -172,5 +174,42 @@ func TestAKeyThatIsNoneIsNotUsed(t *testing.T) {
 	rdb.Set(t.Context(), signingKey(n.TicketStore.keys, period), "secret", 0)
 	if _, err := n.readKeys(t.Context()); err == nil || !strings.Contains(err.Error(), "not 32 bytes") || strings.Contains(err.Error(), "secret") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// rejecting is a Redis that answers every pipeline with an error.
+type rejecting struct {
+	redis.UniversalClient
+	err   error
+	asked func()
+}
+
+func (r rejecting) Pipelined(ctx context.Context, _ func(redis.Pipeliner) error) ([]redis.Cmder, error) {
+	r.asked()
+	cmd := redis.NewCmd(ctx)
+	cmd.SetErr(r.err)
+	return []redis.Cmder{cmd}, r.err
+}
+
+func TestAReplicaIsAskedForTheKeysLessAndLessOften(t *testing.T) {
+	server := redistest.Start(t).Client()
+	for text, want := range map[string][]int{
+		"LOADING Redis is loading the dataset in memory":        {0, 1, 2, 3, 4, 5, 6, 7},
+		"READONLY You can't write against a read only replica.": {0, 1, 3, 7, 15, 30, 45, 60},
+	} {
+		reply := server.Eval(t.Context(), "return redis.error_reply(ARGV[1])", nil, text).Err() // with go-redis's type
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			began, seconds := time.Now(), []int{}
+			rdb := rejecting{err: reply, asked: func() {
+				if seconds = append(seconds, int(time.Since(began)/time.Second)); len(seconds) == len(want) {
+					cancel()
+				}
+			}}
+			NewTicketStore(rdb, nil, Options{}, slog.New(slog.DiscardHandler)).Run(ctx)
+			if !slices.Equal(seconds, want) {
+				t.Errorf("%s: asked at the seconds %v, want %v", text, seconds, want)
+			}
+		})
 	}
 }
