@@ -75,7 +75,13 @@ func TestARedisThatCannotServeIsReportedAndNoStreamHangs(t *testing.T) {
 				a, err := g.Try("GET", "/health/ready", "")
 				return err == nil && a.Status == 503 && strings.Contains(a.Body, c.cause)
 			})
-			dialled := dials(t, admin)
+			dialled := -1
+			eventually(t, "the calls of the start have their connections", func() bool {
+				before := dialled
+				g.Ready()
+				dialled = dials(t, admin)
+				return dialled == before
+			})
 			began := time.Now()
 			for n := range 40 {
 				user := bearer("user" + strconv.Itoa(n))
