@@ -3,7 +3,7 @@
 # and program again, which takes a tenth of the tests' CPU time. This keeps what the linker wrote, under
 # the build ID, which go derives from all of the linker's input. It passes other commands on.
 set -eu
-KEPT=150 # the most recently used programs; both tiers link about 130
+KEPT=150 # the most recently used programs; both tiers link about 120
 
 linker='' id='' output='' previous=''
 for argument; do
