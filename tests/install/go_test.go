@@ -13,7 +13,7 @@ import (
 )
 
 func testGo(t *testing.T, checkout repository) {
-	// The module gets a cache of its own, because the tag has other files in every run. Its
+	// The module gets a cache of its own, because the tag has other files after every change. Its
 	// dependencies come from the usual cache, and these flags find them compiled, as in testGateway.
 	r := checkout.with("GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw -trimpath", "CGO_ENABLED=0",
 		"GOPROXY=file://"+strings.TrimSpace(checkout.run(t, top, "go env GOMODCACHE"))+"/cache/download")

@@ -74,6 +74,8 @@ directory = *
 	r.env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	r.env = append(r.env, "GIT_CONFIG_GLOBAL="+filepath.Join(host, "gitconfig"), "GIT_CONFIG_NOSYSTEM=1",
 		"GOPROXY=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=auto", "GOWORK=off", "REPOSITORY="+r.dir)
+	// The same files make the same commits, and so the same versions, which Go finds in its cache.
+	r.env = append(r.env, "GIT_AUTHOR_DATE=2026-01-01T00:00:00Z", "GIT_COMMITTER_DATE=2026-01-01T00:00:00Z")
 	r.run(t, top, `git init -q -b main "$REPOSITORY"
 		git ls-files -z | tar -c --null --ignore-failed-read -T - | tar -x -C "$REPOSITORY"
 		cd "$REPOSITORY"
