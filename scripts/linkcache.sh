@@ -18,7 +18,8 @@ done
 
 cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}/herald/linked
 kept=$cache/$(echo "${id#*=}" | tr / .)
-if cp "$kept" "$output" 2>/dev/null; then
+# A crash can leave an empty file, which a shell would run with success.
+if [ -s "$kept" ] && cp "$kept" "$output" 2>/dev/null; then
 	touch -c "$kept" 2>/dev/null || true
 	exit
 fi

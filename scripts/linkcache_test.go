@@ -93,3 +93,20 @@ func TestABuildSucceedsWithoutACacheOfPrograms(t *testing.T) {
 		t.Errorf("the program prints %q", got)
 	}
 }
+
+// A crash can leave a file empty, and a shell would run that as a test that passes.
+func TestAnEmptyProgramInTheCacheIsLinkedAgain(t *testing.T) {
+	t.Parallel()
+	l := newLinking(t)
+	l.run("one")
+	kept, _ := filepath.Glob(filepath.Join(l.cache, "herald", "linked", "*"))
+	if len(kept) != 1 {
+		t.Fatalf("the cache has %q", kept)
+	}
+	if err := os.Truncate(kept[0], 0); err != nil {
+		t.Fatal(err)
+	}
+	if got, linked := l.run("one"); got != "one" || !linked {
+		t.Errorf("the program prints %q, and linked is %t", got, linked)
+	}
+}
