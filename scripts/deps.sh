@@ -6,8 +6,6 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
 npm='' debian='' conda=''
 
 # npm writes node_modules/.package-lock.json last, so an interrupted install counts as missing.
@@ -55,7 +53,7 @@ need_test() {
 
 need_integration() {
 	need_test
-	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
+	need_npm scripts/lint tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
 	need_conda traefik=3 valkey-server=9
 	for program in nginx haproxy caddy prometheus firefox-esr xdotool valgrind; do need_debian $program; done
 	need_debian /usr/sbin/postfix postfix
@@ -84,8 +82,8 @@ esac
 try() {
 	what=$1
 	shift
-	"$@" >"$work/log" 2>&1 && return
-	cat "$work/log" >&2
+	log=$("$@" 2>&1) && return
+	printf '%s\n' "$log" >&2
 	echo "deps: not installed: $what. Tests that need it are skipped; with CI=true they fail."
 	[ -z "${CI:-}" ]
 }
@@ -104,9 +102,14 @@ apt_install() {
 	apt-get install -y --no-install-recommends --no-remove "$@"
 }
 
+# npm mostly waits for the network and the disk, so all directories are installed at once.
+installing='' failed=''
 for dir in $npm; do
-	try "the packages of $dir" npm --prefix "$dir" ci --no-audit --no-fund --loglevel=error
+	try "the packages of $dir" npm --prefix "$dir" ci --no-audit --no-fund --loglevel=error &
+	installing="$installing $!"
 done
+for process in $installing; do wait "$process" || failed=yes; done
+[ -z "$failed" ]
 for package in $conda; do
 	try "$package" micromamba create -y -p "$tools/$package" -c conda-forge "$package"
 done
