@@ -92,7 +92,7 @@ test: ## linters, package and end-to-end tests, the last release's guard; instal
 integration: ## proxies, frameworks, other browsers, attacks, older releases, more faults; installs them
 	$(call tier,integration,windows,second-tier)
 
-# The second tier runs its fault scenarios under the race detector.
+# The race detector runs with the second tier's fault scenarios, those of TRAFFIC, and in `make race`.
 first-tier: BLACK_BOX += ./tests/chaos
 first-tier:
 	@$(call gotest,-skip ^TestIntegration,$(FIRST))
@@ -112,19 +112,19 @@ second-packages:
 
 # Some tests of the first tier run again with another build. internal/transport compiles other code under
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
-TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios
+TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios|StaysUnnoticed|InAnInboxDiverges
 second-builds:
 	@status=0; \
 	scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' || status=1; \
-	scripts/gotest.sh '$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk' && exit $$status
+	scripts/gotest.sh '$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk ./tests/chaos' && exit $$status
 
 # The first tier has run the same Go code under the race detector.
 second-valkey:
 	@echo "the model tests on Valkey:"
 	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -p 1 -run ^TestModel$$|AudiencesFollowTheModel ./internal/inbox ./tests/model'
 
-race: deps ## all end-to-end tests with the race detector in their gateways
-	scripts/gotest.sh '$(GOTEST) -race ./tests/e2e'
+race: deps ## all end-to-end tests and fault scenarios with the race detector in their gateways
+	scripts/gotest.sh '$(GOTEST) -race -p 1 ./tests/e2e ./tests/chaos'
 
 windows: ## check that the gateway compiles for Windows, without the optimiser
 	GOOS=windows GOARCH=amd64 go build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/gateway
