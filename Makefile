@@ -129,14 +129,19 @@ race: deps ## all end-to-end tests and fault scenarios with the race detector in
 windows: ## check that the gateway compiles for Windows, without the optimiser
 	GOOS=windows GOARCH=amd64 go build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/gateway
 
+# Go's linters compile every package with its tests. With -race that is the build that the tests use.
+# internal/transport has other code without the race detector, so it is checked both ways.
 lint: ## gofmt, oxlint, tsc, ruff, mypy, go vet, staticcheck
 	@unformatted=$$(find . -name node_modules -prune -o -name '*.go' -print | xargs gofmt -l) && \
 		{ [ -z "$$unformatted" ] || { echo "not gofmt'd:" $$unformatted; exit 1; }; }
 	scripts/cputime.sh "oxlint and tsc" scripts/jslint.sh
 	scripts/cputime.sh "ruff and mypy" scripts/pylint.sh
-	go vet ./...
-	go vet -tags failpoints ./internal/failpoint
-	GOGC=400 GOMEMLIMIT=2GiB go run -exec "'$(CPUTIME)' staticcheck" $(STATICCHECK) ./...
+	CGO_ENABLED=1 go vet -race ./...
+	go vet -tags failpoints ./internal/failpoint ./internal/transport
+	@bin=$$(mktemp -d); trap 'rm -rf "$$bin"' EXIT; set -e; echo staticcheck; \
+	GOBIN="$$bin" go install $(STATICCHECK); export GOGC=400 GOMEMLIMIT=2GiB; \
+	CGO_ENABLED=1 GOFLAGS="$$GOFLAGS -race" scripts/cputime.sh staticcheck "$$bin/staticcheck" ./...; \
+	scripts/cputime.sh staticcheck "$$bin/staticcheck" ./internal/transport
 
 # Not part of the tests: a new advisory would fail a commit that has changed nothing.
 vulncheck: ## look for known vulnerabilities in what we link; needs the network
