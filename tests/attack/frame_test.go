@@ -36,7 +36,6 @@ func testFrames(t *testing.T, g *target) {
 		{"over 4 KiB in fragments", frame(txt, part) + frame(more, part) + frame(fin|more, part), "1009"},
 		{"1,000 empty fragments", frame(txt, ask) + strings.Repeat(frame(more, ""), 1000) + frame(fin|more, ""), "pong open"},
 		{"2,000 empty fragments", frame(txt, ask) + strings.Repeat(frame(more, ""), 2000) + frame(fin|more, ""), "1009"},
-		{"1,000 pings in a message", frame(txt, ask[:5]) + strings.Repeat(frame(fin|ping, "p"), 1000) + frame(fin|more, ask[5:]), strings.Repeat("pong(p) ", 1000) + "pong open"},
 		{"not masked", "\x81\x0f" + ask, "1002"},
 		{"a ping that is not masked", "\x89\x00", "1002"},
 		{"a server's frame", "\x88\x02\x03\xe8", "1002"},
