@@ -153,10 +153,11 @@ func TestInstructionsGrowWithTheWork(t *testing.T) {
 		}
 		return instructions, scripts
 	}
-	few, _ := count("count-group", "20")
+	// On a busy machine the estimate of the idle work is off by the cost of several users.
+	few, _ := count("count-group", "100")
 	many, _ := count("count-group", "200")
-	if many < 3*few || many > 12*few {
-		t.Errorf("%.0f instructions for 20 users, %.0f for 200", few, many)
+	if many < 1.6*few || many > 2.4*few {
+		t.Errorf("%.0f instructions for 100 users, %.0f for 200", few, many)
 	}
 	// Each publish on a Cluster runs a script, on one of the three shards.
 	if instructions, scripts := count("count-cluster-normal", "10"); scripts < 0.8 || instructions < 50_000 {
