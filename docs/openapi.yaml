@@ -1075,7 +1075,7 @@ paths:
                   contact: { oneOf: [{ $ref: '#/components/schemas/Contact' }, { type: 'null' }] }
                   storedPreferences: { oneOf: [{ $ref: '#/components/schemas/Preferences' }, { type: 'null' }] }
                   topics: { type: array, maxItems: 1000, items: { $ref: '#/components/schemas/UserId' } }
-                  note: { type: string, description: What an empty first page means }
+                  note: { type: string, description: What an empty or trimmed timeline lacks }
                   moreTopics: { const: true, description: The user has more than these }
                   mobileDevices:
                     type: array

@@ -14,7 +14,7 @@ type Timeline struct {
 	Contact           *Contact            `json:"contact"`
 	StoredPreferences *Preferences        `json:"storedPreferences"`
 	Topics            []string            `json:"topics"`
-	Note              string              `json:"note,omitzero"` // what an empty first page means
+	Note              string              `json:"note,omitzero"` // what an empty or trimmed timeline lacks
 	MoreTopics        bool                `json:"moreTopics,omitzero"`
 	MobileDevices     []Device            `json:"mobileDevices"`
 	Scheduled         []TimelineScheduled `json:"scheduled"` // the next 20

@@ -46,7 +46,7 @@ const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind
 function showNotifications({ userId, next, note, problem }, list, search) {
   $('notifications').replaceChildren(...timeline(list));
   $('notifications').hidden = !list.length;
-  $('nothing').hidden = list.length > 0;
+  $('nothing').hidden = list.length > 0 && !note;
   $('nothing').textContent = problem ? 'They cannot be read.' : note ?? 'None.';
   $('older').hidden = !next;
   $('older').onclick = () => ask({ user: userId, before: next }).then((u) => {

@@ -119,8 +119,13 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 		}, "offline email=pending/planned", "Hello"},
 		{"mailed", sends(soon), "offline email=sent/sent", "accepted"},
 		{"reader", reads(soon), "read email=skipped/read", "A backend marked it as read"},
+		{"unseen-reader", reads(`,"fallback":{"after":2,"via":["email"]}`), "read email=skipped/read", "marked as read in time"},
 		{"early-reader", reads(later), "read email=skipped/read", "marked as read in time"},
 		{"muted", prefers(`{"muted":["news"]}`, ""), "muted", "muted"},
+		{"unmuted", func(v visitor) {
+			prefers(`{"muted":["news"]}`, "")(v)
+			v.do("PUT", "/users/$/preferences", `{}`)
+		}, "muted", "later notifications are not affected"},
 		{"muted-member", func(v visitor) { v.do("PUT", "/users/$/preferences", `{"muted":["news"]}`); v.toTopic("") }, "muted", "Hello"},
 		{"off", prefers(`{"channels":{"*":{"email":false}}}`, soon), "offline email=skipped/turned_off", "unsubscribed"},
 		{"kind-off", prefers(`{"channels":{"news":{"email":false}}}`, soon), "offline email=skipped/turned_off", "not for all kinds"},
@@ -131,6 +136,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 			v.do("DELETE", "/users/$/contact", "")
 			v.send(me + `,"fallback":{"after":1,"via":["email","mobile","webpush","webhook"]}`)
 		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No e-mail address was stored"},
+		{"default-via", sends(`,"fallback":{"after":"1h"}`), "offline mobile=pending/planned webhook=skipped/not_configured webpush=pending/planned", "only if the fallback's via names it"},
 		{"rejected", sends(soon), "offline email=failed/rejected", "no such user. Check the address"},
 		{"dead", phones("expo", expo.Token("late"), expo.Token("early")), "offline mobile=failed/receiver_gone", "DeviceNotRegistered). To the device"},
 		{"dead-digest", func(v visitor) {
@@ -197,6 +203,12 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	if line := timelineOf(t, g, "paused", ""); len(line.MobileDevices) != 1 {
 		t.Errorf("%+v", line)
 	}
+	for _, step := range [][2]string{{`{"channels":{"news":{"email":false}}}`, "can turn on email"}, {`{}`, "are not affected"}} {
+		succeed(t, g, "PUT", "/users/off/preferences", step[0])
+		if a := timelineOf(t, g, "off", "").Notifications[0]; !strings.Contains(a.Advice, step[1]) {
+			t.Errorf("with %s the advice is %q", step[0], a.Advice)
+		}
+	}
 	const journal = "user:{muted}:journal"
 	if life := redis.Client().PTTL(t.Context(), journal).Val(); life <= 0 {
 		t.Errorf("the journal lives for %v", life)
@@ -206,6 +218,36 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	}
 	if redis.Client().Exists(t.Context(), "user:{away}:journal", "user:{planned}:journal").Val() != 0 {
 		t.Error("a publish has written to the journal")
+	}
+}
+
+func askAt(at time.Time) string { return "?notification=" + at.UTC().Format(time.RFC3339Nano) }
+
+func TestTheTimelineSaysWhatItLacks(t *testing.T) {
+	t.Parallel()
+	g := apptest.Start(t, "HERALD_LOG_LENGTH=10")
+	v := visitor{t, g, "ana"}
+	for range 2 {
+		v.do("DELETE", "/users/$/notifications/"+v.send(`"userId":"$"`), "")
+	}
+	first := v.send(`"userId":"$"`)
+	before := timelineOf(t, g, "ana", "")
+	if before.Note != "" {
+		t.Errorf("a complete timeline says %q", before.Note)
+	}
+	recalled := before.Notifications[2]
+	if a := timelineOf(t, g, "ana", askAt(recalled.At)).Notifications[0]; a.ID != recalled.ID || a.Cause != explain.Recalled {
+		t.Errorf("at the time of the recalled %d: %+v", recalled.ID, a)
+	}
+	for range 10 {
+		v.send(`"userId":"$"`)
+	}
+	if note := timelineOf(t, g, "ana", "").Note; !strings.Contains(note, "up to the id "+first) {
+		t.Errorf("a trimmed timeline says %q", note)
+	}
+	v.do("DELETE", "/users/$", "")
+	if a := timelineOf(t, g, "ana", askAt(recalled.At)).Notifications[0]; a.Cause != explain.Erased {
+		t.Errorf("after an erasure: %+v", a)
 	}
 }
 

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"herald/internal/broadcast"
 	"herald/internal/history"
 	"herald/internal/recipients"
+	"herald/notify"
 )
 
 // fateOf returns what is known of a copy's broadcast. It only refines sentences, so it is zero after an error.
@@ -19,10 +21,13 @@ func (e *Explainer) fateOf(ctx context.Context, a Answer) (fate broadcast.Fate) 
 	return fate
 }
 
-// elaborate adds to the skipped channels what their records lack, from the user's present preferences and topics.
+// elaborate adds to the skipped channels what their records lack, from the receipt and the user's present
+// preferences and topics.
 func (e *Explainer) elaborate(ctx context.Context, f *facts, a Answer) {
 	for name, s := range *a.Channels {
 		switch {
+		case s.Reason == notify.FallbackSeen && a.ReadAt != nil && s.At != nil && *a.ReadAt <= *s.At:
+			s = skipped(name, time.UnixMilli(*s.At), notify.FallbackRead) // inbox.DealtWith stops at "seen"
 		case s.Reason == turnedOff && a.stored:
 			s.Detail += " " + f.switchOf(a.Kind, name)
 		case s.Reason == history.LeftTopic:
@@ -64,7 +69,7 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 		case s.Reason == "paused" || s.Reason == "retrying":
 			a.Text += " Its fallback via " + name + " is held up by a failure."
 		}
-		if remedy := f.remedy(name, s); remedy != "" && !slices.Contains(remedies, remedy) {
+		if remedy := e.remedy(f, a.Kind, name, s); remedy != "" && !slices.Contains(remedies, remedy) {
 			remedies = append(remedies, remedy)
 		}
 	}
@@ -72,12 +77,15 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 		remedies = append(remedies, a.Advice)
 	}
 	a.Advice = strings.Join(remedies, " ")
+	if _, mailed := (*a.Channels)[recipients.Email]; e.Email && f.contact.Email != "" && !mailed {
+		return a.noting("No e-mail is recorded. It is sent only if the fallback's via names it.")
+	}
 	return a
 }
 
 // withoutFallback explains that no channel has a record of an undelivered notification.
 func (e *Explainer) withoutFallback(ctx context.Context, f *facts, a Answer) Answer {
-	if len(f.positions) == 0 && a.Cause == Offline {
+	if _, connected := f.lastEnding(); !connected && len(f.positions) == 0 && a.Cause == Offline {
 		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected.")
 	}
 	switch fate := e.fateOf(ctx, a); {
@@ -94,7 +102,7 @@ func (e *Explainer) withoutFallback(ctx context.Context, f *facts, a Answer) Ans
 }
 
 // remedy says what to do about a channel's step, "" if there is nothing.
-func (f *facts) remedy(channel string, s Step) string {
+func (e *Explainer) remedy(f *facts, kind, channel string, s Step) string {
 	w, email := wordingOf(channel), channel == recipients.Email
 	switch s.Reason {
 	case "sent":
@@ -109,7 +117,7 @@ func (f *facts) remedy(channel string, s Step) string {
 		return "Wait for the retry. If it keeps failing, act on the error of " + w.service + "."
 	case "rejected", history.GivenUp:
 		if email {
-			return "Check the address against the mail server's error, and correct it with PUT /users/<id>/contact. This e-mail is not retried."
+			return "Check the address against the mail server's error, and correct it with PUT /users/<id>/contact unless it has changed since. This e-mail is not retried."
 		}
 		return "Act on the error of " + w.service + ". This message is not retried."
 	case history.NoReceiver, "receiver_gone":
@@ -118,13 +126,26 @@ func (f *facts) remedy(channel string, s Step) string {
 		}
 		return w.add
 	case turnedOff:
+		if f.choice.Allows(kind, channel) {
+			return allowedNow
+		}
 		return "The user can turn on " + channel + " in the preferences, for later notifications."
 	case history.Muted:
-		return advice[Muted]
+		return e.unmuting(f, kind)
 	case history.Unserved:
-		return "Configure the channel " + channel + " on a gateway, or remove it from the fallback's via."
+		return "Configure the channel " + channel + " on a gateway, or give the fallback a via without it."
 	case history.LeftTopic:
 		return "Check why your backend removed the user from the topic."
 	}
 	return ""
+}
+
+const allowedNow = "The preferences have changed since, so later notifications are not affected."
+
+// unmuting says what to do about a kind that was muted. kind is "" if it is not known.
+func (e *Explainer) unmuting(f *facts, kind string) string {
+	if kind != "" && e.Preferences == nil && f.choice.Allows(kind, recipients.Inbox) {
+		return allowedNow
+	}
+	return advice[Muted]
 }

@@ -72,7 +72,7 @@ var advice = map[Cause]string{
 	Read:      "The user's other devices show it as read, and make no sound for it.",
 
 	Muted:          "The user can unmute this kind in the stored preferences, or in those that HERALD_RECIPIENTS_URL returns. HERALD_KINDS_FILE may turn it off by default.",
-	RateLimited:    "Publish it again after the Retry-After of the answer, or raise HERALD_PUBLISH_LIMIT.",
+	RateLimited:    "Publish it again after the Retry-After of the response, in parts if it has more recipients than the limit. Or raise HERALD_PUBLISH_LIMIT.",
 	Refused:        "Publish it again. gateway doctor says what is wrong with Redis.",
 	Scheduled:      "Wait, or cancel it and publish it now.",
 	OtherUser:      "Compare the user id that your backend publishes to with the one that the page connects as.",

@@ -170,11 +170,18 @@ func (e *Explainer) around(ctx context.Context, f *facts, at time.Time) (Answer,
 	if err != nil {
 		return Answer{}, err
 	}
+	ids, err := e.Broker.Boxes().Removed(ctx, f.userID)
+	if err != nil {
+		return Answer{}, err
+	}
+	for _, m := range page.Entries {
+		ids = append(ids, m.ID)
+	}
 	distance := func(t time.Time) time.Duration { return t.Sub(at).Abs() }
 	nearest, best := notify.ID(0), nearby
-	for _, m := range page.Entries {
-		if d := distance(time.UnixMilli(int64(m.ID))); d <= best {
-			nearest, best = m.ID, d
+	for _, id := range ids {
+		if d := distance(time.UnixMilli(int64(id))); d <= best {
+			nearest, best = id, d
 		}
 	}
 	if event, ok := f.unsent(at); ok && distance(event.At) < best {
@@ -183,13 +190,17 @@ func (e *Explainer) around(ctx context.Context, f *facts, at time.Time) (Answer,
 	if nearest != 0 {
 		return e.notification(ctx, f, nearest)
 	}
+	if event, ok := f.erasedAfter(at); ok {
+		return Answer{UserID: f.userID}.because(Erased, "All data of the user was erased at %s.", clock(event.At)), nil
+	}
 	a := Answer{UserID: f.userID}.because(NeverPublished, "Nothing is stored for the user within a minute of %s.", clock(at))
 	a.Advice = "Ask with the id from the publisher's response, which may be that of a broadcast."
 	return a.noting(traceless), nil
 }
 
 // traceless names the publishes that a user's timeline cannot show.
-const traceless = "Ephemeral notifications leave no trace, nor do broadcasts to topics that left the user out."
+const traceless = "Ephemeral notifications leave no trace, nor do broadcasts to topics that left the user out. " +
+	"A notification may also have been trimmed, erased, rejected before a restart, or sent to another spelling of the user id."
 
 // nearby is how far a notification may be from the time in a question.
 const nearby = time.Minute

@@ -101,6 +101,15 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 	}
 }
 
+func TestARememberedConnectionIsNotDoubted(t *testing.T) {
+	e, _ := newExplainer(t, func(id notify.ID) []Node {
+		return []Node{{Name: "a", Events: []history.Event{{What: history.Closed, At: time.Now(), Why: "1000", ID: id}}}}
+	})
+	if a := e.User(t.Context(), "42").Notifications[0]; a.Cause != Offline || strings.Contains(a.Note, "never have connected") {
+		t.Errorf("%+v", a)
+	}
+}
+
 func TestALossIsClaimedOnlyWithEvidence(t *testing.T) {
 	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
 	e.started, e.RedisStarted = time.Now().Add(-time.Hour), func(context.Context) time.Time { return time.UnixMilli(int64(id)) }

@@ -67,7 +67,7 @@ const turnedOff = "turned_off"
 // skips are the reasons for which nothing is sent, as journals and receipts have them.
 var skips = map[string]string{
 	notify.FallbackRead:  "it was marked as read in time",
-	notify.FallbackSeen:  "the user saw it in the inbox in time",
+	notify.FallbackSeen:  "it was marked as seen or read in time",
 	notify.FallbackAcked: "a device of the user acknowledged it in time",
 	"archived":           "it was archived in time",
 	turnedOff:            "the user's preferences had this channel turned off",

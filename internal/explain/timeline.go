@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -19,7 +20,7 @@ type Timeline struct {
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last
 
-	Note string `json:"note,omitempty"` // what an empty first page means
+	Note string `json:"note,omitempty"` // what an empty or trimmed timeline lacks
 
 	Scheduled []Later              `json:"scheduled"` // the next ones
 	Stored    *recipients.Document `json:"storedPreferences"`
@@ -92,12 +93,28 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 		if err != nil {
 			return t, err
 		}
+		if a.Cause == Muted {
+			a.Advice = e.unmuting(f, a.Kind)
+		}
 		t.Notifications = append(t.Notifications, a.finished())
 	}
-	if err = e.addProfile(ctx, f, &t); err == nil && len(rows)+len(t.Scheduled) == 0 && q.Before == 0 {
+	switch err = e.addProfile(ctx, f, &t); {
+	case err != nil:
+	case len(rows)+len(t.Scheduled) == 0 && q.Before == 0:
 		t.Note = "No notifications are stored for the user. " + traceless + " To check a broadcast, ask with its id."
+	case q.Reference == "" && t.Next == nil:
+		t.Note, err = e.trimmed(ctx, f.userID)
 	}
 	return t, err
+}
+
+// trimmed says what the user's log has had no room for, "" if there is nothing.
+func (e *Explainer) trimmed(ctx context.Context, userID string) (string, error) {
+	id, err := e.Broker.Boxes().TrimmedUpTo(ctx, userID)
+	if id == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("Newer notifications have pushed those up to the id %d out of the user's log. To check one, ask with its id.", id), nil
 }
 
 // row is a notification of a page.

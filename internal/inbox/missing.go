@@ -63,6 +63,24 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 	return a, nil
 }
 
+// TrimmedUpTo returns the id before the log's oldest entry if that notification is Trimmed, or else 0.
+func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+	first, err := b.rdb.XRangeN(ctx, b.keys.Log(userID), "-", "+", 1).Result()
+	if err != nil {
+		return 0, redisx.Unavailable("read the start of a log", err)
+	}
+	if len(first) == 0 {
+		return 0, nil
+	}
+	_, before, _ := notify.ParseStored(frameIn(first[0]))
+	if absent, err := b.Absence(ctx, userID, before); err != nil || absent.Why != Trimmed {
+		return 0, err
+	}
+	return before, nil
+}
+
 // traces are what a user's log and its marks tell about an id.
 type traces struct {
 	b      *Boxes

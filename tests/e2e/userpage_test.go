@@ -22,7 +22,7 @@ func (p *tab) awaitRow(id string, texts ...string) {
 func TestUserPage(t *testing.T) {
 	t.Parallel()
 	app := startBackend(t)
-	a, b, r := twoNodes(t, app.settings(rarePings, "HERALD_PUSH_HOSTS=127.0.0.1")...)
+	a, b, r := twoNodes(t, app.settings(rarePings, "HERALD_PUSH_HOSTS=127.0.0.1", "HERALD_LOG_LENGTH=55")...)
 	admin := behindLoginProxy(t, a)
 	browser := startBrowser(t, a)
 	host, err := os.Hostname()
@@ -58,13 +58,14 @@ func TestUserPage(t *testing.T) {
 	p.picture("user-two-nodes-phone.png")
 
 	showsTitlesWithAKey(p, g)
-	for range 55 {
+	for range 56 {
 		g.publish("dave", "")
 	}
 	p.submit("user", "dave")
 	p.await("a first page", `!document.getElementById("older").hidden`)
 	p.await("each notification once, after all pages", `((older) => older.hidden || older.click())(document.getElementById("older")) &&
 		((links) => links.length === 55 && new Set(links).size === 55)([...document.querySelectorAll("#notifications a")].map((a) => a.href))`)
+	p.await("the note on the trimmed one", `document.body.innerText.includes("have pushed those up to the id")`)
 
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")

@@ -146,7 +146,7 @@ export interface Timeline {
     contact: Contact | null;
     storedPreferences: Preferences | null;
     topics: string[];
-    /** What an empty first page means. */
+    /** What an empty or trimmed timeline lacks. */
     note?: string;
     moreTopics?: boolean;
     mobileDevices: Device[];
