@@ -125,7 +125,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 		{"unmuted", func(v visitor) {
 			prefers(`{"muted":["news"]}`, "")(v)
 			v.do("PUT", "/users/$/preferences", `{}`)
-		}, "muted", "later notifications are not affected"},
+		}, "muted", "no longer muted"},
 		{"muted-member", func(v visitor) { v.do("PUT", "/users/$/preferences", `{"muted":["news"]}`); v.toTopic("") }, "muted", "Hello"},
 		{"off", prefers(`{"channels":{"*":{"email":false}}}`, soon), "offline email=skipped/turned_off", "unsubscribed"},
 		{"kind-off", prefers(`{"channels":{"news":{"email":false}}}`, soon), "offline email=skipped/turned_off", "not for all kinds"},
@@ -203,7 +203,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	if line := timelineOf(t, g, "paused", ""); len(line.MobileDevices) != 1 {
 		t.Errorf("%+v", line)
 	}
-	for _, step := range [][2]string{{`{"channels":{"news":{"email":false}}}`, "can turn on email"}, {`{}`, "are not affected"}} {
+	for _, step := range [][2]string{{`{"channels":{"news":{"email":false}}}`, "can turn on email"}, {`{}`, "no need to turn on email"}} {
 		succeed(t, g, "PUT", "/users/off/preferences", step[0])
 		if a := timelineOf(t, g, "off", "").Notifications[0]; !strings.Contains(a.Advice, step[1]) {
 			t.Errorf("with %s the advice is %q", step[0], a.Advice)
@@ -242,8 +242,12 @@ func TestTheTimelineSaysWhatItLacks(t *testing.T) {
 	for range 10 {
 		v.send(`"userId":"$"`)
 	}
-	if note := timelineOf(t, g, "ana", "").Note; !strings.Contains(note, "up to the id "+first) {
-		t.Errorf("a trimmed timeline says %q", note)
+	for recalls := range 3 {
+		line := timelineOf(t, g, "ana", "")
+		if !strings.Contains(line.Note, "up to the id "+first) {
+			t.Errorf("after %d recalls of its oldest entry, a trimmed timeline says %q", recalls, line.Note)
+		}
+		v.do("DELETE", fmt.Sprint("/users/$/notifications/", line.Notifications[9-recalls].ID), "")
 	}
 	v.do("DELETE", "/users/$", "")
 	if a := timelineOf(t, g, "ana", askAt(recalled.At)).Notifications[0]; a.Cause != explain.Erased {

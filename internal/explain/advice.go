@@ -77,7 +77,8 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 		remedies = append(remedies, a.Advice)
 	}
 	a.Advice = strings.Join(remedies, " ")
-	if _, mailed := (*a.Channels)[recipients.Email]; e.Email && f.contact.Email != "" && !mailed {
+	complete := !f.incomplete && a.At.After(f.journalSince)
+	if _, mailed := (*a.Channels)[recipients.Email]; complete && e.Email && f.contact.Email != "" && !mailed {
 		return a.noting("No e-mail is recorded. It is sent only if the fallback's via names it.")
 	}
 	return a
@@ -127,7 +128,7 @@ func (e *Explainer) remedy(f *facts, kind, channel string, s Step) string {
 		return w.add
 	case turnedOff:
 		if f.choice.Allows(kind, channel) {
-			return allowedNow
+			return "There is no need to turn on " + channel + " for this kind any more."
 		}
 		return "The user can turn on " + channel + " in the preferences, for later notifications."
 	case history.Muted:
@@ -140,12 +141,10 @@ func (e *Explainer) remedy(f *facts, kind, channel string, s Step) string {
 	return ""
 }
 
-const allowedNow = "The preferences have changed since, so later notifications are not affected."
-
 // unmuting says what to do about a kind that was muted. kind is "" if it is not known.
 func (e *Explainer) unmuting(f *facts, kind string) string {
 	if kind != "" && e.Preferences == nil && f.choice.Allows(kind, recipients.Inbox) {
-		return allowedNow
+		return "This kind is no longer muted."
 	}
 	return advice[Muted]
 }

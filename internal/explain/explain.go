@@ -191,7 +191,7 @@ func (e *Explainer) around(ctx context.Context, f *facts, at time.Time) (Answer,
 		return e.notification(ctx, f, nearest)
 	}
 	if event, ok := f.erasedAfter(at); ok {
-		return Answer{UserID: f.userID}.because(Erased, "All data of the user was erased at %s.", clock(event.At)), nil
+		return Answer{UserID: f.userID}.because(Erased, "All data of the user was erased at %s, including anything from %s.", clock(event.At), clock(at)), nil
 	}
 	a := Answer{UserID: f.userID}.because(NeverPublished, "Nothing is stored for the user within a minute of %s.", clock(at))
 	a.Advice = "Ask with the id from the publisher's response, which may be that of a broadcast."

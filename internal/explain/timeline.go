@@ -114,7 +114,7 @@ func (e *Explainer) trimmed(ctx context.Context, userID string) (string, error) 
 	if id == 0 {
 		return "", err
 	}
-	return fmt.Sprintf("Newer notifications have pushed those up to the id %d out of the user's log. To check one, ask with its id.", id), nil
+	return fmt.Sprintf("The user's log keeps a limited number of notifications, and no longer has those up to the id %d. To check one, ask with its id.", id), nil
 }
 
 // row is a notification of a page.

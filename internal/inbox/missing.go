@@ -63,7 +63,7 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 	return a, nil
 }
 
-// TrimmedUpTo returns the id before the log's oldest entry if that notification is Trimmed, or else 0.
+// TrimmedUpTo returns the id of a user's newest notification that is Trimmed, 0 if none is known.
 func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
@@ -74,11 +74,18 @@ func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, erro
 	if len(first) == 0 {
 		return 0, nil
 	}
-	_, before, _ := notify.ParseStored(frameIn(first[0]))
-	if absent, err := b.Absence(ctx, userID, before); err != nil || absent.Why != Trimmed {
-		return 0, err
+	r := traces{b: b, userID: userID, first: first}
+	r.id = r.beforeFirst()
+	if err := r.read(ctx); err != nil {
+		return 0, redisx.Unavailable("read the start of a log", err)
 	}
-	return before, nil
+	if before, ok := r.beforeHole(); ok {
+		r.id = before
+	}
+	if why, _ := r.missing(r.now); why != Trimmed {
+		return 0, nil
+	}
+	return r.id, nil
 }
 
 // traces are what a user's log and its marks tell about an id.
@@ -131,9 +138,15 @@ func (r *traces) read(ctx context.Context) error {
 
 // removed reports whether the notification was there, and was removed.
 func (r *traces) removed() bool {
+	_, inHole := r.beforeHole()
+	return r.changed != 0 && inHole && !r.there()
+}
+
+// beforeHole returns the id that precedes the range of removed notifications, if the id is in one.
+func (r *traces) beforeHole() (notify.ID, bool) {
 	member, _ := r.hole.Member.(string)
 	before, err := strconv.ParseInt(strings.TrimPrefix(member, "-"), 10, 64)
-	return r.changed != 0 && err == nil && before < int64(r.id) && !r.there()
+	return notify.ID(before), err == nil && before < int64(r.id)
 }
 
 func (r *traces) there() bool { return len(r.next) > 0 && idOf(r.next[0]) == r.id }

@@ -65,7 +65,7 @@ func TestUserPage(t *testing.T) {
 	p.await("a first page", `!document.getElementById("older").hidden`)
 	p.await("each notification once, after all pages", `((older) => older.hidden || older.click())(document.getElementById("older")) &&
 		((links) => links.length === 55 && new Set(links).size === 55)([...document.querySelectorAll("#notifications a")].map((a) => a.href))`)
-	p.await("the note on the trimmed one", `document.body.innerText.includes("have pushed those up to the id")`)
+	p.await("the note on the trimmed one", `document.body.innerText.includes("no longer has those up to the id")`)
 
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")
