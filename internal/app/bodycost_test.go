@@ -8,12 +8,14 @@ import (
 
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
 )
 
 // TestIntegrationNoBodyTakesMuchMoreMemoryThanItsSize fills each list and object of each route with the shortest entries.
-// It is not parallel, because it counts the allocations of the process.
+// It is not parallel, because it counts the allocations of the process. An embedded Redis would add those of
+// the scripts that background jobs run.
 func TestIntegrationNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
-	g := apptest.Start(t)
+	g := apptest.Start(t, "REDIS_URL="+redistest.Start(t).URL())
 	user := []string{"Authorization: Bearer " + gatewaytest.UserToken("ana"), "Origin: " + g.URL}
 	expectAnswer(t, publishKind(g, "first"), 200, `"id"`)
 	const small, medium, large = 60 << 10, 180 << 10, 1000 << 10
@@ -56,7 +58,7 @@ func TestIntegrationNoBodyTakesMuchMoreMemoryThanItsSize(t *testing.T) {
 			header = user
 		}
 		for shape := range strings.FieldsSeq(route.bodies) {
-			// The embedded Redis compiles the script for this kind of request once, in this process.
+			// The first request of a kind assembles its script.
 			g.Do(method, path, strings.Replace(shape, "@", "[1]", 1), header...)
 			for _, filling := range fillings[route.size] {
 				body := strings.Replace(shape, "@", filling, 1)
