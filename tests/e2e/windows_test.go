@@ -299,10 +299,14 @@ func (w *window) await(what, expression string) {
 	eventually(w.app.t, what, func() bool { return w.is(expression) })
 }
 
-// close closes the tab, as its user does. A busy Firefox has ignored the first call.
+// close closes the tab, as its user does. A busy Firefox may ignore a call. The test repeats it, because
+// browsers delay the timers of a hidden page.
 func (w *window) close() {
 	w.app.t.Helper()
-	w.run(`void setInterval(() => window.close(), 100)`)
+	eventually(w.app.t, "the page to close", func() bool {
+		_, open := w.eval(`window.close()`)
+		return !open
+	})
 	w.ended()
 }
 
