@@ -86,7 +86,7 @@ func (t *Tracker) cleanUp(ctx context.Context, node string) error {
 		}
 		users += len(some)
 	}
-	t.o.Log.Info("removed the users of a dead node", "node", node, "users", users, "took", time.Since(began).Round(time.Millisecond))
+	t.o.Log.Info("removed the users of a node that is gone", "node", node, "users", users, "took", time.Since(began).Round(time.Millisecond))
 	return t.nodes.Forget(ctx, node)
 }
 
