@@ -37,7 +37,7 @@ function phase(job) {
  */
 function progress({ id, members = 0, delivered, skipped, failed = 0, changing, finishedAt, topics }) {
   if (finishedAt ? !topics : !members) return [];
-  const counts = [`${delivered.toLocaleString()} delivered`, ...counted([['skipped', skipped], ['failed', failed]]).map((/** @type {string[]} */ [name, n]) => `${n} ${name}`)];
+  const counts = [`${delivered.toLocaleString()} stored`, ...counted([['skipped', skipped], ['failed', failed]]).map((/** @type {string[]} */ [name, n]) => `${n} ${name}`)];
   if (finishedAt) return [element('p', {}, counts.join(', '))];
   return [
     changing ? '' : element('progress', { max: members, value: delivered + skipped + failed, ariaLabel: `Progress of ${id}` }),

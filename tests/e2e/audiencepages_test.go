@@ -52,7 +52,7 @@ func TestIntegrationDashboardShowsBroadcasts(t *testing.T) {
 			p.await("the others", textOf("jobs-note")+` === "and 3 more"`)
 			p.await("the topic as text", fmt.Sprintf(`document.querySelector("#jobs bdi").textContent === %q && !document.querySelector("#jobs bdi *")`, topic))
 			p.await("further topics", jobs+`[1].textContent.includes("and 2 more")`)
-			p.await("the reason and counts", `/\d delivered · up to 2.?500 members.*maxmemory/.test(`+jobs+`[0].textContent)`)
+			p.await("the reason and counts", `/\d stored · up to 2.?500 members.*maxmemory/.test(`+jobs+`[0].textContent)`)
 			r.Client().HSet(t.Context(), "broadcast:{jobs}:"+paused, "delivered", 1000) // as if Redis had filled up meanwhile
 			p.await("the bar", `((bar) => bar.max === 2500 && bar.value > 0 && bar.value < 2500)(document.querySelector("#jobs progress"))`)
 			p.await("the pause among the problems", textOf("verdict")+`.includes("Paused broadcast")`)
