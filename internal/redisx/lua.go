@@ -2,6 +2,7 @@ package redisx
 
 import (
 	"embed"
+	"fmt"
 	"io/fs"
 	"maps"
 	"strings"
@@ -41,6 +42,7 @@ type Lua struct {
 	Defaults Settings // for every setting that its scripts need
 
 	read sync.Map // file → []sourceLine
+	made sync.Map // call, file and settings as text → *Script
 }
 
 //go:embed *.lua
@@ -77,8 +79,18 @@ func (l *Lua) Script(call, file string) *Script {
 
 func (s *Script) name() string { return s.lua.Name + "/" + strings.TrimSuffix(s.file, ".lua") }
 
-// With assembles the script again, with these settings in place of their defaults.
+// With returns the script with these settings in place of their defaults. Callers with equal settings
+// share it, and so its forms.
 func (s *Script) With(settings Settings) *Script {
+	key := fmt.Sprintf("%q %q %#v", s.call, s.file, settings)
+	made, ok := s.lua.made.Load(key)
+	if !ok {
+		made, _ = s.lua.made.LoadOrStore(key, s.assemble(settings))
+	}
+	return made.(*Script)
+}
+
+func (s *Script) assemble(settings Settings) *Script {
 	a := assembly{settings: Settings{}, included: map[string]bool{}}
 	maps.Copy(a.settings, s.lua.Defaults)
 	maps.Copy(a.settings, settings)

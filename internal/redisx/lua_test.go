@@ -60,6 +60,9 @@ return { TEXT, 1 -N + 2 * N, tostring(ON), 'N --#settings X', f() }`)
 	if got, want := runScript(t, s), "[ 2 false N --#settings X default]"; got != want {
 		t.Errorf("with the defaults: %q, want %q", got, want)
 	}
+	if one := s.With(Settings{"TEXT": 1}); one != s.With(Settings{"TEXT": 1}) || one.SHA == s.With(Settings{"TEXT": "1"}).SHA {
+		t.Error("equal settings, and only those, must share a script")
+	}
 	if got, want := runScript(t, s.With(Settings{"N": -3})), "[ -2 false N --#settings X default]"; got != want {
 		t.Errorf("with a negative number: %q, want %q", got, want)
 	}
