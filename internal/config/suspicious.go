@@ -61,7 +61,7 @@ func leftoversIn(setting string, values []string, list bool) (found []string) {
 			if !list { // where a comma separates nothing, or its parser splits it
 				v = strings.ReplaceAll(v, ",", ":")
 			}
-			return l.sign.MatchString(withoutQuotedName(v))
+			return v != "" && l.sign.MatchString(withoutQuotedName(v))
 		}) {
 			found = append(found, l.text)
 		}
