@@ -28,7 +28,7 @@ for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64};
 		go run $sbom bin -json -std -noserial -notimestamp -version "$version" -output "dist/$name.cdx.json" "$work/$name/gateway"
 	cp docs/openapi.yaml deploy/systemd/* "$work/$name"
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@$time" -cf - "$name" |
-		gzip -9n >"dist/$name.tar.gz"
+		gzip -n >"dist/$name.tar.gz"
 done
 [ -z "${BUILDER:-}" ] || (cd dist && sha256sum -- *.tar.gz) |
 	scripts/provenance.sh "$version" "$(git rev-parse HEAD)" >"dist/herald_$version.provenance.json"
