@@ -2,7 +2,8 @@
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 SECOND_STEPS := second-black-box second-race second-packages second-builds second-valkey
-.PHONY: run quick test integration first-tier second-tier $(SECOND_STEPS) race windows lint vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
+LINTERS := lint-go lint-scripts lint-other-builds
+.PHONY: run quick test integration first-tier second-tier $(SECOND_STEPS) race windows lint $(LINTERS) vulncheck bench bench-baseline bench-compare bench-release bench-instructions chaos soak browsers attack chart fuzz released compat kvrocks deps build release notices screenshots clean help
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -26,7 +27,7 @@ export PATH := $(PATH):$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/herald/bin
 # `make test` runs the others.
 INTEGRATION := ./tests/attack ./tests/deploy ./tests/install ./loadtest ./loadtest/% ./scripts
 # Tests of programs and files, which run without the race detector. So do the gateways that they start.
-BLACK_BOX := ./tests/e2e ./tests/release ./tests/sdk ./web ./scripts ./internal/testing/rules ./tests/install
+BLACK_BOX := ./tests/e2e ./tests/release ./tests/sdk ./web ./scripts ./internal/testing/rules ./tests/install ./tests/deploy
 # Packages whose tests take longest. They start first, so that none of them runs on alone.
 LONGEST := ./tests/e2e ./tests/deploy ./tests/chaos ./broker ./loadtest ./tests/attack ./tests/release ./web \
 	./internal/app ./cmd/gateway ./fallback ./patterns/lock ./publishing ./internal/pubsub ./webhook ./internal/outbox
@@ -54,7 +55,7 @@ quick: ## go vet, tests that start no processes, node --test: about a minute, no
 # the time, but a test of limiter counts allocations that inlining removes. The embedded Redis's Lua
 # and regexp work on data of their own, so they need no race detector. Other packages cannot go without:
 # their copies of generic code, such as sync.Map's, would replace the checked ones.
-TESTING := test integration first-tier second-tier $(SECOND_STEPS) race windows lint released chaos browsers compat
+TESTING := test integration first-tier second-tier $(SECOND_STEPS) race windows lint $(LINTERS) released chaos browsers compat
 CPUTIME := $(CURDIR)/scripts/cputime.sh
 ifndef TEST_GOFLAGS
 export TEST_GOFLAGS := -trimpath -ldflags=-w -gcflags=all=-dwarf=false "-gcflags=herald/...=-dwarf=false -l" -gcflags=herald/limiter=-dwarf=false \
@@ -86,11 +87,10 @@ wait $$installing && [ $$checked = 0 ] && $(MAKE) --no-print-directory $(3); sta
 endef
 
 test: ## linters, package and end-to-end tests, the last release's guard; installs Redis and Chromium
-	@scripts/deps.sh lint
-	$(call tier,test,lint,first-tier)
+	$(call tier,test,lint-go,lint-scripts first-tier)
 
 integration: ## proxies, frameworks, other browsers, attacks, older releases, more faults; installs them
-	$(call tier,integration,windows,second-tier)
+	$(call tier,integration,windows lint-other-builds,second-tier)
 
 # The race detector runs with the second tier's fault scenarios, those of TRAFFIC, and in `make race`.
 first-tier: BLACK_BOX += ./tests/chaos
@@ -114,9 +114,8 @@ second-packages:
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
 TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios|StaysUnnoticed|InAnInboxDiverges
 second-builds:
-	@status=0; \
-	scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' || status=1; \
-	scripts/gotest.sh '$(GOTEST) -race -p 1 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk ./tests/chaos' && exit $$status
+	@scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
+		'$(GOTEST) -race -p 2 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk ./tests/chaos'
 
 # The first tier has run the same Go code under the race detector.
 second-valkey:
@@ -129,19 +128,30 @@ race: deps ## all end-to-end tests and fault scenarios with the race detector in
 windows: ## check that the gateway compiles for Windows, without the optimiser
 	GOOS=windows GOARCH=amd64 go build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/gateway
 
+lint: $(LINTERS) ## gofmt, go vet, staticcheck, oxlint, tsc, ruff, mypy
+
+# $(call staticcheck,VARIABLES,PACKAGES)
+define staticcheck
+@bin=$$(mktemp -d); trap 'rm -rf "$$bin"' EXIT; echo staticcheck $(2); \
+GOBIN="$$bin" go install $(STATICCHECK) && GOGC=400 GOMEMLIMIT=2GiB $(1) scripts/cputime.sh staticcheck "$$bin/staticcheck" $(2)
+endef
+
 # Go's linters compile every package with its tests. With -race that is the build that the tests use.
-# internal/transport has other code without the race detector, so it is checked both ways.
-lint: ## gofmt, oxlint, tsc, ruff, mypy, go vet, staticcheck
+lint-go:
 	@unformatted=$$(find . -name node_modules -prune -o -name '*.go' -print | xargs gofmt -l) && \
 		{ [ -z "$$unformatted" ] || { echo "not gofmt'd:" $$unformatted; exit 1; }; }
+	CGO_ENABLED=1 go vet -race ./...
+	$(call staticcheck,CGO_ENABLED=1 GOFLAGS="$$GOFLAGS -race",./...)
+
+lint-scripts:
 	scripts/cputime.sh "oxlint and tsc" scripts/jslint.sh
 	scripts/cputime.sh "ruff and mypy" scripts/pylint.sh
-	CGO_ENABLED=1 go vet -race ./...
-	go vet -tags failpoints ./internal/failpoint ./internal/transport
-	@bin=$$(mktemp -d); trap 'rm -rf "$$bin"' EXIT; set -e; echo staticcheck; \
-	GOBIN="$$bin" go install $(STATICCHECK); export GOGC=400 GOMEMLIMIT=2GiB; \
-	CGO_ENABLED=1 GOFLAGS="$$GOFLAGS -race" scripts/cputime.sh staticcheck "$$bin/staticcheck" ./...; \
-	scripts/cputime.sh staticcheck "$$bin/staticcheck" ./internal/transport
+
+# The files that a build with -race leaves out. For them the linters analyse the standard library again.
+OTHER_BUILDS := ./internal/failpoint ./internal/transport ./internal/testing/gatewaytest
+lint-other-builds:
+	go vet -tags failpoints $(OTHER_BUILDS)
+	$(call staticcheck,,-tags failpoints $(OTHER_BUILDS))
 
 # Not part of the tests: a new advisory would fail a commit that has changed nothing.
 vulncheck: ## look for known vulnerabilities in what we link; needs the network
@@ -238,7 +248,6 @@ kvrocks: ## the model test, kill -9 and the doctor on Apache Kvrocks: REDIS_SERV
 	REDIS_SERVER="$$server" REQUIRE_TOOLS=1 scripts/gotest.sh "-count=1 -timeout $(TIMEOUT) -run ^TestModel\$$|Kvrocks ./internal/inbox ./tests/e2e"
 
 deps: ## install what both tiers of tests need, if it is missing
-	@scripts/deps.sh lint
 	@scripts/deps.sh integration
 
 build: ## bin/gateway, static

@@ -43,7 +43,8 @@ need_lint() {
 }
 
 need_test() {
-	need_npm web/client examples/team tests/e2e/node
+	need_lint
+	need_npm tests/e2e/node
 	for program in redis-server curl python3; do need_debian $program; done
 	need_debian chromium chromium fonts-liberation
 	need_debian chromium-headless-shell
@@ -53,7 +54,7 @@ need_test() {
 
 need_integration() {
 	need_test
-	need_npm scripts/lint tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
+	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
 	need_conda traefik=3 valkey-server=9
 	for program in nginx haproxy caddy prometheus firefox-esr xdotool valgrind; do need_debian $program; done
 	need_debian /usr/sbin/postfix postfix
