@@ -67,15 +67,14 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	first, err := b.rdb.XRangeN(ctx, b.keys.Log(userID), "-", "+", 1).Result()
-	if err != nil {
+	r := traces{b: b, userID: userID}
+	if err := r.read(ctx); err != nil {
 		return 0, redisx.Unavailable("read the start of a log", err)
 	}
-	if len(first) == 0 {
+	r = traces{b: b, userID: userID, id: r.beforeFirst()}
+	if r.id == 0 {
 		return 0, nil
 	}
-	r := traces{b: b, userID: userID, first: first}
-	r.id = r.beforeFirst()
 	if err := r.read(ctx); err != nil {
 		return 0, redisx.Unavailable("read the start of a log", err)
 	}
@@ -149,6 +148,12 @@ func (r *traces) beforeHole() (notify.ID, bool) {
 	return notify.ID(before), err == nil && before < int64(r.id)
 }
 
+// removedLater reports whether a range of removed notifications follows the id, which can have emptied the log.
+func (r *traces) removedLater() bool {
+	before, _ := r.beforeHole()
+	return before >= r.id
+}
+
 func (r *traces) there() bool { return len(r.next) > 0 && idOf(r.next[0]) == r.id }
 
 // remover returns Recalled, or Replaced and the newer notification. Without a member of the sort REMOVER
@@ -175,14 +180,10 @@ func (r *traces) remover(ctx context.Context) (Missing, notify.ID, error) {
 		}
 		return Recalled, 0, nil
 	}
-	trimmed := r.last // the log has nothing up to this id
-	if len(r.first) > 0 {
-		trimmed = r.beforeFirst()
-	}
 	switch holeEnd := notify.ID(int64(r.hole.Score) - sortHole<<sortBits); {
 	case at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0):
 		return Replaced, at, nil
-	case holeEnd < at && at <= trimmed:
+	case holeEnd < at && at <= r.beforeFirst():
 		return "", 0, nil
 	}
 	return Recalled, 0, nil
@@ -209,14 +210,17 @@ func (r *traces) missing(now time.Time) (Missing, time.Time) {
 		return NoLog, time.Time{}
 	case r.id > r.last:
 		return NeverStored, time.Time{}
-	case len(r.first) == 0:
+	case len(r.first) == 0 && !r.removedLater():
 		return Outlived, time.Time{}
 	}
 	return Trimmed, time.Time{}
 }
 
-// beforeFirst returns the id in front of the oldest entry, which may have been trimmed.
+// beforeFirst returns the id in front of the oldest entry, which may have been trimmed. In an empty log that is the newest id.
 func (r *traces) beforeFirst() notify.ID {
+	if len(r.first) == 0 {
+		return r.last
+	}
 	_, before, _ := notify.ParseStored(frameIn(r.first[0]))
 	return before
 }

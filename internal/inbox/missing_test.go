@@ -88,6 +88,19 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 	want("trimmed", id-1000, inbox.Trimmed) // nothing is known of what was there
 	want("nobody", id, inbox.NoLog)
 
+	id = stored(draft("emptied", "1"))
+	for _, newer := range []notify.ID{stored(draft("emptied", "2")), stored(draft("emptied", "3")), stored(draft("emptied", "4"))} {
+		if found, err := b.Recall(t.Context(), "emptied", newer); !found || err != nil {
+			t.Fatal(found, err)
+		}
+	}
+	want("emptied", id, inbox.Trimmed)
+	for user, upTo := range map[string]notify.ID{"emptied": id, "recalled": 0, "nobody": 0} {
+		if got, err := b.TrimmedUpTo(t.Context(), user); got != upTo || err != nil {
+			t.Errorf("%s is trimmed up to %d, want %d: %v", user, got, upTo, err)
+		}
+	}
+
 	if owners, complete := b.Owners(t.Context(), first, 2); !complete || len(owners) != 0 {
 		t.Errorf("a recalled notification belongs to %q, %v", owners, complete)
 	}
