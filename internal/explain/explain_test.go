@@ -201,6 +201,25 @@ func TestAForgottenReceiptIsNotCalledSkipped(t *testing.T) {
 	}
 }
 
+func TestATrimmedNotificationSaysWhatIsNotKnown(t *testing.T) {
+	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
+	e.Journal.Keep(history.Event{At: time.Now(), UserID: "42", What: history.Channel, ID: id, Why: history.NoReceiver, Ref: notify.ViaWebPush})
+	if _, _, err := e.Broker.Publish(t.Context(), []notify.Draft{{UserID: "42", Message: []byte("2")}}, broker.Idempotency{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := e.Redis.XTrimMaxLen(t.Context(), "user:{42}:log", 1).Err(); err != nil {
+		t.Fatal(err)
+	}
+	for asked, want := range map[notify.ID]string{
+		id:     "Whether another channel sent it is no longer known.",
+		id - 1: "This assumes that the id is right. Whether it was delivered, or a fallback was sent, is no longer known.",
+	} {
+		if a, err := e.Explain(t.Context(), "42", fmt.Sprint(asked)); a.Cause != Trimmed || a.Note != want {
+			t.Errorf("%+v, %v; want the note %q", a, err, want)
+		}
+	}
+}
+
 func TestTheSearchesOfARequestShareOneTimeout(t *testing.T) {
 	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
 	f := e.ask(t.Context(), "42")

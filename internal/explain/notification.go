@@ -97,7 +97,13 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
 	}
 	if (a.Cause == Trimmed || a.Cause == TooOld) && len(*a.Channels) == 0 && !strings.Contains(a.Note, "no longer known") {
+		if a.Broadcast == "" {
+			a = a.noting("This assumes that the id is right.")
+		}
 		a = a.noting("Whether it was delivered, or a fallback was sent, is no longer known.")
+	}
+	if t.pruned && len(*a.Channels) > 0 && len(t.Deliveries)+len(t.plan.Via) == 0 { // the journal outlasts the receipt
+		a = a.noting("Whether another channel sent it is no longer known.")
 	}
 	if f.incomplete && len(*a.Channels) == 0 {
 		a = a.noting("Whether a fallback is pending is not known, because the search of the queues did not finish.")
