@@ -34,7 +34,7 @@ func (t *Tracker) check(ctx context.Context) {
 		}
 		for _, node := range t.nodes.Leftovers() {
 			if err := t.cleanUp(ctx, node); err != nil && ctx.Err() == nil {
-				t.o.Log.Warn("cannot remove the users of a dead node, will retry", "node", node, "error", err)
+				t.o.Log.Warn("cannot remove the users of a node that is gone, will retry", "node", node, "error", err)
 			}
 		}
 	}
