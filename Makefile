@@ -112,10 +112,10 @@ second-packages:
 
 # Some tests of the first tier run again with another build. internal/transport compiles other code under
 # the race detector, so it and its users also run without. Those with concurrent traffic run with it.
-TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios|StaysUnnoticed|InAnInboxDiverges
+TRAFFIC := TwoNodesDeliver|Drain|Revok|BadNeighbours|SlowReader|RedisRestart|PausedNode|WhileClientsAreConnected|ConcurrentRetries|Scenarios|StaysUnnoticed|InAnInboxDiverges|NotifiesSystemd
 second-builds:
 	@scripts/gotest.sh '$(GOTEST) -p 1 -skip ^TestIntegration ./server ./stream ./internal/transport' \
-		'$(GOTEST) -race -p 2 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk ./tests/chaos'
+		'$(GOTEST) -race -p 2 -skip ^TestIntegration -run $(TRAFFIC) ./tests/e2e ./tests/sdk ./tests/chaos ./tests/deploy'
 
 # The first tier has run the same Go code under the race detector.
 second-valkey:
@@ -123,7 +123,7 @@ second-valkey:
 	@REDIS_SERVER=valkey-server scripts/gotest.sh '$(GOTEST) -p 1 -run ^TestModel$$|AudiencesFollowTheModel ./internal/inbox ./tests/model'
 
 race: deps ## all end-to-end tests and fault scenarios with the race detector in their gateways
-	scripts/gotest.sh '$(GOTEST) -race -p 1 ./tests/e2e ./tests/chaos'
+	scripts/gotest.sh '$(GOTEST) -race -p 1 ./tests/e2e ./tests/chaos ./tests/deploy'
 
 windows: ## check that the gateway compiles for Windows, without the optimiser
 	GOOS=windows GOARCH=amd64 go build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/gateway
@@ -147,7 +147,7 @@ lint-scripts:
 	scripts/cputime.sh "oxlint and tsc" scripts/jslint.sh
 	scripts/cputime.sh "ruff and mypy" scripts/pylint.sh
 
-# The files that a build with -race leaves out. For them the linters analyse the standard library again.
+# The files that lint-go's build tags leave out. For them the linters analyse the standard library again.
 OTHER_BUILDS := ./internal/failpoint ./internal/transport ./internal/testing/gatewaytest
 lint-other-builds:
 	go vet -tags failpoints $(OTHER_BUILDS)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [lint|test|integration|compare]: lists what that target of make needs and this machine lacks,
+# deps.sh [test|integration|compare]: lists what that target of make needs and this machine lacks,
 # then installs it: npm packages, programs from conda-forge, and as root Debian packages. `compare` is
 # for `make bench-compare`. The default is `test`.
 # It prints what it could not install and succeeds, unless CI is set.
@@ -71,8 +71,8 @@ need_compare() {
 }
 
 case ${1:-test} in
-lint | test | integration | compare) "need_${1:-test}" ;;
-*) echo "usage: $0 [lint|test|integration|compare]" >&2 && exit 2 ;;
+test | integration | compare) "need_${1:-test}" ;;
+*) echo "usage: $0 [test|integration|compare]" >&2 && exit 2 ;;
 esac
 
 [ -z "$npm" ] || echo "deps: npm will install the packages of$npm"
