@@ -257,7 +257,7 @@ func (p *player) watch(ctx context.Context) error {
 				break
 			}
 			if time.Now().After(until) {
-				return fmt.Errorf("a device (event stream: %t) %s", d.sse, wrong)
+				return fmt.Errorf("a device (event stream: %t) %s, after these frames:\n%s", d.sse, wrong, d.lately())
 			}
 		}
 	}

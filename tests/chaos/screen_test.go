@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,6 +32,23 @@ type screen struct {
 	floor notify.ID                      // guarded by mu: newest id that a gap has covered
 	items map[notify.ID]inboxmodel.Entry // guarded by mu
 	revs  map[notify.ID]int64            // guarded by mu: versions of the messages
+	trail []string                       // guarded by mu: the latest frames
+}
+
+// trailLength covers the steps between two comparisons several times.
+const trailLength = 200
+
+func (s *screen) noteLocked(f frame) {
+	line := fmt.Sprintf("%d, position %d: %s id=%d upTo=%d last=%d read=%s message=%s",
+		time.Now().UnixMilli(), s.at.last, f.Type, f.ID, f.UpTo, f.Last, f.Read, f.Message)
+	s.trail = append(s.trail[max(0, len(s.trail)+1-trailLength):], line)
+}
+
+// lately says how the device came to show what it does. A seed cannot repeat that, since kills depend on timing.
+func (s *screen) lately() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return strings.Join(s.trail, "\n")
 }
 
 // run connects until ctx ends, each time to any node.
@@ -83,6 +101,7 @@ func (s *screen) cut() {
 func (s *screen) take(f frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.noteLocked(f)
 	s.at.follow(f)
 	if !s.sse {
 		s.at.last = s.at.after(f)
