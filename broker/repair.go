@@ -396,7 +396,8 @@ func (r *Repairer) tellChanges(ctx context.Context, userID string, since notify.
 	if !here {
 		at = notify.MaxID
 	}
-	c, err := r.b.boxes.Changes(ctx, userID, at, since)
+	// A socket that read the log while this node heard nothing has more than the others.
+	c, err := r.b.boxes.Changes(ctx, userID, max(at, r.local.Target(userID)), since)
 	if here {
 		c.Frames = c.For(at)
 	}
