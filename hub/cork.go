@@ -55,12 +55,7 @@ func (c *Cork) Deliver(userID string, m notify.Frame) {
 	defer u.mu.Unlock()
 	k := h.kindOf(m)
 	if m.ID == 0 {
-		if !h.sendLocked(c, u, k, m) {
-			h.stats.shed.Add(1)
-		}
-		if m.Event == "preferences" {
-			h.recheckLocked(u)
-		}
+		c.passOnLocked(u, k, m)
 		return
 	}
 	if k == entry {
@@ -77,6 +72,29 @@ func (c *Cork) Deliver(userID string, m notify.Frame) {
 		h.requestRepairLocked(u)
 	case !h.appendLocked(c, u, k, m):
 		h.requestRepairLocked(u)
+	}
+}
+
+// passOnLocked is Deliver for a frame that has no place in the log. If too much waits, an ephemeral
+// notification is dropped, and a change is left to a repair.
+func (c *Cork) passOnLocked(u *user, k kind, m notify.Frame) {
+	h := c.hub
+	sent := h.sendLocked(c, u, k, m)
+	switch {
+	case !isChange(m):
+		if !sent {
+			h.stats.shed.Add(1)
+		}
+	case u.repairing:
+		u.overtaken = true
+	case !sent && len(u.sockets) > 0:
+		h.requestRepairLocked(u)
+	}
+	if sent && m.Event == "read" {
+		u.sentReadLocked(idAfter(m.JSON, upToField), u.sockets...)
+	}
+	if m.Event == "preferences" {
+		h.recheckLocked(u)
 	}
 }
 

@@ -52,6 +52,7 @@ const (
 	ephemeral             // not stored: for sockets that got their hello
 	quiet                 // an entry that was published in quiet hours (quiet.go)
 	removal               // an ephemeral recall or state frame, which may be about such an entry
+	reread                // an ephemeral read frame of a repair (read.go)
 	gap                   // live sockets that lack what precedes the message get a gap frame
 	skip                  // expired: moves live sockets on and sends nothing
 	lost                  // nothing retained up to its id: a gap frame that moves live sockets on
@@ -101,7 +102,7 @@ func (f *fanout) addLocked(k kind, m notify.Frame) {
 // false, and sends nothing, if m has bytes and too many wait already. The caller
 // may reuse the memory of m.JSON afterwards.
 func (h *Hub) sendLocked(c *Cork, u *user, k kind, m notify.Frame) bool {
-	if k == removal || k == ephemeral && isChange(m) {
+	if k == removal || k == reread || k == ephemeral && isChange(m) {
 		u.changes++
 	}
 	if h.needsFanoutLocked(u) {
@@ -219,6 +220,8 @@ func (s *Socket) nextLocked(k kind, messages []notify.Frame, joined *encodings) 
 			joined = new(encodings)
 		}
 		return s.nextLocked(ephemeral, messages, joined)
+	case k == reread:
+		return s.nextLocked(ephemeral, []notify.Frame{s.rereadLocked(*newest)}, new(encodings))
 	case k == quiet && s.parkLocked(newest.ID):
 		return nil, 0
 	case k == ephemeral && !s.live && !s.missed && slices.ContainsFunc(messages, isChange):

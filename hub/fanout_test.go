@@ -25,12 +25,15 @@ func fanned(t *testing.T, n int) (h *Hub, u *user, sockets []*Socket, pipes []*p
 	return h, u, sockets, pipes
 }
 
-// backfill calls Backfill and advances the fanout of u until it returns. fanStep ends a fanout in
-// which nothing waits, and Backfill then starts a goroutine for the next one. So backfill calls
-// fanStep only while something waits.
 func backfill(h *Hub, u *user, entries ...notify.Frame) {
+	fanDuring(h, u, func() { h.Backfill(u.sockets[0].UserID, entries) })
+}
+
+// fanDuring advances the fanout of u until f returns. fanStep ends a fanout in which nothing waits,
+// and f may then start a goroutine for the next one. So it is called only while something waits.
+func fanDuring(h *Hub, u *user, f func()) {
 	done := make(chan struct{})
-	go func() { defer close(done); h.Backfill(u.sockets[0].UserID, entries) }()
+	go func() { defer close(done); f() }()
 	for {
 		select {
 		case <-done:
@@ -143,6 +146,23 @@ func TestFanoutIsBounded(t *testing.T) {
 	for h.fanStep(u, 1) {
 	}
 	expect(t, pipes[0], ids(1, 1)...)
+}
+
+func TestAFullFanoutLosesNoChange(t *testing.T) {
+	behind := 0
+	h, u, _, pipes := fanned(t, 2)
+	h.o.OnGap = func(string) { behind++ }
+	u.fan.addLocked(skip, notify.Frame{JSON: string(make([]byte, fanMost+1))})
+	recall := notify.Frame{Event: "recall", JSON: "recall"}
+	h.Deliver("a", recall)
+	h.Deliver("a", recall)
+	if behind != 1 {
+		t.Errorf("%d repairs, want 1", behind)
+	}
+	fanDuring(h, u, func() { h.Tell("a", recall) })
+	for h.fanStep(u, 1) {
+	}
+	expect(t, pipes[0], "hello", "recall")
 }
 
 // stalled is a transport whose Write blocks until release is closed.

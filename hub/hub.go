@@ -107,10 +107,12 @@ type user struct {
 	sockets   []*Socket // guarded by mu
 	live      int32     // guarded by mu: how many of them are live
 	repairing bool      // guarded by mu: OnGap was called, Repaired not yet
+	overtaken bool      // guarded by mu: a change was announced during the repair, perhaps before what it is about
 	heldBack  bool      // guarded by mu: HoldBack was called, Repair not yet
 	changes   uint16    // guarded by mu: frames so far that change what clients show; it wraps
 	last      notify.ID // guarded by mu: every live socket has been sent everything up to here
 	seen      notify.ID // guarded by mu: newest id announced to this node or read by a live socket; never below last
+	read      notify.ID // guarded by mu: newest read position that this node knows (read.go)
 	fan       *fanout   // guarded by mu: nil unless messages wait for a fanout
 
 	loud   notify.ID            // guarded by mu: newest id that does not wait for the end of quiet hours
@@ -175,7 +177,7 @@ func (h *Hub) user(userID string) *user {
 	return u
 }
 
-// requestRepairLocked requests a repair of u, which has a live socket. Deliver requests no other
+// requestRepairLocked requests a repair of u, which has a socket. Deliver requests no other
 // until Repaired.
 func (h *Hub) requestRepairLocked(u *user) {
 	h.stats.repairs.Add(1)
@@ -302,7 +304,7 @@ func (h *Hub) Target(userID string) notify.ID {
 // Repaired ends a repair whose last read reached the end of the log. target is what
 // Target returned before that read; newest is the user's newest id in the log's
 // metadata, which may be newer than any retained entry: then the sockets get a gap
-// frame. Repaired returns false if more was announced since; read again.
+// frame. Repaired returns false if more was announced since, or a change during the repair; read again.
 func (h *Hub) Repaired(userID string, target, newest notify.ID) bool {
 	u := h.user(userID)
 	if u == nil {
@@ -310,7 +312,9 @@ func (h *Hub) Repaired(userID string, target, newest notify.ID) bool {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.seen > target && u.live > 0 {
+	overtaken := u.overtaken
+	u.overtaken = false
+	if (u.seen > target || overtaken) && u.live > 0 {
 		return false
 	}
 	u.repairing = false
@@ -445,17 +449,24 @@ func (h *Hub) all() []*Socket {
 	return list
 }
 
-// Tell sends a frame that has no place in the log to the user's sockets.
+// Tell sends a frame of a repair that has no place in the log to the user's sockets. It blocks while too
+// much waits for them.
 func (h *Hub) Tell(userID string, frame notify.Frame) {
 	u := h.user(userID)
-	if u == nil {
-		return
+	for u != nil && !h.tell(u, frame) {
+		h.awaitFanout(u)
 	}
+}
+
+func (h *Hub) tell(u *user, frame notify.Frame) (sent bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	k := ephemeral
-	if frame.ID == 0 {
+	if frame.Event == "read" {
+		k = reread
+		u.learnReadLocked(idAfter(frame.JSON, upToField))
+	} else if frame.ID == 0 {
 		k = h.kindOf(frame)
 	}
-	h.sendLocked(nil, u, k, frame)
+	return h.sendLocked(nil, u, k, frame)
 }

@@ -155,8 +155,10 @@ func (s *Socket) Greet(hello []byte, last notify.ID) (missed bool) {
 	u := s.user
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	s.last, s.greeted = last, !s.cut
-	s.send(s.framing.Encode(notify.Frame{Event: "hello", ID: last, JSON: string(hello)}))
+	m := notify.Frame{Event: "hello", ID: last, JSON: string(hello)}
+	s.last, s.greeted, s.lacksRead = last, !s.cut, true
+	u.sentReadLocked(idAfter(m.JSON, helloReadField), s)
+	s.send(s.framing.Encode(m))
 	missed, s.missed = s.missed, false
 	return missed
 }

@@ -68,7 +68,9 @@ type Socket struct {
 	settled bool // is live, or was: last belongs to user.mu for good
 	Resumed bool // static after Join: the client named the last notification that it had
 	Quiet   bool // static after Join: the client wants notifications in quiet hours too
-	last    notify.ID
+
+	lacksRead bool // may not have been sent user.read
+	last      notify.ID
 
 	mu     sync.Mutex
 	state  state  // guarded by mu
