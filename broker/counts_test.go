@@ -67,3 +67,32 @@ func TestTheLastStateOfARepairIsTrue(t *testing.T) {
 		t.Errorf("told %q, want read and archived in the end", local.told)
 	}
 }
+
+// recording is a node that notes the types of a repair's frames, and its end.
+type recording struct {
+	behind
+	at     notify.ID
+	events []string
+}
+
+func (r *recording) Position(string) (notify.ID, bool) { return r.at, true }
+func (r *recording) Tell(_ string, frame notify.Frame) { r.events = append(r.events, frame.Event) }
+
+func (r *recording) Repaired(string, notify.ID, notify.ID) bool {
+	r.events = append(r.events, "end")
+	return true
+}
+
+func TestARepairThatHasEndedSendsOnlyCounts(t *testing.T) {
+	t.Parallel()
+	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
+	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
+	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}); err != nil {
+		t.Fatal(err)
+	}
+	local := &recording{at: id}
+	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
+	if got := strings.Join(local.events, " "); !strings.HasSuffix(got, "state end read") {
+		t.Errorf("told %q, want the state before the end, and only counts after it", got)
+	}
+}

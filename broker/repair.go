@@ -365,14 +365,19 @@ func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (ne
 		}
 	}
 	if err != nil {
-		r.tryLater(func(f *later) {
-			f.compare = append(f.compare, userID)
-			if r.deaf == 0 || since < r.deaf {
-				r.deaf = since
-			}
-		})
+		r.tellLater(userID, since)
 	}
 	return at.newest, err == nil
+}
+
+// tellLater plans to tell a user what has changed since a time.
+func (r *Repairer) tellLater(userID string, since notify.ID) {
+	r.tryLater(func(f *later) {
+		f.compare = append(f.compare, userID)
+		if r.deaf == 0 || since < r.deaf {
+			r.deaf = since
+		}
+	})
 }
 
 // tellCounts sends the counts of a state, and that all up to an id is read. The frame of a later change may
@@ -426,14 +431,27 @@ func (r *Repairer) compareAll(ctx context.Context) {
 }
 
 // repair reads the user's log from the local sockets' position until no announced
-// notification is missing. If Redis does not answer, it is tried again later. What changes meanwhile
-// may be announced before the notification that it is about is sent, so it is sent again.
+// notification is missing. If Redis does not answer, it is tried again later.
+//
+// Only counts follow the end of a repair. Newer notifications flow again by then, so a resume would not
+// correct a frame that a change has outdated.
 func (r *Repairer) repair(ctx context.Context, g repairTask) {
+	at := r.b.positions(ctx, []string{g.userID})[0]
+	if at.newest == Unknown {
+		r.tryLater(func(f *later) { f.repair = append(f.repair, g) })
+		return
+	}
+	if at.touched >= g.since {
+		r.tell(ctx, g.userID, g.since)
+	}
 	if !r.repairLog(ctx, g) {
 		return
 	}
-	if at := r.b.positions(ctx, []string{g.userID})[0]; at.newest == Unknown || at.touched >= g.since {
-		r.tell(ctx, g.userID, g.since)
+	if at = r.b.positions(ctx, []string{g.userID})[0]; at.newest != Unknown && at.touched < g.since {
+		return
+	}
+	if state, err := r.b.boxes.State(ctx, g.userID); err != nil || r.tellCounts(ctx, g.userID, state, 0) != nil {
+		r.tellLater(g.userID, g.since)
 	}
 }
 

@@ -75,13 +75,13 @@ func (c *Cork) Deliver(userID string, m notify.Frame) {
 	}
 }
 
-// passOnLocked is Deliver for a frame that has no place in the log. If too much waits, an ephemeral
-// notification is dropped, and a change is left to a repair.
+// passOnLocked is Deliver for a frame that has no place in the log. If too much waits, a change of
+// stored notifications is left to a repair, and any other frame is dropped.
 func (c *Cork) passOnLocked(u *user, k kind, m notify.Frame) {
 	h := c.hub
 	sent := h.sendLocked(c, u, k, m)
 	switch {
-	case !isChange(m):
+	case !isChange(m) || m.Event == "seen" || m.Event == "preferences":
 		if !sent {
 			h.stats.shed.Add(1)
 		}

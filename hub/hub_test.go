@@ -330,6 +330,21 @@ func TestWhatWasMissedComesBeforeWhatIsNewer(t *testing.T) {
 	expect(t, p, "hello", "recall", "2", "3")
 }
 
+func TestOnlyAChangeOfNotificationsProlongsARepair(t *testing.T) {
+	for event, ends := range map[string]bool{
+		"recall": false, "update": false, "state": false, "read": false, "seen": true, "preferences": true, "notification": true,
+	} {
+		h := newHub(t, Options{})
+		connect(t, h, "a", 1)
+		h.Repair("a", 2)
+		h.Deliver("a", notify.Frame{Event: event, JSON: event})
+		h.Backfill("a", []notify.Frame{stored(2, 1)})
+		if got := h.Repaired("a", 2, 2); got != ends {
+			t.Errorf("after a %s frame the repair ends: %t, want %t", event, got, ends)
+		}
+	}
+}
+
 func TestGreetReportsAMissedFrame(t *testing.T) {
 	h := newHub(t, Options{})
 	s := h.NewSocket("a", "", line, newPipe())

@@ -47,6 +47,18 @@ func (u *user) sentReadLocked(upTo notify.ID, to ...*Socket) {
 	}
 }
 
+// NeedsRead reports whether upTo is the newest read position and s has not been sent it. Then the caller
+// must send it, before the marks that may be newer.
+func (s *Socket) NeedsRead(upTo notify.ID) bool {
+	u := s.user
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.learnReadLocked(upTo)
+	needs := s.lacksRead && upTo == u.read
+	u.sentReadLocked(upTo, s)
+	return needs
+}
+
 // rereadLocked returns what s is sent for the read frame of a repair.
 func (s *Socket) rereadLocked(m notify.Frame) notify.Frame {
 	upTo := idAfter(m.JSON, upToField)

@@ -140,7 +140,7 @@ func (st *stream) sendRead(hello notify.ID) {
 		return
 	}
 	upTo := state.Read
-	if upTo == hello && state.Changed != 0 {
+	if !st.sock.NeedsRead(upTo) && upTo == hello && state.Changed != 0 {
 		upTo = 0 // what was marked as unread stays so
 	}
 	st.sendCounts(before, state, upTo)

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"testing"
@@ -53,6 +54,16 @@ func (b *slowBroker) connectLive(newest notify.ID) *client {
 	return c
 }
 
+// expectUpTo expects a read frame with this position.
+func expectUpTo(c *client, want notify.ID) {
+	c.t.Helper()
+	head := fmt.Sprintf(`{"type":"read","upTo":%d,`, want)
+	if got, err := c.r.Peek(2 + len(head)); err != nil || string(got[2:]) != head {
+		c.t.Errorf("got %q, %v, want %s", got, err, head)
+	}
+	c.expect("read")
+}
+
 // A client that read the log while its node heard nothing has more than the user's other clients there.
 func TestARepairTellsAClientThatIsAheadWhatHasChanged(t *testing.T) {
 	b := newSlowBroker(t)
@@ -92,17 +103,29 @@ func TestARepairRepeatsARecallThatHasOvertakenIt(t *testing.T) {
 	c.expect(fmt.Sprint("recall ", id), "2", fmt.Sprint("recall ", id), "3")
 }
 
+// The next hello would have the read position too, but would make the notification read again.
+func TestAResumeSendsAReadPositionThatItsNodeHasNotHeard(t *testing.T) {
+	b := newSlowBroker(t)
+	id, no := b.publish("1"), false
+	b.mark(id, true, false)
+	b.meanwhile <- func() {
+		_, errRead := b.Broker.MarkRead(t.Context(), "42", "other", id)
+		_, errMark := b.Mark(t.Context(), "42", "other", notify.MarkRequest{IDs: []notify.ID{id}, Read: &no})
+		if err := errors.Join(errRead, errMark); err != nil {
+			t.Error(err)
+		}
+		b.publish("2")
+		b.n.hub.HoldBack(nil)
+	}
+	c := b.n.connect(Admission{Resume: id, Resuming: true})
+	c.expect(fmt.Sprint("hello ", id), "state read=true")
+	expectUpTo(c, id)
+	c.expect("state read=false", "2")
+}
+
 // A read frame makes everything up to its id read. If the connection were cut behind a second one, the client
 // would keep a notification as read that the user has marked as unread since.
 func TestARepairSendsTheReadPositionOnlyToWhoeverLacksIt(t *testing.T) {
-	expectUpTo := func(c *client, want notify.ID) {
-		c.t.Helper()
-		head := fmt.Sprintf(`{"type":"read","upTo":%d,`, want)
-		if got, err := c.r.Peek(2 + len(head)); err != nil || string(got[2:]) != head {
-			c.t.Errorf("got %q, %v, want %s", got, err, head)
-		}
-		c.expect("read")
-	}
 	t.Run("announced", func(t *testing.T) {
 		b := newSlowBroker(t)
 		id := b.publish("1")

@@ -69,7 +69,7 @@ func (st *stream) catchUp(r progress, since notify.ID) (entries int) {
 		target := st.sock.Target()
 		page, ok := st.page(r)
 		entries += len(page.Entries)
-		if !ok || page.Changed >= since && !st.sendChanges(since) {
+		if !ok || !st.sendMissedRead(page.Read) || page.Changed >= since && !st.sendChanges(since) {
 			return entries
 		}
 		since = page.Changed + 1
@@ -90,6 +90,19 @@ func (st *stream) catchUp(r progress, since notify.ID) (entries int) {
 			return entries
 		}
 	}
+}
+
+// sendMissedRead sends the read position if it has moved since hello and this node has not heard of that.
+func (st *stream) sendMissedRead(upTo notify.ID) (ok bool) {
+	if !st.sock.NeedsRead(upTo) {
+		return true
+	}
+	before := st.sock.Changes()
+	state, ok := st.state()
+	if ok {
+		st.sendCounts(before, state, upTo)
+	}
+	return ok
 }
 
 // sendChanges sends what has changed since a time of the notifications that the client has. If that

@@ -18,6 +18,7 @@ type Page struct {
 	Entries []notify.Frame // in the order that was asked for; JSON is "" where the ttl has ended, and where notifications were removed
 	Last    notify.ID      // the user's newest id when the page was read
 	Changed notify.ID      // as in State
+	Read    notify.ID      // as in State
 	Full    bool           // there may be more after the last entry
 
 	marks map[notify.ID]int64 // sorts of marks; inbox.lua says what they mean
@@ -71,7 +72,7 @@ func (s *snapshot) page(ctx context.Context, c cursor, limit, bytes int) (page P
 		}
 		page.Full = left <= 0 || bytes <= 0 && (n < len(entries) || !c.done)
 	}
-	page.Last, page.Changed = max(page.Last, s.Last), s.Changed
+	page.Last, page.Changed, page.Read = max(page.Last, s.Last), s.Changed, s.Read
 	if len(page.Entries) == 0 {
 		return page, nil
 	}
