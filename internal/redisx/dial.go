@@ -35,7 +35,7 @@ type Dials struct {
 }
 
 // ErrRefused means that Redis refused an earlier connection, and none was tried since.
-var ErrRefused = errors.New("rejected by Redis")
+var ErrRefused = errors.New("the last connection to Redis failed")
 
 // Dialer returns dial limited by d.
 func (d *Dials) Dialer(dial func(ctx context.Context, network, addr string) (net.Conn, error)) func(ctx context.Context, network, addr string) (net.Conn, error) {
