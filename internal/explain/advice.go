@@ -87,7 +87,7 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 // withoutFallback explains that no channel has a record of an undelivered notification.
 func (e *Explainer) withoutFallback(ctx context.Context, f *facts, a Answer) Answer {
 	if _, connected := f.lastEnding(); !connected && len(f.positions) == 0 && a.Cause == Offline {
-		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected.")
+		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected, or the client sends no acks.")
 	}
 	switch fate := e.fateOf(ctx, a); {
 	case fate.Everyone:

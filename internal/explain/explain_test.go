@@ -110,6 +110,20 @@ func TestARememberedConnectionIsNotDoubted(t *testing.T) {
 	}
 }
 
+func TestWhatTheUserMarkedAsUnreadHasArrived(t *testing.T) {
+	for device, want := range map[string]Cause{"token": Delivered, backendDevice: Offline} {
+		e, id := newExplainer(t, func(notify.ID) []Node { return nil })
+		for _, read := range []bool{true, false} {
+			if _, err := e.Broker.Mark(t.Context(), "42", device, notify.MarkRequest{IDs: []notify.ID{id}, Read: &read}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if a := e.User(t.Context(), "42").Notifications[0]; a.Cause != want || a.ReadAt != nil {
+			t.Errorf("marked by %s: %+v, want %s", device, a, want)
+		}
+	}
+}
+
 func TestALossIsClaimedOnlyWithEvidence(t *testing.T) {
 	e, id := newExplainer(t, func(notify.ID) []Node { return nil })
 	e.started, e.RedisStarted = time.Now().Add(-time.Hour), func(context.Context) time.Time { return time.UnixMilli(int64(id)) }

@@ -142,6 +142,8 @@ func (f *facts) received(a Answer, n inbox.Notification) Answer {
 		return a.because(Read, "It was marked as read%s.", f.receipt(a, n.Acknowledged()))
 	case n.Read:
 		return a.because(Read, "It was read on one of the user's devices%s.", f.receipt(a, n.Acknowledged()))
+	case n.UnreadBy != "" && n.UnreadBy != backendDevice:
+		return a.because(Delivered, "It was marked as unread on one of the user's devices%s.", f.receipt(a, n.Acknowledged()))
 	case len(n.Acknowledged()) > 0:
 		return a.because(Delivered, "It was delivered%s.", f.receipt(a, n.Acknowledged()))
 	}

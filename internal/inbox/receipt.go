@@ -21,6 +21,7 @@ type Notification struct {
 	Asked          notify.ID // set only by DealtWith: its id
 	JSON           string    // its frame
 	Read, Archived bool
+	UnreadBy       string        // the device that last marked it as unread; "" if none is known
 	Seen           bool          // the user has looked at the inbox since
 	TTL            time.Duration // until it expires; 0: never
 	Devices        []Holder      // that have acknowledged it, and the one that has read it; by name
@@ -115,6 +116,7 @@ func (n *Notification) addDetails(id, last notify.ID, v []string) {
 			holder(a.device).acknowledge(a, id)
 		}
 	}
+	n.UnreadBy, _ = markedUnread(reads, id)
 	if device, at := reader(reads, id); n.Read && device != "" {
 		h := holder(device)
 		h.Read, h.ReadAt = true, at

@@ -43,17 +43,22 @@ func acknowledgedUpTo(steps string) notify.ID {
 	return id
 }
 
-// reader returns which device has read a notification that is read now: the first one after it was last
-// marked as unread. It returns "" if that is no longer known.
-func reader(reads map[string][]step, id notify.ID) (device string, at time.Time) {
-	var unread time.Time
-	for _, steps := range reads {
+// markedUnread returns which device last marked a notification as unread, "" if none is known.
+func markedUnread(reads map[string][]step, id notify.ID) (device string, at time.Time) {
+	for name, steps := range reads {
 		for _, s := range steps {
-			if s.from == id && s.upTo == id && s.at.After(unread) {
-				unread = s.at
+			if s.from == id && s.upTo == id && s.at.After(at) {
+				device, at = name, s.at
 			}
 		}
 	}
+	return device, at
+}
+
+// reader returns which device has read a notification that is read now: the first one after it was last
+// marked as unread. It returns "" if that is no longer known.
+func reader(reads map[string][]step, id notify.ID) (device string, at time.Time) {
+	_, unread := markedUnread(reads, id)
 	for name, steps := range reads {
 		for _, s := range steps {
 			if s.covers(id) && !s.at.Before(unread) && (device == "" || s.at.Before(at)) {
