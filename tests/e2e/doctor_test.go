@@ -50,11 +50,12 @@ func secretURL(addr string) string { return "REDIS_URL=redis://:secret-password@
 
 func TestDoctor(t *testing.T) {
 	t.Parallel()
-	sound := redistest.StartAlone(t, "--appendonly", "yes", "--maxmemory", "64mb")
+	// Two runs are compared, so the slow logs stay empty: on a busy machine any command can be slow.
+	sound := redistest.StartAlone(t, "--appendonly", "yes", "--maxmemory", "64mb", "--slowlog-max-len", "0")
 	if err := sound.Client().ConfigSet(t.Context(), "requirepass", "secret-password").Err(); err != nil {
 		t.Fatal(err)
 	}
-	evicting := redistest.StartAlone(t, "--maxmemory-policy", "allkeys-lru")
+	evicting := redistest.StartAlone(t, "--maxmemory-policy", "allkeys-lru", "--slowlog-max-len", "0")
 	down, _ := redistest.FreePort()
 	for name, tt := range map[string]struct {
 		env   []string
