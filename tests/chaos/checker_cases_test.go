@@ -480,6 +480,33 @@ func faulty(during func(*story)) []event {
 	return s.events
 }
 
+func TestAForgottenLinkHidesARefusalOnlyFromItsNodeAndBriefly(t *testing.T) {
+	for name, c := range map[string]struct {
+		node         int
+		before, took time.Duration
+		want         []rule
+	}{
+		"a timeout":    {0, time.Second, 1300 * time.Millisecond, nil},
+		"far too late": {0, time.Second, 10 * time.Second, []rule{ruleAnswer}},
+		"another node": {1, time.Second, 1300 * time.Millisecond, []rule{ruleAnswer}},
+		"long ago":     {0, time.Minute, 1300 * time.Millisecond, []rule{ruleAnswer}},
+	} {
+		s := newStory()
+		s.add(event{Kind: faultBegan, Fault: 1, Nodes: []int{c.node}, Name: linkForgotten})
+		s.pass(c.before)
+		s.add(event{Kind: faultBegan, Fault: 2, Nodes: []int{0, 1}, Name: "memory full", Answer: refusedAnswer})
+		s.begins("a", "ka", 1, ann)
+		s.pass(c.took)
+		s.answers("a", 1, 503)
+		s.add(event{Kind: faultEnded, Fault: 2})
+		l := newLedger(s.events, promise{})
+		l.checkFaults()
+		if got := rulesOf(l.broken); !slices.Equal(got, c.want) {
+			t.Errorf("%s: broken %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestCheckFaults(t *testing.T) {
 	turns := func(s *story, status int) { s.add(event{Kind: readinessMoved, Node: 0, Status: status}) }
 	for name, c := range map[string]struct {

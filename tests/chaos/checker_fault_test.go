@@ -19,10 +19,9 @@ const (
 func (l *ledger) checkFaults() {
 	for _, f := range sorted(l.faults) {
 		if f.Answer > 0 && !l.promise.Untimed {
-			limit := max(answerFactor*f.Answer, answerFloor)
-			for _, took := range l.refusals(f) {
-				if took > limit {
-					l.violate(ruleAnswer, f.At, "%s: a publish took %v to be refused, %v is promised", f.Name, took, f.Answer)
+			for _, a := range l.refusals(f) {
+				if took, promised := a.ended-a.began, l.promised(f, a); took > max(answerFactor*promised, answerFloor) {
+					l.violate(ruleAnswer, f.At, "%s: a publish took %v to be refused, %v is promised", f.Name, took, promised)
 				}
 			}
 		}
@@ -38,6 +37,18 @@ func (l *ledger) checkFaults() {
 			l.violate(ruleReadiness, l.settled, "node %d is not ready although nothing is in its way: %d", node, status)
 		}
 	}
+}
+
+// promised returns how soon an attempt must be refused during a fault. A forgotten link outlasts its
+// injection: until the node has noticed, Redis is silent for it, whatever Redis tells the others.
+func (l *ledger) promised(f *fault, a attempt) time.Duration {
+	for _, earlier := range l.faults {
+		age := a.began - earlier.At
+		if earlier.Name == linkForgotten && slices.Contains(earlier.Nodes, a.node) && age > 0 && age < redFactor*silentRed {
+			return max(f.Answer, silentAnswer)
+		}
+	}
+	return f.Answer
 }
 
 func (l *ledger) checkRed(f *fault) {
@@ -56,17 +67,17 @@ func (f *fault) until(l *ledger) time.Duration {
 	return f.ended
 }
 
-// refusals returns how long the affected nodes took to refuse a publish, or the publisher
-// to time out. It counts publishes that began and ended within the fault.
-func (l *ledger) refusals(f *fault) (took []time.Duration) {
+// refusals returns the attempts that the affected nodes refused, or at which the publisher
+// timed out. It counts those that began and ended within the fault.
+func (l *ledger) refusals(f *fault) (refused []attempt) {
 	for _, o := range sorted(l.publishes) {
 		for _, a := range o.attempts {
 			if a.began > f.At && a.ended != 0 && a.ended < f.until(l) && a.status != 200 && slices.Contains(f.Nodes, a.node) {
-				took = append(took, a.ended-a.began)
+				refused = append(refused, a)
 			}
 		}
 	}
-	return took
+	return refused
 }
 
 // readinessAt returns each node's last answer at that time.

@@ -82,10 +82,12 @@ func (r *run) blackhole(d faultproxy.Direction, lasting time.Duration) {
 		func() { r.links(nodes, (*faultproxy.Proxy).Pass) })
 }
 
+const linkForgotten = "link forgotten"
+
 // strand blackholes one node's connections to Redis; new connections work.
 func (r *run) strand() {
 	nodes := r.someNode()
-	r.blow("link forgotten", nodes, func() { r.links(nodes, func(p *faultproxy.Proxy) { p.Strand() }) })
+	r.blow(linkForgotten, nodes, func() { r.links(nodes, func(p *faultproxy.Proxy) { p.Strand() }) })
 }
 
 // cutLink resets one node's connections to Redis.

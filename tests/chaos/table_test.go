@@ -49,7 +49,9 @@ func (l *ledger) measure(name string) row {
 	for _, f := range sorted(l.faults) {
 		r.recovery = append(r.recovery, l.recoveries(f)...)
 		if f.Answer > 0 {
-			r.refusal = append(r.refusal, l.refusals(f)...)
+			for _, a := range l.refusals(f) {
+				r.refusal = append(r.refusal, a.ended-a.began)
+			}
 		}
 		for _, node := range f.Nodes {
 			if after, ok := l.redAfter(f, node); ok {
