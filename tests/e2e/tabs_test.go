@@ -197,6 +197,9 @@ func checkOrder(t *testing.T, tab int, got string, total int) {
 // without this limit outruns its pages until the browser has filled the memory.
 const mostAhead = 200
 
+// longAtFullRate is how many notifications a long run publishes at its full rate even if no step waits for them.
+const longAtFullRate = 4000
+
 // stream publishes the numbers from 0 on, each until a gateway has taken it.
 type stream struct {
 	t       *testing.T
@@ -227,7 +230,7 @@ func (s *stream) run() {
 			}
 		}
 		pause := 10 * time.Millisecond // a stream, not a burst
-		if !*longTabs && s.sent.Load() >= s.wanted.Load() {
+		if sent := s.sent.Load(); sent >= s.wanted.Load() && (!*longTabs || sent >= longAtFullRate) {
 			pause = 250 * time.Millisecond // else a slow step would cause more work, and become slower still
 		}
 		select {
