@@ -139,6 +139,25 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 	p.next().await("the page that the notification links to", `location.search === "?order=40"`)
 }
 
+// The user is at the end of the list again before the browser has drawn the new rows.
+func TestInboxLoadsOlderOnesForAFastScroller(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata")
+	for i := range 65 {
+		s.g.Publish("alice", fmt.Sprint(i))
+	}
+	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	p.await("a connection", `document.querySelector("herald-inbox").herald?.state === "open"`)
+	p.run(`document.querySelector("herald-inbox").show()`)
+	p.await("a page of the list", part("item")+`.length === 20`)
+	p.run(`((list) => {
+		const toEnd = () => { list.scrollTop = list.scrollHeight; };
+		new MutationObserver(toEnd).observe(list, {childList: true, subtree: true});
+		toEnd();
+	})(` + part("scroller") + `[0])`)
+	p.await("all of the list", part("item")+`.length === 65`)
+}
+
 func inboxOf(t *testing.T, g *gatewaytest.Gateway, user string) (page counts) {
 	t.Helper()
 	g.Do("GET", "/inbox", "", "Authorization: Bearer "+gatewaytest.UserToken(user)).Decode(t, &page)

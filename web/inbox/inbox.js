@@ -106,11 +106,14 @@ export class HeraldInbox extends Base {
     root.adoptedStyleSheets = [style];
     for (const named of [this.#panel, this.#tabs.node, this.#feed.node]) named.setAttribute('aria-labelledby', 'title');
     this.#bell.popoverTargetElement = this.#panel;
-    this.#panel.addEventListener('beforetoggle', (e) => this.#toggle(/** @type {ToggleEvent} */ (e).newState === 'open'));
+    this.#panel.onbeforetoggle = (e) => this.#toggle(/** @type {ToggleEvent} */ (e).newState === 'open');
     root.append(this.#bell, this.#panel, this.#said);
-    new IntersectionObserver((seen) => {
+    const end = new IntersectionObserver((seen) => {
       if (seen.at(-1)?.isIntersecting && !this.#list?.snapshot.failed) this.#list?.older();
-    }, {root: this.#scroller, rootMargin: '200px'}).observe(this.#older);
+    }, {root: this.#scroller, rootMargin: '200px'});
+    end.observe(this.#older);
+    // It reports only changes, and a fast user is at the end again before it has seen the new rows.
+    this.#scroller.onscroll = () => { end.unobserve(this.#older); end.observe(this.#older); };
   }
 
   /** The client. By default the element creates one; set it to share yours. `null`: wait for it. */
