@@ -61,6 +61,7 @@ func newExpo(s *appSettings) provider {
 	if s.err != nil {
 		return nil
 	}
+	e.transport.MaxConnsPerHost = expoRequests // a dial goes on after its request has found an idle connection
 	return &expo{url: e.url + "/--/api/v2/push/", transport: e.transport, header: header, slots: make(chan struct{}, expoRequests)}
 }
 
