@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -94,5 +95,67 @@ func TestARepairThatHasEndedSendsOnlyCounts(t *testing.T) {
 	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
 	if got := strings.Join(local.events, " "); !strings.HasSuffix(got, "state end read") {
 		t.Errorf("told %q, want the state before the end, and only counts after it", got)
+	}
+}
+
+// busy is a node at which something happens after each frame of a repair, and after each page.
+type busy struct {
+	recording
+	after func(event, frame string)
+	pages int // until the repair may end
+}
+
+func (b *busy) Tell(_ string, frame notify.Frame) { b.after(frame.Event, frame.JSON) }
+
+func (b *busy) Backfill(string, []notify.Frame) {
+	b.pages--
+	b.after("page", "")
+}
+
+func (b *busy) Repaired(string, notify.ID, notify.ID) bool { return b.pages <= 0 }
+
+func TestChangesWithoutEndDoNotHoldUpARepair(t *testing.T) {
+	t.Parallel()
+	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
+	id, archived, states := publish(t, b, draft("42", `1`))[0].ID, false, 0
+	change := func() {
+		archived = !archived
+		if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Archived: &archived}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	change()
+	local := &busy{recording: recording{at: id}, pages: 1, after: func(event, _ string) {
+		if event == "state" && states < 10 {
+			states++
+			change()
+		}
+	}}
+	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
+	if states != 1 || local.pages != 0 {
+		t.Errorf("%d states and %d pages, want one of each", states, 1-local.pages)
+	}
+}
+
+// A full fanout drops the read frame, and leaves it to the repair.
+func TestARepairSendsAReadPositionThatMovesMeanwhile(t *testing.T) {
+	t.Parallel()
+	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
+	id, told := publish(t, b, draft("42", `1`))[0].ID, ""
+	local := &busy{recording: recording{at: id}, pages: 2}
+	local.after = func(event, frame string) {
+		if local.pages != 1 {
+			return
+		}
+		told += frame
+		if event == "page" {
+			if _, err := b.MarkRead(t.Context(), "42", "", id); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
+	if want := fmt.Sprintf(`"upTo":%d,`, id); !strings.Contains(told, want) {
+		t.Errorf("told %q between the pages, want %s", told, want)
 	}
 }

@@ -347,17 +347,7 @@ func (r *Repairer) next() (task func(context.Context), sweep, ok bool) {
 // not answer, ok is false and the user is compared again later.
 func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (newest notify.ID, ok bool) {
 	at := r.b.positions(ctx, []string{userID})[0]
-	state, err := r.b.boxes.State(ctx, userID)
-	if err == nil && at.newest == Unknown {
-		err = errSilent
-	}
-	if err == nil {
-		upTo := state.Read
-		if at.read < since {
-			upTo = 0 // only the counts are news
-		}
-		err = r.tellCounts(ctx, userID, state, upTo)
-	}
+	err := r.tellRead(ctx, userID, at, since)
 	for more := true; more && err == nil && ctx.Err() == nil; {
 		var last notify.ID
 		if last, more, err = r.tellChanges(ctx, userID, since); err == nil {
@@ -378,6 +368,22 @@ func (r *Repairer) tellLater(userID string, since notify.ID) {
 			r.deaf = since
 		}
 	})
+}
+
+// tellRead sends a user's counts, and the read position if it has moved since a time.
+func (r *Repairer) tellRead(ctx context.Context, userID string, at position, since notify.ID) error {
+	if at.newest == Unknown {
+		return errSilent
+	}
+	state, err := r.b.boxes.State(ctx, userID)
+	if err != nil {
+		return err
+	}
+	upTo := state.Read
+	if at.read < since {
+		upTo = 0 // only the counts are news
+	}
+	return r.tellCounts(ctx, userID, state, upTo)
 }
 
 // tellCounts sends the counts of a state, and that all up to an id is read. The frame of a later change may
@@ -436,18 +442,10 @@ func (r *Repairer) compareAll(ctx context.Context) {
 // Only counts follow the end of a repair. Newer notifications flow again by then, so a resume would not
 // correct a frame that a change has outdated.
 func (r *Repairer) repair(ctx context.Context, g repairTask) {
-	at := r.b.positions(ctx, []string{g.userID})[0]
-	if at.newest == Unknown {
-		r.tryLater(func(f *later) { f.repair = append(f.repair, g) })
-		return
-	}
-	if at.touched >= g.since {
-		r.tell(ctx, g.userID, g.since)
-	}
 	if !r.repairLog(ctx, g) {
 		return
 	}
-	if at = r.b.positions(ctx, []string{g.userID})[0]; at.newest != Unknown && at.touched < g.since {
+	if _, touched := r.touched(ctx, g); !touched {
 		return
 	}
 	if state, err := r.b.boxes.State(ctx, g.userID); err != nil || r.tellCounts(ctx, g.userID, state, 0) != nil {
@@ -455,14 +453,23 @@ func (r *Repairer) repair(ctx context.Context, g repairTask) {
 	}
 }
 
+// touched reports whether the inbox may have changed, by more than new notifications, in the time that g covers.
+func (r *Repairer) touched(ctx context.Context, g repairTask) (position, bool) {
+	at := r.b.positions(ctx, []string{g.userID})[0]
+	return at, at.newest == Unknown || at.touched >= g.since
+}
+
 // repairLog reports whether nothing is missing. Like a resume it sends what has changed before the
 // notifications that are newer: the position of a client covers both.
 func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
-	userID, since := g.userID, g.since
+	userID, since, read := g.userID, g.since, Unknown
 	for ctx.Err() == nil {
 		target := r.local.Target(userID)
 		after, ok := r.local.Position(userID)
 		if !ok {
+			if _, touched := r.touched(ctx, g); touched {
+				r.tell(ctx, userID, g.since) // resuming sockets read the log themselves
+			}
 			if r.local.Repaired(userID, target, target) {
 				return true
 			}
@@ -473,6 +480,11 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 		if !r.b.doubtful(ctx, userID) {
 			page, err = r.b.boxes.After(ctx, userID, after, inbox.MaxPage, repairBytes)
 		}
+		if err == nil && page.Read != read {
+			if at, touched := r.touched(ctx, g); touched {
+				err = r.tellRead(ctx, userID, at, g.since)
+			}
+		}
 		if err == nil && page.Changed >= max(since, 1) {
 			_, _, err = r.tellChanges(ctx, userID, since)
 		}
@@ -480,7 +492,7 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 			r.tryLater(func(f *later) { f.repair = append(f.repair, g) })
 			return false
 		}
-		since = page.Changed + 1
+		since, read = page.Changed+1, page.Read
 		r.local.Backfill(userID, page.Frames())
 		if !page.Full && r.local.Repaired(userID, target, page.Last) {
 			return true
