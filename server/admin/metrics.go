@@ -42,7 +42,7 @@ var (
 	descRepairs       = desc("repairs_total", "Reads of a user's log to fill a gap.")
 	descRepaired      = desc("messages_repaired_total", "Messages delivered by repairs.")
 	descGaps          = desc("gaps_total", "Gap frames: notifications that the log no longer has.")
-	descShed          = desc("messages_shed_total", "Ephemeral messages dropped because the queue for a user's connections was full.")
+	descShed          = desc("messages_shed_total", "Ephemeral messages, seen and preferences frames dropped because the queue for a user's connections was full.")
 	descDead          = desc("connections_dead_total", "Connections closed because the client was gone.")
 	descClosed        = desc("connections_closed_total", "Closed connections by close code, except dead ones. 1006: closed without a goodbye, as by a proxy or the network.", "code")
 	descQueued        = desc("queue_bytes", "Bytes that wait because clients do not read them, of all connections.")
