@@ -77,6 +77,12 @@ func testTabs(t *testing.T, engine string) {
 	s := startStream(t, g, "alice", site.toasted)
 	for range rounds { // the new tabs begin in mid-stream
 		s.await(part)
+		// If all tabs that got a notification close, a later page toasts it only if it is among the newest 100.
+		eventuallyWithin(t, hiddenPatience, "the toasts that only the oldest tab can show", func() bool {
+			var first int
+			_, err := fmt.Sscan(tabs[1].text("got.slice(0, 10)"), &first)
+			return err == nil && len(site.lacking(first)) == 0
+		})
 		i := leader(t, tabs)
 		tabs[i].close()
 		tabs = append(slices.Delete(tabs, i, i+1), opener.show("alice"))
