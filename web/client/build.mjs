@@ -14,8 +14,8 @@ const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /^herald-client/}, ({path}) => ({path: path === 'herald-client' ? './herald.js' : `./${basename(path)}.js`, external: true}));
   onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
-    // esbuild keeps the spaces in custom properties. No string in these files has a colon or comma.
-    contents: (await transform(readFileSync(path), {loader: 'css', minify: true})).code.replace(/([:,]) /g, '$1'), loader: 'text',
+    // esbuild keeps the spaces in custom properties. No string or selector in these files needs one that this removes.
+    contents: (await transform(readFileSync(path), {loader: 'css', minify: true})).code.trim().replace(/([:,]) | ([*/]) (?=[\w.(])/g, '$1$2'), loader: 'text',
   }));
 }};
 

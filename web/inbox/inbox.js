@@ -113,7 +113,7 @@ export class HeraldInbox extends Base {
     }, {root: this.#scroller, rootMargin: '200px'});
     end.observe(this.#older);
     // It reports only changes, and a fast user is at the end again before it has seen the new rows.
-    this.#scroller.onscroll = () => { end.unobserve(this.#older); end.observe(this.#older); };
+    this.#scroller.onscroll = () => { end.disconnect(); end.observe(this.#older); };
   }
 
   /** The client. By default the element creates one; set it to share yours. `null`: wait for it. */

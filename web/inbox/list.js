@@ -62,7 +62,7 @@ export class List {
   #further = false; // an older page was asked for meanwhile
   #unchecked = false; // a ttl may have ended since the last check began
   #checking = false;
-  #request = {}; // the newest one; answers to others are ignored
+  #request = /** @type {{before?: number}} */ ({}); // the newest one; answers to others are ignored
   #late = /** @type {{type: string, [member: string]: any}[]} */ ([]); // changes that the page on its way may lack
 
   /** @type {Snapshot<Message>} */
@@ -166,9 +166,9 @@ export class List {
   /** Fetches the next older page, or the first one again if that has failed. */
   async older() {
     const {items, loading, loaded, more} = this.snapshot;
-    this.#further = loading && loaded; // the page on its way may be a newer one
-    if (loading || (loaded && !more)) return;
-    await this.#load(loaded ? items.at(-1)?.id : undefined);
+    const before = loaded ? items.at(-1)?.id : undefined;
+    this.#further = loading && before !== this.#request.before; // a newer page is on its way
+    if (!loading && (!loaded || more)) await this.#load(before);
   }
 
   get #filtered() { return Boolean(this.#filter.workspace || this.#filter.kinds); }
@@ -176,7 +176,7 @@ export class List {
   /** @param {import('herald-client').Hello} hello */
   #open(hello) {
     const {userId, read} = hello;
-    if (this.#offs.length === 0) return;
+    if (!this.#offs.length) return;
     if (this.#user && this.#user !== userId) this.#clear();
     this.#user = userId;
     this.#cleared = false;
@@ -266,7 +266,7 @@ export class List {
    */
   async #load(before, missing = []) {
     if (this.#cleared) return;
-    const request = this.#request = {};
+    const request = this.#request = {before};
     const {view} = this.snapshot;
     const {workspace, kinds: kind} = this.#filter;
     let next = 0;
@@ -280,7 +280,8 @@ export class List {
       this.#add(/** @type {Item<Message>[]} */ (page.items), {loading: false, loaded: true, more: page.next !== null});
       this.#trim(page);
     } catch {
-      if (request === this.#request) this.#set({loading: false, failed: true});
+      if (request !== this.#request) return;
+      this.#set({loading: false, failed: true});
     }
     if (request !== this.#request) return;
     const left = [...missing.filter((id) => id < next), ...this.#late.splice(0).filter((frame) => this.#apply(frame)).map(({id}) => id)];

@@ -223,6 +223,14 @@ test('"mark all read" counts for a page that is on its way', async () => {
   assert.equal(list.snapshot.items.find(({id}) => id === 5).read, true);
 });
 
+test('asking again for the page that is on its way fetches no further one', async () => {
+  const {list} = await open(70);
+  list.older();
+  list.older();
+  await settled();
+  assert.equal(ids(list).length, 40);
+});
+
 test('what was trimmed or has expired leaves the list', async () => {
   const {client, list} = await open(5);
   for (const id of [6, 7]) client.emit('notification', {id, ts: 0, expiresAt: id, message: id});
