@@ -117,7 +117,7 @@ func (b *busy) Repaired(string, notify.ID, notify.ID) bool { return b.pages <= 0
 func TestChangesWithoutEndDoNotHoldUpARepair(t *testing.T) {
 	t.Parallel()
 	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
-	id, archived, states := publish(t, b, draft("42", `1`))[0].ID, false, 0
+	id, archived, frames := publish(t, b, draft("42", `1`))[0].ID, false, 0
 	change := func() {
 		archived = !archived
 		if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Archived: &archived}); err != nil {
@@ -125,15 +125,16 @@ func TestChangesWithoutEndDoNotHoldUpARepair(t *testing.T) {
 		}
 	}
 	change()
-	local := &busy{recording: recording{at: id}, pages: 1, after: func(event, _ string) {
-		if event == "state" && states < 10 {
-			states++
+	local := &busy{recording: recording{at: id}, pages: 1}
+	local.after = func(string, string) {
+		if local.pages > 0 && frames < 10 {
+			frames++
 			change()
 		}
-	}}
+	}
 	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
-	if states != 1 || local.pages != 0 {
-		t.Errorf("%d states and %d pages, want one of each", states, 1-local.pages)
+	if frames != 2 || local.pages != 0 {
+		t.Errorf("%d frames before %d pages, want the counts, a state and one page", frames, 1-local.pages)
 	}
 }
 
@@ -157,5 +158,21 @@ func TestARepairSendsAReadPositionThatMovesMeanwhile(t *testing.T) {
 	NewRepairer(b, local).repair(t.Context(), repairTask{"42", id})
 	if want := fmt.Sprintf(`"upTo":%d,`, id); !strings.Contains(told, want) {
 		t.Errorf("told %q between the pages, want %s", told, want)
+	}
+}
+
+// resuming is a node without a live socket.
+type resuming struct{ recording }
+
+func (*resuming) Position(string) (notify.ID, bool) { return 0, false }
+
+func TestARepairForResumingSocketsOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
+	server, local := miniredis.RunT(t), &resuming{}
+	b := New(client(t, server.Addr()), Options{Budget: patience})
+	server.SetError("ERR out of order")
+	NewRepairer(b, local).repair(t.Context(), repairTask{"42", 1})
+	if len(local.events) > 0 {
+		t.Errorf("got %q, want a repair that has not ended", local.events)
 	}
 }

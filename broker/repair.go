@@ -347,7 +347,10 @@ func (r *Repairer) next() (task func(context.Context), sweep, ok bool) {
 // not answer, ok is false and the user is compared again later.
 func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (newest notify.ID, ok bool) {
 	at := r.b.positions(ctx, []string{userID})[0]
-	err := r.tellRead(ctx, userID, at, since)
+	state, err := r.tellRead(ctx, userID, at, since)
+	if err == nil {
+		err = r.settleCounts(ctx, userID, state)
+	}
 	for more := true; more && err == nil && ctx.Err() == nil; {
 		var last notify.ID
 		if last, more, err = r.tellChanges(ctx, userID, since); err == nil {
@@ -371,31 +374,32 @@ func (r *Repairer) tellLater(userID string, since notify.ID) {
 }
 
 // tellRead sends a user's counts, and the read position if it has moved since a time.
-func (r *Repairer) tellRead(ctx context.Context, userID string, at position, since notify.ID) error {
+func (r *Repairer) tellRead(ctx context.Context, userID string, at position, since notify.ID) (inbox.State, error) {
 	if at.newest == Unknown {
-		return errSilent
+		return inbox.State{}, errSilent
 	}
 	state, err := r.b.boxes.State(ctx, userID)
 	if err != nil {
-		return err
+		return state, err
 	}
 	upTo := state.Read
 	if at.read < since {
 		upTo = 0 // only the counts are news
 	}
-	return r.tellCounts(ctx, userID, state, upTo)
+	r.local.Tell(userID, notify.Frame{Event: "read", JSON: string(state.ReadFrame(upTo))})
+	return state, nil
 }
 
-// tellCounts sends the counts of a state, and that all up to an id is read. The frame of a later change may
-// have overtaken them, so it sends them again until they have stayed the same.
-func (r *Repairer) tellCounts(ctx context.Context, userID string, state inbox.State, upTo notify.ID) error {
+// settleCounts follows tellRead. The frame of a later change may have overtaken the counts that were told,
+// so it sends them again until they have stayed the same.
+func (r *Repairer) settleCounts(ctx context.Context, userID string, told inbox.State) error {
 	for {
-		r.local.Tell(userID, notify.Frame{Event: "read", JSON: string(state.ReadFrame(upTo))})
 		now, err := r.b.boxes.State(ctx, userID)
-		if err != nil || !now.ChangedAfter(state) {
+		if err != nil || !now.ChangedAfter(told) {
 			return err
 		}
-		state, upTo = now, 0
+		r.local.Tell(userID, notify.Frame{Event: "read", JSON: string(now.ReadFrame(0))})
+		told = now
 	}
 }
 
@@ -443,12 +447,14 @@ func (r *Repairer) compareAll(ctx context.Context) {
 // correct a frame that a change has outdated.
 func (r *Repairer) repair(ctx context.Context, g repairTask) {
 	if !r.repairLog(ctx, g) {
+		r.tryLater(func(f *later) { f.repair = append(f.repair, g) })
 		return
 	}
-	if _, touched := r.touched(ctx, g); !touched {
+	at, touched := r.touched(ctx, g)
+	if !touched {
 		return
 	}
-	if state, err := r.b.boxes.State(ctx, g.userID); err != nil || r.tellCounts(ctx, g.userID, state, 0) != nil {
+	if state, err := r.tellRead(ctx, g.userID, at, notify.MaxID); err != nil || r.settleCounts(ctx, g.userID, state) != nil {
 		r.tellLater(g.userID, g.since)
 	}
 }
@@ -467,8 +473,10 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 		target := r.local.Target(userID)
 		after, ok := r.local.Position(userID)
 		if !ok {
-			if _, touched := r.touched(ctx, g); touched {
-				r.tell(ctx, userID, g.since) // resuming sockets read the log themselves
+			if _, touched := r.touched(ctx, g); touched { // resuming sockets read the log themselves
+				if _, told := r.tell(ctx, userID, g.since); !told {
+					return false
+				}
 			}
 			if r.local.Repaired(userID, target, target) {
 				return true
@@ -482,14 +490,13 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 		}
 		if err == nil && page.Read != read {
 			if at, touched := r.touched(ctx, g); touched {
-				err = r.tellRead(ctx, userID, at, g.since)
+				_, err = r.tellRead(ctx, userID, at, g.since)
 			}
 		}
 		if err == nil && page.Changed >= max(since, 1) {
 			_, _, err = r.tellChanges(ctx, userID, since)
 		}
 		if err != nil {
-			r.tryLater(func(f *later) { f.repair = append(f.repair, g) })
 			return false
 		}
 		since, read = page.Changed+1, page.Read
