@@ -77,14 +77,20 @@ func inBothModes(t *testing.T, test func(t *testing.T, mode string)) {
 	}
 }
 
-// withstand runs all areas at once beside a bystander. Then it checks for leaks, and checks the log.
+// runsFirst are the areas that have the gateway to themselves. A starved one reads a flood more slowly than
+// the client's budget refills, and takes longer for a large request than its timeout allows.
+var runsFirst = map[string]bool{"floods": true, "assaults": true}
+
+// withstand runs the areas, most at once, beside a bystander. Then it checks for leaks, and checks the log.
 func (g *target) withstand(t *testing.T, areas map[string]area) {
 	before := g.resources(t)
 	stop := watch(t, g)
 	t.Run("area", func(t *testing.T) { // returns when all areas are done
 		for name, attack := range areas {
 			t.Run(name, func(t *testing.T) {
-				t.Parallel()
+				if !runsFirst[name] {
+					t.Parallel()
+				}
 				attack(t, g)
 			})
 		}

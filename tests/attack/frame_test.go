@@ -63,20 +63,6 @@ func testFrames(t *testing.T, g *target) {
 			t.Errorf("got %s %v, want the user's own notification", got, err)
 		}
 	})
-	// Their 60,000 bytes fit the client's budget, so only the minimum cost of a frame stops them.
-	t.Run("10,000 empty pings at once", func(t *testing.T) {
-		t.Parallel()
-		got := "open"
-		// A starved gateway reads them no faster than the budget refills, and is right to stay open.
-		for attempt := 0; got == "open" && attempt < 5; attempt++ {
-			s := connect(t, g, t.Name())
-			_, _ = io.WriteString(s, strings.Repeat(frame(fin|ping, ""), 10_000))
-			got = strings.ReplaceAll(s.outcome(t), "pong() ", "")
-		}
-		if got != "4003" {
-			t.Errorf("%q after the pongs, want 4003", got)
-		}
-	})
 }
 
 // checkTokenRefused sends a token frame and waits for an error frame that contains reason. outcome
@@ -95,6 +81,19 @@ func pad(text string, n int) string { return text + strings.Repeat(" ", max(n-le
 // testFloods: a client that sends without pause is closed for misuse, or because it reads the answers
 // too slowly.
 func testFloods(t *testing.T, g *target) {
+	// Their 60,000 bytes fit the client's budget, so only the minimum cost of a frame stops them.
+	t.Run("10,000 empty pings at once", func(t *testing.T) {
+		got := "open"
+		// A starved gateway reads them no faster than the budget refills, and is right to stay open.
+		for attempt := 0; got == "open" && attempt < 5; attempt++ {
+			s := connect(t, g, t.Name())
+			_, _ = io.WriteString(s, strings.Repeat(frame(fin|ping, ""), 10_000))
+			got = strings.ReplaceAll(s.outcome(t), "pong() ", "")
+		}
+		if got != "4003" {
+			t.Errorf("%q after the pongs, want 4003", got)
+		}
+	})
 	for name, flood := range map[string]string{
 		"pings":                 frame(fin|ping, "x"),
 		"pongs":                 frame(fin|pong, ""),
@@ -103,7 +102,6 @@ func testFloods(t *testing.T, g *target) {
 		"frames of 4 KiB":       frame(fin|txt, pad(ask, 4096)),
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			s := connect(t, g, t.Name())
 			written := make(chan struct{})
 			go func() { // ends when the gateway closes, or the test does
