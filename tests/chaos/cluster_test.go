@@ -125,11 +125,7 @@ func startCluster(t testing.TB, h *history, program string, nodes int, s scenari
 
 // listen gives all gateways of the node the same address.
 func (n *node) listen(t testing.TB) {
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.direct = "127.0.0.1:" + strconv.Itoa(port)
+	n.direct = redistest.FreeAddr(t)
 	n.env = append(n.env, "HERALD_LISTEN="+n.direct)
 }
 

@@ -113,10 +113,7 @@ func TestImageRunsAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	free, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	free := redistest.FreePort(t)
 	env := append(environment(composed(t, "gateway1")),
 		"REDIS_URL=redis://127.0.0.1:"+port, "HERALD_ADMIN_LISTEN=off")
 	keys := filepath.Join(root, "keys") // the volume of compose, with its API keys

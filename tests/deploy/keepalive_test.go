@@ -23,7 +23,7 @@ func eachProxy(t *testing.T, test func(t *testing.T, start func(gateway string) 
 				if name == "nginx" {
 					return startSite(t, gateway).Addr
 				}
-				addr := freeAddr(t)
+				addr := redistest.FreeAddr(t)
 				otherProxies[name](t, addr, gateway)
 				return addr
 			})

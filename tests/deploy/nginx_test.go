@@ -60,13 +60,9 @@ func startSite(t *testing.T, gateway string) *nginx {
 func launchNginx(t *testing.T, conf func(n *nginx, dir string) string) *nginx {
 	t.Helper()
 	program := redistest.Require(t, "nginx")
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	n := &nginx{
-		Addr:      net.JoinHostPort("127.0.0.1", strconv.Itoa(port)),
+		Addr:      redistest.FreeAddr(t),
 		accessLog: filepath.Join(dir, "access.log"),
 		errorLog:  filepath.Join(dir, "error.log"),
 	}

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -68,7 +67,7 @@ func TestOtherProxies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			redistest.Require(t, name)
 			g := gatewaytest.Start(t, patientSettings(redis.URL(), "HERALD_TRUSTED_PROXIES=127.0.0.1")...)
-			s := &site{nginx: &nginx{Addr: freeAddr(t)}}
+			s := &site{nginx: &nginx{Addr: redistest.FreeAddr(t)}}
 			start(t, s.nginx.Addr, g.Addr())
 			conn, status := s.join(t, client(t, "127.0.0.1"), "42", http.Header{"Origin": {s.nginx.URL()}})
 			if conn == nil {
@@ -94,7 +93,7 @@ func TestOtherProxies(t *testing.T) {
 func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
 	t.Helper()
 	var got record[seen]
-	addr := freeAddr(t)
+	addr := redistest.FreeAddr(t)
 	start(t, addr, backend(t, recorder(&got)))
 	lies := http.Header{
 		"X-Forwarded-For": {"203.0.113.7"}, "X-Forwarded-Proto": {"https"}, "X-Forwarded-Host": {"evil.example"}, "Forwarded": {"for=203.0.113.7"},
@@ -115,13 +114,4 @@ func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
 	if mine.Host != "app.example:8080" {
 		t.Errorf("Host: got %q, want it with its port", mine.Host)
 	}
-}
-
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 }

@@ -186,11 +186,7 @@ type prometheus struct {
 
 func startPrometheus(t *testing.T, target, feature string) *prometheus {
 	t.Helper()
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, addr := t.TempDir(), fmt.Sprintf("127.0.0.1:%d", port)
+	dir, addr := t.TempDir(), redistest.FreeAddr(t)
 	config := filepath.Join(dir, "prometheus.yml")
 	text := "scrape_configs: [{job_name: herald, scrape_interval: " + scrapeEvery.String() + ", static_configs: [{targets: ['" + target + "']}]}]\n"
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {

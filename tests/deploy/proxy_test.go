@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -159,20 +158,10 @@ func TestNginxNeverPublishesTwice(t *testing.T) {
 	}
 }
 
-// closedPort is an address where nothing listens, and which no other test gets.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-}
-
 func TestNginxPublishesPastADeadGateway(t *testing.T) {
 	t.Parallel()
 	var count record[seen]
-	n := startNginx(t, closedPort(t), closedPort(t), backend(t, recorder(&count)))
+	n := startNginx(t, redistest.FreeAddr(t), redistest.FreeAddr(t), backend(t, recorder(&count)))
 	for i := range 10 {
 		if a := do(t, client(t, "127.0.0.1"), "POST", n.URL()+"/notify", "{}", nil); a.Status != 200 {
 			t.Fatalf("publish %d: %d %s", i, a.Status, a.Body)
@@ -318,7 +307,7 @@ func TestNginxWritesNoToken(t *testing.T) {
 	t.Parallel()
 	const token = "eyJhbGciOiJIUzI1NiJ9.c2VjcmV0"
 	var count record[string]
-	n := startNginx(t, closedPort(t), reset(t, &count))
+	n := startNginx(t, redistest.FreeAddr(t), reset(t, &count))
 	c := client(t, "127.0.0.1")
 	referrer := http.Header{"Referer": {"http://app.example/?token=" + token}}
 	for _, path := range []string{"/ws", "/events", "/inbox", "/metrics"} {

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -76,11 +75,7 @@ func TestSystemdNeverGivesUpTheGateway(t *testing.T) {
 func TestSystemdActivatesTheGateway(t *testing.T) {
 	t.Parallel()
 	program := redistest.Require(t, "systemd-socket-activate")
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
+	addr := redistest.FreeAddr(t)
 	args := []string{"--listen=" + addr}
 	for _, setting := range patientSettings(redistest.Start(t).URL(), append(unitValues(t, "herald.service", "Environment"),
 		"HERALD_ADMIN_LISTEN=off", "HERALD_DRAIN_DELAY=0s", "RUNTIME_DIRECTORY="+t.TempDir())...) {

@@ -156,10 +156,7 @@ func expressProxy(t *testing.T, g *gatewaytest.Gateway) string {
 
 func gzippingNginx(t *testing.T, g *gatewaytest.Gateway) string {
 	program := redistest.Require(t, "nginx")
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := redistest.FreePort(t)
 	dir := t.TempDir()
 	conf := fmt.Sprintf(`daemon off; worker_processes 1; pid %[1]s/pid; error_log %[1]s/error.log;
 events {}

@@ -56,7 +56,7 @@ func TestDoctor(t *testing.T) {
 		t.Fatal(err)
 	}
 	evicting := redistest.StartAlone(t, "--maxmemory-policy", "allkeys-lru", "--slowlog-max-len", "0")
-	down, _ := redistest.FreePort()
+	down := redistest.FreePort(t)
 	for name, tt := range map[string]struct {
 		env   []string
 		code  int

@@ -43,10 +43,7 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 	cmd.Env = slices.Concat(os.Environ(), env, []string{patientWithRedis, patientWithGateway, "GATEWAY=" + gatewaytest.Build(t)})
 	urls := map[string]string{}
 	for _, name := range []string{"APP_PORT", "GATEWAY_PORT", "SMTP_PORT", "MAILBOX_PORT"} {
-		port, err := redistest.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
+		port := redistest.FreePort(t)
 		cmd.Env = append(cmd.Env, fmt.Sprint(name, "=", port))
 		urls[name] = fmt.Sprint("http://127.0.0.1:", port)
 	}
@@ -335,10 +332,7 @@ func TestTeamAppWithoutItsGateway(t *testing.T) {
 	t.Parallel()
 	tool(t, teamDir+"/node_modules/herald-client")
 	g := gatewaytest.Start(t, "HERALD_API_KEYS=team:"+gatewaytest.Key)
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := redistest.FreePort(t)
 	app := &teamApp{t: t, url: fmt.Sprint("http://127.0.0.1:", port)}
 	cmd := exec.Command(redistest.Require(t, "node"), teamDir+"/server.js")
 	cmd.Env = []string{"APP_URL=" + app.url, "GATEWAY_URL=" + g.URL, "GATEWAY_KEY=" + gatewaytest.Key, "WEBHOOK_SECRET=unused", "EMAIL_AFTER=1h", "EMAIL_DIGEST=1h", patientWithGateway}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -68,14 +67,7 @@ func TestARedisOutageRestartsNobody(t *testing.T) {
 func TestHealthcheckOfSeveralGatewaysOnOneMachine(t *testing.T) {
 	t.Parallel()
 	dir := "RUNTIME_DIRECTORY=" + t.TempDir()
-	var ports [2]string
-	for i := range ports {
-		port, err := redistest.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
-		ports[i] = "127.0.0.1:" + strconv.Itoa(port)
-	}
+	ports := [2]string{redistest.FreeAddr(t), redistest.FreeAddr(t)}
 	gatewaytest.Start(t, dir, "--listen="+ports[0])
 	hung := gatewaytest.Start(t, dir, "HERALD_LISTEN="+ports[1])
 	checkHealthy(t, nil, dir)

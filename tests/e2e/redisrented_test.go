@@ -37,10 +37,7 @@ func TestTLSConnectionsThatRedisClosedAreNotUsed(t *testing.T) {
 	t.Parallel()
 	a := newAuthority(t)
 	a.issue("server", &x509.Certificate{DNSNames: []string{"redis.internal"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := redistest.FreePort(t)
 	r := redistest.StartAlone(t, "--tls-port", strconv.Itoa(port), "--tls-auth-clients", "no",
 		"--tls-cert-file", a.file("server.pem"), "--tls-key-file", a.file("server.key"))
 	g := gatewaytest.Start(t, gatewaytest.Settings(fmt.Sprint("rediss://127.0.0.1:", port), "HERALD_REDIS_TIMEOUT=10s",
@@ -120,10 +117,7 @@ func TestReadinessAndTheDoctorNameWhatRedisLacks(t *testing.T) {
 		}
 		return args
 	}
-	bus, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	bus := redistest.FreePort(t)
 	for name, c := range map[string]struct {
 		args  []string
 		acl   []any

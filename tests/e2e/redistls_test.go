@@ -77,10 +77,7 @@ func TestTLSToADistantRedis(t *testing.T) {
 	a := newAuthority(t)
 	a.issue("server", &x509.Certificate{DNSNames: []string{"redis.internal"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
 	a.issue("client", &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := redistest.FreePort(t)
 	r := redistest.StartAlone(t, "--tls-port", strconv.Itoa(port), "--tls-ca-cert-file", a.file("ca.pem"),
 		"--tls-cert-file", a.file("server.pem"), "--tls-key-file", a.file("server.key"))
 	if err := r.Client().ConfigSet(t.Context(), "requirepass", "p@ss/word").Err(); err != nil {

@@ -24,10 +24,7 @@ var unserving = []struct {
 	begin       func(t *testing.T) (admin *redis.Client, url string, end func())
 }{
 	{"a cluster given as redis://", "cluster mode", func(t *testing.T) (*redis.Client, string, func()) {
-		bus, err := redistest.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
+		bus := redistest.FreePort(t)
 		r := redistest.StartAlone(t, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(bus))
 		return r.Client(), r.URL(), nil
 	}},

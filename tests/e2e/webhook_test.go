@@ -40,10 +40,7 @@ func startDocumentedReceiver(t *testing.T) (url string, lines *bufio.Scanner) {
 	if program == nil || strings.Count(string(program[1]), "\n") > 20 {
 		t.Fatalf("docs/webhooks.md has no receiver in 20 lines: %s", program)
 	}
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := redistest.FreePort(t)
 	cmd := exec.Command("node", "--input-type=module", "--eval", string(program[1]))
 	cmd.Dir = "node" // which has the library
 	cmd.Env = append(os.Environ(), "WEBHOOK_SECRET="+webhookSecret, "PORT="+strconv.Itoa(port))

@@ -53,7 +53,7 @@ type Server struct {
 func Start(t testing.TB, security Security) *Server {
 	t.Helper()
 	dir := t.TempDir()
-	s := &Server{t: t, Addr: freeAddr(t), api: freeAddr(t), http: http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	s := &Server{t: t, Addr: redistest.FreeAddr(t), api: redistest.FreeAddr(t), http: http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	s.URL = "smtp://" + s.Addr
 	s.args = []string{"--smtp", s.Addr, "--listen", s.api, "--database", filepath.Join(dir, "mail.db"), "--max", "0",
 		"--disable-version-check", "--block-remote-css-and-fonts", "--smtp-disable-rdns", "--smtp-strict-rfc-headers", "--enable-chaos", "--quiet"}
@@ -65,14 +65,6 @@ func Start(t testing.TB, security Security) *Server {
 	t.Cleanup(s.Kill)
 	s.Restart()
 	return s
-}
-
-func freeAddr(t testing.TB) string {
-	port, err := redistest.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprint("127.0.0.1:", port)
 }
 
 // secure uses the certificate of httptest, which is for 127.0.0.1.

@@ -70,7 +70,7 @@ func StartPostfix(t testing.TB, settings ...string) *Postfix {
 	dir, err := os.MkdirTemp("", "postfix") // the user postfix cannot enter t.TempDir
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	p := &Postfix{Addr: freeAddr(t), Certificate: NewCertificate(t), dir: dir}
+	p := &Postfix{Addr: redistest.FreeAddr(t), Certificate: NewCertificate(t), dir: dir}
 	conf := filepath.Join(dir, "conf")
 	must(t, os.Chmod(dir, 0o755))
 	must(t, os.Mkdir(conf, 0o755))

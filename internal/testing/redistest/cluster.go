@@ -37,7 +37,7 @@ func StartCluster(t testing.TB, primaries int, replicas bool, args ...string) *C
 		"--cluster-replica-validity-factor", "0", "--repl-diskless-sync-delay", "0",
 	}, args...)
 	member := func() *Server {
-		return start(t, nil, append([]string{"--cluster-port", strconv.Itoa(ownPort(t))}, args...))
+		return start(t, nil, append([]string{"--cluster-port", strconv.Itoa(FreePort(t))}, args...))
 	}
 	for range primaries {
 		c.Primaries = append(c.Primaries, member())

@@ -6,14 +6,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
-	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"syscall"
 	"testing"
@@ -124,61 +120,9 @@ func start(t testing.TB, env, args []string) *Server {
 func newServer(t testing.TB) *Server {
 	t.Helper()
 	path := Program(t)
-	s := &Server{t: t, path: path, Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(ownPort(t))), dir: t.TempDir()}
+	s := &Server{t: t, path: path, Addr: FreeAddr(t), dir: t.TempDir()}
 	t.Cleanup(s.Kill)
 	return s
-}
-
-// FreePort returns a TCP port on 127.0.0.1 that is free, and that no other caller gets while this
-// process runs, whatever process it is in: a server that a test keeps down must find its port free.
-// It is none that the kernel chooses, for the same reason.
-func FreePort() (int, error) {
-	port, _, err := reservePort()
-	return port, err
-}
-
-// reservePort is FreePort for as long as reservation is open.
-func reservePort() (port int, reservation io.Closer, err error) {
-	const first, tries = 10000, 100
-	end := 32768
-	if data, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range"); err == nil {
-		_, _ = fmt.Sscan(string(data), &end)
-	}
-	for range tries {
-		port = first + rand.IntN(max(end-first, 1000))
-		// An abstract address: it leaves no file.
-		if reservation, err = net.ListenPacket("unixgram", "@redistest-port-"+strconv.Itoa(port)); err != nil {
-			continue
-		}
-		if err = tryPort(port); err == nil {
-			return port, reservation, nil
-		}
-		_ = reservation.Close()
-	}
-	return 0, nil, fmt.Errorf("free port: %w", err)
-}
-
-// tryPort fails if the port is in use. It holds off forks: a child that another test forked meanwhile
-// would keep listening there until it has executed its program.
-func tryPort(port int) error {
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-	if err != nil {
-		return err
-	}
-	return l.Close()
-}
-
-// ownPort is FreePort until the test ends.
-func ownPort(t testing.TB) int {
-	t.Helper()
-	port, reservation, err := reservePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = reservation.Close() })
-	return port
 }
 
 // URL returns the server's address in the form of REDIS_URL.
