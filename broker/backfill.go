@@ -79,7 +79,7 @@ func (r *Repairer) repairLog(ctx context.Context, g repairTask) bool {
 
 // tell sends what has changed in a user's inbox since a time. What changes meanwhile may be announced
 // before these frames are sent, so it is sent again. newest is the user's newest id before. If Redis does
-// not answer, ok is false and the user is compared again later.
+// not answer, ok is false, and the caller plans another try.
 func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (newest notify.ID, ok bool) {
 	at := r.b.positions(ctx, []string{userID})[0]
 	state, err := r.tellRead(ctx, userID, at, since)
@@ -91,9 +91,6 @@ func (r *Repairer) tell(ctx context.Context, userID string, since notify.ID) (ne
 		if last, more, err = r.tellChanges(ctx, userID, since); err == nil {
 			since = last + 1
 		}
-	}
-	if err != nil {
-		r.tellLater(userID, since)
 	}
 	return at.newest, err == nil
 }

@@ -170,9 +170,30 @@ func TestARepairForResumingSocketsOutlastsAnOutage(t *testing.T) {
 	t.Parallel()
 	server, local := miniredis.RunT(t), &resuming{}
 	b := New(client(t, server.Addr()), Options{Budget: patience})
+	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
+	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}); err != nil {
+		t.Fatal(err)
+	}
 	server.SetError("ERR out of order")
-	NewRepairer(b, local).repair(t.Context(), repairTask{"42", 1})
+	r := NewRepairer(b, local)
+	try := func() {
+		r.tryAgain()
+		r.failed.planned = true // no timer: the test starts each try
+		r.compareAgain(t.Context())
+		for task, _, ok := r.next(); ok; task, _, ok = r.next() {
+			task(t.Context())
+		}
+	}
+	r.waiting = []repairTask{{"42", id}}
+	for range 3 {
+		try()
+	}
 	if len(local.events) > 0 {
 		t.Errorf("got %q, want a repair that has not ended", local.events)
+	}
+	server.SetError("")
+	try()
+	if got, want := strings.Join(local.events, " "), "read state end read"; got != want {
+		t.Errorf("told %q after three failed tries, want %q", got, want)
 	}
 }

@@ -325,6 +325,8 @@ func (r *Repairer) next() (task func(context.Context), sweep, ok bool) {
 		return func(ctx context.Context) {
 			if newest, ok := r.tell(ctx, userID, since); ok {
 				r.compared(userID, newest)
+			} else {
+				r.tellLater(userID, since)
 			}
 		}, false, true
 	}
