@@ -60,7 +60,7 @@ func newFleet(t *testing.T, size fleetSize, halfOpen int, tickets bool) *fleet {
 		"HERALD_DRAIN_DELAY="+size.delay.String(), "HERALD_DRAIN="+size.window.String())
 	var addrs []string
 	for i := range f.gateways {
-		f.start(t, i, redistest.FreeAddr(t)) // reserved, because its successor listens there too
+		f.gateways[i] = gatewaytest.Start(t, f.env...)
 		addrs = append(addrs, f.gateways[i].Addr())
 	}
 	n := startNginx(t, addrs...)
@@ -85,11 +85,6 @@ func newFleet(t *testing.T, size fleetSize, halfOpen int, tickets bool) *fleet {
 	return f
 }
 
-func (f *fleet) start(t *testing.T, i int, addr string) {
-	t.Helper()
-	f.gateways[i] = gatewaytest.Start(t, append(slices.Clip(f.env), "HERALD_LISTEN="+addr)...)
-}
-
 func connected(all []*visitor) (n int) {
 	for _, v := range all {
 		v.mu.Lock()
@@ -110,7 +105,7 @@ func (f *fleet) replace(t *testing.T, i int) {
 		t.Errorf("gateway %d: exit code %d, want 0", i, code)
 	}
 	took := time.Since(began)
-	f.start(t, i, addr)
+	f.gateways[i] = gatewaytest.Start(t, append(slices.Clip(f.env), "HERALD_LISTEN="+addr)...)
 	await.True(t, "the clients are back", func() bool { return connected(f.visitors) == len(f.visitors) })
 	returned := f.returned(began)
 	if len(returned) == 0 {

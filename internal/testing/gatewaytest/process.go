@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/redistest"
 )
 
 // patience is the timeout for everything that must happen. Only a failing test waits that
@@ -131,7 +132,8 @@ const (
 func environment(t testing.TB, env []string) []string {
 	all := slices.Concat([]string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"),
-		"HERALD_LISTEN=127.0.0.1:0", "HERALD_ADMIN_LISTEN=127.0.0.1:0", "HERALD_LOG_FORMAT=json",
+		"HERALD_LISTEN=" + redistest.FreeAddr(t), // no other test's server responds for a killed gateway
+		"HERALD_ADMIN_LISTEN=127.0.0.1:0", "HERALD_LOG_FORMAT=json",
 		"HERALD_DRAIN_DELAY=0s", "HERALD_DRAIN=500ms", PatientWithRedis,
 		"HERALD_JANITOR=off", // whether it is due would depend on the time of day
 		"RUNTIME_DIRECTORY=" + t.TempDir(),

@@ -15,7 +15,7 @@ import (
 // must find its port free. It is none that the kernel chooses, for the same reason.
 func FreePort(t testing.TB) int {
 	t.Helper()
-	const first, tries = 10000, 100
+	const first, tries = 10081, 100 // browsers and fetch refuse port 10080: https://fetch.spec.whatwg.org/#port-blocking
 	end := 32768
 	if data, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range"); err == nil {
 		_, _ = fmt.Sscan(string(data), &end)
