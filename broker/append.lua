@@ -6,39 +6,41 @@
 --#fields ttl?
 
 local lastTTL, lastExpires -- the notifications of a call often have the same ttl
-local undone -- by log, the highest id that this call has removed and Redis does not take again
 
--- Removes an entry that this call has appended, so that the next one can use its id. Returns false if Redis
--- rejects that.
-local function removeEntry(log, entry)
+-- Removes an entry that this call has appended. Returns false if Redis rejects that. Redis 8, Valkey and Kvrocks
+-- do not take its id again, so the state's field undone keeps the highest such id for the next append.
+local function removeEntry(n, entry)
+  local log = n.log
   if redis.pcall('XDEL', log, entry.id .. '-0') ~= 1 then
     return false
   end
   if redis.pcall('XLEN', log) == 0 then
     redis.pcall('DEL', log)
-  elseif redis.pcall('XSETID', log, entry.prev .. '-0').err then -- Redis 8 and Kvrocks do not lower the last id
-    undone = undone or {}
-    undone[log] = math.max(undone[log] or 0, entry.id + 0)
+  elseif redis.pcall('XSETID', log, entry.prev .. '-0').err then
+    local undone = redis.pcall('HGET', n.state, 'undone')
+    if type(undone) ~= 'string' or undone + 0 < entry.id + 0 then
+      redis.pcall('HSET', n.state, 'undone', entry.id)
+    end
   end
   return true
 end
 
 -- Reverts the user's last append. What MAXLEN has trimmed for it stays trimmed.
 local function undo(n, entry)
-  removeEntry(n.log, entry)
+  removeEntry(n, entry)
   if n.ttl then
     redis.pcall('ZREM', n.expiring, entry.id)
   end
   if entry.seq > 1 then
     redis.pcall('HSET', n.state, 'last', entry.prev, 'seq', string.format('%d', entry.seq - 1))
   else
-    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD)
+    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD, 'undone')
   end
 end
 
--- Appends a notification whose frame ends with tail. state has the fields last and seq of the user's state,
--- and noRecord notes there that the user has no preferences. Returns the entry: its id, frame and number seq,
--- and the id prev before it.
+-- Appends a notification whose frame ends with tail. state has the fields last, seq, NO_RECORD and undone of
+-- the user's state, and noRecord notes there that the user has no preferences. Returns the entry: its id, frame
+-- and number seq, and the id prev before it.
 local function append(n, tail, state, noRecord)
   local log, hadState, prev, seq = n.log, state[1], state[1] or '0', (state[2] or 0) + 1
   if not hadState then -- never reuse an id that the log still has
@@ -48,7 +50,7 @@ local function append(n, tail, state, noRecord)
     end
   end
   local before = prev + 0
-  local taken = undone and math.max(undone[log] or 0, before) or before
+  local taken = state[4] and math.max(state[4] + 0, before) or before
   local id = now > taken and ts or string.format('%d', taken + 1)
   if TTLS and n.ttl and n.ttl ~= lastTTL then
     lastTTL, lastExpires = n.ttl, string.format('%d', now + n.ttl)
@@ -67,7 +69,7 @@ local function append(n, tail, state, noRecord)
   local kept = noRecord and redis.pcall('HSET', n.state, 'last', id, 'seq', number, NO_RECORD, '')
     or redis.pcall('HSET', n.state, 'last', id, 'seq', number)
   if kept ~= 0 and type(kept) == 'table' then
-    if removeEntry(log, entry) then
+    if removeEntry(n, entry) then
       error(kept.err, 0)
     end
   end

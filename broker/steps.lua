@@ -27,7 +27,7 @@ local function store(n)
   if n.skip then
     return nil
   end
-  local state = redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD)
+  local state = redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone')
   local noRecord = false
   if not state[3] or n.policy then
     noRecord = applyPreferences(n, state[3])
