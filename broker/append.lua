@@ -7,20 +7,22 @@
 
 local lastTTL, lastExpires -- the notifications of a call often have the same ttl
 
--- Removes an entry that this call has appended. Returns false if Redis rejects that. Redis 8, Valkey and Kvrocks
--- do not take its id again, so the state's field undone keeps the highest such id for the next append.
+-- Removes an entry that this call has appended. Returns false if Redis rejects that.
+--
+-- Its id is not used again: a fallback may still name it, and Redis 8, Valkey and Kvrocks would refuse it. The
+-- state's field undone keeps the highest such id.
 local function removeEntry(n, entry)
-  local log = n.log
-  if redis.pcall('XDEL', log, entry.id .. '-0') ~= 1 then
+  if redis.pcall('XDEL', n.log, entry.id .. '-0') ~= 1 then
     return false
   end
-  if redis.pcall('XLEN', log) == 0 then
-    redis.pcall('DEL', log)
-  elseif redis.pcall('XSETID', log, entry.prev .. '-0').err then
-    local undone = redis.pcall('HGET', n.state, 'undone')
-    if type(undone) ~= 'string' or undone + 0 < entry.id + 0 then
-      redis.pcall('HSET', n.state, 'undone', entry.id)
-    end
+  local undone = redis.pcall('HGET', n.state, 'undone')
+  if type(undone) ~= 'string' or undone + 0 < entry.id + 0 then
+    redis.pcall('HSET', n.state, 'undone', entry.id)
+  end
+  if redis.pcall('XLEN', n.log) == 0 then
+    redis.pcall('DEL', n.log)
+  else
+    redis.pcall('XSETID', n.log, entry.prev .. '-0') -- for release 0.3.0, which does not read the field
   end
   return true
 end
@@ -34,7 +36,7 @@ local function undo(n, entry)
   if entry.seq > 1 then
     redis.pcall('HSET', n.state, 'last', entry.prev, 'seq', string.format('%d', entry.seq - 1))
   else
-    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD, 'undone')
+    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD)
   end
 end
 
@@ -75,8 +77,8 @@ local function append(n, tail, state, noRecord)
   end
 
   -- Old entries are trimmed, and expiries renewed, by the first notification in each period of SLACK ms. So a
-  -- log lives up to SLACK longer than its retention.
-  if not hadState or before - before % SLACK ~= now - now % SLACK then
+  -- log lives up to SLACK longer than its retention. After an undo the log may be new.
+  if not hadState or taken > before or before - before % SLACK ~= now - now % SLACK then
     renew(n, hadState and before)
   end
   if TTLS and expires then

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,32 +10,62 @@ import (
 	"herald/notify"
 )
 
-// Redis 8, Valkey and Kvrocks never take a removed id again. Without XSETID, neither does Redis 7.0.
-func TestAnUndoneRequestDoesNotFailTheNextOne(t *testing.T) {
+// publishUndone sends a request that fails after its drafts were appended.
+func publishUndone(t *testing.T, b *Broker, server *redistest.Server, drafts ...notify.Draft) {
+	t.Helper()
+	server.Client().Set(t.Context(), b.keys.Log("broken"), "no stream", 0)
+	_, _, err := b.Publish(t.Context(), append(drafts, draft("broken", `1`)), Idempotency{})
+	if err == nil || !strings.Contains(err.Error(), "WRONGTYPE") {
+		t.Fatalf("publish to a broken log: %v, want WRONGTYPE", err)
+	}
+}
+
+func TestAnUndoneIDIsNotUsedAgain(t *testing.T) {
 	t.Parallel()
-	server, clock := redistest.StartWithClock(t, "--rename-command", "XSETID", "")
+	for name, args := range map[string][]string{
+		"the server as it is":           nil,
+		"one that refuses a removed id": {"--rename-command", "XSETID", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server, clock := redistest.StartWithClock(t, args...)
+			rdb := client(t, server.Addr)
+			b := New(rdb, Options{Budget: patience})
+			first := publish(t, b, draft("u", `1`))[0].ID
+			publishUndone(t, b, server, draft("new", `1`))
+			clock.Set(-time.Hour) // ids now count up, as they do within a millisecond
+
+			b = New(rdb, Options{Budget: patience})
+			for range 2 {
+				publishUndone(t, b, server, draft("u", `2`), draft("u", `3`))
+			}
+			publish(t, b, draft("u", `4`))
+			var ids []notify.ID
+			for _, f := range readAll(t, b, "u") {
+				ids = append(ids, f.ID)
+			}
+			if want := []notify.ID{first, first + 5}; !slices.Equal(ids, want) {
+				t.Errorf("the log has %v, want %v", ids, want)
+			}
+			if id := publish(t, b, draft("new", `2`))[0].ID; id <= first {
+				t.Errorf("a user's first id is %d, after one from %d on was undone", id, first)
+			}
+		})
+	}
+}
+
+func TestKeysExpireAfterAnUndoneRequest(t *testing.T) {
+	t.Parallel()
+	server := redistest.StartAlone(t)
 	rdb := client(t, server.Addr)
-	first := publish(t, New(rdb, Options{Budget: patience}), draft("u", `1`))[0].ID
-	clock.Set(-time.Hour) // ids now count up, as they do within a millisecond
-
 	b := New(rdb, Options{Budget: patience})
-	rdb.Set(t.Context(), b.keys.Log("broken"), "no stream", 0)
-	failing := []notify.Draft{draft("u", `2`), draft("u", `3`), draft("new", `1`), draft("new", `2`), draft("broken", `1`)}
-	for range 2 {
-		if _, _, err := b.Publish(t.Context(), failing, Idempotency{}); err == nil {
-			t.Fatal("published to a broken log")
+	if _, err := b.Recall(t.Context(), "u", publish(t, b, draft("u", `1`))[0].ID); err != nil {
+		t.Fatal(err)
+	}
+	publishUndone(t, b, server, draft("u", `2`), draft("new", `1`)) // deletes the empty logs
+	publish(t, b, draft("u", `3`))
+	for _, key := range []string{b.keys.Log("u"), b.keys.State("u"), b.keys.State("new")} {
+		if life, err := rdb.PTTL(t.Context(), key).Result(); err != nil || life == -1 {
+			t.Errorf("%s does not expire; %v", key, err)
 		}
-	}
-	next := publish(t, b, draft("u", `4`))[0].ID
-
-	var ids []notify.ID
-	for _, f := range readAll(t, b, "u") {
-		ids = append(ids, f.ID)
-	}
-	if want := []notify.ID{first, next}; !slices.Equal(ids, want) {
-		t.Errorf("the log has %v, want %v", ids, want)
-	}
-	if keys, err := rdb.Keys(t.Context(), "*{new}*").Result(); err != nil || len(keys) > 0 {
-		t.Errorf("a user who got nothing has the keys %q; %v", keys, err)
 	}
 }
