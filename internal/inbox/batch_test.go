@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redisx"
+	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -102,11 +103,9 @@ func TestEachMarkOfARunFailsOrIsLateAlone(t *testing.T) {
 // The client closes its connection to a demoted primary only after this error.
 func TestARunOnAReplicaFailsAsReadOnly(t *testing.T) {
 	primary, replicas := redistest.StartReplicated(t, 1)
-	b, id := batchBoxes(t, primary.Addr, "ann", "bob")
-	if n, err := b.rdb.Do(t.Context(), "WAIT", 1, 0).Int(); n != 1 {
-		t.Fatal(n, err)
-	}
-	b, _ = batchBoxes(t, replicas[0].Addr)
+	_, id := batchBoxes(t, primary.Addr, "ann", "bob")
+	b, _ := batchBoxes(t, replicas[0].Addr)
+	await.True(t, "the replica to have the last write", func() bool { return b.rdb.Exists(t.Context(), b.keys.State("bob")).Val() == 1 })
 	ops := []*operation{b.ackOperation("ann", "phone", notify.Ack{UpTo: id}), b.ackOperation("bob", "phone", notify.Ack{UpTo: id})}
 	inOneRun(b.acking, ops...)
 	needless := b.ackOperation("nobody", "phone", notify.Ack{UpTo: id}) // it writes nothing, so it does not fail itself
