@@ -85,7 +85,11 @@ func (s *emailSettings) Checks(c *Config) []config.Check {
 			}
 			return err
 		}),
-		config.IfSet("HERALD_EMAIL_APP_URL", s.EmailAppURL, func(v string) (err error) { o.AppURL, err = parseBaseURL(v); return }),
+		config.IfSet("HERALD_EMAIL_APP_URL", s.EmailAppURL, func(v string) (err error) {
+			o.AppURL, err = parseBaseURL(v)
+			o.ConfiguredAppURL = o.AppURL
+			return err
+		}),
 		config.IfSet("HERALD_EMAIL_LOGO_URL", s.EmailLogoURL, func(v string) (err error) { o.Brand.Logo, err = email.ParseLogo(v); return }),
 		config.IfSet("HERALD_EMAIL_ACCENT", s.EmailAccent, func(v string) (err error) { o.Brand.Accent, err = email.ParseColor(v); return }),
 		config.That("HERALD_SMTP_HELO", func() (err error) {

@@ -42,6 +42,8 @@ type Options struct {
 	Brand       Brand
 	Connections int           // the most that are open; default 4
 	Rate        limiter.Limit // of all nodes together; default: none
+	// ConfiguredAppURL is AppURL if the operator has set it, and nil if that is a guess. See SettingsURL.
+	ConfiguredAppURL *url.URL
 	// Locked reports whether users cannot unsubscribe from a kind. Default: they can from all.
 	Locked func(kind string) bool
 	// Mutable reports whether muting a notification's thing would stop such e-mails. Default: it would.
