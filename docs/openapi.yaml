@@ -1215,6 +1215,42 @@ paths:
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
+    put:
+      operationId: muteForUserByQuery
+      tags: [Preferences]
+      summary: Mute a thing
+      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      parameters:
+        - $ref: '#/components/parameters/MutedThingInQuery'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200': { $ref: '#/components/responses/Muted' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    delete:
+      operationId: unmuteForUserByQuery
+      tags: [Preferences]
+      summary: Unmute a thing
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+      parameters:
+        - $ref: '#/components/parameters/MutedThingInQuery'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200': { $ref: '#/components/responses/Unmuted' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /users/{user}/inbox/mutes/{about}:
     parameters:
@@ -1223,7 +1259,7 @@ paths:
     put:
       operationId: muteForUser
       tags: [Preferences]
-      summary: Mute a thing
+      summary: Mute a thing that the path names
       description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
       security:
         - apiKey: [publish]
@@ -1241,7 +1277,7 @@ paths:
     delete:
       operationId: unmuteForUser
       tags: [Preferences]
-      summary: Unmute a thing
+      summary: Unmute a thing that the path names
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -3253,6 +3289,44 @@ paths:
         '429': { $ref: '#/components/responses/RateLimited' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
+    put:
+      operationId: muteByQuery
+      tags: [Inbox]
+      summary: Mute a thing
+      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      security:
+        - jwt: []
+        - session: []
+      parameters:
+        - $ref: '#/components/parameters/MutedThingInQuery'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200': { $ref: '#/components/responses/Muted' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    delete:
+      operationId: unmuteByQuery
+      tags: [Inbox]
+      summary: Unmute a thing
+      security:
+        - jwt: []
+        - session: []
+      parameters:
+        - $ref: '#/components/parameters/MutedThingInQuery'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200': { $ref: '#/components/responses/Unmuted' }
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/mutes/{about}:
     parameters:
@@ -3260,7 +3334,7 @@ paths:
     put:
       operationId: mute
       tags: [Inbox]
-      summary: Mute a thing
+      summary: Mute a thing that the path names
       description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
       security:
         - jwt: []
@@ -3279,7 +3353,7 @@ paths:
     delete:
       operationId: unmute
       tags: [Inbox]
-      summary: Unmute a thing
+      summary: Unmute a thing that the path names
       security:
         - jwt: []
         - session: []
@@ -4544,7 +4618,16 @@ components:
       name: about
       in: path
       required: true
-      description: The thing's name, percent-encoded. At most 128 bytes.
+      description: |
+        The thing's name, percent-encoded. At most 128 bytes. Prefer `?about=`, because a proxy may
+        decode a `/` in the path.
+      schema: { type: string, minLength: 1 }
+      example: 'issue:17'
+    MutedThingInQuery:
+      name: about
+      in: query
+      required: true
+      description: The thing's name. At most 128 bytes. Release 0.7.0 responds 405, and takes it only in the path.
       schema: { type: string, minLength: 1 }
       example: 'issue:17'
 

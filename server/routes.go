@@ -62,7 +62,7 @@ func (s *Server) routes() error {
 	if s.o.Demo {
 		all = append(all, s.demo(all)...)
 	}
-	s.app.Use(s.recover, s.secure, s.nearMisses())
+	s.app.Use(s.recover, s.secure, restoreSlashes, s.nearMisses())
 	return s.mount(all)
 }
 

@@ -17,7 +17,7 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *things.Store) mod
 	a := mutesAPI{store, boxes, lists}
 
 	var m module.Module
-	add := func(method, path string, handle func(r module.Request, userID string, backend bool) (any, error)) {
+	add := func(method, path string, handle func(r module.Request, userID string, backend bool) (any, error), filters ...string) {
 		own := module.Route{
 			Pattern: method + " " + path, Guard: module.User,
 			Handle: func(r module.Request) (any, error) { return handle(r, r.Principal().UserID, false) },
@@ -25,14 +25,16 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *things.Store) mod
 		others := module.Route{
 			Pattern: method + " /users/:user" + path, Guard: module.Backend(auth.ScopePublish),
 			Handle:  module.OfUser(func(r module.Request, userID string) (any, error) { return handle(r, userID, true) }),
-			Filters: []string{"workspace"},
+			Filters: filters,
 		}
 		m.Routes = append(m.Routes, own, others)
 	}
 
 	add("GET", "/inbox/mutes", a.list)
-	add("PUT", "/inbox/mutes/:about", a.setter(true))
-	add("DELETE", "/inbox/mutes/:about", a.setter(false))
+	add("PUT", "/inbox/mutes", a.setter(thingInQuery, true), "about", "workspace")
+	add("DELETE", "/inbox/mutes", a.setter(thingInQuery, false), "about", "workspace")
+	add("PUT", "/inbox/mutes/:about", a.setter(thingInPath, true), "workspace")
+	add("DELETE", "/inbox/mutes/:about", a.setter(thingInPath, false), "workspace")
 
 	return m
 }
@@ -43,13 +45,28 @@ type mutesAPI struct {
 	things *things.Store
 }
 
-func (a mutesAPI) setter(muted bool) func(module.Request, string, bool) (any, error) {
+// thingInQuery reads ?about=, which no proxy decodes or normalizes.
+func thingInQuery(r module.Request) (notify.Thing, error) {
+	abouts := r.Query("about")
+	if len(abouts) != 1 {
+		return notify.Thing{}, &notify.FieldError{Field: "about", Problem: "is required in the query, exactly once"}
+	}
+
+	return notify.ParseThing(abouts[0], r.Query("workspace"))
+}
+
+func thingInPath(r module.Request) (notify.Thing, error) {
+	about, err := r.Param("about")
+	if err != nil {
+		return notify.Thing{}, err
+	}
+
+	return notify.ParseThing(about, r.Query("workspace"))
+}
+
+func (a mutesAPI) setter(thingOf func(module.Request) (notify.Thing, error), muted bool) func(module.Request, string, bool) (any, error) {
 	return func(r module.Request, userID string, backend bool) (any, error) {
-		about, err := r.Param("about")
-		if err != nil {
-			return nil, err
-		}
-		thing, err := notify.ParseThing(about, r.Query("workspace"))
+		thing, err := thingOf(r)
 		if err != nil {
 			return nil, err
 		}

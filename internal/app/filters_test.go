@@ -51,6 +51,8 @@ var rejectedFilters = map[string]string{
 	"PUT /users/{user}/preferences/workspaces/{workspace}":   "",
 	"PATCH /users/{user}/preferences/workspaces/{workspace}": "",
 	"DELETE /users/{user}/inbox/mutes/{about}":               "dry",
+	"DELETE /users/{user}/inbox/mutes":                       "dry",
+	"PUT /users/{user}/inbox/mutes":                          "",
 	"PUT /users/{user}/inbox/mutes/{about}":                  "",
 	"DELETE /users/{user}/notifications/{id}":                "dry part event",
 	"DELETE /broadcasts/{id}":                                "dry part recipient event",

@@ -70,6 +70,10 @@ func TestMistakesChangeNothing(t *testing.T) {
 			{"DELETE", "/users/ana/inbox?workspace=acme&about=issue:18", "", "about in the query is not supported"},
 			{"PATCH", "/notifications?workspace=acme&about=issue:17", `{"message":1}`, "ref is required"},
 			{"GET", "/users/ana/inbox/counts?" + strings.Repeat("about=x&", 101), "", "at most 100 times"},
+			{"PUT", "/users/ana/inbox/mutes", `{"about":"issue:17"}`, "about is required in the query"},
+			{"DELETE", "/users/ana/inbox/mutes?workspace=acme", "", "about is required in the query"},
+			{"DELETE", "/users/ana/inbox/mutes?about=", "", "about "},
+			{"DELETE", "/users/ana/inbox/mutes?about=a&about=b", "", "exactly once"},
 			{"GET", "/users/ana/inbox/mutes?after=x", "", "after must be the next"},
 		} {
 			s.expect(s.Backend(row[0], row[1], row[2]), 400, row[3])
