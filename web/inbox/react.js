@@ -7,6 +7,7 @@ import {List, nothing} from './list.js';
 import {Mutes, unknownMute} from './mutes.js';
 import {Store, unknown} from './preferences/store.js';
 import {followPushes} from './pushes.js';
+import {FilteredCount, isFiltered} from './react-count.js';
 import {render, Slots} from './react-slots.js';
 import {Tally} from './tally.js';
 
@@ -19,6 +20,25 @@ const useBeforePaint = globalThis.document ? useLayoutEffect : useEffect; // on 
  * @param {Client|undefined} herald
  */
 const useAdapted = (herald) => adapt(herald, useState(/** @type {unknown} */ (undefined))[1]);
+
+/**
+ * An app's state often has `null` while no workspace is chosen, which a request would name as the workspace "null".
+ *
+ * @param {string|null|undefined} workspace
+ */
+const idOf = (workspace) => (workspace ? String(workspace) : undefined);
+
+/**
+ * A client without listeners acknowledges every notification as shown, which cancels its e-mail. This ends that.
+ *
+ * @param {Herald|undefined} herald
+ * @param {unknown} filtered whether the page leaves notifications out
+ */
+function useFilteredAcks(herald, filtered) {
+  useBeforePaint(() => (filtered ? herald?.on('notification', () => {}, () => false) : undefined), [herald, filtered]);
+}
+
+const noInbox = {...nothing, unreadHere: 0};
 
 /**
  * A client that lives as long as the component. It is undefined while the page is rendered on a server
@@ -58,7 +78,8 @@ export function useHerald(url = '/ws', options = {}) {
  * It returns:
  *
  * - `items`, `readUpTo`: newest first; an item is read if `n.read ?? n.id <= readUpTo`
- * - `unread`, `unseen`: the counts; 0 until connected, so wait for `loaded` before you clear a badge
+ * - `unread`, `unseen`: the whole inbox's counts; 0 until connected, so wait for `loaded` before you clear a badge
+ * - `unreadHere`: how many that the filter selects are unread, listed or not, whatever the view and the search
  * - `view`, `show(view)`: `'inbox'`, `'unread'` or `'archived'`
  * - `more`, `older()`: whether there is another page, and its loader
  * - `loading`, `loaded`, `failed`, `offline`, `connection`: the state
@@ -69,8 +90,9 @@ export function useHerald(url = '/ws', options = {}) {
  * - `linkProps(item, {url, navigate})`: props for the item's `<a>`. `url` defaults to the message's, and only HTTP,
  *   HTTPS and `mailto:` URLs become links. `navigate` gets the path after a plain click on a link to your own origin.
  *
- * The filter is `workspace`, `kinds`, `about` and `ref`, and does not limit the counts. Each new `q` sends a request,
- * so debounce what the user types.
+ * The filter is `workspace`, `kinds`, `about` and `ref`. With one, `unreadHere` is fetched after each change, but
+ * not while the page is hidden, and keeps its value if that fails. Each new `q` sends a request, so debounce what
+ * the user types.
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
@@ -79,16 +101,39 @@ export function useHerald(url = '/ws', options = {}) {
  */
 export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {}) {
   herald = useAdapted(herald);
+  workspace = idOf(workspace);
   const store = useMemo(() => {
+    const filter = {workspace, kinds, ...(about !== undefined && {about, ref})};
     let list = /** @type {List<Message>|undefined} */ (undefined);
-    const first = herald ? {...nothing, unread: herald.unread, unseen: herald.unseen} : nothing; // React renders once before it subscribes
+    let count = /** @type {FilteredCount|undefined} */ (undefined);
+    let listed = /** @type {unknown} */ (undefined); // the list's snapshot that `latest` is made of
+
+    // React renders once before it subscribes.
+    let latest = /** @type {import('./list.js').Snapshot<Message> & {unreadHere: number}} */ (noInbox);
+    if (herald) latest = {...noInbox, unread: herald.unread, unseen: herald.unseen, unreadHere: isFiltered(filter) ? 0 : herald.unread};
+
     return {
       /** @param {() => void} changed */
       subscribe(changed) {
-        const mine = list = herald && new List(herald, changed, {workspace, kinds, ...(about !== undefined && {about, ref})});
-        return () => mine?.close();
+        const ownCount = herald && new FilteredCount(herald, changed, filter);
+        const ownList = herald && new List(herald, changed, filter);
+        count = ownCount;
+        list = ownList;
+
+        return () => {
+          ownList?.close();
+          ownCount?.close();
+        };
       },
-      snapshot: () => list?.snapshot ?? /** @type {import('./list.js').Snapshot<Message>} */ (first),
+      snapshot() {
+        if (!list || !count) return latest;
+
+        const unreadHere = count.unread(list.snapshot);
+        if (listed !== list.snapshot || unreadHere !== latest.unreadHere) latest = {...list.snapshot, unreadHere};
+        listed = list.snapshot;
+
+        return latest;
+      },
       /** @type {List['search']} */
       search: (words) => list?.search(words),
       actions: {
@@ -117,7 +162,7 @@ export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {})
       },
     };
   }, [herald, workspace, about, ref, JSON.stringify(kinds)]);
-  const snapshot = useSyncExternalStore(store.subscribe, store.snapshot, /** @type {typeof store.snapshot} */ (() => nothing));
+  const snapshot = useSyncExternalStore(store.subscribe, store.snapshot, /** @type {typeof store.snapshot} */ (() => noInbox));
   useEffect(() => followPushes(herald), [herald]);
   useEffect(() => store.search(q), [store, q]); // after the subscription, which makes the list
   const items = useMemo(() => (locale ? snapshot.items.map((n) => {
@@ -140,6 +185,7 @@ const noCounts = /** @type {Record<string, number>} */ ({});
  */
 export function useUnread(herald, about, {workspace} = {}) {
   herald = useAdapted(herald);
+  workspace = idOf(workspace);
   const store = useMemo(() => {
     let tally = /** @type {Tally|undefined} */ (undefined);
     return {
@@ -162,9 +208,10 @@ export function useUnread(herald, about, {workspace} = {}) {
  *
  * @param {Herald|undefined} herald from `useHerald`
  * @param {string|number|null|undefined} about without it, nothing is viewed
- * @param {{workspace?: string}} [options]
+ * @param {{workspace?: string}} [options] the thing's; without it, that name is viewed in every workspace
  */
 export function useViewing(herald, about, {workspace} = {}) {
+  useFilteredAcks(herald, workspace);
   useEffect(() => (about || about === 0 ? herald?.view?.(about, {workspace}) : undefined), [herald, about, workspace]);
 }
 
@@ -179,9 +226,10 @@ export function useViewing(herald, about, {workspace} = {}) {
  * @param {{workspace?: string}} [options] the thing's; without it, the thing that has none
  */
 export function useMute(herald, about, {workspace} = {}) {
+  useFilteredAcks(herald, workspace);
   const store = useMemo(() => {
     const mutes = herald?.mutes && Mutes.of(herald);
-    const thing = {about: String(about), workspace: workspace ? String(workspace) : undefined};
+    const thing = {about: String(about), workspace: idOf(workspace)};
     return {
       /** @param {() => void} changed */
       subscribe(changed) {
@@ -285,6 +333,7 @@ export function useDevice(herald, {app, token, locale, platform}) {
  * @param {{workspace?: string}} [options] edits this workspace's preferences, which inherit from the general ones
  */
 export function usePreferences(herald, {workspace} = {}) {
+  useFilteredAcks(herald, workspace);
   herald = useAdapted(herald);
   const source = useMemo(() => {
     let store = /** @type {Store|undefined} */ (undefined);
@@ -344,8 +393,7 @@ export function HeraldInbox(props) {
   const passed = useElement(others);
   const element = passed.ref;
   useEffect(() => { import('herald-client/inbox'); }, []);
-  // While the element loads, the page must not acknowledge what the element will leave out.
-  useBeforePaint(() => props.herald?.on('notification', () => {}, () => false), [props.herald]);
+  useFilteredAcks(props.herald, true); // while the element loads, the page shows nothing
   const newest = useRef(renderers);
   useBeforePaint(() => { newest.current = renderers; });
   const kinds = JSON.stringify(Object.keys(renderers ?? {})); // most apps pass a new object each time
@@ -366,6 +414,7 @@ export function HeraldInbox(props) {
  */
 export function HeraldPreferences(props) {
   useEffect(() => { import('herald-client/preferences'); }, []);
+  useFilteredAcks(props.herald, props.workspace);
   return createElement('herald-preferences', useElement(props));
 }
 

@@ -20,7 +20,8 @@ export declare function useHerald<Message = any>(url?: string, options?: import(
  * It returns:
  *
  * - `items`, `readUpTo`: newest first; an item is read if `n.read ?? n.id <= readUpTo`
- * - `unread`, `unseen`: the counts; 0 until connected, so wait for `loaded` before you clear a badge
+ * - `unread`, `unseen`: the whole inbox's counts; 0 until connected, so wait for `loaded` before you clear a badge
+ * - `unreadHere`: how many that the filter selects are unread, listed or not, whatever the view and the search
  * - `view`, `show(view)`: `'inbox'`, `'unread'` or `'archived'`
  * - `more`, `older()`: whether there is another page, and its loader
  * - `loading`, `loaded`, `failed`, `offline`, `connection`: the state
@@ -31,8 +32,9 @@ export declare function useHerald<Message = any>(url?: string, options?: import(
  * - `linkProps(item, {url, navigate})`: props for the item's `<a>`. `url` defaults to the message's, and only HTTP,
  *   HTTPS and `mailto:` URLs become links. `navigate` gets the path after a plain click on a link to your own origin.
  *
- * The filter is `workspace`, `kinds`, `about` and `ref`, and does not limit the counts. Each new `q` sends a request,
- * so debounce what the user types.
+ * The filter is `workspace`, `kinds`, `about` and `ref`. With one, `unreadHere` is fetched after each change, but
+ * not while the page is hidden, and keeps its value if that fails. Each new `q` sends a request, so debounce what
+ * the user types.
  *
  * @template [Message=any]
  * @param {Herald<Message>|undefined} herald from `useHerald`
@@ -54,6 +56,7 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
     failed: boolean;
     offline: boolean;
     connection: import('herald-client').StateChange;
+    unreadHere: number;
     /** @param {number} id marks it, and the list's older ones, as read on all devices */
     read: (id: number) => undefined;
     /** Marks everything as read. */
@@ -128,7 +131,7 @@ export declare function useUnread(herald: Herald | undefined, about: (string | n
  *
  * @param {Herald|undefined} herald from `useHerald`
  * @param {string|number|null|undefined} about without it, nothing is viewed
- * @param {{workspace?: string}} [options]
+ * @param {{workspace?: string}} [options] the thing's; without it, that name is viewed in every workspace
  */
 export declare function useViewing(herald: Herald | undefined, about: string | number | null | undefined, { workspace }?: {
     workspace?: string;
