@@ -25,7 +25,12 @@ func (s *Server) adapt(r module.Route) fiber.Handler {
 		case module.JSON:
 			return sendJSON(c.Status(status), body)
 		case module.Page:
-			c.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'")
+			policy := "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"
+			if body.Images {
+				policy += "; img-src https: http:"
+			}
+
+			c.Set("Content-Security-Policy", policy)
 			c.Set("Referrer-Policy", "no-referrer")
 			c.Set("Content-Type", "text/html; charset=utf-8")
 			c.Set("Cache-Control", "no-store")

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,7 +10,8 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/channel/email"
-	"herald/internal/message/translation"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/notify"
 )
@@ -19,9 +19,11 @@ import (
 // UnsubscribeDeps are what the unsubscribe page needs.
 type UnsubscribeDeps struct {
 	Store      *recipients.Store
+	Boxes      *inbox.Boxes
 	Workspaces email.Workspaces
 	Sender     string // optional
 	Brand      email.Brand
+	AppURL     *url.URL // nil unless the operator has set it
 }
 
 // Unsubscribes serves the links in e-mails. The link is the only credential, because a mail provider's POST has
@@ -41,14 +43,18 @@ type unsubscribeAPI struct{ UnsubscribeDeps }
 const (
 	fieldOnly     = "only"
 	fieldUndo     = "undo"
+	fieldChoice   = "choice"           // that is undone; it only selects the wording
 	fieldOneClick = "List-Unsubscribe" // RFC 8058, 3.2
 )
 
 var errNotOffered = errors.New("the link does not offer this choice")
 
 func (a unsubscribeAPI) show(r module.Request) (any, error) {
-	_, view, err := a.open(r)
+	link, view, err := a.open(r)
 	view.Step = email.Ask
+	if err == nil {
+		err = a.describe(r.Context(), link, &view)
+	}
 
 	return unsubscribePage(r, view, err)
 }
@@ -59,7 +65,7 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 		return unsubscribePage(r, view, err)
 	}
 
-	form := readForm(r, fieldOnly, fieldUndo, fieldOneClick)
+	form := readForm(r, fieldOnly, fieldUndo, fieldChoice, fieldOneClick)
 	if only := r.Query(fieldOnly); len(only) > 0 && !form.Has(fieldOnly) {
 		form[fieldOnly] = only
 	}
@@ -67,12 +73,25 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 
 	switch {
 	case err != nil:
+		return unsubscribePage(r, view, err)
 	case form.Has(fieldUndo):
 		view.Step = email.Undone
+		view.Stopped = email.Choice(form.Get(fieldChoice))
+		view.KnowsUndone = form.Has(fieldChoice) && slices.Contains(view.Offers, view.Stopped)
 		err = a.Store.Undo(r.Context(), link.UserID, form.Get(fieldUndo))
 	default:
 		view.Step = email.Done
 		err = a.unsubscribe(r.Context(), link, form, &view)
+	}
+
+	if errors.Is(err, redisx.ErrUnavailable) {
+		return unsubscribePage(r, view, err)
+	}
+
+	// The outcome stands, also if the rest of the page cannot be read.
+	describeErr := a.describe(r.Context(), link, &view)
+	if describeErr != nil {
+		view.KnowsUndone = false
 	}
 
 	return unsubscribePage(r, view, err)
@@ -80,7 +99,7 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 
 // open verifies the link, and returns what each step of its page shows. The view is usable even with an error.
 func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeView, error) {
-	view := email.UnsubscribeView{Sender: a.Sender, Brand: a.Brand}
+	view := email.UnsubscribeView{Sender: a.Sender, Brand: a.Brand, AppURL: email.SettingsURL(email.Workspace{}, a.AppURL)}
 	token, scope := linkParameters(r)
 
 	link, err := ContactLookup(a.Store).Verify(r.Context(), token, scope)
@@ -97,8 +116,11 @@ func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeVie
 
 	kinds := a.Store.Catalogue()
 	view.Locale = link.Locale
-	view.Offers = offers(link.Scope, kinds)
+	view.Offers = offers(link, kinds)
 	view.KindLabel, view.PartOfLabel = kindLabel(kinds, link.Kind, link.Locale)
+	view.AnyKind = slices.ContainsFunc(link.Kinds(), func(kind string) bool {
+		return recipients.PatternFor(kind) == "*" && !kinds.Locks(kind, email.Via.Name)
+	})
 	view.InWorkspace = link.Workspace != ""
 	view.SomeLocked = slices.ContainsFunc(kinds.Kinds(), func(k recipients.Kind) bool {
 		return slices.Contains(k.LockedChannels, email.Via.Name)
@@ -106,6 +128,8 @@ func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeVie
 
 	workspace, err := a.Workspaces(r.Context(), link.Workspace)
 	view.WorkspaceName = workspace.DisplayName()
+	view.Registered = link.Registered || view.WorkspaceName != ""
+	view.AppURL = email.SettingsURL(workspace, a.AppURL)
 	view.Brand = workspace.Brand(a.Brand)
 	if view.WorkspaceName != "" {
 		view.Sender = view.WorkspaceName
@@ -118,63 +142,10 @@ func linkParameters(r module.Request) (token, scope string) {
 	return strings.Join(r.Query("token"), " "), strings.Join(r.Query("scope"), " ")
 }
 
-// Mutable reports whether the unsubscribe page may offer to mute a notification's thing.
-func Mutable(kinds *recipients.Catalogue, l notify.Labels) bool {
-	return kinds.ObeysMutes(l) && !kinds.Locks(l.Kind, email.Via.Name)
-}
-
-// offers returns the narrow choices that would have an effect. The catalogue may have changed since the e-mail.
-func offers(s email.Scope, kinds *recipients.Catalogue) (choices []email.Choice) {
-	if s.About != "" && (s.Kind == "" || Mutable(kinds, notify.Labels{Kind: s.Kind, About: s.About})) {
-		choices = append(choices, email.OnlyThing)
-	}
-	if kinds.CanUnsubscribe(s.Kind) {
-		choices = append(choices, email.OnlyKind)
-	}
-	if s.Workspace != "" {
-		choices = append(choices, email.OnlyWorkspace)
-	}
-
-	return choices
-}
-
-// kindLabel returns the label of the kind's entry, or else of the closest wider one except "*".
-func kindLabel(kinds *recipients.Catalogue, kind, locale string) (label string, wider bool) {
-	longest := 0
-	for _, k := range kinds.Kinds() {
-		prefix, open := strings.CutSuffix(k.Kind, "*")
-
-		switch {
-		case k.Label == nil:
-		case k.Kind == kind:
-			return labelIn(k.Label, locale), false
-		case open && len(prefix) > longest && strings.HasPrefix(kind, prefix):
-			longest = len(prefix)
-			label = labelIn(k.Label, locale)
-		}
-	}
-
-	return label, true
-}
-
-// labelIn returns a recipients.Kind's label in the closest language, else in English, else in any.
-func labelIn(label any, locale string) string {
-	byLanguage, _ := label.(map[string]string)
-	if len(byLanguage) == 0 {
-		text, _ := label.(string)
-		return text
-	}
-
-	tags := slices.Sorted(maps.Keys(byLanguage))
-	tags = slices.Insert(tags, 0, tags[translation.Closest("en", tags)])
-
-	return byLanguage[tags[translation.Closest(locale, tags)]]
-}
-
 // unsubscribe does what the form asks for, and notes the result in the view.
 func (a unsubscribeAPI) unsubscribe(ctx context.Context, link email.Link, form url.Values, view *email.UnsubscribeView) error {
 	choice := email.Choice(strings.Join(slices.Compact(slices.Clone(form[fieldOnly])), " "))
-	if form.Has(fieldOnly) && !slices.Contains(view.Offers, choice) {
+	if form.Has(fieldOnly) && (choice == email.Everything || !slices.Contains(view.Offers, choice)) {
 		return errNotOffered
 	}
 
@@ -184,7 +155,8 @@ func (a unsubscribeAPI) unsubscribe(ctx context.Context, link email.Link, form u
 	}
 
 	if choice != email.Everything {
-		err := a.stopOnly(ctx, link, choice, view)
+		token, err := a.stop(ctx, link, choice, view.Registered)
+		view.Stopped, view.UndoToken = choice, token
 		_, overLimit := errors.AsType[*notify.FieldError](err)
 
 		switch {
@@ -198,23 +170,41 @@ func (a unsubscribeAPI) unsubscribe(ctx context.Context, link email.Link, form u
 		}
 	}
 
-	token, err := a.Store.UnsubscribeFrom(ctx, link.UserID, recipients.Scope{})
+	token, err := a.stop(ctx, link, email.Everything, view.Registered)
 	view.Stopped, view.UndoToken = email.Everything, token
 
 	return err
 }
 
-func (a unsubscribeAPI) stopOnly(ctx context.Context, link email.Link, choice email.Choice, view *email.UnsubscribeView) error {
+// stop stores a choice. Every change by a link, except an undo, passes through here.
+func (a unsubscribeAPI) stop(ctx context.Context, link email.Link, choice email.Choice, registered bool) (undoToken string, _ error) {
+	if choice == email.Daily {
+		return a.sendDaily(ctx, link.UserID, mailingOf(link, registered))
+	}
+
 	scopes := map[email.Choice]recipients.Scope{
 		email.OnlyThing:     {Thing: notify.Thing{About: link.About, Workspace: link.Workspace}},
 		email.OnlyKind:      {Kind: link.Kind},
 		email.OnlyWorkspace: {Workspace: link.Workspace},
+		email.Everything:    {},
 	}
 
-	token, err := a.Store.UnsubscribeFrom(ctx, link.UserID, scopes[choice])
-	view.Stopped, view.UndoToken = choice, token
+	return a.Store.UnsubscribeFrom(ctx, link.UserID, scopes[choice])
+}
 
-	return err
+// sendDaily succeeds without a token if the e-mails are daily already, so that a reload shows the same result.
+func (a unsubscribeAPI) sendDaily(ctx context.Context, userID string, m recipients.Mailing) (undoToken string, _ error) {
+	token, err := a.Store.SendDaily(ctx, userID, m)
+	if !errors.Is(err, recipients.ErrNotLess) {
+		return token, err
+	}
+
+	standing, err := a.Store.StandingOf(ctx, userID, m, a.Boxes.Retention())
+	if err == nil && standing.Schedule != recipients.Daily {
+		return "", errNotOffered
+	}
+
+	return "", err
 }
 
 // unsubscribePage renders the view, or the step that explains the failure.
@@ -241,5 +231,5 @@ func unsubscribePage(r module.Request, view email.UnsubscribeView, failure error
 
 	html, err := email.UnsubscribePage(view)
 
-	return module.Page{Status: status, HTML: html}, err
+	return module.Page{Status: status, HTML: html, Images: view.Brand.Logo != ""}, err
 }

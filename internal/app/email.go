@@ -267,7 +267,8 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	g.add(api.Bounces(g.bounces))
 	g.add(api.Contacts(store))
 	g.add(api.Unsubscribes(api.UnsubscribeDeps{
-		Store: store, Workspaces: g.workspaceLook, Sender: from.Name, Brand: s.mailer.Brand,
+		Store: store, Boxes: g.broker.Boxes(), Workspaces: g.workspaceLook,
+		Sender: from.Name, Brand: s.mailer.Brand, AppURL: s.mailer.ConfiguredAppURL,
 	}))
 
 	if s.SMTPURL == "" {

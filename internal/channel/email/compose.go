@@ -58,7 +58,7 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	if c.o.PublicURL != nil && to.LinkKey != "" && !l.Essential {
-		l.UnsubscribeURL = unsubscribeURL(c.o.PublicURL, m.UserID, to.LinkKey, c.scopeOf(l, workspace.Name != ""))
+		l.UnsubscribeURL = c.unsubscribeLink(m, to, l, workspace.Name != "")
 		msg.SetGenHeaderPreformatted(gomail.HeaderListUnsubscribe, "<"+l.UnsubscribeURL+">") // some providers miss a folded one
 		msg.SetGenHeader(gomail.HeaderListUnsubscribePost, "List-Unsubscribe=One-Click")
 	}

@@ -3,6 +3,7 @@ package email
 import (
 	"html/template"
 	"net/url"
+	"slices"
 	"strings"
 
 	"herald/internal/delivery/display"
@@ -28,6 +29,7 @@ type Choice string
 // The choices.
 const (
 	OnlyThing     Choice = "about"
+	Daily         Choice = "daily" // it stops nothing, but collects the e-mails
 	OnlyKind      Choice = "kind"
 	OnlyWorkspace Choice = "workspace"
 	Everything    Choice = ""
@@ -39,18 +41,28 @@ type UnsubscribeView struct {
 	Locale string
 	Sender string
 	Brand  Brand
+	AppURL string // where the reader finds the settings
 	Action string // where the forms post to; default: the page's own URL
 
-	Offers        []Choice // the narrow ones
+	Offers        []Choice // those that are not made yet
+	Title         string   // that the e-mail had, and that names its thing
 	KindLabel     string
 	PartOfLabel   bool // the label is that of a wider pattern
+	AnyKind       bool // Daily is not limited to the e-mail's kinds
 	InWorkspace   bool
 	WorkspaceName string
+	Registered    bool // Daily is limited to the workspace
 	SomeLocked    bool // some kinds are sent in spite of an unsubscribe
 
-	Stopped   Choice // with Done
+	Already []Choice // what the reader has stopped or collected, as far as it concerns this e-mail
+	Weekly  bool     // such e-mails come once a week
+	Off     bool     // such e-mails are off, by anybody's switch
+
+	Stopped   Choice // with Done, and with Undone if KnowsUndone
 	Widened   bool   // with Done: the reader had asked for less
 	UndoToken string // with Done
+
+	KnowsUndone bool
 
 	Retry url.Values // with Failed: the form to post again; nil: the page is reloaded
 }
@@ -68,19 +80,39 @@ func fill(text, name string) phrase {
 	return phrase{before, display.OneLine(name, maxWorkspaceName), after}
 }
 
-// option is the wording of a choice.
+// option is the wording of a choice: before it is made, afterwards, and once it is undone.
 type option struct {
-	Choice      Choice
-	Label, Done phrase
-	Hint        string
+	Choice              Choice
+	Label, Done, Undone phrase
+	Title               string // of the thing
+	Hint                string // what it will do
+	Reach               string // in which workspaces
 }
 
 func (v UnsubscribeView) option(choice Choice, w *Words) option {
 	p := pageWordsOf[w.Lang]
+	o := option{Choice: choice, Undone: fill(p.TheseUndone, "")}
+	if v.InWorkspace {
+		o.Reach = p.KindHint
+	}
 
 	switch choice {
 	case OnlyThing:
-		return option{choice, fill(p.Thing, ""), fill(p.ThingDone, ""), p.ThingHint}
+		o.Label, o.Done = fill(p.Thing, ""), fill(p.ThingDone, "")
+		o.Undone = fill(p.ThingUndone, "")
+		o.Title, o.Hint = v.Title, p.ThingHint
+		o.Reach = ""
+	case Daily:
+		o.Hint = p.DailyThese
+		if v.AnyKind {
+			o.Hint = p.DailyAll
+		}
+		if v.Registered {
+			o.Reach = p.WorkspaceHint
+		}
+
+		o.Label, o.Done = fill(p.Daily, ""), fill(o.Hint, "")
+		o.Undone = fill(p.DailyUndone, "")
 	case OnlyKind:
 		label := ""
 		if v.KindLabel != "" && v.PartOfLabel {
@@ -89,51 +121,97 @@ func (v UnsubscribeView) option(choice Choice, w *Words) option {
 			label = " (#)"
 		}
 
-		o := option{Choice: choice, Label: fill(strings.Replace(p.Kind, "#", label, 1), v.KindLabel)}
+		o.Label = fill(strings.Replace(p.Kind, "#", label, 1), v.KindLabel)
 		o.Done = fill(strings.Replace(p.KindDone, "#", label, 1), v.KindLabel)
-		if v.InWorkspace {
-			o.Hint = p.KindHint
-		}
-
-		return o
+		o.Undone = fill(strings.Replace(p.KindUndone, "#", label, 1), v.KindLabel)
 	case OnlyWorkspace:
-		if v.WorkspaceName == "" {
-			return option{choice, fill(p.Unnamed, ""), fill(p.UnnamedDone, ""), p.WorkspaceHint}
+		o.Label, o.Done = fill(p.Unnamed, ""), fill(p.UnnamedDone, "")
+		o.Reach = p.WorkspaceHint
+		if v.WorkspaceName != "" {
+			o.Label, o.Done = fill(p.Named, v.WorkspaceName), fill(p.NamedDone, v.WorkspaceName)
+			o.Undone = fill(p.NamedUndone, v.WorkspaceName)
 		}
-
-		return option{choice, fill(p.Named, v.WorkspaceName), fill(p.NamedDone, v.WorkspaceName), p.WorkspaceHint}
-	}
-
-	o := option{Choice: choice, Label: fill(p.All, ""), Done: fill(p.AllDone, "")}
-	if v.InWorkspace {
-		o.Hint = p.KindHint
+	default:
+		o.Label, o.Done = fill(p.All, ""), fill(p.AllDone, "")
+		o.Undone = fill(p.AllUndone, "")
 	}
 
 	return o
 }
 
-var page = template.Must(template.ParseFS(files, "template/unsubscribe.html"))
+// unsubscribed reports whether the reader's own unsubscribe covers the e-mail.
+func (v UnsubscribeView) unsubscribed() bool {
+	return slices.ContainsFunc(v.Already, Choice.unsubscribes)
+}
 
-// UnsubscribePage returns HTML that loads nothing and has no script.
-func UnsubscribePage(v UnsubscribeView) (string, error) {
-	w := wordsFor(v.Locale)
+func (c Choice) unsubscribes() bool { return c != OnlyThing && c != Daily }
+
+// facts returns the sentences about what is set already, in the field Done.
+func (v UnsubscribeView) facts(w *Words) (facts []option) {
 	p := pageWordsOf[w.Lang]
-	titles := map[Step]string{
+
+	for _, choice := range v.Already {
+		o := v.option(choice, w)
+		switch choice {
+		case OnlyThing:
+			o.Done = fill(p.Muted, "")
+		case Daily: // the schedule may be wider or narrower than this page would have made it
+			o.Done = fill(p.DailyThese, "")
+		}
+		facts = append(facts, o)
+	}
+
+	if v.Weekly {
+		facts = append(facts, option{Done: fill(p.WeeklyThese, "")})
+	}
+	if v.Off && !v.unsubscribed() {
+		facts = append(facts, option{Done: fill(p.OffText, "")})
+	}
+
+	return facts
+}
+
+func (v UnsubscribeView) heading(w *Words) string {
+	p := pageWordsOf[w.Lang]
+
+	switch {
+	case v.Step == Ask && v.unsubscribed():
+		return w.Done
+	case v.Step == Ask && v.Off:
+		return p.Off
+	case v.Step == Done && v.Stopped == OnlyThing:
+		return p.Muted
+	case v.Step == Done && v.Stopped == Daily:
+		return p.DailyDone
+	}
+
+	headings := map[Step]string{
 		Ask: w.Question, Done: w.Done, Undone: p.Undone, Expired: p.Expired, NotOffered: p.NotOffered, Invalid: w.Invalid, Failed: w.Failed,
 	}
+
+	return headings[v.Step]
+}
+
+var page = template.Must(template.ParseFS(files, "template/unsubscribe.html"))
+
+// UnsubscribePage returns HTML that loads only the logo, and has no script.
+func UnsubscribePage(v UnsubscribeView) (string, error) {
+	w := wordsFor(v.Locale)
 
 	var options []option
 	for _, choice := range v.Offers {
 		options = append(options, v.option(choice, w))
 	}
-	if len(options) > 0 {
-		options = append(options, v.option(Everything, w))
-	}
+
+	// An undo must not promise e-mail that something else still stops.
+	stillOff := v.Off || v.unsubscribed()
+	namesUndone := v.KnowsUndone && (v.Stopped == OnlyThing || !stillOff)
 
 	var html strings.Builder
 	err := page.Execute(&html, map[string]any{
-		"View": v, "Words": w, "Page": p, "Title": titles[v.Step], "Colors": v.Brand.palette(),
-		"Options": options, "Stopped": v.option(v.Stopped, w), "CanRetry": v.Retry != nil,
+		"View": v, "Words": w, "Page": pageWordsOf[w.Lang], "Heading": v.heading(w), "Colors": v.Brand.palette(),
+		"Options": options, "Facts": v.facts(w), "Stopped": v.option(v.Stopped, w),
+		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": namesUndone, "CanRetry": v.Retry != nil,
 	})
 
 	return html.String(), err

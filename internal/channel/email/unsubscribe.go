@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 
+	"herald/internal/delivery"
 	"herald/notify"
 )
 
@@ -29,6 +30,9 @@ type Scope struct {
 type Link struct {
 	UserID, Locale string
 	Scope
+	Details
+
+	key string
 }
 
 // scopeOf returns the scope of a letter. registered says that it has a workspace's look.
@@ -62,16 +66,30 @@ func (c *Channel) scopeOf(l Letter, registered bool) Scope {
 // maxLink leaves room in a header's line of 998 bytes.
 const maxLink = 900
 
+// unsubscribeLink returns the link for a letter. registered says that it has a workspace's look.
+func (c *Channel) unsubscribeLink(m delivery.Message, to Contact, l Letter, registered bool) string {
+	s := c.scopeOf(l, registered)
+
+	return unsubscribeURL(c.o.PublicURL, m.UserID, to.LinkKey, s, detailsOf(m, l, s, to.LinkKey))
+}
+
 // unsubscribeURL returns a link. The scope is a parameter of its own, because nodes of 0.6.0 must accept the token.
-// If the link would be too long it loses the thing, and then the kind.
-func unsubscribeURL(public *url.URL, userID, key string, s Scope) string {
+// If the link would be too long it loses the list of kinds, then the title, the thing, and the kind.
+func unsubscribeURL(public *url.URL, userID, key string, s Scope, d Details) string {
 	plain := strings.TrimRight(public.String(), "/") + UnsubscribePath + "?token=" + token(userID, key)
 
+	withoutKinds := d
+	withoutKinds.kinds = nil
+	urgency := Details{Urgent: d.Urgent}
 	withoutThing := Scope{Kind: s.Kind, Workspace: s.Workspace, Registered: s.Registered}
 	onlyWorkspace := Scope{Workspace: s.Workspace, Registered: s.Registered}
-	for _, fitting := range []Scope{s, withoutThing, onlyWorkspace} {
-		link := plain + "&scope=" + signScope(userID, key, fitting.encode())
-		if fitting != (Scope{}) && len(link) <= maxLink {
+
+	empty := Scope{}.encode(Details{})
+	for _, encoded := range []string{
+		s.encode(d), s.encode(withoutKinds), s.encode(urgency), withoutThing.encode(urgency), onlyWorkspace.encode(urgency),
+	} {
+		link := plain + "&scope=" + signScope(userID, key, encoded)
+		if encoded != empty && len(link) <= maxLink {
 			return link
 		}
 	}
@@ -96,33 +114,54 @@ func signScope(userID, key, encoded string) string {
 	return encoded + "." + sign(key, "scope "+encoded+" "+userID)
 }
 
-// encode returns a byte for Registered, and then each name after a byte with its length, which is at most 128.
-func (s Scope) encode() string {
-	data := []byte{0}
-	if s.Registered {
-		data[0] = 1
+// encode returns a byte for Registered, the names, and then the details.
+func (s Scope) encode(d Details) string {
+	data := appendFlag(nil, s.Registered)
+	data = appendNames(data, s.About, s.Kind, s.Workspace)
+
+	return base64URL.EncodeToString(d.append(data))
+}
+
+func decodeScope(encoded string) (s Scope, _ Details, _ error) {
+	data, err := base64URL.DecodeString(encoded)
+	if err != nil || len(data) == 0 {
+		return Scope{}, Details{}, ErrToken
 	}
 
-	for _, name := range []string{s.About, s.Kind, s.Workspace} {
+	s.Registered = data[0] == 1
+	data, err = cutNames(data[1:], &s.About, &s.Kind, &s.Workspace)
+	if err != nil {
+		return Scope{}, Details{}, err
+	}
+
+	d, err := decodeDetails(data)
+
+	return s, d, err
+}
+
+func appendFlag(data []byte, set bool) []byte {
+	if set {
+		return append(data, 1)
+	}
+
+	return append(data, 0)
+}
+
+// appendNames adds each name after a byte with its length, which is at most maxLinkName.
+func appendNames(data []byte, names ...string) []byte {
+	for _, name := range names {
 		data = append(data, byte(len(name)))
 		data = append(data, name...)
 	}
 
-	return base64URL.EncodeToString(data)
+	return data
 }
 
-func decodeScope(encoded string) (s Scope, _ error) {
-	data, err := base64URL.DecodeString(encoded)
-	if err != nil || len(data) == 0 {
-		return Scope{}, ErrToken
-	}
-
-	s.Registered = data[0] == 1
-	data = data[1:]
-
-	for _, name := range []*string{&s.About, &s.Kind, &s.Workspace} {
+// cutNames reads what appendNames has added.
+func cutNames(data []byte, names ...*string) (rest []byte, _ error) {
+	for _, name := range names {
 		if len(data) == 0 || len(data) <= int(data[0]) {
-			return Scope{}, ErrToken
+			return nil, ErrToken
 		}
 
 		end := 1 + int(data[0])
@@ -130,7 +169,7 @@ func decodeScope(encoded string) (s Scope, _ error) {
 		data = data[end:]
 	}
 
-	return s, nil
+	return data, nil
 }
 
 // Verify reads the parameters token and scope of an unsubscribe link. The latter may be "". It fails with ErrToken,
@@ -151,7 +190,7 @@ func (contacts Contacts) Verify(ctx context.Context, givenToken, givenScope stri
 		return Link{}, ErrToken
 	}
 
-	link := Link{UserID: userID, Locale: c.Locale}
+	link := Link{UserID: userID, Locale: c.Locale, key: c.LinkKey}
 	if givenScope == "" {
 		return link, nil
 	}
@@ -161,7 +200,7 @@ func (contacts Contacts) Verify(ctx context.Context, givenToken, givenScope stri
 		return Link{}, ErrToken
 	}
 
-	link.Scope, err = decodeScope(encoded)
+	link.Scope, link.Details, err = decodeScope(encoded)
 
 	return link, err
 }

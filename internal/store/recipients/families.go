@@ -22,7 +22,7 @@ var (
 	})
 	undoFamily = family.Declare(family.Family{
 		Name: "user:{id}:undo1", Type: family.Hash, Ends: family.AfterTime, Life: undoLife,
-		Doc: "token → what an unsubscribe has changed, as JSON",
+		Doc: "token → what an unsubscribe has changed, as JSON; after a `2` for a schedule",
 	})
 	// MutesFamily has members as MuteMember returns them.
 	MutesFamily = family.Declare(family.Family{

@@ -256,10 +256,7 @@ func (d *Document) patchSchedule(value []byte) error {
 			return errors.New(`must be "immediate", "daily" or "weekly"`)
 		}
 
-		if d.EmailSchedule == nil {
-			d.EmailSchedule = map[string]string{}
-		}
-		d.EmailSchedule[pattern] = schedule
+		d.setSchedule(pattern, schedule)
 
 		return nil
 	})

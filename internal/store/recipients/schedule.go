@@ -32,6 +32,19 @@ func (d *Document) scheduleFor(kind string) (schedule string) {
 	return schedule
 }
 
+// setSchedule removes a pattern's schedule for "".
+func (d *Document) setSchedule(pattern, schedule string) {
+	if schedule == "" {
+		delete(d.EmailSchedule, pattern)
+		return
+	}
+
+	if d.EmailSchedule == nil {
+		d.EmailSchedule = map[string]string{}
+	}
+	d.EmailSchedule[pattern] = schedule
+}
+
 // ScheduleFor returns when the user wants the e-mail for a notification, or "" for as it was published. The choice must
 // have been read for these labels.
 func (c *Choice) ScheduleFor(l notify.Labels, urgency notify.Urgency, retention time.Duration) string {

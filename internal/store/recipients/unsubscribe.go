@@ -1,6 +1,7 @@
 package recipients
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -46,7 +47,13 @@ type emailChange struct {
 	Switches     map[string][2]*bool `json:"switches,omitempty"` // by pattern, before and after; nil: not named
 	Unsubscribed []string            `json:"unsubscribed,omitempty"`
 	Revocable    bool                `json:"revocable,omitempty"` // a backend had turned e-mail off
+
+	Schedules map[string][2]string `json:"schedules,omitempty"` // by pattern, before and after; "": not named
 }
+
+// scheduleUndoVersion precedes the JSON of an undo with Schedules. Release 0.7.0 then rejects its token, where it
+// would otherwise report success and change nothing.
+const scheduleUndoVersion = "2"
 
 // UnsubscribeFrom stops the e-mails of a scope. It succeeds in a full Redis. token is for Undo. It is "" if nothing
 // has changed, or Redis has not stored it. A mute beyond MaxMutes fails with a *notify.FieldError.
@@ -61,7 +68,65 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Scope)
 		return "", err
 	}
 
-	return s.keepUndo(ctx, userID, u), nil
+	return s.keepUndo(ctx, userID, "", u), nil
+}
+
+// ErrNotLess means that SendDaily would not lead to less e-mail, and has changed nothing.
+var ErrNotLess = errors.New("one e-mail a day would not be less")
+
+// SendDaily gives a mailing's unlocked kinds a daily schedule, unless they are off or have a longer one. It changes no
+// switch. Like UnsubscribeFrom it succeeds in a full Redis, and returns a token for Undo. It fails with ErrNotLess, or
+// with a *notify.FieldError if the preferences would be too large.
+func (s *Store) SendDaily(ctx context.Context, userID string, m Mailing) (token string, err error) {
+	c, err := s.choiceFor(ctx, userID, m)
+	if err != nil {
+		return "", err
+	}
+
+	var change emailChange
+	apply := func(d *Document) error {
+		if m.Registered {
+			c.workspaces = map[string]*Document{m.Workspace: d}
+		} else {
+			c.Document = *d
+		}
+
+		schedules := c.dailyChanges(m)
+		if len(schedules) == 0 {
+			return ErrNotLess
+		}
+
+		change.Schedules = map[string][2]string{}
+		for pattern, schedule := range schedules {
+			change.Schedules[pattern] = [2]string{d.EmailSchedule[pattern], schedule}
+			d.setSchedule(pattern, schedule)
+		}
+
+		return d.checkSize()
+	}
+
+	workspace := ""
+	if m.Registered {
+		workspace = m.Workspace
+	}
+
+	err = s.updateIn(ctx, userID, workspace, optingOut, apply)
+	if err != nil {
+		return "", err
+	}
+
+	return s.keepUndo(ctx, userID, scheduleUndoVersion, undo{Documents: map[string]emailChange{workspace: change}}), nil
+}
+
+// updateIn changes a workspace's document, or for "" the general one.
+func (s *Store) updateIn(ctx context.Context, userID, workspace string, why purpose, change func(*Document) error) (err error) {
+	if workspace == "" {
+		_, err = s.update(ctx, userID, why, change)
+	} else {
+		_, err = s.updateWorkspace(ctx, userID, workspace, why, change)
+	}
+
+	return err
 }
 
 func (s *Store) muteUndoably(ctx context.Context, userID string, thing notify.Thing) (undo, error) {
@@ -165,7 +230,7 @@ func emailChangeOf(before, after Document) emailChange {
 	return change
 }
 
-// revert leaves the switches that have been changed again since.
+// revert leaves the switches and schedules that have been changed again since.
 func (c emailChange) revert(d *Document) error {
 	d.Unsubscribed = slices.DeleteFunc(d.Unsubscribed, func(pattern string) bool { return slices.Contains(c.Unsubscribed, pattern) })
 
@@ -179,12 +244,18 @@ func (c emailChange) revert(d *Document) error {
 		}
 	}
 
+	for pattern, values := range c.Schedules {
+		if d.EmailSchedule[pattern] == values[1] {
+			d.setSchedule(pattern, values[0])
+		}
+	}
+
 	d.revocable = d.revocable || c.Revocable
 
 	return nil
 }
 
-func (s *Store) keepUndo(ctx context.Context, userID string, u undo) (token string) {
+func (s *Store) keepUndo(ctx context.Context, userID, version string, u undo) (token string) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
@@ -199,7 +270,7 @@ func (s *Store) keepUndo(ctx context.Context, userID string, u undo) (token stri
 	text, _ := json.Marshal(u) // strings, numbers and booleans cannot fail
 
 	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		p.HSet(ctx, key, token, text)
+		p.HSet(ctx, key, token, version+string(text))
 		redisx.Renew(ctx, p, key, undoLife)
 
 		return nil
@@ -227,11 +298,7 @@ func (s *Store) Undo(ctx context.Context, userID, token string) error {
 	}
 
 	for workspace, change := range u.Documents {
-		if workspace == "" {
-			_, err = s.update(ctx, userID, restoring, change.revert)
-		} else {
-			_, err = s.updateWorkspace(ctx, userID, workspace, restoring, change.revert)
-		}
+		err = s.updateIn(ctx, userID, workspace, restoring, change.revert)
 		if err != nil {
 			return err
 		}
@@ -260,6 +327,8 @@ func (s *Store) readUndo(ctx context.Context, key, token string) (u undo, _ erro
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return u, redisx.Unavailable("undo an unsubscribe", err)
 	}
+
+	text = bytes.TrimPrefix(text, []byte(scheduleUndoVersion))
 	if json.Unmarshal(text, &u) != nil || now.UnixMilli() > u.Until {
 		return u, ErrUndo
 	}

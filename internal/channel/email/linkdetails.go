@@ -1,0 +1,115 @@
+package email
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"herald/internal/delivery"
+	"herald/internal/delivery/display"
+	"herald/internal/message/translation"
+	"herald/notify"
+)
+
+// Details are what a link says about its e-mail beyond the Scope. They follow that in the same parameter, where
+// release 0.7.0 checks their signature and ignores them. Its own links have none.
+type Details struct {
+	Urgent bool      // a schedule would not hold it back
+	Titled notify.ID // the notification whose title names the thing; 0: none
+
+	// A link never expires and may be forwarded, so it has only a keyed digest of the title. That keeps its page from
+	// showing what an edit or a later event of a group has put under the same id.
+	titleLocale, titleDigest string
+
+	kinds []string // nil if there is only the scope's
+}
+
+// maxLinkName is the most bytes of a string in a link.
+const maxLinkName = 255
+
+func detailsOf(m delivery.Message, l Letter, s Scope, key string) Details {
+	d := Details{Urgent: m.Urgency == notify.UrgencyHigh}
+
+	for _, frame := range l.allFrames() {
+		d.kinds = append(d.kinds, notify.LabelsOf(frame).Kind)
+	}
+	slices.Sort(d.kinds)
+	d.kinds = slices.Compact(d.kinds)
+	if slices.Equal(d.kinds, []string{s.Kind}) {
+		d.kinds = nil
+	}
+
+	title := titleOfFrame(l.Frames[0], l.Locale)
+	if s.About != "" && title != "" && len(l.Locale) <= maxLinkName {
+		d.Titled, _, _ = notify.ParseStored(l.Frames[0])
+		d.titleLocale = l.Locale
+		d.titleDigest = digestOfTitle(key, title)
+	}
+
+	return d
+}
+
+// titleOfFrame returns a notification's title, or else the beginning of its text.
+func titleOfFrame(frame, locale string) string {
+	content, _ := delivery.Message{Frame: frame}.Content() // what cannot be read has no title
+	found := translation.Parse(content.Message).In(locale)
+
+	return cmp.Or(display.OneLine(found.Title, maxTitle), display.OneLine(found.Text, maxTitle))
+}
+
+func digestOfTitle(key, title string) string { return sign(key, "title "+title)[:8] }
+
+// TitleIn returns the title of a stored notification if it is the one that the e-mail had, and otherwise "".
+func (l Link) TitleIn(frame string) string {
+	title := titleOfFrame(frame, l.titleLocale)
+	if digestOfTitle(l.key, title) != l.titleDigest {
+		return ""
+	}
+
+	return title
+}
+
+// Kinds returns those of the e-mail's notifications, at least one. "" stands for none, or for those that the link
+// does not name.
+func (l Link) Kinds() []string {
+	if len(l.kinds) == 0 {
+		return []string{l.Kind}
+	}
+
+	return l.kinds
+}
+
+// append adds a byte for Urgent, Titled as a varint, and the strings. It adds nothing for the zero value.
+func (d Details) append(data []byte) []byte {
+	if !d.Urgent && d.Titled == 0 && len(d.kinds) == 0 {
+		return data
+	}
+
+	data = appendFlag(data, d.Urgent)
+	data = binary.AppendUvarint(data, uint64(d.Titled))
+	data = appendNames(data, d.titleLocale, d.titleDigest)
+
+	return appendNames(data, d.kinds...)
+}
+
+func decodeDetails(data []byte) (d Details, _ error) {
+	if len(data) == 0 {
+		return d, nil
+	}
+
+	id, size := binary.Uvarint(data[1:])
+	if size <= 0 {
+		return Details{}, ErrToken
+	}
+	d.Urgent = data[0] == 1
+	d.Titled = notify.ID(id)
+
+	data, err := cutNames(data[1+size:], &d.titleLocale, &d.titleDigest)
+	for err == nil && len(data) > 0 {
+		var kind string
+		data, err = cutNames(data, &kind)
+		d.kinds = append(d.kinds, kind)
+	}
+
+	return d, err
+}

@@ -1,0 +1,184 @@
+package recipients
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/notify"
+)
+
+// Mailing describes an e-mail that a user has received.
+type Mailing struct {
+	Kinds      []string // at least one; "" if a notification has none, or it is not known
+	About      string   // optional
+	Workspace  string   // optional
+	Registered bool     // the workspace has its own e-mails, and so gets its own schedule
+}
+
+// Standing is what a user's preferences say about e-mails like one Mailing.
+type Standing struct {
+	// The user's own unsubscribes, unless a later opt-in has made an exception. What a backend or the catalogue has
+	// turned off is only Off.
+	FromAll, FromWorkspace, FromKind bool
+
+	Muted    bool   // the thing
+	Off      bool   // for all of the unlocked kinds, by anybody's switch
+	Schedule string // Daily or Weekly, if all kinds that are still sent have it
+	CanDaily bool   // SendDaily would mean less e-mail
+}
+
+// StandingOf fails with redisx.ErrUnavailable. Damaged preferences count as none.
+func (s *Store) StandingOf(ctx context.Context, userID string, m Mailing, retention time.Duration) (Standing, error) {
+	c, err := s.choiceFor(ctx, userID, m)
+	if err != nil {
+		return Standing{}, err
+	}
+
+	workspace := c.Workspace(m.Workspace)
+	sent := c.sentKinds(m)
+	standing := Standing{
+		Muted:         len(c.muted) > 0,
+		FromWorkspace: workspace.unsubscribed() && !workspace.optsIntoEmail(),
+		Off:           len(sent) == 0 && c.turnedOff(m),
+		CanDaily:      len(c.dailyChanges(m)) > 0,
+	}
+	standing.FromKind = standing.Off && len(m.Kinds) == 1 && slices.Contains(c.Unsubscribed, m.Kinds[0])
+
+	schedules := map[string]bool{}
+	for _, l := range sent {
+		schedules[c.ScheduleFor(l, notify.UrgencyLow, retention)] = true
+	}
+	for _, schedule := range []string{Daily, Weekly} {
+		if schedules[schedule] && len(schedules) == 1 {
+			standing.Schedule = schedule
+		}
+	}
+
+	if !c.unsubscribed() || c.optsIntoEmail() {
+		return standing, nil
+	}
+
+	documents, err := s.GetWorkspaces(ctx, userID)
+	if err != nil {
+		return Standing{}, err
+	}
+	standing.FromAll = !slices.ContainsFunc(slices.Collect(maps.Values(documents)), func(d Document) bool {
+		return d.optsIntoEmail()
+	})
+
+	return standing, nil
+}
+
+func (s *Store) choiceFor(ctx context.Context, userID string, m Mailing) (Choice, error) {
+	c, _, err := s.ReadUser(ctx, userID, false, notify.Labels{About: m.About, Workspace: m.Workspace})
+	if errors.Is(err, ErrDamaged) { // the next write replaces them
+		return c, nil
+	}
+
+	return c, err
+}
+
+func (d *Document) optsIntoEmail() bool {
+	for _, switches := range d.Channels {
+		if switches[Email] {
+			return true
+		}
+	}
+
+	return false
+}
+
+// unlockedKinds returns the labels of a mailing's kinds whose e-mail the user can turn off.
+func (c *Choice) unlockedKinds(m Mailing) (labels []notify.Labels) {
+	for _, kind := range m.Kinds {
+		if !c.catalogue.Locks(kind, Email) {
+			labels = append(labels, notify.Labels{Kind: kind, Workspace: m.Workspace})
+		}
+	}
+
+	return labels
+}
+
+// sentKinds returns those of unlockedKinds that are still e-mailed.
+func (c *Choice) sentKinds(m Mailing) []notify.Labels {
+	return slices.DeleteFunc(c.unlockedKinds(m), func(l notify.Labels) bool {
+		return c.forbids(l, Email) != "" || c.forbids(l, Inbox) != "" || !c.catalogue.SendsOn(l.Kind, Email)
+	})
+}
+
+// turnedOff reports whether a mailing without sentKinds is certainly off. A kind that is not known may be any that
+// is still on.
+func (c *Choice) turnedOff(m Mailing) bool {
+	if len(c.unlockedKinds(m)) == 0 {
+		return false
+	}
+	if !slices.Contains(m.Kinds, "") {
+		return true
+	}
+
+	by := c.forbids(notify.Labels{Workspace: m.Workspace}, Email)
+	optsIn := c.Workspace(m.Workspace).optsIntoEmail()
+	if by == delivery.User {
+		return !optsIn && !c.optsIntoEmail()
+	}
+
+	return by == delivery.InWorkspace && !optsIn
+}
+
+// dailyChanges returns the schedules to store, by pattern, so that a mailing's kinds come once a day. They are for
+// the workspace's document if that is registered, and otherwise for the general one. They shorten no schedule.
+func (c *Choice) dailyChanges(m Mailing) map[string]string {
+	workspace := c.Workspace(m.Workspace)
+	changes := map[string]string{}
+
+	for _, l := range c.sentKinds(m) {
+		pattern := PatternFor(l.Kind) // read as a kind, it is matched by itself and by the wider ones
+		schedule := workspace.scheduleFor(pattern)
+		if schedule != "" && !m.Registered { // the general document has no say
+			continue
+		}
+		if schedule == "" {
+			schedule = c.scheduleFor(pattern)
+		}
+
+		if schedule != Daily && schedule != Weekly {
+			changes[pattern] = Daily
+		}
+	}
+	if !m.Registered {
+		return changes
+	}
+
+	// A workspace's prefix would hide the narrower general patterns. So the weekly ones are repeated there, with
+	// the exceptions from them.
+	for _, wide := range slices.Collect(maps.Keys(changes)) {
+		for pattern, schedule := range c.EmailSchedule {
+			if !covers(wide, pattern) || workspace.scheduleFor(pattern) != "" {
+				continue
+			}
+
+			if schedule == Weekly {
+				changes[pattern] = Weekly
+			} else if c.withinWeekly(pattern) {
+				changes[pattern] = Daily
+			}
+		}
+	}
+
+	return changes
+}
+
+// withinWeekly reports whether a pattern with a weekly schedule covers another.
+func (d *Document) withinWeekly(narrow string) bool {
+	for pattern, schedule := range d.EmailSchedule {
+		if schedule == Weekly && covers(pattern, narrow) {
+			return true
+		}
+	}
+
+	return false
+}

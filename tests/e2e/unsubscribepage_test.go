@@ -1,0 +1,92 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
+)
+
+// TestIntegrationUnsubscribingByKeyboard saves more pictures if -pictures is set.
+func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
+	t.Parallel()
+
+	server := mailtest.Start(t, mailtest.Plain)
+	kinds := kindsFile(t, `[{"kind":"comment","label":{"en":"Comments","de":"Kommentare","ar":"التعليقات"}},{"kind":"billing","lockedChannels":["email"]}]`)
+	g := gatewaytest.Start(t, gatewaytest.Settings("", mailSettings(server, kinds, "HERALD_EMAIL_APP_URL=https://app.example")...)...)
+	b := startBrowser(t, g)
+
+	call := func(method, path, body string) {
+		t.Helper()
+		responds(t, g.Backend(method, path, body), 200, "")
+	}
+	speak := func(locale string) {
+		call("PUT", "/users/ana/contact", `{"email":"ana@example.com","locale":"`+locale+`"}`)
+	}
+
+	sent := 0
+	mail := func(fields string) (link string) {
+		call("POST", "/notify", `{"userId":"ana","message":{"title":"Comments on the Q3 plan"},`+fields+emailFallback+`}`)
+		sent++
+		m := server.Read(server.Await(sent)[sent-1])
+
+		return strings.TrimPrefix(strings.Trim(m.Header.Get("List-Unsubscribe"), "<>"), mailOrigin)
+	}
+	check := func(p *tab, name string) {
+		t.Helper()
+		p.checkLayout("unsub-"+name+"-dark-phone", "dark", 375)
+		if *pictures != "" {
+			p.checkLayout("unsub-"+name, "light", 640)
+		}
+	}
+	press := func(p *tab, tabs int, result string) {
+		t.Helper()
+		p.do(chromedp.KeyEvent(strings.Repeat(kb.Tab, tabs) + kb.Enter))
+		p.await(result, fmt.Sprintf(`document.readyState === "complete" && document.body.textContent.includes(%q)`, result))
+	}
+
+	speak("en")
+	call("PUT", "/workspaces/acme", `{"name":"Acme Inc.","accent":"#c2410c","logoUrl":"`+g.URL+`/assets/avatar.svg","appUrl":"https://acme.example"}`)
+	plain := mail("")
+	link := mail(`"workspace":"acme","kind":"comment","about":"issue:17",`)
+
+	check(b.open(plain), "first")
+	check(b.open(link+"x"), "invalid")
+
+	p := b.open(link)
+	p.await("the logo", `document.images[0].naturalWidth > 0`)
+	check(p, "thing")
+
+	for i, c := range []struct{ name, done, undone string }{
+		{"mute", "This item is muted", "This item is no longer muted."},
+		{"daily", "Changed to one e-mail a day", "as often as they did before"},
+		{"kind", "no longer get e-mails of this kind (Comments)", "e-mails of this kind (Comments) again"},
+		{"workspace", "no longer get e-mails from Acme Inc.", "e-mails from Acme Inc. again"},
+		{"all", "All notification e-mails are turned off", "notification e-mails again"},
+	} {
+		p = b.open(link)
+		press(p, i+1, c.done)
+		check(p, "after-"+c.name)
+		press(p, 1, c.undone)
+	}
+	check(p, "undone")
+
+	speak("de")
+	check(b.open(link), "thing-german")
+	speak("ar")
+	check(b.open(link), "thing-arabic")
+
+	for _, form := range []string{"only=about", "List-Unsubscribe=One-Click"} {
+		responds(t, g.Do("POST", link, form, "Content-Type: application/x-www-form-urlencoded"), 200, "")
+	}
+	check(b.open(link), "already-arabic")
+	speak("de")
+	check(b.open(link), "already-german")
+	speak("en")
+	check(b.open(link), "already")
+}
