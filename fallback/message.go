@@ -7,6 +7,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
+	"herald/internal/store/recipients"
 	"herald/notify"
 )
 
@@ -45,8 +46,12 @@ func (m *message) content() delivery.Message {
 		c.Resend = newest.resend
 		return c
 	}
-	c.Digest = &delivery.Digest{Window: m.window, Count: len(m.items)}
+	c.Digest = &delivery.Digest{Window: m.window, Count: len(m.items), Schedule: m.schedule()}
+	c.Digest.OneThing = newest.labels.About != ""
 	for i, it := range m.items {
+		if it.labels.Thing() != newest.labels.Thing() {
+			c.Digest.OneThing = false
+		}
 		if i < delivery.MaxDigest {
 			c.Digest.Frames = append(c.Digest.Frames, it.facts.Frame)
 		}
@@ -60,15 +65,31 @@ func (m *message) content() delivery.Message {
 	return c
 }
 
+// schedule returns delivery.Digest.Schedule. A Monday's digest that has both daily and weekly kinds is a daily one.
+func (m *message) schedule() string {
+	if !m.scheduled {
+		return ""
+	}
+
+	for rank, schedule := range []string{recipients.Daily, recipients.Weekly} {
+		if slices.ContainsFunc(m.items, func(it *item) bool { return m.f.scheduleRank(it) == rank }) {
+			return schedule
+		}
+	}
+
+	return "" // the reader has changed it since
+}
+
 // groups returns delivery.Message.Groups.
 func (m *message) groups() *delivery.Groups {
 	if !slices.ContainsFunc(m.items, func(it *item) bool { return it.event != nil }) {
 		return nil
 	}
 
-	groups := &delivery.Groups{Earlier: map[int][]delivery.GroupEvent{}}
+	groups := &delivery.Groups{Earlier: map[int][]delivery.GroupEvent{}, NoActor: map[int]bool{}}
 	for i, it := range m.items[:min(len(m.items), delivery.MaxDigest)] {
 		groups.Earlier[i] = it.earlier
+		groups.NoActor[i] = it.event != nil && !it.event.HasActor
 	}
 	if m.window == 0 {
 		groups.Event = m.items[0].id

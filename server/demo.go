@@ -74,11 +74,12 @@ func demoCatalogue(c *fiber.Ctx) error {
 	return answerJSON(c, fiber.StatusOK, fields)
 }
 
-// digestCSP lets the demo page frame an e-mail, whose styles must be inline. No script runs in it.
-const digestCSP = "default-src 'none'; img-src 'self'; style-src 'unsafe-inline'; base-uri 'none'; " +
+// digestCSP lets the demo page frame an e-mail, whose styles must be inline and whose logo is elsewhere.
+// No script runs in it.
+const digestCSP = "default-src 'none'; img-src 'self' https: data:; style-src 'unsafe-inline'; base-uri 'none'; " +
 	"frame-ancestors 'self'; form-action 'none'"
 
-// demoDigest shows the user's unread notifications as the default template's e-mail. It sends nothing.
+// demoDigest shows the user's unread notifications as an e-mail. It sends nothing.
 func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 	if err := s.openInbox(c, r); err != nil {
 		return err
@@ -97,15 +98,62 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 	if len(page.Items) == 0 {
 		return c.SendString("Nothing is unread, so no e-mail would be sent.")
 	}
-	letter := email.Letter{Sender: "Example Team", Count: int(page.State.Unread)}
-	letter.AppURL, _ = url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
-	for _, item := range page.Items {
-		letter.Frames = append(letter.Frames, item.JSON)
-	}
-	mail, err := email.Render(letter)
+
+	m, err := s.demoMessage(r.userID, page)
 	if err != nil {
 		return err
 	}
+
+	app, _ := url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
+	html, err := s.previewEmail(m, app)
+	if err != nil {
+		return err
+	}
+
 	c.Set("Content-Type", "text/html; charset=utf-8")
-	return c.SendString(mail.HTML)
+	return c.SendString(html)
+}
+
+// demoMessage returns a digest of a page of unread notifications, with the recent events of their groups.
+func (s *Server) demoMessage(userID string, page inbox.Listing) (delivery.Message, error) {
+	digest := &delivery.Digest{Count: int(page.State.Unread)}
+	groups := &delivery.Groups{Earlier: map[int][]delivery.GroupEvent{}, NoActor: map[int]bool{}}
+
+	for i, item := range page.Items {
+		digest.Frames = append(digest.Frames, item.JSON)
+		if !strings.Contains(item.JSON, `"group":{`) {
+			continue
+		}
+
+		g, err := s.Broker.Boxes().Group(s.ctx, userID, item.ID)
+		if err != nil {
+			return delivery.Message{}, err
+		}
+
+		for n, e := range slices.Backward(g.Events) {
+			if n == len(g.Events)-1 {
+				groups.NoActor[i] = !e.HasActor
+			} else if e.Recent && !e.Gone {
+				groups.Earlier[i] = append(groups.Earlier[i], delivery.GroupEvent{Frame: e.JSON, HasActor: e.HasActor})
+			}
+		}
+	}
+
+	return delivery.Message{UserID: userID, Digest: digest, Groups: groups}, nil
+}
+
+// previewEmail uses the deployment's templates and look, or the defaults if no module has them.
+func (s *Server) previewEmail(m delivery.Message, app *url.URL) (string, error) {
+	for _, feature := range s.Modules {
+		if feature.PreviewEmail != nil {
+			return feature.PreviewEmail(s.ctx, m, app)
+		}
+	}
+
+	mail, err := email.Render(email.Letter{
+		Frames: m.Digest.Frames, Count: m.Digest.Count, Earlier: m.Groups.Earlier, NoActor: m.Groups.NoActor,
+		Sender: "Example Team", AppURL: app,
+	})
+
+	return mail.HTML, err
 }

@@ -271,10 +271,12 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 		Sender: from.Name, Brand: s.mailer.Brand, AppURL: s.mailer.ConfiguredAppURL,
 	}))
 
-	if s.SMTPURL == "" {
+	if s.SMTPURL == "" && !g.cfg.demo {
 		return module.Module{}, nil
 	}
 
+	o.From = cmp.Or(o.From, &mail.Address{Name: "Example Team"}) // only the demo may have none
+	o.KindLabel = func(kind, locale string) string { return api.KindLabel(store.Catalogue(), kind, locale) }
 	o.Tracker = g.bounces
 	o.Log, o.Zone = g.log, store.Zone
 	o.Locked = func(kind string) bool { return store.Catalogue().Locks(kind, email.Via.Name) }
@@ -284,7 +286,12 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	if s.template != nil {
 		channel.SetTemplate(s.template)
 	}
-	m := api.Email(channel)
+
+	var m module.Module
+	if s.SMTPURL != "" {
+		m = api.Email(channel)
+	}
+	m.PreviewEmail = channel.Preview
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_EMAIL_TEMPLATES", OtherFiles: s.template != nil,
 		Parse: func(_ []string, read module.ReadFile) (func(), error) {

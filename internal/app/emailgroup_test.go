@@ -40,7 +40,7 @@ func TestEmailListsTheEventsOfItsGroup(t *testing.T) {
 		comment("Cy", "Third", `,"fallback":{"after":1,"via":["email"]`+digest+`}`)
 	}
 
-	want := regexp.MustCompile(`Q3 plan\nThird\n.*\n.*\n\nSecond\n.*\n\nAna\nFirst <b>\n.*\n`)
+	want := regexp.MustCompile(`Q3 plan\nCy\nThird\n.*\n\nEarlier:\nSecond\n.*\n\nAna\nFirst <b>\n.*\n`)
 	for _, summary := range server.Await(2) {
 		m := server.Read(summary)
 		if !want.MatchString(strings.ReplaceAll(m.Text, "\r", "")) {

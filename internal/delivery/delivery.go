@@ -86,6 +86,8 @@ type Groups struct {
 	Event notify.ID
 	// Earlier has the events to list below a frame, newest first, by its index in Digest.Frames or else at 0.
 	Earlier map[int][]GroupEvent
+	// NoActor says, by the same index, that a frame's own event has no actor. Its first actor is then an earlier event's.
+	NoActor map[int]bool
 }
 
 // GroupEvent is an event of a group that a later one has replaced.
@@ -108,6 +110,9 @@ type Digest struct {
 	Window notify.ID // identifies the window among the user's on this channel; the same in every attempt
 	Frames []string  // newest first; at least one, and at most MaxDigest
 	Count  int       // of all its notifications, also those beyond Frames
+
+	OneThing bool   // they are all about the same thing
+	Schedule string // "daily" or "weekly", if the reader's schedule has collected them
 }
 
 // MaxDigest is the most notifications that a digest lists.

@@ -60,7 +60,7 @@ func TestIntegrationNothingIsMissingFromEmail(t *testing.T) {
 			distinct := map[string]bool{}
 			for _, m := range list {
 				to := m.To[0].Address
-				if distinct[m.MessageID] = true; !strings.HasPrefix(to, "absent") || m.MessageID != ids[to] || m.Subject != "20 unread notifications" {
+				if distinct[m.MessageID] = true; !strings.HasPrefix(to, "absent") || m.MessageID != ids[to] || !strings.HasSuffix(m.Subject, " (and 18 more)") {
 					t.Errorf("%+v; the last Message-ID is %s", m, ids[to])
 				}
 			}

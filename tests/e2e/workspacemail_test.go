@@ -72,7 +72,7 @@ func TestIntegrationOnePersonInTwoWorkspaces(t *testing.T) {
 
 	publish("comment", "comment", "like")
 	mails := receive(2)
-	if !strings.HasPrefix(mails[acme].Text, "2 unread") || !strings.Contains(mails[acme].Text, "https://acme.example/17") || !strings.HasPrefix(mails[beta].Text, "3 unread") {
+	if !strings.Contains(mails[acme].Text, "2 unread") || !strings.Contains(mails[acme].Text, "https://acme.example/17") || !strings.HasPrefix(mails[beta].Text, "3 unread") {
 		t.Fatalf("%+v", mails)
 	}
 	b.pictureEmail("acme", mails[acme])
@@ -112,7 +112,7 @@ func TestIntegrationOnePersonInTwoWorkspaces(t *testing.T) {
 	call("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`, "")
 	call("POST", "/notify", `{"userId":"ana","workspace":"org_7f3a","kind":"billing","message":{"title":"Your payment failed","severity":"error"},`+emailFallback+`}`, "")
 	mails = receive(1)
-	if len(mails) != 1 || !strings.HasPrefix(mails[acme].Text, "Important message") {
+	if len(mails) != 1 || !strings.HasPrefix(mails[acme].Text, "[Error] Your payment failed") {
 		t.Fatalf("%+v", mails)
 	}
 	b.pictureEmail("essential", mails[acme])

@@ -33,12 +33,18 @@ var announcedCaching = regexp.MustCompile(`^pages > /[\w-]+\.js > headers > Cach
 // announcedLimit matches the publish limit's window, which a restart with --data empties.
 var announcedLimit = regexp.MustCompile(`^limit > over the limit > `)
 
+// announcedSubject matches a digest's subject, which only counted its notifications up to 0.7.0.
+var announcedSubject = regexp.MustCompile(` > subject was "\d+ (unread|ungelesene) `)
+
 // isAnnounced reports whether the changelog lists a difference from a release.
 func isAnnounced(r gatewaytest.Release, line string) bool {
 	if r.Before("0.6.0") && announcedFilters.MatchString(line) {
 		return true
 	}
 	if r.Before("0.7.0") && announcedCaching.MatchString(line) {
+		return true
+	}
+	if r.Before("0.8.0") && announcedSubject.MatchString(line) {
 		return true
 	}
 

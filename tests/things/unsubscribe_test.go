@@ -139,7 +139,7 @@ func TestAWorkspacesEssentialEmail(t *testing.T) {
 	s := startReaderSite(t)
 
 	text, link := s.mail(`"workspace":"acme","kind":"billing"`)
-	for _, want := range []string{`From: "Acme <b>" <notify@example.com>`, "Reply-To: <help@acme.example>", `href="https://acme.example/1"`, ">Acme &lt;b&gt;<", "Important message"} {
+	for _, want := range []string{`From: "Acme <b>" <notify@example.com>`, "Reply-To: <help@acme.example>", `href="https://acme.example/1"`, ">Acme &lt;b&gt;<", "are always sent"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in %s", want, text)
 		}

@@ -5,6 +5,7 @@ package module
 
 import (
 	"context"
+	"net/url"
 
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
@@ -43,6 +44,8 @@ type Module struct {
 
 	// Delivery is a channel on which fallbacks reach users.
 	Delivery delivery.Channel
+	// PreviewEmail returns the HTML of a message's e-mail for the demo, which is the app at that URL.
+	PreviewEmail func(ctx context.Context, m delivery.Message, app *url.URL) (string, error)
 
 	// Contact is called before the inboxes of users are read, for a connect, a poll or a request. It may
 	// store notifications for them, and must handle its own failures.

@@ -48,6 +48,8 @@ type Options struct {
 	Locked func(kind string) bool
 	// Mutable reports whether muting a notification's thing would stop such e-mails. Default: it would.
 	Mutable func(notify.Labels) bool
+	// KindLabel returns what a reader's settings call a kind, or "". Default: footers name no kind.
+	KindLabel func(kind, locale string) string
 	// Workspaces gives e-mails their workspace's name and look. Default: none is registered.
 	Workspaces Workspaces
 	// Zone returns the time zone of a user whose contact has none. Default: UTC.

@@ -13,6 +13,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 
 	"herald/internal/delivery"
+	"herald/notify"
 )
 
 // compose makes the message. Its Message-ID is the same in every attempt, on every node.
@@ -25,14 +26,8 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 	if e.to, err = punycode(to.Email); err != nil {
 		return e, errors.New("the domain of the address is not a valid international name")
 	}
-	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Zone: to.Zone, Sender: c.o.From.Name, Brand: c.o.Brand, AppURL: c.o.AppURL}
-	if l.Zone == nil && c.o.Zone != nil {
-		l.Zone = c.o.Zone(ctx, m.UserID)
-	}
-	if d := m.Digest; d != nil {
-		l.Frames, l.Count = d.Frames, d.Count
-	}
 
+	l := c.letter(ctx, m, to)
 	workspaces, workspace, err := c.readWorkspaces(ctx, l.Frames)
 	if err != nil {
 		return e, err
@@ -45,16 +40,10 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 
 	l.Workspaces = workspaces
 	l.applyWorkspace(b.apply(workspace))
+	l.SettingsURL = SettingsURL(workspace, c.o.ConfiguredAppURL)
 	if workspace.AppURL == "" {
 		c.warnOfRelativeURLs(l.Frames)
 	}
-
-	if m.Groups != nil {
-		l.Earlier = m.Groups.Earlier
-	}
-
-	l.Essential = c.locked(l)
-	l.Test = m.Frame == testFrame
 
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	if c.o.PublicURL != nil && to.LinkKey != "" && !l.Essential {
@@ -62,14 +51,13 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		msg.SetGenHeaderPreformatted(gomail.HeaderListUnsubscribe, "<"+l.UnsubscribeURL+">") // some providers miss a folded one
 		msg.SetGenHeader(gomail.HeaderListUnsubscribePost, "List-Unsubscribe=One-Click")
 	}
-	r, err := c.template.Load().Render(l)
-	if err != nil { // the operator's template may fail on a message that its author did not expect
-		if c.broken.Allow() {
-			c.o.Log.Warn("the e-mail template failed, so the default is used", "error", err)
-		}
-		if r, err = Render(l); err != nil {
-			return e, err
-		}
+	if workspace.Name != "" {
+		msg.SetGenHeaderPreformatted("List-Id", c.listID(notify.LabelsOf(l.Frames[0]).Workspace, workspace, b))
+	}
+
+	r, err := c.render(l)
+	if err != nil {
+		return e, err
 	}
 
 	c.setThread(msg, m.UserID, l)
@@ -94,6 +82,41 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 	_, err = msg.WriteTo(&content)
 	e.content = content.Bytes()
 	return e, err
+}
+
+// letter returns what the e-mail for a message is about, with the deployment's look.
+func (c *Channel) letter(ctx context.Context, m delivery.Message, to Contact) Letter {
+	l := Letter{Frames: []string{m.Frame}, Locale: to.Locale, Zone: to.Zone, Sender: c.o.From.Name, Brand: c.o.Brand, AppURL: c.o.AppURL}
+	if l.Zone == nil && c.o.Zone != nil {
+		l.Zone = c.o.Zone(ctx, m.UserID)
+	}
+	if d := m.Digest; d != nil {
+		l.Frames, l.Count = d.Frames, d.Count
+		l.OneThing, l.Schedule = d.OneThing, d.Schedule
+	}
+	if m.Groups != nil {
+		l.Earlier, l.NoActor = m.Groups.Earlier, m.Groups.NoActor
+	}
+
+	l.Essential = c.locked(l)
+	l.KindLabels = c.labelsOf(l)
+	l.Test = m.Frame == testFrame
+
+	return l
+}
+
+// render uses the default if the operator's template fails on a message that its author did not expect.
+func (c *Channel) render(l Letter) (Rendered, error) {
+	r, err := c.template.Load().Render(l)
+	if err == nil {
+		return r, nil
+	}
+
+	if c.broken.Allow() {
+		c.o.Log.Warn("the e-mail template failed, so the default is used", "error", err)
+	}
+
+	return Render(l)
 }
 
 // messageID returns the Message-ID without its angle brackets.

@@ -5,6 +5,14 @@ import "herald/internal/delivery"
 // GroupEvent is an event of a group that a later one has replaced.
 type GroupEvent = delivery.GroupEvent
 
+// Events returns the item and then Earlier.
+func (it Item) Events() []Item { return append([]Item{it}, it.Earlier...) }
+
+// dropAuthor is for an event without an actor, whose frame still names those of the events before it.
+func (it *Item) dropAuthor() {
+	it.Author, it.AuthorAvatar = "", it.ownAvatar
+}
+
 // addEarlier lists a group's events below its item. If they all say what the item says, as likes do, it lists none.
 func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words) error {
 	var earlier []Item
@@ -15,10 +23,10 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words) error {
 			return err
 		}
 
-		e.Actors = ""
-		if event.HasActor || e.events == 1 {
-			e.Actors = e.lastActor
+		if !event.HasActor && e.events != 1 {
+			e.dropAuthor()
 		}
+		e.Actors = e.Author
 
 		differs = differs || e.Title != it.Title || e.Text != it.Text
 		if e.Title == it.Title && e.Text != "" {
@@ -26,7 +34,11 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words) error {
 		}
 		earlier = append(earlier, e)
 	}
+	if len(events) == 0 {
+		return nil
+	}
 	if !differs {
+		it.Author, it.AuthorAvatar = it.Actors, it.Avatar
 		return nil
 	}
 

@@ -98,19 +98,44 @@ func ParseReplyTo(text string) (*mail.Address, error) {
 	return address, nil
 }
 
-// threadOf returns what the e-mails of a letter's thread have in common: their thing, or else their group or
-// collapse key. It is "" if the letter is in no thread.
-func threadOf(l Letter) string {
-	if len(l.Frames) == 0 || l.Count > len(l.Frames) { // what a digest does not list may be about anything
-		return ""
+// listID returns the List-Id (RFC 2919) of a registered workspace. Gmail asks for one for each subscription, and one
+// click unsubscribes from one workspace. The identifier stays when the name changes, and does not show the id.
+func (c *Channel) listID(id string, w Workspace, b branding) string {
+	sum := sha256.Sum256([]byte(id))
+	_, domain := splitAddress(c.o.From.Address)
+	identifier := fmt.Sprintf("<%x.workspace.%s>", sum[:16], domain)
+	if b != fullBranding {
+		return identifier
+	}
+
+	// The description is encoded like the name in From. Filters take the first angle bracket for the identifier's.
+	name := strings.NewReplacer("<", "", ">", "").Replace(w.DisplayName())
+	description, _, _ := strings.Cut(namedAddress(name, c.o.From.Address).String(), "<")
+
+	return description + identifier
+}
+
+// aboutOneThing reports whether all notifications have the same thing, also those that a digest does not list.
+func (l Letter) aboutOneThing() bool {
+	if len(l.Frames) == 0 || (l.Count > len(l.Frames) && !l.OneThing) {
+		return false
 	}
 
 	thing := notify.LabelsOf(l.Frames[0]).Thing()
 	differs := func(frame string) bool { return notify.LabelsOf(frame).Thing() != thing }
-	if thing.About != "" && !slices.ContainsFunc(l.Frames[1:], differs) {
+
+	return thing.About != "" && !slices.ContainsFunc(l.Frames[1:], differs)
+}
+
+// threadOf returns what the e-mails of a letter's thread have in common: their thing, or else their group or
+// collapse key. It is "" if the letter is in no thread.
+func threadOf(l Letter) string {
+	if l.aboutOneThing() {
+		thing := notify.LabelsOf(l.Frames[0]).Thing()
+
 		return "\x00" + thing.Workspace + "\x00" + thing.About // no collapse key has this character
 	}
-	if len(l.Frames) > 1 {
+	if len(l.Frames) != 1 || l.Count > 1 {
 		return ""
 	}
 

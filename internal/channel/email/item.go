@@ -38,8 +38,11 @@ type Item struct {
 	Earlier     []Item // a group's events before this one, newest first, each with only its own actor
 	MoreEarlier string // "and 5 more", if the group has further events
 
-	events    int // of its group
-	lastActor string
+	Author       string // whose words Title and Text are: the event's actor, or Actors if all events say the same
+	AuthorAvatar string // Avatar, unless that is another actor's
+
+	events    int    // of its group
+	ownAvatar string // the message's, whoever its actor is
 }
 
 // Preview returns the beginning of Text, for the line that mail programs show beside the subject.
@@ -127,8 +130,11 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 		}
 	}
 	it.Avatar = display.Picture(stringIn(m["avatar"]), stringIn(m["icon"]), f.Group.Actors, base)
+	it.ownAvatar = display.Picture(stringIn(m["avatar"]), stringIn(m["icon"]), nil, base)
+	it.AuthorAvatar = it.ownAvatar
 	if len(f.Group.Actors) > 0 {
-		it.lastActor = direction.Isolate(display.OneLine(f.Group.Actors[0].Name, maxName), w.Dir)
+		it.AuthorAvatar = cmp.Or(it.ownAvatar, display.URL(f.Group.Actors[0].Avatar, base))
+		it.Author = direction.Isolate(display.OneLine(f.Group.Actors[0].Name, maxName), w.Dir)
 	}
 	it.Actors = display.Actors(f.Group.Actors, f.Group.ActorCount, w.Lang, func(name string) string { return display.OneLine(name, maxName) })
 	return it, nil

@@ -134,7 +134,7 @@ func TestMailProgramsSupportTheHTML(t *testing.T) {
 				t.Errorf("classic Outlook ignores the spacing of %s", tag[0])
 			}
 		}
-		for _, want := range []string{`<img src="https://example.com/logo.png" alt="Ácme"`, `bgcolor="#ffd400"`, `color:#000000">Accept<`, `<!--[if mso]><table`} {
+		for _, want := range []string{`<img src="https://example.com/logo.png" alt=""`, `>Ácme<`, `bgcolor="#ffd400"`, `color:#000000">Accept<`, `<!--[if mso]><table`} {
 			if !strings.Contains(html, want) || strings.Contains(html, "ZgotmplZ") {
 				t.Errorf("no %s in %s", want, html)
 			}

@@ -29,8 +29,14 @@ type Letter struct {
 	Sender         string   // the product's name; optional
 	AppURL         *url.URL // the default link, and the base of relative ones; nil: those are left out
 	UnsubscribeURL string   // optional
+	SettingsURL    string   // optional
 
 	Earlier map[int][]GroupEvent // of groups, newest first, by index in Frames; optional
+	NoActor map[int]bool         // see delivery.Groups; optional
+
+	OneThing   bool     // the notifications beyond Frames are about the thing of the first
+	Schedule   string   // "daily" or "weekly", if it is that digest of the reader
+	KindLabels []string // of all its kinds; optional
 
 	Workspaces    map[string]Workspace // of the frames, by id; optional
 	WorkspaceName string               // of the registered workspace that all frames are of, if any
@@ -55,11 +61,22 @@ type Page struct {
 	WorkspaceName string // as in Letter
 	SharedLogo    bool
 
-	Items   []Item
-	Count   int
+	Items []Item
+	Count int
+	More  string // "and 5 more", if Items has fewer than Count
+
+	// A new field also belongs in laterField.
+	Subject           string
+	Headline, Summary string // above the items of a digest; Summary is their number, unless Headline is
+	SharedTitle       bool   // Headline is the title of all items
+	SharedLink        string // where they then all lead, if none has actions
+	Why               string // the reason for this e-mail
+
+	SettingsURL, Settings, EarlierLabel string
+
+	// Only older templates show these.
 	Heading string // "3 unread notifications"
-	Reason  string // why the reader gets the e-mail
-	More    string // "and 5 more", if Items has fewer than Count
+	Reason  string // the same for all kinds
 }
 
 // Template makes e-mails. It is safe for concurrent use.
@@ -69,11 +86,11 @@ type executor interface {
 	Execute(io.Writer, any) error
 }
 
-//go:embed template
+//go:embed template released
 var files embed.FS
 
 var standard = func() *Template {
-	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist }, true)
+	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist }, "template", true)
 	if err != nil {
 		panic(err)
 	}
@@ -84,15 +101,16 @@ var standard = func() *Template {
 func Render(l Letter) (Rendered, error) { return standard.Render(l) }
 
 // ParseTemplate reads subject.txt, body.txt and body.html, and tries them on examples. Where read fails
-// with fs.ErrNotExist it uses the default, but one of them must exist.
+// with fs.ErrNotExist it uses a default (see defaultsFor), but one of them must exist.
 func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 	found := false
+	defaults := defaultsFor(read)
 	try := func(conditionals bool) (*Template, error) {
 		t, err := parseTemplate(func(name string) ([]byte, error) {
 			text, err := read(name)
 			found = found || err == nil
 			return text, err
-		}, conditionals)
+		}, defaults, conditionals)
 		if err != nil {
 			return nil, err
 		} else if !found {
@@ -122,13 +140,14 @@ func (t *Template) tryExamples() error {
 	return nil
 }
 
-// parseTemplate keeps the conditional comments of body.html if conditionals is set.
-func parseTemplate(read func(name string) ([]byte, error), conditionals bool) (*Template, error) {
+// parseTemplate takes missing files from the folder defaults. It keeps the conditional comments of body.html if
+// conditionals is set.
+func parseTemplate(read func(name string) ([]byte, error), defaults string, conditionals bool) (*Template, error) {
 	var failed error
 	source := func(name string) string {
 		text, err := read(name)
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = files.ReadFile("template/" + name)
+			text, err = files.ReadFile(defaults + "/" + name)
 		}
 		s := strings.ReplaceAll(string(input.Text(text)), "\r\n", "\n")
 		if err == nil && strings.TrimSpace(s) == "" {
@@ -179,6 +198,8 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	p := Page{Words: w, Palette: l.Brand.palette(), Logo: l.Brand.Logo, Locale: cmp.Or(l.Locale, w.Lang), Sender: l.Sender, UnsubscribeURL: l.UnsubscribeURL, Count: max(l.Count, len(l.Frames))}
 	p.WorkspaceName, p.SharedLogo = l.WorkspaceName, l.SharedLogo
 	p.Heading, p.Reason = l.purpose(w, p.Count)
+	p.Why, p.EarlierLabel = l.why(w), mailWordsOf[w.Lang].earlier
+	p.SettingsURL, p.Settings = l.SettingsURL, mailWordsOf[w.Lang].settings
 	if l.AppURL != nil {
 		p.AppURL = l.AppURL.String()
 	}
@@ -188,23 +209,29 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		if err != nil {
 			return Rendered{}, err
 		}
+		if l.NoActor[i] {
+			it.dropAuthor()
+		}
 		if err := it.addEarlier(l.Earlier[i], l, w); err != nil {
 			return Rendered{}, err
 		}
 		p.Items = append(p.Items, it)
 	}
 
+	p.introduce(l)
 	if p.Count == 1 {
 		return t.fitSingle(p)
 	}
 	return t.fitDigest(p)
 }
 
-// purpose returns the heading of an e-mail with count notifications, and the reason in its footer.
+const testReason = "You are receiving this e-mail because somebody ran gateway doctor with your address."
+
+// purpose returns Page.Heading and Page.Reason for an e-mail with count notifications.
 func (l Letter) purpose(w *Words, count int) (heading, reason string) {
 	switch {
 	case l.Test:
-		return "Test message", "You are receiving this e-mail because somebody ran gateway doctor with your address."
+		return "Test message", testReason
 	case l.Essential:
 		return w.count(w.important, count), w.essentialReason
 	}

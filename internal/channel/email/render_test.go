@@ -37,7 +37,7 @@ https://app.example.com/projects/7
 Accept: https://app.example.com/yes
 Decline: https://app.example.com/projects/7
 
-Ana, Bo and 3 others
+Ana
 Looks good
 https://app.example.com/
 
@@ -46,10 +46,10 @@ https://app.example.com/
 
 -- ` + `
 Acme
-You are receiving this e-mail because you have unread notifications.
+You are receiving this because e-mail is turned on in your notification settings.
 Unsubscribe: https://n.example.com/u
 `
-	if r.Subject != "5 unread notifications" || r.Text != want {
+	if r.Subject != "Join Apollo · Looks good (and 3 more)" || r.Text != want {
 		t.Errorf("%s\n%s", r.Subject, r.Text)
 	}
 	for _, part := range []string{`src="https://app.example.com/ana.png"`, "you.<br>It", `href="https://app.example.com/yes"`, "● Warning", "and 3 more", `href="https://n.example.com/u"`} {
@@ -88,8 +88,8 @@ func TestLanguages(t *testing.T) {
 		{"ar", 2, "إشعاران غير مقروءين"}, {"ar", 3, "3 إشعارات غير مقروءة"}, {"ar-EG", 11, "11 إشعارًا غير مقروء"},
 	} {
 		r := mustRender(t, Letter{Frames: []string{comments}, Count: c.count, Locale: c.locale})
-		if r.Subject != c.want || strings.Contains(r.HTML, `dir="rtl"`) != strings.HasPrefix(c.locale, "ar") {
-			t.Errorf("%+v: %q, or the wrong direction", c, r.Subject)
+		if !strings.HasPrefix(r.Text, c.want+"\n") || strings.Contains(r.HTML, `dir="rtl"`) != strings.HasPrefix(c.locale, "ar") {
+			t.Errorf("%+v: %q, or the wrong direction", c, r.Text)
 		}
 	}
 	for _, w := range languages {

@@ -16,11 +16,11 @@ const translated = `{"message":{"title":"Join","text":"On Monday","url":"/en","a
 
 func TestAnEmailIsInTheContactsLanguage(t *testing.T) {
 	for _, c := range []struct{ locale, subject, language, text, html string }{
-		{"", "Join", "en", "Join\nOn Monday\nhttps://app.example.com/en\nAccept: ", `<html lang="en" dir="ltr">`},
-		{"de", "Mitmachen", "de", "Ana und 2 weitere\nMitmachen\nAm <b>Montag</b>\nhttps://app.example.com/de\nAnnehmen: https://app.example.com/de\n", "Am &lt;b&gt;Montag"},
-		{"de-AT", "Servus Bcc: x", "de", "Servus Bcc: x\nAm <b>Montag</b>\n", `dir="ltr" lang="de-AT" style="text-align:left`},
-		{"he-IL", "\u200fApollo מחכה לך", "he, en", "Apollo מחכה לך\nOn Monday\n", `dir="rtl" lang="he" style="text-align:right`},
-		{"fr", "Join", "fr", "Join\nOn Monday\nAccept: https://app.example.com/\n", `dir="auto" style="text-align:left`}, // its url is rejected like any other
+		{"", "Join", "en", "Join\nAna\nOn Monday\nhttps://app.example.com/en\nAccept: ", `<html lang="en" dir="ltr">`},
+		{"de", "Mitmachen", "de", "Mitmachen\nAna\nAm <b>Montag</b>\nhttps://app.example.com/de\nAnnehmen: https://app.example.com/de\n", "Am &lt;b&gt;Montag"},
+		{"de-AT", "Servus Bcc: x", "de", "Servus Bcc: x\nAna\nAm <b>Montag</b>\n", `dir="ltr" lang="de-AT" style="text-align:left`},
+		{"he-IL", "\u200fApollo מחכה לך", "he, en", "Apollo מחכה לך\nAna\nOn Monday\n", `dir="rtl" lang="he" style="text-align:right`},
+		{"fr", "Join", "fr", "Join\nAna\nOn Monday\nAccept: https://app.example.com/\n", `dir="auto" style="text-align:left`}, // its url is rejected like any other
 	} {
 		r := mustRender(t, Letter{Frames: []string{translated}, Locale: c.locale, AppURL: app})
 		if r.Subject != c.subject || r.Language != c.language || !strings.Contains(r.Text, c.text) || !strings.Contains(r.HTML, c.html) || strings.Contains(r.Text+r.HTML, "javascript") {
@@ -52,13 +52,13 @@ func TestWhatTheReaderOfAnEmailSees(t *testing.T) {
 	)
 	for _, c := range []struct{ message, locale, subject, text, html string }{
 		{`"lang":"en",` + french, "fr-CA", "Bonjour", "Salut\nOui: https://app.example.com/fr", `lang="fr-FR"`},
-		{french, "fr-CA", "Hello", "1 notification non lue", `dir="auto"`},
+		{french, "fr-CA", "Hello", "Vous recevez ce message", `dir="auto"`},
 		{`"translations":{"de":{"title":"Hallo"},"en":{"title":"Hello"}}`, "fr", "Hello", "Hello", `lang="en"`},
-		{`"lang":"en","title":"عمر replied"`, "en", "\u200eعمر replied", "\n\u200eعمر replied\n", `dir="ltr" lang="en" style="text-align:left`},
+		{`"lang":"en","title":"عمر replied"`, "en", "\u200eعمر replied", "\u200eعمر replied\n", `dir="ltr" lang="en" style="text-align:left`},
 		{`"title":"` + isolated + `"`, "en", isolated, isolated, `dir="ltr" style="text-align:left`},
 		{`"title":"a\u2067b"`, "en", "a\u2067b\u2069", "b\u2069\n", "b\u2069<"},
-		{`"title":"Hi"`, "zh-TW", "Hi", "1則未讀通知", `<html lang="zh-Hant"`},
-		{`"title":"Hi"`, "zh-Hans-HK", "Hi", "1条未读通知", `<html lang="zh"`},
+		{`"title":"Hi"`, "zh-TW", "Hi", "您收到這封郵件", `<html lang="zh-Hant"`},
+		{`"title":"Hi"`, "zh-Hans-HK", "Hi", "您收到这封邮件", `<html lang="zh"`},
 	} {
 		r := mustRender(t, Letter{Frames: []string{`{"message":{` + c.message + `}}`}, Locale: c.locale, AppURL: app})
 		if r.Subject != c.subject || !strings.Contains(r.Text, c.text) || !strings.Contains(r.HTML, c.html) {

@@ -112,7 +112,7 @@ func TestEveryLanguageHasThePageAndEssentialEmail(t *testing.T) {
 		for count := 1; count <= 3; count++ {
 			r := mustRender(t, Letter{Frames: []string{inAcme}, Count: count, Locale: w.Lang, Essential: true})
 			all := r.Subject + r.Text + r.HTML
-			if strings.Contains(all, w.count(w.unread, count)) || strings.Contains(all, w.Reason) || !strings.Contains(r.Text, w.essentialReason) {
+			if strings.Contains(all, w.count(w.unread, count)) || strings.Contains(all, w.Reason) || !strings.Contains(r.Text, mailWordsOf[w.Lang].locked) {
 				t.Errorf("%s: %s", w.Lang, r.Text)
 			}
 		}

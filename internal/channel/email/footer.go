@@ -1,0 +1,63 @@
+package email
+
+import (
+	"slices"
+	"strings"
+
+	"herald/internal/delivery/display"
+	"herald/internal/message/translation/direction"
+	"herald/notify"
+)
+
+// maxLabels is how many kinds a footer names. With more it names none.
+const maxLabels = 3
+
+// labelsOf returns the labels of a letter's kinds, or none if they would not explain all of it.
+func (c *Channel) labelsOf(l Letter) []string {
+	if c.o.KindLabel == nil || l.Count > len(l.Frames) {
+		return nil
+	}
+
+	var labels []string
+	for _, frame := range l.allFrames() {
+		label := display.OneLine(c.o.KindLabel(notify.LabelsOf(frame).Kind, l.Locale), maxName)
+		if label == "" {
+			return nil
+		}
+		if !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+	}
+	if len(labels) > maxLabels {
+		return nil
+	}
+
+	slices.Sort(labels) // allFrames has no fixed order
+
+	return labels
+}
+
+// why returns the footer's reason for an e-mail.
+func (l Letter) why(words *Words) string {
+	if l.Test {
+		return testReason
+	}
+
+	w := mailWordsOf[words.Lang]
+	plain, labelled := w.turnedOn, w.turnedOnFor
+	if l.Essential {
+		plain, labelled = w.locked, w.lockedFor
+	}
+
+	var quoted []string
+	for _, label := range l.KindLabels {
+		quoted = append(quoted, strings.Replace(w.quote, "#", direction.Isolate(label, words.Dir), 1))
+	}
+
+	reason := plain
+	if len(quoted) > 0 {
+		reason = strings.Replace(labelled, "#", strings.Join(quoted, w.comma), 1)
+	}
+
+	return reason + w.schedules[l.Schedule].reason
+}

@@ -1,0 +1,88 @@
+package email
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"herald/internal/delivery/display"
+	"herald/internal/message/translation/direction"
+)
+
+const (
+	maxHeadline     = 120 // characters of a text that stands in for a title
+	subjectTitles   = 2   // how many a digest's subject names
+	maxSubjectTitle = 60  // characters of each, so that the number of the others fits into maxSubject
+)
+
+// TextIsTitle reports whether the item has no title, and a text that can stand in for one.
+func (it Item) TextIsTitle() bool {
+	isShort := utf8.RuneCountInString(it.Text) <= maxHeadline && !strings.Contains(it.Text, "\n")
+
+	return it.Title == "" && isShort && len(it.Earlier) == 0
+}
+
+// name returns the title, or else the text.
+func (it Item) name() string { return cmp.Or(it.Title, it.Text) }
+
+// introduce sets what an e-mail says before its items. It needs all of them, before any is cut or dropped.
+func (p *Page) introduce(l Letter) {
+	first := p.Items[0]
+	ownSubject := cmp.Or(first.TitleLanguage.Mark(first.Title), first.TextLanguage.Mark(first.Text))
+	if p.Count == 1 {
+		p.Subject = display.OneLine(ownSubject, maxSubject)
+		return
+	}
+
+	w := mailWordsOf[p.Lang]
+	count := p.count(p.unread, p.Count)
+	if l.Essential {
+		count = p.count(w.notifications, p.Count)
+	}
+
+	p.Subject = p.digestSubject()
+	p.Headline = count
+	if schedule, ok := w.schedules[l.Schedule]; ok {
+		p.Headline = schedule.headline
+		p.Summary = count
+	}
+
+	hasOtherName := func(it Item) bool { return it.name() != first.name() }
+	if !l.aboutOneThing() || slices.ContainsFunc(p.Items, hasOtherName) {
+		return
+	}
+
+	// Gmail and Outlook thread only e-mails with the same subject.
+	p.Subject = display.OneLine(ownSubject, maxSubject)
+	if first.Title == "" {
+		return
+	}
+
+	p.Headline = display.OneLine(first.Title, maxTitle)
+	p.Summary = count
+	p.SharedTitle = true
+
+	hasOwnLinks := func(it Item) bool { return it.Link != first.Link || len(it.Actions) > 0 }
+	if !slices.ContainsFunc(p.Items, hasOwnLinks) {
+		p.SharedLink = first.Link
+	}
+}
+
+// digestSubject names the newest notifications and counts the others: "Bo replied · Export is ready (and 3 more)".
+func (p *Page) digestSubject() string {
+	var names []string
+	for _, it := range p.Items {
+		name := direction.Isolate(display.OneLine(it.name(), maxSubjectTitle), p.Dir)
+		if len(names) < subjectTitles && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+
+	subject := strings.Join(names, " · ")
+	if rest := p.Count - len(names); rest > 0 {
+		subject += " (" + p.count(p.more, rest) + ")"
+	}
+
+	return subject
+}

@@ -1,0 +1,155 @@
+package email
+
+import "golang.org/x/text/feature/plural"
+
+// mailWords are the texts of an e-mail's headline and footer. # stands for the labels of kinds, or for a number.
+type mailWords struct {
+	settings, earlier     string
+	quote, comma          string // around and between labels
+	turnedOn, turnedOnFor string
+	locked, lockedFor     string
+	notifications         forms                    // counts a digest that cannot be turned off
+	schedules             map[string]scheduleWords // by Letter.Schedule
+}
+
+// scheduleWords describe a reader's digest. The reason follows another sentence, so it has its own leading space.
+type scheduleWords struct{ headline, reason string }
+
+// mailWordsOf has an entry for each of languages. All but English are model-translated.
+var mailWordsOf = map[string]*mailWords{
+	"en": {
+		settings:      "Notification settings",
+		earlier:       "Earlier",
+		quote:         "“#”",
+		comma:         ", ",
+		turnedOn:      "You are receiving this because e-mail is turned on in your notification settings.",
+		turnedOnFor:   "You are receiving this because e-mail is turned on for #.",
+		locked:        "E-mails of this kind are always sent, and cannot be turned off.",
+		lockedFor:     "E-mails about # are always sent, and cannot be turned off.",
+		notifications: forms{plural.Other: "# notifications"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"Your daily digest", " Your settings collect these e-mails in a daily digest."},
+			"weekly": {"Your weekly digest", " Your settings collect these e-mails in a weekly digest."},
+		},
+	},
+	"de": {
+		settings:      "Benachrichtigungen einstellen",
+		earlier:       "Davor",
+		quote:         "„#“",
+		comma:         ", ",
+		turnedOn:      "Sie erhalten diese Nachricht, weil E-Mails in Ihren Einstellungen eingeschaltet sind.",
+		turnedOnFor:   "Sie erhalten diese Nachricht, weil E-Mails für # eingeschaltet sind.",
+		locked:        "E-Mails dieser Art werden immer gesendet und lassen sich nicht ausschalten.",
+		lockedFor:     "E-Mails zu # werden immer gesendet und lassen sich nicht ausschalten.",
+		notifications: forms{plural.Other: "# Benachrichtigungen"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"Ihre tägliche Übersicht", " Laut Ihren Einstellungen kommen sie als tägliche Übersicht."},
+			"weekly": {"Ihre wöchentliche Übersicht", " Laut Ihren Einstellungen kommen sie als wöchentliche Übersicht."},
+		},
+	},
+	"fr": {
+		settings:      "Paramètres de notification",
+		earlier:       "Plus tôt",
+		quote:         "«\u00a0#\u00a0»",
+		comma:         ", ",
+		turnedOn:      "Vous recevez ce message parce que les e-mails sont activés dans vos paramètres de notification.",
+		turnedOnFor:   "Vous recevez ce message parce que les e-mails sont activés pour #.",
+		locked:        "Les e-mails de ce type sont toujours envoyés et ne peuvent pas être désactivés.",
+		lockedFor:     "Les e-mails concernant # sont toujours envoyés et ne peuvent pas être désactivés.",
+		notifications: forms{plural.Other: "# notifications"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"Votre résumé quotidien", " Vos paramètres les regroupent dans un résumé quotidien."},
+			"weekly": {"Votre résumé hebdomadaire", " Vos paramètres les regroupent dans un résumé hebdomadaire."},
+		},
+	},
+	"es": {
+		settings:      "Ajustes de notificaciones",
+		earlier:       "Antes",
+		quote:         "«#»",
+		comma:         ", ",
+		turnedOn:      "Recibes este mensaje porque el correo está activado en tus ajustes de notificaciones.",
+		turnedOnFor:   "Recibes este mensaje porque el correo está activado para #.",
+		locked:        "Los correos de este tipo se envían siempre y no se pueden desactivar.",
+		lockedFor:     "Los correos sobre # se envían siempre y no se pueden desactivar.",
+		notifications: forms{plural.Other: "# notificaciones"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"Tu resumen diario", " Tus ajustes reúnen estos correos en un resumen diario."},
+			"weekly": {"Tu resumen semanal", " Tus ajustes reúnen estos correos en un resumen semanal."},
+		},
+	},
+	"pt": {
+		settings:      "Configurações de notificação",
+		earlier:       "Antes",
+		quote:         "“#”",
+		comma:         ", ",
+		turnedOn:      "Você está recebendo esta mensagem porque o e-mail está ativado nas suas configurações de notificação.",
+		turnedOnFor:   "Você está recebendo esta mensagem porque o e-mail está ativado para #.",
+		locked:        "E-mails deste tipo são sempre enviados e não podem ser desativados.",
+		lockedFor:     "E-mails sobre # são sempre enviados e não podem ser desativados.",
+		notifications: forms{plural.Other: "# notificações"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"Seu resumo diário", " Suas configurações reúnem estes e-mails em um resumo diário."},
+			"weekly": {"Seu resumo semanal", " Suas configurações reúnem estes e-mails em um resumo semanal."},
+		},
+	},
+	"ja": {
+		settings:      "通知設定",
+		earlier:       "これより前",
+		quote:         "「#」",
+		comma:         "、",
+		turnedOn:      "通知設定でメールがオンになっているため、お送りしています。",
+		turnedOnFor:   "#のメールがオンになっているため、お送りしています。",
+		locked:        "この種類のメールは常に送信され、オフにできません。",
+		lockedFor:     "#のメールは常に送信され、オフにできません。",
+		notifications: forms{plural.Other: "#件の通知"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"毎日のまとめメール", "設定により、1日1回のまとめメールでお届けします。"},
+			"weekly": {"毎週のまとめメール", "設定により、週1回のまとめメールでお届けします。"},
+		},
+	},
+	"zh": {
+		settings:      "通知设置",
+		earlier:       "更早",
+		quote:         "“#”",
+		comma:         "、",
+		turnedOn:      "您收到这封邮件是因为您的通知设置已开启邮件。",
+		turnedOnFor:   "您收到这封邮件是因为#的邮件已开启。",
+		locked:        "此类邮件始终会发送，无法关闭。",
+		lockedFor:     "有关#的邮件始终会发送，无法关闭。",
+		notifications: forms{plural.Other: "#条通知"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"您的每日摘要", "根据您的设置，这些邮件会合并为每日摘要。"},
+			"weekly": {"您的每周摘要", "根据您的设置，这些邮件会合并为每周摘要。"},
+		},
+	},
+	"zh-Hant": {
+		settings:      "通知設定",
+		earlier:       "較早",
+		quote:         "「#」",
+		comma:         "、",
+		turnedOn:      "您收到這封郵件是因為您的通知設定已開啟郵件。",
+		turnedOnFor:   "您收到這封郵件是因為#的郵件已開啟。",
+		locked:        "此類郵件一律會寄送，無法關閉。",
+		lockedFor:     "有關#的郵件一律會寄送，無法關閉。",
+		notifications: forms{plural.Other: "#則通知"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"您的每日摘要", "依照您的設定，這些郵件會合併為每日摘要。"},
+			"weekly": {"您的每週摘要", "依照您的設定，這些郵件會合併為每週摘要。"},
+		},
+	},
+	"ar": {
+		settings:      "إعدادات الإشعارات",
+		earlier:       "قبل ذلك",
+		quote:         "«#»",
+		comma:         "، ",
+		turnedOn:      "وصلتك هذه الرسالة لأن البريد الإلكتروني مفعّل في إعدادات إشعاراتك.",
+		turnedOnFor:   "وصلتك هذه الرسالة لأن البريد الإلكتروني مفعّل لإشعارات #.",
+		locked:        "تُرسل الرسائل من هذا النوع دائمًا ولا يمكن إيقافها.",
+		lockedFor:     "تُرسل رسائل # دائمًا ولا يمكن إيقافها.",
+		notifications: forms{plural.Two: "إشعاران", plural.Few: "# إشعارات", plural.Many: "# إشعارًا", plural.Other: "# إشعار"},
+		schedules: map[string]scheduleWords{
+			"daily":  {"ملخصك اليومي", " تجمع إعداداتك هذه الرسائل في ملخص يومي."},
+			"weekly": {"ملخصك الأسبوعي", " تجمع إعداداتك هذه الرسائل في ملخص أسبوعي."},
+		},
+	},
+}

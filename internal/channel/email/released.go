@@ -1,0 +1,29 @@
+package email
+
+import (
+	"regexp"
+	"slices"
+)
+
+// A directory that was written for release 0.7.0 must give the same e-mail, also if it replaces only some files. The
+// others then come from the folder released, which has that release's defaults and never changes.
+
+var templateNames = []string{"subject.txt", "body.txt", "body.html"}
+
+// laterField matches the use of a field that templates did not get in 0.7.0. template/README.md lists them.
+var laterField = regexp.MustCompile(`[\s({|](\$\w*)?\.(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
+	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle)\b`)
+
+// defaultsFor returns the folder with the files that an operator's directory lacks.
+func defaultsFor(read func(name string) ([]byte, error)) string {
+	usesLaterField := func(name string) bool {
+		text, _ := read(name) // parseTemplate reports the error
+
+		return laterField.Match(text)
+	}
+	if slices.ContainsFunc(templateNames, usesLaterField) {
+		return "template"
+	}
+
+	return "released"
+}
