@@ -33,7 +33,7 @@ type events struct {
 	along   []*item               // other events that share its outcome
 	claimed []notify.ID           // of the events that its entry or window is about
 	covered []notify.ID           // of all owed events that its message shows or counts
-	passed  []notify.ID           // of the owed events that its message leaves out
+	leftOut []notify.ID           // of the events that its message leaves out
 	unsent  bool                  // no receiver has had a message for the claimed events
 	earlier []delivery.GroupEvent // that an e-mail lists below it
 }
@@ -118,7 +118,7 @@ func (f *Fallback) groupMessage(c check, g *inbox.Group, cl claim, all, owed []*
 	name := soonest.ch.Name
 
 	var shown, sharing []*item
-	var covered, passed, leftOut []notify.ID
+	var covered, leftOut []notify.ID
 	urgency := notify.UrgencyLow
 	for _, it := range all {
 		e := it.event
@@ -128,7 +128,6 @@ func (f *Fallback) groupMessage(c check, g *inbox.Group, cl claim, all, owed []*
 
 		if !it.needed() || waits || (cl.omits != nil && cl.omits(e)) {
 			leftOut = append(leftOut, e.ID)
-			passed = append(passed, e.ID)
 			continue
 		}
 
@@ -144,7 +143,7 @@ func (f *Fallback) groupMessage(c check, g *inbox.Group, cl claim, all, owed []*
 	lead.facts.Frame = g.FrameOf(eventsOf(shown))
 	lead.earlier = earlierLines(shown, sharing)
 	lead.along = slices.DeleteFunc(sharing, func(it *item) bool { return it.event == lead.event })
-	lead.covered, lead.passed = covered, passed
+	lead.covered, lead.leftOut = covered, leftOut
 	lead.unsent = g.Owes(soonest.event, name)
 	for _, it := range owed {
 		lead.claimed = append(lead.claimed, it.event.ID)

@@ -166,7 +166,7 @@ func (m *message) unlockGroups(ctx context.Context, items []*item, reached, retr
 		m.f.warnUnrecorded(followup.UntilStored(ctx, func() error {
 			switch groups, message := m.f.boxes, it.groupMessage(m.entry); {
 			case reached:
-				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: it.id, Window: m.window, Ended: it.covered, Passed: it.passed})
+				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: it.id, Window: m.window, Ended: it.covered, Passed: it.leftOut})
 			case retried:
 				return groups.UnlockGroup(ctx, message)
 			default:
