@@ -617,6 +617,9 @@ paths:
       operationId: showUnsubscribe
       tags: [E-mail]
       summary: Show the unsubscribe page, without changing anything
+      description: |
+        Links are forwarded and never expire. So the page shows only what concerns that e-mail, no other
+        workspace, and a title only while that notification is stored.
       security: []
       responses:
         '200':
@@ -659,11 +662,12 @@ paths:
 
         The page offers what all of the e-mail's notifications have in common. `about` mutes the thing,
         also in the bell, and is not offered if the kind is locked or ignores mutes. `kind` stops e-mail
-        of that kind in all workspaces. The link works until the contact is deleted, even if the address
-        changes, and alone can never turn e-mail on.
+        of that kind in all workspaces. `daily` sends the e-mail's unlocked kinds once a day, in its
+        workspace if that is registered, and is offered only where that means less e-mail. The link works
+        until the contact is deleted, even if the address changes, and alone can never turn e-mail on.
       security: []
       parameters:
-        - { name: only, in: query, description: What to stop; the link must offer it, schema: { type: string, enum: [about, kind, workspace] } }
+        - { name: only, in: query, description: What to stop or reduce; the link must offer it, schema: { type: string, enum: [about, kind, workspace, daily] } }
       responses:
         '200':
           description: A page that says what was stopped or undone
@@ -701,7 +705,7 @@ paths:
       operationId: registerWorkspace
       tags: [Workspaces]
       summary: Register a workspace, or replace its name and look
-      description: It then has [its own e-mails and digests](audiences.md#name-and-look).
+      description: It then has [its own e-mails and digests](audiences.md#name-and-look), with a stable `List-Id` of its own.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -742,7 +746,9 @@ paths:
       operationId: deleteWorkspace
       tags: [Workspaces]
       summary: Remove a workspace's name and look
-      description: Its notifications, and its users' preferences and unsubscribes, stay.
+      description: |
+        Its notifications, pending messages, broadcasts, topics, mutes and preferences stay, and `warnings`
+        always says so. [Closing it](audiences.md#close-a-workspace) takes more calls.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1736,7 +1742,8 @@ paths:
       tags: [Topics]
       summary: Remove all of a topic's members
       description: |
-        It responds when all are gone, also if there were none. Retry after an error.
+        It responds when all are gone, also if there were none. Retry after an error. `*` is not a
+        wildcard: a name that has one and no members gets a warning.
 
         Broadcasts that were accepted and due before still reach the inboxes of those who were
         members, and not of those who are added afterwards. One that is scheduled for later reaches
@@ -4419,7 +4426,9 @@ components:
       name: workspace
       in: path
       required: true
-      description: The workspace's id, percent-encoded. At most 128 bytes.
+      description: |
+        The workspace's id, percent-encoded. At most 128 bytes. The routes for preferences also accept
+        single slashes that a proxy has decoded.
       schema: { type: string, minLength: 1 }
       example: acme
     IncludeOptions:
@@ -5500,7 +5509,7 @@ components:
         logoUrl: { type: [string, 'null'], description: An absolute http or https URL }
         accent: { type: [string, 'null'], description: 'A hex color such as #2b5fde' }
         replyTo: { type: [string, 'null'], description: One e-mail address }
-        appUrl: { type: [string, 'null'], description: 'An absolute http or https URL, against which links are resolved: `posts/9` keeps its path, `/posts/9` replaces it' }
+        appUrl: { type: [string, 'null'], description: 'An absolute http or https URL, against which e-mail resolves links: `posts/9` keeps its path, `/posts/9` replaces it. The bell resolves them against the page.' }
         warnings: { $ref: '#/components/schemas/Warnings', description: In the response to a write; ignored in requests }
     Contact:
       type: object
@@ -5705,6 +5714,7 @@ components:
         delivered: { type: integer, description: Copies that were stored }
         skipped: { type: integer, description: Members whose preferences mute it }
         failed: { type: integer, description: Members whose Redis keys hold another program's data }
+        workspace: { type: string, description: As published }
         kind: { type: string, description: As published }
         about: { type: string, description: As published }
         ref: { type: string, description: As published }

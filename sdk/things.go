@@ -2,7 +2,9 @@ package sdk
 
 import (
 	"context"
+	"errors"
 	"iter"
+	"net/http"
 	"net/url"
 	"time"
 )
@@ -73,22 +75,33 @@ type MuteOptions struct {
 
 // Mute makes the gateway skip a user's notifications about a thing.
 func (c *Client) Mute(ctx context.Context, userID, about string, o MuteOptions) error {
-	return c.do(ctx, toMute("PUT", userID, about, o), nil)
+	return c.setMute(ctx, "PUT", userID, about, o)
 }
 
 // Unmute undoes Mute.
 func (c *Client) Unmute(ctx context.Context, userID, about string, o MuteOptions) error {
-	return c.do(ctx, toMute("DELETE", userID, about, o), nil)
+	return c.setMute(ctx, "DELETE", userID, about, o)
 }
 
-func toMute(method, userID, about string, o MuteOptions) request {
-	r := to(method, "users", userID, "inbox", "mutes", about)
+// setMute names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path.
+func (c *Client) setMute(ctx context.Context, method, userID, about string, o MuteOptions) error {
+	r := to(method, "users", userID, "inbox", "mutes")
 	r.alwaysFound = true
+	r.query = url.Values{"about": {about}}
 	if o.Workspace != "" {
-		r.query = url.Values{"workspace": {o.Workspace}}
+		r.query.Set("workspace", o.Workspace)
 	}
 
-	return r
+	err := c.do(ctx, r, nil)
+	failed, ok := errors.AsType[*Error](err)
+	if !ok || failed.Status != http.StatusMethodNotAllowed {
+		return err
+	}
+
+	r.path = append(r.path, about)
+	r.query.Del("about")
+
+	return c.do(ctx, r, nil)
 }
 
 // Mute is a thing that a user has muted.

@@ -94,6 +94,7 @@ type Broadcast struct {
 	Delivered  int       `json:"delivered"`
 	Skipped    int       `json:"skipped"`
 	Failed     int       `json:"failed,omitzero"`
+	Workspace  string    `json:"workspace,omitzero"`
 	Kind       string    `json:"kind,omitzero"`
 	About      string    `json:"about,omitzero"`
 	Ref        string    `json:"ref,omitzero"`

@@ -12,7 +12,7 @@ type Workspace struct {
 	LogoURL  string   `json:"logoUrl,omitzero"`
 	Accent   string   `json:"accent,omitzero"` // such as "#2b5fde"
 	ReplyTo  string   `json:"replyTo,omitzero"`
-	AppURL   string   `json:"appUrl,omitzero"`
+	AppURL   string   `json:"appUrl,omitzero"`    // the base of relative links in e-mails; the bell resolves them against the page
 	Warnings []string `json:"warnings,omitempty"` // in the result of a write, which ignores it
 }
 
@@ -26,7 +26,8 @@ func (c *Client) GetWorkspace(ctx context.Context, id string) (Workspace, error)
 	return call[Workspace](ctx, c, to("GET", "workspaces", id), nil)
 }
 
-// DeleteWorkspace removes a workspace's name and look. Its notifications and its users' preferences stay.
+// DeleteWorkspace removes a workspace's name and look. Its notifications, pending e-mails and preferences stay:
+// to close it, first recall its unfinished broadcasts, and call LeaveWorkspace for each of its users.
 func (c *Client) DeleteWorkspace(ctx context.Context, id string) error {
 	r := to("DELETE", "workspaces", id)
 	r.alwaysFound = true

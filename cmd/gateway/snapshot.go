@@ -73,6 +73,11 @@ func (c backupCommand) run(ctx context.Context, dir *box.Dir, bar *progressBar) 
 	if kept != "" {
 		note("gateway: warning: %s", kept)
 	}
+	if c.discards() {
+		note("gateway: warning: it went to %s, so it does not count as the last backup", os.DevNull)
+		return nil
+	}
+
 	if err := dir.RecordBackup(); err != nil {
 		note("gateway: warning: the dashboard and doctor will not know of this backup: %v", err)
 	}
@@ -88,6 +93,17 @@ func (c backupCommand) run(ctx context.Context, dir *box.Dir, bar *progressBar) 
 		note("gateway: warning: %s is inside the data directory, and would be lost with it: copy it elsewhere", c.File)
 	}
 	return nil
+}
+
+// discards reports whether the backup goes to the null device, by any name or through standard output.
+func (c backupCommand) discards() bool {
+	target, err := os.Stat(c.File)
+	if c.File == "-" {
+		target, err = os.Stdout.Stat()
+	}
+	null, nullErr := os.Stat(os.DevNull)
+
+	return err == nil && nullErr == nil && os.SameFile(target, null)
 }
 
 // errNothingYet means that a running gateway has stored nothing. Unlike without a gateway, the path is then right.

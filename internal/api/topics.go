@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"herald/auth"
@@ -123,7 +124,11 @@ func (a topicAPI) delete(r module.Request, topic string) (any, error) {
 	}
 	deletion.Send = len(pending) > 0
 
-	var warnings []string
+	warnings, err := a.warnOfWildcard(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+
 	if deletion.NeedsSnapshot() {
 		updated, err := a.allUpdated(ctx)
 		if err != nil {
@@ -132,14 +137,28 @@ func (a topicAPI) delete(r module.Request, topic string) (any, error) {
 
 		if !updated {
 			deletion = topics.Deletion{At: deletion.At}
-			warnings = []string{olderNodesWarning}
+			warnings = append(warnings, olderNodesWarning)
 		}
 	}
 
-	return struct {
-		Deleted bool `json:"deleted"`
-		warned
-	}{true, warned{warnings}}, a.store.DeleteWithHistory(ctx, topic, deletion, a.broadcasts().DeletionLife())
+	return deleted(warnings...), a.store.DeleteWithHistory(ctx, topic, deletion, a.broadcasts().DeletionLife())
+}
+
+const wildcardWarning = "no topic has this name, and * is not a wildcard here, so no member was removed: " +
+	"send DELETE /topics/<topic> for each topic; GET /users/<user>/topics lists a user's"
+
+// warnOfWildcard returns a warning if the name of a topic that is about to be deleted was probably meant as a pattern.
+func (a topicAPI) warnOfWildcard(ctx context.Context, topic string) ([]string, error) {
+	if !strings.Contains(topic, "*") {
+		return nil, nil
+	}
+
+	members, err := a.store.Count(ctx, topic)
+	if err != nil || members > 0 {
+		return nil, err
+	}
+
+	return []string{wildcardWarning}, nil
 }
 
 func (a topicAPI) members(r module.Request, topic string) (any, error) {

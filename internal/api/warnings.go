@@ -11,3 +11,11 @@ type warned struct {
 func warnOfUser(userID string, more ...string) warned {
 	return warned{append(topics.Doubts("the user id", userID), more...)}
 }
+
+// deleted returns the response to a deletion.
+func deleted(warnings ...string) any {
+	return struct {
+		Deleted bool `json:"deleted"`
+		warned
+	}{true, warned{warnings}}
+}

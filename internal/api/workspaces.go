@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -91,8 +92,15 @@ func (a workspacesAPI) put(r module.Request, id string) (any, error) {
 	}{w, warned{topics.Doubts("the workspace's id", id)}}, a.Store.Put(r.Context(), id, w)
 }
 
+const workspaceStaysWarning = "only the name and look are removed: the workspace's notifications, pending e-mails, digests and pushes, " +
+	"scheduled notifications, broadcasts, topics, mutes and preferences stay. To close it, stop publishing there, " +
+	"send DELETE /broadcasts/<id> for each broadcast with this workspace in GET /broadcasts, " +
+	"and send DELETE /users/<user>/workspaces/%s?topics=<prefix>* for each of its users"
+
 func (a workspacesAPI) delete(r module.Request, id string) (any, error) {
-	return map[string]bool{"deleted": true}, a.Store.Delete(r.Context(), id)
+	warning := fmt.Sprintf(workspaceStaysWarning, url.PathEscape(id))
+
+	return deleted(warning), a.Store.Delete(r.Context(), id)
 }
 
 // leave goes from the sources to the log, and keeps the mutes and preferences until nothing can come any more.

@@ -3,6 +3,7 @@ package box
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -96,6 +97,21 @@ func TestAKilledBackupIsNotRecordedAndTheNextCleansUp(t *testing.T) {
 	}
 	if last := box.LastBackup(dir); time.Since(last) > time.Hour {
 		t.Errorf("the last backup is recorded at %v", last)
+	}
+}
+
+func TestADiscardedBackupIsNotRecorded(t *testing.T) {
+	dir := t.TempDir()
+	env := withMembers(t, dir, 20)
+
+	command(t, env, 0, "does not count as the last backup", "backup", os.DevNull)
+
+	redirected := exec.CommandContext(t.Context(), gatewaytest.Build(t), "backup", "-") // without Stdout, that is the null device
+	redirected.Env = append(slices.Clip(env), gatewaytest.PatientWithRedis, "RUNTIME_DIRECTORY="+t.TempDir())
+	check(t, redirected.Run())
+
+	if last := box.LastBackup(dir); !last.IsZero() {
+		t.Errorf("a backup is recorded at %v", last)
 	}
 }
 

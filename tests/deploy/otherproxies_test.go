@@ -117,6 +117,8 @@ func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
 	if mine.Host != "app.example:8080" {
 		t.Errorf("Host: got %q, want it with its port", mine.Host)
 	}
+
+	keepsEncodedSlashes(t, addr, &got)
 }
 
 // endsClosedStreams checks that the gateway learns of a closed event stream without writing to it.

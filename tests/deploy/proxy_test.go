@@ -27,12 +27,13 @@ func backend(t *testing.T, h http.HandlerFunc) string {
 // seen is a request that reached a backend.
 type seen struct {
 	Host   string
+	Target string // as it was sent
 	Header http.Header
 }
 
 func recorder(into *record[seen]) http.HandlerFunc {
 	return func(_ http.ResponseWriter, r *http.Request) {
-		into.add(seen{Host: r.Host, Header: r.Header.Clone()})
+		into.add(seen{Host: r.Host, Target: r.RequestURI, Header: r.Header.Clone()})
 	}
 }
 
@@ -73,6 +74,25 @@ func TestNginxTellsTheGatewayWhoAsks(t *testing.T) {
 			t.Errorf("Host: got %q, want it with its port", s.Host)
 		}
 	}
+}
+
+// keepsEncodedSlashes checks that a proxy passes a path on as it was sent.
+func keepsEncodedSlashes(t *testing.T, addr string, got *record[seen]) {
+	t.Helper()
+
+	for _, target := range []string{"/preferences/workspaces/a%2F%2Fb", "/topics/a%2Fb/members"} {
+		do(t, client(t, "127.0.0.2"), "GET", "http://"+addr+target, "", nil)
+		if !slices.ContainsFunc(got.all(), func(s seen) bool { return s.Target == target }) {
+			t.Errorf("%s did not arrive as it was sent", target)
+		}
+	}
+}
+
+func TestNginxKeepsEncodedSlashes(t *testing.T) {
+	t.Parallel()
+	var got record[seen]
+
+	keepsEncodedSlashes(t, startNginx(t, backend(t, recorder(&got))).Addr, &got)
 }
 
 func TestNginxUpgradesToWebSocketOnly(t *testing.T) {

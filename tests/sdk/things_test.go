@@ -43,6 +43,14 @@ func thingRoutes(s *scene, user string) {
 	s.ok("unmute", user, about, acme)
 	s.ok("listMutes", user).at("*.about").is(list{"second"})
 
+	olderGateway := problem(405, "method_not_allowed") // how release 0.7.0 responds to ?about=
+	s.stub(olderGateway)
+	s.ok("mute", other, about, acme)
+	s.ok("listMutes", other).is(list{obj{"about": about, "workspace": "acme"}})
+	s.stub(olderGateway)
+	s.ok("unmute", other, about, acme)
+	s.ok("listMutes", other).is(list{})
+
 	s.ok("recallAbout", about, acme).is(3)
 	s.stored(user).is(list{"unrelated"})
 }

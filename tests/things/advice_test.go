@@ -293,3 +293,29 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		t.Error("the write has had no effect")
 	}
 }
+
+func TestAdviceLeavesOutMutesThatAKindIgnores(t *testing.T) {
+	kinds := filepath.Join(t.TempDir(), "kinds.json")
+	if err := os.WriteFile(kinds, []byte(`[{"kind":"mention","ignoreMutes":true}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	s := startTimelineSite(t, "HERALD_KINDS_FILE="+kinds)
+	r := s.newReader("ana", backendSends("PUT", "/inbox/mutes?about=issue", ""), chooses("", `{"muted":["mention"]}`))
+	r.notify("mention", "first", byEmail)
+
+	advice := r.settledRow("first").Advice
+	if !strings.Contains(advice, "unmute this kind") || strings.Contains(advice, "issue") {
+		t.Errorf("while the kind is muted: %s", advice)
+	}
+
+	s.follow(advice)
+	if advice := r.settledRow("first").Advice; !strings.Contains(advice, "ignores mutes") {
+		t.Errorf("while only the thing is muted: %s", advice)
+	}
+
+	r.notify("mention", "second", byEmail)
+	if !r.wasMailed("second") {
+		t.Error("following the advice brought no e-mail")
+	}
+}

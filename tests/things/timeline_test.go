@@ -21,7 +21,7 @@ func TestTimelineNamesAMute(t *testing.T) {
 
 	const (
 		thing  = `"workspace":"a&b","about":"a/b 1"`
-		mute   = "/users/ana/inbox/mutes/a%2Fb%201?workspace=a%26b"
+		mute   = "/users/ana/inbox/mutes?about=a%2Fb+1&workspace=a%26b"
 		reason = "muted the thing that it is about"
 	)
 	settings := []string{"REDIS_URL=" + redistest.Start(t).URL(), "HERALD_SMTP_URL=smtp://" + redistest.FreeAddr(t),

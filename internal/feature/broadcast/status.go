@@ -43,14 +43,15 @@ type Status struct {
 	Skipped   int64  `json:"skipped"`          // by their preferences
 	Failed    int64  `json:"failed,omitempty"` // another program has put something else under a key of theirs
 
-	Kind     string   `json:"kind,omitempty"`
-	About    string   `json:"about,omitempty"`
-	Ref      string   `json:"ref,omitempty"`
-	Topics   []string `json:"topics,omitempty"`
-	Everyone bool     `json:"everyone,omitempty"`
-	Members  int64    `json:"members,omitempty"`  // when the job began; a member of two topics counts twice
-	Reason   string   `json:"reason,omitempty"`   // why it is paused
-	Changing string   `json:"changing,omitempty"` // "edit" or "recall" while that has not reached all copies
+	Workspace string   `json:"workspace,omitempty"`
+	Kind      string   `json:"kind,omitempty"`
+	About     string   `json:"about,omitempty"`
+	Ref       string   `json:"ref,omitempty"`
+	Topics    []string `json:"topics,omitempty"`
+	Everyone  bool     `json:"everyone,omitempty"`
+	Members   int64    `json:"members,omitempty"`  // when the job began; a member of two topics counts twice
+	Reason    string   `json:"reason,omitempty"`   // why it is paused
+	Changing  string   `json:"changing,omitempty"` // "edit" or "recall" while that has not reached all copies
 
 	DeliverAt  time.Time `json:"deliverAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
@@ -62,7 +63,8 @@ type Status struct {
 func (r *record) status() Status {
 	s := Status{
 		ID: r.id, State: Running, Delivered: r.delivered, Skipped: r.skipped, Failed: r.failed, Topics: r.audience.Topics,
-		Kind: r.kind, About: r.thing.About, Ref: r.ref, Everyone: r.audience.Topics == nil, Members: r.members, DeliverAt: time.UnixMilli(r.at).UTC(),
+		Workspace: r.thing.Workspace, Kind: r.kind, About: r.thing.About, Ref: r.ref,
+		Everyone: r.audience.Topics == nil, Members: r.members, DeliverAt: time.UnixMilli(r.at).UTC(),
 	}
 	switch {
 	case r.finished != 0 && r.recalled:

@@ -53,9 +53,9 @@ func (f *facts) choiceFor(l notify.Labels) *recipients.Choice {
 
 // unmutingThing says how to end a mute.
 func unmutingThing(userID string, thing notify.Thing) string {
-	path := "/users/" + url.PathEscape(userID) + "/inbox/mutes/" + url.PathEscape(thing.About)
+	path := "/users/" + url.PathEscape(userID) + "/inbox/mutes?about=" + url.QueryEscape(thing.About)
 	if thing.Workspace != "" {
-		path += "?workspace=" + url.QueryEscape(thing.Workspace)
+		path += "&workspace=" + url.QueryEscape(thing.Workspace)
 	}
 
 	return "The user can unmute " + thing.About + " in the inbox's settings, or your backend can send DELETE " + path + " for the user."

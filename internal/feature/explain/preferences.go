@@ -131,8 +131,10 @@ func (e *Explainer) unmuting(f *facts, l notify.Labels) string {
 	switch {
 	case advice != "":
 		return advice
-	case l.About != "":
+	case e.Broker.Preferences().Catalogue().ObeysMutes(l):
 		return "Neither this kind nor " + l.About + " is muted now."
+	case l.About != "":
+		return "This kind is not muted now, and it ignores mutes of things."
 	}
 
 	return "This kind is no longer muted."

@@ -219,14 +219,27 @@ class Herald:
         self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
     ) -> None:
         """Makes the gateway skip a user's notifications about a thing."""
-        path = _path("users", user_id, "inbox", "mutes", about) + _search({"workspace": workspace})
-        self._send("PUT", path)
+        self._set_mute("PUT", user_id, about, workspace)
 
     def unmute(
         self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
     ) -> None:
-        path = _path("users", user_id, "inbox", "mutes", about) + _search({"workspace": workspace})
-        self._transport.send(Call("DELETE", path, always_found=True))
+        self._set_mute("DELETE", user_id, about, workspace)
+
+    def _set_mute(
+        self, method: str, user_id: UserId, about: str | int, workspace: str | int | None
+    ) -> None:
+        """Names the thing in the query, which proxies leave alone, or for 0.7.0 in the path."""
+        mutes = _path("users", user_id, "inbox", "mutes")
+        in_query = mutes + _search({"about": about, "workspace": workspace})
+        in_path = mutes + _path(about) + _search({"workspace": workspace})
+
+        try:
+            self._transport.send(Call(method, in_query, always_found=True))
+        except HeraldError as error:
+            if error.status != 405:
+                raise
+            self._transport.send(Call(method, in_path, always_found=True))
 
     def list_mutes(
         self,
@@ -369,7 +382,11 @@ class Herald:
         return cast(schema.Workspace, self._send("GET", _path("workspaces", id)))
 
     def delete_workspace(self, id: str | int) -> None:
-        """Removes a workspace's name and look. Its notifications and users' preferences stay."""
+        """Removes a workspace's name and look.
+
+        Its notifications, pending e-mails and preferences stay: to close it, first recall its
+        unfinished broadcasts, and call leave_workspace for each of its users.
+        """
         self._transport.send(Call("DELETE", _path("workspaces", id), always_found=True))
 
     def leave_workspace(

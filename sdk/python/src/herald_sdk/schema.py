@@ -361,6 +361,7 @@ class Workspace(_Workspace, total=False):
     """Such as "#2b5fde"."""
     replyTo: Optional[str]
     appUrl: Optional[str]
+    """The base of relative links in e-mails. The bell resolves them against the page."""
     warnings: list[str]
     """In the result of a write, which ignores it."""
 
@@ -523,6 +524,7 @@ class _Broadcast(TypedDict):
 
 class Broadcast(_Broadcast, total=False):
     failed: int
+    workspace: str
     kind: str
     about: str
     ref: str
