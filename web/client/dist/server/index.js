@@ -387,11 +387,21 @@ var Herald = class {
   }
   /** Makes the gateway skip a user's notifications about a thing. */
   async mute(userId, about, { workspace } = {}, options) {
-    await this.#send("PUT", path`/users/${userId}/inbox/mutes/${about}` + search({ workspace }), options);
+    await this.#setMute("PUT", userId, about, workspace, options);
   }
   async unmute(userId, about, { workspace } = {}, options) {
-    const target = path`/users/${userId}/inbox/mutes/${about}` + search({ workspace });
-    await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: options?.signal });
+    await this.#setMute("DELETE", userId, about, workspace, options);
+  }
+  /** Names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path. */
+  async #setMute(method, userId, about, workspace, options) {
+    checkNames({ about });
+    const send = (target) => this.#transport.send({ method, path: target, alwaysFound: true, signal: options?.signal });
+    try {
+      await send(path`/users/${userId}/inbox/mutes` + search({ about, workspace }));
+    } catch (error) {
+      if (!(error instanceof HeraldError) || error.status !== 405) throw error;
+      await send(path`/users/${userId}/inbox/mutes/${about}` + search({ workspace }));
+    }
   }
   /** Lists the things that a user has muted, newest first. */
   async *listMutes(userId, { workspace, about } = {}, options) {
@@ -460,7 +470,10 @@ var Herald = class {
   async getWorkspace(id, options) {
     return this.#send("GET", path`/workspaces/${id}`, options);
   }
-  /** Removes a workspace's name and look. Its notifications and its users' preferences stay. */
+  /**
+   * Removes a workspace's name and look. Its notifications, pending e-mails and preferences stay: to close it, first
+   * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
+   */
   async deleteWorkspace(id, options) {
     await this.#transport.send({ method: "DELETE", path: path`/workspaces/${id}`, alwaysFound: true, signal: options?.signal });
   }

@@ -124,7 +124,10 @@ export declare class Herald {
     setWorkspace(id: Name, workspace: Workspace, options?: CallOptions): Promise<Workspace>;
     /** Fails with `not_found` if the workspace is not registered. */
     getWorkspace(id: Name, options?: CallOptions): Promise<Workspace>;
-    /** Removes a workspace's name and look. Its notifications and its users' preferences stay. */
+    /**
+     * Removes a workspace's name and look. Its notifications, pending e-mails and preferences stay: to close it, first
+     * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
+     */
     deleteWorkspace(id: Name, options?: CallOptions): Promise<void>;
     /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
     leaveWorkspace(userId: UserId, workspace: Name, { topics }?: LeaveOptions, options?: CallOptions): Promise<LeaveResult>;

@@ -344,6 +344,7 @@ export interface Workspace {
     /** Such as `#2b5fde`. */
     accent?: string | null;
     replyTo?: string | null;
+    /** The base of relative links in e-mails. The bell resolves them against the page. */
     appUrl?: string | null;
     /** In the result of a write, which ignores it. */
     warnings?: string[];
@@ -408,6 +409,7 @@ export interface Broadcast {
     delivered: number;
     skipped: number;
     failed?: number;
+    workspace?: string;
     kind?: string;
     about?: string;
     ref?: string;
