@@ -765,7 +765,7 @@ paths:
                   warnings: { $ref: '#/components/schemas/Warnings' }
               examples:
                 deleted:
-                  value: { deleted: true }
+                  value: { deleted: true, warnings: ['only the name and look are removed: …'] }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }

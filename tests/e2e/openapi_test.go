@@ -250,6 +250,8 @@ func (e example) run(c *cast, scheme string) {
 		switch in := p.Child("in").Text(); {
 		case in == "path":
 			path = strings.Replace(path, "{"+name+"}", fmt.Sprint(p.Child("example").Value), 1)
+		case value == nil && p.Child("required").Value == true && p.Child("example").Value != nil:
+			query.Set(name, fmt.Sprint(p.Child("example").Value))
 		case value == nil:
 		case in == "query":
 			query.Set(name, fmt.Sprint(value))
