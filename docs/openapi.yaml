@@ -5499,6 +5499,20 @@ components:
         schedules: { type: array, items: { type: string }, description: 'The values of `emailSchedule`; `weekly` needs a retention of two weeks' }
         timezone: { type: string, description: Of the user's digests }
         workspaceName: { type: string, description: If the workspace is registered and the user has a notification in it }
+        address: { type: string, enum: [missing, suppressed], description: If e-mail cannot reach the user }
+        browsers: { type: integer, description: How many have subscribed to Web Push. Only with the general preferences. }
+        workspacesOff:
+          description: Up to 50, those that are off for all kinds first. Only with the general preferences.
+          type: array
+          items: { $ref: '#/components/schemas/WorkspaceOff' }
+    WorkspaceOff:
+      description: A workspace whose preferences turn the user's e-mail off.
+      type: object
+      required: [id]
+      properties:
+        id: { type: string }
+        name: { type: string, description: If the workspace is registered and the user has a notification in it }
+        partly: { type: boolean, description: Only for some kinds }
     Workspace:
       description: What is absent, null or empty defaults to the deployment's setting. The gateway fetches neither URL.
       type: object

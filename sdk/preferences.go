@@ -60,6 +60,18 @@ type PreferenceOptions struct {
 	Schedules     []string `json:"schedules"`              // for Preferences.EmailSchedule
 	Timezone      string   `json:"timezone"`               // of the user's digests
 	WorkspaceName string   `json:"workspaceName,omitzero"` // if it is registered, and the user has a notification in it
+	Address       string   `json:"address,omitzero"`       // "missing" or "suppressed", if e-mail cannot reach the user
+
+	// Only without a workspace.
+	Browsers      int            `json:"browsers,omitzero"`      // that have subscribed to Web Push
+	WorkspacesOff []WorkspaceOff `json:"workspacesOff,omitzero"` // up to 50
+}
+
+// WorkspaceOff is a workspace whose preferences turn a user's e-mail off.
+type WorkspaceOff struct {
+	ID     string `json:"id"`
+	Name   string `json:"name,omitzero"`   // if it is registered, and the user has a notification in it
+	Partly bool   `json:"partly,omitzero"` // only for some kinds
 }
 
 // OptionsFilter selects the page of GetPreferenceOptions.

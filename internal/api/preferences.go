@@ -26,6 +26,18 @@ type PanelOptions struct {
 	Schedules     []string `json:"schedules"`               // the values of emailSchedule that have an effect of their own
 	Timezone      string   `json:"timezone"`                // of the user's digests
 	WorkspaceName string   `json:"workspaceName,omitempty"` // if it is registered, and the user has a notification in it
+	Address       string   `json:"address,omitempty"`       // "missing" or "suppressed", if e-mail cannot reach the user
+
+	// Only with the general preferences.
+	Browsers      *int           `json:"browsers,omitempty"` // that have subscribed to Web Push; nil if that is unknown
+	WorkspacesOff []WorkspaceOff `json:"workspacesOff,omitzero"`
+}
+
+// WorkspaceOff is a workspace whose preferences turn a user's e-mail off.
+type WorkspaceOff struct {
+	ID     string `json:"id"`
+	Name   string `json:"name,omitempty"`   // as PanelOptions.WorkspaceName
+	Partly bool   `json:"partly,omitempty"` // only for some kinds
 }
 
 // Preferences lets users and backends read and change stored preferences, general ones and those for a workspace.

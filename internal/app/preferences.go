@@ -83,7 +83,25 @@ func (g *Gateway) panelOptions(ctx context.Context, userID, workspace string) (o
 	}
 	o.Timezone = choice.Document.DigestZone(contact).String()
 
-	o.WorkspaceName, err = g.workspaceName(ctx, userID, workspace)
+	switch {
+	case !g.sendsEmail():
+	case contact.Email == "":
+		o.Address = "missing"
+	case contact.Bounce() != nil:
+		o.Address = "suppressed"
+	}
+
+	if workspace != "" {
+		o.WorkspaceName, err = g.workspaceName(ctx, userID, workspace)
+		return o, err
+	}
+
+	// This may ask the app's session store, without which the settings must still open.
+	if browsers, err := g.push.ListAll(ctx, userID); err == nil {
+		o.Browsers = new(len(browsers))
+	}
+
+	o.WorkspacesOff, err = g.workspacesOff(ctx, userID)
 
 	return o, err
 }

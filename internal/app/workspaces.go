@@ -2,6 +2,8 @@ package app
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -32,11 +34,66 @@ func (g *Gateway) workspaceName(ctx context.Context, userID, id string) (string,
 		return "", err
 	}
 
-	sel := &notify.Selection{Workspace: id, Exact: true}
-	page, err := g.broker.Boxes().List(ctx, userID, inbox.Query{Filter: inbox.Filter{Selection: sel}, Limit: 1})
-	if err != nil || len(page.Items) == 0 {
+	belongs, err := g.hasNotificationIn(ctx, userID, id)
+	if !belongs {
 		return "", err
 	}
 
 	return w.Name, nil
+}
+
+func (g *Gateway) hasNotificationIn(ctx context.Context, userID, workspace string) (bool, error) {
+	sel := &notify.Selection{Workspace: workspace, Exact: true}
+	page, err := g.broker.Boxes().List(ctx, userID, inbox.Query{Filter: inbox.Filter{Selection: sel}, Limit: 1})
+
+	return err == nil && len(page.Items) > 0, err
+}
+
+// maxWorkspacesOff bounds the lookups of one request, which are two for each workspace.
+const maxWorkspacesOff = 50
+
+// workspacesOff lists the workspaces whose preferences turn a user's e-mail off, those that do so for all kinds first.
+func (g *Gateway) workspacesOff(ctx context.Context, userID string) ([]api.WorkspaceOff, error) {
+	documents, err := g.broker.Preferences().GetWorkspaces(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+
+	var wholly, partly []api.WorkspaceOff
+	for _, id := range slices.Sorted(maps.Keys(documents)) {
+		document := documents[id]
+
+		switch some, all := document.StopsEmail(); {
+		case all:
+			wholly = append(wholly, api.WorkspaceOff{ID: id})
+		case some:
+			partly = append(partly, api.WorkspaceOff{ID: id, Partly: true})
+		}
+	}
+	candidates := slices.Concat(wholly, partly)
+
+	list := []api.WorkspaceOff{}
+	for _, off := range candidates[:min(len(candidates), maxWorkspacesOff)] {
+		registered, err := g.workspaces.Get(ctx, off.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		belongs, err := g.hasNotificationIn(ctx, userID, off.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		if belongs {
+			off.Name = registered.Name
+		}
+
+		// An unsubscribe outlasts its workspace, which must not be shown after it was closed.
+		closed := !belongs && registered.Name == "" && len(documents[off.ID].Unsubscribed) > 0
+		if !closed {
+			list = append(list, off)
+		}
+	}
+
+	return list, nil
 }

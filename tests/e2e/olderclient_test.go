@@ -100,6 +100,7 @@ func TestIntegrationInboxWithAnOlderClient(t *testing.T) {
 			p.picture("preferences-older-client.png")
 		}
 
+		p.run(inPanel(part("scope")) + `[0].click()`) // the panel opens on the workspace
 		p.run(inPanel(box("comment.mention", "email")) + `.click()`)
 		awaitStored(t, p.g, "channels", `{"comment.mention":{"email":false}}`)
 		p.g.Backend("PUT", "/users/alice/preferences", `{}`)

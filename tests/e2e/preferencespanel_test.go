@@ -51,7 +51,8 @@ func ticks(want string) string {
 	return fmt.Sprintf(`%s.map((row) => [...row.querySelectorAll("input")].map((e) => (e.disabled ? "(_)" : "_").replace("_", e.indeterminate ? "~" : e.checked ? "x" : "o")).join("")).join(" ") === %q`, panelPart("kind"), want)
 }
 
-const defaultTicks = "~xx (x)xx xxx xxx o(o)(o)"
+// defaultTicks is for someKinds on a site without Web Push, which has no column for it.
+const defaultTicks = "~x (x)x xx xx o(o)"
 
 func awaitStored(t *testing.T, g *gatewaytest.Gateway, field, want string) {
 	t.Helper()
@@ -75,10 +76,10 @@ func TestIntegrationPreferencesByKeyboard(t *testing.T) {
 			p, press := site.startWithKeys(engine, "/inbox.html")
 			p.run(`import("/dist/preferences.js").then(() => document.querySelector("main").append(
 				Object.assign(document.createElement("herald-preferences"), {herald: document.querySelector("herald-inbox").herald})))`)
-			p.await("the table", ticks("~xx (x)xx o(o)(o) o(o)(o) o(o)(o)"))
+			p.await("the table", ticks("~x (x)x o(o) o(o) o(o)"))
 			p.run(box("billing.*", "email") + `.focus()`)
-			press("Tab", "Tab", "space", "Tab", "Tab", "space") // disabled boxes are passed over
-			p.await("mentions without e-mail", ticks("~x~ (x)xx o(o)(o) xxo o(o)(o)"))
+			press("Tab", "Tab", "space", "Tab", "space") // disabled boxes are passed over
+			p.await("mentions without e-mail", ticks("~~ (x)x o(o) xo o(o)"))
 			awaitStored(t, g, "channels", `{"comment.*":{"inbox":false},"comment.mention":{"email":false,"inbox":true}}`)
 			for kind, muted := range map[string]bool{"comment.mention": false, "comment.reply": true} {
 				a := g.Backend("POST", "/notify", fmt.Sprintf(`{"userId":"alice","kind":%q,"message":1}`, kind))
@@ -129,10 +130,10 @@ func TestPreferencesPanel(t *testing.T) {
 	p.await("labels as text", panelPart("kind-label")+`.at(-1).textContent === "Tips & <b>tricks</b>"`)
 
 	g.Backend("PUT", "/users/alice/preferences", `{"channels":{"*":{"email":false}},"quietHours":{"from":"00:00","to":"24:00","timezone":"+02:00"}}`)
-	p.await("the unsubscribe", ticks("~xo (x)xo xxo xxo o(o)(o)"))
+	p.await("the unsubscribe", ticks("~o (x)o xo xo o(o)"))
 	p.await("the whole day", panelPart("to")+`[0].value === "00:00" && `+panelPart("timezone")+`[0].value === "+02:00"`)
 	p.run(box("comment.*", "email") + `.click()`)
-	p.await("one row", ticks("~x~ (x)xo xxx xxo o(o)(o)")+` && `+panelPart("said")+`[0].textContent === "Saved"`)
+	p.await("one row", ticks("~~ (x)o xx xo o(o)")+` && `+panelPart("said")+`[0].textContent === "Saved"`)
 	set := func(name, value string) {
 		p.run(fmt.Sprintf(`void Object.assign(%s[0], {value: %q}).dispatchEvent(new Event("change"))`, panelPart(name), value))
 	}
@@ -154,12 +155,14 @@ func TestPreferencesPanel(t *testing.T) {
 	p.do(chromedp.EmulateViewport(320, 760))
 	p.await("German", panelPart("kind-label")+`[1].textContent === "Abrechnung" && `+panelPart("kind-label")+`[0].textContent === "Alle Mitteilungen"`)
 	p.look("320")
+	p.run(thePanel + `.setAttribute("channels", "inbox webpush email")`)
+	p.await("the column that the page asks for", panelPart("column")+`.length === 4`)
 	p.run(thePanel + `.setAttribute("text-all", "Alle Benachrichtigungen")`)
 	p.await("a long word", panelPart("kind-label")+`[0].textContent === "Alle Benachrichtigungen"`)
 	p.await("labels above the checkboxes", panelPart("kinds")+`[0].className === "stacked"`)
 	p.measure(`brokenWords() + lookFaults()`)
 	p.look("long-word")
-	p.run(thePanel + `.removeAttribute("text-all")`)
+	p.run(thePanel + `.removeAttribute("text-all"); ` + thePanel + `.removeAttribute("channels")`)
 	p.run(`void Object.assign(document.documentElement, {lang: "ar", dir: "rtl"})`)
 	p.await("Arabic", panelPart("title")+`[0].textContent === "إعدادات الإشعارات"`)
 	p.look("rtl")
@@ -170,11 +173,11 @@ func TestPreferencesPanel(t *testing.T) {
 	p.await("the notice", notice+`.includes("No connection")`)
 	p.run(box("tips", "inbox") + `.click()`)
 	set("from", "20:00")
-	p.await("changes that are undone", notice+`.includes("undone") && `+ticks("~x~ (x)xo xxx xxo o(o)(o)")+` && `+panelPart("from")+`[0].value === "22:30"`)
+	p.await("changes that are undone", notice+`.includes("undone") && `+ticks("~~ (x)o xx xo o(o)")+` && `+panelPart("from")+`[0].value === "22:30"`)
 	p.look("offline")
 	g.Backend("PUT", "/users/alice/preferences", `{"muted":["old.*"]}`)
 	proxy.Pass()
-	p.await("what changed meanwhile", ticks(defaultTicks+" o(o)(o)")+` && `+panelPart("from")+`.length === 0`)
+	p.await("what changed meanwhile", ticks(defaultTicks+" o(o)")+` && `+panelPart("from")+`.length === 0`)
 
 	p.run(thePanel + `.setAttribute("token-url", "/token?user=bob")`)
 	p.await("Bob's preferences", ticks(defaultTicks)+` && `+notice+` === ""`)
@@ -210,7 +213,7 @@ func TestIntegrationPreferencesPanelSizes(t *testing.T) {
 
 	p = b.openAt(many.url + "/preferences.html")
 	p.do(chromedp.EmulateViewport(420, 600))
-	p.await("all kinds", panelPart("kind")+`.length === 101`)
+	p.await("all kinds", panelPart("kind")+`.length === 101 && `+box("*", "webpush")+` !== null`)
 	p.run(box("*", "webpush") + `.click(); ` + box("project.50", "webpush") + `.focus()`)
 	awaitStored(t, many.g, "channels", `{"*":{"webpush":false}}`)
 	p.await("column names that stay in view", panelPart("column")+`[1].getBoundingClientRect().top === 0`)

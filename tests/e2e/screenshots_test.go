@@ -38,6 +38,7 @@ func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	p.screenshot("inbox", 520, inboxHeight+32)
 
 	responds(t, s.g.Backend("PATCH", "/users/alice/preferences", `{"quietHours":{"from":"22:00","to":"07:00","timezone":"Europe/Berlin"}}`), 200, "")
+	p.run(theInbox + `.setAttribute("channels", "inbox webpush email")`) // this page has no Web Push
 	p.run(part("settings") + `[0].click()`)
 	p.await("the settings", part("preferences")+`[0]?.firstChild?.shadowRoot.textContent.includes("Mentions")`)
 	p.run(focused + `.blur()`)

@@ -43,12 +43,15 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	}
 	scope := panelPart("scope")
 	schedule := panelPart("schedule")
-	origin := panelPart("origin") + `[2].textContent`
+	origin := panelPart("origin") + `.map((e) => e.textContent).join()`
 
 	const allOn = "xxx (x)x(x) xxx xx"
 	p.await("no e-mail for likes, and no workspace", ticks(allOn)+` && `+scope+`.length === 0`)
 	p.run(thePanel + `.workspace = "org_1"`)
 	p.await("the name as text", scope+`[1]?.textContent === "In Acme <b>$&"`)
+	p.await("the workspace first", scope+`[1].firstChild.checked`)
+	press(scope+`[1].firstChild`, kb.ArrowLeft)
+	p.await("the heading", panelPart("scope-title")+`[0]?.textContent === "Your defaults for all workspaces"`)
 	p.await("two schedules", schedule+`.map((e) => e.name).join() === "*,comment.*"`)
 	p.await("the time zone", panelPart("digest-zone")+`[0].textContent === "Time zone: Europe/Berlin"`)
 
@@ -58,11 +61,11 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	awaitStored(t, s.g, "digestAt", `"10:00"`)
 
 	press(scope+`[0].firstChild`, kb.ArrowRight)
-	p.await("what is inherited", origin+` === "Inherited" && `+schedule+`[1].selectedOptions[0].text === "Daily (inherited)"`)
-	press(schedule+`[1]`, "w")
+	p.await("no marks", origin+` === "" && `+schedule+`[1].selectedOptions[0].text === "Daily digest"`)
+	press(schedule+`[1]`, kb.ArrowDown)
 	press(box("comment.*", "webpush"), " ")
 	awaitPreferences(t, s.g, "org_1", "map[channels:map[comment.*:map[webpush:false]] emailSchedule:map[comment.*:weekly]]")
-	p.await("the change", origin+` === "Changed in this workspace" && `+ticks("x~x (x)x(x) xox xx"))
+	p.await("the change", origin+` === "Changed in this workspace (Browser, Email)" && `+ticks("x~x (x)x(x) xox xx"))
 
 	p.look("workspace-light")
 	p.run(`document.documentElement.style.colorScheme = "dark"`)

@@ -154,6 +154,7 @@ func shapes() map[string]shape {
 		"Counts":                of(sdk.Counts{}, "-warnings", response("markReadForUser"), response("markNotificationsForUser")),
 		"Preferences":           of(sdk.Preferences{}, "", schema("Preferences")),
 		"PreferencesPatch":      of(nil, "", body("patchUserPreferences")), // a map in Go
+		"WorkspaceOff":          of(sdk.WorkspaceOff{}, "", schema("WorkspaceOff")),
 		"PreferenceOptions":     of(sdk.PreferenceOptions{}, "", schema("PreferenceOptions")),
 		"Workspace":             of(sdk.Workspace{}, "", schema("Workspace")),
 		"LeaveResult":           of(sdk.LeaveResult{}, "", response("leaveWorkspace")),

@@ -86,6 +86,24 @@ func TestAPutKeepsTheScheduleUnlessItNamesIt(t *testing.T) {
 	})
 }
 
+func TestOptionsSayWhyNoEmailComes(t *testing.T) {
+	onEachRedis(t, func(s site) {
+		const options = "/preferences?include=options"
+		s.expect(s.as("ana", "GET", options, ""), 200, `"browsers":0,"workspacesOff":[]`)
+
+		s.call("PUT", "/workspaces/acme", `{"name":"Acme"}`)
+		s.call("PUT", "/workspaces/secret", `{"name":"Another customer"}`)
+		s.publish("x", `"userId":"ana","workspace":"acme"`)
+		s.unsubscribeAnaFrom(recipients.Scope{Workspace: "acme"}, recipients.Scope{Workspace: "closed"})
+		s.call("PUT", anasGeneral+"/workspaces/beta", `{"channels":{"like":{"email":false}}}`)
+		s.call("PUT", anasGeneral+"/workspaces/calm", `{"channels":{"*":{"webpush":false}}}`)
+		s.call("PUT", anasGeneral+"/workspaces/secret", `{"muted":["*"]}`)
+
+		s.expect(s.as("ana", "GET", options, ""), 200,
+			`"workspacesOff":[{"id":"acme","name":"Acme"},{"id":"secret"},{"id":"beta","partly":true}]`)
+	})
+}
+
 func TestUnsubscribesLastUntilEmailIsTurnedOnByName(t *testing.T) {
 	onEachRedis(t, func(s site) {
 		for _, scope := range []recipients.Scope{{Kind: "like"}, {Workspace: "acme"}} {

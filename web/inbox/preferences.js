@@ -2,6 +2,8 @@ import {Push} from 'herald-client/push';
 import {closest} from './closest.js';
 import {h, say} from './dom.js';
 import {languageOf, watchLanguage} from './language.js';
+import {Banners} from './preferences/banners.js';
+import {resumeEmail} from './preferences/causes.js';
 import {Link} from './preferences/link.js';
 import {MuteList} from './preferences/mute-list.js';
 import css from './preferences/preferences.css';
@@ -44,20 +46,25 @@ export class HeraldPreferences extends Base {
   #offered = /** @type {object|undefined} */ (undefined); // stands for the newest check of Web Push
   #due = false; // a draw
   #saving = false; // at the last draw
+  #elsewhere = /** @type {''|'saving'|'failed'} */ (''); // the last change in a workspace that the table does not show
 
   #text = (/** @type {string} */ name) => this.getAttribute(`text-${name}`) ?? this.#words[name];
   #title = h('h2', 'title');
-  #table = new Table(this.#text, (kind, channel, on) => this.#edited?.setChannel(kind, channel, on), (kind) => this.#edited?.reset(kind));
   #scope = new Scope(this.#text, () => this.#later());
-  #schedules = new Schedules(this.#text,
-    (kind, schedule) => this.#edited?.setSchedule(kind, schedule), (digestAt) => this.#general?.update({digestAt}));
+  #banners = new Banners(this.#text, (cause) => this.#turnOn(cause));
+  #defaults = h('h3', 'scope-title');
+  #table = new Table(this.#text);
+  #shared = h('h3', 'scope-title');
+  #schedules = new Schedules(this.#text, (digestAt) => this.#general?.update({digestAt}));
+  #end = h('div', '');
   #quiet = new Quiet(this.#text, (quietHours) => this.#general?.update({quietHours}));
   #problem = h('span', '', {role: 'status'});
   #retry = h('button', 'retry', {type: 'button', hidden: true, onclick: () => this.#again()});
   #notice = h('div', 'notice', {}, this.#problem, this.#retry);
   #said = h('p', 'said', {role: 'status'});
   #panel = h('div', 'panel', {role: 'group', tabIndex: -1},
-    h('slot', '', {name: 'title'}, this.#title), this.#quiet.node, this.#scope.node, this.#table.node, this.#schedules.node,
+    h('slot', '', {name: 'title'}, this.#title), this.#scope.node, this.#banners.node, this.#defaults, this.#table.node,
+    this.#shared, this.#schedules.node, this.#quiet.node, this.#end,
     h('slot', '', {name: 'footer'}), this.#notice, this.#said);
 
   constructor() {
@@ -83,7 +90,7 @@ export class HeraldPreferences extends Base {
     this.#later();
   }
 
-  /** Offers preferences for this workspace beside the general ones. */
+  /** The panel opens on this workspace's preferences, and offers the general ones beside them. */
   get workspace() { return this.getAttribute('workspace') || undefined; }
   set workspace(workspace) {
     if (workspace) this.setAttribute('workspace', workspace);
@@ -128,7 +135,9 @@ export class HeraldPreferences extends Base {
     this.#store = herald && new Store(herald, () => this.#later(), this.workspace);
     this.#mutes?.close();
     this.#mutes = herald?.mutes && new MuteList(herald, this.#text, () => this.#later());
-    if (this.#mutes) this.#schedules.node.after(this.#mutes.node);
+    if (this.#mutes) this.#end.append(this.#mutes.node);
+    this.#elsewhere = '';
+    this.#scope.chooseWorkspace();
     this.#withdrawPush();
     this.#draw();
   }
@@ -150,26 +159,37 @@ export class HeraldPreferences extends Base {
 
   #draw() {
     this.#due = false;
-    const {preferences, options, loaded} = this.#general?.snapshot ?? unknown;
-    const scoped = this.#store?.general && options ? this.#store.snapshot : undefined; // a gateway without options has no workspaces
-    this.#scope.draw(Boolean(scoped), scoped?.options?.workspaceName || this.getAttribute('workspace-name'));
+    const focused = this.shadowRoot?.activeElement;
+    const {preferences, options, kinds, loaded} = this.#general?.snapshot ?? unknown;
+    const scoped = this.#store?.general && options ? this.#store : undefined; // a gateway without options has no workspaces
+    const workspaceName = scoped?.snapshot.options?.workspaceName || this.getAttribute('workspace-name');
+    this.#scope.draw(Boolean(scoped), workspaceName);
 
     const edited = this.#edited?.snapshot ?? unknown;
     const {rows, offline, connection} = edited;
     const both = [edited, this.#general?.snapshot ?? unknown]; // quiet hours are saved in the second
-    const {failed, error} = both.find((snapshot) => snapshot.failed) ?? edited;
-    const saving = both.some((snapshot) => snapshot.saving);
+    const savingHere = both.some((snapshot) => snapshot.saving);
+    if (savingHere && this.#elsewhere === 'failed') this.#elsewhere = '';
 
-    const offered = edited.channels.filter((name) => rows.some((row) => row.channels[name].offered));
-    const wanted = this.getAttribute('channels')?.toLowerCase().split(/[\s,]+/).filter((name) => offered.includes(name));
-    const channels = wanted ? [...new Set(wanted)] : offered;
+    const problem = both.find((snapshot) => snapshot.failed) ?? edited;
+    const failed = this.#elsewhere === 'failed' ? 'save' : problem.failed;
+    const saving = savingHere || this.#elsewhere === 'saving';
+    const channels = this.#columns(edited);
+    const mailed = channels.includes('email');
+    const {inWorkspace} = this.#scope;
 
     say(this.#title, this.#panel.ariaLabel = this.#text('title'));
+    say(this.#defaults, this.#text('defaults'));
+    say(this.#shared, this.#text('all-workspaces'));
+    this.#defaults.hidden = !channels.length || inWorkspace || !(scoped || options?.workspacesOff?.length);
+    this.#shared.hidden = !inWorkspace;
+
+    this.#banners.draw(mailed ? this.#edited : undefined, this.#lang, this.workspace, workspaceName);
     this.#table.node.hidden = !channels.length;
-    this.#table.draw(rows, channels, this.#lang, scoped?.rows);
-    this.#schedules.draw(channels.includes('email') ? rows : [], options, preferences.digestAt, this.#lang);
+    this.#table.draw(this.#edited, channels, this.#lang, scoped);
+    this.#schedules.draw(mailed && rows.some((row) => row.schedule), options, preferences.digestAt);
     this.#quiet.draw(preferences.quietHours, loaded);
-    this.#mutes?.draw(this.#lang);
+    this.#mutes?.draw(this.#lang, kinds);
     if (this.#mutes && !loaded) this.#mutes.node.hidden = true; // the panel's notice says why
     if (!loaded) this.#withdrawPush();
     else if (!this.#switch && connection.state !== 'open') this.#offered = undefined; // the check may have failed for that reason
@@ -179,12 +199,29 @@ export class HeraldPreferences extends Base {
     const closed = connection.state === 'closed' || !this.#store && this.options.user === null;
     const state = closed ? 'closed' : offline ? 'offline' : failed === 'load' ? 'failed' : edited.loaded ? '' : 'loading';
     say(this.#problem, [state, failed === 'save' && 'save-failed'].flatMap((name) => (name ? this.#text(name) : [])).join(' '));
-    this.#problem.title = error?.message ?? connection.reason ?? '';
+    this.#problem.title = problem.error?.message ?? connection.reason ?? '';
     this.#notice.part.toggle('error', failed === 'save');
     say(this.#retry, this.#text('retry'));
     this.#retry.hidden = !this.#store || state !== 'closed' && state !== 'failed';
     if (saving || this.#saving || !loaded) say(this.#said, loaded && !saving && !failed ? this.#text('saved') : '');
     this.#saving = saving;
+
+    // Also a change on another device can take away what had the focus.
+    if (focused && !focused.getClientRects().length) this.#panel.focus({preventScroll: true});
+  }
+
+  /**
+   * The table's channels. Unless the page asks for it, Web Push needs a browser that has or can get a subscription.
+   *
+   * @param {import('./preferences/store.js').Snapshot} snapshot
+   */
+  #columns({channels, rows}) {
+    const offered = channels.filter((name) => rows.some((row) => row.channels[name].offered));
+    const wanted = this.getAttribute('channels')?.toLowerCase().split(/[\s,]+/).filter((name) => offered.includes(name));
+    if (wanted) return [...new Set(wanted)];
+
+    const pushes = this.#switch || this.#general?.snapshot.options?.browsers !== 0;
+    return offered.filter((name) => name !== 'webpush' || pushes);
   }
 
   async #offerPush() {
@@ -197,11 +234,31 @@ export class HeraldPreferences extends Base {
     this.#switch = new PushSwitch(push, this.#text);
     this.#switch.draw();
     this.#quiet.node.after(this.#switch.node);
+    this.#later(); // its column
   }
 
   #withdrawPush() {
     this.#switch?.node.remove();
     this.#switch = this.#offered = undefined;
+  }
+
+  /** @param {import('./preferences/causes.js').Cause} cause */
+  async #turnOn({store, row, workspace}) {
+    if (store) return row ? store.setChannel(row.kind, 'email', true) : resumeEmail(store);
+    if (!this.herald || this.#elsewhere === 'saving') return;
+
+    const general = this.#general;
+    const other = new Store(this.herald, () => {}, workspace?.id);
+    this.#elsewhere = 'saving';
+    this.#later();
+
+    const saved = await other.reload() && await resumeEmail(other);
+    other.close();
+    if (saved) await general?.reload();
+    if (general !== this.#general) return;
+
+    this.#elsewhere = saved ? '' : 'failed';
+    this.#later();
   }
 
   #again() {

@@ -34,3 +34,16 @@ func PatternFor(kind string) string {
 
 // Matches reports whether a pattern matches a kind.
 func Matches(pattern, kind string) bool { return rank(pattern, kind) > 0 }
+
+// StopsEmail reports whether a document turns e-mail off for some kinds, and whether it does so for all that are not
+// locked. Turning the whole inbox off counts too.
+func (d *Document) StopsEmail() (some, all bool) {
+	offForAll := func(channel string) bool {
+		on, named := d.Channels[everyKind][channel]
+
+		return named && !on && len(d.onWithin(everyKind, channel)) == 0
+	}
+	all = offForAll(Email) || offForAll(Inbox) || d.mutes("")
+
+	return all || anyOff(d.Channels, Email), all
+}

@@ -3,7 +3,8 @@ import {labelOf} from '../../inbox/preferences/label.js';
 import {readdirSync, readFileSync} from 'node:fs';
 import {test} from 'node:test';
 import {setImmediate as settle} from 'node:timers/promises';
-import {CHANNELS, merge, rowsOf, switchPatch, wishes} from '../../inbox/preferences/rules.js';
+import {causesOf, resumeEmail} from '../../inbox/preferences/causes.js';
+import {CHANNELS, ignoringMutes, merge, rowsOf, switchPatch, wishes} from '../../inbox/preferences/rules.js';
 import {Gateway} from '../src/gateway.js';
 import {Emitter} from '../src/emitter.js';
 import {Store} from '../../inbox/preferences/store.js';
@@ -218,4 +219,47 @@ test("a workspace's store that gets 404 leaves the general one working", async (
 
 test("a path's query is joined with the client's", () => {
   assert.equal(new Gateway(globalThis, 'https://a.test/ws?b=1').url('preferences?include=options'), 'https://a.test/preferences?include=options&b=1');
+});
+
+/** A store for Acme, or with `inAcme` undefined the general one, whose changes stay pending. */
+async function storeWith(general, inAcme, kinds = [{kind: 'a'}, {kind: 'b'}, {kind: 'tips', default: {email: false}}]) {
+  const request = (path, {body}) => (body ? new Promise(() => {}) : {ok: true, json: async () => ({options, kinds, ...(path.includes('acme') ? inAcme : general)})});
+  const store = new Store(Object.assign(new Emitter(), {state: 'open', userId: 'alice', request}), () => {}, inAcme && 'acme');
+  await settle();
+
+  return store;
+}
+
+test('each cause of no e-mail has a sentence, and its button ends it', async () => {
+  const off = (...patterns) => ({channels: Object.fromEntries(patterns.map((pattern) => [pattern, {email: false}]))});
+  const unsubscribed = (pattern) => ({...off(pattern), unsubscribed: [pattern]});
+
+  for (const [general, inAcme, text, mailed] of [
+    [off('*'), undefined, 'off-all', 'a,b'],
+    [off('*'), {}, 'off-all', 'a,b'],
+    [{muted: ['*']}, undefined, 'off-all', 'a,b'],
+    [off('a', 'b'), undefined, 'off-listed', 'a,b'],
+    [{...off('*', 'a'), unsubscribed: ['a']}, undefined, 'off-all', 'b'],
+    [off('b'), unsubscribed('*'), 'off-workspace', 'a'],
+    [off('*'), unsubscribed('*'), 'off-workspace', 'a,b,tips'],
+  ]) {
+    const store = await storeWith(general, inAcme);
+    const what = JSON.stringify([general, inAcme]);
+    const causes = causesOf(store);
+    assert.deepEqual(causes.map((cause) => cause.text), [text], what);
+
+    resumeEmail(causes[0].store);
+    assert.equal(store.snapshot.rows.slice(1).filter((row) => row.channels.email.on).map((row) => row.kind).join(), mailed, what);
+  }
+
+  const texts = async (...args) => causesOf(await storeWith(...args)).map((cause) => cause.text);
+  assert.deepEqual(await texts(off('a')), []);
+  assert.deepEqual(await texts(unsubscribed('a'), undefined, []), ['off-kind']);
+  assert.deepEqual(await texts({options: {...options, address: 'suppressed', workspacesOff: [{id: 'x'}, {id: 'y', partly: true}]}}),
+    ['address-suppressed', 'off-workspace', 'off-partly']);
+});
+
+test('locked kinds ignore mutes too, and the closest entry decides', () => {
+  const kinds = [{kind: 'a.*', ignoreMutes: true}, {kind: 'a.b'}, {kind: 'a.c', ignoreMutes: false}, {kind: 'bill', locked: true}, {kind: 'd'}];
+  assert.deepEqual(ignoringMutes(kinds).map(({kind}) => kind), ['a.*', 'a.b', 'bill']);
 });

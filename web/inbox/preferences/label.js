@@ -1,4 +1,5 @@
 import {closest} from '../closest.js';
+import {h} from '../dom.js';
 
 /**
  * A row's label in a language: the closest, else one of that language in another script, English, any, or the pattern.
@@ -13,3 +14,19 @@ export function labelOf({kind, label}, lang) {
   const find = (/** @type {string} */ wanted) => closest(tags, wanted) ?? tags.find((tag) => base(tag) === base(wanted));
   return label[find(lang) ?? find('en') ?? tags[0]] ?? kind;
 }
+
+/**
+ * The labels of several rows, as a list in a sentence.
+ *
+ * @param {Parameters<typeof labelOf>[0][]} rows
+ * @param {string} lang
+ */
+export const labelsOf = (rows, lang) => new Intl.ListFormat(lang).format(rows.map((row) => labelOf(row, lang)));
+
+/**
+ * The nodes of a text with `{name}`. A customer chooses the name, so it must not change the direction of the words around it.
+ *
+ * @param {string} text
+ * @param {string} name
+ */
+export const withName = (text, name) => text.split('{name}').flatMap((words, i) => (i ? [h('bdi', '', {}, name), words] : [words]));

@@ -1,6 +1,8 @@
 import {translate} from 'herald-client';
 import {h, say} from '../dom.js';
 import {keyOf} from '../mutes.js';
+import {labelsOf, withName} from './label.js';
+import {ignoringMutes} from './rules.js';
 
 const PAGE = 20; // mutes fetched at once
 
@@ -33,10 +35,11 @@ export class MuteList {
   #hadRows = false;
 
   #title = h('h3', 'mutes-title', {id: 'mutes-title'});
+  #hint = h('p', 'mutes-hint');
   #list = h('ul', 'mutes-list');
   #status = h('p', 'mutes-said', {role: 'status'});
   #more = h('button', 'mutes-more', {type: 'button', onclick: () => this.#showMore()});
-  node = h('div', 'mutes', {role: 'group', tabIndex: -1, hidden: true}, this.#title, this.#list, this.#status, this.#more);
+  node = h('div', 'mutes', {role: 'group', tabIndex: -1, hidden: true}, this.#title, this.#hint, this.#list, this.#status, this.#more);
 
   /**
    * @param {import('herald-client').Herald} herald
@@ -66,8 +69,11 @@ export class MuteList {
     this.node.remove();
   }
 
-  /** @param {string} lang */
-  draw(lang) {
+  /**
+   * @param {string} lang
+   * @param {import('./rules.js').Kind[]} kinds
+   */
+  draw(lang, kinds) {
     const text = this.#text;
     this.node.hidden = !this.#hadRows && !this.#failed;
     if (this.node.hidden) return;
@@ -77,6 +83,9 @@ export class MuteList {
     say(this.#status, this.#failed ? text('failed') : empty ? text('mutes-empty') : '');
     say(this.#more, text(this.#failed ? 'retry' : 'mutes-more'));
     this.#more.hidden = !this.#failed && !this.#next;
+
+    const exempt = empty ? [] : ignoringMutes(kinds);
+    this.#hint.replaceChildren(...(exempt.length ? withName(text('mutes-except'), labelsOf(exempt, lang)) : []));
 
     const dates = new Intl.DateTimeFormat(lang, {dateStyle: 'medium'});
     for (const {mute, name, date, button, problem, failed} of this.#rows.values()) {

@@ -5,8 +5,16 @@
  * @typedef {{from: string, to: string, timezone?: string}} QuietHours
  * @typedef {Omit<import('herald-client').Preferences, 'type'>} Stored
  * @typedef {import('herald-client').Schedule} Schedule
- * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], channels?: string[], default?: Record<string, boolean>}} Kind
- * @typedef {{channels: string[], schedules: Schedule[], timezone: string, workspaceName?: string}} Options what the gateway can do
+ * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
+ *
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last three
+ * @property {string[]} channels
+ * @property {Schedule[]} schedules
+ * @property {string} timezone
+ * @property {string} [workspaceName]
+ * @property {'missing'|'suppressed'} [address] if e-mail cannot reach the user
+ * @property {number} [browsers] that have subscribed to Web Push
+ * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -53,7 +61,7 @@ export const USUAL = ['inbox', 'webpush', 'email'];
  *
  * @param {string} kind
  */
-function covering(kind) {
+export function covering(kind) {
   const name = kind.replace(/\*$/, '');
   return [kind, ...Array.from({length: name.length + 1}, (_, i) => `${name.slice(0, name.length - i)}*`)];
 }
@@ -211,6 +219,31 @@ export function rowsOf(stored, kinds, names = USUAL, context = {}) {
   }
 
   return rows;
+}
+
+/**
+ * Whether a channel is off in every row that the user can switch. Kinds that a catalogue leaves out do not count.
+ *
+ * @param {{rows: Row[], kinds: Kind[]}} snapshot
+ * @param {string} channel
+ */
+export function allOff({rows, kinds}, channel) {
+  const free = rows.filter(({channels: {[channel]: {offered, on, disabled}}}) => offered && !(on && disabled));
+  const hasEntries = free.some((row) => row.kind !== ALL && kinds.some(({kind}) => kind === row.kind));
+  const counted = free.filter((row) => !hasEntries || row.kind !== ALL);
+
+  return counted.length > 0 && !counted.some(({channels}) => channels[channel].on || channels[channel].mixed);
+}
+
+/**
+ * The entries of the catalogue that reach a user who has muted their thing.
+ *
+ * @param {Kind[]} kinds
+ */
+export function ignoringMutes(kinds) {
+  const entries = new Map(kinds.map((entry) => [entry.kind, entry]));
+
+  return kinds.filter(({kind}) => closest(kind, (pattern) => entries.get(pattern)?.ignoreMutes) || closest(kind, (pattern) => entries.get(pattern)?.locked));
 }
 
 /**

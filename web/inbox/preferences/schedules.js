@@ -1,34 +1,52 @@
 import {h, say} from '../dom.js';
-import {labelOf} from './label.js';
-import {ALL} from './rules.js';
 
 /** @typedef {import('./rules.js').Schedule} Schedule */
 
 const DIGEST_AT = '09:00'; // the gateway's default
 
-/** When e-mail is sent for each kind, and the time of digests. */
+/**
+ * Fills a row's menu of schedules. What the row inherits is one of the choices, so that none is listed twice.
+ *
+ * @param {HTMLSelectElement} select
+ * @param {import('./rules.js').Timing} timing
+ * @param {Schedule[]} schedules
+ * @param {(name: string) => string} text
+ * @param {(schedule: Schedule|'') => void} change
+ */
+export function drawSchedule(select, {chosen, inherited}, schedules, text, change) {
+  const values = inherited ? schedules : ['', ...schedules];
+
+  select.length = values.length;
+  values.forEach((value, i) => {
+    const name = text(value || 'as-sent');
+    select.options[i].value = value;
+    say(select.options[i], value && value === inherited ? text('schedule-inherited').replace('{name}', name) : name);
+  });
+
+  const current = chosen || inherited;
+  if (select.value !== current) select.value = current;
+  select.onchange = () => change(select.value === inherited ? '' : /** @type {Schedule|''} */ (select.value));
+}
+
+/** What the schedules mean, and the time of digests. */
 export class Schedules {
   #text;
-  #change;
-  #drawn = /** @type {Map<string, {node: HTMLElement, name: HTMLElement, select: HTMLSelectElement}>} */ (new Map());
   #digestAt = ''; // as drawn
 
   #title = h('h3', 'schedules-title', {id: 'schedules-title'});
-  #list = h('div', '');
+  #hint = h('p', 'schedules-hint');
   #timeLabel = h('span', '');
   #zone = h('span', 'digest-zone');
   #time = h('input', 'digest-at', {type: 'time'});
   node = h('div', 'schedules', {role: 'group', hidden: true},
-    this.#title, this.#list, h('label', 'schedule-row', {}, h('span', '', {}, this.#timeLabel, this.#zone), this.#time));
+    this.#title, this.#hint, h('label', 'schedule-row', {}, h('span', '', {}, this.#timeLabel, this.#zone), this.#time));
 
   /**
    * @param {(name: string) => string} text
-   * @param {(kind: string, schedule: Schedule|'') => void} change
    * @param {(digestAt: string) => void} saveTime
    */
-  constructor(text, change, saveTime) {
+  constructor(text, saveTime) {
     this.#text = text;
-    this.#change = change;
     this.node.setAttribute('aria-labelledby', this.#title.id);
 
     const time = this.#time;
@@ -43,25 +61,14 @@ export class Schedules {
   }
 
   /**
-   * Rows that remain keep their nodes, and so the focus.
-   *
-   * @param {import('./rules.js').Row[]} rows
+   * @param {boolean} offered some row has a schedule
    * @param {import('./rules.js').Options|undefined} options
    * @param {string|undefined} digestAt
-   * @param {string} lang
    */
-  draw(rows, options, digestAt, lang) {
+  draw(offered, options, digestAt) {
     const text = this.#text;
-    const timed = rows.filter((row) => row.schedule);
-    const kept = new Set(timed.map(({kind}) => kind));
-    for (const [kind, {node}] of this.#drawn) {
-      if (kept.has(kind)) continue;
-
-      node.remove();
-      this.#drawn.delete(kind);
-    }
-
-    this.node.hidden = !timed.length;
+    this.node.hidden = !offered;
+    say(this.#hint, [text('schedules-hint'), options?.schedules.includes('weekly') ? text('weekly-hint') : ''].join(' ').trim());
     say(this.#title, text('schedules'));
     say(this.#timeLabel, text('digest-at'));
     say(this.#zone, options ? `${text('timezone')}: ${options.timezone.replace(/_/g, ' ')}` : '');
@@ -70,43 +77,5 @@ export class Schedules {
     const time = digestAt ?? DIGEST_AT;
     if (time !== this.#digestAt && time !== this.#time.value) this.#time.value = time;
     this.#digestAt = time;
-
-    let next = this.#list.firstElementChild;
-    for (const row of timed) {
-      const {node, name, select} = this.#drawn.get(row.kind) ?? this.#add(row.kind);
-      say(name, row.kind === ALL ? text('all') : labelOf(row, lang));
-      this.#fill(select, /** @type {import('./rules.js').Timing} */ (row.schedule), options?.schedules ?? []);
-
-      if (node === next) next = next.nextElementSibling;
-      else this.#list.insertBefore(node, next);
-    }
-  }
-
-  /**
-   * @param {HTMLSelectElement} select
-   * @param {import('./rules.js').Timing} timing
-   * @param {Schedule[]} schedules
-   */
-  #fill(select, {chosen, inherited}, schedules) {
-    const text = this.#text;
-    const unchosen = inherited ? text('schedule-inherited').replace('{name}', text(inherited)) : text('as-sent');
-
-    select.length = schedules.length + 1;
-    ['', ...schedules].forEach((value, i) => {
-      select.options[i].value = value;
-      say(select.options[i], value ? text(value) : unchosen);
-    });
-    if (select.value !== chosen) select.value = chosen;
-  }
-
-  /** @param {string} kind */
-  #add(kind) {
-    const name = h('bdi', '');
-    const select = h('select', 'schedule', {name: kind});
-    select.onchange = () => this.#change(kind, /** @type {Schedule|''} */ (select.value));
-
-    const drawn = {name, select, node: h('label', 'schedule-row', {}, h('span', '', {}, name), select)};
-    this.#drawn.set(kind, drawn);
-    return drawn;
   }
 }

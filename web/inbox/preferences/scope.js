@@ -1,9 +1,10 @@
 import {h, say} from '../dom.js';
+import {withName} from './label.js';
 
 /** The choice between the general preferences and those for a workspace. */
 export class Scope {
   #text;
-  #everywhere = h('input', '', {type: 'radio', name: 'scope', value: 'everywhere', checked: true});
+  #everywhere = h('input', '', {type: 'radio', name: 'scope', value: 'everywhere'});
   #workspace = h('input', '', {type: 'radio', name: 'scope', value: 'workspace'});
   #everywhereLabel = h('span', '');
   #workspaceLabel = h('span', '');
@@ -19,6 +20,8 @@ export class Scope {
     this.node.onchange = changed;
   }
 
+  chooseWorkspace() { this.#workspace.checked = true; }
+
   get inWorkspace() { return !this.node.hidden && this.#workspace.checked; }
 
   /**
@@ -30,9 +33,6 @@ export class Scope {
     this.node.hidden = !offered;
     this.node.ariaLabel = text('scopes');
     say(this.#everywhereLabel, text('everywhere'));
-
-    // A customer chooses the name, so it must not change the direction of the words around it.
-    const [before, after = ''] = text('in-workspace').split('{name}');
-    this.#workspaceLabel.replaceChildren(...(name ? [before, h('bdi', '', {}, name), after] : [text('this-workspace')]));
+    this.#workspaceLabel.replaceChildren(...(name ? withName(text('in-workspace'), name) : [text('this-workspace')]));
   }
 }

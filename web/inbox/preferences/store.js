@@ -78,6 +78,8 @@ export class Store {
         this.#redo();
       }),
     ];
+    if (!workspace) this.#offs.push(this.#followWorkspaces());
+
     this.#turn({state: herald.state});
     if (herald.state === 'open') this.#open();
   }
@@ -131,6 +133,13 @@ export class Store {
     if (ended.length) this.update({channels: Object.fromEntries(ended.map((pattern) => [pattern, {email: true}]))});
 
     return this.#request((stored) => resetPatch(stored, kind));
+  }
+
+  /** The options list the workspaces that are off, so they are read again when one changes. */
+  #followWorkspaces() {
+    return this.#herald.on('frame', ({type}) => {
+      if (type === 'workspace' && this.#state.options?.workspacesOff) this.#request();
+    });
   }
 
   /** @returns {import('./rules.js').Context} */

@@ -1,75 +1,163 @@
 import {h, say} from '../dom.js';
+import {arrange} from './arrange.js';
 import {labelOf} from './label.js';
-import {ALL} from './rules.js';
+import {ALL, wishes} from './rules.js';
+import {drawSchedule} from './schedules.js';
 
-/** Kinds by channels, with a checkbox in each cell. */
+/**
+ * @typedef {import('./rules.js').Row} Row
+ * @typedef {import('./store.js').Store} Store
+ */
+
+/** @param {Row} row */
+const scheduleOf = ({schedule}) => schedule?.chosen || schedule?.inherited;
+
+/**
+ * The channels in which a workspace differs from the general preferences, by the row whose own choice causes that.
+ *
+ * @param {Store|undefined} store
+ * @param {string[]} channels
+ * @returns {Map<string, string[]>}
+ */
+function differences(store, channels) {
+  if (!store?.general) return new Map();
+
+  const {rows, preferences: {muted, channels: switches, emailSchedule}, kinds, options} = store.snapshot;
+  const own = new Set([...muted ?? [], ...Object.keys({...switches, ...emailSchedule})]);
+  const {offBy, schedule} = wishes(store.general.snapshot.preferences, kinds, {options});
+
+  /** @type {(row: Row, channel: string) => boolean} */
+  const differs = (row, channel) => {
+    const {on, mixed, disabled, inherited} = row.channels[channel];
+    const timed = channel === 'email' && Boolean(row.schedule?.chosen) && scheduleOf(row) !== schedule(row.kind);
+
+    return timed || (!disabled && !inherited && (on || mixed) === Boolean(offBy(row.kind, channel)));
+  };
+
+  /** @type {(channel: string) => boolean} the first row sums up the others, so it is compared by its own choices */
+  const differsForAll = (channel) => {
+    const chosen = channel === 'inbox' && muted?.includes(ALL) ? false : switches?.[ALL]?.[channel];
+    if (chosen !== undefined && rows.some((row) => differs(row, channel))) return true;
+
+    return channel === 'email' && Boolean(rows[0].schedule?.chosen) && scheduleOf(rows[0]) !== schedule(ALL);
+  };
+
+  const changed = rows.filter(({kind}) => own.has(kind));
+  return new Map(changed.map((row) => [row.kind, channels.filter((name) => (row.kind === ALL ? differsForAll(name) : differs(row, name)))]));
+}
+
+/** Kinds by channels, with a checkbox in each cell and the schedule of each row's e-mail. */
 export class Table {
   #head = h('tr', 'columns');
   #body = h('tbody', '');
   node = h('table', 'kinds', {}, h('thead', '', {}, this.#head), this.#body);
   #text;
-  #change;
-  #reset;
-  #columns = ''; // as drawn
   #fitted = ''; // the width and the texts at the last measurement
-  #drawn = /** @type {Map<string, {node: HTMLElement, name: HTMLElement, hint: HTMLElement, origin: HTMLElement, reset: HTMLElement, boxes: HTMLInputElement[], cells: HTMLElement[]}>} */ (new Map());
+  #drawn = /** @type {Map<string, ReturnType<typeof newRow>>} */ (new Map());
 
-  /**
-   * @param {(name: string) => string} text
-   * @param {(kind: string, channel: string, on: boolean) => void} change
-   * @param {(kind: string) => void} reset
-   */
-  constructor(text, change, reset) {
+  /** @param {(name: string) => string} text */
+  constructor(text) {
     this.#text = text;
-    this.#change = change;
-    this.#reset = reset;
     // In the next frame: browsers report it as an error if an observer resizes what it observes.
     new ResizeObserver(() => requestAnimationFrame(() => this.#fit())).observe(this.node);
   }
 
   /**
-   * Rows that remain keep their nodes, and so the focus.
+   * Rows and cells that remain keep their nodes, and so the focus.
    *
-   * @param {import('./rules.js').Row[]} rows
+   * @param {Store|undefined} store is shown and edited
    * @param {string[]} channels
    * @param {string} lang
-   * @param {import('./rules.js').Row[]} [scoped] the workspace's rows, which may be `rows`
+   * @param {Store} [scoped] the workspace's, which may be `store`
    */
-  draw(rows, channels, lang, scoped) {
-    const text = this.#text;
-    const kept = new Set(this.#columns === channels.join() ? rows.map(({kind}) => kind) : []);
-    this.#columns = channels.join();
-    for (const [kind, {node}] of this.#drawn) if (!kept.has(kind) && this.#drawn.delete(kind)) node.remove();
-    this.#head.replaceChildren(...['kind', ...channels].map((name) => h('th', 'column', {scope: 'col'}, text(name))));
+  draw(store, channels, lang, scoped) {
+    const rows = store?.snapshot.rows ?? [];
+    const changed = differences(scoped, channels);
 
-    const overridden = new Set(scoped?.filter((row) => channels.some((name) => row.channels[name].offered && !row.channels[name].inherited)).map(({kind}) => kind));
-    let next = this.#body.firstElementChild;
+    this.node.style.setProperty('--_columns', String(channels.length));
+    this.#head.replaceChildren(...['kind', ...channels].map((name) => h('th', 'column', {scope: 'col'}, this.#text(name))));
+    this.#drawn = new Map(rows.map(({kind}) => [kind, this.#drawn.get(kind) ?? newRow(kind)]));
+
     for (const row of rows) {
-      const {node, name, hint, origin, reset, boxes, cells} = this.#drawn.get(row.kind) ?? this.#add(row.kind, channels);
-      const label = row.kind === ALL ? text('all') : labelOf(row, lang);
-      say(name, label);
-      say(hint, row.locked && row.kind !== ALL ? text('locked') : '');
+      const nodes = /** @type {ReturnType<typeof newRow>} */ (this.#drawn.get(row.kind));
+      const label = row.kind === ALL ? this.#text('all') : labelOf(row, lang);
+      const marked = changed.get(row.kind) ?? [];
+      const resettable = row.kind === ALL ? [...changed.values()].flat() : marked;
 
-      const source = overridden.has(row.kind) ? 'overridden' : rows === scoped ? 'inherited' : '';
-      say(origin, [row.unsubscribed && 'unsubscribed', source].flatMap((key) => (key ? text(key) : [])).join(' · '));
-      say(reset, text('reset'));
-      reset.ariaLabel = `${text('reset')}: ${label}`;
-      reset.hidden = !row.resettable;
+      this.#drawLabel(nodes, row, label, channels, marked);
+      this.#drawControls(nodes, row, label, channels, /** @type {Store} */ (store));
 
-      boxes.forEach((box, i) => {
-        const {on, mixed, disabled, offered, inherited} = row.channels[channels[i]];
-        const own = rows === scoped && !inherited;
-        Object.assign(box, {checked: on, indeterminate: mixed, disabled, ariaLabel: `${label}: ${text(channels[i])}`});
-        box.ariaDescription = rows === scoped ? text(own ? 'overridden' : 'inherited') : null;
-        box.part.toggle('inherited', inherited);
-        box.part.toggle('overridden', own);
-        if (!offered) box.remove();
-        else if (!box.parentNode) cells[i].append(box);
-      });
-      if (node === next) next = next.nextElementSibling;
-      else this.#body.insertBefore(node, next);
+      const resetText = this.#text(row.kind === ALL && !marked.length ? 'reset-all' : 'reset');
+      say(nodes.reset, resetText);
+      nodes.reset.ariaLabel = `${resetText}: ${label}`;
+      nodes.reset.hidden = store !== scoped || !resettable.length;
     }
+
+    arrange(this.#body, [...this.#drawn.values()].map(({node}) => node));
     this.#fit();
+  }
+
+  /**
+   * @param {ReturnType<typeof newRow>} nodes
+   * @param {Row} row
+   * @param {string} label
+   * @param {string[]} channels
+   * @param {string[]} marked the channels that differ in the workspace
+   */
+  #drawLabel({header, name, hint, origin}, row, label, channels, marked) {
+    const text = this.#text;
+    say(name, label);
+    header.ariaLabel = label; // without the controls in it
+
+    const locks = row.kind === ALL ? [] : channels.filter((channel) => {
+      const {on, disabled, offered} = row.channels[channel];
+      return on && disabled && offered;
+    });
+    const reasons = [locks.length && 'required', row.locked && row.kind !== ALL && 'locked', locks.includes('email') && 'locked-email'];
+    say(hint, reasons.flatMap((key) => (key ? text(key) : [])).join(' · '));
+
+    const others = marked.filter((channel) => !row.unsubscribed || channel !== 'email');
+    const notes = [row.unsubscribed && text('unsubscribed'), others.length && `${text('overridden')} (${others.map(text).join(', ')})`];
+    say(origin, notes.filter(Boolean).join(' · '));
+  }
+
+  /**
+   * @param {ReturnType<typeof newRow>} nodes
+   * @param {Row} row
+   * @param {string} label
+   * @param {string[]} channels
+   * @param {Store} store
+   */
+  #drawControls({node, header, reset, when, whenLabel, select, cells}, row, label, channels, store) {
+    const text = this.#text;
+    const {kind, schedule} = row;
+
+    when.hidden = !schedule || !channels.includes('email');
+    say(whenLabel, text('email'));
+    select.ariaLabel = `${label}: ${text('schedules')}`;
+    if (schedule) drawSchedule(select, schedule, store.snapshot.options?.schedules ?? [], text, (value) => store.setSchedule(kind, value));
+
+    reset.onclick = () => {
+      /** @type {HTMLElement|null} */ (node.querySelector('input:enabled'))?.focus(); // the button disappears
+      store.reset(kind);
+      if (store.snapshot.preferences.emailSchedule) store.update({emailSchedule: kind === ALL ? null : {[kind]: null}});
+    };
+
+    const shownCells = channels.map((channel) => {
+      const {cell, area, box} = cells[channel] ??= newCell(kind, channel);
+      const {on, mixed, disabled, offered, inherited} = row.channels[channel];
+      const own = Boolean(store.general) && !inherited;
+
+      Object.assign(box, {checked: on, indeterminate: mixed, disabled, ariaLabel: `${label}: ${text(channel)}`});
+      box.ariaDescription = on && disabled ? text('required') : store.general ? text(own ? 'overridden' : 'inherited') : null;
+      box.onchange = () => store.setChannel(kind, channel, box.checked);
+      box.part.toggle('inherited', inherited);
+      box.part.toggle('overridden', own);
+      arrange(area, offered ? [box] : []);
+
+      return cell;
+    });
+    arrange(node, [header, ...shownCells]);
   }
 
   /** Puts the labels above their checkboxes if a word would have to be broken beside them. */
@@ -83,28 +171,28 @@ export class Table {
     node.className = 'measured';
     node.className = node.offsetWidth > room + 1 ? 'stacked' : '';
   }
+}
 
-  /**
-   * @param {string} kind
-   * @param {string[]} channels
-   */
-  #add(kind, channels) {
-    const name = h('bdi', 'kind-label');
-    const hint = h('span', 'locked');
-    const boxes = channels.map((channel) => {
-      const box = h('input', 'channel', {type: 'checkbox', name: channel, value: kind});
-      box.onchange = () => this.#change(kind, channel, box.checked);
-      return box;
-    });
-    const cells = boxes.map(() => h('label', ''));
-    const origin = h('span', 'origin');
-    const reset = h('button', 'reset', {type: 'button', onclick: () => {
-      (boxes.find((box) => !box.disabled) ?? /** @type {HTMLElement} */ (this.node.parentElement)).focus(); // the button disappears
-      this.#reset(kind);
-    }});
-    const node = h('tr', kind === ALL ? 'kind all' : 'kind', {}, h('th', '', {scope: 'row'}, name, hint, origin, reset), ...cells.map((cell) => h('td', '', {}, cell)));
-    const drawn = {node, name, hint, origin, reset, boxes, cells};
-    this.#drawn.set(kind, drawn);
-    return drawn;
-  }
+/** @param {string} kind */
+function newRow(kind) {
+  const name = h('bdi', 'kind-label');
+  const hint = h('span', 'locked');
+  const origin = h('span', 'origin');
+  const reset = h('button', 'reset', {type: 'button'});
+  const whenLabel = h('span', '');
+  const select = h('select', 'schedule', {name: kind});
+  const when = h('label', 'schedule-row', {}, whenLabel, select);
+  const header = h('th', '', {scope: 'row'}, name, hint, when, h('div', '', {className: 'notes'}, origin, reset));
+  const node = h('tr', kind === ALL ? 'kind all' : 'kind');
+
+  return {node, header, name, hint, origin, reset, when, whenLabel, select, cells: /** @type {Record<string, ReturnType<typeof newCell>>} */ ({})};
+}
+
+/**
+ * @param {string} kind
+ * @param {string} channel
+ */
+function newCell(kind, channel) {
+  const area = h('label', '');
+  return {cell: h('td', '', {}, area), area, box: h('input', 'channel', {type: 'checkbox', name: channel, value: kind})};
 }

@@ -335,6 +335,19 @@ class PreferencesPatch(TypedDict, total=False):
     digestAt: Optional[str]
 
 
+class _WorkspaceOff(TypedDict):
+    id: str
+
+
+class WorkspaceOff(_WorkspaceOff, total=False):
+    """A workspace whose preferences turn a user's e-mail off."""
+
+    name: str
+    """If the workspace is registered, and the user has a notification in it."""
+    partly: bool
+    """Only for some kinds."""
+
+
 class _PreferenceOptions(TypedDict):
     channels: list[str]
     schedules: list[EmailSchedule]
@@ -347,6 +360,12 @@ class PreferenceOptions(_PreferenceOptions, total=False):
 
     workspaceName: str
     """If the workspace is registered, and the user has a notification in it."""
+    address: Literal["missing", "suppressed"]
+    """If e-mail cannot reach the user."""
+    browsers: int
+    """How many have subscribed to Web Push. Only without a workspace."""
+    workspacesOff: list[WorkspaceOff]
+    """Up to 50. Only without a workspace."""
 
 
 class _Workspace(TypedDict):

@@ -353,6 +353,21 @@ export interface PreferenceOptions {
   timezone: string;
   /** If the workspace is registered, and the user has a notification in it. */
   workspaceName?: string;
+  /** If e-mail cannot reach the user. */
+  address?: 'missing' | 'suppressed';
+  /** How many have subscribed to Web Push. Only without a workspace. */
+  browsers?: number;
+  /** Up to 50. Only without a workspace. */
+  workspacesOff?: WorkspaceOff[];
+}
+
+/** A workspace whose preferences turn a user's e-mail off. */
+export interface WorkspaceOff {
+  id: string;
+  /** If the workspace is registered, and the user has a notification in it. */
+  name?: string;
+  /** Only for some kinds. */
+  partly?: boolean;
 }
 
 /** The name and look of a workspace's e-mails. What is left out defaults to the deployment's settings. */

@@ -10,7 +10,7 @@ export declare class HeraldPreferences extends Base {
     /** The options of the client that the element creates. Another `user` or string `token` makes a new one. */
     get options(): import("herald-client").Options;
     set options(options: import("herald-client").Options);
-    /** Offers preferences for this workspace beside the general ones. */
+    /** The panel opens on this workspace's preferences, and offers the general ones beside them. */
     get workspace(): string | undefined;
     set workspace(workspace: string | undefined);
     connectedCallback(): void;

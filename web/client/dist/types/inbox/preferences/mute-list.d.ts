@@ -19,6 +19,9 @@ export declare class MuteList {
      */
     constructor(herald: import('herald-client').Herald, text: (name: string) => string, changed: () => void);
     close(): void;
-    /** @param {string} lang */
-    draw(lang: string): void;
+    /**
+     * @param {string} lang
+     * @param {import('./rules.js').Kind[]} kinds
+     */
+    draw(lang: string, kinds: import('./rules.js').Kind[]): void;
 }

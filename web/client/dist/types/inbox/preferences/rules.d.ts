@@ -10,6 +10,7 @@ export type Kind = {
     label?: string | Record<string, string>;
     locked?: boolean;
     lockedChannels?: string[];
+    ignoreMutes?: boolean;
     channels?: string[];
     default?: Record<string, boolean>;
 };
@@ -18,6 +19,22 @@ export type Options = {
     schedules: Schedule[];
     timezone: string;
     workspaceName?: string;
+    /**
+     * if e-mail cannot reach the user
+     */
+    address?: 'missing' | 'suppressed';
+    /**
+     * that have subscribed to Web Push
+     */
+    browsers?: number;
+    /**
+     * those whose preferences turn e-mail off
+     */
+    workspacesOff?: {
+        id: string;
+        name?: string;
+        partly?: boolean;
+    }[];
 };
 export type Context = {
     /**
@@ -90,8 +107,16 @@ export type Row = {
  * @typedef {{from: string, to: string, timezone?: string}} QuietHours
  * @typedef {Omit<import('herald-client').Preferences, 'type'>} Stored
  * @typedef {import('herald-client').Schedule} Schedule
- * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], channels?: string[], default?: Record<string, boolean>}} Kind
- * @typedef {{channels: string[], schedules: Schedule[], timezone: string, workspaceName?: string}} Options what the gateway can do
+ * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
+ *
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last three
+ * @property {string[]} channels
+ * @property {Schedule[]} schedules
+ * @property {string} timezone
+ * @property {string} [workspaceName]
+ * @property {'missing'|'suppressed'} [address] if e-mail cannot reach the user
+ * @property {number} [browsers] that have subscribed to Web Push
+ * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -130,6 +155,12 @@ export declare const CHANNELS: string[];
 /** The channels that are offered whether or not the gateway names them in `extraChannels`. */
 export declare const USUAL: string[];
 /**
+ * The patterns that cover a kind or a narrower pattern, the closest first.
+ *
+ * @param {string} kind
+ */
+export declare function covering(kind: string): string[];
+/**
  * What a user wants for each kind or pattern, apart from muted things.
  *
  * @param {Stored} stored
@@ -163,6 +194,22 @@ export declare function wishes(stored: Stored, kinds: Kind[], { general, options
  * @returns {Row[]} `*`, the catalogue, and the other stored patterns
  */
 export declare function rowsOf(stored: Stored, kinds: Kind[], names?: string[], context?: Context): Row[];
+/**
+ * Whether a channel is off in every row that the user can switch. Kinds that a catalogue leaves out do not count.
+ *
+ * @param {{rows: Row[], kinds: Kind[]}} snapshot
+ * @param {string} channel
+ */
+export declare function allOff({ rows, kinds }: {
+    rows: Row[];
+    kinds: Kind[];
+}, channel: string): boolean;
+/**
+ * The entries of the catalogue that reach a user who has muted their thing.
+ *
+ * @param {Kind[]} kinds
+ */
+export declare function ignoringMutes(kinds: Kind[]): Kind[];
 /**
  * The patch that makes a workspace's row, or with `*` every row, follow the general switches again.
  *

@@ -1,21 +1,27 @@
 export type Schedule = import('./rules.js').Schedule;
-/** When e-mail is sent for each kind, and the time of digests. */
+/**
+ * Fills a row's menu of schedules. What the row inherits is one of the choices, so that none is listed twice.
+ *
+ * @param {HTMLSelectElement} select
+ * @param {import('./rules.js').Timing} timing
+ * @param {Schedule[]} schedules
+ * @param {(name: string) => string} text
+ * @param {(schedule: Schedule|'') => void} change
+ */
+export declare function drawSchedule(select: HTMLSelectElement, { chosen, inherited }: import('./rules.js').Timing, schedules: Schedule[], text: (name: string) => string, change: (schedule: Schedule | '') => void): void;
+/** What the schedules mean, and the time of digests. */
 export declare class Schedules {
     #private;
     node: HTMLDivElement;
     /**
      * @param {(name: string) => string} text
-     * @param {(kind: string, schedule: Schedule|'') => void} change
      * @param {(digestAt: string) => void} saveTime
      */
-    constructor(text: (name: string) => string, change: (kind: string, schedule: Schedule | '') => void, saveTime: (digestAt: string) => void);
+    constructor(text: (name: string) => string, saveTime: (digestAt: string) => void);
     /**
-     * Rows that remain keep their nodes, and so the focus.
-     *
-     * @param {import('./rules.js').Row[]} rows
+     * @param {boolean} offered some row has a schedule
      * @param {import('./rules.js').Options|undefined} options
      * @param {string|undefined} digestAt
-     * @param {string} lang
      */
-    draw(rows: import('./rules.js').Row[], options: import('./rules.js').Options | undefined, digestAt: string | undefined, lang: string): void;
+    draw(offered: boolean, options: import('./rules.js').Options | undefined, digestAt: string | undefined): void;
 }

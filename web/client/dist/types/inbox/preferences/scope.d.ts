@@ -7,6 +7,7 @@ export declare class Scope {
      * @param {() => void} changed
      */
     constructor(text: (name: string) => string, changed: () => void);
+    chooseWorkspace(): void;
     get inWorkspace(): boolean;
     /**
      * @param {boolean} offered

@@ -1,20 +1,18 @@
-/** Kinds by channels, with a checkbox in each cell. */
+export type Row = import('./rules.js').Row;
+export type Store = import('./store.js').Store;
+/** Kinds by channels, with a checkbox in each cell and the schedule of each row's e-mail. */
 export declare class Table {
     #private;
     node: HTMLTableElement;
+    /** @param {(name: string) => string} text */
+    constructor(text: (name: string) => string);
     /**
-     * @param {(name: string) => string} text
-     * @param {(kind: string, channel: string, on: boolean) => void} change
-     * @param {(kind: string) => void} reset
-     */
-    constructor(text: (name: string) => string, change: (kind: string, channel: string, on: boolean) => void, reset: (kind: string) => void);
-    /**
-     * Rows that remain keep their nodes, and so the focus.
+     * Rows and cells that remain keep their nodes, and so the focus.
      *
-     * @param {import('./rules.js').Row[]} rows
+     * @param {Store|undefined} store is shown and edited
      * @param {string[]} channels
      * @param {string} lang
-     * @param {import('./rules.js').Row[]} [scoped] the workspace's rows, which may be `rows`
+     * @param {Store} [scoped] the workspace's, which may be `store`
      */
-    draw(rows: import('./rules.js').Row[], channels: string[], lang: string, scoped?: import('./rules.js').Row[]): void;
+    draw(store: Store | undefined, channels: string[], lang: string, scoped?: Store): void;
 }
