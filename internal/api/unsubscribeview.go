@@ -40,7 +40,9 @@ func offers(link email.Link, kinds *recipients.Catalogue) (choices []email.Choic
 }
 
 func mailingOf(link email.Link, registered bool) recipients.Mailing {
-	return recipients.Mailing{Kinds: link.Kinds(), About: link.About, Workspace: link.Workspace, Registered: registered}
+	return recipients.Mailing{
+		Kinds: link.Kinds(), About: link.About, Workspace: link.Workspace, Registered: registered, LongDigest: link.LongDigest,
+	}
 }
 
 // describe adds the thing's title and what is set already to a view, and removes the offers that would change nothing.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
@@ -14,8 +15,9 @@ import (
 // Details are what a link says about its e-mail beyond the Scope. They follow that in the same parameter, where
 // release 0.7.0 checks their signature and ignores them. Its own links have none.
 type Details struct {
-	Urgent bool      // a schedule would not hold it back
-	Titled notify.ID // the notification whose title names the thing; 0: none
+	Urgent     bool      // a schedule would not hold it back
+	LongDigest bool      // it has collected for a day or more
+	Titled     notify.ID // the notification whose title names the thing; 0: none
 
 	// A link never expires and may be forwarded, so it has only a keyed digest of the title. That keeps its page from
 	// showing what an edit or a later event of a group has put under the same id.
@@ -29,6 +31,9 @@ const maxLinkName = 255
 
 func detailsOf(m delivery.Message, l Letter, s Scope, key string) Details {
 	d := Details{Urgent: m.Urgency == notify.UrgencyHigh}
+	if m.Digest != nil { // a window has the id, and so the time, of the notification that has opened it
+		d.LongDigest = time.Since(time.UnixMilli(int64(m.Digest.Window))) >= 24*time.Hour
+	}
 
 	for _, frame := range l.allFrames() {
 		d.kinds = append(d.kinds, notify.LabelsOf(frame).Kind)
@@ -79,13 +84,14 @@ func (l Link) Kinds() []string {
 	return l.kinds
 }
 
-// append adds a byte for Urgent, Titled as a varint, and the strings. It adds nothing for the zero value.
+// append adds a byte for each flag, Titled as a varint, and the strings. It adds nothing for the zero value.
 func (d Details) append(data []byte) []byte {
-	if !d.Urgent && d.Titled == 0 && len(d.kinds) == 0 {
+	if !d.Urgent && !d.LongDigest && d.Titled == 0 && len(d.kinds) == 0 {
 		return data
 	}
 
 	data = appendFlag(data, d.Urgent)
+	data = appendFlag(data, d.LongDigest)
 	data = binary.AppendUvarint(data, uint64(d.Titled))
 	data = appendNames(data, d.titleLocale, d.titleDigest)
 
@@ -97,14 +103,20 @@ func decodeDetails(data []byte) (d Details, _ error) {
 		return d, nil
 	}
 
-	id, size := binary.Uvarint(data[1:])
+	const flags = 2
+	if len(data) < flags {
+		return Details{}, ErrToken
+	}
+
+	id, size := binary.Uvarint(data[flags:])
 	if size <= 0 {
 		return Details{}, ErrToken
 	}
 	d.Urgent = data[0] == 1
+	d.LongDigest = data[1] == 1
 	d.Titled = notify.ID(id)
 
-	data, err := cutNames(data[1+size:], &d.titleLocale, &d.titleDigest)
+	data, err := cutNames(data[flags+size:], &d.titleLocale, &d.titleDigest)
 	for err == nil && len(data) > 0 {
 		var kind string
 		data, err = cutNames(data, &kind)

@@ -3,6 +3,7 @@ package email
 import (
 	"html/template"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -192,7 +193,16 @@ func (v UnsubscribeView) heading(w *Words) string {
 	return headings[v.Step]
 }
 
-var page = template.Must(template.ParseFS(files, "template/unsubscribe.html"))
+// unbroken keeps a line from ending in the "e-" of "e-mail".
+func unbroken(text string) template.HTML {
+	return template.HTML(hyphenated.ReplaceAllString(template.HTMLEscapeString(text), `<span class="word">$0</span>`))
+}
+
+var hyphenated = regexp.MustCompile(`(?i)\be-mails?`)
+
+var page = template.Must(
+	template.New("unsubscribe.html").Funcs(template.FuncMap{"unbroken": unbroken}).ParseFS(files, "template/unsubscribe.html"),
+)
 
 // UnsubscribePage returns HTML that loads only the logo, and has no script.
 func UnsubscribePage(v UnsubscribeView) (string, error) {

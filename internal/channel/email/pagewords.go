@@ -60,7 +60,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "The notification settings have these e-mails turned off.",
 		Already:     "Already set",
 		Others:      "Other choices",
-		Back:        "Back to the app and your notification settings",
+		Back:        "Back to the app and your settings",
 		InvalidText: "Nothing was changed. Use the link in a newer e-mail, or change your notification settings in the app.",
 	},
 	"de": {

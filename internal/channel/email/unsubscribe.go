@@ -80,13 +80,13 @@ func unsubscribeURL(public *url.URL, userID, key string, s Scope, d Details) str
 
 	withoutKinds := d
 	withoutKinds.kinds = nil
-	urgency := Details{Urgent: d.Urgent}
+	flags := Details{Urgent: d.Urgent, LongDigest: d.LongDigest}
 	withoutThing := Scope{Kind: s.Kind, Workspace: s.Workspace, Registered: s.Registered}
 	onlyWorkspace := Scope{Workspace: s.Workspace, Registered: s.Registered}
 
 	empty := Scope{}.encode(Details{})
 	for _, encoded := range []string{
-		s.encode(d), s.encode(withoutKinds), s.encode(urgency), withoutThing.encode(urgency), onlyWorkspace.encode(urgency),
+		s.encode(d), s.encode(withoutKinds), s.encode(flags), withoutThing.encode(flags), onlyWorkspace.encode(flags),
 	} {
 		link := plain + "&scope=" + signScope(userID, key, encoded)
 		if encoded != empty && len(link) <= maxLink {

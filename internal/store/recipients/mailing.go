@@ -17,6 +17,7 @@ type Mailing struct {
 	About      string   // optional
 	Workspace  string   // optional
 	Registered bool     // the workspace has its own e-mails, and so gets its own schedule
+	LongDigest bool     // without a schedule, its fallback collects for a day or more
 }
 
 // Standing is what a user's preferences say about e-mails like one Mailing.
@@ -145,7 +146,7 @@ func (c *Choice) dailyChanges(m Mailing) map[string]string {
 			schedule = c.scheduleFor(pattern)
 		}
 
-		if schedule != Daily && schedule != Weekly {
+		if schedule == Immediate || (schedule == "" && !m.LongDigest) {
 			changes[pattern] = Daily
 		}
 	}

@@ -46,3 +46,12 @@ func TestDailyNeverMeansMoreEmail(t *testing.T) {
 		}
 	}
 }
+
+func TestDailyDoesNotShortenAPublishersDigest(t *testing.T) {
+	choice := Choice{Document: Document{EmailSchedule: map[string]string{"b": Immediate}}}
+
+	got := choice.dailyChanges(Mailing{Kinds: []string{"a", "b"}, LongDigest: true})
+	if !maps.Equal(got, map[string]string{"b": Daily}) {
+		t.Errorf("got %v", got)
+	}
+}
