@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// TestIntegrationScreenshotsOfEmails shows each sort of e-mail in light, in dark, on a phone, in German and in Arabic.
-func TestIntegrationScreenshotsOfEmails(t *testing.T) {
+// TestIntegrationEmailGallery shows each sort of e-mail in light, in dark, on a phone, in German and in Arabic. These
+// pictures are for a review of the templates, so it is not among the manual's screenshots.
+func TestIntegrationEmailGallery(t *testing.T) {
 	s := newSampleApp(t, "HERALD_EMAIL_APP_URL=https://app.example.com", kindsFile(t, `[
 		{"kind":"mention","label":{"en":"Mentions","de":"Erwähnungen","ar":"الإشارات"}},
 		{"kind":"comment","label":{"en":"Comments","de":"Kommentare","ar":"التعليقات"}},

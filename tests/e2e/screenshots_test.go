@@ -28,7 +28,7 @@ const (
 func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	s := newSampleApp(t, kindsFile(t, sampleKinds))
 	publishSamples(t, s.g)
-	s.openEmail().screenshot("email", 640, 570)
+	s.openEmail().screenshotOf("email", 640, "body > table")
 
 	inline := fmt.Sprintf(`inline push="off" style="--herald-height:%dpx"`, inboxHeight)
 	p := s.openInboxes("alice", inline)

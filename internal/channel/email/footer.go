@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation/direction"
 	"herald/notify"
 )
 
@@ -49,14 +48,15 @@ func (l Letter) why(words *Words) string {
 		plain, labelled = w.locked, w.lockedFor
 	}
 
-	var quoted []string
+	var quoted []notify.Actor // labels are joined like names
 	for _, label := range l.KindLabels {
-		quoted = append(quoted, strings.Replace(w.quote, "#", direction.Isolate(label, words.Dir), 1))
+		quoted = append(quoted, notify.Actor{Name: strings.Replace(w.quote, "#", label, 1)})
 	}
 
 	reason := plain
 	if len(quoted) > 0 {
-		reason = strings.Replace(labelled, "#", strings.Join(quoted, w.comma), 1)
+		list := display.Actors(quoted, len(quoted), words.Lang, strings.TrimSpace)
+		reason = strings.Replace(labelled, "#", list, 1)
 	}
 
 	return reason + w.schedules[l.Schedule].reason

@@ -102,7 +102,7 @@ func TestTheFooterSaysWhy(t *testing.T) {
 
 	for want, d := range map[string]delivery.Digest{
 		"turned on for “Comments”.\n":                                           {Frames: []string{inAcme}},
-		"turned on for “Comments”, “Invitations”.\n":                            {Frames: []string{invitation, inAcme}},
+		"turned on for “Comments” and “Invitations”.\n":                         {Frames: []string{invitation, inAcme}},
 		"in your notification settings.\n":                                      {Frames: []string{inAcme, comments}},
 		"about “Invitations” are always sent":                                   {Frames: []string{invitation}},
 		"“Comments”. Your settings collect these e-mails in a weekly digest.\n": {Frames: []string{inAcme}, Schedule: "weekly"},

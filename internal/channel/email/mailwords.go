@@ -5,7 +5,7 @@ import "golang.org/x/text/feature/plural"
 // mailWords are the texts of an e-mail's headline and footer. # stands for the labels of kinds, or for a number.
 type mailWords struct {
 	settings, earlier     string
-	quote, comma          string // around and between labels
+	quote                 string // around a label
 	turnedOn, turnedOnFor string
 	locked, lockedFor     string
 	notifications         forms                    // counts a digest that cannot be turned off
@@ -21,7 +21,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Notification settings",
 		earlier:       "Earlier",
 		quote:         "“#”",
-		comma:         ", ",
 		turnedOn:      "You are receiving this because e-mail is turned on in your notification settings.",
 		turnedOnFor:   "You are receiving this because e-mail is turned on for #.",
 		locked:        "E-mails of this kind are always sent, and cannot be turned off.",
@@ -36,7 +35,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Benachrichtigungen einstellen",
 		earlier:       "Davor",
 		quote:         "„#“",
-		comma:         ", ",
 		turnedOn:      "Sie erhalten diese Nachricht, weil E-Mails in Ihren Einstellungen eingeschaltet sind.",
 		turnedOnFor:   "Sie erhalten diese Nachricht, weil E-Mails für # eingeschaltet sind.",
 		locked:        "E-Mails dieser Art werden immer gesendet und lassen sich nicht ausschalten.",
@@ -51,7 +49,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Paramètres de notification",
 		earlier:       "Plus tôt",
 		quote:         "«\u00a0#\u00a0»",
-		comma:         ", ",
 		turnedOn:      "Vous recevez ce message parce que les e-mails sont activés dans vos paramètres de notification.",
 		turnedOnFor:   "Vous recevez ce message parce que les e-mails sont activés pour #.",
 		locked:        "Les e-mails de ce type sont toujours envoyés et ne peuvent pas être désactivés.",
@@ -66,7 +63,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Ajustes de notificaciones",
 		earlier:       "Antes",
 		quote:         "«#»",
-		comma:         ", ",
 		turnedOn:      "Recibes este mensaje porque el correo está activado en tus ajustes de notificaciones.",
 		turnedOnFor:   "Recibes este mensaje porque el correo está activado para #.",
 		locked:        "Los correos de este tipo se envían siempre y no se pueden desactivar.",
@@ -81,7 +77,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Configurações de notificação",
 		earlier:       "Antes",
 		quote:         "“#”",
-		comma:         ", ",
 		turnedOn:      "Você está recebendo esta mensagem porque o e-mail está ativado nas suas configurações de notificação.",
 		turnedOnFor:   "Você está recebendo esta mensagem porque o e-mail está ativado para #.",
 		locked:        "E-mails deste tipo são sempre enviados e não podem ser desativados.",
@@ -96,7 +91,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知設定",
 		earlier:       "これより前",
 		quote:         "「#」",
-		comma:         "、",
 		turnedOn:      "通知設定でメールがオンになっているため、お送りしています。",
 		turnedOnFor:   "#のメールがオンになっているため、お送りしています。",
 		locked:        "この種類のメールは常に送信され、オフにできません。",
@@ -111,7 +105,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知设置",
 		earlier:       "更早",
 		quote:         "“#”",
-		comma:         "、",
 		turnedOn:      "您收到这封邮件是因为您的通知设置已开启邮件。",
 		turnedOnFor:   "您收到这封邮件是因为#的邮件已开启。",
 		locked:        "此类邮件始终会发送，无法关闭。",
@@ -126,7 +119,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知設定",
 		earlier:       "較早",
 		quote:         "「#」",
-		comma:         "、",
 		turnedOn:      "您收到這封郵件是因為您的通知設定已開啟郵件。",
 		turnedOnFor:   "您收到這封郵件是因為#的郵件已開啟。",
 		locked:        "此類郵件一律會寄送，無法關閉。",
@@ -141,7 +133,6 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "إعدادات الإشعارات",
 		earlier:       "قبل ذلك",
 		quote:         "«#»",
-		comma:         "، ",
 		turnedOn:      "وصلتك هذه الرسالة لأن البريد الإلكتروني مفعّل في إعدادات إشعاراتك.",
 		turnedOnFor:   "وصلتك هذه الرسالة لأن البريد الإلكتروني مفعّل لإشعارات #.",
 		locked:        "تُرسل الرسائل من هذا النوع دائمًا ولا يمكن إيقافها.",
