@@ -18,9 +18,10 @@ import (
 )
 
 const (
-	// plainScriptCaching bounds how long a new page runs the last release's scripts after an update. It is
-	// private, so that a CDN does not give a new visitor an old script, whose imports no node has.
-	plainScriptCaching     = "private, max-age=600"
+	// plainScriptCaching bounds how long a new page runs the last release's scripts after an update: for ten
+	// minutes, or for one page within a day, which does not wait for the revalidation. It is private, so that a
+	// CDN does not give a new visitor an old script, whose imports no node has.
+	plainScriptCaching     = "private, max-age=600, stale-while-revalidate=86400"
 	versionedScriptCaching = "public, max-age=31536000, immutable"
 
 	// maxVersionRetries bounds the redirects in search of a node that has a script's version.

@@ -100,7 +100,7 @@ func TestOnlyAScriptOfTheRequestedVersionIsImmutable(t *testing.T) {
 
 	for path, want := range map[string]string{
 		"/herald.js?v=" + scriptVersion(): versionedScriptCaching,
-		"/herald.js":                      "private, max-age=600",
+		"/herald.js":                      "private, max-age=600, stale-while-revalidate=86400",
 		"/herald.js?v=2":                  plainScriptCaching,
 		"/herald-sw.js":                   "no-cache",
 	} {

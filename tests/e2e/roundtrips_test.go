@@ -5,24 +5,26 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"regexp"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
 
-// The round trips include the page's own, and are those of a repeat visit within ten minutes: a later one also
-// revalidates the script. The badge of a workspace waits for the connection. The test uses Chromium and a page of
-// another origin, and delays each request and each new connection by one round trip.
+// The round trips include the page's own. The tests use Chromium and a page of another origin. The measurement
+// delays each request and each new connection by one round trip.
 
 var (
 	roundTrip        = flag.Duration("roundtrip", 0, "run TestMeasureRoundTrips, with this delay")
@@ -32,7 +34,7 @@ var (
 // bellPage notes in window.shown when the badge and the list are first right, in ms since the navigation began.
 // Its query is the number of notifications.
 const bellPage = `<!doctype html><link rel="icon" href="data:,"><script type="module" src="%[1]s/inbox.js"></script>
-<herald-inbox src="%[1]s" token-url="%[2]s" push="off"></herald-inbox>
+<herald-inbox src="%[1]s" token-url="%[2]s" workspace="%[3]s" push="off"></herald-inbox>
 <script>
   const bell = document.querySelector("herald-inbox");
   window.shown = {};
@@ -53,7 +55,8 @@ func TestMeasureRoundTrips(t *testing.T) {
 	}
 
 	mux := http.NewServeMux()
-	site := startDelayed(t, mux)
+	pages := startDelayed(t, mux)
+	site := pages.URL
 	program := *roundTripGateway
 	if program == "" {
 		program = gatewaytest.Build(t)
@@ -64,23 +67,38 @@ func TestMeasureRoundTrips(t *testing.T) {
 	g.Do("GET", "/inbox.js", "", "Accept-Encoding: br") // a gateway compresses a script once
 	g.Do("GET", "/herald.js", "", "Accept-Encoding: br")
 
-	target, err := url.Parse(g.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport = &http.Transport{DisableKeepAlives: true, DisableCompression: true}
-	gateway := startDelayed(t, proxy)
+	var anHourOld atomic.Bool
+	front := startDelayed(t, agingProxy(g, &anHourOld))
+	gateway := front.URL
 
 	token := gatewaytest.UserToken("alice")
 	mux.HandleFunc("/token", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, token) })
-	mux.HandleFunc("/token-in-page", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintf(w, bellPage, gateway, "data:,"+token) })
-	mux.HandleFunc("/token-url", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintf(w, bellPage, gateway, "/token") })
+	for path, page := range map[string]string{
+		"/token-in-page": fmt.Sprintf(bellPage, gateway, "data:,"+token, ""),
+		"/token-url":     fmt.Sprintf(bellPage, gateway, "/token", ""),
+		"/workspace":     fmt.Sprintf(bellPage, gateway, "/token", "acme"),
+	} {
+		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, page) })
+	}
 
-	p := startBrowser(t, g).openAt("about:blank")
-	for i, path := range []string{"/token-url", "/token-url", "/token-in-page"} {
+	p := startPushBrowser(t, g).openAt("about:blank") // the headless shell does not preconnect
+	for i, visit := range []struct {
+		path, when string
+	}{
+		{"/workspace", "first"}, {"/token-url", "second"},
+		{"/token-url", "repeat"}, {"/workspace", "repeat"}, {"/token-in-page", "repeat"},
+		{"/token-url", "after an hour"}, {"/workspace", "after an hour"},
+	} {
+		if visit.when == "after an hour" {
+			anHourOld.Store(true)
+			p.run(fmt.Sprintf(`window.aged = false; void fetch(%q, {cache: "reload"}).then((r) => r.text()).then(() => { aged = true; })`, gateway+"/inbox.js"))
+			p.await("an old script in the cache", `aged`)
+			pages.CloseClientConnections()
+			front.CloseClientConnections()
+		}
+
 		g.Publish("alice", fmt.Sprint(i))
-		p.do(chromedp.Navigate(fmt.Sprint(site, path, "?", i+1)))
+		p.do(chromedp.Navigate(fmt.Sprint(site, visit.path, "?", i+1)))
 		p.await("the badge and the list", `shown.badge > 0 && shown.list > 0 && bell.herald.state === "open"`)
 
 		script := fmt.Sprintf(`"badge " + (shown.badge / %[1]d).toFixed(1) + ", list " + (shown.list / %[1]d).toFixed(1)`, roundTrip.Milliseconds())
@@ -88,7 +106,7 @@ func TestMeasureRoundTrips(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("visit %d, %s: %s", i+1, path, trips)
+		t.Logf("%s, %s: %s", visit.when, visit.path, trips)
 
 		// Leaving during a request would close the connection that the next visit reuses.
 		p.run(`void bell.herald.counts().then(() => bell.herald.close())`)
@@ -99,25 +117,100 @@ func TestMeasureRoundTrips(t *testing.T) {
 	p.await("one instance of herald.js", `window.shared === true`)
 }
 
-// startDelayed serves a handler with the delays of a distant server, and returns its URL.
-func startDelayed(t *testing.T, handler http.Handler) string {
-	type usedKey struct{}
+// TestBadgeWaitsOnlyForItsTokenAndOneRequest responds to nothing else that a visit could wait for: the
+// connection, the scripts that load on demand and, an hour later, the revalidation of inbox.js.
+func TestBadgeWaitsOnlyForItsTokenAndOneRequest(t *testing.T) {
+	t.Parallel()
+	mux := http.NewServeMux()
+	site := httptest.NewServer(mux)
+	t.Cleanup(site.Close)
 
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		used := r.Context().Value(usedKey{}).(*atomic.Bool)
-		if !used.Swap(true) {
-			time.Sleep(*roundTrip)
+	g, _ := node(t, "HERALD_ALLOWED_ORIGINS="+site.URL)
+	g.PublishBody(`{"userId":"alice","workspace":"acme","message":"here"}`)
+	g.PublishBody(`{"userId":"alice","workspace":"beta","message":"elsewhere"}`)
+
+	var served atomic.Pointer[regexp.Regexp]
+	var anHourOld atomic.Bool
+	anHourOld.Store(true)
+	proxy := agingProxy(g, &anHourOld)
+
+	var connections atomic.Int32
+	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if served.Load().MatchString(r.URL.Path) {
+			proxy.ServeHTTP(w, r)
+			return
 		}
 
+		select {
+		case <-r.Context().Done():
+		case <-t.Context().Done():
+		}
+	}))
+	front.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			connections.Add(1)
+		}
+	}
+	front.Start()
+	t.Cleanup(front.Close)
+
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, r *http.Request) {
+		_, _ = fmt.Fprintf(w, bellPage, front.URL, "/token", r.FormValue("workspace"))
+	})
+	mux.HandleFunc("/token", func(w http.ResponseWriter, _ *http.Request) {
+		// The scripts have used one connection, and that for requests must not wait for the token.
+		if await.Within(patience, func() bool { return connections.Load() > 1 }) {
+			_, _ = io.WriteString(w, gatewaytest.UserToken("alice"))
+		}
+	})
+
+	p := startPushBrowser(t, g).openAt("about:blank") // the headless shell does not preconnect
+	visit := func(query, paths, badge string) {
+		t.Helper()
+		served.Store(regexp.MustCompile("^(" + paths + ")$"))
+		p.do(chromedp.Navigate(site.URL + "/?" + query))
+		p.await("the badge with only "+paths, texts("badge", badge))
+	}
+
+	visit("workspace=acme", "/inbox.js|/herald.js|/inbox/counts", "1")
+	visit("workspace=beta", ".*", "1")
+	p.await("a hello, which stores the user", theInbox+`.herald.state === "open"`)
+	visit("workspace=acme", "/inbox/counts", "1")
+	visit("", "/inbox", "2")
+}
+
+// agingProxy passes requests to a gateway. While anHourOld is set, inbox.js enters a cache as if an hour ago.
+func agingProxy(g *gatewaytest.Gateway, anHourOld *atomic.Bool) http.Handler {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: g.Addr()})
+	proxy.Transport = &http.Transport{DisableKeepAlives: true, DisableCompression: true}
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // a navigation ends requests
+
+	proxy.ModifyResponse = func(response *http.Response) error {
+		if response.Request.URL.Path == "/inbox.js" && anHourOld.Load() {
+			response.Header.Set("Age", "3600")
+		}
+
+		return nil
+	}
+
+	return proxy
+}
+
+// startDelayed serves a handler with the delays of a distant server.
+func startDelayed(t *testing.T, handler http.Handler) *httptest.Server {
+	type connectedKey struct{}
+
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		time.Sleep(time.Until(r.Context().Value(connectedKey{}).(time.Time)))
 		time.Sleep(*roundTrip)
 		handler.ServeHTTP(w, r)
 	}))
 	server.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context {
-		return context.WithValue(ctx, usedKey{}, new(atomic.Bool))
+		return context.WithValue(ctx, connectedKey{}, time.Now().Add(*roundTrip))
 	}
 
 	server.Start()
 	t.Cleanup(server.Close)
 
-	return server.URL
+	return server
 }

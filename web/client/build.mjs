@@ -9,6 +9,11 @@ import {build, transform} from 'esbuild';
 const here = fileURLToPath(new URL('.', import.meta.url));
 const out = process.argv[2] ?? join(here, 'dist');
 
+/** The private custom properties that the inbox's styles declare get short names. Scripts must not use them. */
+const styles = ['theme.css', 'inbox.css'].map((name) => readFileSync(join(here, '../inbox', name), 'utf8')).join('');
+const declared = [...new Set(styles.match(/--_[\w-]+(?=:)/g))];
+const shortName = (name) => (declared.includes(name) ? `--_${declared.indexOf(name)}` : name);
+
 /** The inbox imports the client by the package's name. In dist/ and at the gateway they are neighbours. */
 const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /^herald-client\/adapt$/}, () => ({path: join(here, 'src/adapt.js')})); // too small for a request of its own
@@ -17,7 +22,9 @@ const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
     // esbuild keeps the spaces in custom properties. No string or selector in these files needs one that this removes.
-    contents: (await transform(readFileSync(path), {loader: 'css', minify: true})).code.trim().replace(/([:,]) | ([*/]) (?=[\w.(])/g, '$1$2'), loader: 'text',
+    contents: (await transform(readFileSync(path), {loader: 'css', minify: true})).code.trim().replace(/([:,]) | ([*/]) (?=[\w.(])/g, '$1$2')
+      .replace(/--_[\w-]+/g, shortName),
+    loader: 'text',
   }));
 }};
 
@@ -58,7 +65,7 @@ const bundle = async (format, entryPoints, alsoInternal = []) => (await build({
 })).outputFiles;
 const outputFiles = [
   ...await bundle('esm', {herald: 'src/herald.js', core: 'src/core.js'}, internalToClient),
-  ...await bundle('esm', {inbox: '../inbox/inbox.js'}, ['connection', 'current', 'cut', 'readUpTo', 'reset', 'scope', 'translate']),
+  ...await bundle('esm', {inbox: '../inbox/inbox.js'}, ['connection', 'current', 'cut', 'offerSearch', 'pending', 'readUpTo', 'reset', 'restore', 'scope', 'searchLoading', 'translate']),
   ...await bundle('esm', {react: '../inbox/react.js', 'on-demand': '../inbox/on-demand.js'}),
   ...await bundle('esm', {push: 'src/push.js'}, ['gateway', 'script']),
   ...await bundle('esm', {preferences: '../inbox/preferences.js', ...panelTexts}),

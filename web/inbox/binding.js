@@ -1,5 +1,6 @@
 import {followChanges} from './changes.js';
 import {selects} from './filter.js';
+import {FirstCount} from './first-count.js';
 import {List} from './list.js';
 import {followPushes} from './pushes.js';
 import {words} from './words.js';
@@ -18,6 +19,7 @@ export class Binding {
   #viewed = ''; // the element's `viewing` and workspace when the client was last told, as JSON
   #endView = /** @type {(() => void)|undefined} */ (undefined);
   #endMutes = /** @type {(() => void)|undefined} */ (undefined);
+  #firstCount;
   #listed; // the view's scope when the list was last told, as JSON
 
   /** Whether Web Push would work. `whenConnected`: the check failed without a connection, perhaps before the login. */
@@ -32,6 +34,7 @@ export class Binding {
     this.herald = herald;
     this.#view = view;
     this.#listed = JSON.stringify(scope);
+    this.#firstCount = new FirstCount(herald, view.host.workspace, later); // before the list, whose request can wait
     this.list = new List(herald, later, scope.filter, scope.view);
 
     followPushes(herald);
@@ -40,6 +43,7 @@ export class Binding {
 
     this.#offs = [
       () => clearInterval(clock),
+      this.#firstCount.close,
       () => this.#endView?.(),
       () => this.#endMutes?.(),
       () => herald.removeEventListener('notificationclick', opener.offerPush),
@@ -79,7 +83,8 @@ export class Binding {
     if (!this.herald.mutes) return;
 
     const view = this.#view;
-    const {drawMuteButtons} = await view.onDemand();
+    const {drawMuteButtons, muteWords} = await view.onDemand();
+    Object.assign(words.en, muteWords.en);
     if (!this.#closed) this.#endMutes = drawMuteButtons(this.herald, view.panel.feed.articles, view.presenter.text, view.later);
   }
 
@@ -90,9 +95,21 @@ export class Binding {
     for (const off of this.#offs) off();
   }
 
+  /**
+   * How many notifications of the element's workspace are unread; 0 until that is known.
+   *
+   * @param {string[]} [kinds] default: of any kind
+   */
+  unread(kinds) {
+    if (this.tally?.loaded) return this.tally.unread(kinds);
+    return kinds ? 0 : this.#firstCount.unread;
+  }
+
   /** @param {boolean} wanted whether counts by workspace or kind are shown; most pages never run their code */
   async count(wanted) {
-    if (wanted && this.tally === undefined) {
+    this.#firstCount.follow(this.#view.host.workspace);
+
+    if (wanted && this.tally === undefined && !this.#firstCount.pending) {
       this.tally = null;
       const loaded = await import('herald-client/tally').catch(reportError);
       if (this.#closed) return;

@@ -1,6 +1,7 @@
 import {Herald} from 'herald-client';
 import {adapt} from 'herald-client/adapt';
 import {Binding} from './binding.js';
+import {h} from './dom.js';
 import {watchLanguage} from './language.js';
 import {fetchToken} from './token.js';
 import {View} from './view.js';
@@ -76,13 +77,14 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @csspart panel,notice,retry,scroller,list,day,older,empty,empty-title,empty-hint,preferences the panel
  * @csspart item,unread,content,actors,item-title,item-text,link,more the item
  * @csspart progress,progress-bar,time,events,read,archive,mute,muted an item's details
+ * @csspart mute-notice,mute-undo what confirms a mute, and its button
  * @csspart figure,avatar,picture,severity,info,success,warning,error the picture
  * @csspart item-actions,action,primary,action-taken,action-said the actions
  * @csspart push,push-label,push-switch,push-said the push switch
  */
 export class HeraldInbox extends Base {
   static observedAttributes = ['lang', 'inline', 'src', 'token-url', 'workspace', 'viewing', 'tabs', 'settings', 'search',
-    ...[...Object.keys(words.en), 'push', 'push-denied', 'push-asked', 'push-failed'].map((name) => `text-${name}`)];
+    ...[...Object.keys(words.en), 'mute', 'mute-hint', 'unmute', 'muted', 'unmuted', 'undo', 'push', 'push-denied', 'push-asked', 'push-failed'].map((name) => `text-${name}`)];
 
   #herald = /** @type {Herald|null|undefined} */ (undefined);
   #madeFor = ''; // what #identity was when the element created the client; '' if it has not
@@ -190,7 +192,7 @@ export class HeraldInbox extends Base {
    */
   attributeChangedCallback(name, was, value) {
     if (name === 'tabs') this.#view.panel.tabs.given = value;
-    if (name === 'search' && value === null) this.#view.panel.search.clear();
+    if (name === 'search' && value === null) this.#view.panel.search?.clear();
     if (name === 'workspace' && was !== value) this.#view.wipe();
     if (name?.startsWith('text-') && was !== value) this.#view.redraw();
     this.#view.panel.node.popover = this.inline ? null : 'auto';
@@ -229,11 +231,16 @@ export class HeraldInbox extends Base {
   }
 
   #begin() {
+    const src = this.getAttribute('src') ?? '/ws';
+
     if (this.#herald === undefined && this.#options.user !== null) {
       const tokens = this.getAttribute('token-url');
       const options = tokens ? {token: () => fetchToken(tokens), ...this.options} : this.options;
-      this.#herald = new Herald(this.getAttribute('src') ?? '/ws', options);
+      this.#herald = new Herald(src, options);
       this.#madeFor = this.#identity;
+
+      // Requests with credentials cannot use the scripts' connection. Theirs opens while the token is fetched.
+      document.head.appendChild(h('link', '', {rel: 'preconnect', href: src.replace(/^ws/, 'http')})).remove();
     }
 
     const herald = adapt(this.#herald, () => this.#follow());

@@ -8,7 +8,6 @@ import {selects} from './filter.js';
 // for an announcement can be days earlier.
 
 const PAGE = 20; // notifications fetched at once
-const CHECKED = 100; // notifications fetched at once, to learn which have expired
 const LIVE = 200; // live notifications kept beyond those that were fetched
 
 const results = () => import('./results.js');
@@ -409,15 +408,12 @@ export class List {
   /** The device's clock may be wrong, so the gateway is asked about each ttl. */
   async #check() {
     const user = this.#user;
-    const archived = this.snapshot.view === 'archived' || undefined;
-    for (let ids = this.snapshot.items.filter((n) => n.expiresAt).map((n) => n.id); ids.length;) {
-      const page = await this.#herald.inbox({limit: ids.length > 1 ? CHECKED : 1, before: ids[0] + 1, archived});
-      if (user !== this.#user || this.#cleared || archived !== (this.snapshot.view === 'archived' || undefined)) return;
-      const from = page.next ?? 0;
-      const gone = ids.filter((id) => id >= from && !page.items.some((n) => n.id === id));
-      for (const id of gone) this.#change({type: 'recall', id});
-      ids = ids.filter((id) => id < from);
-    }
+    const {view} = this.snapshot;
+    const ids = this.snapshot.items.filter((n) => n.expiresAt).map((n) => n.id);
+    if (!ids.length) return;
+
+    const sameList = () => user === this.#user && !this.#cleared && view === this.snapshot.view;
+    await (await results()).findExpired(this.#herald, ids, view, sameList, (id) => this.#change({type: 'recall', id}));
   }
 
   /**

@@ -1,9 +1,10 @@
-// The parts of <herald-inbox> that it loads on demand: toasts, sound, mute buttons, settings and the switch for
-// push messages. Most page views need none of them.
+// The parts of <herald-inbox> that it loads on demand: toasts, sound, mute buttons, search, settings and the switch
+// for push messages. Most page views need none of them.
 import css from './on-demand.css';
 
-export {drawMuteButtons} from './mute-buttons.js';
+export {drawMuteButtons, muteWords} from './mute-buttons.js';
 export {pushSwitch} from './push-switch.js';
+export {Search} from './search.js';
 export {play} from './sound.js';
 export {Toasts} from './toasts.js';
 

@@ -2,7 +2,6 @@ import {BELL, CROSS, h, icon, say} from './dom.js';
 import {Feed} from './feed.js';
 import {nothing} from './list.js';
 import {Position} from './position.js';
-import {Search} from './search.js';
 import {Settings} from './settings.js';
 import {Tabs} from './tabs.js';
 import {figureFor, words} from './words.js';
@@ -14,14 +13,14 @@ export class Panel {
   feed;
   settings;
   tabs = new Tabs(() => this.select());
-  search = new Search((q) => this.#find(q));
+  search = /** @type {import('./search.js').Search|undefined} */ (undefined);
+  searchLoading = /** @type {boolean|undefined} */ (undefined); // undefined: its code was not requested
   outcome = h('p', 'said', {role: 'status'}); // of a search
 
   #view;
   #position;
   #searchedAt = /** @type {number|undefined} */ (undefined); // the client's lastId at the last search
   #readAllFailed = false;
-  #unlisted = {key: '', unread: false, busy: false}; // whether a result beyond the listed ones is unread
 
   #title = h('h2', 'title', {id: 'title'});
   #readAll = h('button', 'read-all', {className: 'read-all', onclick: () => this.#markAllRead()});
@@ -42,7 +41,7 @@ export class Panel {
 
     this.node = h('div', 'panel', {tabIndex: -1},
       h('div', 'header', {}, this.settings.back, h('slot', '', {name: 'title'}, this.#title),
-        h('slot', '', {name: 'actions'}), this.#readAll, this.settings.button, this.#close, this.search.node, this.tabs.node),
+        h('slot', '', {name: 'actions'}), this.#readAll, this.settings.button, this.#close, this.tabs.node),
       h('div', 'notice', {role: 'status'}, this.#notice, this.#retry),
       this.settings.node, this.scroller, h('slot', '', {name: 'footer'}));
     for (const named of [this.node, this.tabs.node, this.feed.node]) named.setAttribute('aria-labelledby', 'title');
@@ -65,7 +64,7 @@ export class Panel {
   get #herald() { return this.#view.binding?.herald; }
 
   opening() {
-    if (this.#searchedAt !== this.#herald?.lastId) this.search.clear(); // it would hide what the badge counts
+    if (this.#searchedAt !== this.#herald?.lastId) this.search?.clear(); // it would hide what the badge counts
     this.#list?.refresh();
     this.#view.draw();
     requestAnimationFrame(() => this.#position.restore());
@@ -77,7 +76,7 @@ export class Panel {
   }
 
   clear() {
-    this.search.clear();
+    this.search?.clear();
     this.feed.clear();
     this.#readAllFailed = false;
   }
@@ -109,7 +108,7 @@ export class Panel {
     }
 
     const anyUnread = () => (q
-      ? items.some((n) => !(n.read ?? n.id <= readUpTo)) || (more && this.#unlistedUnread(q, snapshot.unread))
+      ? items.some((n) => !(n.read ?? n.id <= readUpTo)) || (more && this.search?.hasUnlisted(snapshot.unread, [q, this.#view.scope]))
       : unread(this.tabs.current.kinds));
     this.#readAll.hidden = settings || archived || !anyUnread();
     this.#close.ariaLabel = text('close');
@@ -117,8 +116,7 @@ export class Panel {
     this.settings.draw(text);
     this.#drawNotice();
 
-    this.search.node.hidden = settings || !host.hasAttribute('search');
-    this.search.input.ariaLabel = this.search.input.placeholder = text('search');
+    this.search?.draw(settings || !host.hasAttribute('search'), text('search'));
     say(this.outcome, q && empty ? text('empty-search') : '');
 
     this.scroller.hidden = settings;
@@ -131,25 +129,19 @@ export class Panel {
     this.feed.draw(snapshot, format);
   }
 
-  /**
-   * The gateway does not count a search's results, so it is asked whenever the search or the total changes.
-   *
-   * @param {string} q
-   * @param {number} total of unread notifications
-   */
-  #unlistedUnread(q, total) {
-    const unlisted = this.#unlisted;
-    const key = JSON.stringify([q, total, this.#view.scope]);
+  /** Adds the search field, whose code loads on demand. */
+  async offerSearch() {
+    if (this.searchLoading !== undefined) return;
 
-    if (total && key !== unlisted.key && !unlisted.busy) {
-      unlisted.busy = true;
-      this.#list?.hasUnread().catch(() => true).then((unread) => {
-        this.#unlisted = {key, unread, busy: false};
-        this.#view.later();
-      });
-    }
+    const view = this.#view;
+    this.searchLoading = true;
+    const loaded = await view.onDemand().catch(reportError);
+    this.searchLoading = false;
+    view.later();
+    if (!loaded) return;
 
-    return total && unlisted.unread;
+    this.search = new loaded.Search((q) => this.#find(q), async () => this.#list?.hasUnread(), view.later);
+    this.tabs.node.before(this.search.node);
   }
 
   /** The name of the text that says what is wrong; '' if nothing is. */

@@ -1,4 +1,4 @@
-// What only a list with a search or a filter asks the gateway. It is loaded when it is first needed.
+// What only a list with a search, a filter or a ttl asks the gateway. It is loaded when it is first needed.
 
 /** @typedef {import('herald-client').Herald} Herald */
 
@@ -62,6 +62,28 @@ export async function seeShown(herald, shows) {
   }
 
   if (upTo) herald.seen(upTo);
+}
+
+/**
+ * Finds the listed notifications that the gateway no longer has.
+ *
+ * @param {Herald} herald
+ * @param {number[]} ids newest first
+ * @param {import('./list.js').View} view
+ * @param {() => boolean} sameList
+ * @param {(id: number) => void} expired
+ */
+export async function findExpired(herald, ids, view, sameList, expired) {
+  while (ids.length) {
+    const page = await herald.inbox({limit: ids.length > 1 ? LARGEST_PAGE : 1, before: ids[0] + 1, archived: view === 'archived' || undefined});
+    if (!sameList()) return;
+
+    const from = page.next ?? 0;
+    for (const id of ids) {
+      if (id >= from && !page.items.some((n) => n.id === id)) expired(id);
+    }
+    ids = ids.filter((id) => id < from);
+  }
 }
 
 /** Checks new and changed notifications against a list's search. */

@@ -1,13 +1,15 @@
 import {Announcer} from './announcer.js';
 import {BELL, h, icon} from './dom.js';
-import css from './inbox.css';
 import {nothing} from './list.js';
 import {Opener} from './opener.js';
 import {Panel} from './panel.js';
 import {present} from './place.js';
 import {Presenter} from './presenter.js';
-import theme from './theme.css';
 import {figureFor, words} from './words.js';
+
+// Last, because the scripts compress better when no styles lie between them.
+import theme from './theme.css';
+import css from './inbox.css';
 
 // Limit: Browsers without CSS relative colours show a muted accent. If you set --herald-surface, also set
 // --herald-ink and --herald-soft for them.
@@ -102,7 +104,7 @@ export class View {
     const {host, binding, panel, presenter: {text, format}} = this;
     const {workspace} = host;
     const snapshot = binding?.list.snapshot ?? {...nothing, loading: host.options.user !== null};
-    const unread = (/** @type {string[]|undefined} */ kinds) => (workspace || kinds ? binding?.tally?.unread(kinds) ?? 0 : snapshot.unread);
+    const unread = (/** @type {string[]|undefined} */ kinds) => (workspace || kinds ? binding?.unread(kinds) ?? 0 : snapshot.unread);
     this.#timer = 0;
     binding?.count(Boolean(workspace) || (host.open && panel.tabs.byKind));
 
@@ -118,12 +120,13 @@ export class View {
     // oxlint-disable-next-line no-undef -- gateway.d.ts declares it
     if (counts?.loaded && typeof $$preload !== 'undefined') $$preload(words);
 
+    if (host.hasAttribute('search') && (host.open || counts?.loaded)) panel.offerSearch();
     binding?.offerPush().catch(() => {}); // then there is no switch
     if (!host.open) return;
 
     const partial = workspace || snapshot.q || (host.inline && panel.tabs.current.kinds); // a bell's badge counts every kind
     if (snapshot.unseen && !partial && !document.hidden && host.checkVisibility()) binding?.list.seen(true);
-    panel.draw(snapshot, unread);
+    panel.draw(panel.searchLoading ? nothing : snapshot, unread); // the field would move the items
     binding?.pushSwitch?.draw();
     if (snapshot.items.some((n) => n.about)) binding?.offerMutes().catch(reportError);
   }

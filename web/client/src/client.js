@@ -174,6 +174,7 @@ export class Client extends Emitter {
   mutes(query) { return this.#tab.api.ask('inbox/mutes', {...query, workspace: query?.workspace || []}); }
 
   /**
+   * The name is a parameter, because a proxy may decode a `/` in the path. A gateway of 0.7.0 takes it only there.
    * The empty array keeps a `workspace` in the client's URL out of the request.
    *
    * @param {string} method
@@ -181,7 +182,13 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options]
    */
   #setMute(method, about, {workspace} = {}) {
-    return this.#tab.api.ask(`inbox/mutes/${encodeURIComponent(about)}`, {workspace: workspace || []}, undefined, method);
+    /** @type {(path: string, about?: string|number) => Promise<unknown>} */
+    const ask = (path, about) => this.#tab.api.ask(`inbox/mutes${path}`, {about, workspace: workspace || []}, undefined, method);
+
+    return ask('', about).catch((err) => {
+      if (err.status !== 405 && err.name !== 'TypeError') throw err; // a page of another origin cannot read that 405
+      return ask(`/${encodeURIComponent(about)}`);
+    });
   }
 
   /**
@@ -205,7 +212,8 @@ export class Client extends Emitter {
   /**
    * Calls the function with each notification in one tab of the browser only: in the one that the user
    * sees, if there is one, and never in quiet hours. Returns a function that ends it.
-   * It shows a notification once, with its latest text, and leaves out what has been read, archived or recalled. `shows` is as for `on`.
+   * It shows a notification once, with its latest text, and leaves out what has been read, archived or recalled. `shows` is as for `on`,
+   * and a tab that would show the notification is preferred.
    *
    * @param {(notification: import('./types.js').Notification<Message>) => void} show
    * @param {import('./types.js').Shows} [shows]
@@ -214,7 +222,7 @@ export class Client extends Emitter {
   toast(show, shows) {
     const {listeners} = this.#tab.toaster;
     const off = this.on('notification', () => {}, shows); // it counts as a listener for the acks
-    listeners.add(show);
+    listeners.set(show, shows);
 
     return () => {
       off();

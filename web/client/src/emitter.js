@@ -30,6 +30,19 @@ function callEach(listeners, event) {
 }
 
 /**
+ * @param {Map<unknown, import('./types.js').Shows|undefined>} filters by listener; one without a filter shows all
+ * @param {import('./types.js').Labels} labels
+ */
+export function anyShows(filters, labels) {
+  try {
+    return [...filters.values()].some((shows) => !shows || shows(labels));
+  } catch (err) {
+    report(err);
+    return false;
+  }
+}
+
+/**
  * An `EventTarget` with typed events, and `on` as a shorter way to listen.
  *
  * @template {object} Map_ details by event
@@ -77,12 +90,7 @@ export class Emitter extends Target {
   shows(labels) {
     if (!labels || (!this.#filtered && !this.#consumers.size)) return undefined;
 
-    try {
-      return [...this.#consumers.values()].some((shows) => !shows || shows(labels));
-    } catch (err) {
-      report(err);
-      return false;
-    }
+    return anyShows(this.#consumers, labels);
   }
 
   /**

@@ -73,7 +73,8 @@ export class ToastElection {
 
     this.#pending.set(key, n);
     const leaveToVisibleTab = !this.#channel.visible && Date.now() - this.#channel.visibleAt <= VISIBLE;
-    this.#compete(key, n, leaveToVisibleTab ? DELAY : 0);
+    const leaveToAnyTab = this.#channel.heardAny && !this.#tab.toaster.shows(n); // another may show its workspace
+    this.#compete(key, n, leaveToAnyTab ? 3 * DELAY : leaveToVisibleTab ? DELAY : 0);
   }
 
   /** @param {string} key of what this tab or another has toasted */

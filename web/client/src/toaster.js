@@ -1,10 +1,11 @@
-import {report} from './emitter.js';
+import {anyShows, report} from './emitter.js';
 
 /** @typedef {import('./types.js').Notification} Notification */
 
 /** Shows this tab's toasts. In a group, toast-election.js first decides which tab shows each. */
 export class Toaster {
-  listeners = /** @type {Set<(n: Notification) => void>} */ (new Set());
+  /** Each with its filter, if it has one. */
+  listeners = /** @type {Map<(n: Notification) => void, import('./types.js').Shows|undefined>} */ (new Map());
 
   /** What no tab had shown when this one left its group. The next group decides. */
   undecided = /** @type {Notification[]} */ ([]);
@@ -14,6 +15,13 @@ export class Toaster {
 
   /** @param {import('./tab.js').Tab} tab */
   constructor(tab) { this.#tab = tab; }
+
+  /**
+   * Whether a listener would display a notification.
+   *
+   * @param {Notification} n
+   */
+  shows(n) { return anyShows(this.listeners, n); }
 
   /** @param {Notification} received perhaps seconds ago, so it may have been edited or recalled */
   show(received) {
@@ -25,7 +33,7 @@ export class Toaster {
     const n = this.#tab.stream.revisions.apply(received);
     if (!n || n.archived || n.read || this.#tab.viewing.covers(n)) return;
 
-    for (const listener of this.listeners) {
+    for (const listener of this.listeners.keys()) {
       try {
         listener(n);
       } catch (err) {

@@ -67,7 +67,9 @@ async function outdated(herald, shown) {
     if (!undecided.length) return shown;
 
     after = Math.max(after, Math.min(...undecided.map(({first}) => first)) - 1);
-    const {items, next} = await herald.inbox({after, unread: true, limit: 100});
+
+    // The tray has all workspaces. The empty array keeps a `workspace` in the client's URL out of the request.
+    const {items, next} = await herald.inbox({after, unread: true, limit: 100, workspace: /** @type {any} */ ([])});
 
     shown = shown.filter(({first, covers}) => !items.some((item) => /** @type {number} */ (item.id) >= first && covers(item)));
     after = next ?? Infinity;

@@ -1,11 +1,9 @@
-const IDLE = 120_000; // ms without input after which the user no longer looks at the page
+import {followInput, isInUse} from './input.js';
+
 const TICK = 1_000; // ms between messages to the other tabs
 const LEASE = 10_000; // ms for which such a message holds, because its tab may crash
 const RETRY_MAX = 30_000; // ms
 const BATCH = 100; // ids in one request
-
-/** When each page was last used. A client does not count as use: a page makes a new one when its token changes. */
-const usedAt = /** @type {WeakMap<Document, number>} */ (new WeakMap());
 
 /**
  * @typedef {import('./types.js').Notification} Notification
@@ -43,7 +41,7 @@ export class Viewing {
   /** A phone's app has no document. Its screen locks when it is not used. */
   get #active() {
     const {env: {document}, login, phase, visible} = this.#tab;
-    const inUse = !document || (document.hasFocus?.() && Date.now() - (usedAt.get(document) ?? 0) < IDLE);
+    const inUse = !document || isInUse(document);
     return inUse && login.userId && phase === 'running' && visible() !== false;
   }
 
@@ -52,24 +50,16 @@ export class Viewing {
     const {env} = this.#tab;
     if (!env.document) return;
 
-    // Opening the page counts, but a script may have reloaded it.
-    const navigation = /** @type {PerformanceNavigationTiming|undefined} */ (env.performance?.getEntriesByType?.('navigation')[0]);
-    if (!usedAt.has(env.document) && navigation?.type !== 'reload') usedAt.set(env.document, Date.now());
-
     // Node.js, where tests have a document, warns about more than ten listeners for one signal.
     const listening = new AbortController();
     const {signal} = listening;
-    ended.addEventListener('abort', () => listening.abort());
 
-    // Not `scroll` or `input`: scripts cause trusted ones, the latter by clicking a checkbox.
-    for (const type of ['pointerdown', 'pointermove', 'keydown', 'wheel', 'click', 'beforeinput']) {
-      env.addEventListener?.(type, (event) => this.#used(event), {signal, capture: true, passive: true});
-    }
-    env.addEventListener?.('focus', (event) => this.#used(event), {signal});
-    env.addEventListener?.('blur', () => this.update(), {signal});
+    followInput(env, signal, () => this.#timer || this.update());
+    for (const type of ['focus', 'blur']) env.addEventListener?.(type, () => this.update(), {signal});
     env.document.addEventListener?.('visibilitychange', () => this.update(), {signal});
 
-    signal.addEventListener('abort', () => {
+    ended.addEventListener('abort', () => {
+      listening.abort();
       this.update();
       this.#channel?.close();
       this.#channel = undefined;
@@ -139,15 +129,6 @@ export class Viewing {
   }
 
   get #current() { return this.#active ? [...this.#views] : []; }
-
-  /** @param {Event} event */
-  #used({isTrusted}) {
-    if (!isTrusted) return;
-
-    const wasIdle = !this.#timer;
-    usedAt.set(this.#tab.env.document, Date.now());
-    if (wasIdle) this.update();
-  }
 
   #tick() {
     const {env} = this.#tab;

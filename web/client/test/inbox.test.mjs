@@ -270,8 +270,14 @@ test('ttls are checked only when an expiry was due, one check at a time, and aga
   counts(false);
   await settled();
   assert.deepEqual([client.asked, ids(list)], [[], [6, 5, 4, 3, 2]]);
+  let respond;
+  const responded = new Promise((resolve) => { respond = resolve; });
+  const {inbox} = client;
+  client.inbox = (query) => inbox.call(client, query).then((page) => responded.then(() => page));
   for (let i = 0; i < 5; i++) counts(true);
+  await settled();
   assert.equal(client.asked.length, 1);
+  respond();
   await settled();
   assert.equal(client.asked.length, 2);
   Object.assign(client, {fails: true, fields: {6: null}});

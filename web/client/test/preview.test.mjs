@@ -1,6 +1,7 @@
 // The page that a list fetches while the connection opens.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
+import {FirstCount} from '../../inbox/first-count.js';
 import {List} from '../../inbox/list.js';
 import {Herald} from '../src/herald.js';
 import {controlPage, current, FakeWebSocket, json, jwt, paths, settle, URL_, world} from './page.mjs';
@@ -151,3 +152,19 @@ test("a gap's page ends the preview, so the next hello fetches nothing", async (
   await settle();
   assert.deepEqual([ids(list), world.requests.length], [[200], requests]);
 });
+
+for (const [name, store] of [['first', false], ['repeat', storeOf('42')]]) {
+  test(`a ${name} visit counts a workspace before the hello, with one token, until the user may have changed`, async () => {
+    let tokens = 0;
+    world.answers.counts = ({url}) => json({unread: url.search === '?workspace=acme' ? 3 : 9})();
+    const client = new Herald(URL_, {WebSocket: FakeWebSocket, store, token: async () => jwt(600, tokens++)});
+    const count = new FirstCount(client, 'acme', () => {});
+    world.clients.push(client);
+
+    for (let i = 0; i < 5; i++) await settle();
+    assert.deepEqual([count.unread, count.pending, tokens], [3, false, 1]);
+
+    client.reconnect();
+    assert.equal(count.unread, 0);
+  });
+}

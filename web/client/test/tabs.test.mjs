@@ -112,6 +112,23 @@ inBrowser('each notification is toasted in one tab, though the leader is killed 
   assert.equal([...toasts.values()].filter((tabs) => tabs.length !== 1).length, 0);
 });
 
+inBrowser('a toast goes to the tab that shows its workspace, also if that is hidden', async (browser, gateway, clock) => {
+  const toasts = [];
+  const add = (name, visible, shows) => open(browser, {visible}).client.toast(({id}) => toasts.push(`${name} ${id}`), shows);
+  add('odd', true, ({id}) => id % 2 === 1);
+  await clock.pass(1_000);
+  add('even', false, ({id}) => id % 2 === 0);
+  await clock.pass(5_000);
+
+  for (let i = 0; i < 4; i++) {
+    gateway.publish();
+    await clock.pass(8_000);
+  }
+
+  assert.equal(toasts.length, 4);
+  for (const toast of toasts) assert.match(toast, /^(odd \d*[13579]|even \d*[02468])$/);
+});
+
 inBrowser('a page that is closed before it can toast leaves that to another one', async (browser, gateway, clock) => {
   const toasts = new Map();
   const add = () => {

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {selects} from '../../inbox/filter.js';
+import {obeysMutes} from '../../inbox/mutable-kinds.js';
 import {Mutes} from '../../inbox/mutes.js';
 import {Tally} from '../../inbox/tally.js';
 import {Herald} from '../src/herald.js';
-import {advance, connected, controlPage, current, happen, json, problem, settle, show, world} from './page.mjs';
+import {advance, connected, controlPage, current, happen, json, problem, settle, show, unreachable, world} from './page.mjs';
 
 controlPage();
 
@@ -94,6 +95,17 @@ const unattended = {
   },
   'a reload': (t) => {
     t.mock.method(performance, 'getEntriesByType', () => [{type: 'reload'}]);
+    return looking();
+  },
+  'a focus that a script has moved': async () => {
+    const page = await looking();
+    await advance(120_000);
+    await happen('focus');
+    return page;
+  },
+  'a client that is made long after the page was opened': (t) => {
+    t.mock.method(performance, 'getEntriesByType', () => [{type: 'navigate'}]);
+    t.mock.method(performance, 'now', () => 120_000);
     return looking();
   },
   "a script's event": async () => {
@@ -190,10 +202,35 @@ test("mutes and marks ignore a workspace in the client's URL", async () => {
   await client.unmute(17, {workspace: 'beta'});
   await client.readAbout(ABOUT, {ref: 'c'});
   assert.deepEqual(world.requests.map(({method, url, body}) => [method, url.pathname + url.search, body]), [
-    ['PUT', '/inbox/mutes/a%2Fb', undefined],
-    ['DELETE', '/inbox/mutes/17?workspace=beta', undefined],
+    ['PUT', '/inbox/mutes?about=a%2Fb', undefined],
+    ['DELETE', '/inbox/mutes?about=17&workspace=beta', undefined],
     ['POST', '/inbox/read', '{"ref":"c","about":"issue:17"}'],
   ]);
+});
+
+test('a gateway of 0.7.0 gets the name of a mute in the path, and only that gateway', async () => {
+  world.answers.default = json({});
+  const client = new Herald('http://gateway.test', {store: false});
+  client.close();
+
+  // A page of another origin cannot read its 405.
+  for (world.answers.mutes of [problem(405), unreachable]) await client.mute('a/b', {workspace: 'acme'});
+
+  world.answers.mutes = problem(400);
+  await assert.rejects(client.mute('a/b', {workspace: 'acme'}), {status: 400});
+
+  const [asParameter, inPath] = ['/inbox/mutes?about=a%2Fb&workspace=acme', '/inbox/mutes/a%2Fb?workspace=acme'];
+  assert.deepEqual(world.requests.map(({url}) => url.pathname + url.search), [asParameter, inPath, asParameter, inPath, asParameter]);
+});
+
+test('the closest entry of the catalogue decides whether a mute stops a kind', () => {
+  const catalogue = [
+    {kind: 'mention*', ignoreMutes: true}, {kind: 'mention.team', ignoreMutes: false}, {kind: 'mention.new', label: 'Mentions'},
+    {kind: 'billing.tip', locked: false}, {kind: 'billing.*', locked: true},
+  ];
+  const kinds = ['mention', 'mention.new', 'mention.team', 'billing.due', 'billing.tip', 'comment', undefined];
+
+  assert.deepEqual(kinds.filter((kind) => obeysMutes(catalogue, kind)), ['mention.team', 'billing.tip', 'comment', undefined]);
 });
 
 test('mute states cost one request per workspace, follow frames, and survive a failed change', async () => {
@@ -208,7 +245,7 @@ test('mute states cost one request per workspace, follow frames, and survive a f
   assert.deepEqual([states(), world.requests.length], [[true, false, false], 2]);
 
   current().frame({type: 'mute', about: 'a', workspace: 'acme', muted: true});
-  world.answers.b = problem(409);
+  world.answers.mutes = problem(409);
   assert.equal(await mutes.set(things[1], true), false);
   assert.deepEqual([states(), mutes.get(things[1]).error.status], [[true, false, true], 409]);
 

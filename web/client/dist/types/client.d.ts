@@ -179,7 +179,8 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
     /**
      * Calls the function with each notification in one tab of the browser only: in the one that the user
      * sees, if there is one, and never in quiet hours. Returns a function that ends it.
-     * It shows a notification once, with its latest text, and leaves out what has been read, archived or recalled. `shows` is as for `on`.
+     * It shows a notification once, with its latest text, and leaves out what has been read, archived or recalled. `shows` is as for `on`,
+     * and a tab that would show the notification is preferred.
      *
      * @param {(notification: import('./types.js').Notification<Message>) => void} show
      * @param {import('./types.js').Shows} [shows]

@@ -10,6 +10,11 @@ export type Listener<Detail> = ((event: Event & HeraldEvent<Detail>) => void) | 
     handleEvent: (event: Event & HeraldEvent<Detail>) => void;
 };
 /**
+ * @param {Map<unknown, import('./types.js').Shows|undefined>} filters by listener; one without a filter shows all
+ * @param {import('./types.js').Labels} labels
+ */
+export declare function anyShows(filters: Map<unknown, import('./types.js').Shows | undefined>, labels: import('./types.js').Labels): boolean;
+/**
  * An `EventTarget` with typed events, and `on` as a shorter way to listen.
  *
  * @template {object} Map_ details by event

@@ -20,6 +20,12 @@ export declare class Binding {
     /** Draws the items' mute buttons, whose code loads on demand. */
     offerMutes(): Promise<void>;
     close(): void;
+    /**
+     * How many notifications of the element's workspace are unread; 0 until that is known.
+     *
+     * @param {string[]} [kinds] default: of any kind
+     */
+    unread(kinds?: string[]): number;
     /** @param {boolean} wanted whether counts by workspace or kind are shown; most pages never run their code */
     count(wanted: boolean): Promise<void>;
     /**

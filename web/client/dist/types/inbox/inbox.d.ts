@@ -66,6 +66,7 @@ declare const Base: typeof HTMLElement;
  * @csspart panel,notice,retry,scroller,list,day,older,empty,empty-title,empty-hint,preferences the panel
  * @csspart item,unread,content,actors,item-title,item-text,link,more the item
  * @csspart progress,progress-bar,time,events,read,archive,mute,muted an item's details
+ * @csspart mute-notice,mute-undo what confirms a mute, and its button
  * @csspart figure,avatar,picture,severity,info,success,warning,error the picture
  * @csspart item-actions,action,primary,action-taken,action-said the actions
  * @csspart push,push-label,push-switch,push-said the push switch

@@ -1,5 +1,16 @@
+/** What the control says, as in words.js. The other languages are in lang/. */
+export declare const muteWords: {
+    en: {
+        mute: string;
+        'mute-hint': string;
+        unmute: string;
+        muted: string;
+        unmuted: string;
+        undo: string;
+    };
+};
 /**
- * Gives each item that is about a thing the button that mutes or unmutes it.
+ * Gives each item that a mute would stop the button that mutes or unmutes its thing.
  *
  * @param {import('herald-client').Herald} herald
  * @param {Iterable<import('./feed.js').Drawn>} articles

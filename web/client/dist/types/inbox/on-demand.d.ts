@@ -1,5 +1,6 @@
-export { drawMuteButtons } from './mute-buttons.js';
+export { drawMuteButtons, muteWords } from './mute-buttons.js';
 export { pushSwitch } from './push-switch.js';
+export { Search } from './search.js';
 export { play } from './sound.js';
 export { Toasts } from './toasts.js';
 /**

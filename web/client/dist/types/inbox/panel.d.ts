@@ -1,6 +1,5 @@
 import { Feed } from './feed.js';
 import { nothing } from './list.js';
-import { Search } from './search.js';
 import { Settings } from './settings.js';
 import { Tabs } from './tabs.js';
 /** The header, the notice and the list, and what their controls do. A class is the name of the node's text. */
@@ -11,7 +10,8 @@ export declare class Panel {
     feed: Feed;
     settings: Settings;
     tabs: Tabs;
-    search: Search;
+    search: import('./search.js').Search | undefined;
+    searchLoading: boolean | undefined;
     outcome: HTMLParagraphElement;
     /** @param {import('./view.js').View} view */
     constructor(view: import('./view.js').View);
@@ -25,4 +25,6 @@ export declare class Panel {
      * @param {(kinds: string[]|undefined) => number} unread
      */
     draw(snapshot: typeof nothing, unread: (kinds: string[] | undefined) => number): void;
+    /** Adds the search field, whose code loads on demand. */
+    offerSearch(): Promise<void>;
 }

@@ -24,6 +24,16 @@ export declare function readSelected(herald: Herald, query: import('herald-clien
  * @param {import('herald-client').Shows} shows
  */
 export declare function seeShown(herald: Herald, shows: import('herald-client').Shows): Promise<void>;
+/**
+ * Finds the listed notifications that the gateway no longer has.
+ *
+ * @param {Herald} herald
+ * @param {number[]} ids newest first
+ * @param {import('./list.js').View} view
+ * @param {() => boolean} sameList
+ * @param {(id: number) => void} expired
+ */
+export declare function findExpired(herald: Herald, ids: number[], view: import('./list.js').View, sameList: () => boolean, expired: (id: number) => void): Promise<void>;
 /** Checks new and changed notifications against a list's search. */
 export declare class Matcher {
     #private;

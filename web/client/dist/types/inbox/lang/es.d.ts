@@ -12,6 +12,9 @@ declare const _default: {
     mute: string;
     'mute-hint': string;
     unmute: string;
+    muted: string;
+    unmuted: string;
+    undo: string;
     'events-other': string;
     older: string;
     empty: string;

@@ -1,0 +1,74 @@
+const RETRY = 5_000; // ms after which a catalogue that could not be fetched is fetched again
+const TIMEOUT = 10_000; // ms for the request
+
+/** @typedef {{kind: string, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
+
+/**
+ * Whether a mute stops a kind, by the gateway's rule: for each field, the closest entry that has it decides.
+ *
+ * @param {Entry[]} entries
+ * @param {string} [kind]
+ */
+export function obeysMutes(entries, kind = '') {
+  const rank = (/** @type {Entry} */ entry) => (entry.kind.endsWith('*') ? entry.kind.length : Number.MAX_SAFE_INTEGER);
+  const closestFirst = entries
+    .filter((entry) => (entry.kind.endsWith('*') ? kind.startsWith(entry.kind.slice(0, -1)) : entry.kind === kind))
+    .sort((a, b) => rank(b) - rank(a));
+
+  /** @param {'locked'|'ignoreMutes'} field */
+  const has = (field) => closestFirst.find((entry) => entry[field] !== undefined)?.[field];
+
+  return !has('locked') && !has('ignoreMutes');
+}
+
+const byClient = /** @type {WeakMap<object, MutableKinds>} */ (new WeakMap());
+
+/** Knows from the gateway's catalogue which kinds can be muted. It is fetched once for each connection. */
+export class MutableKinds {
+  #herald;
+  #entries = /** @type {Entry[]|undefined} */ (undefined);
+  #request = Promise.resolve();
+  #dueAt = 0; // Date.now() from which it is fetched again
+
+  /** @param {import('herald-client').Herald} herald */
+  static of(herald) {
+    const kinds = byClient.get(herald) ?? new MutableKinds(herald);
+    byClient.set(herald, kinds);
+    return kinds;
+  }
+
+  /** @param {import('herald-client').Herald} herald */
+  constructor(herald) {
+    this.#herald = herald;
+    herald.on('open', () => { this.#dueAt = 0; });
+  }
+
+  /**
+   * It is false until the first request has ended. If that has failed, every kind counts as mutable.
+   *
+   * @param {string} [kind]
+   */
+  has(kind) { return this.#entries !== undefined && obeysMutes(this.#entries, kind); }
+
+  /** @param {() => void} changed is called if a request brings the catalogue */
+  watch(changed) {
+    if (this.#herald.userId && Date.now() >= this.#dueAt) this.#request = this.#fetch();
+
+    const before = this.#entries;
+    this.#request.then(() => this.#entries === before || changed());
+  }
+
+  async #fetch() {
+    this.#dueAt = Infinity;
+
+    try {
+      const response = await this.#herald.request('preferences', {signal: AbortSignal.timeout(TIMEOUT)});
+      if (!response.ok) throw new Error(`The gateway returned HTTP ${response.status}.`);
+
+      this.#entries = (await response.json()).kinds ?? [];
+    } catch {
+      this.#entries ??= [];
+      this.#dueAt = Date.now() + RETRY;
+    }
+  }
+}
