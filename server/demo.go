@@ -58,7 +58,8 @@ const demoNotification = "/demo/as/:caller/users/:user/notifications/:id"
 // publishes do not consult it.
 const demoKinds = `[{"kind":"mention","label":"Mentions"},{"kind":"comment","label":"Comments"},` +
 	`{"kind":"task","label":"Assigned tasks"},{"kind":"invitation","label":"Invitations"},` +
-	`{"kind":"export","label":"Exports"},{"kind":"announcement","label":"Announcements"}]`
+	`{"kind":"export","label":"Exports"},{"kind":"announcement","label":"Announcements"},` +
+	`{"kind":"account","label":"Your account"}]`
 
 // demoCatalogue adds demoKinds to a response that has no catalogue. Only the demo's own path gets them, so
 // an app that is developed against the same gateway does not show the demo's kinds.
@@ -79,14 +80,25 @@ func demoCatalogue(c *fiber.Ctx) error {
 const digestCSP = "default-src 'none'; img-src 'self' https: data:; style-src 'unsafe-inline'; base-uri 'none'; " +
 	"frame-ancestors 'self'; form-action 'none'"
 
-// demoDigest shows the user's unread notifications as an e-mail. It sends nothing.
+// demoDigest shows the user's unread notifications as an e-mail, with ?workspace= only that workspace's own.
+// It sends nothing.
 func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
+	sel, err := notify.ParseSelection(queryValues(c, "workspace"), nil)
+	if err != nil {
+		return err
+	}
+	if sel != nil {
+		sel.Exact = true
+	}
+
 	if err := s.openInbox(c, r); err != nil {
 		return err
 	}
+
 	unread, archived := true, false
 	q := inbox.Query{From: notify.MaxID, NewestFirst: true, Limit: delivery.MaxDigest}
 	q.Unread, q.Archived = &unread, &archived
+	q.Selection = sel
 	page, err := s.Broker.Boxes().List(s.ctx, r.userID, q)
 	s.chargeRead(r.userID, page.Entries, page.Bytes)
 	if err != nil {
@@ -99,7 +111,12 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 		return c.SendString("Nothing is unread, so no e-mail would be sent.")
 	}
 
-	m, err := s.demoMessage(r.userID, page)
+	counts, err := s.Broker.Boxes().CountThings(s.ctx, r.userID, sel, nil)
+	if err != nil {
+		return err
+	}
+
+	m, err := s.demoMessage(r.userID, page, counts.Unread)
 	if err != nil {
 		return err
 	}
@@ -115,8 +132,8 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 }
 
 // demoMessage returns a digest of a page of unread notifications, with the recent events of their groups.
-func (s *Server) demoMessage(userID string, page inbox.Listing) (delivery.Message, error) {
-	digest := &delivery.Digest{Count: int(page.State.Unread)}
+func (s *Server) demoMessage(userID string, page inbox.Listing, count int) (delivery.Message, error) {
+	digest := &delivery.Digest{Count: max(count, len(page.Items))}
 	groups := &delivery.Groups{Earlier: map[int][]delivery.GroupEvent{}, NoActor: map[int]bool{}}
 
 	for i, item := range page.Items {

@@ -1,8 +1,10 @@
-// The cards of the demo's board. Each is a thing that can be opened, commented on and muted.
+// The cards of the demo's board. Each is a thing that can be opened, commented on and muted. Both workspaces have
+// cards of the same names, which are different things.
 
 /**
  * @typedef {object} App what the cards work with
  * @property {() => {id: string, herald: any, other: {id: string}}} user who uses the app
+ * @property {() => string} workspace the id of the one that the app shows
  * @property {(about: string) => void} view sets the bell's `viewing`
  * @property {(explanation: string, body: object) => Promise<unknown>} publish shows a request, and sends it
  */
@@ -22,7 +24,7 @@ export class Cards {
   #app;
   #cards = [...document.querySelectorAll('.board li')];
   #open = /** @type {Element|undefined} */ (undefined);
-  #comments = /** @type {{card: Element, line: string}[]} */ ([]);
+  #comments = /** @type {{card: Element, workspace: string, line: string}[]} */ ([]);
   #muted = false; // the open card
 
   /** @param {App} app */
@@ -37,7 +39,11 @@ export class Cards {
       this.#follow();
       if (this.#open) $('task').focus();
     });
-    $('task-close').addEventListener('click', () => this.#close());
+    $('task-close').addEventListener('click', () => {
+      const link = this.#open?.querySelector('a');
+      this.close();
+      link?.focus();
+    });
     $('task-reply').addEventListener('click', () => this.#open && this.#reply(this.#open));
     $('task-mute').addEventListener('click', () => this.#toggleMute());
     $('task-form').addEventListener('submit', (event) => {
@@ -50,6 +56,14 @@ export class Cards {
   connect(herald) {
     herald.on('open', () => this.#follow());
     herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.#loadMute());
+  }
+
+  /** Shows the board again. */
+  close() {
+    if (!this.#open) return;
+
+    history.pushState(null, '', '#app'); // unlike a navigation, it leaves the focus where it is
+    this.#follow();
   }
 
   /** Opens the card that the address names. */
@@ -65,15 +79,8 @@ export class Cards {
     this.#loadMute();
   }
 
-  #close() {
-    const link = this.#open?.querySelector('a');
-    location.hash = 'app';
-    this.#follow();
-    link?.focus();
-  }
-
   #drawComments() {
-    const lines = this.#comments.filter(({card}) => card === this.#open);
+    const lines = this.#comments.filter(({card, workspace}) => card === this.#open && workspace === this.#app.workspace());
     $('task-comments').replaceChildren(...lines.map(({line}) => Object.assign(document.createElement('li'), {textContent: line})));
   }
 
@@ -81,7 +88,7 @@ export class Cards {
     const card = this.#open;
     if (!card) return;
 
-    const page = await this.#app.user().herald.mutes({about: aboutOf(card)}).catch(() => undefined);
+    const page = await this.#app.user().herald.mutes({about: aboutOf(card), workspace: this.#app.workspace()}).catch(() => undefined);
     if (card !== this.#open) return;
 
     this.#muted = page?.mutes.length > 0;
@@ -92,7 +99,7 @@ export class Cards {
     if (!this.#open) return;
 
     try {
-      await this.#app.user().herald[this.#muted ? 'unmute' : 'mute'](aboutOf(this.#open));
+      await this.#app.user().herald[this.#muted ? 'unmute' : 'mute'](aboutOf(this.#open), {workspace: this.#app.workspace()});
       $('task-error').textContent = '';
     } catch (err) {
       $('task-error').textContent = /** @type {Error} */ (err).message;
@@ -122,12 +129,13 @@ export class Cards {
    * @param {string} text
    */
   #comment(card, author, userId, text) {
-    this.#comments.push({card, line: `${author}: ${text}`});
+    const workspace = this.#app.workspace();
+    this.#comments.push({card, workspace, line: `${author}: ${text}`});
     this.#drawComments();
 
     this.#app.publish('The notification names its card. It is read at once while that card is open, and skipped if it is muted.', {
-      userId, kind: 'comment', about: aboutOf(card), ref: `comment:${Date.now()}`,
-      group: {key: aboutOf(card), actor: {id: author, name: author}},
+      userId, workspace, kind: 'comment', about: aboutOf(card), ref: `comment:${Date.now()}`,
+      group: {key: `${workspace}:${aboutOf(card)}`, actor: {id: author, name: author}},
       message: {title: `Comments on “${titleOf(card)}”`, text, url: `${location.origin}${location.pathname}#${card.id}`},
     });
   }

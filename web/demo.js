@@ -1,9 +1,10 @@
-// The demo page: a sample app with the bell, buttons that act as its backend, a second user, and buttons
-// that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
+// The demo page: a sample app with two workspaces and the bell, buttons that act as its backend, a second user, and
+// buttons that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Cards} from './cards.js';
 import {curl, format, notificationPath, phrase, scenes} from './scenes.js';
+import {Switcher} from './switcher.js';
 
 const FLOOD = 500; // notifications to each user
 const BATCH = 100; // in one request
@@ -96,6 +97,7 @@ class User {
   got = []; // numbers of the flood that have arrived
   flooded = () => {};
   cards = null; // of the app's board
+  switcher = null; // of the app's workspaces
 
   // Without a node, the user gets a card whose inbox is always open.
   constructor(node) {
@@ -137,8 +139,9 @@ class User {
     herald.on('notification', ({message}) => {
       if (message?.flood) this.got.push(message.number);
       if (this.got.length >= FLOOD) this.flooded();
-    });
+    }, () => false); // this listener shows nothing, so the other workspace's notifications keep their e-mail
     this.cards?.connect(herald);
+    this.switcher?.connect(herald);
     this.name(id);
   }
 
@@ -232,6 +235,8 @@ class User {
 
 const users = [];
 
+const bell = () => $('app').querySelector('herald-inbox');
+
 // --- The app's backend ---
 
 // Adds an entry to the list of requests, with a button that copies its text.
@@ -285,7 +290,9 @@ function fail(err) {
 function play(name) {
   $('mail').close();
   const list = present(name, scenes[name].about);
-  return scenes[name].play({userId: users[0].id, request: (...args) => request(list, ...args), preview}).catch(fail);
+  const {id: userId, switcher: {current: here, other}} = users[0];
+  const show = (title, ...shown) => list(showCode(title, curl(...shown)));
+  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview}).catch(fail);
 }
 
 function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
@@ -293,7 +300,7 @@ function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
 async function preview() {
   const [user] = users;
   if (!user.loggedIn) throw new Error('Log in first.');
-  const frame = el('iframe', {title: 'The e-mail', src: `${user.path}digest`});
+  const frame = el('iframe', {title: 'The e-mail', src: `${user.path}digest?workspace=${user.switcher.current.id}`});
   frame.addEventListener('load', () => {
     // The app cannot be framed, so its links open here.
     for (const link of frame.contentDocument?.links ?? []) {
@@ -305,7 +312,7 @@ async function preview() {
     frame.contentDocument?.addEventListener('keydown', closeOnEscape);
   });
   $('mail-body').replaceChildren(frame);
-  $('mail').show();
+  if (!$('mail').open) $('mail').show();
 }
 
 // Shows both sides of a click on a notification's button: the page's event, and the backend's receipt.
@@ -316,18 +323,21 @@ async function showAction({type, detail}) {
   await request(list, 'GET', notificationPath(users[0].id, id), undefined, 'The backend learns').catch(fail);
 }
 
+// A click outside the panel closes it. Whoever had it open wants to see what the click changes there.
+function keepPanelOpen(node) {
+  let wasOpen = false;
+  node.addEventListener('pointerdown', () => { wasOpen = bell()?.open; });
+  node.addEventListener('click', () => {
+    if (wasOpen) bell().show();
+    wasOpen = false;
+  });
+}
+
 function offerScenes(userId) {
   $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
-  const bell = () => $('app').querySelector('herald-inbox');
   for (const name of Object.keys(scenes)) {
-    // A click outside the panel closes it. Whoever had it open wants to see the notification arrive.
-    let wasOpen = false;
-    $(name).addEventListener('pointerdown', () => { wasOpen = bell()?.open; });
-    $(name).addEventListener('click', () => {
-      if (wasOpen && name !== 'digest') bell().show(); // the e-mail replaces the app
-      wasOpen = false;
-      busy($(name), () => play(name));
-    });
+    if (name !== 'digest') keepPanelOpen($(name)); // the e-mail replaces the app
+    $(name).addEventListener('click', () => busy($(name), () => play(name)));
   }
   let pointed = false; // opening the panel takes the focus, which a keyboard needs for the next option
   for (const type of ['pointerdown', 'keydown']) $('language').addEventListener(type, () => { pointed = type === 'pointerdown'; });
@@ -343,9 +353,28 @@ function offerScenes(userId) {
 function offerCards(user) {
   user.cards = new Cards({
     user: () => user,
+    workspace: () => user.switcher.current.id,
     view: (about) => user.$('.inbox > herald-inbox')?.setAttribute('viewing', about),
     publish: (explanation, body) => request(present('', explanation), 'POST', 'notify', body).catch(fail),
   });
+}
+
+function offerWorkspaces(user) {
+  const follow = () => {
+    const {id, project} = user.switcher.current;
+    user.look.workspace = id;
+    $('project').textContent = project;
+    $('bell-tag').textContent = `<herald-inbox workspace="${id}">`;
+  };
+
+  user.switcher = new Switcher(() => {
+    follow();
+    bell()?.setAttribute('workspace', user.look.workspace);
+    user.cards.close(); // the other workspace's card would become read
+    if ($('mail').open) preview().catch(fail);
+  });
+  follow();
+  keepPanelOpen(user.$('.switcher'));
 }
 
 // --- Disturbances ---
@@ -418,6 +447,7 @@ async function start() {
   names.push(names[0] === 'bob' ? 'alice' : 'bob');
   users.push(new User($('app')), new User());
   offerScenes(names[0]);
+  offerWorkspaces(users[0]);
   offerCards(users[0]);
   for (const [id, work] of Object.entries({cut, restart, tabs: openTabs, flood})) {
     $(id).addEventListener('click', () => busy($(id), work));

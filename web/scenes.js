@@ -3,7 +3,10 @@
 /**
  * @typedef {object} Stage what a scene works with
  * @property {string} userId who uses the app
+ * @property {import('./switcher.js').Workspace} here the workspace that the app shows
+ * @property {import('./switcher.js').Workspace} other
  * @property {(method: string, path: string, body?: object) => Promise<any>} request calls the HTTP API
+ * @property {(title: string, method: string, path: string, body?: object) => void} show lists a request without sending it
  * @property {() => Promise<void>} preview shows the digest e-mail
  *
  * @typedef {{about: string, play: (stage: Stage) => Promise<unknown>}} Scene
@@ -44,6 +47,7 @@ const phrases = {
   'board.csv, 6 tasks': ['board.csv, 6 Aufgaben', 'board.csv, 6 tarefas', 'board.csv、タスク6件'],
   'Maintenance on Sunday': ['Wartung am Sonntag', 'Manutenção no domingo', '日曜日にメンテナンスを行います'],
   'This notice ends in 30 seconds.': ['Dieser Hinweis endet in 30 Sekunden.', 'Este aviso termina em 30 segundos.', 'このお知らせは30秒後に消えます。'],
+  'Your password was changed': ['Dein Passwort wurde geändert', 'Sua senha foi alterada', 'パスワードが変更されました'],
   'Dave assigned you “Pricing page”': ['Dave hat dir „Pricing page“ zugewiesen', 'Dave atribuiu “Pricing page” a você', 'Daveが「Pricing page」をあなたに割り当てました'],
 };
 
@@ -79,7 +83,7 @@ const comments = {
 export const scenes = {
   mention: {
     about: 'One POST. The inbox draws the title, text, avatar and link without a renderer.',
-    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'mention', message: multilingual({
+    play: ({userId, here, request}) => request('POST', 'notify', {userId, workspace: here.id, kind: 'mention', message: multilingual({
       title: 'Bob mentioned you', text: 'Could you check the release plan?',
       avatar: `${location.origin}/assets/avatar.svg`, url: link('plan'),
     })}),
@@ -87,10 +91,11 @@ export const scenes = {
 
   comments: {
     about: 'Five requests with the same group key become one unread item.',
-    async play({userId, request}) {
+    async play({userId, here, request}) {
       for (const [name, text] of Object.entries(comments)) {
         await request('POST', 'notify', {
-          userId, kind: 'comment', about: 'task:post', group: {key: 'task:post', actor: {id: name.toLowerCase(), name}},
+          userId, workspace: here.id, kind: 'comment', about: 'task:post',
+          group: {key: `${here.id}:task:post`, actor: {id: name.toLowerCase(), name}},
           message: multilingual({title: 'Comments on “Launch post”', text, url: link('post')}),
         });
         await pause();
@@ -100,7 +105,7 @@ export const scenes = {
 
   invitation: {
     about: 'Accept or decline it in the inbox, and see here what the page and the backend learn.',
-    play: ({userId, request}) => request('POST', 'notify', {userId, kind: 'invitation', message: multilingual({
+    play: ({userId, here, request}) => request('POST', 'notify', {userId, workspace: here.id, kind: 'invitation', message: multilingual({
       title: 'Carol invited you to “Design review”', severity: 'info',
       actions: [{id: 'accept', label: 'Accept'}, {id: 'decline', label: 'Decline'}],
     })}),
@@ -108,9 +113,9 @@ export const scenes = {
 
   export: {
     about: 'One notification, updated in place while the work goes on.',
-    async play({userId, request}) {
+    async play({userId, here, request}) {
       const title = 'Exporting the board';
-      const {id} = await request('POST', 'notify', {userId, kind: 'export', message: multilingual({title, progress: 0})});
+      const {id} = await request('POST', 'notify', {userId, workspace: here.id, kind: 'export', message: multilingual({title, progress: 0})});
       if (!id) return; // the user has muted exports
       for (const message of [
         {title, progress: 0.35}, {title, progress: 0.7},
@@ -135,12 +140,30 @@ export const scenes = {
 
   digest: {
     about: 'With an SMTP server and the user’s address, what stays unread goes out as one e-mail an hour.',
-    async play({userId, request, preview}) {
+    async play({userId, here, request, preview}) {
       await request('POST', 'notify', {
-        userId, kind: 'task', message: multilingual({title: 'Dave assigned you “Pricing page”', url: link('pricing')}),
+        userId, workspace: here.id, kind: 'task', message: multilingual({title: 'Dave assigned you “Pricing page”', url: link('pricing')}),
         fallback: {after: '10m', unless: 'read', via: ['email'], digest: '1h'},
       });
       await preview();
+    },
+  },
+
+  workspaces: {
+    about: 'The bell shows the chosen workspace, and what has none. Switch to the other one to see its notification.',
+    async play({userId, here, other, request, show}) {
+      // Not sent: the demo's names are built in, so that it changes no workspace of a real deployment.
+      show('How a backend names a workspace', 'PUT', `workspaces/${other.id}`, {name: other.name, accent: other.accent});
+
+      for (const fields of [
+        {workspace: other.id, kind: 'mention', message: multilingual({title: 'Bob mentioned you', url: link('plan')})},
+        {workspace: here.id, kind: 'export', message: multilingual({title: 'Your export is ready', severity: 'success'})},
+        {kind: 'account', message: multilingual({title: 'Your password was changed'})},
+      ]) {
+        await request('POST', 'notify', {userId, ...fields});
+        await pause();
+        await pause();
+      }
     },
   },
 };
@@ -171,7 +194,7 @@ const quote = (text) => (/^[\w:/.%-]+$/.test(text) ? text : `'${text.replaceAll(
  */
 export function curl(method, path, body) {
   return [
-    `curl ${method === 'PATCH' ? '-X PATCH ' : ''}${quote(`${location.origin}/${path}`)}`,
+    `curl ${['PATCH', 'PUT'].includes(method) ? `-X ${method} ` : ''}${quote(`${location.origin}/${path}`)}`,
     '-H "Authorization: Bearer $KEY"',
     ...body ? [`-H "Content-Type: application/json" -d ${quote(format(body))}`] : [],
   ].join(' \\\n  ');

@@ -12,7 +12,6 @@ import (
 	"herald/internal/store/pubsub"
 	"herald/internal/store/retention"
 	"herald/internal/store/things"
-	"herald/internal/store/workspaces"
 	"herald/webhook"
 )
 
@@ -56,7 +55,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		Recalled:   func(userID, frame string) { explain.RecordRecall(g.history, userID, frame) },
 	})
 	g.things = things.New(g.commands, g.keys, g.budget, g.broker.Boxes())
-	g.workspaces = workspaces.New(g.commands, g.keys, g.budget)
+	g.workspaces = g.newWorkspaceStore()
 
 	return api.Log(g.broker), nil
 }

@@ -28,8 +28,8 @@ func (p *tab) awaitDigest(text string) {
 	p.await("the e-mail with "+text, fmt.Sprintf(`document.querySelector("#mail[open] iframe").contentDocument.body.innerText.includes(%q)`, text))
 }
 
-// runShown runs the first request that the page shows in a shell, as a reader would.
-func (p *tab) runShown() {
+// runShown runs the first request that the page shows in a shell, as a reader would. The response must contain want.
+func (p *tab) runShown(want string) {
 	p.t.Helper()
 	redistest.Require(p.t, "curl")
 	command, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`document.querySelector("#requests pre").textContent`))
@@ -38,7 +38,7 @@ func (p *tab) runShown() {
 	}
 	shell := exec.Command("sh", "-c", command)
 	shell.Env = append(os.Environ(), "KEY="+gatewaytest.Key)
-	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"ok":true`) {
+	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
 		p.t.Fatalf("%s: %v\n%s", command, err, out)
 	}
 }
@@ -50,13 +50,13 @@ func TestScenesOfTheDemo(t *testing.T) {
 	const id = "o'n $HOME/李" // it must survive a path, JSON and a shell
 	p := startBrowser(t, g).openDemo(id)
 	p.run(`window.blocked = []; addEventListener("securitypolicyviolation", (e) => blocked.push(e.blockedURI))`)
-	p.runShown()
+	p.runShown(`"ok":true`)
 	p.awaitItem(id, "Hello")
 
 	p.play("mention", 1)
 	p.await("the panel, which was open before the click", user(id)+`.querySelector("herald-inbox").open`)
 	p.awaitItem(id, "Bob mentioned you")
-	p.runShown()
+	p.runShown(`"ok":true`)
 	p.await("the same from the shell", items(id, "Bob mentioned you")+`.length === 2`)
 
 	p.play("comments", 5)
@@ -80,7 +80,7 @@ func TestScenesOfTheDemo(t *testing.T) {
 
 	p.play("digest", 1)
 	p.awaitDigest("Dave assigned you")
-	p.awaitDigest("6 unread") // without the invitation
+	p.awaitDigest("5 unread") // without the invitation, and "Hello", which has no workspace
 	p.do(click("mail-close"))
 
 	// An announcement expires soon, so its frames are the evidence.
@@ -93,6 +93,72 @@ func TestScenesOfTheDemo(t *testing.T) {
 	g.Kill()
 	p.do(click("mention"))
 	p.await("why it failed", textOf("about")+`.includes("can’t be reached")`)
+}
+
+// switchTo chooses a workspace in the sample app, or beside its e-mail.
+func (p *tab) switchTo(place, workspace string) {
+	p.t.Helper()
+	p.do(click(place + ` [value=demo-` + workspace + `]`))
+}
+
+// awaitBadges waits for the texts of the switcher's buttons, and of the bell's badge.
+func (p *tab) awaitBadges(acme, globex, bell string) {
+	p.t.Helper()
+	p.await("the badges", fmt.Sprintf(`[...document.querySelectorAll("#app .count"),
+		document.querySelector("#app herald-inbox").shadowRoot.querySelector("[part=badge]")].map((e) => e.hidden ? "" : e.textContent).join() === %q`,
+		acme+","+globex+","+bell))
+}
+
+// TestWorkspacesOfTheDemo: each has its own badge, list, mutes and e-mail.
+func TestWorkspacesOfTheDemo(t *testing.T) {
+	t.Parallel()
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
+	p := startBrowser(t, g).openDemo("alice")
+
+	p.play("workspaces", 3)
+	p.awaitBadges("2", "2", "2")
+	p.play("invitation", 1)
+	p.awaitBadges("3", "2", "3")
+
+	p.switchTo("app", "globex")
+	p.awaitBadges("3", "2", "2")
+	p.awaitItem("alice", "Bob mentioned you")
+	p.awaitItem("alice", "Your password was changed")
+	p.await("nothing of Acme", items("alice", "")+`.length === 2`)
+	p.run(user("alice") + `.querySelector("herald-inbox").shadowRoot.querySelector("[part=read-all]").click()`)
+	p.awaitBadges("2", "", "")
+
+	p.play("digest", 1)
+	p.awaitDigest("Globex")
+	p.await("only Globex's notification", `!/Acme|Design review/.test(document.querySelector("#mail iframe").contentDocument.body.innerText)`)
+	p.switchTo("mail", "acme")
+	p.awaitDigest("Design review")
+	p.awaitDigest("Acme")
+	p.do(click("mail-close"))
+
+	p.do(click("faq a"), click("task-mute"))
+	p.await("the mute", textOf("task-mute")+` === "Unmute"`)
+	p.switchTo("app", "globex")
+	p.do(click("faq button"))
+	p.awaitBadges("2", "2", "2") // the card of the same name is not muted here
+
+	// The registration that the scene shows works.
+	p.play("workspaces", 3)
+	p.runShown(`"name":"Acme"`)
+}
+
+// TestIntegrationDemoStoresNoWorkspace: a node without the demo does not know its workspaces, and a registered one wins.
+func TestIntegrationDemoStoresNoWorkspace(t *testing.T) {
+	t.Parallel()
+	plain, r := node(t)
+	responds(t, plain.Backend("PUT", "/workspaces/demo-acme", `{"name":"A customer"}`), 200, "")
+
+	demo := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_DEMO=on")...)
+	startBrowser(t, demo).openDemo("alice").play("workspaces", 3)
+
+	responds(t, demo.Backend("GET", "/workspaces/demo-acme", ""), 200, "A customer")
+	responds(t, demo.Backend("GET", "/workspaces/demo-globex", ""), 200, "Globex")
+	checkProblem(t, plain.Backend("GET", "/workspaces/demo-globex", ""), 404)
 }
 
 // TestRoutesOfTheDemo: they need the demo's login, and its catalogue is neither the gateway's nor in the

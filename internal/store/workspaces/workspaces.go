@@ -24,6 +24,9 @@ type Workspace struct {
 
 // Store is safe for concurrent use. Its methods fail with redisx.ErrUnavailable.
 type Store struct {
+	// Builtin has what Get returns for ids that are not stored. Set it before the first call.
+	Builtin map[string]Workspace
+
 	rdb    redisx.Commands
 	keys   redisx.Keyspace
 	budget time.Duration
@@ -53,7 +56,7 @@ func (s *Store) Get(ctx context.Context, id string) (w Workspace, _ error) {
 		return w, redisx.Unavailable("read a workspace", err)
 	}
 	if json.Unmarshal(text, &w) != nil {
-		return Workspace{}, nil
+		return s.Builtin[id], nil
 	}
 
 	return w, nil
