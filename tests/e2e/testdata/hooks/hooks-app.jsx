@@ -2,8 +2,9 @@
 // component for each entry, and `results.bell` is what its hook has last returned.
 import {StrictMode, useLayoutEffect} from 'react';
 import {createRoot} from 'react-dom/client';
-import * as hooks from 'herald-client/react';
+import {useHerald, useInbox, useMute, usePreferences, useUnread, useViewing} from 'herald-client/react';
 
+const hooks = {useInbox, useMute, usePreferences, useUnread, useViewing};
 const main = document.querySelector('main');
 const root = createRoot(main);
 Object.assign(window, {results: {}, rendered: [], errors: [], requests: [], acks: []});
@@ -37,7 +38,7 @@ function Probe({herald, name, call: [hook, ...args]}) {
 
 function App({user, calls}) {
   const token = async () => (await (await realFetch(`/token?user=${user}`)).json()).token;
-  const herald = hooks.useHerald(main.dataset.gateway, {user, token});
+  const herald = useHerald(main.dataset.gateway, {user, token});
   useLayoutEffect(() => { window.herald = herald; });
   return Object.entries(calls).map(([name, call]) => <Probe key={name} herald={herald} name={name} call={call}/>);
 }
