@@ -6,12 +6,12 @@ const LONGEST = 85; // UTF-16 units, which never exceed the gateway's 256 bytes
 
 /** The search field. */
 export class Search {
-  #input = h('input', 'search-input', {
+  input = h('input', 'search-input', {
     maxLength: LONGEST, type: 'search',
     oninput: () => this.#submitIn(DEBOUNCE),
     onkeydown: (/** @type {KeyboardEvent} */ e) => this.#press(e),
   });
-  node = h('label', 'search', {hidden: true}, icon(LENS), this.#input);
+  node = h('label', 'search', {hidden: true}, icon(LENS), this.input);
   #search;
   #timer = /** @type {ReturnType<typeof setTimeout>|undefined} */ (undefined);
   #anyUnread;
@@ -35,7 +35,7 @@ export class Search {
    */
   draw(hidden, label) {
     this.node.hidden = hidden;
-    this.#input.ariaLabel = this.#input.placeholder = label;
+    this.input.ariaLabel = this.input.placeholder = label;
   }
 
   /**
@@ -61,14 +61,14 @@ export class Search {
   }
 
   clear() {
-    this.#input.value = '';
+    this.input.value = '';
     this.#submitIn(0);
   }
 
   /** @param {number} delay ms */
   #submitIn(delay) {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#search(this.#input.value), delay);
+    this.#timer = setTimeout(() => this.#search(this.input.value), delay);
   }
 
   /** @param {KeyboardEvent} e */
@@ -79,7 +79,7 @@ export class Search {
     if (e.isComposing) return;
 
     if (e.key === 'Enter') this.#submitIn(0);
-    if (e.key === 'Escape' && this.#input.value) {
+    if (e.key === 'Escape' && this.input.value) {
       e.preventDefault(); // the panel stays open
       this.clear();
     }

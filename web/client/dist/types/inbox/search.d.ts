@@ -1,6 +1,7 @@
 /** The search field. */
 export declare class Search {
     #private;
+    input: HTMLInputElement;
     node: HTMLLabelElement;
     /**
      * @param {(q: string) => void} search
