@@ -618,6 +618,7 @@ paths:
       tags: [E-mail]
       summary: Show the unsubscribe page, without changing anything
       description: |
+        The page shows the current state: what is already off, muted or collected.
         Links are forwarded and never expire. So the page shows only what concerns that e-mail, no other
         workspace, and a title only while that notification is stored.
       security: []
@@ -658,13 +659,18 @@ paths:
         The body is an optional form, URL-encoded or multipart. Its field `only` is like the parameter, and
         comes first. Without either, all e-mail stops; but `List-Unsubscribe=One-Click` stops only the workspace
         if the e-mail was a registered workspace's. The field `undo`, with the token from the resulting page,
-        takes that change back within ten minutes.
+        takes that change back within ten minutes. With it, the optional field `choice` names what is undone,
+        by a value of `only` or "" for all e-mail. It only selects the page's wording.
 
         The page offers what all of the e-mail's notifications have in common. `about` mutes the thing,
         also in the bell, and is not offered if the kind is locked or ignores mutes. `kind` stops e-mail
         of that kind in all workspaces. `daily` sends the e-mail's unlocked kinds once a day, in its
-        workspace if that is registered, and is offered only where that means less e-mail. The link works
-        until the contact is deleted, even if the address changes, and alone can never turn e-mail on.
+        workspace if that is registered, and is offered only where that means less e-mail: not for an
+        urgent e-mail, one with a notification without a kind, or kinds that are off or wait longer already.
+        There it gets 400. If the kinds are daily already, it gets 200 without an undo.
+
+        The link works until the contact is deleted, even if the address changes, and alone can never turn
+        e-mail on.
       security: []
       parameters:
         - { name: only, in: query, description: What to stop or reduce; the link must offer it, schema: { type: string, enum: [about, kind, workspace, daily] } }

@@ -123,6 +123,10 @@ func TestOneEmailADay(t *testing.T) {
 	s.page(urgent, `!value="daily"`)
 	s.expect(s.post(urgent, "only=daily"), 400, "nothing was changed")
 
+	_, kindless := s.mail(`"about":"issue:1"`)
+	s.page(kindless, `!value="daily"`)
+	s.expect(s.post(kindless, "only=daily"), 400, "nothing was changed")
+
 	const digest = `"userId":"ana","workspace":"other","message":"Hi","fallback":{"after":1,"via":["email"],"digest":"2s"}`
 	link = s.mailBody("/notify/batch", `{"notifications":[{"kind":"like",`+digest+`},{"kind":"mention",`+digest+`}]}`)
 	result = s.expect(s.post(link, "only=daily"), 200)

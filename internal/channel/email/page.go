@@ -49,7 +49,6 @@ type UnsubscribeView struct {
 	Title         string   // that the e-mail had, and that names its thing
 	KindLabel     string
 	PartOfLabel   bool // the label is that of a wider pattern
-	AnyKind       bool // Daily is not limited to the e-mail's kinds
 	InWorkspace   bool
 	WorkspaceName string
 	Registered    bool // Daily is limited to the workspace
@@ -105,9 +104,6 @@ func (v UnsubscribeView) option(choice Choice, w *Words) option {
 		o.Reach = ""
 	case Daily:
 		o.Hint = p.DailyThese
-		if v.AnyKind {
-			o.Hint = p.DailyAll
-		}
 		if v.Registered {
 			o.Reach = p.WorkspaceHint
 		}

@@ -12,7 +12,7 @@ type pageWords struct {
 
 	Muted, ThingUndone, KindUndone, NamedUndone string
 	TheseUndone, AllUndone, DailyUndone         string
-	Daily, DailyDone, DailyThese, DailyAll      string
+	Daily, DailyDone, DailyThese                string
 	WeeklyThese, Off, OffText                   string
 	Already, Others, Back, InvalidText          string
 }
@@ -54,7 +54,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "Get one e-mail a day instead",
 		DailyDone:   "Changed to one e-mail a day",
 		DailyThese:  "These e-mails are collected and sent once a day.",
-		DailyAll:    "Your notification e-mails are collected and sent once a day.",
 		WeeklyThese: "These e-mails are collected and sent once a week.",
 		Off:         "These e-mails are turned off",
 		OffText:     "The notification settings have these e-mails turned off.",
@@ -98,7 +97,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "Stattdessen eine E-Mail pro Tag",
 		DailyDone:   "Auf eine E-Mail pro Tag umgestellt",
 		DailyThese:  "Diese E-Mails werden gesammelt und einmal am Tag gesendet.",
-		DailyAll:    "Ihre Benachrichtigungen werden gesammelt und einmal am Tag per E-Mail gesendet.",
 		WeeklyThese: "Diese E-Mails werden gesammelt und einmal pro Woche gesendet.",
 		Off:         "Diese E-Mails sind ausgeschaltet",
 		OffText:     "In den Benachrichtigungseinstellungen sind diese E-Mails ausgeschaltet.",
@@ -142,7 +140,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "Recevoir plutôt un e-mail par jour",
 		DailyDone:   "Vous passez à un e-mail par jour",
 		DailyThese:  "Ces e-mails sont regroupés et envoyés une fois par jour.",
-		DailyAll:    "Vos e-mails de notification sont regroupés et envoyés une fois par jour.",
 		WeeklyThese: "Ces e-mails sont regroupés et envoyés une fois par semaine.",
 		Off:         "Ces e-mails sont désactivés",
 		OffText:     "Ces e-mails sont désactivés dans les réglages des notifications.",
@@ -186,7 +183,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "Recibir solo un correo al día",
 		DailyDone:   "Has cambiado a un correo al día",
 		DailyThese:  "Estos correos se agrupan y se envían una vez al día.",
-		DailyAll:    "Tus correos de notificación se agrupan y se envían una vez al día.",
 		WeeklyThese: "Estos correos se agrupan y se envían una vez por semana.",
 		Off:         "Estos correos están desactivados",
 		OffText:     "Estos correos están desactivados en los ajustes de notificaciones.",
@@ -230,7 +226,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "Receber só um e-mail por dia",
 		DailyDone:   "Alterado para um e-mail por dia",
 		DailyThese:  "Estes e-mails são reunidos e enviados uma vez por dia.",
-		DailyAll:    "Seus e-mails de notificação são reunidos e enviados uma vez por dia.",
 		WeeklyThese: "Estes e-mails são reunidos e enviados uma vez por semana.",
 		Off:         "Estes e-mails estão desativados",
 		OffText:     "Estes e-mails estão desativados nas configurações de notificação.",
@@ -274,7 +269,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "メールを1日1通にまとめる",
 		DailyDone:   "メールを1日1通に変更しました",
 		DailyThese:  "これらのメールは1日1回まとめて届きます。",
-		DailyAll:    "通知メールは1日1回まとめて届きます。",
 		WeeklyThese: "これらのメールは週に1回まとめて届きます。",
 		Off:         "これらのメールはオフになっています",
 		OffText:     "通知の設定で、これらのメールはオフになっています。",
@@ -318,7 +312,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "改为每天一封邮件",
 		DailyDone:   "已改为每天一封邮件",
 		DailyThese:  "这些邮件会汇总后每天发送一次。",
-		DailyAll:    "您的通知邮件会汇总后每天发送一次。",
 		WeeklyThese: "这些邮件会汇总后每周发送一次。",
 		Off:         "这些邮件已关闭",
 		OffText:     "这些邮件已在通知设置中关闭。",
@@ -362,7 +355,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "改為每天一封郵件",
 		DailyDone:   "已改為每天一封郵件",
 		DailyThese:  "這些郵件會彙整後每天寄送一次。",
-		DailyAll:    "您的通知郵件會彙整後每天寄送一次。",
 		WeeklyThese: "這些郵件會彙整後每週寄送一次。",
 		Off:         "這些郵件已關閉",
 		OffText:     "這些郵件已在通知設定中關閉。",
@@ -406,7 +398,6 @@ var pageWordsOf = map[string]*pageWords{
 		Daily:       "الاكتفاء برسالة واحدة يوميًا",
 		DailyDone:   "تم التغيير إلى رسالة واحدة يوميًا",
 		DailyThese:  "تُجمع هذه الرسائل وتُرسل مرة واحدة يوميًا.",
-		DailyAll:    "تُجمع رسائل إشعاراتك وتُرسل مرة واحدة يوميًا.",
 		WeeklyThese: "تُجمع هذه الرسائل وتُرسل مرة واحدة أسبوعيًا.",
 		Off:         "هذه الرسائل متوقفة",
 		OffText:     "هذه الرسائل متوقفة في إعدادات الإشعارات.",

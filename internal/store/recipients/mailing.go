@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"herald/internal/delivery"
@@ -130,56 +131,30 @@ func (c *Choice) turnedOff(m Mailing) bool {
 	return by == delivery.InWorkspace && !optsIn
 }
 
-// dailyChanges returns the schedules to store, by pattern, so that a mailing's kinds come once a day. They are for
-// the workspace's document if that is registered, and otherwise for the general one. They shorten no schedule.
+// dailyChanges returns the schedules to store, by kind, so that a mailing's kinds come once a day. They are for the
+// workspace's document if that is registered, and otherwise for the general one. They shorten no schedule.
 func (c *Choice) dailyChanges(m Mailing) map[string]string {
 	workspace := c.Workspace(m.Workspace)
 	changes := map[string]string{}
 
 	for _, l := range c.sentKinds(m) {
-		pattern := PatternFor(l.Kind) // read as a kind, it is matched by itself and by the wider ones
-		schedule := workspace.scheduleFor(pattern)
+		// A wildcard would also replace the digests of other kinds, which may be longer or locked.
+		if strings.HasSuffix(PatternFor(l.Kind), "*") {
+			return nil
+		}
+
+		schedule := workspace.scheduleFor(l.Kind)
 		if schedule != "" && !m.Registered { // the general document has no say
 			continue
 		}
 		if schedule == "" {
-			schedule = c.scheduleFor(pattern)
+			schedule = c.scheduleFor(l.Kind)
 		}
 
 		if schedule == Immediate || (schedule == "" && !m.LongDigest) {
-			changes[pattern] = Daily
-		}
-	}
-	if !m.Registered {
-		return changes
-	}
-
-	// A workspace's prefix would hide the narrower general patterns. So the weekly ones are repeated there, with
-	// the exceptions from them.
-	for _, wide := range slices.Collect(maps.Keys(changes)) {
-		for pattern, schedule := range c.EmailSchedule {
-			if !covers(wide, pattern) || workspace.scheduleFor(pattern) != "" {
-				continue
-			}
-
-			if schedule == Weekly {
-				changes[pattern] = Weekly
-			} else if c.withinWeekly(pattern) {
-				changes[pattern] = Daily
-			}
+			changes[l.Kind] = Daily
 		}
 	}
 
 	return changes
-}
-
-// withinWeekly reports whether a pattern with a weekly schedule covers another.
-func (d *Document) withinWeekly(narrow string) bool {
-	for pattern, schedule := range d.EmailSchedule {
-		if schedule == Weekly && covers(pattern, narrow) {
-			return true
-		}
-	}
-
-	return false
 }

@@ -24,11 +24,9 @@ func TestDailyNeverMeansMoreEmail(t *testing.T) {
 		"immediate there":     {`{"emailSchedule":{"a":"weekly"}}`, `{"emailSchedule":{"*":"immediate"}}`, []string{"a"}, true, schedules{"a": Daily}},
 		"and not registered":  {`{"emailSchedule":{"a":"weekly"}}`, `{"emailSchedule":{"*":"immediate"}}`, []string{"a"}, false, nil},
 		"turned off":          {`{"channels":{"a":{"email":false}},"muted":["b"]}`, `{}`, []string{"a", "b"}, true, nil},
-		"no kind":             {`{"emailSchedule":{"news":"weekly"}}`, `{}`, []string{""}, false, schedules{"*": Daily}},
-		"no kind in workspace": {
-			`{"emailSchedule":{"news.*":"weekly","news.hot":"immediate","b":"immediate"}}`, `{}`, []string{""}, true,
-			schedules{"*": Daily, "news.*": Weekly, "news.hot": Daily},
-		},
+		"no kind":             {`{}`, `{}`, []string{""}, false, nil},
+		"one has no kind":     {`{}`, `{}`, []string{"a", ""}, true, nil},
+		"reads as a pattern":  {`{}`, `{}`, []string{"bill*"}, true, nil},
 	} {
 		general, err := ParseDocument([]byte(c.general))
 		if err != nil {
