@@ -159,6 +159,7 @@ func TestIntegrationDemoStoresNoWorkspace(t *testing.T) {
 	responds(t, demo.Backend("GET", "/workspaces/demo-acme", ""), 200, "A customer")
 	responds(t, demo.Backend("GET", "/workspaces/demo-globex", ""), 200, "Globex")
 	checkProblem(t, plain.Backend("GET", "/workspaces/demo-globex", ""), 404)
+	checkProblem(t, demo.Backend("GET", "/workspaces/acme", ""), 404)
 }
 
 // TestRoutesOfTheDemo: they need the demo's login, and its catalogue is neither the gateway's nor in the

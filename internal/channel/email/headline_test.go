@@ -41,6 +41,15 @@ func TestASingleEmailLeadsWithItsTitle(t *testing.T) {
 	}
 }
 
+func TestAMixedDigestLeadsWithItsNewestTitle(t *testing.T) {
+	r := mustRender(t, Letter{Frames: []string{titled("doc:1", "Bo replied"), titled("doc:2", "Plan")}})
+
+	headings := regexp.MustCompile(`<h1[^>]*>([^<]*)`).FindAllStringSubmatch(r.HTML, -1)
+	if len(headings) != 1 || headings[0][1] != "Bo replied" || !strings.Contains(r.HTML, "2 unread notifications") {
+		t.Errorf("the headings are %q in %s", headings, r.HTML)
+	}
+}
+
 func TestADigestsSubjectNamesWhatIsInIt(t *testing.T) {
 	plan := titled("doc:1", "Plan")
 	full := slices.Repeat([]string{plan}, delivery.MaxDigest)

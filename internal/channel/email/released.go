@@ -10,8 +10,9 @@ import (
 
 var templateNames = []string{"subject.txt", "body.txt", "body.html"}
 
-// laterField matches the use of a field that templates did not get in 0.7.0. template/README.md lists them.
-var laterField = regexp.MustCompile(`[\s({|](\$\w*)?\.(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
+// laterField matches an action with a field that templates did not get in 0.7.0. template/README.md lists them.
+// Comments, and text such as a style sheet's selectors, do not count.
+var laterField = regexp.MustCompile(`\{\{([^}/]*[\s(|])?(\$\w*)?\.(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
 	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle)\b`)
 
 // defaultsFor returns the folder with the files that an operator's directory lacks.

@@ -63,7 +63,12 @@ func TestATemplateWithALaterFieldGetsTheCurrentDefaults(t *testing.T) {
 		}
 	}
 
-	for subject, want := range map[string]string{"[Acme] {{.Subject}}": "Hi\n", "{{range .Items}}{{.Message.Subject}}{{end}}": "1 unread"} {
+	for subject, want := range map[string]string{
+		"[Acme] {{.Subject}}":                                  "Hi\n",
+		"{{range .Items}}{{.Message.Subject}}{{end}}":          "1 unread",
+		"{{.Heading}} <style> .Summary { margin: 0 } </style>": "1 unread",
+		"{{/* no .Author here */}}{{.Heading}}":                "1 unread",
+	} {
 		r := renderWith(t, map[string]string{"subject.txt": subject}, `{"title":"Hi"}`)
 		if !strings.HasPrefix(r.Text, want) {
 			t.Errorf("%s: %s", subject, r.Text)
