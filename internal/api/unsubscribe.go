@@ -99,7 +99,7 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 
 // open verifies the link, and returns what each step of its page shows. The view is usable even with an error.
 func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeView, error) {
-	view := email.UnsubscribeView{Sender: a.Sender, Brand: a.Brand, AppURL: email.SettingsURL(email.Workspace{}, a.AppURL)}
+	view := email.UnsubscribeView{Sender: a.Sender, Brand: a.Brand, AppURL: email.AppURL(email.Workspace{}, a.AppURL)}
 	token, scope := linkParameters(r)
 
 	link, err := ContactLookup(a.Store).Verify(r.Context(), token, scope)
@@ -126,7 +126,7 @@ func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeVie
 	workspace, err := a.Workspaces(r.Context(), link.Workspace)
 	view.WorkspaceName = workspace.DisplayName()
 	view.Registered = link.Registered || view.WorkspaceName != ""
-	view.AppURL = email.SettingsURL(workspace, a.AppURL)
+	view.AppURL = email.AppURL(workspace, a.AppURL)
 	view.Brand = workspace.Brand(a.Brand)
 	if view.WorkspaceName != "" {
 		view.Sender = view.WorkspaceName

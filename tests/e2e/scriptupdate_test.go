@@ -165,6 +165,30 @@ func TestIntegrationPageFromTheCacheWorksAfterAnUpdate(t *testing.T) {
 	}
 }
 
+// A browser starts from an inbox.js that is up to a day old, and fetches the new one meanwhile. That page must not
+// mix the two builds, whose modules do not fit each other.
+func TestIntegrationPageFromAStaleScriptRunsOneBuild(t *testing.T) {
+	t.Parallel()
+	s := newUpdatedSite(t, "BELL", func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == "/inbox.js" {
+			w.Header().Set("Age", "3600")
+		}
+
+		return false
+	})
+	const versions = `[...new Set(performance.getEntriesByType("resource").flatMap((e) => e.name.match(/build_\w+/) ?? []))].join()`
+
+	p := startBrowser(t, s.gateway.Load()).openFocused(s.url)
+	p.awaitPreloaded("preferences-de")
+	p.run(`sessionStorage.versions = ` + versions)
+	p.do(chromedp.Navigate("about:blank"))
+	s.update()
+
+	p.do(chromedp.Navigate(s.url + "/next"))
+	s.useEveryPart(p)
+	p.await("only the old build", versions+` === sessionStorage.versions`)
+}
+
 // The page is hidden, is never idle, and gets its bell after the update. The first request for a part fails.
 func TestIntegrationHiddenPageWithoutABellSurvivesAnUpdate(t *testing.T) {
 	t.Parallel()

@@ -43,7 +43,8 @@ func TestThePageNamesTheThingOnlyByTheEmailsTitle(t *testing.T) {
 
 	link := s.mailBody("/notify", `{`+soon+`,"about":"issue:1","ref":"c:1","message":{"title":"Secret <plan>"}}`)
 	s.publish("A later one", `"userId":"ana","workspace":"acme","about":"issue:1"`)
-	s.page(link, "<bdi>Secret &lt;plan&gt;</bdi>", "!A later one", `href="https://acme.example"`)
+	s.page(link, "<bdi>Secret &lt;plan&gt;</bdi>", "!A later one", `href="https://acme.example"`,
+		`href="https://acme.example#herald-settings" rel="noreferrer">Notification settings<`)
 	s.expect(s.post(link, "only=about&title=Forged"), 200, "<bdi>Secret &lt;plan&gt;</bdi>")
 	s.page(link, "This item is muted", `!value="about"`, `!name="undo"`, "!You are unsubscribed")
 

@@ -39,6 +39,7 @@ export class Binding {
 
     followPushes(herald);
     herald.addEventListener('notificationclick', opener.offerPush);
+    addEventListener('hashchange', later); // a link to the settings may open in this page
     const clock = setInterval(later, MINUTE);
 
     this.#offs = [
@@ -46,6 +47,7 @@ export class Binding {
       this.#firstCount.close,
       () => this.#endView?.(),
       () => this.#endMutes?.(),
+      () => removeEventListener('hashchange', later),
       () => herald.removeEventListener('notificationclick', opener.offerPush),
       // An inline panel has neither badge nor toasts, so it shows only what its list does.
       herald.toast((n) => announcer.add(n), (n) => !view.host.inline && selects({workspace: view.host.workspace}, n)),

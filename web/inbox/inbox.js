@@ -43,7 +43,7 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @attr tabs the tabs, as JSON. Default: all, unread, archived.
  * @attr workspace shows one workspace. Default: all of them.
  * @attr viewing the thing that the page shows, for the client's `view` with the element's `workspace`
- * @attr settings `off` hides the settings button
+ * @attr settings `off` hides the settings button. Otherwise `#herald-settings` in the page's URL opens the settings.
  * @attr channels the columns of the settings, as in `inbox email`. Default: all.
  * @attr lang the language. Default: the page's. Where English is the fallback, times and numbers are English too,
  *   unless you set `text-now`.

@@ -162,8 +162,7 @@ export class List {
    * @param {number} id
    */
   async read(id) {
-    if (this.snapshot.q || this.#filter.about !== undefined) return this.#readResults(id);
-    if (this.#filtered) return this.#post('inbox/read', {...this.#filter, upTo: id});
+    if (this.#filtered) return this.#readResults(id);
 
     this.#change({type: 'read', upTo: id}); // at once; the gateway's answer has the new count
     this.#herald.read(id);
@@ -172,7 +171,7 @@ export class List {
   /** Marks everything that the filter and the search select as read. With either, it rejects if the gateway has not done so. */
   async readAll() {
     const newest = this.snapshot.items[0]?.id;
-    if (this.#filtered) return this.read(newest);
+    if (this.#filtered) return this.read(this.snapshot.view === 'archived' ? /** @type {number} */ (this.#herald.lastId) : newest);
 
     const upTo = newest ?? 0;
     if (this.#early) return this.read(upTo); // the client has not heard of these yet
@@ -245,18 +244,7 @@ export class List {
   }
 
   /**
-   * Changes marks. A state frame follows for each.
-   *
-   * @param {string} path
-   * @param {object} body
-   */
-  async #post(path, body) {
-    const {ok, status} = await this.#herald.request(path, {method: 'POST', body: JSON.stringify(body)});
-    if (!ok) throw new Error(`The gateway returned HTTP ${status}.`);
-  }
-
-  /**
-   * Marks the results of the search, or a thing's notifications, as read.
+   * Marks what the filter and the search select as read.
    *
    * @param {number} upTo
    */
@@ -265,7 +253,7 @@ export class List {
     const user = this.#user;
     const {readSelected} = await results();
 
-    await readSelected(this.#herald, query, upTo, () => user === this.#user && !this.#cleared, (ids) => this.#post('inbox/state', {ids, read: true}));
+    await readSelected(this.#herald, query, upTo, () => user === this.#user && !this.#cleared);
   }
 
   /**

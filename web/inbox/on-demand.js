@@ -5,6 +5,7 @@ import css from './on-demand.css';
 export {drawMuteButtons, muteWords} from './mute-buttons.js';
 export {pushSwitch} from './push-switch.js';
 export {Search} from './search.js';
+export {followLink} from './settings-link.js';
 export {play} from './sound.js';
 export {Toasts} from './toasts.js';
 

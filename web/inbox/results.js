@@ -20,22 +20,41 @@ export async function anyUnread(herald, query) {
 }
 
 /**
+ * Changes marks. A state frame follows for each.
+ *
+ * @param {Herald} herald
+ * @param {string} path
+ * @param {object} body
+ */
+async function post(herald, path, body) {
+  const {ok, status} = await herald.request(path, {method: 'POST', body: JSON.stringify(body)});
+  if (!ok) throw new Error(`The gateway returned HTTP ${status}.`);
+}
+
+/**
  * Marks the notifications that a query selects as read, down to the oldest that is stored.
  *
  * @param {Herald} herald
  * @param {import('herald-client').Query} query
  * @param {number} upTo
  * @param {() => boolean} sameUser
- * @param {(ids: unknown[]) => Promise<void>} markRead
  */
-export async function readSelected(herald, query, upTo, sameUser, markRead) {
+export async function readSelected(herald, query, upTo, sameUser) {
+  const {workspace, kind: kinds, about, q} = query;
+  if (!q && about === undefined) {
+    if (sameUser()) await post(herald, 'inbox/read', {workspace, kinds, upTo});
+    return;
+  }
+
+  const {archived: _, ...inInbox} = query;
+  const selected = q ? query : inInbox; // a search has the results of its view, but a thing is read as a whole
   let before = upTo && upTo + 1;
 
   while (before) {
-    const page = await herald.inbox({...query, limit: LARGEST_PAGE, before, unread: true});
+    const page = await herald.inbox({...selected, limit: LARGEST_PAGE, before, unread: true});
     if (!sameUser()) return;
 
-    if (page.items.length) await markRead(page.items.map((n) => n.id));
+    if (page.items.length) await post(herald, 'inbox/state', {ids: page.items.map((n) => n.id), read: true});
     before = page.next ?? 0;
   }
 }

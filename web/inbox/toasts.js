@@ -8,6 +8,9 @@ import {CROSS, h, icon, refill} from './dom.js';
 const STAYS = 6_000; // ms
 const MOST = 3; // shown at once
 
+/** Inboxes that share a client get the same objects, and the first shows them. */
+const toasted = /** @type {WeakSet<Notification>} */ (new WeakSet());
+
 /** The newest notifications, for some seconds, above everything else on the page. */
 export class Toasts {
   node = h('div', 'toasts', {popover: 'manual'});
@@ -32,7 +35,10 @@ export class Toasts {
   show(arrived, _herald) {
     const replaced = (/** @type {Notification} */ n, /** @type {number} */ i) =>
       n.collapseKey && arrived.slice(i + 1).some(({collapseKey}) => collapseKey === n.collapseKey);
-    for (const n of arrived.filter((n, i) => !replaced(n, i)).slice(-MOST)) this.#add(n);
+    const due = arrived.filter((n, i) => !replaced(n, i) && !toasted.has(n));
+
+    for (const n of arrived) toasted.add(n);
+    for (const n of due.slice(-MOST)) this.#add(n);
   }
 
   /**

@@ -121,6 +121,9 @@ export class View {
     if (counts?.loaded && typeof $$preload !== 'undefined') $$preload(words);
 
     if (host.hasAttribute('search') && (host.open || counts?.loaded)) panel.offerSearch();
+    if (snapshot.loaded && location.hash === '#herald-settings') {
+      this.onDemand().then((loaded) => loaded.followLink(host, panel.settings)).catch(reportError);
+    }
     binding?.offerPush().catch(() => {}); // then there is no switch
     if (!host.open) return;
 

@@ -42,7 +42,7 @@ type Options struct {
 	Brand       Brand
 	Connections int           // the most that are open; default 4
 	Rate        limiter.Limit // of all nodes together; default: none
-	// ConfiguredAppURL is AppURL if the operator has set it, and nil if that is a guess. See SettingsURL.
+	// ConfiguredAppURL is AppURL if the operator has set it, and nil if that is a guess. See the function AppURL.
 	ConfiguredAppURL *url.URL
 	// Locked reports whether users cannot unsubscribe from a kind. Default: they can from all.
 	Locked func(kind string) bool

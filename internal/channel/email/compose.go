@@ -40,7 +40,7 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 
 	l.Workspaces = workspaces
 	l.applyWorkspace(b.apply(workspace))
-	l.SettingsURL = SettingsURL(workspace, c.o.ConfiguredAppURL)
+	l.SettingsURL = settingsURL(AppURL(workspace, c.o.ConfiguredAppURL))
 	if workspace.AppURL == "" {
 		c.warnOfRelativeURLs(l.Frames)
 	}

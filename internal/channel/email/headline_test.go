@@ -163,7 +163,12 @@ func TestTheSettingsLinkIsNeverAGuess(t *testing.T) {
 		workspace  string
 		configured bool
 		want       string
-	}{{"https://acme.example/a", true, "https://acme.example/a"}, {"", true, app.String()}, {"", false, ""}} {
+	}{
+		{"https://acme.example/a", true, "https://acme.example/a#herald-settings"},
+		{"https://acme.example/#/home", true, "https://acme.example/#/home"},
+		{"", true, app.String() + "#herald-settings"},
+		{"", false, ""},
+	} {
 		channel := withWorkspace(Workspace{Name: "Acme", AppURL: c.workspace}, nil)
 		channel.o.AppURL = app
 		if c.configured {

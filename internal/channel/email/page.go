@@ -42,7 +42,7 @@ type UnsubscribeView struct {
 	Locale string
 	Sender string
 	Brand  Brand
-	AppURL string // where the reader finds the settings
+	AppURL string // the page links to the app, and to the settings in it
 	Action string // where the forms post to; default: the page's own URL
 
 	Offers        []Choice // those that are not made yet
@@ -218,6 +218,7 @@ func UnsubscribePage(v UnsubscribeView) (string, error) {
 		"View": v, "Words": w, "Page": pageWordsOf[w.Lang], "Heading": v.heading(w), "Colors": v.Brand.palette(),
 		"Options": options, "Facts": v.facts(w), "Stopped": v.option(v.Stopped, w),
 		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": namesUndone, "CanRetry": v.Retry != nil,
+		"SettingsURL": settingsURL(v.AppURL), "Settings": mailWordsOf[w.Lang].settings,
 	})
 
 	return html.String(), err

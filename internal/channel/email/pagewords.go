@@ -59,7 +59,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "The notification settings have these e-mails turned off.",
 		Already:     "Already set",
 		Others:      "Other choices",
-		Back:        "Back to the app and your settings",
+		Back:        "Back to the app",
 		InvalidText: "Nothing was changed. Use the link in a newer e-mail, or change your notification settings in the app.",
 	},
 	"de": {
@@ -102,7 +102,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "In den Benachrichtigungseinstellungen sind diese E-Mails ausgeschaltet.",
 		Already:     "Bereits eingestellt",
 		Others:      "Weitere Möglichkeiten",
-		Back:        "Zurück zur App und zu Ihren Einstellungen",
+		Back:        "Zurück zur App",
 		InvalidText: "Es wurde nichts geändert. Nutzen Sie den Link in einer neueren E-Mail, oder stellen Sie Ihre Benachrichtigungen in der App ein.",
 	},
 	"fr": {
@@ -145,7 +145,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "Ces e-mails sont désactivés dans les réglages des notifications.",
 		Already:     "Déjà en place",
 		Others:      "Autres choix",
-		Back:        "Retour à l’application et à vos réglages",
+		Back:        "Retour à l’application",
 		InvalidText: "Rien n’a été modifié. Utilisez le lien d’un e-mail plus récent, ou réglez vos notifications dans l’application.",
 	},
 	"es": {
@@ -188,7 +188,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "Estos correos están desactivados en los ajustes de notificaciones.",
 		Already:     "Ya configurado",
 		Others:      "Otras opciones",
-		Back:        "Volver a la aplicación y a tus ajustes",
+		Back:        "Volver a la aplicación",
 		InvalidText: "No se ha cambiado nada. Usa el enlace de un correo más reciente o ajusta tus notificaciones en la aplicación.",
 	},
 	"pt": {
@@ -231,7 +231,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "Estes e-mails estão desativados nas configurações de notificação.",
 		Already:     "Já configurado",
 		Others:      "Outras opções",
-		Back:        "Voltar ao aplicativo e às suas configurações",
+		Back:        "Voltar ao aplicativo",
 		InvalidText: "Nada foi alterado. Use o link de um e-mail mais recente ou ajuste suas notificações no aplicativo.",
 	},
 	"ja": {
@@ -274,7 +274,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "通知の設定で、これらのメールはオフになっています。",
 		Already:     "設定済み",
 		Others:      "その他の選択肢",
-		Back:        "アプリと通知の設定に戻る",
+		Back:        "アプリに戻る",
 		InvalidText: "何も変更していません。新しいメールのリンクを使うか、アプリで通知の設定を変更してください。",
 	},
 	"zh": {
@@ -317,7 +317,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "这些邮件已在通知设置中关闭。",
 		Already:     "已设置",
 		Others:      "其他选项",
-		Back:        "返回应用和通知设置",
+		Back:        "返回应用",
 		InvalidText: "未作任何更改。请使用较新邮件中的链接，或在应用中更改通知设置。",
 	},
 	"zh-Hant": {
@@ -360,7 +360,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "這些郵件已在通知設定中關閉。",
 		Already:     "已設定",
 		Others:      "其他選項",
-		Back:        "返回應用程式和通知設定",
+		Back:        "返回應用程式",
 		InvalidText: "未做任何變更。請使用較新郵件中的連結，或在應用程式中變更通知設定。",
 	},
 	"ar": {
@@ -403,7 +403,7 @@ var pageWordsOf = map[string]*pageWords{
 		OffText:     "هذه الرسائل متوقفة في إعدادات الإشعارات.",
 		Already:     "الإعدادات الحالية",
 		Others:      "خيارات أخرى",
-		Back:        "العودة إلى التطبيق وإعدادات الإشعارات",
+		Back:        "العودة إلى التطبيق",
 		InvalidText: "لم يتغير شيء. استخدم الرابط في رسالة أحدث، أو غيّر إعدادات الإشعارات في التطبيق.",
 	},
 }

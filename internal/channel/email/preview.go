@@ -26,7 +26,7 @@ func (c *Channel) Preview(ctx context.Context, m delivery.Message, app *url.URL)
 
 	l.Workspaces = workspaces
 	l.applyWorkspace(workspace)
-	l.SettingsURL = SettingsURL(workspace, cmp.Or(c.o.ConfiguredAppURL, app))
+	l.SettingsURL = settingsURL(AppURL(workspace, cmp.Or(c.o.ConfiguredAppURL, app)))
 
 	r, err := c.render(l)
 

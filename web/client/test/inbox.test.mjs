@@ -349,6 +349,24 @@ test('a burst during a search shares a request, and a recall beats a late result
   assert.deepEqual([ids(list), requests], [[40, 3], []]);
 });
 
+test('a filtered readAll in the archive marks what is newer than the archived items too', async () => {
+  for (const [filter, want] of [[{workspace: 'acme'}, {workspace: 'acme', upTo: 3}], [{about: 'issue:17'}, {ids: [3, 2], read: true}]]) {
+    const stored = [{id: 3}, {id: 2}, {id: 1, archived: true}].map((n) => ({...n, ...filter}));
+    const posted = [];
+    const client = Object.assign(new Client(3), {
+      lastId: 3,
+      inbox: async ({archived, before = 4}) => ({items: stored.filter((n) => n.archived === archived && n.id < before), last: 3, read: 0, next: null}),
+      request: async (path, {body}) => ({ok: posted.push(JSON.parse(body))}),
+    });
+    const list = new List(client, () => {}, filter, 'archived');
+    client.open();
+    await settled();
+
+    await list.readAll();
+    assert.deepEqual([ids(list), posted], [[1], [want]]);
+  }
+});
+
 test('readAll marks the results of a search, listed or not', async (t) => {
   const {client, list, respond} = await searching(t);
   const marked = [];

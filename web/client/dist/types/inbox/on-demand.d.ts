@@ -1,6 +1,7 @@
 export { drawMuteButtons, muteWords } from './mute-buttons.js';
 export { pushSwitch } from './push-switch.js';
 export { Search } from './search.js';
+export { followLink } from './settings-link.js';
 export { play } from './sound.js';
 export { Toasts } from './toasts.js';
 /**

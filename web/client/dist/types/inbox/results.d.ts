@@ -13,9 +13,8 @@ export declare function anyUnread(herald: Herald, query: import('herald-client')
  * @param {import('herald-client').Query} query
  * @param {number} upTo
  * @param {() => boolean} sameUser
- * @param {(ids: unknown[]) => Promise<void>} markRead
  */
-export declare function readSelected(herald: Herald, query: import('herald-client').Query, upTo: number, sameUser: () => boolean, markRead: (ids: unknown[]) => Promise<void>): Promise<void>;
+export declare function readSelected(herald: Herald, query: import('herald-client').Query, upTo: number, sameUser: () => boolean): Promise<void>;
 /**
  * Marks as seen what a filtered list shows. The gateway has one position for the whole inbox, so that stops before
  * the oldest unseen notification that the list leaves out.
