@@ -6,9 +6,9 @@ import (
 )
 
 // addBell is a script that adds the inbox `name`, which shares the first one's client.
-func addBell(name, attributes string) string {
-	return fmt.Sprintf(`document.querySelector("main").insertAdjacentHTML("beforeend", '<herald-inbox id=%[1]q %[2]s></herald-inbox>');
-		void (%[1]s.herald = %[3]s.herald);`, name, attributes, theInbox)
+func addBell(name, properties string) string {
+	return fmt.Sprintf(`document.querySelector("main").append(
+		Object.assign(document.createElement("herald-inbox"), {id: %q, herald: %s.herald, %s}));`, name, theInbox, properties)
 }
 
 func TestTheLinkToTheSettingsOpensThemInOneBell(t *testing.T) {
@@ -23,7 +23,7 @@ func TestTheLinkToTheSettingsOpensThemInOneBell(t *testing.T) {
 	p.await("the app's own URL", `location.href.endsWith("/inbox.html?from=mail")`)
 
 	p.run(theInbox + `.hide(); ` + theInbox + `.setAttribute("settings", "off");` +
-		addBell("unseen", `style="display:none"`) + addBell("second", "inline") + addBell("third", "inline"))
+		addBell("unseen", "hidden: true") + addBell("second", "inline: true") + addBell("third", "inline: true"))
 	p.await("the lists", `[second, third].every((e) => e.shadowRoot.querySelector("[part~=empty]").checkVisibility())`)
 
 	p.run(`location.hash = "herald-settings"`)
@@ -36,7 +36,7 @@ func TestBellsThatShareAClientToastOnce(t *testing.T) {
 	s := newSite(t, "testdata")
 	p := startBrowser(t, s.g).openFocused(s.url + "/inbox.html")
 	p.await("the connection", theInbox+`.herald?.state === "open"`)
-	p.run(theInbox + `.workspace = "acme";` + addBell("beta", `workspace="beta"`))
+	p.run(theInbox + `.workspace = "acme";` + addBell("beta", `workspace: "beta"`))
 
 	s.g.PublishBody(`{"userId":"alice","message":"everywhere"}`)
 	s.g.PublishBody(`{"userId":"alice","workspace":"acme","message":"acme"}`)
