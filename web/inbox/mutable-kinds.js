@@ -63,7 +63,7 @@ export class MutableKinds {
 
     try {
       const response = await this.#herald.request('preferences', {signal: AbortSignal.timeout(TIMEOUT)});
-      if (!response.ok) throw new Error(`The gateway returned HTTP ${response.status}.`);
+      if (!response.ok) throw new Error(); // it only leads to the retry
 
       this.#entries = (await response.json()).kinds ?? [];
     } catch {

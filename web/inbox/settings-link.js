@@ -11,7 +11,7 @@ const MARKER = '#herald-settings';
 export function followLink(inbox, settings) {
   if (location.hash !== MARKER || inbox.getAttribute('settings') === 'off' || !inbox.checkVisibility()) return;
 
-  history.replaceState(history.state, '', location.href.slice(0, -MARKER.length));
+  history.replaceState(history.state, '', location.href.replace(MARKER, ''));
   inbox.show();
   settings.show();
 }

@@ -30,9 +30,8 @@ export class Toasts {
    * Shows what has arrived: of a burst the newest, and none that another of it has replaced.
    *
    * @param {Notification[]} arrived
-   * @param {import('herald-client').Herald|null} [_herald] not used
    */
-  show(arrived, _herald) {
+  show(arrived) {
     const replaced = (/** @type {Notification} */ n, /** @type {number} */ i) =>
       n.collapseKey && arrived.slice(i + 1).some(({collapseKey}) => collapseKey === n.collapseKey);
     const due = arrived.filter((n, i) => !replaced(n, i) && !toasted.has(n));

@@ -23,9 +23,8 @@ export declare class Toasts {
      * Shows what has arrived: of a burst the newest, and none that another of it has replaced.
      *
      * @param {Notification[]} arrived
-     * @param {import('herald-client').Herald|null} [_herald] not used
      */
-    show(arrived: Notification[], _herald?: import('herald-client').Herald | null): void;
+    show(arrived: Notification[]): void;
     /**
      * Draws the toasts again whose notification has changed.
      *
