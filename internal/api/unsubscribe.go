@@ -118,6 +118,7 @@ func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeVie
 	view.Locale = link.Locale
 	view.Offers = offers(link, kinds)
 	view.KindLabel, view.PartOfLabel = kindLabel(kinds, link.Kind, link.Locale)
+	view.Unmutable = unmutableLabels(kinds, link)
 	view.InWorkspace = link.Workspace != ""
 	view.SomeLocked = slices.ContainsFunc(kinds.Kinds(), func(k recipients.Kind) bool {
 		return slices.Contains(k.LockedChannels, email.Via.Name)

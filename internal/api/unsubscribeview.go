@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -123,6 +124,23 @@ func kindLabel(kinds *recipients.Catalogue, kind, locale string) (label string, 
 	}
 
 	return label, true
+}
+
+// unmutableLabels names the kinds that still arrive once the link's thing is muted.
+func unmutableLabels(kinds *recipients.Catalogue, link email.Link) (labels []string) {
+	if link.About == "" {
+		return nil
+	}
+
+	for _, k := range kinds.Kinds() {
+		label := cmp.Or(labelIn(k.Label, link.Locale), k.Kind)
+		obeys := kinds.ObeysMutes(notify.Labels{Kind: k.Kind, About: link.About})
+		if !obeys && !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+	}
+
+	return labels
 }
 
 // labelIn returns a recipients.Kind's label in the closest language, else in English, else in any.

@@ -12,7 +12,9 @@ import (
 // TestMuteControlConfirmsAndUndoes uses only the keyboard, and takes pictures of each state.
 func TestMuteControlConfirmsAndUndoes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "testdata", kindsFile(t, `[{"kind":"mention","ignoreMutes":true},{"kind":"billing.*","locked":true}]`))
+	s := newSite(t, "testdata", kindsFile(t, `[
+		{"kind":"mention","label":{"en":"Mentions","de":"Erwähnungen","ar":"الإشارات"},"ignoreMutes":true},
+		{"kind":"billing.*","label":{"en":"Billing","de":"Abrechnung","ar":"الفواتير"},"locked":true}]`))
 	for _, fields := range []string{
 		`"kind":"billing.due","about":"invoice:7","message":{"title":"Invoice 2041 is due"}`,
 		`"kind":"review","about":"pull:3","message":{"title":"Bo asks for your review","actions":[{"id":"ok","label":"Approve"},{"id":"no","label":"Request changes"}]}`,
@@ -53,7 +55,8 @@ func TestMuteControlConfirmsAndUndoes(t *testing.T) {
 	look("before")
 
 	p.do(chromedp.KeyEvent(kb.Enter))
-	p.await("the confirmation", says("Muted. No more notifications about this.")+` && `+texts("mute-undo", "Undo"))
+	p.await("the confirmation", says("Muted. No more notifications about this. These still arrive: Mentions and Billing.")+` && `+texts("mute-undo", "Undo"))
+	p.await("another icon", `new Set(`+part("mute")+`.map((e) => e.querySelector("path").getAttribute("d"))).size === 2`)
 	stored(true)
 	look("confirmed")
 

@@ -44,6 +44,7 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	s := newSite(t, "testdata", kindsFile(t, noEmailKinds), "HERALD_LOG_RETENTION=30d",
 		"HERALD_SMTP_URL=smtp://"+mock.Addr, "HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL="+mailOrigin)
 	responds(t, s.g.Backend("PUT", "/workspaces/org_1", `{"name":"Acme"}`), 200, "")
+	s.g.PublishBody(`{"userId":"alice","kind":"comment","about":"issue:17","message":{"title":"Comments on the Q3 plan"}}`)
 	responds(t, s.g.Backend("PUT", "/users/alice/inbox/mutes/issue:17", ""), 200, "")
 	s.g.PublishBody(`{"userId":"alice","workspace":"org_1","message":"Welcome"}`)
 
@@ -88,6 +89,9 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	open("org_1")
 	says()
 	p.await("what a mute does not stop", inSettings(texts("mutes-hint", "Muting does not stop Mentions and Billing.")))
+	p.await("the mute's title", inSettings(texts("mute-name", "Comments on the Q3 plan")))
+	p.await("the mute's date", inSettings(part("mute-date"))+`[0].textContent.startsWith("Muted ")`)
+	p.await("the help beside the first menu", inSettings(part("all"))+`[0].innerText.includes("Choose “One by one”")`)
 	p.lookAtSettings("normal")
 
 	mailAndUnsubscribe()
@@ -110,6 +114,7 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 
 	s.g.Backend("PUT", "/users/alice/preferences/workspaces/org_1", `{"channels":{"mention":{"webpush":false,"email":true}},"emailSchedule":{"comment":"daily"}}`)
 	p.await("only what differs", inSettings(texts("origin", "Changed in this workspace (Browser)", "Changed in this workspace (Email)")))
+	p.await("a first row that claims no more than a default", inSettings(part("all"))+`[0].innerText.includes("Default for email")`)
 	p.lookAtSettings("differing")
 
 	p.run(inSettings(part("reset")) + `[0].click()`)
@@ -135,5 +140,6 @@ func TestIntegrationSettingsWithoutKinds(t *testing.T) {
 	s.g.Kill()
 	p.await("the notice", inSettings(part("notice"))+`[0].innerText.startsWith("No connection.")`)
 	p.await("no second notice", part("notice")+`.length === 0`)
+	p.await("the notice above the table", inSettings(part("notice"))+`[0].offsetTop < `+inSettings(part("kinds"))+`[0].offsetTop`)
 	p.lookAtSettings("offline")
 }

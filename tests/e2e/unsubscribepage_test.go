@@ -17,7 +17,8 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	t.Parallel()
 
 	server := mailtest.Start(t, mailtest.Plain)
-	kinds := kindsFile(t, `[{"kind":"comment","label":{"en":"Comments","de":"Kommentare","ar":"التعليقات"}},{"kind":"billing","lockedChannels":["email"]}]`)
+	kinds := kindsFile(t, `[{"kind":"comment","label":{"en":"Comments","de":"Kommentare","ar":"التعليقات"}},{"kind":"billing","lockedChannels":["email"]},
+		{"kind":"mention","label":"Mentions","ignoreMutes":true},{"kind":"security.*","label":"Security","locked":true}]`)
 	g := gatewaytest.Start(t, gatewaytest.Settings("", mailSettings(server, kinds, "HERALD_EMAIL_APP_URL=https://app.example")...)...)
 	b := startBrowser(t, g)
 
@@ -63,7 +64,7 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	check(p, "thing")
 
 	for i, c := range []struct{ name, done, undone string }{
-		{"mute", "This item is muted", "This item is no longer muted."},
+		{"mute", "These still arrive: Mentions, Security.", "This item is no longer muted."},
 		{"daily", "Changed to one e-mail a day", "as often as they did before"},
 		{"kind", "no longer get e-mails of this kind (Comments)", "e-mails of this kind (Comments) again"},
 		{"workspace", "no longer get e-mails from Acme Inc.", "e-mails from Acme Inc. again"},
@@ -71,6 +72,7 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	} {
 		p = b.open(link)
 		press(p, i+1, c.done)
+		p.await("a mute's heading", fmt.Sprintf(`(document.title === "This item is muted") === %t`, c.name == "mute"))
 		check(p, "after-"+c.name)
 		press(p, 1, c.undone)
 	}

@@ -1,7 +1,7 @@
 const RETRY = 5_000; // ms after which a catalogue that could not be fetched is fetched again
 const TIMEOUT = 10_000; // ms for the request
 
-/** @typedef {{kind: string, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
+/** @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
 
 /**
  * Whether a mute stops a kind, by the gateway's rule: for each field, the closest entry that has it decides.
@@ -49,6 +49,9 @@ export class MutableKinds {
    * @param {string} [kind]
    */
   has(kind) { return this.#entries !== undefined && obeysMutes(this.#entries, kind); }
+
+  /** The entries that a mute does not stop. */
+  get exempt() { return this.#entries?.filter(({kind}) => !this.has(kind)) ?? []; }
 
   /** @param {() => void} changed is called if a request brings the catalogue */
   watch(changed) {

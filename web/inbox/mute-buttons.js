@@ -1,7 +1,11 @@
+import {closest} from './closest.js';
 import {h, icon, say} from './dom.js';
+import {languageOf} from './language.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {Mutes} from './mutes.js';
+import {labelsOf, withName} from './preferences/label.js';
 
+const BELL = 'M7 10a5 5 0 0 1 10 0c0 4.5 1.5 6 1.5 6h-13S7 14.5 7 10M10.5 19a1.8 1.8 0 0 0 3 0';
 const CROSSED_BELL = 'M9.7 5.5A5 5 0 0 1 17 10c0 1 .1 2 .3 2.8M7.2 8.7C7 9.1 7 9.5 7 10c0 4.5-1.5 6-1.5 6H15M10.5 19a1.8 1.8 0 0 0 3 0M5 5l14 14';
 
 /** What the control says, as in words.js. The other languages are in lang/. */
@@ -16,10 +20,24 @@ export const muteWords = {
   },
 };
 
+/** What a mute does not stop. It is not in lang/, which a first visit loads. `text-muted-except` replaces it. */
+const exceptWords = /** @type {Record<string, string>} */ ({
+  en: 'These still arrive: {name}.',
+  de: 'Weiterhin erhalten Sie: {name}.',
+  fr: 'Vous recevrez toujours : {name}.',
+  es: 'Seguirás recibiendo: {name}.',
+  pt: 'Você continuará recebendo: {name}.',
+  ja: '次の通知は引き続き届きます：{name}。',
+  zh: '仍会收到：{name}。',
+  'zh-Hant': '仍會收到：{name}。',
+  ar: 'سيظل يصلك: {name}.',
+});
+
 /** An item's mute button, and the notice that says what it did. */
 class MuteControl {
   #label = h('span', 'said');
-  #button = h('button', 'mute', {}, icon(CROSSED_BELL), this.#label);
+  #icon = icon(BELL);
+  #button = h('button', 'mute', {}, this.#icon, this.#label);
   #said = h('p', '', {role: 'status', dir: 'auto'}); // always there, because screen readers announce only changes
   #problem = h('p', 'action-said', {role: 'alert', dir: 'auto'});
   #undo = h('button', 'mute-undo');
@@ -38,11 +56,12 @@ class MuteControl {
 
   /**
    * @param {Mutes} mutes
+   * @param {MutableKinds} kinds
    * @param {import('./mutes.js').Thing} thing
    * @param {(name: string) => string} text
    * @param {() => void} changed
    */
-  draw(mutes, thing, text, changed) {
+  draw(mutes, kinds, thing, text, changed) {
     const {muted, saving, failed} = mutes.get(thing);
     const button = this.#button;
 
@@ -60,6 +79,7 @@ class MuteControl {
     };
 
     say(this.#label, text(muted ? 'unmute' : 'mute'));
+    this.#icon.firstElementChild?.setAttribute('d', muted ? CROSSED_BELL : BELL);
     button.title = text(muted ? 'unmute' : 'mute-hint');
     button.part.toggle('muted', Boolean(muted));
     button.hidden = muted === undefined && !failed && !saving;
@@ -67,21 +87,40 @@ class MuteControl {
     button.onclick = () => toggle(false);
     this.#undo.onclick = () => toggle(true);
 
-    this.#drawNotice(muted, text);
+    this.#drawNotice(muted, kinds, text);
+  }
+
+  /**
+   * The sentence that names the kinds that still arrive, if there are any.
+   *
+   * @param {MutableKinds} kinds
+   */
+  #exceptions({exempt}) {
+    const {host} = /** @type {ShadowRoot} */ (this.#button.getRootNode());
+    if (!exempt.length || !host) return [];
+
+    const lang = languageOf(/** @type {HTMLElement} */ (host));
+    const sentence = host.getAttribute('text-muted-except') ?? exceptWords[closest(Object.keys(exceptWords), lang) ?? 'en'];
+
+    return [' ', ...withName(sentence, labelsOf(exempt, lang))];
   }
 
   /**
    * Another item or device may have changed the mute since, so the notice shows only while it is true.
    *
    * @param {boolean|undefined} muted
+   * @param {MutableKinds} kinds
    * @param {(name: string) => string} text
    */
-  #drawNotice(muted, text) {
+  #drawNotice(muted, kinds, text) {
     const change = this.#change;
     const confirmed = change?.saved && change.muted === muted;
     const failed = change && !change.saved && change.muted !== muted;
 
-    say(this.#said, confirmed ? text(muted ? 'muted' : 'unmuted') : '');
+    const said = h('p', '');
+    if (confirmed) said.append(...(muted ? [text('muted'), ...this.#exceptions(kinds)] : [text('unmuted')]));
+    if (said.textContent !== this.#said.textContent) this.#said.replaceChildren(...said.childNodes);
+
     say(this.#undo, text('undo'));
     this.#undo.hidden = !confirmed || change.isUndo;
 
@@ -122,7 +161,7 @@ export function drawMuteButtons(herald, articles, text, changed) {
     if (kinds.has(kind)) {
       const control = controls.get(article) ?? new MuteControl(article.node);
       controls.set(article, control);
-      control.draw(mutes, thing, text, changed);
+      control.draw(mutes, kinds, thing, text, changed);
     } else {
       controls.get(article)?.remove(); // a group's kind can change
       controls.delete(article);

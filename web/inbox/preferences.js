@@ -63,9 +63,9 @@ export class HeraldPreferences extends Base {
   #notice = h('div', 'notice', {}, this.#problem, this.#retry);
   #said = h('p', 'said', {role: 'status'});
   #panel = h('div', 'panel', {role: 'group', tabIndex: -1},
-    h('slot', '', {name: 'title'}, this.#title), this.#scope.node, this.#banners.node, this.#defaults, this.#table.node,
+    h('slot', '', {name: 'title'}, this.#title), this.#notice, this.#scope.node, this.#banners.node, this.#defaults, this.#table.node,
     this.#shared, this.#schedules.node, this.#quiet.node, this.#end,
-    h('slot', '', {name: 'footer'}), this.#notice, this.#said);
+    h('slot', '', {name: 'footer'}), this.#said);
 
   constructor() {
     super();
@@ -201,6 +201,7 @@ export class HeraldPreferences extends Base {
     say(this.#problem, [state, failed === 'save' && 'save-failed'].flatMap((name) => (name ? this.#text(name) : [])).join(' '));
     this.#problem.title = problem.error?.message ?? connection.reason ?? '';
     this.#notice.part.toggle('error', failed === 'save');
+    this.#notice.classList.toggle('warning', Boolean(state) && state !== 'loading');
     say(this.#retry, this.#text('retry'));
     this.#retry.hidden = !this.#store || state !== 'closed' && state !== 'failed';
     if (saving || this.#saving || !loaded) say(this.#said, loaded && !saving && !failed ? this.#text('saved') : '');

@@ -51,8 +51,9 @@ type UnsubscribeView struct {
 	PartOfLabel   bool // the label is that of a wider pattern
 	InWorkspace   bool
 	WorkspaceName string
-	Registered    bool // Daily is limited to the workspace
-	SomeLocked    bool // some kinds are sent in spite of an unsubscribe
+	Registered    bool     // Daily is limited to the workspace
+	SomeLocked    bool     // some kinds are sent in spite of an unsubscribe
+	Unmutable     []string // the labels of the kinds that are sent in spite of a mute
 
 	Already []Choice // what the reader has stopped or collected, as far as it concerns this e-mail
 	Weekly  bool     // such e-mails come once a week
@@ -219,6 +220,7 @@ func UnsubscribePage(v UnsubscribeView) (string, error) {
 		"Options": options, "Facts": v.facts(w), "Stopped": v.option(v.Stopped, w),
 		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": namesUndone, "CanRetry": v.Retry != nil,
 		"SettingsURL": settingsURL(v.AppURL), "Settings": mailWordsOf[w.Lang].settings,
+		"StillArrive": fill(pageWordsOf[w.Lang].StillArrive, ""),
 	})
 
 	return html.String(), err

@@ -15,6 +15,7 @@ type pageWords struct {
 	Daily, DailyDone, DailyThese                string
 	WeeklyThese, Off, OffText                   string
 	Already, Others, Back, InvalidText          string
+	StillArrive, Comma                          string
 }
 
 // pageWordsOf has an entry for each of languages. All but English are model-translated.
@@ -61,6 +62,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "Other choices",
 		Back:        "Back to the app",
 		InvalidText: "Nothing was changed. Use the link in a newer e-mail, or change your notification settings in the app.",
+		StillArrive: "These still arrive: #.",
+		Comma:       ", ",
 	},
 	"de": {
 		Thing:         "Dieses Thema stummschalten",
@@ -92,18 +95,20 @@ var pageWordsOf = map[string]*pageWords{
 		KindUndone:  "Sie erhalten wieder E-Mails dieser Art#.",
 		NamedUndone: "Sie erhalten wieder E-Mails von #.",
 		TheseUndone: "Sie erhalten diese E-Mails wieder.",
-		AllUndone:   "Sie erhalten wieder Benachrichtigungen per E-Mail.",
+		AllUndone:   "Sie erhalten wieder E-Mails.",
 		DailyUndone: "Diese E-Mails kommen wieder so oft wie zuvor.",
 		Daily:       "Stattdessen eine E-Mail pro Tag",
 		DailyDone:   "Auf eine E-Mail pro Tag umgestellt",
 		DailyThese:  "Diese E-Mails werden gesammelt und einmal am Tag gesendet.",
 		WeeklyThese: "Diese E-Mails werden gesammelt und einmal pro Woche gesendet.",
 		Off:         "Diese E-Mails sind ausgeschaltet",
-		OffText:     "In den Benachrichtigungseinstellungen sind diese E-Mails ausgeschaltet.",
+		OffText:     "In Ihren Einstellungen sind diese E-Mails ausgeschaltet.",
 		Already:     "Bereits eingestellt",
 		Others:      "Weitere Möglichkeiten",
 		Back:        "Zurück zur App",
-		InvalidText: "Es wurde nichts geändert. Nutzen Sie den Link in einer neueren E-Mail, oder stellen Sie Ihre Benachrichtigungen in der App ein.",
+		InvalidText: "Es wurde nichts geändert. Nutzen Sie den Link in einer neueren E-Mail, oder ändern Sie Ihre Einstellungen in der App.",
+		StillArrive: "Weiterhin erhalten Sie: #.",
+		Comma:       ", ",
 	},
 	"fr": {
 		Thing:         "Mettre ce sujet en sourdine",
@@ -147,6 +152,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "Autres choix",
 		Back:        "Retour à l’application",
 		InvalidText: "Rien n’a été modifié. Utilisez le lien d’un e-mail plus récent, ou réglez vos notifications dans l’application.",
+		StillArrive: "Vous recevrez toujours : #.",
+		Comma:       ", ",
 	},
 	"es": {
 		Thing:         "Silenciar este tema",
@@ -190,6 +197,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "Otras opciones",
 		Back:        "Volver a la aplicación",
 		InvalidText: "No se ha cambiado nada. Usa el enlace de un correo más reciente o ajusta tus notificaciones en la aplicación.",
+		StillArrive: "Seguirás recibiendo: #.",
+		Comma:       ", ",
 	},
 	"pt": {
 		Thing:         "Silenciar este assunto",
@@ -233,6 +242,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "Outras opções",
 		Back:        "Voltar ao aplicativo",
 		InvalidText: "Nada foi alterado. Use o link de um e-mail mais recente ou ajuste suas notificações no aplicativo.",
+		StillArrive: "Você continuará recebendo: #.",
+		Comma:       ", ",
 	},
 	"ja": {
 		Thing:         "この項目をミュート",
@@ -276,6 +287,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "その他の選択肢",
 		Back:        "アプリに戻る",
 		InvalidText: "何も変更していません。新しいメールのリンクを使うか、アプリで通知の設定を変更してください。",
+		StillArrive: "次の通知は引き続き届きます：#。",
+		Comma:       "、",
 	},
 	"zh": {
 		Thing:         "将此事项静音",
@@ -319,6 +332,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "其他选项",
 		Back:        "返回应用",
 		InvalidText: "未作任何更改。请使用较新邮件中的链接，或在应用中更改通知设置。",
+		StillArrive: "仍会收到：#。",
+		Comma:       "、",
 	},
 	"zh-Hant": {
 		Thing:         "將此項目設為靜音",
@@ -362,6 +377,8 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "其他選項",
 		Back:        "返回應用程式",
 		InvalidText: "未做任何變更。請使用較新郵件中的連結，或在應用程式中變更通知設定。",
+		StillArrive: "仍會收到：#。",
+		Comma:       "、",
 	},
 	"ar": {
 		Thing:         "كتم هذا الموضوع",
@@ -405,5 +422,7 @@ var pageWordsOf = map[string]*pageWords{
 		Others:      "خيارات أخرى",
 		Back:        "العودة إلى التطبيق",
 		InvalidText: "لم يتغير شيء. استخدم الرابط في رسالة أحدث، أو غيّر إعدادات الإشعارات في التطبيق.",
+		StillArrive: "سيظل يصلك: #.",
+		Comma:       "، ",
 	},
 }

@@ -90,7 +90,7 @@ export class MuteList {
     const dates = new Intl.DateTimeFormat(lang, {dateStyle: 'medium'});
     for (const {mute, name, date, button, problem, failed} of this.#rows.values()) {
       say(name, nameOf(mute, lang));
-      say(date, dates.format(mute.mutedAt));
+      say(date, text('muted-on').replace('{date}', dates.format(mute.mutedAt)));
       say(button, text('unmute'));
       say(problem, failed ? text('push-failed') : '');
       button.ariaLabel = `${text('unmute')}: ${name.textContent}`;

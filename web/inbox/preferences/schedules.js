@@ -28,7 +28,7 @@ export function drawSchedule(select, {chosen, inherited}, schedules, text, chang
   select.onchange = () => change(select.value === inherited ? '' : /** @type {Schedule|''} */ (select.value));
 }
 
-/** What the schedules mean, and the time of digests. */
+/** When digests come. */
 export class Schedules {
   #text;
   #digestAt = ''; // as drawn
@@ -68,7 +68,7 @@ export class Schedules {
   draw(offered, options, digestAt) {
     const text = this.#text;
     this.node.hidden = !offered;
-    say(this.#hint, [text('schedules-hint'), options?.schedules.includes('weekly') ? text('weekly-hint') : ''].join(' ').trim());
+    say(this.#hint, options?.schedules.includes('weekly') ? text('weekly-hint') : '');
     say(this.#title, text('schedules'));
     say(this.#timeLabel, text('digest-at'));
     say(this.#zone, options ? `${text('timezone')}: ${options.timezone.replace(/_/g, ' ')}` : '');

@@ -73,6 +73,8 @@ export class Table {
   draw(store, channels, lang, scoped) {
     const rows = store?.snapshot.rows ?? [];
     const changed = differences(scoped, channels);
+    const timed = channels.includes('email') ? rows.filter((row) => row.schedule) : [];
+    const varies = new Set(timed.map(scheduleOf)).size > 1;
 
     this.node.style.setProperty('--_columns', String(channels.length));
     this.#head.replaceChildren(...['kind', ...channels].map((name) => h('th', 'column', {scope: 'col'}, this.#text(name))));
@@ -86,6 +88,9 @@ export class Table {
 
       this.#drawLabel(nodes, row, label, channels, marked);
       this.#drawControls(nodes, row, label, channels, /** @type {Store} */ (store));
+
+      say(nodes.whenLabel, this.#text(row.kind === ALL && varies ? 'schedule-default' : 'email'));
+      say(nodes.help, row === timed[0] ? this.#text('schedules-hint') : '');
 
       const resetText = this.#text(row.kind === ALL && !marked.length ? 'reset-all' : 'reset');
       say(nodes.reset, resetText);
@@ -128,12 +133,11 @@ export class Table {
    * @param {string[]} channels
    * @param {Store} store
    */
-  #drawControls({node, header, reset, when, whenLabel, select, cells}, row, label, channels, store) {
+  #drawControls({node, header, reset, when, select, cells}, row, label, channels, store) {
     const text = this.#text;
     const {kind, schedule} = row;
 
     when.hidden = !schedule || !channels.includes('email');
-    say(whenLabel, text('email'));
     select.ariaLabel = `${label}: ${text('schedules')}`;
     if (schedule) drawSchedule(select, schedule, store.snapshot.options?.schedules ?? [], text, (value) => store.setSchedule(kind, value));
 
@@ -182,10 +186,11 @@ function newRow(kind) {
   const whenLabel = h('span', '');
   const select = h('select', 'schedule', {name: kind});
   const when = h('label', 'schedule-row', {}, whenLabel, select);
-  const header = h('th', '', {scope: 'row'}, name, hint, when, h('div', '', {className: 'notes'}, origin, reset));
+  const help = h('p', 'schedules-hint');
+  const header = h('th', '', {scope: 'row'}, name, hint, when, help, h('div', '', {className: 'notes'}, origin, reset));
   const node = h('tr', kind === ALL ? 'kind all' : 'kind');
 
-  return {node, header, name, hint, origin, reset, when, whenLabel, select, cells: /** @type {Record<string, ReturnType<typeof newCell>>} */ ({})};
+  return {node, header, name, hint, origin, reset, when, whenLabel, select, help, cells: /** @type {Record<string, ReturnType<typeof newCell>>} */ ({})};
 }
 
 /**

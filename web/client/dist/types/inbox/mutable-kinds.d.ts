@@ -1,9 +1,10 @@
 export type Entry = {
     kind: string;
+    label?: string | Record<string, string>;
     locked?: boolean;
     ignoreMutes?: boolean;
 };
-/** @typedef {{kind: string, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
+/** @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
 /**
  * Whether a mute stops a kind, by the gateway's rule: for each field, the closest entry that has it decides.
  *
@@ -24,6 +25,8 @@ export declare class MutableKinds {
      * @param {string} [kind]
      */
     has(kind?: string): boolean;
+    /** The entries that a mute does not stop. */
+    get exempt(): Entry[];
     /** @param {() => void} changed is called if a request brings the catalogue */
     watch(changed: () => void): void;
 }

@@ -9,7 +9,7 @@ export type Schedule = import('./rules.js').Schedule;
  * @param {(schedule: Schedule|'') => void} change
  */
 export declare function drawSchedule(select: HTMLSelectElement, { chosen, inherited }: import('./rules.js').Timing, schedules: Schedule[], text: (name: string) => string, change: (schedule: Schedule | '') => void): void;
-/** What the schedules mean, and the time of digests. */
+/** When digests come. */
 export declare class Schedules {
     #private;
     node: HTMLDivElement;

@@ -23,6 +23,7 @@ declare const _default: {
     daily: string;
     weekly: string;
     'schedule-inherited': string;
+    'schedule-default': string;
     'digest-at': string;
     required: string;
     'locked-email': string;
@@ -48,6 +49,7 @@ declare const _default: {
     timezone: string;
     'quiet-same': string;
     mutes: string;
+    'muted-on': string;
     'mutes-empty': string;
     'mutes-more': string;
     unmute: string;
