@@ -23,6 +23,8 @@ type Family struct {
 	Life time.Duration
 	// Doc describes the content in docs/reference/redis-keys.md.
 	Doc string
+	// Shows is what GET /users/<id>/export has of a user's key. Every family of a user needs it.
+	Shows View
 
 	// OwnErase says that only the erase step of its module may remove a user's key, because the key lists
 	// what is stored in other slots. Any other key of a user needs no erase step.
