@@ -60,6 +60,8 @@ const cell = (title, ...content) => element('td', { role: 'cell', data: { title 
 /** @param {Failure} f */
 const timelineOf = (f) => `user?${new URLSearchParams({ user: f.userId, notification: String(f.notification) })}`;
 
+const newTab = { target: '_blank', rel: 'opener' }; // without an opener, the tab would not inherit the key
+
 /** @param {Failure} f */
 const nameOf = (f) => element('bdi', {}, f.title || `Notification ${f.notification}`);
 
@@ -70,7 +72,7 @@ function notifications(repeats) {
   if (!older.length) return parts;
 
   const items = older.map((f) => element('li', {},
-    element('a', { href: timelineOf(f), target: '_blank' }, nameOf(f)),
+    element('a', { href: timelineOf(f), ...newTab }, nameOf(f)),
     element('small', {}, time(f.at), ` · ${states[f.state][1]}`),
     ...labels(f)));
   return [...parts, element('details', {}, element('summary', {}, `and ${older.length} more`), element('ul', { className: 'list' }, ...items))];
@@ -87,7 +89,7 @@ function badges(repeats) {
   });
 }
 
-/** @param {Failure[]} repeats newest first @param {(() => void) | null} resend null if the key may not publish */
+/** @param {Failure[]} repeats newest first @param {(() => void) | null} resend null if the key may not resend */
 export function row(repeats, resend) {
   const [f] = repeats;
   const action = element('td', { role: 'cell' });
@@ -99,7 +101,7 @@ export function row(repeats, resend) {
 
   return element('tbody', { role: 'rowgroup' }, element('tr', { role: 'row' },
     cell('Time', time(f.at)),
-    element('th', { scope: 'row', role: 'rowheader' }, element('a', { href: timelineOf(f), target: '_blank' }, element('bdi', {}, f.userId))),
+    element('th', { scope: 'row', role: 'rowheader' }, element('a', { href: timelineOf(f), ...newTab }, element('bdi', {}, f.userId))),
     cell('Notification', ...notifications(repeats)),
     cell('Channel', channelName(f.channel), element('small', {}, f.reason.replaceAll('_', ' '))),
     cell('Response', element('bdi', { className: f.detail ? '' : 'soft' }, f.detail || 'No response is recorded.')),

@@ -1,17 +1,16 @@
 // The page of failed messages: who was missed, what the service said, and sending again. It needs a key.
 import { canResend, group, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
 import { $, channelName, channelNames, element } from './format.js';
+import { hasKey, onKey } from './key.js';
 import { load } from './load.js';
 
 /** @typedef {import('./failurerows.js').Failure} Failure */
-/** @typedef {Error & {status?: number}} LoadError */
+/** @typedef {import('./load.js').LoadError} LoadError */
 
 const dialog = /** @type {HTMLDialogElement} */ ($('confirm'));
 const textField = /** @type {HTMLInputElement} */ ($('text'));
 const channel = /** @type {HTMLSelectElement} */ ($('channel'));
-const keyField = /** @type {HTMLInputElement} */ ($('key'));
 
-let key = ''; // only here, so the filter replaces the page's content instead of loading it again
 let requests = 0; // a response to an earlier one is dropped
 let mayResend = false;
 let resending = false;
@@ -26,14 +25,6 @@ const requested = new Map();
 
 /** @param {number} n @param {string} noun */
 const plural = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
-
-/** @param {string} value */
-function setKey(value) {
-  key = value;
-  keyField.value = '';
-  $('key-label').hidden = key !== '';
-  $('key-button').textContent = key ? 'Forget the key' : 'Show failures';
-}
 
 /** @param {string} level @param {string} text */
 function verdict(level, text) {
@@ -119,7 +110,7 @@ async function refresh(pollDelay = 1000) {
     let before = '';
     do {
       const query = new URLSearchParams({ channel: channel.value, before, limit: '100' });
-      const page = await load(`failures.json?${query}`, { headers: { 'Herald-Key': key }, timeout: 30_000 });
+      const page = await load(`failures.json?${query}`, { timeout: 30_000 });
       if (request !== requests) return false;
 
       all.push(...page.failures);
@@ -131,7 +122,7 @@ async function refresh(pollDelay = 1000) {
     render();
     return true;
   } catch (error) {
-    if (request === requests) fail(/** @type {LoadError} */ (error));
+    if (request === requests) verdict('bad', `The failures cannot be read: ${/** @type {LoadError} */ (error).message}`);
     return false;
   } finally {
     if (request === requests && failures.some((f) => f.state === 'pending')) {
@@ -163,12 +154,11 @@ async function queueEach(list) {
   let problem = '';
 
   for (const f of [...list].reverse()) {
-    if (!key) return;
     progress('wait', `Queued ${queued} of ${list.length}. Keep this page open.`);
 
     try {
       const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel });
-      await load(`resend?${query}`, { method: 'POST', headers: { 'Herald-Key': key }, timeout: 30_000 });
+      await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
       requested.set(messageId(f), f.stateAt);
       queued++;
     } catch (error) {
@@ -203,20 +193,12 @@ async function resend(chosen, all) {
       progress('none', 'Nothing is left to resend.');
     } else {
       await queueEach(remaining());
-      if (key) await refresh();
+      await refresh();
     }
   } finally {
     resending = false;
     $('failures').ariaBusy = 'false';
   }
-}
-
-/** @param {LoadError} error */
-function fail({ status, message }) {
-  if (status !== 403) return verdict('bad', `The failures cannot be read: ${message}`);
-  setKey('');
-  clear();
-  return verdict('bad', `The key was rejected: ${message}`);
 }
 
 // show reads what the page's URL asks for.
@@ -225,11 +207,11 @@ function show() {
   channel.value = name;
   requests++;
   clear();
-  if (key) {
+  if (hasKey()) {
     verdict('wait', 'Asking the gateway…');
     refresh();
   } else {
-    verdict('none', 'This list names users, so it needs an API key with the scope timeline. The page does not store the key.');
+    verdict('none', 'This list names users, so it needs an API key with the scope support or timeline. Enter yours at the top of the page.');
   }
 }
 
@@ -239,19 +221,10 @@ channel.onchange = $('filter').onsubmit = (/** @type {Event} */ event) => {
   history.replaceState(null, '', `?${new URLSearchParams({ channel: channel.value })}`);
   show();
 };
-$('unlock').onsubmit = (event) => {
-  event.preventDefault();
-  const value = keyField.value.trim();
-  const valid = !/[^!-~]/.test(value);
-  setKey(valid ? value : '');
-  show();
-  if (!valid) verdict('bad', 'A key has only ASCII characters, and no spaces.');
-};
 textField.oninput = render;
 $('resend-all').onclick = () => resend(shown().filter(isMissed), true);
 addEventListener('beforeunload', (event) => {
   if (resending) event.preventDefault();
 });
 
-show();
-keyField.focus();
+onKey(show);

@@ -1,17 +1,22 @@
-// How the admin pages read from their node. Every path is relative, because a proxy may serve the pages
-// under a path of its own.
+// How the admin pages read from their node.
+import { admitted, checkKey, send } from './key.js';
+
+/** @typedef {Error & {status?: number, code?: string}} LoadError */
 
 /**
- * load returns the JSON of a response, or throws an error that has its status.
- * @param {string} path @param {{method?: string, headers?: Record<string, string>, timeout?: number}} [options]
+ * load returns the JSON of a response, or throws a LoadError. It sends the key, and waits for a required login.
+ * @param {string} path @param {Parameters<typeof send>[1]} [options]
  */
-export async function load(path, { method, headers, timeout = 5000 } = {}) {
-  const url = new URL(path, location.origin + location.pathname); // fetch rejects a page's URL that has a proxy's login
-  const response = await fetch(url, { method, headers, signal: AbortSignal.timeout(timeout), cache: 'no-store' });
+export async function load(path, options) {
+  await admitted;
+  const response = await send(path, options);
   if (response.ok) return response.json();
-  const plain = response.headers.get('Content-Type')?.startsWith('text/plain'); // a proxy sends whole pages
-  const text = plain ? (await response.text()).trim().slice(0, 300) : '';
-  throw Object.assign(new Error(text || `HTTP ${response.status}`), { status: response.status });
+  if (response.status === 403) await checkKey();
+
+  const type = response.headers.get('Content-Type') ?? ''; // a proxy sends whole pages
+  const problem = type.includes('json') ? await response.json() : {};
+  const text = type.startsWith('text/plain') ? (await response.text()).trim().slice(0, 300) : problem.detail;
+  throw Object.assign(new Error(text || `HTTP ${response.status}`), { status: response.status, code: problem.error });
 }
 
 /**

@@ -1,35 +1,16 @@
 // The page about one user: why notifications did not arrive. It reads explain.json for each search; what it
 // shows stays as it is until the next one.
 import { $, element } from './format.js';
+import { onKey } from './key.js';
 import { load } from './load.js';
 import { showProfile } from './profile.js';
 import { levelOf, reasons, timeline } from './timeline.js';
 
 const heading = $('title').textContent;
 
-// The key is only in this variable, so searches replace the page's content instead of loading it again. It has a
-// header of its own, because a login proxy may use Authorization.
-let key = '';
 let searches = 0; // a response to an earlier one is dropped
 
-function setKey(value, problem = '') {
-  key = value;
-  $('key').value = '';
-  $('key-label').hidden = key !== '';
-  $('key-button').textContent = key ? 'Forget the key' : 'Show titles';
-  $('key-note').textContent = problem;
-}
-
-// ask goes on without a key that is rejected.
-async function ask(parameters) {
-  try {
-    return await load(`explain.json?${new URLSearchParams(parameters)}`, { headers: key ? { 'Herald-Key': key } : {}, timeout: 30_000 });
-  } catch (error) {
-    if (!key || error.status !== 403) throw error;
-    setKey('', `The key was rejected: ${error.message}`);
-    return ask(parameters);
-  }
-}
+const ask = (parameters) => load(`explain.json?${new URLSearchParams(parameters)}`, { timeout: 30_000 });
 
 function verdict(level, ...lines) {
   $('verdict').dataset.level = level;
@@ -93,14 +74,7 @@ $('search').onsubmit = (event) => go(event, `?${new URLSearchParams(new FormData
 $('notifications').onclick = (event) => {
   if (event.target.matches('a') && !event.ctrlKey && !event.metaKey && !event.shiftKey) go(event, event.target.search);
 };
-$('unlock').onsubmit = (event) => {
-  event.preventDefault();
-  const value = $('key').value.trim();
-  if (/[^!-~]/.test(value)) setKey('', 'A key has only ASCII characters, and no spaces.');
-  else setKey(value, value || key ? '' : 'Enter a key first.');
-  show();
-};
 addEventListener('popstate', show);
 
-show();
+await onKey(show);
 if (!$('user').value) $('user').focus();

@@ -1,0 +1,169 @@
+// The header of all admin pages, and the API key in it. The key is entered once for a tab and kept in
+// sessionStorage. It travels in a header of its own, because a login proxy may use Authorization.
+import { element } from './format.js';
+
+const base = new URL('./', location.origin + location.pathname); // fetch rejects a page's URL that has a proxy's login
+const slot = `herald-key ${base.pathname}`; // a proxy may serve several gateways under one origin
+const otherTabs = new BroadcastChannel(slot);
+
+/**
+ * storage returns the previous value of an item, and sets it if a value is given. A browser that blocks storage has none.
+ * @param {string} name @param {string} [value]
+ */
+function storage(name, value) {
+  try {
+    const previous = sessionStorage.getItem(name) ?? '';
+    if (value) sessionStorage.setItem(name, value);
+    else if (value === '') sessionStorage.removeItem(name);
+    return previous;
+  } catch {
+    return '';
+  }
+}
+
+let secret = storage(slot);
+/** @type {{name?: string, scopes?: string[] | null, loginRequired?: boolean}} */
+let holder = {};
+/** @type {(() => void)[]} */
+const listeners = [];
+
+export const hasKey = () => secret !== '';
+
+/** @param {string[]} scopes @param {typeof holder} key */
+const allows = (scopes, key) => !key.scopes?.length || scopes.some((scope) => key.scopes?.includes(scope));
+
+/**
+ * may reports whether the key has one of the scopes.
+ * @param {string[]} scopes
+ */
+export const may = (...scopes) => hasKey() && allows(scopes, holder);
+
+/**
+ * send makes a request with the key. The path is relative, because a proxy may serve the pages under a path of its own.
+ * @param {string} path @param {{method?: string, body?: object, timeout?: number}} [options]
+ */
+export function send(path, { method, body, timeout = 5000 } = {}, key = secret) {
+  const headers = { ...(key && { 'Herald-Key': key }), ...(body && { 'Content-Type': 'application/json' }) };
+  return fetch(new URL(path, base), { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(timeout), cache: 'no-store' });
+}
+
+const field = element('input', { type: 'password', id: 'key', maxLength: 8192, autocomplete: 'off' });
+const label = element('label', { id: 'key-label' }, 'Your key', field);
+const owner = element('p', { id: 'key-name' });
+const button = element('button', { id: 'key-button' });
+const note = element('p', { id: 'key-note', role: 'status' }, storage(`${slot} note`, ''));
+const form = element('form', { id: 'unlock' }, label, owner, button, note);
+const content = /** @type {HTMLElement} */ (document.querySelector('main'));
+const header = /** @type {HTMLElement} */ (document.querySelector('header'));
+const login = element('main', { id: 'login', hidden: true },
+  element('h2', {}, 'Enter your key'),
+  element('p', {}, 'These pages need your personal key. If you have none, ask whoever runs Herald for a key with the scope support.'),
+  element('p', { className: 'soft' }, 'This tab keeps the key until you close it or choose “Forget the key”.'));
+
+function render() {
+  const locked = Boolean(holder.loginRequired) && !hasKey();
+  content.hidden = locked;
+  login.hidden = !locked;
+  const place = locked ? login : header;
+  if (form.parentNode !== place) place.append(form);
+  if (locked) field.focus();
+
+  label.hidden = hasKey();
+  owner.hidden = !hasKey();
+  owner.replaceChildren(...(holder.name ? ['Key of ', element('b', {}, holder.name)] : []));
+  button.textContent = hasKey() ? 'Forget the key' : 'Use the key';
+}
+
+/** forget loads the page again, so that nothing is left of what the key has revealed. */
+function forget(reason = '') {
+  secret = '';
+  storage(slot, '');
+  storage(`${slot} note`, reason);
+  content.hidden = true;
+  location.reload();
+}
+
+/**
+ * identify returns whose key it is, or why the pages cannot use it. It throws if the gateway does not say.
+ * @param {string} key @returns {Promise<typeof holder & {rejection?: string}>}
+ */
+async function identify(key) {
+  const response = await send('key.json', {}, key);
+  if (response.status === 403) return { rejection: 'The key was rejected: Herald does not know it. Check that you copied all of it.' };
+  if (!response.ok) throw new Error(`HTTP ${response.status}`);
+
+  const found = await response.json();
+  if (allows(['support', 'timeline'], found)) return found;
+  return { rejection: 'The key was rejected: it has neither the scope support nor timeline.' };
+}
+
+/** checkKey asks whether the key is still valid, and whether one is required. */
+export async function checkKey() {
+  const key = secret;
+  const found = await identify(key).catch(() => null); // the page's own requests report an outage
+  if (!found || key !== secret) return;
+
+  if (found.rejection && key) {
+    forget(found.rejection);
+    return;
+  }
+  holder = found;
+  render();
+}
+
+/** @param {string} key @returns {Promise<string>} why it was not accepted */
+async function enter(key) {
+  if (!key) return 'Enter a key first.';
+  if (/[^!-~]/.test(key)) return 'A key has only ASCII characters, and no spaces.';
+
+  const found = await identify(key);
+  if (found.rejection) return found.rejection;
+
+  secret = key;
+  holder = found;
+  storage(slot, key);
+  render();
+  button.focus();
+  for (const listener of listeners) listener();
+  return '';
+}
+
+/** @type {Promise<void>} admitted resolves when the page may read data: at once, or after a required login. */
+export const admitted = new Promise((resolve) => {
+  listeners.push(resolve);
+  checkKey().then(() => login.hidden && resolve());
+});
+
+/**
+ * onKey calls show when the page may read data, and again when a key is entered later.
+ * @param {() => void} show
+ */
+export async function onKey(show) {
+  await admitted;
+  listeners.push(show);
+  show();
+}
+
+form.onsubmit = async (/** @type {Event} */ event) => {
+  event.preventDefault();
+  if (hasKey()) {
+    otherTabs.postMessage('forget');
+    forget();
+    return;
+  }
+
+  const key = field.value.trim();
+  field.value = '';
+  note.textContent = await enter(key).catch((error) => `The key cannot be checked, because the gateway does not respond (${error.message}).`);
+};
+otherTabs.onmessage = () => hasKey() && forget();
+addEventListener('pageshow', (event) => { // the Back button restores a page as it was
+  if (event.persisted && storage(slot) !== secret) location.reload();
+});
+
+const pages = [['./', 'Dashboard'], ['user', 'Users'], ['failures', 'Failures'], ['kinds', 'Kinds']];
+const links = pages.map(([href, name]) => element('a', { href, ariaCurrent: new URL(href, base).pathname === location.pathname ? 'page' : null }, name));
+header.firstElementChild?.after(element('nav', {}, ...links));
+content.after(login);
+render();
+field.setAttribute('aria-describedby', note.id);
