@@ -25,6 +25,8 @@ type apiKey struct {
 	name   string
 	sum    [sha256.Size]byte // of the secret
 	scopes Scopes
+
+	unscoped bool
 }
 
 // ParseAPIKeys parses entries of the form name:secret[:scope+scope]. It ignores space around an
@@ -74,7 +76,8 @@ func parseAPIKey(entry string) (key apiKey, err error) {
 		return key, fmt.Errorf("its secret must be %s", apiKeySecretForm)
 	}
 	key.sum = sha256.Sum256([]byte(secret))
-	key.scopes = ScopesAll | ScopeBroadcast | ScopeTimeline
+	key.scopes = ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport
+	key.unscoped = !limited
 	if limited {
 		key.scopes, err = parseScopes(scopes)
 	}
@@ -123,7 +126,7 @@ func (k *APIKeys) Lookup(secret string) (Principal, bool) {
 		return Principal{}, false
 	}
 	key := &k.keys[found]
-	return Principal{Name: key.name, Method: MethodAPIKey, Scopes: key.scopes}, true
+	return Principal{Name: key.name, Method: MethodAPIKey, Scopes: key.scopes, Unscoped: key.unscoped}, true
 }
 
 func validKeyName(s string) bool {

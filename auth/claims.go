@@ -199,7 +199,7 @@ func (o object) scopes(claim string) (all Scopes) {
 		names = strings.Split(strings.Join(names, ""), " ")
 	}
 	for _, name := range names {
-		all |= scopeNamed(name)
+		all |= scopeInToken(name)
 	}
 	return all
 }

@@ -266,7 +266,11 @@ func (a *Authenticator) Publisher(ctx context.Context, bearer Credential, oneOf 
 	if !slices.ContainsFunc(oneOf, p.Has) {
 		var names []string
 		for _, scope := range oneOf {
-			names = append(names, scope.String())
+			if p.Method == MethodJWT {
+				names = append(names, scope.inToken())
+			} else {
+				names = append(names, scope.String())
+			}
 		}
 		detail := "the scope " + strings.Join(names, " or ") + " is required"
 		if p.Method == MethodJWT && p.Scopes == 0 {

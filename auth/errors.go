@@ -80,7 +80,7 @@ func Challenge(err error) string {
 		return bearer + `, error="invalid_token", error_description="` + r.detail + `"`
 	case ErrScope:
 		return strings.Join([]string{bearer, `error="insufficient_scope"`,
-			`error_description="` + r.detail + `"`, `scope="` + r.scope.String() + `"`}, ", ")
+			`error_description="` + r.detail + `"`, `scope="` + r.scope.inToken() + `"`}, ", ")
 	}
 	return ""
 }

@@ -9,12 +9,12 @@ var scopeClaims = []string{"scope", "scp", "scopes", "roles", "permissions", "re
 // scopes in any claim.
 func (e *explanation) scopes() {
 	if granted := e.claims.scopes(e.v.o.ScopeClaim); granted != 0 {
-		e.ok("scopes", granted.String()+", from "+quotable(e.v.o.ScopeClaim, "the configured claim"))
+		e.ok("scopes", granted.inToken()+", from "+quotable(e.v.o.ScopeClaim, "the configured claim"))
 		return
 	}
 	for _, name := range scopeClaims {
 		if granted := e.claims.scopes(name); granted != 0 {
-			e.hint("scopes", "none, but "+name+" has "+strings.ReplaceAll(granted.String(), " ", ", "),
+			e.hint("scopes", "none, but "+name+" has "+strings.ReplaceAll(granted.inToken(), " ", ", "),
 				"set "+assign("HERALD_JWT_SCOPE_CLAIM", name)+" if this is a backend's token, and no user can get these values")
 			return
 		}

@@ -33,6 +33,7 @@ type Principal struct {
 	Name          string // what is logged and rate-limited: the API key's name, else the user id
 	Method        Method
 	Scopes        Scopes    // what it may do besides being UserID; none for sessions
+	Unscoped      bool      // an API key that was configured without a scope list
 	SessionHandle string    // the session's handle or the hash of a login's cookies, never a secret; empty for the other methods
 	Expires       time.Time // when the credential expires; zero: never
 	Key           KeyHash   // the key that signed the JWT; 0 for the other methods

@@ -14,12 +14,12 @@ const (
 	ScopeOnline                       // only ask who is online; whatever admits it admits ScopePresence too
 	ScopeBroadcast                    // manage topics, and publish to topics and to everyone
 	ScopeTimeline                     // read any user's timeline, with titles and addresses
+	ScopeSupport                      // resend, resubscribe and export; whatever admits ScopeTimeline admits it too
 
 	ScopesAll = ScopePublish | ScopeSessions | ScopePresence
 )
 
-// scopeNames maps scopes to their names in tokens and settings, in the order in
-// which String prints them.
+// scopeNames maps scopes to their names in settings, in the order in which String prints them.
 var scopeNames = []struct {
 	scope Scopes
 	name  string
@@ -30,6 +30,7 @@ var scopeNames = []struct {
 	{ScopeOnline, "online"},
 	{ScopeBroadcast, "broadcast"},
 	{ScopeTimeline, "timeline"},
+	{ScopeSupport, "support"},
 }
 
 // String returns the names of the scopes, separated by spaces (RFC 6749, section 3.3).
@@ -51,4 +52,21 @@ func scopeNamed(name string) Scopes {
 		}
 	}
 	return 0
+}
+
+// supportInToken is the name of ScopeSupport in a JWT. Existing tokens may have a role called "support".
+const supportInToken = "herald:support"
+
+// scopeInToken is scopeNamed for a name in a JWT.
+func scopeInToken(name string) Scopes {
+	if name == supportInToken {
+		return ScopeSupport
+	}
+
+	return scopeNamed(name) &^ ScopeSupport
+}
+
+// inToken is String with the names that a JWT needs.
+func (s Scopes) inToken() string {
+	return strings.Replace(s.String(), ScopeSupport.String(), supportInToken, 1)
 }

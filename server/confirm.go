@@ -8,6 +8,7 @@ import (
 
 	"herald/auth"
 	"herald/internal/api"
+	"herald/internal/api/module"
 	"herald/internal/redis/redisx"
 	"herald/notify"
 	"herald/sessions"
@@ -22,8 +23,7 @@ import (
 // A response that says that something is gone waits too: an earlier attempt may have removed it on the
 // primary alone.
 func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
-	waits := r.Confirm || r.method() != fiber.MethodGet && r.method() != fiber.MethodPost
-	if !waits || !s.Broker.WaitsForReplicas() {
+	if !waitsForReplicas(r.Route) || !s.Broker.WaitsForReplicas() {
 		return handle
 	}
 	return func(c *fiber.Ctx) error {
@@ -39,6 +39,11 @@ func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
 		}
 		return err
 	}
+}
+
+func waitsForReplicas(r module.Route) bool {
+	method := route{Route: r}.method()
+	return r.Confirm || (method != fiber.MethodGet && method != fiber.MethodPost)
 }
 
 // loggedOut reports whether a logout names a session that is gone. It gets 401 then, because it names

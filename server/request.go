@@ -14,7 +14,7 @@ import (
 // adapt returns the handler of a module's route for Fiber.
 func (s *Server) adapt(r module.Route) fiber.Handler {
 	return func(c *fiber.Ctx) error {
-		body, err := r.Handle(fiberRequest{s: s, c: c, rawBody: r.RawBody})
+		body, err := s.handle(r, fiberRequest{s: s, c: c, rawBody: r.RawBody})
 		if err != nil {
 			return err
 		}
@@ -55,6 +55,9 @@ func (r fiberRequest) UserParam() (string, error)        { return userParam(r.c)
 func (r fiberRequest) Query(name string) []string        { return queryValues(r.c, name) }
 func (r fiberRequest) Header(name string) []string       { return values(r.c, name) }
 func (r fiberRequest) CheckedBody() ([]byte, error)      { return checkedBody(r.c) }
+
+// AuditUsers does nothing, because the route has no Audit. See auditedRequest.
+func (fiberRequest) AuditUsers(...string) {}
 
 func (r fiberRequest) Body() ([]byte, error) {
 	if r.rawBody {

@@ -10,7 +10,8 @@ import (
 const maxLoggedPath = 512
 
 // logged logs a line for each request, if Options.LogRequests is set. The line has nothing of the
-// query, the headers and the body, which may hold secrets. A stream is logged when it begins.
+// query, the headers and the body, which may hold secrets. It names a backend's key, or its JWT's subject.
+// A stream is logged when it begins.
 func (s *Server) logged(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	if !s.o.LogRequests {
 		return next
@@ -23,6 +24,9 @@ func (s *Server) logged(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 		line := []any{
 			"method", string(c.Method()), "path", string(c.Path()[:min(len(c.Path()), maxLoggedPath)]), "status", c.Response.StatusCode(),
 			"took", time.Since(began).Round(time.Microsecond), "client", s.clientIP(f).String(),
+		}
+		if backend, _ := c.UserValue(backendKey{}).(bool); backend {
+			line = append(line, "key", principal(f).Name)
 		}
 		if id := traceID(c); id != "" {
 			line = append(line, "trace_id", id)

@@ -56,7 +56,9 @@ func (s *Server) routes() error {
 	}
 	for _, m := range s.features {
 		for _, r := range m.Routes {
-			all = append(all, route{Route: r, handlers: []fiber.Handler{s.adapt(r)}})
+			if !r.AdminOnly {
+				all = append(all, route{Route: r, handlers: []fiber.Handler{s.adapt(r)}})
+			}
 		}
 	}
 	if s.o.Demo {

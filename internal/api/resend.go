@@ -9,6 +9,7 @@ import (
 
 	"herald/auth"
 	"herald/fallback"
+	"herald/internal/api/audit"
 	"herald/internal/api/module"
 	"herald/internal/message/via"
 	"herald/notify"
@@ -52,7 +53,8 @@ func Resend(f *fallback.Fallback) module.Route {
 	}
 
 	return module.Route{
-		Pattern: "POST /users/:user/notifications/:id/resend", Guard: module.Backend(auth.ScopePublish), Handle: module.OfUser(resend),
+		Pattern: "POST /users/:user/notifications/:id/resend", Handle: module.OfUser(resend), Audit: audit.Resend,
+		Guard:   module.Backend(auth.ScopePublish, auth.ScopeSupport),
 		Confirm: true, Slots: module.AllSlots, // the queue is outside the user's slot
 	}
 }

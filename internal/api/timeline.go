@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"herald/auth"
+	"herald/internal/api/audit"
 	"herald/internal/api/module"
 	"herald/internal/feature/explain"
 	"herald/internal/message/via"
@@ -33,10 +34,10 @@ func Timeline(e *explain.Explainer) module.Module {
 		}
 		return e.Journal.Failures(r.Context(), q)
 	}
-	guard := module.Backend(auth.ScopeTimeline)
+	guard := module.Backend(auth.ScopeTimeline, auth.ScopeSupport)
 	return module.Module{
 		Routes: []module.Route{
-			{Pattern: "GET /users/:user/timeline", Guard: guard, Handle: module.OfUser(show)},
+			{Pattern: "GET /users/:user/timeline", Guard: guard, Handle: module.OfUser(show), Audit: audit.Timeline},
 			{Pattern: "GET /failures", Guard: guard, Handle: failures},
 		},
 		Run: e.Journal.Run, Close: e.Journal.Flush, Erase: e.Journal.Erase, EraseStage: module.Remains,

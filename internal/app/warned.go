@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"herald/internal/api/audit"
 	"herald/server/admin"
 )
 
@@ -35,7 +36,7 @@ func (h warned) Handle(ctx context.Context, r slog.Record) error {
 		}
 		h.last.Store(&admin.Warning{At: r.Time, Text: text})
 	}
-	if !h.Handler.Enabled(ctx, r.Level) {
+	if r.Message != audit.Message && !h.Handler.Enabled(ctx, r.Level) {
 		return nil
 	}
 	return h.Handler.Handle(ctx, r)

@@ -15,6 +15,15 @@ type Route struct {
 	Handle  Handler
 	Status  int // of a response with a body; default 200
 
+	// Audit is the action of the line that the server logs for each request, unless it is rejected. The line's user
+	// is :user, or what the handler passes to Request.AuditUsers.
+	Audit string
+	// Admin makes the admin listener serve a backend's route too, at /<Admin>. There the API key is in Herald-Key, the
+	// parameters of the path are in the query, and a missing or unknown key gets 403.
+	Admin string
+	// AdminOnly keeps a route with Admin off the public listener.
+	AdminOnly bool
+
 	// MaxBody returns the size in bytes beyond which a body gets 413 before Handle is called. It cannot raise
 	// the server's limit of 1 MiB. Default: that limit for a backend's or provider's route, else 64 KiB.
 	MaxBody func() int
@@ -150,6 +159,8 @@ type Request interface {
 	// Guess calls check for a credential that the handler verifies itself. A wrong one counts against
 	// the client's address (HERALD_CONNECT_LIMIT). Over that limit Guess fails without calling check.
 	Guess(credential string, check func() (wrong bool)) error
+	// AuditUsers names the users for Route.Audit, if the path has none.
+	AuditUsers(userIDs ...string)
 }
 
 // Problem is an error with its HTTP response. Code must be one of those in docs/openapi.yaml.
