@@ -46,7 +46,26 @@ func (c *Config) RequireKeys() error {
 		}
 		return errors.New("HERALD_API_KEYS: with " + store + " set, keys must be configured here, in HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER; for example HERALD_API_KEYS=shop:$(openssl rand -hex 16)")
 	}
-	return nil
+
+	return c.requireLoginKey()
+}
+
+// requireLoginKey fails if the admin listener needs a login that no key can pass.
+func (c *Config) requireLoginKey() error {
+	if !c.loginRequired() || c.AdminListen == "off" {
+		return nil
+	}
+
+	for _, entry := range c.APIKeys {
+		_, rest, _ := strings.Cut(strings.TrimSpace(entry), ":")
+		secret, _, _ := strings.Cut(rest, ":")
+		key, _ := c.apiKeys.Lookup(secret)
+		if key.Has(auth.ScopeTimeline) || key.Has(auth.ScopeSupport) {
+			return nil
+		}
+	}
+
+	return errors.New("HERALD_ADMIN_LOGIN: is required, but no key in HERALD_API_KEYS has the scope timeline or support; add one for each person, such as maria:$(openssl rand -hex 16):support")
 }
 
 // credentials prove who a client is.

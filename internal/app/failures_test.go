@@ -75,9 +75,10 @@ func TestResendOnTheAdminListenerNeedsAKeyThatMayPublish(t *testing.T) {
 	stored := fmt.Sprint("user=ana&channel=email&notification=", receipt.ID)
 
 	expectAnswer(t, admin.Do("GET", "/failures.json", "", "Herald-Key: "+support), 200, `"mayResend":false`)
-	for _, header := range []string{"Accept: */*", "Herald-Key: x", "Herald-Key: " + support} {
+	for _, header := range []string{"Accept: */*", "Authorization: Bearer " + publisher, "Herald-Key: " + support} {
 		expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", header), 403, "scope publish")
 	}
+	expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", "Herald-Key: x"), 403, "unknown API key")
 
 	for query, says := range map[string]string{
 		"notification=1&channel=email":          "user ",

@@ -1,5 +1,5 @@
 // Package admin serves the operators' listener: the dashboard, Prometheus metrics and
-// profiles. It has no authentication, so it belongs on the loopback interface.
+// profiles. Without Options.LoginRequired most of it needs no key, so it belongs on the loopback interface.
 //
 // A Host other than localhost, an IP address or the configured host gets 421. Only /metrics accepts every host,
 // if the listener is open to other machines. An API key travels in Herald-Key, which leaves Authorization to a
@@ -21,11 +21,14 @@ package admin
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"os"
 	"sync"
 	"time"
 
@@ -36,6 +39,7 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/base/histogram"
+	"herald/internal/base/recent"
 	"herald/internal/feature/broadcast"
 	"herald/internal/feature/explain"
 	"herald/internal/redis/janitor"
@@ -100,6 +104,10 @@ type Deps struct {
 	Broadcasts *broadcast.Broadcasts         // optional
 	Explainer  *explain.Explainer
 	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
+	Refusals   *limiter.Refusals   // counts unknown keys; optional
+
+	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
+	Handle func(module.Route, module.Request) (any, *module.Problem)
 
 	RedisCalls         func() map[string]histogram.Counts[time.Duration]
 	SettingsRefused    func() int64     // number of settings whose changed files are refused
@@ -134,6 +142,10 @@ type Options struct {
 	Keys    redisx.Keyspace // the dashboard names its prefix and database
 	Log     *slog.Logger    // default: discarded
 	Level   *slog.LevelVar  // Log's; /log-level shows and changes it
+
+	// LoginRequired makes everything but pages, assets and /metrics need a key with the scope timeline or support.
+	// Profiles and the log level then need a key without scopes.
+	LoginRequired bool
 }
 
 // Admin is the operators' HTTP server.
@@ -142,6 +154,13 @@ type Admin struct {
 	o       Options
 	http    http.Server
 	history history
+
+	ctx    context.Context // of the modules' handlers; ends with Shutdown
+	cancel context.CancelFunc
+
+	access     map[string]access                       // by pattern
+	fromModule map[string]bool                         // the patterns of the modules' routes
+	wrongKeys  recent.Map[[sha256.Size]byte, struct{}] // those that have been counted
 }
 
 // Limits on a connection. There is none on an answer: a profile takes as long as it was
@@ -157,30 +176,57 @@ func New(d Deps, o Options) *Admin {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	a := &Admin{Deps: d, o: o}
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", page)
-	mux.HandleFunc("GET /assets/{name}", asset)
-	mux.HandleFunc("GET /stats.json", a.stats)
-	mux.HandleFunc("GET /nodes.json", a.nodes)
-	mux.HandleFunc("GET /channels.json", a.channels)
-	mux.HandleFunc("GET /broadcasts.json", a.broadcasts)
-	mux.HandleFunc("GET /explain.json", a.explain)
-	mux.HandleFunc("GET /user", userPage)
-	mux.HandleFunc("GET /failures.json", a.failures)
-	mux.HandleFunc("GET /failures", failuresPage)
-	mux.HandleFunc("POST /resend", a.resend)
-	mux.Handle("GET /metrics", metricsHandler(d))
-	mux.HandleFunc("GET /log-level", a.showLevel)
-	mux.HandleFunc("PUT /log-level", a.setLevel)
-	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
-	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+
+	a := &Admin{Deps: d, o: o, access: map[string]access{}, fromModule: map[string]bool{}}
+	a.ctx, a.cancel = context.WithCancel(context.Background())
+	a.wrongKeys.Life = time.Minute
+	a.wrongKeys.Most = 1000
+
 	d.Members.Answer(figuresQuestion, a.answerFigures)
-	a.http = http.Server{Handler: newHosts(o.Listen).only(relativeRedirects(mux)), ReadHeaderTimeout: headTimeout, IdleTimeout: idleTimeout}
+	a.http = http.Server{Handler: newHosts(o.Listen).only(a.guard(a.routes())), ReadHeaderTimeout: headTimeout, IdleTimeout: idleTimeout}
+
 	return a
+}
+
+// routes returns the listener's routes. If the login is required, a route needs it unless it says otherwise.
+func (a *Admin) routes() *http.ServeMux {
+	mux := http.NewServeMux()
+	handle := func(needs access, pattern string, handler http.HandlerFunc) {
+		a.access[pattern] = needs
+		mux.HandleFunc(pattern, handler)
+	}
+
+	handle(byAnyone, "GET /{$}", page)
+	handle(byAnyone, "GET /user", userPage)
+	handle(byAnyone, "GET /failures", failuresPage)
+	handle(byAnyone, "GET /assets/{name}", asset)
+	handle(byAnyone, "GET /key.json", a.showKey)
+	handle(byAnyone, "GET /metrics", metricsHandler(a.Deps).ServeHTTP)
+
+	handle(byLogin, "GET /stats.json", a.stats)
+	handle(byLogin, "GET /nodes.json", a.nodes)
+	handle(byLogin, "GET /channels.json", a.channels)
+	handle(byLogin, "GET /broadcasts.json", a.broadcasts)
+	handle(byLogin, "GET /explain.json", a.explain)
+	handle(byLogin, "GET /failures.json", a.failures)
+	handle(byLogin, "POST /resend", a.resend)
+	a.mountModules(mux)
+
+	handle(byUnscopedKey, "GET /log-level", a.showLevel)
+	handle(byUnscopedKey, "PUT /log-level", a.setLevel)
+	handle(byUnscopedKey, "GET /debug/pprof/", pprof.Index)
+	handle(byUnscopedKey, "GET /debug/pprof/cmdline", programName)
+	handle(byUnscopedKey, "GET /debug/pprof/profile", pprof.Profile)
+	handle(byUnscopedKey, "GET /debug/pprof/symbol", pprof.Symbol)
+	handle(byUnscopedKey, "GET /debug/pprof/trace", pprof.Trace)
+
+	return mux
+}
+
+// programName is GET /debug/pprof/cmdline. It leaves out the arguments, because any of them may be a secret.
+func programName(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	_, _ = io.WriteString(w, os.Args[0]) // an error means that the client has gone
 }
 
 // Serve answers requests on l until Shutdown, and then returns nil. Meanwhile it records the history of
@@ -204,6 +250,8 @@ func (a *Admin) Serve(l net.Listener) error {
 func (a *Admin) Shutdown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
+	defer a.cancel()
+
 	if err := a.http.Shutdown(ctx); err != nil {
 		return a.http.Close()
 	}

@@ -48,6 +48,10 @@ func (a *Admin) stats(w http.ResponseWriter, r *http.Request) {
 }
 
 func (a *Admin) answerJSON(w http.ResponseWriter, r *http.Request, answer any) {
+	a.sendJSON(w, r, http.StatusOK, answer)
+}
+
+func (a *Admin) sendJSON(w http.ResponseWriter, r *http.Request, status int, answer any) {
 	body, err := json.Marshal(answer)
 	if err != nil {
 		a.o.Log.Error("request failed", "path", r.URL.Path, "error", err)
@@ -56,6 +60,7 @@ func (a *Admin) answerJSON(w http.ResponseWriter, r *http.Request, answer any) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
 	_, _ = w.Write(body)
 }
 

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"slices"
 
 	"herald/internal/api"
 	"herald/internal/feature/explain"
@@ -18,13 +19,14 @@ func failuresPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.Fail
 type failureList struct {
 	Failures  []explain.FollowUp `json:"failures"`
 	Next      *string            `json:"next"`
-	MayResend bool               `json:"mayResend"` // the key has the scope publish
+	MayResend bool               `json:"mayResend"` // the key has the scope publish or support
 }
 
 // failures is GET /failures.json. It names users, so it needs a key.
 func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
-	if ok, err := a.mayReadPrivate(r); !ok {
-		rejectKey(w, err)
+	key, p := a.requireKey(r, readerScopes...)
+	if p != nil {
+		sendProblemText(w, p)
 		return
 	}
 
@@ -46,5 +48,6 @@ func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, MayResend: a.mayResend(r)})
+	mayResend := a.Fallback != nil && r.Header.Get(keyHeader) != "" && slices.ContainsFunc(resendScopes, key.Has)
+	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, MayResend: mayResend})
 }

@@ -7,25 +7,22 @@ import (
 	"strings"
 
 	"herald/auth"
+	"herald/internal/api/audit"
 	"herald/internal/message/via"
 	"herald/notify"
 )
 
-// mayResend reports whether Herald-Key has an API key with the scope publish. Another site's page cannot set that
-// header.
-func (a *Admin) mayResend(r *http.Request) bool {
-	if a.Auth == nil || a.Fallback == nil {
-		return false
-	}
-
-	key, known := a.Auth.Keys().Lookup(r.Header.Get("Herald-Key"))
-	return known && key.Require(auth.ScopePublish) == nil
-}
+var resendScopes = []auth.Scopes{auth.ScopePublish, auth.ScopeSupport}
 
 // resend is POST /resend?user=<id>&notification=<id>&channel=<name>: the API's resend, for the page of failures.
 func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
-	if !a.mayResend(r) {
-		http.Error(w, "send an API key with the scope publish in the header Herald-Key", http.StatusForbidden)
+	key, p := a.requireKey(r, resendScopes...)
+	if p != nil {
+		sendProblemText(w, p)
+		return
+	}
+	if a.Fallback == nil {
+		http.Error(w, "this gateway cannot resend", http.StatusForbidden)
 		return
 	}
 
@@ -50,6 +47,10 @@ func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 
 	found, err := a.Fallback.Resend(r.Context(), userID, id, channels)
 	invalid, isInvalid := errors.AsType[*notify.FieldError](err)
+	if !isInvalid && (found || err != nil) {
+		audit.Entry{Action: audit.Resend, By: key, Users: []string{userID}, Failed: err != nil}.Log(a.o.Log)
+	}
+
 	switch {
 	case isInvalid:
 		http.Error(w, "channel "+invalid.Problem, http.StatusBadRequest)
