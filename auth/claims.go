@@ -190,16 +190,20 @@ func (o object) date(name string) (t time.Time, ok bool) {
 // scopes returns the scopes in a claim, which is a space-separated list of names (RFC 8693,
 // section 4.2) or an array of names. Unknown names grant nothing, and neither does any other value.
 func (o object) scopes(claim string) (all Scopes) {
+	for _, name := range o.scopeList(claim) {
+		all |= scopeInToken(name)
+	}
+	return all
+}
+
+func (o object) scopeList(claim string) []string {
 	raw, _ := o.lookup(claim) // a claim that is ambiguous grants nothing
 	if len(raw) == 0 {
-		return 0
+		return nil
 	}
 	names := object{"": raw}.texts("")
 	if raw[0] == '"' {
 		names = strings.Split(strings.Join(names, ""), " ")
 	}
-	for _, name := range names {
-		all |= scopeInToken(name)
-	}
-	return all
+	return names
 }

@@ -1,6 +1,9 @@
 package auth
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // scopeClaims are where issuers put scopes and roles.
 var scopeClaims = []string{"scope", "scp", "scopes", "roles", "permissions", "realm_access.roles", "cognito:groups", "groups"}
@@ -18,5 +21,9 @@ func (e *explanation) scopes() {
 				"set "+assign("HERALD_JWT_SCOPE_CLAIM", name)+" if this is a backend's token, and no user can get these values")
 			return
 		}
+	}
+
+	if slices.Contains(e.claims.scopeList(e.v.o.ScopeClaim), ScopeSupport.String()) {
+		e.ok("scopes", "none: in a token, the scope support is spelled "+supportInToken)
 	}
 }

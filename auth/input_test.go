@@ -58,6 +58,8 @@ func TestTheScopeClaim(t *testing.T) {
 		want          Scopes
 	}{
 		{"scp", `"scp":"publish broadcast"`, ScopePublish | ScopeBroadcast},
+		{"scp", `"scp":"herald:support"`, ScopeSupport},
+		{"scp", `"scp":["support","timeline"]`, ScopeTimeline},
 		{"scp", `"scp":"publish online"`, ScopePublish | ScopeOnline},
 		{"roles", `"roles":["admin","sessions"],"scope":"publish"`, ScopeSessions},
 		{"realm_access.roles", `"realm_access":{"roles":["presence"]}`, ScopePresence},

@@ -3,7 +3,10 @@ package server
 import (
 	"time"
 
+	"github.com/gofiber/fiber/v2"
 	"github.com/valyala/fasthttp"
+
+	"herald/auth"
 )
 
 // maxLoggedPath is how much of a path is logged, in bytes.
@@ -25,14 +28,25 @@ func (s *Server) logged(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 			"method", string(c.Method()), "path", string(c.Path()[:min(len(c.Path()), maxLoggedPath)]), "status", c.Response.StatusCode(),
 			"took", time.Since(began).Round(time.Microsecond), "client", s.clientIP(f).String(),
 		}
-		if backend, _ := c.UserValue(backendKey{}).(bool); backend {
-			line = append(line, "key", principal(f).Name)
+		if name := s.backendName(f); name != "" {
+			line = append(line, "key", name)
 		}
 		if id := traceID(c); id != "" {
 			line = append(line, "trace_id", id)
 		}
 		s.o.Log.Info("request", line...)
 	}
+}
+
+// backendName returns the name of a request's API key, even if the request was rejected, or the subject of an admitted
+// backend's JWT. Otherwise it returns "".
+func (s *Server) backendName(c *fiber.Ctx) string {
+	if c.Locals(backendKey{}) != nil {
+		return principal(c).Name
+	}
+
+	key, _ := s.Auth.Keys().Lookup(auth.BackendBearer(values(c, "Authorization")).Value)
+	return key.Name
 }
 
 // loggedUnparsed logs the requests that reach no handler: malformed, too large or too slow ones.

@@ -25,7 +25,7 @@ type explainCommand struct {
 	User         string `arg:"" help:"User id."`
 	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as '2026-01-31 09:30:00' in UTC (default: the last 20)."`
 	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
-	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline, to show titles and the address (default: the first suitable one of HERALD_API_KEYS)."`
+	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline or support, to show titles and the address, or if the gateway requires a login (default: the first suitable one of HERALD_API_KEYS)."`
 	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
 }
 
@@ -125,7 +125,7 @@ func storeName(redisName, keyPrefix string) string {
 
 // key returns "" if there is none. There are no titles then.
 func (x explainCommand) key(cfg *app.Config) string {
-	key, _, _ := remoteFlags{APIKey: x.APIKey}.key(cfg, []string{"timeline"})
+	key, _, _ := remoteFlags{APIKey: x.APIKey}.key(cfg, []string{"timeline", "support"})
 	return key
 }
 
@@ -141,6 +141,8 @@ func (x explainCommand) askEach(gateways []record, key string, transport *http.T
 		switch {
 		case err != nil:
 			failed = errors.Join(failed, err)
+		case status == http.StatusForbidden && x.APIKey == "":
+			return complain(fmt.Errorf("%s requires a login: give one of its keys with the scope timeline or support in --api-key or HERALD_API_KEYS", gateway.describe()), 2)
 		case status != http.StatusOK:
 			return complain(fmt.Errorf("%s (asked %s)", printable(strings.TrimSpace(string(body))), gateway.describe()), 2)
 		default:
@@ -190,7 +192,7 @@ func (x explainCommand) ask(transport *http.Transport, address, key string) (bod
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err = io.ReadAll(resp.Body)
-	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusForbidden}, resp.StatusCode) {
+	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusForbidden, http.StatusTooManyRequests}, resp.StatusCode) {
 		err = fmt.Errorf("what listens at %s is not a gateway, or is an older version: it responds with %s", address, resp.Status)
 	}
 	return body, resp.StatusCode, err

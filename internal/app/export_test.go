@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 
+	"herald/internal/api/module"
 	"herald/patterns/cache"
 	"herald/server/admin"
 )
@@ -16,10 +17,24 @@ func (g *Gateway) Signal() { g.members.Signal() }
 func (g *Gateway) Routes() (patterns []string) {
 	for _, m := range g.modules {
 		for _, r := range m.Routes {
-			patterns = append(patterns, r.Pattern)
+			if !r.AdminOnly {
+				patterns = append(patterns, r.Pattern)
+			}
 		}
 	}
 	return patterns
+}
+
+// BackendRoutes returns the modules' routes for backends, on either listener.
+func (g *Gateway) BackendRoutes() (routes []module.Route) {
+	for _, m := range g.modules {
+		for _, r := range m.Routes {
+			if r.Guard.Caller == module.ByBackend {
+				routes = append(routes, r)
+			}
+		}
+	}
+	return routes
 }
 
 // Announce publishes on a channel of Redis.

@@ -60,6 +60,9 @@ func (c *Config) KeysFinding() redisinfo.Finding {
 		f.Level = redisinfo.Warn // the doctor may run on a machine without the secrets
 		f.Advice = "set HERALD_API_KEYS, HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER: without keys the gateway does not start"
 	}
+	if err := c.requireLoginKey(); err != nil {
+		f.Advice = err.Error()
+	}
 
 	return f
 }
