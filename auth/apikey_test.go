@@ -62,7 +62,7 @@ func TestAPIKeysLookup(t *testing.T) {
 		{"cccccccccccccccc", "z", ScopeSessions},
 	} {
 		p, ok := keys.Lookup(row.secret)
-		if want := (Principal{Name: row.name, Method: MethodAPIKey, Scopes: row.scopes}); !ok || p != want {
+		if want := (Principal{Name: row.name, Method: MethodAPIKey, Scopes: row.scopes, Unscoped: row.name == "billing"}); !ok || p != want {
 			t.Errorf("%s: %+v, want %+v", row.secret, p, want)
 		}
 	}

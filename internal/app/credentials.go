@@ -65,7 +65,7 @@ func (c *Config) requireLoginKey() error {
 		}
 	}
 
-	return errors.New("HERALD_ADMIN_LOGIN: is required, but no key in HERALD_API_KEYS has the scope timeline or support; add one for each person, such as maria:$(openssl rand -hex 16):support")
+	return errors.New("HERALD_ADMIN_LOGIN: no key in HERALD_API_KEYS has the scope timeline or support, so nobody could log in; add one for each person, such as maria:$(openssl rand -hex 16):support")
 }
 
 // credentials prove who a client is.

@@ -54,7 +54,7 @@ func (a *Admin) guard(mux *http.ServeMux) http.Handler {
 
 // checkLogin returns why a request may not pass the login, or nil.
 func (a *Admin) checkLogin(r *http.Request, needs access) *module.Problem {
-	const setting = "HERALD_ADMIN_LOGIN is required: "
+	const setting = "this listener requires a login (HERALD_ADMIN_LOGIN): "
 
 	if needs == byLogin {
 		_, p := a.requireKey(r, readerScopes...)
