@@ -6,6 +6,7 @@ import { $, bytes, clock, count, counted, element, fill, millis, span, zone } fr
 import './jobs.js';
 import { load } from './load.js';
 import { report } from './nodes.js';
+import { onSearch } from './search.js';
 import { showStorage } from './storage.js';
 
 const second = 1000;
@@ -263,6 +264,7 @@ function show(s) {
   reportRedis(s);
 }
 
+onSearch((user) => location.assign(`user?${new URLSearchParams({ user })}`));
 drawAll();
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', drawAll);
 new ResizeObserver(() => all.forEach((c) => c.fit())).observe(document.body);

@@ -1,5 +1,5 @@
 // The rows of the page of failed messages. A row has the repeats of one failure: the same user, channel and cause.
-import { channelName, element } from './format.js';
+import { channelName, element, group } from './format.js';
 import { labels, time } from './timeline.js';
 
 /**
@@ -36,17 +36,6 @@ export const isMissed = (f) => f.state === 'failed' || f.state === 'skipped';
 
 /** @param {Failure} f */
 export const canResend = (f) => isMissed(f) || f.state === 'sent_elsewhere';
-
-/** @param {Failure[]} failures @param {(f: Failure) => string} idOf @returns {Failure[][]} */
-export function group(failures, idOf) {
-  const groups = new Map();
-  for (const f of failures) {
-    const id = idOf(f);
-    if (!groups.has(id)) groups.set(id, []);
-    groups.get(id).push(f);
-  }
-  return [...groups.values()];
-}
 
 /**
  * messages keeps one failure of those at a user's several devices.

@@ -1,13 +1,13 @@
 // The page of failed messages: who was missed, what the service said, and sending again. It needs a key.
-import { canResend, group, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
-import { $, channelName, channelNames, element } from './format.js';
+import { confirm, progress } from './confirm.js';
+import { canResend, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
+import { $, channelName, channelNames, element, group, plural } from './format.js';
 import { hasKey, onKey } from './key.js';
 import { load } from './load.js';
 
 /** @typedef {import('./failurerows.js').Failure} Failure */
 /** @typedef {import('./load.js').LoadError} LoadError */
 
-const dialog = /** @type {HTMLDialogElement} */ ($('confirm'));
 const textField = /** @type {HTMLInputElement} */ ($('text'));
 const channel = /** @type {HTMLSelectElement} */ ($('channel'));
 
@@ -23,19 +23,10 @@ let rendered = new Map();
 /** @type {Map<string, number>} by messageId, the stateAt when it was resent: it is queued until it has a later record */
 const requested = new Map();
 
-/** @param {number} n @param {string} noun */
-const plural = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
-
 /** @param {string} level @param {string} text */
 function verdict(level, text) {
   $('verdict').dataset.level = level;
   $('verdict').replaceChildren(element('p', {}, text));
-}
-
-/** @param {string} level @param {string} text */
-function progress(level, text) {
-  $('progress').dataset.level = level;
-  $('progress').textContent = text;
 }
 
 // shown returns the failures that match the filter.
@@ -134,22 +125,36 @@ async function refresh(pollDelay = 1000) {
 /** @param {Failure[]} list @returns {Promise<boolean>} */
 function confirmResend(list) {
   const users = new Set(list.map((f) => f.userId));
-  $('question').textContent = `Resend ${plural(list.length, 'message')} to ${plural(users.size, 'user')}?`;
-  dialog.showModal();
+  return confirm(`Resend ${plural(list.length, 'message')} to ${plural(users.size, 'user')}?`, 'Resend', [element('p', {},
+    'Messages that are queued, or have been sent or read since, are left out. Preferences and quiet hours apply, and nothing is added to an inbox. Addresses that have bounced are tried again.')]);
+}
 
-  return new Promise((resolve) => {
-    dialog.onsubmit = (event) => resolve(event.submitter === $('proceed'));
-    dialog.onclose = () => {
-      if (!dialog.open) resolve(false);
-    };
-  });
+/**
+ * queue resends one message. If that needs a suppression to be lifted, it asks, unless the reader has agreed already.
+ * @param {Failure} f @param {boolean} liftSuppression @returns {Promise<boolean>} whether the reader has agreed by now
+ */
+async function queue(f, liftSuppression) {
+  const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel });
+  if (liftSuppression && f.channel === 'email') query.set('liftSuppression', 'true');
+
+  try {
+    await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
+    return liftSuppression;
+  } catch (error) {
+    if (/** @type {LoadError} */ (error).status !== 409 || liftSuppression) throw error;
+  }
+
+  const warning = element('p', {}, 'It has bounced, so Herald sends nothing to it. Go on only if it works now, because further bounces harm all your e-mail.');
+  if (!await confirm(`Try the address of ${f.userId} again?`, 'Try it again', [warning])) throw new Error('the address stays suppressed.');
+  return queue(f, true);
 }
 
 /**
  * queueEach resends messages, oldest first. It stops at an error that the rest would meet too.
- * @param {Failure[]} list
+ * @param {Failure[]} list @param {boolean} confirmed whether the reader has agreed to try addresses that have bounced
  */
-async function queueEach(list) {
+async function queueEach(list, confirmed) {
+  let liftSuppression = confirmed;
   let queued = 0;
   let problem = '';
 
@@ -157,8 +162,7 @@ async function queueEach(list) {
     progress('wait', `Queued ${queued} of ${list.length}. Keep this page open.`);
 
     try {
-      const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel });
-      await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
+      liftSuppression = await queue(f, liftSuppression);
       requested.set(messageId(f), f.stateAt);
       queued++;
     } catch (error) {
@@ -192,7 +196,7 @@ async function resend(chosen, all) {
     } else if (!remaining().length) {
       progress('none', 'Nothing is left to resend.');
     } else {
-      await queueEach(remaining());
+      await queueEach(remaining(), all);
       await refresh();
     }
   } finally {

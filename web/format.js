@@ -32,6 +32,23 @@ export function moment(time) {
 // counted leaves out what has not happened.
 export const counted = (pairs) => pairs.filter(([, n]) => n).map(([name, n]) => [name, n.toLocaleString()]);
 
+/** @param {number} n @param {string} noun */
+export const plural = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
+
+/**
+ * group collects the items that have the same id, in the order of their first ones.
+ * @template T @param {T[]} items @param {(item: T) => unknown} idOf @returns {T[][]}
+ */
+export function group(items, idOf) {
+  const groups = new Map();
+  for (const item of items) {
+    const id = idOf(item);
+    if (!groups.has(id)) groups.set(id, []);
+    groups.get(id).push(item);
+  }
+  return [...groups.values()];
+}
+
 const channels = new Map([['email', 'E-mail'], ['webpush', 'Web Push'], ['mobile', 'Phones'], ['webhook', 'Webhooks']]);
 export const channelNames = [...channels.keys()];
 export const channelName = (name) => channels.get(name) ?? name;

@@ -27,7 +27,7 @@ let holder = {};
 /** @type {(() => void)[]} */
 const listeners = [];
 
-export const hasKey = () => secret !== '';
+export const hasKey = () => Boolean(secret || holder.name); // a proxy may add a key of its own
 
 /** @param {string[]} scopes @param {typeof holder} key */
 const allows = (scopes, key) => !key.scopes?.length || scopes.some((scope) => key.scopes?.includes(scope));
@@ -68,10 +68,11 @@ function render() {
   if (form.parentNode !== place) place.append(form);
   if (locked) field.focus();
 
-  label.hidden = hasKey();
+  document.body.classList.toggle('login-required', Boolean(holder.loginRequired));
+  label.hidden = secret !== '';
   owner.hidden = !hasKey();
   owner.replaceChildren(...(holder.name ? ['Key of ', element('b', {}, holder.name)] : []));
-  button.textContent = hasKey() ? 'Forget the key' : 'Use the key';
+  button.textContent = secret ? 'Forget the key' : 'Use the key';
 }
 
 /** forget loads the page again, so that nothing is left of what the key has revealed. */
@@ -89,12 +90,13 @@ function forget(reason = '') {
  */
 async function identify(key) {
   const response = await send('key.json', {}, key);
+  if (response.status === 429) return { rejection: 'The key was rejected, and too many wrong ones were tried. Check that you copied all of it.' };
   if (response.status === 403) return { rejection: 'The key was rejected: Herald does not know it. Check that you copied all of it.' };
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
 
   const found = await response.json();
   if (allows(['support', 'timeline'], found)) return found;
-  return { rejection: 'The key was rejected: it has neither the scope support nor timeline.' };
+  return { loginRequired: found.loginRequired, rejection: 'The key was rejected: it has neither the scope support nor timeline.' };
 }
 
 /** checkKey asks whether the key is still valid, and whether one is required. */
@@ -146,7 +148,7 @@ export async function onKey(show) {
 
 form.onsubmit = async (/** @type {Event} */ event) => {
   event.preventDefault();
-  if (hasKey()) {
+  if (secret) {
     otherTabs.postMessage('forget');
     forget();
     return;
@@ -156,7 +158,7 @@ form.onsubmit = async (/** @type {Event} */ event) => {
   field.value = '';
   note.textContent = await enter(key).catch((error) => `The key cannot be checked, because the gateway does not respond (${error.message}).`);
 };
-otherTabs.onmessage = () => hasKey() && forget();
+otherTabs.onmessage = () => secret && forget();
 addEventListener('pageshow', (event) => { // the Back button restores a page as it was
   if (event.persisted && storage(slot) !== secret) location.reload();
 });

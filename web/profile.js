@@ -11,7 +11,8 @@ import { labels, time } from './timeline.js';
  * @typedef {{problem?: string, private: boolean, lastId: number, readUpTo: number, unread: number, sessions?: number,
  *   browsers?: number, email?: boolean, contact: Contact | null, mutes?: {about: string, workspace?: string}[], moreMutes?: boolean,
  *   storedPreferences: Preferences | null, preferences?: Preferences, topics: string[] | null, moreTopics?: boolean,
- *   workspacePreferences?: Record<string, Preferences>, moreWorkspaces?: boolean,
+ *   workspacePreferences?: Record<string, Preferences>, moreWorkspaces?: boolean, workspaceNames?: Record<string, string>,
+ *   repairs?: {at: string, text: string}[],
  *   mobileDevices: {id: string, app: string, renewedAt: string, suspended?: boolean}[] | null,
  *   devices: {name: string, acknowledgedUpTo: number}[], nodes: Gateway[], pastConnections: {at: string, text: string}[]}} User
  */
@@ -80,28 +81,34 @@ function contact(u) {
 }
 
 /** @param {string} pattern */
-const kinds = (pattern) => (pattern === '*' ? 'All kinds' : pattern);
+export const kinds = (pattern) => (pattern === '*' ? 'All kinds' : pattern.replace(/^(.+)\.\*$/, 'All kinds of $1'));
+
+/** @type {Record<string, string>} */
+const schedules = { immediate: 'at once', daily: 'once a day', weekly: 'once a week' };
+
+/** @param {User} u @param {string} [id] */
+export const workspaceName = ({ workspaceNames = {} }, id = '') => (Object.hasOwn(workspaceNames, id) ? workspaceNames[id] : id);
 
 /** @param {Preferences} document */
 function preferences({ muted, channels = {}, quietHours: quiet, emailSchedule = {}, digestAt, unsubscribed }, source = '') {
   const lines = Object.entries(channels).map(([kind, on]) => [kinds(kind), Object.entries(on).map(([name, wanted]) => `${channelName(name)} ${wanted ? 'on' : 'off'}`).join(', ')]);
-  lines.push(...Object.entries(emailSchedule).map(([kind, schedule]) => [kinds(kind), `${channelName('email')} ${schedule === 'immediate' ? 'at once' : schedule}`]));
-  if (digestAt) lines.push(['Digests at', digestAt]);
+  lines.push(...Object.entries(emailSchedule).map(([kind, schedule]) => [kinds(kind), `${channelName('email')} ${schedules[schedule] ?? schedule}`]));
+  if (digestAt) lines.push(['Daily and weekly e-mails go out at', digestAt]);
   if (unsubscribed?.length) lines.push(['Unsubscribed from', unsubscribed.map(kinds).join(', ')]);
   if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
-  if (muted?.length) lines.unshift(['Muted', muted.join(', ')]);
+  if (muted?.length) lines.unshift(['Muted', muted.map(kinds).join(', ')]);
   return lines.map(([name, value]) => item(element('span', { className: 'soft' }, `${name}: `), value, element('small', {}, source)));
 }
 
 /** @param {User} u */
 function workspaces(u) {
-  const lines = Object.entries(u.workspacePreferences ?? {}).flatMap(([id, stored]) => preferences(stored, `in workspace ${id}`));
+  const lines = Object.entries(u.workspacePreferences ?? {}).flatMap(([id, stored]) => preferences(stored, `in workspace ${workspaceName(u, id)}`));
   return u.moreWorkspaces ? [...lines, element('li', { className: 'soft' }, 'and further workspaces')] : lines;
 }
 
 /** @param {User} u */
 function mutes(u) {
-  const lines = (u.mutes ?? []).map(({ about, workspace }) => item(element('span', { className: 'soft' }, 'Muted thing: '), element('bdi', {}, about), ...labels({ workspace })));
+  const lines = (u.mutes ?? []).map(({ about, workspace }) => item(element('span', { className: 'soft' }, 'Muted thing: '), element('bdi', {}, about), ...labels({ workspace: workspaceName(u, workspace) })));
   return u.moreMutes ? [...lines, element('li', { className: 'soft' }, 'and older mutes')] : lines;
 }
 
@@ -118,6 +125,8 @@ export function showProfile(u) {
   const none = (text) => (u.problem ? 'Not known.' : text);
   list('contact', contact(u), none('No e-mail address.'));
   list('preferences', [...preferences(u.storedPreferences ?? {}), ...workspaces(u), ...preferences(u.preferences ?? {}, 'from your backend'), ...mutes(u)], none('The defaults.'));
+  list('history', (u.repairs ?? []).map((r) => item(time(r.at), ` ${r.text}`)), 'None.');
+  $('history-section').hidden = !u.repairs?.length;
   list('topics', [...(u.topics ?? []).map((name) => item(element('bdi', {}, name))), ...(u.moreTopics ? [element('li', { className: 'soft' }, 'and more')] : [])], none('None.'));
   list('devices', devices(u), none('None.'));
   list('open', connections(u), 'None.');

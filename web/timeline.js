@@ -1,12 +1,13 @@
-// The table of a user's notifications: a row for each, with a state per channel. The sentences that give the
-// reasons appear when a row is opened.
-import { channelName, channelOrder, element } from './format.js';
+// The table of a user's notifications: a row for each, or for each group, with a state per channel. The sentences
+// that give the reasons appear when a row is opened.
+import { channelName, channelOrder, element, group } from './format.js';
 
 /**
- * @typedef {{state: string, at: number | null, reason: string, detail: string, receivers?: Record<string, Step>}} Step
+ * @typedef {{state: string, at: number | null, reason: string, detail: string, messageId?: string, receivers?: Record<string, Step>}} Step
  * @typedef {{userId: string, id?: number, broadcast?: string, scheduled?: string, kind?: string, title?: string, cause: string, text: string,
- *   note?: string, advice?: string, sentAt: number, at?: string, deliveredAt: number | null, readAt: number | null,
- *   workspace?: string, about?: string, ref?: string, channels: Record<string, Step> | null}} Answer
+ *   note?: string, plainAdvice?: string, sentAt: number, at?: string, deliveredAt: number | null, readAt: number | null,
+ *   workspace?: string, workspaceName?: string, about?: string, ref?: string, group?: number, groupCount?: number,
+ *   channels: Record<string, Step> | null}} Answer
  */
 
 // Causes that need no action, and those that the user or the backend wanted. All others are faults.
@@ -33,10 +34,10 @@ export function time(text) {
 
 /**
  * labels returns a line with a notification's workspace, thing and ref, or nothing if it has none.
- * @param {{workspace?: string, about?: string, ref?: string}} notification
+ * @param {{workspace?: string, workspaceName?: string, about?: string, ref?: string}} notification
  */
-export function labels({ workspace, about, ref }) {
-  const given = Object.entries({ workspace, about, ref }).filter(([, value]) => value);
+export function labels({ workspace, workspaceName, about, ref }) {
+  const given = Object.entries({ workspace: workspaceName ?? workspace, about, ref }).filter(([, value]) => value);
   const parts = given.flatMap(([name, value], i) => [`${i ? ' · ' : ''}${name} `, element('bdi', {}, String(value))]);
   return parts.length ? [element('small', {}, ...parts)] : [];
 }
@@ -67,14 +68,15 @@ function step({ state, at, reason }) {
  */
 export function reasons(a) {
   /** @param {string} name @param {Step} s */
-  const line = (name, s) => element('p', {}, element('b', {}, `${name}: ${s.state}.`), ` ${s.detail}`);
+  const line = (name, s) => element('p', {}, element('b', {}, `${name}: ${s.state}.`), ` ${s.detail}`,
+    ...(s.messageId ? [element('small', {}, 'Message-ID, for your mail provider’s log: ', element('code', {}, s.messageId))] : []));
   const channels = channelsOf(a).flatMap(([name, s]) => {
     const receivers = Object.entries(s.receivers ?? {});
     return [line(channelName(name), s), ...(receivers.length > 1 ? receivers.map(([id, r]) => line(`${channelName(name)}, device ${id.slice(0, 8)}`, r)) : [])];
   });
   /** @param {string} [text] */
   const sentence = (text) => (text ? [element('p', {}, text)] : []);
-  return [...sentence(a.text), ...channels, ...sentence(a.note), ...sentence(a.advice)];
+  return [...sentence(a.text), ...channels, ...sentence(a.note), ...sentence(a.plainAdvice)];
 }
 
 /** @param {Answer} a */
@@ -86,21 +88,46 @@ function history(a) {
   return element('p', { className: 'soft' }, ...times.flatMap(([what, at], i) => [`${i ? ' · ' : ''}${what} `, time(Number(at))]));
 }
 
-/** @param {Answer} a @param {string[]} channels */
-function item(a, channels) {
-  const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'Notification');
+/** @param {Answer} a */
+function link(a) {
   const reference = a.id ?? a.broadcast ?? a.scheduled;
-  const link = reference ? element('a', { href: `user?${new URLSearchParams({ user: a.userId, notification: String(reference) })}` }, String(reference)) : 'not stored';
+  if (!reference) return 'not stored';
+  return element('a', { href: `user?${new URLSearchParams({ user: a.userId, notification: String(reference) })}` }, String(reference));
+}
+
+/**
+ * earlier lists the notifications that a group's newest one has replaced.
+ * @param {Answer[]} older
+ */
+function earlier(older) {
+  if (!older.length) return [];
+
+  const items = older.map((a) => element('li', {}, ...(a.sentAt ? [time(a.sentAt), ' · '] : []), link(a),
+    ...channelsOf(a).map(([name, s]) => ` · ${channelName(name)}: ${s.state}. ${s.detail}`)));
+  return [element('p', {}, element('b', {}, 'Earlier in this group:')), element('ul', { className: 'list' }, ...items)];
+}
+
+/** @param {Answer[]} group newest first; most have one notification @param {string[]} channels */
+function item([a, ...older], channels) {
+  const name = element('button', { type: 'button', className: 'subject', ariaExpanded: 'false' }, a.title ? element('bdi', {}, a.title) : a.kind || 'Notification');
+  const size = Math.max(a.groupCount ?? 0, older.length + 1);
   const seen = a.readAt ?? a.deliveredAt;
+  /** @param {string} channel */
+  const state = (channel) => {
+    const newest = [a, ...older].find((member) => member.channels?.[channel])?.channels?.[channel];
+    const sent = older.filter((member) => member.channels?.[channel]?.state === 'sent').length;
+    return newest ? [...step(newest), ...(sent && a.channels?.[channel] ? [element('small', {}, `${sent} sent earlier`)] : [])] : [];
+  };
   const body = element('tbody', { role: 'rowgroup' }, element('tr', { role: 'row' },
     cell('Time', ...(scheduledFor(a) ? ['scheduled for ', time(scheduledFor(a))] : [a.sentAt ? time(a.sentAt) : ''])),
-    element('th', { scope: 'row', role: 'rowheader' }, name, element('small', {}, a.title && a.kind ? `${a.kind} · ` : '', link), ...labels(a)),
+    element('th', { scope: 'row', role: 'rowheader' }, name,
+      element('small', {}, a.title && a.kind ? `${a.kind} · ` : '', size > 1 ? `a group of ${size} · ` : '', link(a)), ...labels(a)),
     cell('Inbox', badge(levelOf(a.cause), words(a.cause)), element('small', {}, seen ? time(seen) : '')),
-    ...channels.map((channel) => cell(channelName(channel), ...(a.channels?.[channel] ? step(a.channels[channel]) : [])))));
+    ...channels.map((channel) => cell(channelName(channel), ...state(channel)))));
   name.onclick = () => {
     name.ariaExpanded = String(body.rows.length === 1);
     if (body.rows.length > 1) body.deleteRow(1);
-    else body.append(element('tr', { role: 'row' }, element('td', { role: 'cell', className: 'reasons', colSpan: channels.length + 3 }, ...reasons(a), history(a))));
+    else body.append(element('tr', { role: 'row' }, element('td', { role: 'cell', className: 'reasons', colSpan: channels.length + 3 }, ...reasons(a), history(a), ...earlier(older))));
   };
   return body;
 }
@@ -112,5 +139,6 @@ function item(a, channels) {
 export function timeline(notifications) {
   const channels = [...new Set(notifications.flatMap((a) => Object.keys(a.channels ?? {})))].sort(channelOrder);
   const head = ['Time', 'Notification', 'Inbox', ...channels.map(channelName)].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
-  return [element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...notifications.map((a) => item(a, channels))];
+  const groups = group(notifications, (a) => a.group ?? a);
+  return [element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...groups.map((members) => item(members, channels))];
 }

@@ -1,14 +1,16 @@
-// The page about one user: why notifications did not arrive. It reads explain.json for each search; what it
-// shows stays as it is until the next one.
+// The page about one user: why notifications did not arrive. It reads explain.json for each search and
+// after a repair; otherwise what it shows stays as it is.
 import { $, element } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
 import { showProfile } from './profile.js';
+import { showRepairs } from './repairs.js';
+import { clearSearch, isAddress, onSearch, search } from './search.js';
 import { levelOf, reasons, timeline } from './timeline.js';
 
 const heading = $('title').textContent;
 
-let searches = 0; // a response to an earlier one is dropped
+let requests = 0; // a response to an earlier one is dropped
 
 const ask = (parameters) => load(`explain.json?${new URLSearchParams(parameters)}`, { timeout: 30_000 });
 
@@ -24,7 +26,7 @@ const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind
   userId, scheduled: id, kind, title, workspace, about, ref, cause: 'scheduled', text: 'It has not been published yet.', sentAt: 0, at: deliverAt,
 })).reverse();
 
-function showNotifications({ userId, next, note, problem }, list, search) {
+function showNotifications({ userId, next, note, problem }, list, request) {
   $('notifications').replaceChildren(...timeline(list));
   $('notifications').hidden = !list.length;
   $('nothing').hidden = list.length > 0 && !note;
@@ -32,47 +34,97 @@ function showNotifications({ userId, next, note, problem }, list, search) {
   $('older').hidden = !next;
   $('older').onclick = () => ask({ user: userId, before: next }).then((u) => {
     if (u.problem) verdict('bad', u.text);
-    else if (search === searches) showNotifications(u, [...list, ...u.notifications], search);
+    else if (request === requests) showNotifications(u, [...list, ...u.notifications], request);
   }, fail);
 }
 
-// show reads what the page's URL asks for.
-async function show() {
-  const query = new URLSearchParams(location.search);
-  const [user, notification, search] = [query.get('user') ?? '', query.get('notification')?.trim() ?? '', ++searches];
-  $('user').value = user;
-  $('notification').value = notification;
-  $('about').hidden = true;
-  for (const id of ['notifications', 'contact']) $(id).replaceChildren(); // they may be from a key that is forgotten now
-  $('title').replaceChildren(element('span', {}, (notification && user ? `${notification} for ${user}` : user) || heading));
-  document.title = `${user || 'A user'} · Herald`;
-  if (!user) return verdict('none', 'Enter the id of the user. Without the id of a notification you see all recent ones.');
-  verdict('wait', 'Asking the gateways…');
+// The other reasons need no action, or are what the user or the backend wanted.
+const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: 'wait', no_receiver: 'bad', suppressed: 'bad', failed: 'bad' };
+
+// headline begins with the sentence about e-mail. Other failures and the connections come second.
+function headline({ summary, known, problem, text, newestFailure }) {
+  if (problem) return verdict('bad', text);
+  if (!known || !summary) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
+
+  const { email } = summary;
+  const failure = ['failed', 'suppressed'].includes(email.reason) ? null : newestFailure;
+  const second = [failure?.text, failure?.plainAdvice, text].filter(Boolean).map((line, i) => element('p', { className: i ? '' : 'second' }, line));
+  const level = emailLevels[email.reason] ?? 'none';
+  return verdict(failure && level === 'ok' ? 'wait' : level, email.text, email.advice ?? '', ...second);
+}
+
+const asked = () => new URLSearchParams(location.search);
+
+// read shows the user of the page's URL, and returns the report unless it has failed or is outdated.
+async function read() {
+  const [user, notification, request] = [asked().get('user'), asked().get('notification')?.trim(), ++requests];
   try {
     const one = notification && await ask({ user, notification });
     const u = await ask({ user });
-    if (search !== searches) return;
+    if (request !== requests) return null;
+
+    if (!u.known && !u.problem && isAddress(user)) { // a link with an address in place of the id
+      history.replaceState(null, '', 'user');
+      reset();
+      $('user').value = user;
+      search(user);
+      return null;
+    }
+
     if (one) verdict(levelOf(one.cause), ...reasons(one));
-    else if (u.newestFailure) verdict('bad', u.newestFailure.text, u.newestFailure.advice ?? '', u.text);
-    else verdict(u.problem ? 'bad' : 'none', u.text);
+    else headline(u);
     $('about').hidden = !u.known && !u.problem;
-    showNotifications(u, [...upcoming(u), ...u.notifications], search);
+    showNotifications(u, [...upcoming(u), ...u.notifications], request);
     showProfile(u);
+    showRepairs(u.known && !u.problem ? u : null, read);
+    return u;
   } catch (error) {
-    if (search === searches) fail(error);
+    if (request === requests) fail(error);
+    return null;
   }
 }
 
-function go(event, query) {
-  event.preventDefault();
+// reset takes the previous user off the page.
+function reset(user = '', notification = '') {
+  requests++;
+  $('about').hidden = true;
+  showRepairs(null, read);
+  $('title').replaceChildren(element('span', {}, (notification && user ? `${notification} for ${user}` : user) || heading));
+  document.title = `${user || 'A user'} · Herald`;
+  verdict('none', 'Enter the user’s e-mail address or id. Without the id of a notification you see all recent ones.');
+}
+
+function show() {
+  const [user, notification] = [asked().get('user') ?? '', asked().get('notification')?.trim() ?? ''];
+  reset(user, notification);
+  if (!user) return;
+
+  clearSearch();
+  $('user').value = user;
+  $('notification').value = notification;
+  verdict('wait', 'Asking the gateways…');
+  read();
+}
+
+function go(query) {
   history.pushState(null, '', query);
   scrollTo(0, 0);
   show();
 }
 
-$('search').onsubmit = (event) => go(event, `?${new URLSearchParams(new FormData(event.target))}`);
+onSearch((user) => {
+  // A notification's id means nothing for another user, unless it was just entered.
+  const notification = $('notification').value.trim();
+  const stale = user !== asked().get('user') && notification === asked().get('notification');
+  go(`?${new URLSearchParams(notification && !stale ? { user, notification } : { user })}`);
+}, () => {
+  if (location.search) history.pushState(null, '', 'user');
+  reset();
+});
 $('notifications').onclick = (event) => {
-  if (event.target.matches('a') && !event.ctrlKey && !event.metaKey && !event.shiftKey) go(event, event.target.search);
+  if (!event.target.matches('a') || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  event.preventDefault();
+  go(event.target.search);
 };
 addEventListener('popstate', show);
 

@@ -208,6 +208,7 @@ func (a *Admin) routes() *http.ServeMux {
 	handle(byLogin, "GET /channels.json", a.channels)
 	handle(byLogin, "GET /broadcasts.json", a.broadcasts)
 	handle(byLogin, "GET /explain.json", a.explain)
+	handle(byLogin, "POST /known.json", a.known)
 	handle(byLogin, "GET /failures.json", a.failures)
 	handle(byLogin, "POST /resend", a.resend)
 	a.mountModules(mux)

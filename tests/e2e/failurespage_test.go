@@ -19,7 +19,7 @@ func rejectingRelay(t *testing.T, r *redistest.Server, users ...string) (*gatewa
 	mock := mailtest.StartMock(t, mailtest.MockOptions{})
 	mock.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 <{to}>: <b>no such user</b>"}, "")
 	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_SMTP_URL=smtp://"+mock.Addr, "HERALD_EMAIL_FROM=notify@example.com",
-		"HERALD_PUBLIC_URL=https://notify.example.com")...)
+		"HERALD_PUBLIC_URL=https://notify.example.com", supportKeys)...)
 	for i, user := range users {
 		g.Backend("PUT", "/users/"+url.PathEscape(user)+"/contact", fmt.Sprintf(`{"email":"private%d@example.com"}`, i))
 	}
@@ -55,7 +55,7 @@ func TestFailuresPage(t *testing.T) {
 	p.awaitRow("verdict", "needs an API key")
 	p.picture("failures-no-key.png")
 	p.submit("key", "not-the-key-of-anybody")
-	p.awaitRow("verdict", "The key was rejected")
+	p.awaitRow("unlock", "The key was rejected")
 	p.await("no users", noUsers)
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("verdict", "55 failures are recorded")
@@ -80,8 +80,9 @@ func TestFailuresPage(t *testing.T) {
 	p.picture("failures-empty.png")
 	p.submit("channel", "")
 	p.awaitRow("verdict", "55 failures are recorded on all channels.")
-	p.run(`document.getElementById("key-button").click()`)
+	p.forgetKey()
 	p.await("that the key is forgotten", noUsers)
+	p.awaitRow("verdict", "needs an API key")
 	r.Kill()
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("verdict", "Redis is unavailable")

@@ -97,7 +97,7 @@ func TestFailuresPageGroupsRepeatsAndResendsOneRow(t *testing.T) {
 
 	p := startBrowser(t, g, chromedp.Flag("disable-lcd-text", true)).openAt(g.AdminURL + "/failures")
 	p.awaitRow("verdict", "needs an API key")
-	p.submit("key", gatewaytest.Key)
+	p.submit("key", supportKey)
 	p.awaitRow("failures", "customer-42", "Order 1042 was delivered", "order.delivered", "and 2 more", "3 not sent")
 	p.awaitRow("failures", "New comment on <Roadmap>")
 	p.await("three rows", failureLinks+`.length === 3`)
@@ -108,6 +108,8 @@ func TestFailuresPageGroupsRepeatsAndResendsOneRow(t *testing.T) {
 	}
 
 	resendRow("customer-17")
+	p.awaitShown("question", "Try the address of customer-17 again?")
+	p.run(`document.getElementById("proceed").click()`)
 	p.awaitRow("failures", "customer-17", "Mailbox full", "not sent")
 	p.awaitRow("verdict", "5 failures are recorded")
 

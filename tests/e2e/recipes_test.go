@@ -8,7 +8,6 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
-	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
 )
 
@@ -28,12 +27,7 @@ func runRecipe(t *testing.T, g *gatewaytest.Gateway, route string) bool {
 		}
 
 		shell := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(b.text, "http://127.0.0.1:3000", g.URL))
-		shell.Env = []string{
-			"PATH=" + os.Getenv("PATH"),
-			"GATEWAY=" + g.URL,
-			"KEY=Authorization: Bearer " + gatewaytest.Key,
-			"JSON=Content-Type: application/json",
-		}
+		shell.Env = []string{"PATH=" + os.Getenv("PATH")}
 
 		return shell.Run() == nil
 	}
@@ -77,26 +71,4 @@ func TestIntegrationDocumentedHealthCheckNoticesAFullRedis(t *testing.T) {
 
 	server.Client().ConfigSet(t.Context(), "maxmemory", "0")
 	awaitCheck("the check passes again", true)
-}
-
-func TestIntegrationDocumentedResendReachesWhatAUserMissed(t *testing.T) {
-	t.Parallel()
-	g, relay := rejectingRelay(t, redistest.Start(t), "42")
-
-	awaitText := func(path, text string) {
-		await.True(t, text+" in "+path, func() bool { return strings.Contains(g.Backend("GET", path, "").Body, text) })
-	}
-
-	awaitText("/users/42/contact", `"bounced"`)
-	g.PublishBody(`{"userId":"42","message":"Second","fallback":{"after":1,"via":["email"]}}`)
-	awaitText("/users/42/timeline", `"reason":"suppressed"`)
-
-	relay.Apply(mailtest.Rule{}, "")
-	g.Backend("PUT", "/users/42/contact", `{"email":"corrected@example.com"}`)
-
-	if !runRecipe(t, g, "/resend") {
-		t.Fatal("the recipe failed")
-	}
-
-	await.True(t, "the failed and the suppressed e-mail", func() bool { return len(relay.Messages()) >= 2 })
 }

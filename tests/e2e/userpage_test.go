@@ -85,6 +85,7 @@ func TestUserPage(t *testing.T) {
 // submit fills in a field and submits its form.
 func (p *tab) submit(id, value string) {
 	p.t.Helper()
+	p.await("the field "+id, `document.getElementById("`+id+`")?.form.onsubmit != null`)
 	p.run(`((e) => { e.value = ` + jsonText(value) + `; e.form.requestSubmit(); })(document.getElementById("` + id + `"))`)
 }
 
@@ -124,6 +125,13 @@ func showsTitlesWithAKey(p *tab, g lossy) {
 	p.run(`document.querySelector("#notifications a").click()`)
 	p.await("one notification", `location.search.includes("notification=")`)
 	p.awaitRow("contact", address) // the key is kept
-	p.run(`document.getElementById("key-button").click()`)
+	p.forgetKey()
 	p.await("that the key is forgotten", `!document.getElementById("about").hidden && `+hidden)
+}
+
+// forgetKey clicks the header's button, and waits for the page that then loads.
+func (p *tab) forgetKey() {
+	p.t.Helper()
+	p.run(`document.getElementById("key-button").click()`)
+	p.await("the field for a key", textOf("key-button")+` === "Use the key" && sessionStorage.length === 0`)
 }

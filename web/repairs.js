@@ -1,0 +1,207 @@
+// The buttons on the page about a user: turn e-mail back on, resend what was missed, and download the export.
+import { confirm, dismiss, progress } from './confirm.js';
+import { $, element, plural } from './format.js';
+import { hasKey, may } from './key.js';
+import { load } from './load.js';
+import { kinds, workspaceName } from './profile.js';
+
+/**
+ * @typedef {{workspace?: string, kind: string, at?: number, how: string}} Unsubscribe
+ * @typedef {{id: number, kind?: string, title?: string, declined: boolean}} Missed
+ * @typedef {{resubscribe: {ends: Unsubscribe[], needsConsent: boolean},
+ *   resend: {missed: Missed[], withDeclined: Missed[], suppressed: boolean, noAddress: boolean, stillOff?: number}}} Plan
+ * @typedef {import('./profile.js').User & {userId: string, summary?: {email: {reason: string}},
+ *   notifications: import('./timeline.js').Answer[]}} User
+ * @typedef {(path: string, body?: object) => Promise<any>} Call a request about one user; with a body it is a POST
+ */
+
+const maxResent = 20; // by one request
+const pollDelays = [1000, 2000, 4000, 8000]; // in milliseconds, for resent e-mails that are still queued
+
+/** @type {Record<string, string>} */
+const origins = {
+  link: 'by the link in an e-mail',
+  panel: 'in their settings',
+  complaint: 'by reporting an e-mail as spam',
+  backend: 'through your app',
+  import: 'in imported data',
+};
+
+/** @type {User | null} the one on the page */
+let user = null;
+/** @type {() => Promise<User | null>} reads the page's user again */
+let refresh;
+
+/** @param {string} userId @returns {Call} */
+const about = (userId) => (path, body) => load(`${path}?${new URLSearchParams({ user: userId })}`, { method: body && 'POST', body, timeout: 30_000 });
+
+/** @param {(Node | string)[]} content */
+const paragraph = (...content) => element('p', {}, ...content);
+
+/** @param {string} id @param {boolean} required @param {string} text */
+function checkbox(id, required, text) {
+  const input = element('input', { type: 'checkbox', id, required });
+  return { input, label: element('label', {}, input, text) };
+}
+
+/** @param {User} u @param {Unsubscribe} unsubscribe */
+function describe(u, { workspace, kind, at, how }) {
+  const what = kind === '*' ? 'All e-mail' : `E-mail about “${kinds(kind)}”`;
+  const where = workspace ? ` from ${workspaceName(u, workspace)}` : '';
+  const when = at ? ` on ${new Date(at).toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' })}` : '';
+  return element('li', {}, `${what}${where}, turned off${when}${origins[how] ? ` ${origins[how]}` : '; how is not known'}`);
+}
+
+/** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */
+async function resubscribe(u, call) {
+  const { ends, needsConsent } = /** @type {Plan} */ (await call('repairs.json')).resubscribe;
+  if (u.userId !== user?.userId) return '';
+  if (!ends.length) return 'Nothing was changed: this user is no longer unsubscribed.';
+
+  const consent = checkbox('user-asked', true, 'The user has asked to get these e-mails again. Without that, you must not undo a spam report or an unsubscribe of unknown origin.');
+  const agreed = await confirm(`Turn e-mail back on for ${u.userId}?`, 'Turn e-mail back on', [
+    paragraph(`This ends ${plural(ends.length, 'unsubscribe')}:`),
+    element('ul', {}, ...ends.map((end) => describe(u, end))),
+    paragraph('Their earlier choices apply again, and mutes stay. Nothing is sent now. The timeline will show that you did this.'),
+    ...(needsConsent ? [consent.label] : []),
+  ]);
+  if (!agreed) return '';
+
+  const { ended, warnings = [] } = await call('resubscribe.json', { userAsked: consent.input.checked });
+  return [`${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so e-mail is back on.`, ...warnings].join(' ');
+}
+
+/** @param {Missed[]} list */
+function preview(list) {
+  if (!list.length) return [paragraph('Nothing has failed. The user has only missed what they had declined.')];
+
+  const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || m.kind || `Notification ${m.id}`), m.declined ? ' (declined)' : ''));
+  const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}.`;
+  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by e-mail.${limit}`), element('ul', {}, ...items)];
+}
+
+/** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */
+async function resend(u, call) {
+  const { missed, withDeclined, suppressed } = /** @type {Plan} */ (await call('repairs.json')).resend;
+  if (u.userId !== user?.userId) return '';
+  if (!withDeclined.length) return 'Nothing is left to resend.';
+
+  const declined = withDeclined.filter((m) => m.declined).length;
+  const include = checkbox('include-declined', !missed.length, `Also send ${plural(declined, 'notification')} that the user had declined, by turning e-mail off. They have asked for that.`);
+  const lift = checkbox('lift-suppression', true, 'Try this address again, although it has bounced. I have checked that it works now; further bounces harm all your e-mail.');
+  const list = element('div', {}, ...preview(missed));
+  include.input.onchange = () => list.replaceChildren(...preview(include.input.checked ? withDeclined : missed));
+
+  const agreed = await confirm(`Resend to ${u.contact?.email ?? u.userId}?`, 'Resend', [
+    list,
+    paragraph('Their preferences and quiet hours apply, and nothing is added to their inbox. The timeline will show that you did this.'),
+    ...(declined ? [include.label] : []),
+    ...(suppressed ? [lift.label] : []),
+  ]);
+  if (!agreed) return '';
+
+  const { resent } = await call('resend-missed.json', { includeDeclined: include.input.checked, liftSuppression: lift.input.checked });
+  follow(u.userId, new Set(resent.map((/** @type {Missed} */ m) => m.id)));
+  return resent.length ? `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for e-mail. The rows below show the result.` : 'Nothing is left to resend.';
+}
+
+/**
+ * follow reads the page again while resent e-mails are queued, but only a few times, because each read is audited.
+ * @param {string} userId @param {Set<number | undefined>} ids
+ */
+async function follow(userId, ids) {
+  for (const delay of pollDelays) {
+    await new Promise((resolve) => { setTimeout(resolve, delay); });
+    if (user?.userId !== userId) return;
+
+    const u = await refresh();
+    if (!u?.notifications.some((a) => ids.has(a.id) && a.channels?.email?.state === 'pending')) return;
+  }
+}
+
+/** @param {User} u @param {Call} call */
+async function download(u, call) {
+  const text = JSON.stringify(await call('export.json'), null, 2);
+  const name = `herald-${u.userId.replace(/[^\w.-]/g, '_')}.json`;
+  const link = element('a', { href: URL.createObjectURL(new Blob([text], { type: 'application/json' })), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000); // the browser may still be asking where to save it
+
+  return `Your browser saves the user’s data as ${name}. It is personal, so give it only to them.`;
+}
+
+/**
+ * bind makes a button run an action, one at a time, and report the result.
+ * @param {string} id @param {string[]} scopes @param {(u: User, call: Call) => Promise<string>} action
+ */
+function bind(id, scopes, action) {
+  $(id).onclick = async () => {
+    const u = user;
+    if (!u || $('actions').ariaBusy === 'true') return;
+    if (!may(...scopes)) {
+      progress('wait', hasKey() ? 'Your key lacks the scope support. Ask whoever runs Herald for one that has it.' : 'This needs a key with the scope support. Enter yours at the top of the page.');
+      return;
+    }
+
+    $('actions').ariaBusy = 'true';
+    progress('none', '');
+    const [level, result] = await action(u, about(u.userId)).then(
+      (text) => ['ok', text],
+      (error) => ['bad', `That did not work: ${error.message}. You can try again.`]);
+
+    if (result && action !== download && user?.userId === u.userId) await refresh();
+    $('actions').ariaBusy = 'false';
+    if (!result || user?.userId !== u.userId) return;
+
+    progress(level, result);
+    $('progress').focus(); // the button may be gone
+  };
+}
+
+/** @param {boolean} canResubscribe @param {boolean} canResend @param {string} note */
+function offer(canResubscribe, canResend, note) {
+  $('resubscribe').hidden = !canResubscribe;
+  $('resend-missed').hidden = !canResend;
+  $('actions-note').textContent = note;
+}
+
+/** @param {Plan} plan */
+function offerPlan({ resubscribe: { ends }, resend: { withDeclined, noAddress, stillOff } }) {
+  let note = '';
+  if (noAddress && withDeclined.length) note = 'Once your app has stored an address, you can resend what was missed.';
+  else if (ends.length && stillOff) note = 'After that, you can resend what was missed.';
+  offer(ends.length > 0, withDeclined.length > 0 && !noAddress, note);
+}
+
+/**
+ * showRepairs shows the buttons that would help a user. Without a user it takes them off the page.
+ * @param {User | null} u @param {typeof refresh} read
+ */
+export async function showRepairs(u, read) {
+  user = u;
+  refresh = read;
+  $('actions').hidden = !u;
+  if (!u) {
+    dismiss();
+    progress('none', '');
+    offer(false, false, '');
+    return;
+  }
+
+  if (!may('support', 'publish')) { // such a key gets no plan, so the summary decides
+    const reason = u.summary?.email.reason ?? '';
+    offer(reason === 'turned_off', ['failed', 'suppressed'].includes(reason), 'This needs a key with the scope support.');
+    return;
+  }
+
+  try {
+    const plan = await about(u.userId)('repairs.json');
+    if (user === u) offerPlan(plan);
+  } catch (error) {
+    if (user === u) offer(false, false, `Repairs are not available: ${/** @type {Error} */ (error).message}`);
+  }
+}
+
+bind('resubscribe', ['support', 'publish'], resubscribe);
+bind('resend-missed', ['support', 'publish'], resend);
+bind('export', ['support'], download);
