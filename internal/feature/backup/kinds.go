@@ -56,6 +56,7 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 		Type        string              `json:"type"`
 		UserID      string              `json:"userId"`
 		Preferences recipients.Document `json:"preferences"`
+		Origins     origins             `json:"unsubscribes,omitempty"`
 	}
 	const name = "preferences"
 	return kind{
@@ -70,7 +71,11 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 				case errors.Is(err, recipients.ErrDamaged):
 					err = write(userID, err)
 				case err == nil && !d.Empty(): // else it has just been removed
-					err = write(userID, record{name, userID, d})
+					var made origins
+					made, err = store.ExportOrigins(ctx, userID, "", d)
+					if err == nil {
+						err = write(userID, record{name, userID, d, made})
+					}
 				}
 				if err != nil {
 					return err
@@ -79,7 +84,7 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 			return nil
 		},
 		parse: func(l *line) any {
-			return record{name, l.id("userId"), take(l, "preferences", recipients.ParseDocument)}
+			return record{name, l.id("userId"), takeDocument(l, recipients.ParseDocument), nil}
 		},
 		warnings: func(parsed any) []string {
 			r := parsed.(record)
@@ -96,6 +101,19 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 			return cmp.Or(store.PutEach(ctx, userIDs, documents)...)
 		},
 	}
+}
+
+// origins says when and how a document's unsubscribes were made, by pattern.
+type origins = map[string]recipients.OriginRecord
+
+// takeDocument returns a line's preferences, with the origins of their unsubscribes.
+func takeDocument(l *line, parse func([]byte) (recipients.Document, error)) recipients.Document {
+	d := take(l, "preferences", parse)
+	if l.has("unsubscribes") {
+		d.ImportOrigins(take(l, "unsubscribes", recipients.ParseOrigins))
+	}
+
+	return d
 }
 
 func contacts(store *recipients.Store) kind {

@@ -99,6 +99,7 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 		UserID      string              `json:"userId"`
 		Workspace   string              `json:"workspace"`
 		Preferences recipients.Document `json:"preferences"`
+		Origins     origins             `json:"unsubscribes,omitempty"`
 	}
 	const name = typeWorkspacePreferences
 
@@ -120,7 +121,12 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 
 				for _, workspace := range names {
 					d := documents[workspace]
-					var r any = record{name, userID, workspace, d}
+					made, err := store.ExportOrigins(ctx, userID, workspace, d)
+					if err != nil {
+						return err
+					}
+
+					var r any = record{name, userID, workspace, d, made}
 					if d.Empty() { // an empty one is never stored
 						r = recipients.ErrDamaged
 					}
@@ -134,7 +140,7 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 			return nil
 		},
 		parse: func(l *line) any {
-			return record{name, l.id("userId"), l.id("workspace"), take(l, "preferences", recipients.ParseWorkspaceDocument)}
+			return record{name, l.id("userId"), l.id("workspace"), takeDocument(l, recipients.ParseWorkspaceDocument), nil}
 		},
 		warnings: func(parsed any) []string {
 			r := parsed.(record)
@@ -179,7 +185,7 @@ func (b *Backup) clearOptIns(ctx context.Context, store *recipients.Store, userI
 			continue
 		}
 
-		if err := store.ClearOptInsForImport(ctx, userID, documents[i], names); err != nil {
+		if err := store.ClearOptInsForImport(ctx, userID, &documents[i], names); err != nil {
 			return err
 		}
 	}

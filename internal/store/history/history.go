@@ -91,7 +91,7 @@ func (e Event) Labels() notify.Labels {
 // lasts reports whether an event is for Log.Keep. A skipped copy of a broadcast has a record already, and a
 // rejected publish must not add to the load on Redis.
 func (e Event) lasts() bool {
-	return e.What == Channel || e.What == Outcome || e.What == Taken || e.What == Due || e.What == Cancelled || e.What == FailedOpen || e.What == Skipped && e.Ref == ""
+	return e.What == Channel || e.What == Outcome || e.What == Repaired || e.What == Taken || e.What == Due || e.What == Cancelled || e.What == FailedOpen || e.What == Skipped && e.Ref == ""
 }
 
 // most is how many events of each kind are remembered.
@@ -141,6 +141,7 @@ func (l *Log) Add(e Event) {
 	kept.UserID = ""
 	switch e.What {
 	case Channel, Outcome: // there are too many
+	case Repaired: // the journal has it
 	case Taken: // its ID names no notification
 	case Closed:
 		if !l.erasures.after(kept.user, e.Opened) {

@@ -30,6 +30,8 @@ type Document struct {
 
 	// Whether the last patch has named these fields. A replacement keeps those that it leaves out.
 	namesSchedule, namesDigestAt bool
+
+	intent intent // of the write that is under way (origin.go)
 }
 
 // Switches turns channels on or off, by name. It has no opinion on the others.

@@ -20,6 +20,11 @@ var (
 		Counted: family.Noun{One: "user's workspace preferences", Many: "users' workspace preferences"},
 		Doc:     "workspace → `1`, a compiled rule, a line feed and the JSON of the user's [preferences there](audiences.md#workspaces)",
 	})
+	// originsFamily is exported with the documents.
+	originsFamily = family.Declare(family.Family{
+		Name: "user:{id}:unsubscribes1", Type: family.Hash, Ends: family.AtErasure,
+		Doc: "workspace, tab and pattern → when and how an [unsubscribe](preferences.md#unsubscribes) was made, and the switches that it replaced, as JSON",
+	})
 	undoFamily = family.Declare(family.Family{
 		Name: "user:{id}:undo1", Type: family.Hash, Ends: family.AfterTime, Life: undoLife,
 		Doc: "token → what an unsubscribe has changed, as JSON; after a `2` for a schedule",

@@ -116,18 +116,19 @@ func (d *Document) clearOptIn(off turnedOff) (changed bool) {
 // patternRank is the rank of a pattern for a kind that it matches.
 func patternRank(pattern string) int { return rank(pattern, strings.TrimSuffix(pattern, "*")) }
 
-func (s *Store) clearOptIns(ctx context.Context, userID string, list []turnedOff) error {
+// clearOptIns returns the e-mail switches that it has changed.
+func (s *Store) clearOptIns(ctx context.Context, userID string, list []turnedOff) (changes, error) {
 	return s.clearOptInsWhere(ctx, userID, list, func(string) bool { return true })
 }
 
-func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turnedOff, selected func(workspace string) bool) error {
+func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turnedOff, selected func(workspace string) bool) (cleared changes, _ error) {
 	if len(list) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	documents, err := s.GetWorkspaces(ctx, userID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	clearAll := func(d *Document) (changed bool) {
@@ -143,14 +144,16 @@ func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turn
 			continue
 		}
 
-		_, err := s.updateWorkspace(ctx, userID, workspace, optingOut, func(d *Document) error {
+		written, err := s.updateWorkspace(ctx, userID, workspace, optingOut, func(d *Document) error {
 			clearAll(d)
 			return nil
 		})
 		if err != nil {
-			return err
+			return nil, err
 		}
+
+		cleared = cleared.followedBy(written.intent.changes)
 	}
 
-	return nil
+	return cleared, nil
 }

@@ -1,6 +1,7 @@
 package recipients
 
 import (
+	"cmp"
 	"context"
 	"slices"
 )
@@ -16,23 +17,58 @@ const Email = "email"
 
 // Unsubscribe turns e-mail off for all of a user's kinds, until a write turns it on by name. It succeeds
 // whatever the size of the document, and in a full Redis.
-func (s *Store) Unsubscribe(ctx context.Context, userID string) error {
-	return s.TurnOff(ctx, userID, Email)
+func (s *Store) Unsubscribe(ctx context.Context, userID string, how Origin) error {
+	_, err := s.unsubscribe(ctx, userID, Scope{}, how)
+
+	return err
+}
+
+// unsubscribe returns what it has changed. The scope must have no Thing.
+func (s *Store) unsubscribe(ctx context.Context, userID string, scope Scope, how Origin) (changes, error) {
+	pattern := cmp.Or(scope.Kind, everyKind)
+	in := intent{origin: how, repeats: pattern}
+
+	change := func(d *Document) error {
+		d.intent = in
+		if scope.Kind == "" {
+			d.TurnOff(Email)
+		}
+		if scope != (Scope{}) {
+			d.unsubscribeFrom(pattern)
+		}
+
+		return nil
+	}
+
+	if scope.Workspace != "" {
+		d, err := s.updateWorkspace(ctx, userID, scope.Workspace, optingOut, change)
+
+		return d.intent.changes, err
+	}
+
+	// Opt-ins in workspaces go, also those from after the last such unsubscribe.
+	cleared, err := s.clearOptIns(ctx, userID, []turnedOff{{pattern: pattern, channel: Email, unsubscribed: scope.Kind != ""}})
+	if err != nil {
+		return nil, err
+	}
+	in.changes = cleared
+
+	d, err := s.update(ctx, userID, optingOut, change)
+
+	return d.intent.changes, err
 }
 
 // TurnOff turns a channel off for all of a user's kinds.
 func (s *Store) TurnOff(ctx context.Context, userID, channel string) error {
-	// Opt-ins in workspaces go, also those from after the channel was turned off for the last time.
-	if err := s.clearOptIns(ctx, userID, []turnedOff{{pattern: everyKind, channel: channel}}); err != nil {
-		return err
-	}
-
 	_, err := s.update(ctx, userID, optingOut, func(d *Document) error { d.TurnOff(channel); return nil })
 	return err
 }
 
-// ByBackend notes that a backend has made the change, which therefore is no unsubscribe.
-func (d *Document) ByBackend() { d.revocable = true }
+// ByBackend notes that a backend has made the change, which it can therefore take back by leaving it out.
+func (d *Document) ByBackend() {
+	d.revocable = true
+	d.intent.origin = ByBackend
+}
 
 func (d *Document) emailOff() bool {
 	on, named := d.Channels[everyKind][Email]

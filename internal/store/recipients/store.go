@@ -27,6 +27,9 @@ type Store struct {
 
 	// History remembers what preferences have kept from users. It may be set before the first publish.
 	History *history.Log
+	// LastComplaint returns the Unix ms of a user's last spam complaint, or 0. Release 0.7.0 records one nowhere else.
+	// It may be nil, or set before the first call of Unsubscribes.
+	LastComplaint func(ctx context.Context, userID string) (int64, error)
 
 	watchers                           *quietWatchers
 	catalogue                          atomic.Pointer[Catalogue]
@@ -238,7 +241,7 @@ func (s *Store) Mark(ctx context.Context, drafts []notify.Draft) []error {
 func (s *Store) Erase(ctx context.Context, userID string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	if err := s.rdb.Unlink(ctx, s.Keys.Record(userID)).Err(); err != nil {
+	if err := s.rdb.Unlink(ctx, s.Keys.Record(userID), s.originsKey(userID)).Err(); err != nil {
 		return redisx.Unavailable("erase preferences", err)
 	}
 	return nil

@@ -37,9 +37,9 @@ var ErrUndo = errors.New("this unsubscribe cannot be undone any more")
 
 // undo is what an unsubscribe has changed.
 type undo struct {
-	Until     int64                  `json:"until"` // Unix ms
-	Muted     notify.Thing           `json:"muted,omitzero"`
-	Documents map[string]emailChange `json:"documents,omitempty"` // by workspace; the general one is under ""
+	Until     int64        `json:"until"` // Unix ms
+	Muted     notify.Thing `json:"muted,omitzero"`
+	Documents changes      `json:"documents,omitempty"`
 }
 
 // emailChange is the difference between the e-mail switches of two documents.
@@ -62,7 +62,7 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Scope)
 	if scope.Thing.About != "" {
 		u, err = s.muteUndoably(ctx, userID, scope.Thing)
 	} else {
-		u, err = s.turnOffUndoably(ctx, userID, scope)
+		u.Documents, err = s.unsubscribe(ctx, userID, scope, ByLink)
 	}
 	if err != nil || (u.Muted.About == "" && len(u.Documents) == 0) {
 		return "", err
@@ -115,7 +115,7 @@ func (s *Store) SendDaily(ctx context.Context, userID string, m Mailing) (token 
 		return "", err
 	}
 
-	return s.keepUndo(ctx, userID, scheduleUndoVersion, undo{Documents: map[string]emailChange{workspace: change}}), nil
+	return s.keepUndo(ctx, userID, scheduleUndoVersion, undo{Documents: changes{workspace: change}}), nil
 }
 
 // updateIn changes a workspace's document, or for "" the general one.
@@ -136,68 +136,6 @@ func (s *Store) muteUndoably(ctx context.Context, userID string, thing notify.Th
 	}
 
 	return undo{Muted: thing}, s.SetMute(ctx, userID, thing, true)
-}
-
-func (s *Store) turnOffUndoably(ctx context.Context, userID string, scope Scope) (undo, error) {
-	before, err := s.allDocuments(ctx, userID)
-	if err != nil {
-		return undo{}, err
-	}
-	if err := s.turnEmailOff(ctx, userID, scope); err != nil {
-		return undo{}, err
-	}
-
-	after, err := s.allDocuments(ctx, userID)
-	if err != nil {
-		return undo{}, nil // it is done
-	}
-
-	u := undo{Documents: map[string]emailChange{}}
-	for _, workspace := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
-		if change := emailChangeOf(before[workspace], after[workspace]); len(change.Switches)+len(change.Unsubscribed) > 0 || change.Revocable {
-			u.Documents[workspace] = change
-		}
-	}
-
-	return u, nil
-}
-
-func (s *Store) turnEmailOff(ctx context.Context, userID string, scope Scope) (err error) {
-	switch {
-	case scope.Workspace != "":
-		_, err = s.updateWorkspace(ctx, userID, scope.Workspace, optingOut, func(d *Document) error {
-			d.TurnOff(Email)
-			d.unsubscribeFrom(everyKind)
-
-			return nil
-		})
-	case scope.Kind != "":
-		if err := s.clearOptIns(ctx, userID, []turnedOff{{pattern: scope.Kind, channel: Email, unsubscribed: true}}); err != nil {
-			return err
-		}
-
-		_, err = s.update(ctx, userID, optingOut, func(d *Document) error {
-			d.unsubscribeFrom(scope.Kind)
-			return nil
-		})
-	default:
-		err = s.Unsubscribe(ctx, userID)
-	}
-
-	return err
-}
-
-// allDocuments returns a user's documents by workspace, and the general one under "".
-func (s *Store) allDocuments(ctx context.Context, userID string) (map[string]Document, error) {
-	documents, err := s.GetWorkspaces(ctx, userID)
-	if err != nil {
-		return nil, err
-	}
-
-	record, err := s.read(ctx, userID)
-	documents[""], _ = documentOf(record) // a damaged one is about to be replaced
-
-	return documents, err
 }
 
 // emailSwitch returns nil if a pattern does not name e-mail.

@@ -13,7 +13,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redis/redisx"
-	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -149,6 +148,7 @@ func (s *Store) ImportWorkspace(ctx context.Context, userID, workspace string, i
 		*d = imported.clone()
 		d.keepUnnamed(&stored)
 		d.dropOptIns(&stored, &general)
+		d.intent.origin = ByImport
 
 		return nil
 	})
@@ -158,16 +158,18 @@ func (s *Store) ImportWorkspace(ctx context.Context, userID, workspace string, i
 
 // ClearOptInsForImport takes what an imported general document turns off from the opt-ins in some workspaces, as
 // Store.Update would. Call it before Store.PutEach.
-func (s *Store) ClearOptInsForImport(ctx context.Context, userID string, imported Document, workspaces []string) error {
+func (s *Store) ClearOptInsForImport(ctx context.Context, userID string, imported *Document, workspaces []string) error {
 	record, err := s.read(ctx, userID)
 	if err != nil {
 		return err
 	}
 	stored, _ := documentOf(record) // a damaged one is replaced
 
-	return s.clearOptInsWhere(ctx, userID, imported.turnedOffSince(&stored), func(workspace string) bool {
+	imported.intent.changes, err = s.clearOptInsWhere(ctx, userID, imported.turnedOffSince(&stored), func(workspace string) bool {
 		return slices.Contains(workspaces, workspace)
 	})
+
+	return err
 }
 
 func (s *Store) updateWorkspace(ctx context.Context, userID, workspace string, why purpose, change func(*Document) error) (Document, error) {
@@ -184,11 +186,17 @@ func (s *Store) updateWorkspace(ctx context.Context, userID, workspace string, w
 			d.keepUnsubscribe(&before)
 		}
 
+		origins, err := s.originEdits(ctx, userID, workspace, &before, &d)
+		if err != nil {
+			return "", false, err
+		}
+
 		most := 0
 		if why == choosing {
 			most = MaxWorkspaces
 		}
 		w := write{userID: userID, old: record, record: d.workspaceRecord(), frame: d.workspaceFrame(workspace), evenIfFull: why != choosing || d.optsOut(&before)}
+		w.origins = origins
 
 		return s.swapWorkspace(ctx, w, workspace, most)
 	})
@@ -210,10 +218,11 @@ func (s *Store) swapWorkspace(ctx context.Context, w write, workspace string, mo
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	keys := []string{s.workspacesKey(w.userID), inbox.Keys{Keyspace: s.Keys.Keyspace}.State(w.userID)}
+	keys := s.keysOf(w, s.workspacesKey(w.userID))
 	channel, message := s.told(w.userID, w.frame)
+	args := append([]any{w.record, channel, message, w.old, w.evenIfFull, workspace, most}, w.origins...)
 
-	reply, err := writeWorkspaceScript.Run(ctx, s.rdb, keys, w.record, channel, message, w.old, w.evenIfFull, workspace, most).Result()
+	reply, err := writeWorkspaceScript.Run(ctx, s.rdb, keys, args...).Result()
 	if err != nil {
 		return "", false, redisx.Unavailable("store preferences", err)
 	}

@@ -36,6 +36,7 @@ const (
 
 func (s *Store) update(ctx context.Context, userID string, why purpose, change func(*Document) error) (Document, error) {
 	var before, d Document
+	var cleared changes
 	read := func(ctx context.Context) (string, error) { return s.read(ctx, userID) }
 
 	err := s.compete(ctx, read, func(ctx context.Context, record string) (current string, done bool, _ error) {
@@ -49,14 +50,23 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 			d.keepUnsubscribe(&before)
 
 			// First, because after a failure a retry finds the difference only while the old document is there.
-			if err := s.clearOptIns(ctx, userID, d.turnedOffSince(&before)); err != nil {
+			more, err := s.clearOptIns(ctx, userID, d.turnedOffSince(&before))
+			if err != nil {
 				return "", false, err
 			}
+
+			cleared = cleared.followedBy(more)
+			d.intent.changes = d.intent.changes.followedBy(cleared)
+		}
+
+		origins, err := s.originEdits(ctx, userID, "", &before, &d)
+		if err != nil {
+			return "", false, err
 		}
 
 		evenIfFull := why != choosing || d.optsOut(&before)
 
-		return s.swap(ctx, write{userID: userID, old: record, record: d.record(time.Now()), frame: d.frame(), evenIfFull: evenIfFull})
+		return s.swap(ctx, write{userID: userID, old: record, record: d.record(time.Now()), frame: d.frame(), evenIfFull: evenIfFull, origins: origins})
 	})
 	if err != nil {
 		return Document{}, err
@@ -115,7 +125,18 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 			p.after.keepUnnamed(&p.before)
 			p.after.dropOptIns(&p.before, &p.before)
 			p.after.keepUnsubscribe(&p.before)
-			calls[n] = s.call(write{userID: userIDs[p.index], old: p.old, record: p.after.record(now), frame: p.after.frame()})
+			p.after.intent.origin = ByImport
+
+			origins, err := s.originEdits(ctx, userIDs[p.index], "", &p.before, &p.after)
+			if err != nil {
+				for _, unwritten := range left {
+					errs[unwritten.index] = err
+				}
+
+				return errs
+			}
+
+			calls[n] = s.call(write{userID: userIDs[p.index], old: p.old, record: p.after.record(now), frame: p.after.frame(), origins: origins})
 		}
 		round, cancel := context.WithTimeout(ctx, s.budget)
 		replies := redisx.RunEach(round, s.rdb, writeScript.Script, calls)
@@ -171,6 +192,7 @@ func (d *Document) frame() string {
 type write struct {
 	userID, old, record, frame string
 	evenIfFull                 bool
+	origins                    []any // see originEdits
 }
 
 // swap carries out a write. If another record is there, it returns that.
@@ -191,9 +213,19 @@ func (s *Store) call(w write) redisx.Call {
 	channel, message := s.told(w.userID, w.frame)
 
 	return redisx.Call{
-		Keys: []string{s.Keys.Record(w.userID), inbox.Keys{Keyspace: s.Keys.Keyspace}.State(w.userID)},
-		Args: []any{w.record, channel, message, w.old, w.evenIfFull},
+		Keys: s.keysOf(w, s.Keys.Record(w.userID)),
+		Args: append([]any{w.record, channel, message, w.old, w.evenIfFull}, w.origins...),
 	}
+}
+
+// keysOf returns the keys of the script that writes a document to key.
+func (s *Store) keysOf(w write, key string) []string {
+	keys := []string{key, inbox.Keys{Keyspace: s.Keys.Keyspace}.State(w.userID)}
+	if len(w.origins) > 0 {
+		keys = append(keys, s.originsKey(w.userID))
+	}
+
+	return keys
 }
 
 // told returns how a frame reaches a user's connections; message is "" without a frame. It takes the channel of

@@ -1,0 +1,299 @@
+package recipients
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
+)
+
+// The documents say which unsubscribes hold. When and how each was made is in a key of its own, because release 0.7.0
+// drops what it does not know from a document. The script that writes a document also writes these records.
+//
+// Limit: Release 0.7.0 does not record how an unsubscribe was made. If it ends one and makes it again, the first one's
+// record remains. A spam complaint that it has processed is noticed only while the user's timeline has it.
+
+// Origin is how an unsubscribe was made. The values are stored.
+type Origin string
+
+// The origins.
+const (
+	ByLink      Origin = "link"
+	ByPanel     Origin = "panel" // any write with the user's own credentials
+	ByComplaint Origin = "complaint"
+	ByBackend   Origin = "backend"
+	ByImport    Origin = "import"
+	ByUnknown   Origin = "unknown"
+)
+
+// Unsubscribe is one that holds now. A backend's switch for all e-mail is listed as one too.
+type Unsubscribe struct {
+	Workspace string `json:"workspace,omitempty"`
+	Kind      string `json:"kind"`         // "*" for all
+	At        int64  `json:"at,omitempty"` // Unix ms; 0 if it is not known
+	How       Origin `json:"how"`
+
+	replaced changes
+	stored   string // its record, "" if there is none
+}
+
+// NeedsConsent reports whether only the user's own request may end the unsubscribe.
+func (u Unsubscribe) NeedsConsent() bool { return u.How == ByComplaint || u.How == ByUnknown }
+
+// FromAll reports whether the unsubscribe is from all e-mail.
+func (u Unsubscribe) FromAll() bool { return u.Workspace == "" && u.Kind == everyKind }
+
+func (u Unsubscribe) covers(workspace, pattern string) bool {
+	return (u.Workspace == "" || u.Workspace == workspace) && covers(u.Kind, pattern)
+}
+
+// field names the record in originsFamily. Neither part can have a tab.
+func (u Unsubscribe) field() string { return u.Workspace + "\t" + u.Kind }
+
+// OriginRecord is what is stored and exported about an unsubscribe.
+type OriginRecord struct {
+	At       int64   `json:"at,omitempty"`
+	How      Origin  `json:"how"`
+	Replaced changes `json:"replaced,omitempty"`
+}
+
+func (u Unsubscribe) record() string {
+	text, _ := json.Marshal(OriginRecord{u.At, u.How, u.replaced}) // strings, numbers and booleans cannot fail
+
+	return string(text)
+}
+
+// withRecord adds what a stored record says about one of a document's unsubscribes.
+func (u Unsubscribe) withRecord(stored string, d *Document) Unsubscribe {
+	var r OriginRecord
+	if json.Unmarshal([]byte(stored), &r) != nil || r.How == "" {
+		r = OriginRecord{How: ByUnknown}
+	}
+
+	// If the document disagrees with the record, release 0.7.0 or an undo has written it since.
+	byBackend := u.FromAll() && d.revocable
+	if byBackend && r.How != ByBackend {
+		r.How, r.At = ByBackend, 0
+	} else if !byBackend && r.How == ByBackend {
+		r.How, r.At = ByUnknown, 0
+	}
+
+	u.At, u.How = r.At, r.How
+	u.replaced, u.stored = r.Replaced, stored
+
+	return u
+}
+
+// recordedPatterns returns the patterns of the document's unsubscribes, and of a backend's switch for all e-mail.
+func (d *Document) recordedPatterns() []string {
+	if !d.scoped && d.emailOff() && !slices.Contains(d.Unsubscribed, everyKind) {
+		return append([]string{everyKind}, d.Unsubscribed...)
+	}
+
+	return d.Unsubscribed
+}
+
+func (s *Store) originsKey(userID string) string { return originsFamily.Of(s.Keys.Keyspace, userID) }
+
+// Unsubscribes returns a user's unsubscribes, ordered by workspace and kind, and that from all e-mail first.
+func (s *Store) Unsubscribes(ctx context.Context, userID string) ([]Unsubscribe, error) {
+	documents, err := s.GetWorkspaces(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+
+	record, err := s.read(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+	documents[""], _ = documentOf(record) // a damaged one has no unsubscribe
+
+	list, err := s.unsubscribesIn(ctx, userID, documents)
+	if err != nil || len(list) == 0 || s.LastComplaint == nil {
+		return list, err
+	}
+
+	first := &list[0]
+	if !first.FromAll() || first.NeedsConsent() || first.How == ByBackend {
+		return list, nil
+	}
+
+	complained, err := s.LastComplaint(ctx, userID)
+	if complained > first.At {
+		first.How, first.At = ByComplaint, complained
+	}
+
+	return list, err
+}
+
+// unsubscribesIn returns those of some documents, which are given by workspace.
+func (s *Store) unsubscribesIn(ctx context.Context, userID string, documents map[string]Document) ([]Unsubscribe, error) {
+	list := []Unsubscribe{}
+	for _, workspace := range slices.Sorted(maps.Keys(documents)) {
+		d := documents[workspace]
+		for _, pattern := range d.recordedPatterns() {
+			list = append(list, Unsubscribe{Workspace: workspace, Kind: pattern})
+		}
+	}
+	if len(list) == 0 {
+		return list, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	records, err := s.rdb.HGetAll(ctx, s.originsKey(userID)).Result()
+	if err != nil && !redis.HasErrorPrefix(err, "WRONGTYPE") {
+		return nil, redisx.Unavailable("read unsubscribes", err)
+	}
+
+	for i, u := range list {
+		list[i] = u.withRecord(records[u.field()], new(documents[u.Workspace]))
+	}
+
+	slices.SortFunc(list, func(a, b Unsubscribe) int {
+		return strings.Compare(strings.TrimSuffix(a.field(), everyKind), strings.TrimSuffix(b.field(), everyKind))
+	})
+
+	return list, nil
+}
+
+func (s *Store) readOrigin(ctx context.Context, userID string, u Unsubscribe) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	return recordIn(s.rdb.HGet(ctx, s.originsKey(userID), u.field()))
+}
+
+// intent is what a write knows beyond the document that it stores.
+type intent struct {
+	origin   Origin                  // of the unsubscribes that it makes; default ByPanel
+	repeats  string                  // the pattern that it unsubscribes from, even if that holds already
+	changes  changes                 // what it has changed so far
+	imported map[string]OriginRecord // by pattern
+	edits    []any                   // further arguments of origins.lua
+}
+
+// anyRecord makes origins.lua replace whatever is there.
+const anyRecord = "*"
+
+// originEdits returns the arguments of origins.lua for a write that replaces a workspace's document, or for "" the
+// general one. It adds the document's own change to after.intent.
+func (s *Store) originEdits(ctx context.Context, userID, workspace string, before, after *Document) ([]any, error) {
+	in := &after.intent
+	in.changes = in.changes.followedBy(changes{workspace: emailChangeOf(*before, *after)})
+
+	edits := slices.Clone(in.edits)
+	was, is := before.recordedPatterns(), after.recordedPatterns()
+
+	for _, pattern := range was {
+		if !slices.Contains(is, pattern) {
+			edits = append(edits, Unsubscribe{Workspace: workspace, Kind: pattern}.field(), anyRecord, "")
+		}
+	}
+
+	for _, pattern := range is {
+		u := in.unsubscribe(workspace, pattern)
+		if !slices.Contains(was, pattern) {
+			edits = append(edits, u.field(), anyRecord, u.record())
+			continue
+		}
+
+		takesOver := u.FromAll() && before.revocable && !after.revocable
+		if pattern != in.repeats && !takesOver && u.How != ByComplaint {
+			continue
+		}
+		if u.How == ByComplaint && !u.FromAll() {
+			continue
+		}
+
+		stored, err := s.readOrigin(ctx, userID, u)
+		if err != nil {
+			return nil, err
+		}
+
+		first := u.withRecord(stored, before)
+		first.replaced = u.replaced.overriddenBy(first.replaced)
+		if takesOver || (u.How == ByComplaint && first.How != ByComplaint) {
+			first.How, first.At = u.How, u.At
+		}
+		edits = append(edits, u.field(), stored, first.record())
+	}
+
+	return edits, nil
+}
+
+// unsubscribe returns the one that the write would make from a pattern.
+func (in *intent) unsubscribe(workspace, pattern string) Unsubscribe {
+	u := Unsubscribe{Workspace: workspace, Kind: pattern, At: time.Now().UnixMilli(), How: cmp.Or(in.origin, ByPanel)}
+
+	for name, change := range in.changes {
+		for other, values := range change.Switches {
+			own := name == workspace && other == pattern
+			setBeside := values[1] != nil && (*values[1] || values[0] == nil) && name == workspace && !own
+			if u.covers(name, other) && !setBeside {
+				u.replaced = u.replaced.with(name, other, values)
+			}
+		}
+	}
+
+	r, exported := in.imported[pattern]
+	if exported {
+		u.replaced = u.replaced.overriddenBy(r.Replaced)
+	}
+	if exported && r.How != ByBackend { // an import makes a backend's switch an unsubscribe
+		u.How, u.At = r.How, r.At
+	}
+
+	return u
+}
+
+// ExportOrigins returns the records of a document's unsubscribes by pattern, for Document.ImportOrigins. workspace is
+// "" for the general one. It leaves out those that the next import would make again.
+func (s *Store) ExportOrigins(ctx context.Context, userID, workspace string, d Document) (map[string]OriginRecord, error) {
+	list, err := s.unsubscribesIn(ctx, userID, map[string]Document{workspace: d})
+
+	records := map[string]OriginRecord{}
+	for _, u := range list {
+		if u.How != ByImport && u.How != ByBackend {
+			records[u.Kind] = OriginRecord{u.At, u.How, u.replaced}
+		}
+	}
+
+	return records, err
+}
+
+// ParseOrigins reads the JSON of Store.ExportOrigins.
+func ParseOrigins(text []byte) (records map[string]OriginRecord, _ error) {
+	if json.Unmarshal(text, &records) != nil {
+		return nil, errors.New("must be an object with at, how and replaced for each pattern")
+	}
+
+	for _, r := range records {
+		if !slices.Contains([]Origin{ByLink, ByPanel, ByComplaint, ByBackend, ByImport, ByUnknown}, r.How) {
+			return nil, errors.New("how must be link, panel, complaint, backend, import or unknown")
+		}
+
+		for _, change := range r.Replaced {
+			for pattern := range change.Switches {
+				if err := checkPattern(pattern); err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+
+	return records, nil
+}
+
+// ImportOrigins says how the unsubscribes of a document that is about to be imported were made. They do not replace
+// the records of those that the user has already, except that a complaint is never lost.
+func (d *Document) ImportOrigins(records map[string]OriginRecord) { d.intent.imported = records }

@@ -1,0 +1,171 @@
+package recipients
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"herald/internal/redis/redisx"
+)
+
+// Resubscription selects the unsubscribes to end. The zero value selects all.
+type Resubscription struct {
+	Workspace string `json:"workspace,omitempty"` // only this workspace's
+	Kind      string `json:"kind,omitempty"`      // only the general one from this pattern
+	UserAsked bool   `json:"userAsked,omitempty"`
+}
+
+func (r Resubscription) selects(u Unsubscribe) bool {
+	if r.Workspace == "" && r.Kind == "" {
+		return true
+	}
+
+	return u.Workspace == r.Workspace && (r.Kind == "" || u.Kind == r.Kind)
+}
+
+// ErrNeedsConsent means that Resubscribe has changed nothing, because it needs Resubscription.UserAsked.
+var ErrNeedsConsent = errors.New("only the user's own request may end this unsubscribe")
+
+var errOriginChanged = errors.New("the user has unsubscribed again in the meantime")
+
+// Resubscribe ends unsubscribes and restores the switches that they have replaced, unless those have been changed
+// since. It returns the unsubscribes that it has ended and those that are left. It works in a full Redis. It fails with
+// ErrNeedsConsent, or with redisx.ErrUnavailable, after which a retry does the rest.
+func (s *Store) Resubscribe(ctx context.Context, userID string, r Resubscription) (ended, left []Unsubscribe, _ error) {
+	list, err := s.Unsubscribes(ctx, userID)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	e := endingOf(list, r.selects)
+	if len(e.ended) == 0 {
+		return e.ended, e.left, nil
+	}
+
+	complained := list[0].How == ByComplaint // it also holds for one workspace
+	if !r.UserAsked && (complained || slices.ContainsFunc(e.ended, Unsubscribe.NeedsConsent)) {
+		return nil, nil, ErrNeedsConsent
+	}
+
+	// The general document comes last, because its records have the opt-ins of workspaces.
+	for _, workspace := range slices.Backward(e.workspaces()) {
+		err = s.updateIn(ctx, userID, workspace, restoring, func(d *Document) error {
+			return s.end(ctx, userID, workspace, d, e)
+		})
+		if errors.Is(err, errOriginChanged) {
+			err = redisx.Unavailable("resubscribe", err)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+
+	return e.ended, e.left, nil
+}
+
+// end applies an ending to a document, on condition that no complaint has come since it was allowed.
+func (s *Store) end(ctx context.Context, userID, workspace string, d *Document, e ending) error {
+	for _, u := range e.ended {
+		if !u.FromAll() || workspace != "" || !d.emailOff() {
+			continue
+		}
+
+		stored, err := s.readOrigin(ctx, userID, u)
+		if err != nil {
+			return err
+		}
+		if stored != u.stored {
+			return errOriginChanged
+		}
+
+		d.intent.edits = append(d.intent.edits, u.field(), stored, "")
+	}
+
+	for i, inherited := range e.apply(workspace, d) {
+		stored, err := s.readOrigin(ctx, userID, e.left[i])
+		if err != nil {
+			return err
+		}
+		if stored == "" {
+			continue
+		}
+
+		heir := e.left[i].withRecord(stored, &Document{revocable: e.left[i].How == ByBackend})
+		heir.replaced = heir.replaced.overriddenBy(inherited)
+		d.intent.edits = append(d.intent.edits, heir.field(), stored, heir.record())
+	}
+
+	return nil
+}
+
+// ending is the end of some of a user's unsubscribes.
+type ending struct{ ended, left []Unsubscribe }
+
+func endingOf(list []Unsubscribe, selects func(Unsubscribe) bool) ending {
+	e := ending{ended: []Unsubscribe{}}
+	for _, u := range list {
+		if selects(u) {
+			e.ended = append(e.ended, u)
+		} else {
+			e.left = append(e.left, u)
+		}
+	}
+
+	return e
+}
+
+// workspaces returns those whose documents change, in order.
+func (e ending) workspaces() []string {
+	var names []string
+	for _, u := range e.ended {
+		names = slices.AppendSeq(append(names, u.Workspace), maps.Keys(u.replaced))
+	}
+	slices.Sort(names)
+
+	return slices.Compact(names)
+}
+
+// apply changes a workspace's document, or for "" the general one. A switch that would weaken an unsubscribe that is
+// left is not restored. It is returned under that one's index instead, to be restored when that ends.
+func (e ending) apply(workspace string, d *Document) (inherited map[int]changes) {
+	inherited = map[int]changes{}
+
+	// The widest comes last: a narrower unsubscribe may have set a switch that it had removed.
+	for _, u := range slices.Backward(e.ended) {
+		switches := maps.Clone(u.replaced[workspace].Switches)
+
+		if u.Workspace == workspace {
+			d.Unsubscribed = without(d.Unsubscribed, u.Kind)
+
+			// A true for every kind would also turn on what is off by default. A switch that the user had turned off
+			// before unsubscribing stays off.
+			_, replacedOwn := switches[u.Kind]
+			wasOff := !u.FromAll() && !replacedOwn && u.At != 0 && u.How != ByImport
+			if !wasOff && (u.Kind == everyKind || !replacedOwn) {
+				delete(switches, u.Kind)
+				if !d.Channels[u.Kind][Email] {
+					d.unset(u.Kind, Email)
+				}
+			}
+		}
+
+		for pattern, values := range switches {
+			optsIn := sameSwitch(values[0], new(true))
+			heir := slices.IndexFunc(e.left, func(other Unsubscribe) bool {
+				owns := other.Workspace == workspace && other.Kind == pattern
+
+				return owns || (optsIn && other.covers(workspace, pattern))
+			})
+
+			if heir >= 0 {
+				inherited[heir] = inherited[heir].with(workspace, pattern, [2]*bool{values[0], d.emailSwitch(pattern)})
+				delete(switches, pattern)
+			}
+		}
+
+		_ = emailChange{Switches: switches}.revert(d) // it never fails
+	}
+
+	return inherited
+}
