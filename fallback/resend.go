@@ -135,6 +135,9 @@ func (f *Fallback) queueResend(ctx context.Context, c check, it *item) error {
 	f.past.Add(history.Event{
 		At: time.UnixMilli(it.resend), What: history.Channel, UserID: userID, ID: it.id, Ref: it.ch.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
 	})
+	f.past.Add(history.Event{
+		At: time.UnixMilli(it.resend), What: history.Repaired, UserID: userID, ID: it.id, Ref: it.ch.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
+	})
 
 	entry := delayed.Entry{UserID: userID, Added: marker[1]}
 	c.Via = []string{it.ch.Name}

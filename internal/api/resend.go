@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"herald/fallback"
 	"herald/internal/api/audit"
 	"herald/internal/api/module"
+	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/notify"
 )
@@ -36,12 +38,16 @@ func Resend(f *fallback.Fallback) module.Route {
 		if err != nil {
 			return nil, err
 		}
-		channels, err := parseResend(body)
+		channels, liftSuppression, err := parseResend(body)
 		if err != nil {
 			return nil, err
 		}
 
-		found, err := f.Resend(r.Context(), strings.Clone(userID), id, channels)
+		ctx := ResendContext(r.Context(), r.Principal(), liftSuppression)
+		found, err := f.Resend(ctx, strings.Clone(userID), id, channels)
+		if errors.Is(err, delivery.ErrSuppressed) {
+			return nil, needsConsent(err.Error())
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -59,15 +65,26 @@ func Resend(f *fallback.Fallback) module.Route {
 	}
 }
 
+// ResendContext names who asks for a resend. A backend ends a suppression with any resend, but support only knowingly.
+func ResendContext(ctx context.Context, by auth.Principal, liftSuppression bool) context.Context {
+	isBackend := by.Require(auth.ScopePublish) == nil
+
+	return delivery.WithRequester(ctx, delivery.Requester{Name: by.Name, KeepsSuppression: !isBackend && !liftSuppression})
+}
+
 // parseResend returns the channels of {"via":["email"]}, each once. An error is a *notify.FieldError.
-func parseResend(body []byte) (channels []string, _ error) {
+func parseResend(body []byte) (channels []string, liftSuppression bool, _ error) {
 	known := slices.Sorted(slices.Values(via.Names()))
 	invalid := &notify.FieldError{Field: "via", Problem: "must be an array with one or more of " + strings.Join(known, ", ")}
 
 	err := notify.Members(body, func(name string, value []byte) error {
 		switch {
+		case name == "liftSuppression":
+			if json.Unmarshal(value, &liftSuppression) != nil {
+				return &notify.FieldError{Field: name, Problem: "must be true or false"}
+			}
 		case name != "via":
-			return &notify.FieldError{Field: strings.ToValidUTF8(name[:min(len(name), 64)], ""), Problem: "is not a known field: a resend has only via"}
+			return &notify.FieldError{Field: strings.ToValidUTF8(name[:min(len(name), 64)], ""), Problem: "is not a known field: a resend has only via and liftSuppression"}
 		case channels != nil:
 			return &notify.FieldError{Field: name, Problem: "is given twice"}
 		case json.Unmarshal(value, &channels) != nil:
@@ -76,17 +93,17 @@ func parseResend(body []byte) (channels []string, _ error) {
 		return nil
 	})
 	if _, named := errors.AsType[*notify.FieldError](err); named {
-		return nil, err
+		return nil, false, err
 	}
 	if err != nil {
-		return nil, &notify.FieldError{Problem: "must be a JSON object" + resendExample}
+		return nil, false, &notify.FieldError{Problem: "must be a JSON object" + resendExample}
 	}
 
 	unknown := func(name string) bool { return !slices.Contains(known, name) }
 	if len(channels) == 0 || slices.ContainsFunc(channels, unknown) {
-		return nil, invalid
+		return nil, false, invalid
 	}
 
 	slices.Sort(channels)
-	return slices.Compact(channels), nil
+	return slices.Compact(channels), liftSuppression, nil
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"herald/auth"
+	"herald/internal/api"
 	"herald/internal/api/audit"
+	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/notify"
 )
@@ -45,7 +47,13 @@ func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	found, err := a.Fallback.Resend(r.Context(), userID, id, channels)
+	ctx := api.ResendContext(r.Context(), key, query.Get("liftSuppression") == "true")
+	found, err := a.Fallback.Resend(ctx, userID, id, channels)
+	if errors.Is(err, delivery.ErrSuppressed) {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+
 	invalid, isInvalid := errors.AsType[*notify.FieldError](err)
 	if !isInvalid && (found || err != nil) {
 		audit.Entry{Action: audit.Resend, By: key, Users: []string{userID}, Failed: err != nil}.Log(a.o.Log)

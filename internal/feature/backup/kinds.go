@@ -55,8 +55,7 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 	type record struct {
 		Type        string              `json:"type"`
 		UserID      string              `json:"userId"`
-		Preferences recipients.Document `json:"preferences"`
-		Origins     origins             `json:"unsubscribes,omitempty"`
+		Preferences recipients.Exported `json:"preferences"`
 	}
 	const name = "preferences"
 	return kind{
@@ -71,10 +70,10 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 				case errors.Is(err, recipients.ErrDamaged):
 					err = write(userID, err)
 				case err == nil && !d.Empty(): // else it has just been removed
-					var made origins
-					made, err = store.ExportOrigins(ctx, userID, "", d)
+					var exported recipients.Exported
+					exported, err = store.Export(ctx, userID, "", d)
 					if err == nil {
-						err = write(userID, record{name, userID, d, made})
+						err = write(userID, record{name, userID, exported})
 					}
 				}
 				if err != nil {
@@ -84,7 +83,7 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 			return nil
 		},
 		parse: func(l *line) any {
-			return record{name, l.id("userId"), takeDocument(l, recipients.ParseDocument), nil}
+			return record{name, l.id("userId"), recipients.Exported{Document: take(l, "preferences", recipients.ParseDocument)}}
 		},
 		warnings: func(parsed any) []string {
 			r := parsed.(record)
@@ -93,7 +92,7 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 		store: func(ctx context.Context, records []any) error {
 			userIDs, documents := make([]string, len(records)), make([]recipients.Document, len(records))
 			for i, r := range records {
-				userIDs[i], documents[i] = r.(record).UserID, r.(record).Preferences
+				userIDs[i], documents[i] = r.(record).UserID, r.(record).Preferences.Document
 			}
 			if err := b.clearOptIns(ctx, store, userIDs, documents); err != nil {
 				return err
@@ -101,19 +100,6 @@ func (b *Backup) preferences(store *recipients.Store) kind {
 			return cmp.Or(store.PutEach(ctx, userIDs, documents)...)
 		},
 	}
-}
-
-// origins says when and how a document's unsubscribes were made, by pattern.
-type origins = map[string]recipients.OriginRecord
-
-// takeDocument returns a line's preferences, with the origins of their unsubscribes.
-func takeDocument(l *line, parse func([]byte) (recipients.Document, error)) recipients.Document {
-	d := take(l, "preferences", parse)
-	if l.has("unsubscribes") {
-		d.ImportOrigins(take(l, "unsubscribes", recipients.ParseOrigins))
-	}
-
-	return d
 }
 
 func contacts(store *recipients.Store) kind {

@@ -98,8 +98,7 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 		Type        string              `json:"type"`
 		UserID      string              `json:"userId"`
 		Workspace   string              `json:"workspace"`
-		Preferences recipients.Document `json:"preferences"`
-		Origins     origins             `json:"unsubscribes,omitempty"`
+		Preferences recipients.Exported `json:"preferences"`
 	}
 	const name = typeWorkspacePreferences
 
@@ -120,13 +119,12 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 				})
 
 				for _, workspace := range names {
-					d := documents[workspace]
-					made, err := store.ExportOrigins(ctx, userID, workspace, d)
+					d, err := store.Export(ctx, userID, workspace, documents[workspace])
 					if err != nil {
 						return err
 					}
 
-					var r any = record{name, userID, workspace, d, made}
+					var r any = record{name, userID, workspace, d}
 					if d.Empty() { // an empty one is never stored
 						r = recipients.ErrDamaged
 					}
@@ -140,7 +138,7 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 			return nil
 		},
 		parse: func(l *line) any {
-			return record{name, l.id("userId"), l.id("workspace"), takeDocument(l, recipients.ParseWorkspaceDocument), nil}
+			return record{name, l.id("userId"), l.id("workspace"), recipients.Exported{Document: take(l, "preferences", recipients.ParseWorkspaceDocument)}}
 		},
 		warnings: func(parsed any) []string {
 			r := parsed.(record)
@@ -150,7 +148,7 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 		store: func(ctx context.Context, records []any) error {
 			for _, parsed := range records {
 				r := parsed.(record)
-				if err := store.ImportWorkspace(ctx, r.UserID, r.Workspace, r.Preferences); err != nil {
+				if err := store.ImportWorkspace(ctx, r.UserID, r.Workspace, r.Preferences.Document); err != nil {
 					return fmt.Errorf("user %q, workspace %q: %w", r.UserID, r.Workspace, err)
 				}
 				b.imported[userWorkspace{r.UserID, r.Workspace}] = true

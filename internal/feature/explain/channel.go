@@ -56,7 +56,7 @@ func (e *Explainer) channels(ctx context.Context, f *facts, id notify.ID, t trai
 				return c
 			})
 			if s.State != Pending || !t.waitedForOthers(name) {
-				steps[name] = t.resends[name].describe(name, s)
+				steps[name] = t.resends[name].describe(name, s, f.private)
 			}
 		}
 	}

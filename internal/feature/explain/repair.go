@@ -1,6 +1,42 @@
 package explain
 
-import "context"
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"herald/internal/store/history"
+)
+
+// repairs says who has turned e-mail back on or resent something, the newest first. Only a request with a key sees
+// names.
+func (f *facts) repairs() (list []Past) {
+	for _, e := range f.journal {
+		if e.What != history.Repaired || len(list) == listed {
+			continue
+		}
+
+		text := "E-mail was turned back on"
+		if e.Why == history.Resent {
+			text = fmt.Sprintf("The notification %d was resent via %s", e.ID, e.Ref)
+		}
+		if f.private && e.Kind != "" {
+			text += " by " + e.Kind
+		}
+
+		list = append(list, Past{At: e.At.UTC(), Text: text + "."})
+	}
+
+	return list
+}
+
+// RecordResubscribe notes who has ended unsubscribes. It returns once Redis has the note, or has failed: then the
+// journal retries in the background.
+func (j *Journal) RecordResubscribe(ctx context.Context, userID, by string) {
+	_ = j.WriteThrough(ctx, userID, func() {
+		j.Keep(history.Event{At: time.Now(), What: history.Repaired, Why: history.Resubscribed, UserID: userID, Kind: by})
+	})
+}
 
 // LastComplaint is recipients.Store.LastComplaint. It fails with redisx.ErrUnavailable.
 func (j *Journal) LastComplaint(ctx context.Context, userID string) (int64, error) {

@@ -20,6 +20,7 @@ const resendEndsSuppression = " If the address is right, a resend alone ends the
 // resend is the last request to send a notification again on a channel.
 type resend struct {
 	at      time.Time
+	by      string                  // the name of its key, if that is known
 	earlier map[string]inbox.Record // by receiver, how the last message before it ended
 }
 
@@ -30,6 +31,14 @@ func resendsOf(journal []history.Event, id notify.ID) map[string]resend {
 		requested := e.ID == id && e.What == history.Channel && e.Detail == delivery.ResendRequested
 		if requested && e.At.After(resends[e.Ref].at) {
 			resends[e.Ref] = resend{at: e.At, earlier: map[string]inbox.Record{}}
+		}
+	}
+
+	for _, e := range journal {
+		r := resends[e.Ref]
+		if e.ID == id && e.What == history.Repaired && e.At.Equal(r.at) {
+			r.by = e.Kind
+			resends[e.Ref] = r
 		}
 	}
 
@@ -49,12 +58,17 @@ func (r resend) addEarlier(record inbox.Record) {
 
 // describe adds the request, and what preceded it, to a channel's step. A skipped resend does not undo a message that
 // was sent.
-func (r resend) describe(channel string, s Step) Step {
+func (r resend) describe(channel string, s Step, private bool) Step {
 	if r.at.IsZero() {
 		return s
 	}
 
-	request := " A resend was requested at " + clock(r.at) + "."
+	request := " A resend was requested at " + clock(r.at)
+	if private && r.by != "" {
+		request += " by " + r.by
+	}
+	request += "."
+
 	if len(r.earlier) == 0 {
 		s.resend = request
 		return s

@@ -48,7 +48,17 @@ func (s *Store) suppress(ctx context.Context, userID string, contact recipients.
 }
 
 // EndSuppression lets a user's address be e-mailed again. An earlier bounce that is reported later does not undo it.
+// For a delivery.Requester that keeps suppressions it changes nothing, and fails with delivery.ErrSuppressed if there is one.
 func (s *Store) EndSuppression(ctx context.Context, userID string) error {
+	if delivery.RequesterOf(ctx).KeepsSuppression {
+		contact, err := s.d.Recipients.Contact(ctx, userID)
+		if contact.Bounce() != nil {
+			return delivery.ErrSuppressed
+		}
+
+		return err
+	}
+
 	return s.write(ctx, userID, []redis.Z{dated(liftedNote, time.Now())}, func(p redis.Pipeliner) {
 		p.HDel(ctx, s.d.Recipients.Keys.Contact(userID), recipients.BounceField)
 		p.Del(ctx, s.strikeKey(userID))

@@ -23,7 +23,8 @@ var (
 	// originsFamily is exported with the documents.
 	originsFamily = family.Declare(family.Family{
 		Name: "user:{id}:unsubscribes1", Type: family.Hash, Ends: family.AtErasure,
-		Doc: "workspace, tab and pattern → when and how an [unsubscribe](preferences.md#unsubscribes) was made, and the switches that it replaced, as JSON",
+		Doc:   "workspace, tab and pattern → when and how an [unsubscribe](preferences.md#unsubscribes) was made, and the switches that it replaced, as JSON",
+		Shows: family.Each("unsubscribes", showOrigin),
 	})
 	undoFamily = family.Declare(family.Family{
 		Name: "user:{id}:undo1", Type: family.Hash, Ends: family.AfterTime, Life: undoLife,

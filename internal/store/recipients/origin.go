@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -58,24 +57,24 @@ func (u Unsubscribe) covers(workspace, pattern string) bool {
 // field names the record in originsFamily. Neither part can have a tab.
 func (u Unsubscribe) field() string { return u.Workspace + "\t" + u.Kind }
 
-// OriginRecord is what is stored and exported about an unsubscribe.
-type OriginRecord struct {
+// originRecord is what is stored and exported about an unsubscribe.
+type originRecord struct {
 	At       int64   `json:"at,omitempty"`
 	How      Origin  `json:"how"`
 	Replaced changes `json:"replaced,omitempty"`
 }
 
 func (u Unsubscribe) record() string {
-	text, _ := json.Marshal(OriginRecord{u.At, u.How, u.replaced}) // strings, numbers and booleans cannot fail
+	text, _ := json.Marshal(originRecord{u.At, u.How, u.replaced}) // strings, numbers and booleans cannot fail
 
 	return string(text)
 }
 
 // withRecord adds what a stored record says about one of a document's unsubscribes.
 func (u Unsubscribe) withRecord(stored string, d *Document) Unsubscribe {
-	var r OriginRecord
+	var r originRecord
 	if json.Unmarshal([]byte(stored), &r) != nil || r.How == "" {
-		r = OriginRecord{How: ByUnknown}
+		r = originRecord{How: ByUnknown}
 	}
 
 	// If the document disagrees with the record, release 0.7.0 or an undo has written it since.
@@ -178,7 +177,7 @@ type intent struct {
 	origin   Origin                  // of the unsubscribes that it makes; default ByPanel
 	repeats  string                  // the pattern that it unsubscribes from, even if that holds already
 	changes  changes                 // what it has changed so far
-	imported map[string]OriginRecord // by pattern
+	imported map[string]originRecord // by pattern
 	edits    []any                   // further arguments of origins.lua
 }
 
@@ -255,45 +254,3 @@ func (in *intent) unsubscribe(workspace, pattern string) Unsubscribe {
 
 	return u
 }
-
-// ExportOrigins returns the records of a document's unsubscribes by pattern, for Document.ImportOrigins. workspace is
-// "" for the general one. It leaves out those that the next import would make again.
-func (s *Store) ExportOrigins(ctx context.Context, userID, workspace string, d Document) (map[string]OriginRecord, error) {
-	list, err := s.unsubscribesIn(ctx, userID, map[string]Document{workspace: d})
-
-	records := map[string]OriginRecord{}
-	for _, u := range list {
-		if u.How != ByImport && u.How != ByBackend {
-			records[u.Kind] = OriginRecord{u.At, u.How, u.replaced}
-		}
-	}
-
-	return records, err
-}
-
-// ParseOrigins reads the JSON of Store.ExportOrigins.
-func ParseOrigins(text []byte) (records map[string]OriginRecord, _ error) {
-	if json.Unmarshal(text, &records) != nil {
-		return nil, errors.New("must be an object with at, how and replaced for each pattern")
-	}
-
-	for _, r := range records {
-		if !slices.Contains([]Origin{ByLink, ByPanel, ByComplaint, ByBackend, ByImport, ByUnknown}, r.How) {
-			return nil, errors.New("how must be link, panel, complaint, backend, import or unknown")
-		}
-
-		for _, change := range r.Replaced {
-			for pattern := range change.Switches {
-				if err := checkPattern(pattern); err != nil {
-					return nil, err
-				}
-			}
-		}
-	}
-
-	return records, nil
-}
-
-// ImportOrigins says how the unsubscribes of a document that is about to be imported were made. They do not replace
-// the records of those that the user has already, except that a complaint is never lost.
-func (d *Document) ImportOrigins(records map[string]OriginRecord) { d.intent.imported = records }

@@ -104,7 +104,12 @@ func (d *Document) patch(body []byte, exported bool) error {
 			return d.patchChannels(value)
 		case "quietHours":
 			return d.patchQuietHours(value)
-		case "kinds", "extraChannels", "options", "warnings":
+		case "options":
+			if !exported {
+				return nil
+			}
+			return d.parseOrigins(value)
+		case "kinds", "extraChannels", "warnings":
 			return nil
 		}
 		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt")

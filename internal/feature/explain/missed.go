@@ -1,0 +1,105 @@
+package explain
+
+import (
+	"context"
+
+	"herald/internal/delivery"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+const (
+	maxMissed      = 20   // in one resend
+	searchedMissed = 1000 // rows of the timeline
+	missedPage     = 100
+)
+
+// Missed is an unread notification whose e-mail has not arrived.
+type Missed struct {
+	ID        notify.ID `json:"id"`
+	Kind      string    `json:"kind,omitempty"`
+	Title     string    `json:"title,omitempty"`
+	Workspace string    `json:"workspace,omitempty"`
+	Reason    string    `json:"reason"`   // as in Step
+	Declined  bool      `json:"declined"` // the user had its e-mail turned off
+}
+
+// MissedEmail is what can be resent to a user. Each list has the newest first.
+type MissedEmail struct {
+	Missed       []Missed `json:"missed"`       // it failed, or lacked a working address
+	WithDeclined []Missed `json:"withDeclined"` // likewise, or it was declined
+	StillOff     int      `json:"stillOff"`     // further ones, which the preferences would stop again
+
+	Suppressed bool `json:"suppressed"`
+	NoAddress  bool `json:"noAddress"`
+}
+
+// MissedEmail includes titles if private is set. It leaves out what has a pending resend, so that resending its result
+// twice sends nothing twice. It fails with redisx.ErrUnavailable.
+func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool) (MissedEmail, error) {
+	f := e.ask(ctx, userID)
+	f.private = private
+	if err := e.load(ctx, f); err != nil {
+		return MissedEmail{}, err
+	}
+
+	m := MissedEmail{Missed: []Missed{}, WithDeclined: []Missed{}, Suppressed: f.contact.Bounce() != nil, NoAddress: f.contact.Email == ""}
+	before := notify.MaxID
+
+	for range searchedMissed / missedPage {
+		rows, next, err := e.page(ctx, f, before, missedPage)
+		if err != nil {
+			return MissedEmail{}, err
+		}
+
+		for _, r := range rows {
+			if r.published == 0 {
+				continue
+			}
+
+			a, err := r.explain()
+			if err != nil {
+				return MissedEmail{}, err
+			}
+
+			m.consider(f, a)
+			if len(m.Missed) == maxMissed {
+				return m, nil
+			}
+		}
+
+		if next == nil {
+			break
+		}
+		before = notify.ID(*next)
+	}
+
+	return m, nil
+}
+
+func (m *MissedEmail) consider(f *facts, a Answer) {
+	if !a.stored || a.Cause == Read || a.Cause == Archived || a.Channels == nil {
+		return
+	}
+
+	s := (*a.Channels)[recipients.Email]
+	declined := s.State == Skipped && s.Reason == delivery.TurnedOff && s.by != delivery.Catalogue
+	noAddress := s.State == Skipped && (s.Reason == delivery.NoReceiver || s.Reason == delivery.Suppressed)
+	if s.State != Failed && !noAddress && !declined {
+		return
+	}
+
+	now := f.wishes(a.labels(), recipients.Email)
+	if now.TurnedOff != "" || now.Muted != "" {
+		m.StillOff++
+		return
+	}
+
+	missed := Missed{ID: a.ID, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
+	if !declined {
+		m.Missed = append(m.Missed, missed)
+	}
+	if len(m.WithDeclined) < maxMissed {
+		m.WithDeclined = append(m.WithDeclined, missed)
+	}
+}

@@ -1,0 +1,106 @@
+package recipients
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"herald/internal/redis/family"
+)
+
+// Exported is a document with the records of its unsubscribes, as ParseDocument reads it. The records are in options,
+// because release 0.7.0 ignores that field and rejects those that it does not know.
+//
+// An import does not replace the records of unsubscribes that the user has already, except with a complaint.
+type Exported struct {
+	Document
+	Options exportedOptions `json:"options,omitzero"`
+}
+
+type exportedOptions struct {
+	Unsubscribes map[string]originRecord `json:"unsubscribes"` // by pattern
+}
+
+// Export adds the records to a workspace's document, or for "" the general one. It leaves out those that the next
+// import would make again.
+func (s *Store) Export(ctx context.Context, userID, workspace string, d Document) (Exported, error) {
+	list, err := s.unsubscribesIn(ctx, userID, map[string]Document{workspace: d})
+
+	records := map[string]originRecord{}
+	for _, u := range list {
+		if u.How != ByImport && u.How != ByBackend {
+			records[u.Kind] = originRecord{u.At, u.How, u.replaced}
+		}
+	}
+
+	exported := Exported{Document: d}
+	if len(records) > 0 {
+		exported.Options.Unsubscribes = records
+	}
+
+	return exported, err
+}
+
+// showOrigin is a record in a user's export, with the e-mail switches that were set before.
+func showOrigin(e family.Entry) (any, error) {
+	var r originRecord
+	if err := json.Unmarshal([]byte(e.Value), &r); err != nil {
+		return nil, err
+	}
+
+	type emailSwitch struct {
+		Workspace string `json:"workspace,omitempty"`
+		Kind      string `json:"kind"`
+		Email     bool   `json:"email"`
+	}
+	var shown struct {
+		Workspace string        `json:"workspace,omitempty"`
+		Kind      string        `json:"kind"`
+		At        string        `json:"at,omitempty"`
+		How       Origin        `json:"how"`
+		Replaced  []emailSwitch `json:"replaced,omitempty"`
+	}
+	shown.Workspace, shown.Kind, _ = strings.Cut(e.Name, "\t")
+	shown.At, shown.How = family.Time(r.At), r.How
+
+	for _, workspace := range slices.Sorted(maps.Keys(r.Replaced)) {
+		switches := r.Replaced[workspace].Switches
+		for _, pattern := range slices.Sorted(maps.Keys(switches)) {
+			if was := switches[pattern][0]; was != nil {
+				shown.Replaced = append(shown.Replaced, emailSwitch{workspace, pattern, *was})
+			}
+		}
+	}
+
+	return shown, nil
+}
+
+// parseOrigins reads the field options of an exported document.
+func (d *Document) parseOrigins(value []byte) error {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(value, &fields) != nil || fields["unsubscribes"] == nil { // a response's options mean nothing here
+		return nil
+	}
+	if json.Unmarshal(fields["unsubscribes"], &d.intent.imported) != nil {
+		return errors.New("has invalid unsubscribes: each pattern needs an object with at, how and replaced")
+	}
+
+	for _, r := range d.intent.imported {
+		if !slices.Contains([]Origin{ByLink, ByPanel, ByComplaint, ByBackend, ByImport, ByUnknown}, r.How) {
+			return errors.New("has an unsubscribe whose how is not link, panel, complaint, backend, import or unknown")
+		}
+
+		for _, change := range r.Replaced {
+			for pattern := range change.Switches {
+				if err := checkPattern(pattern); err != nil {
+					return err
+				}
+			}
+		}
+	}
+
+	return nil
+}
