@@ -9,15 +9,18 @@ import (
 var (
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:postponed", Type: family.ZSet, Ends: family.AfterTime, Life: postponedLife, Pending: family.Fallbacks,
-		Doc: "fallbacks that wait for the end of quiet hours",
+		Doc:   "fallbacks that wait for the end of quiet hours",
+		Shows: family.Each("postponedMessages", showPostponed),
 	})
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:postponed2", Type: family.ZSet, Ends: family.AfterTime, Life: postponedLife, Pending: family.Fallbacks,
-		Doc: "resends that wait for the end of quiet hours",
+		Doc:   "resends that wait for the end of quiet hours",
+		Shows: family.Each("postponedMessages", showPostponed),
 	})
 	resendsFamily = family.Declare(family.Family{
 		Name: "user:{id}:resends", Type: family.Hash, Ends: family.AfterTime, Life: resendLife,
-		Doc: "pending [resends](fallbacks.md#resend-a-notification) by channel and notification",
+		Doc:   "pending [resends](fallbacks.md#resend-a-notification) by channel and notification",
+		Shows: family.Each("pendingResends", showResend),
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: scheduledQueue, Pending: family.Fallbacks,

@@ -9,10 +9,16 @@ var (
 	})
 	reportedFamily = family.Declare(family.Family{
 		Name: "user:{id}:reported", Type: family.String, Ends: family.AfterTime,
-		Doc: "with [webhooks](fallbacks.md#webhooks): odd if the user was reported online",
+		Doc:   "with [webhooks](fallbacks.md#webhooks): odd if the user was reported online",
+		Shows: family.Whole("presence", showReported),
 	})
 	reportingFamily = family.Declare(family.Family{
 		Name: "user:{id}:reporting", Type: family.String, Ends: family.AfterTime,
-		Doc: "number of a presence event that is being queued",
+		Doc:   "number of a presence event that is being queued",
+		Shows: family.Nothing("it is a lock"),
 	})
 )
+
+func showReported(fields map[string]string) (any, error) {
+	return family.Item{"reportedOnline": family.Number(fields[""])%2 == 1}, nil
+}

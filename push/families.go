@@ -10,6 +10,7 @@ var (
 		Name: "user:{id}:push", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
 		Counted: family.Noun{One: "user with Web Push", Many: "users with Web Push"},
 		Doc:     "id → a browser's subscription to Web Push, as JSON",
+		Shows:   family.Each("browsers", showReceiver),
 	})
 	_ = family.Declare(family.Family{
 		Name: "push:login:<handle>", Type: family.String, Ends: family.AfterTime,
@@ -33,6 +34,7 @@ var (
 		Name: "user:{id}:mobile1", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
 		Counted: family.Noun{One: "user with phones", Many: "users with phones"},
 		Doc:     "id → a [phone](push.md#phones) with its token, as JSON; 270 days",
+		Shows:   family.Each("phones", showReceiver),
 	})
 	_ = family.Declare(family.Family{
 		Name: "mobile1:login:<handle>", Type: family.String, Ends: family.AfterTime,
@@ -47,3 +49,13 @@ var (
 		Doc:   "checks of another program's session for a phone",
 	})
 )
+
+// showReceiver leaves out the endpoint or token, the keys and the login, which are secrets. The id is a hash.
+func showReceiver(e family.Entry) (any, error) {
+	item, err := family.Pick(e.Value, []string{"app", "platform", "locale", "origin", "suspended"}, "at", "expirationTime")
+	item.Rename("at", "renewedAt")
+	item.Rename("expirationTime", "expiresAt")
+	item["id"] = e.Name
+
+	return item, err
+}

@@ -11,6 +11,7 @@ var (
 		Name: "user:{id}:sessions", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,
 		Counted: family.Noun{One: "user with sessions", Many: "users with sessions"},
 		Doc:     "handles of the user's sessions by absolute expiry (ms)",
+		Shows:   family.ReadBy("sessions"),
 	})
 	revokedFamily = family.Declare(family.Family{
 		Name: "revoked", Type: family.ZSet, Ends: family.AfterTime, Housekeeping: true,

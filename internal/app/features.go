@@ -55,6 +55,7 @@ func (c *Config) list(more []Feature) []Feature {
 		storage{},
 		FeatureFunc(lossWatch),
 		FeatureFunc(explainer),
+		FeatureFunc(userExport),
 		new(janitorSettings),
 		&c.serverSettings,
 		FeatureFunc(subscription),

@@ -5,7 +5,8 @@ import "herald/internal/redis/family"
 var (
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:outbox:webhook", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
-		Doc: "pending [webhooks](fallbacks.md#webhooks): `<Unix µs>` → attempts, id, body",
+		Doc:   "pending [webhooks](fallbacks.md#webhooks): `<Unix µs>` → attempts, id, body",
+		Shows: family.Each("pendingWebhooks", showItem),
 	})
 	_ = family.Declare(family.Family{
 		Name: "outbox:webhook:{shard}:due", Type: family.ZSet, Ends: family.WhenEmpty,
@@ -21,7 +22,8 @@ var (
 	})
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:outbox:webhook2", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
-		Doc: "resent webhooks, as in `outbox:webhook`",
+		Doc:   "resent webhooks, as in `outbox:webhook`",
+		Shows: family.Each("pendingWebhooks", showItem),
 	})
 	_ = family.Declare(family.Family{
 		Name: "outbox:webhook2:{shard}:due", Type: family.ZSet, Ends: family.WhenEmpty,

@@ -1,6 +1,9 @@
 package broadcast
 
-import "herald/internal/redis/family"
+import (
+	"herald/internal/redis/family"
+	"herald/internal/store/inbox"
+)
 
 var (
 	jobFamily = family.Declare(family.Family{
@@ -41,6 +44,7 @@ var (
 	})
 	announcedFamily = family.Declare(family.Family{
 		Name: "user:{id}:announced", Type: family.ZSet, Ends: family.WithLog,
-		Doc: "broadcasts to everyone, by their copies' ids",
+		Doc:   "broadcasts to everyone, by their copies' ids",
+		Shows: family.Each("broadcasts", inbox.ShowCopy),
 	})
 )

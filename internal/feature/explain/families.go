@@ -5,7 +5,8 @@ import "herald/internal/redis/family"
 var (
 	journalFamily = family.Declare(family.Family{
 		Name: "user:{id}:journal", Type: family.List, Ends: family.WithLog,
-		Doc: "the last 4,000 outcomes of messages, spam complaints, labels of recalled notifications, reasons why nothing was stored or sent, and devices lost to other users, for the timeline",
+		Doc:   "the last 4,000 outcomes of messages, spam complaints, labels of recalled notifications, reasons why nothing was stored or sent, and devices lost to other users, for the timeline",
+		Shows: family.Each("events", showEvent),
 	})
 	failuresFamily = family.Declare(family.Family{
 		Name: "failures1:{<channel>}", Type: family.ZSet, Ends: family.AfterTime,

@@ -9,15 +9,18 @@ var (
 	})
 	notesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mailed1", Type: family.ZSet, Ends: family.AfterTime, Life: noteTTL, OwnErase: true,
-		Doc: "the last 500 notes about the user's e-mails and their [bounces](email.md#bounces-and-complaints), with addresses hashed",
+		Doc:   "the last 500 notes about the user's e-mails and their [bounces](email.md#bounces-and-complaints), with addresses hashed",
+		Shows: family.Each("emails", showNote),
 	})
 	lockFamily = family.Declare(family.Family{
 		Name: "user:{id}:mailed1:lock", Type: family.String, Ends: family.AfterTime,
-		Doc: "exists while a node acts on the user's bounces; 6 s, more with a long `HERALD_REDIS_TIMEOUT`",
+		Doc:   "exists while a node acts on the user's bounces; 6 s, more with a long `HERALD_REDIS_TIMEOUT`",
+		Shows: family.Nothing("it is a lock"),
 	})
 	strikeFamily = family.Declare(family.Family{
 		Name: "user:{id}:strike1", Type: family.String, Ends: family.AfterTime, Life: strikeTTL,
-		Doc: "a [bounce](email.md#suppression) that takes a second one to suppress the address, which is hashed",
+		Doc:   "a [bounce](email.md#suppression) that takes a second one to suppress the address, which is hashed",
+		Shows: family.Each("emails", showStrike),
 	})
 	sendersFamily = family.Declare(family.Family{
 		Name: "email:senders1", Type: family.ZSet, Ends: family.AfterTime,

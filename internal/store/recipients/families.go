@@ -8,17 +8,20 @@ var (
 		Name: "user:{id}:preferences", Type: family.String, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's preferences", Many: "users' preferences"},
 		Doc:     "a compiled rule, a line feed and the JSON",
+		Shows:   family.Whole("preferences", showPreferences),
 	})
 	ContactFamily = family.Declare(family.Family{
 		Name: "user:{id}:contact", Type: family.Hash, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "contact", Many: "contacts"},
 		Doc:     "[e-mail address](email.md#contacts), locale, time zone, the key of unsubscribe links, and a suppression in `bounced1`",
+		Shows:   family.Whole("contact", showContact),
 	})
 	// WorkspacesFamily is exported in a form of its own.
 	WorkspacesFamily = family.Declare(family.Family{
 		Name: "user:{id}:workspaces", Type: family.Hash, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's workspace preferences", Many: "users' workspace preferences"},
 		Doc:     "workspace → `1`, a compiled rule, a line feed and the JSON of the user's [preferences there](audiences.md#workspaces)",
+		Shows:   family.Each("workspacePreferences", showWorkspace),
 	})
 	// originsFamily is exported with the documents.
 	originsFamily = family.Declare(family.Family{
@@ -28,12 +31,14 @@ var (
 	})
 	undoFamily = family.Declare(family.Family{
 		Name: "user:{id}:undo1", Type: family.Hash, Ends: family.AfterTime, Life: undoLife,
-		Doc: "token → what an unsubscribe has changed, as JSON; after a `2` for a schedule",
+		Doc:   "token → what an unsubscribe has changed, as JSON; after a `2` for a schedule",
+		Shows: family.Each("undoableUnsubscribes", showUndo),
 	})
 	// MutesFamily has members as MuteMember returns them.
 	MutesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mutes", Type: family.ZSet, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's mutes", Many: "users' mutes"},
 		Doc:     "the [muted things](things.md#muting), each as workspace, tab and name, by the time of the mute (ms)",
+		Shows:   family.Each("mutes", showMute),
 	})
 )

@@ -7,10 +7,12 @@ var (
 		Name: "user:{id}:scheduled", Type: family.Hash, Ends: family.WhenEmpty, OwnErase: true,
 		Counted: family.Noun{One: "user's schedule", Many: "users' schedules"},
 		Doc:     "scheduled id → a line of JSON, then the message",
+		Shows:   family.Each("scheduled", showEntry),
 	})
 	recordsFamily = family.Declare(family.Family{
 		Name: "user:{id}:records", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,
-		Doc: "idempotency records that name the user",
+		Doc:   "idempotency records that name the user",
+		Shows: family.Nothing("it is an index of idempotency records"),
 	})
 	dueFamily = family.Declare(family.Family{
 		Name: "schedule:{shard}:due", Type: family.ZSet, Ends: family.WhenEmpty, Pending: family.Schedule,

@@ -22,11 +22,15 @@ var (
 	})
 	formerFamily = family.Declare(family.Family{
 		Name: "user:{id}:topics:former1", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,
-		Doc: "deleted topics whose snapshots have the user, by their expiry (ms)",
+		Doc:   "deleted topics whose snapshots have the user, by their expiry (ms)",
+		Shows: family.Each("deletedTopics", showTopic),
 	})
 	topicsFamily = family.Declare(family.Family{
 		Name: "user:{id}:topics", Type: family.ZSet, Ends: family.AtErasure, OwnErase: true,
 		Counted: family.Noun{One: "user in topics", Many: "users in topics"},
 		Doc:     "the user's [topics](audiences.md#topics), and after a failure perhaps others",
+		Shows:   family.Each("topics", showTopic),
 	})
 )
+
+func showTopic(e family.Entry) (any, error) { return e.Name, nil }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	_ "herald/internal/app" // links every package that declares keys
+	"herald/internal/feature/export"
 	"herald/internal/redis/family"
 )
 
@@ -67,6 +68,20 @@ func TestEveryKeyOfAUserIsDeclared(t *testing.T) {
 
 		for _, passage := range undeclaredKeys(text) {
 			t.Errorf("%s builds a user's key with %s: declare it with family.Declare, and call Of (CONTRIBUTING.md)", path, passage)
+		}
+	}
+}
+
+func TestEveryFamilyOfAUserSaysWhatTheExportShows(t *testing.T) {
+	for _, f := range family.OfUsers(func(*family.Family) bool { return true }) {
+		if err := export.Check(f); err != nil {
+			t.Error(err)
+		}
+	}
+
+	for _, view := range []family.View{{}, family.Nothing(""), family.ReadBy("novel"), family.Fields("sessions", nil)} {
+		if export.Check(&family.Family{Shows: view}) == nil {
+			t.Errorf("%+v is accepted", view)
 		}
 	}
 }

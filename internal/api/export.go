@@ -1,0 +1,21 @@
+package api
+
+import (
+	"herald/auth"
+	"herald/internal/api/module"
+	"herald/internal/feature/export"
+)
+
+// Export serves everything that is stored under a user, for an access request.
+func Export(e *export.Exporter) module.Module {
+	show := func(r module.Request, userID string) (any, error) {
+		document, err := e.Export(r.Context(), userID)
+
+		return module.JSON(document), err
+	}
+
+	return module.Module{Routes: []module.Route{{
+		Pattern: "GET /users/:user/export", Guard: module.Backend(auth.ScopeSupport), Handle: module.OfUser(show),
+		Audit: "export", Admin: "export.json",
+	}}}
+}

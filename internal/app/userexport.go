@@ -1,0 +1,15 @@
+package app
+
+import (
+	"herald/internal/api"
+	"herald/internal/api/module"
+	"herald/internal/feature/export"
+	"herald/sessions"
+)
+
+// userExport answers a user's request for their data.
+func userExport(g *Gateway) module.Module {
+	own, _ := g.sessions.store.(*sessions.Store)
+
+	return api.Export(export.New(export.Deps{Redis: g.commands, Keys: g.keys, Budget: g.budget, Boxes: g.broker.Boxes(), Sessions: own}))
+}

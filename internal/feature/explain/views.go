@@ -1,0 +1,47 @@
+package explain
+
+import (
+	"errors"
+
+	"herald/internal/redis/family"
+	"herald/internal/store/history"
+)
+
+// This file says what a user's export shows of the keys in families.go.
+
+var errLine = errors.New("a line of an unknown form")
+
+// showEvent shows Ref and Detail only of the events that it knows, because each event gives them another meaning.
+func showEvent(line family.Entry) (any, error) {
+	e, ok := parseLine(line.Value)
+	if !ok {
+		return nil, errLine
+	}
+
+	item := family.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef}
+	var err error
+
+	switch e.What {
+	case history.Outcome, wasRecalled:
+		item, err = family.Pick(e.Detail, []string{"kind", "workspace", "about", "ref", "subscription", "status", "detail"})
+		item.Rename("subscription", "receiver")
+		item["channel"] = e.Ref
+	case history.Channel:
+		item["channel"] = e.Ref
+		item["by"] = e.Detail
+	case history.Due, history.Cancelled:
+		item["scheduledId"] = e.Ref
+	case history.Taken:
+		item["receiver"] = e.Ref
+		e.ID = 0 // it is a time
+	}
+
+	item["at"] = family.Time(e.At.UnixMilli())
+	item["event"] = e.What
+	item["reason"] = e.Why
+	if e.ID != 0 {
+		item["notification"] = e.ID
+	}
+
+	return item, err
+}

@@ -1,0 +1,135 @@
+package export
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+)
+
+const (
+	hashPage  = 32 // fields in one command; a value may be a message of 64 KiB
+	pageSize  = 250
+	listTries = 5
+)
+
+var errTrimmed = errors.New("the list is being trimmed")
+
+// entries reads a user's key in pages. A list keeps its order, and others are sorted by score and name.
+func (e *Exporter) entries(ctx context.Context, f *family.Family, userID string) (entries []family.Entry, err error) {
+	key := f.Of(e.d.Keys, userID)
+
+	switch f.Type {
+	case family.String:
+		entries, err = e.readString(ctx, key)
+	case family.List:
+		for range listTries {
+			entries, err = e.readList(ctx, key)
+			if !errors.Is(err, errTrimmed) {
+				break
+			}
+		}
+	default:
+		entries, err = e.scan(ctx, f.Type, key)
+	}
+
+	if err != nil {
+		return nil, redisx.Unavailable("export a user's "+f.Suffix(), err)
+	}
+
+	return entries, nil
+}
+
+func (e *Exporter) readString(ctx context.Context, key string) ([]family.Entry, error) {
+	ctx, cancel := context.WithTimeout(ctx, e.d.Budget)
+	defer cancel()
+
+	value, err := e.d.Redis.Get(ctx, key).Result()
+	if errors.Is(err, redis.Nil) {
+		return nil, nil
+	}
+
+	return []family.Entry{{Value: value}}, err
+}
+
+// readList begins each page with the last element of the previous one. If that has moved, it would skip elements, and
+// fails with errTrimmed.
+func (e *Exporter) readList(ctx context.Context, key string) (entries []family.Entry, _ error) {
+	for {
+		start := int64(max(0, len(entries)-1))
+
+		limited, cancel := context.WithTimeout(ctx, e.d.Budget)
+		page, err := e.d.Redis.LRange(limited, key, start, start+pageSize-1).Result()
+		cancel()
+		if err != nil {
+			return nil, err
+		}
+
+		if len(entries) > 0 && (len(page) == 0 || page[0] != entries[start].Value) {
+			return nil, errTrimmed
+		}
+
+		entries = entries[:start]
+		for _, value := range page {
+			entries = append(entries, family.Entry{Value: value})
+		}
+
+		if len(page) < pageSize {
+			return entries, nil
+		}
+	}
+}
+
+func (e *Exporter) scan(ctx context.Context, keyType family.Type, key string) ([]family.Entry, error) {
+	found := map[string]family.Entry{} // a scan may return an entry twice
+
+	for cursor, more := uint64(0), true; more; more = cursor != 0 {
+		page, next, err := e.scanPage(ctx, keyType, key, cursor)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, entry := range page {
+			found[entry.Name] = entry
+		}
+		cursor = next
+	}
+
+	return slices.SortedFunc(maps.Values(found), func(a, b family.Entry) int {
+		return cmp.Or(cmp.Compare(a.Score, b.Score), cmp.Compare(a.Name, b.Name))
+	}), nil
+}
+
+func (e *Exporter) scanPage(ctx context.Context, keyType family.Type, key string, cursor uint64) (page []family.Entry, next uint64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, e.d.Budget)
+	defer cancel()
+
+	var words []string
+	switch keyType {
+	case family.Hash:
+		words, next, err = e.d.Redis.HScan(ctx, key, cursor, "", hashPage).Result()
+		for pair := range slices.Chunk(words, 2) {
+			page = append(page, family.Entry{Name: pair[0], Value: pair[1]})
+		}
+	case family.ZSet:
+		words, next, err = e.d.Redis.ZScan(ctx, key, cursor, "", pageSize).Result()
+		for pair := range slices.Chunk(words, 2) {
+			score, _ := strconv.ParseFloat(pair[1], 64) // Redis has written it
+			page = append(page, family.Entry{Name: pair[0], Score: score})
+		}
+	default:
+		words, next, err = e.d.Redis.SScan(ctx, key, cursor, "", pageSize).Result()
+		for _, member := range words {
+			page = append(page, family.Entry{Name: member})
+		}
+	}
+
+	return page, next, err
+}

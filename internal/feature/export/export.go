@@ -1,0 +1,130 @@
+// Package export puts everything that is stored under a user into one document, for an access request. The content
+// follows from the key families (family.View). It writes nothing to Redis.
+package export
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
+	"herald/sessions"
+)
+
+// Limit: A user's export is not a snapshot, because it is read in small steps. It is built in memory, so a node
+// builds two at a time, and further requests wait. It has notifications as the inbox shows them: not those that were
+// recalled, have expired or are beyond the retention, nor a message's text before an edit. It lacks what is not stored
+// under the user: an announcement that they have not fetched, their name in other users' groups, and fallbacks that
+// wait in a queue of all users.
+
+const concurrentExports = 2
+
+// Deps are what an Exporter reads.
+type Deps struct {
+	Redis    redisx.Commands
+	Keys     redisx.Keyspace
+	Budget   time.Duration // the timeout of one round trip
+	Boxes    *inbox.Boxes
+	Sessions *sessions.Store // nil if another program keeps them
+}
+
+// Exporter is safe for concurrent use.
+type Exporter struct {
+	d       Deps
+	running chan struct{} // a semaphore
+}
+
+// New returns an Exporter.
+func New(d Deps) *Exporter {
+	return &Exporter{d: d, running: make(chan struct{}, concurrentExports)}
+}
+
+// readers provide the sections that are declared with family.ReadBy.
+var readers = map[string]func(e *Exporter, ctx context.Context, userID string) ([]any, error){
+	"notifications": (*Exporter).notifications,
+	"sessions":      (*Exporter).sessions,
+}
+
+// Check fails unless a family of a user says what the export shows of it, in a way that the export can follow.
+func Check(f *family.Family) error {
+	switch view := f.Shows; {
+	case (view.Section == "") == (view.Omitted == ""):
+		return fmt.Errorf("%s needs Shows: what a user's export has of it, or family.Nothing with the reason", f.Name)
+	case view.Section != "" && view.Render == nil && readers[view.Section] == nil:
+		return fmt.Errorf("%s: package export has no reader for %q", f.Name, view.Section)
+	case view.Render != nil && (f.Type == family.Stream || readers[view.Section] != nil):
+		return fmt.Errorf("%s needs family.ReadBy", f.Name)
+	}
+
+	return nil
+}
+
+// Export returns a user's document as JSON, which is {} if nothing is stored. If any read fails, so does Export, with
+// redisx.ErrUnavailable.
+func (e *Exporter) Export(ctx context.Context, userID string) ([]byte, error) {
+	select {
+	case e.running <- struct{}{}:
+		defer func() { <-e.running }()
+	case <-ctx.Done():
+		return nil, redisx.Unavailable("export a user", ctx.Err())
+	}
+
+	document, err := e.sections(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(document) > 0 {
+		document["userId"] = userID
+		document["exportedAt"] = family.Time(time.Now().UnixMilli())
+	}
+
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	err = encoder.Encode(document)
+
+	return text.Bytes(), err
+}
+
+// sections returns those that are not empty.
+func (e *Exporter) sections(ctx context.Context, userID string) (map[string]any, error) {
+	document := map[string]any{}
+	add := func(section string, value any) {
+		items, isList := value.([]any)
+		earlier, _ := document[section].([]any)
+
+		if len(items) > 0 {
+			document[section] = append(earlier, items...)
+		} else if !isList && value != nil {
+			document[section] = value
+		}
+	}
+
+	for _, f := range family.OfUsers(func(f *family.Family) bool { return f.Shows.Render != nil }) {
+		entries, err := e.entries(ctx, f, userID)
+		if err != nil {
+			return nil, err
+		}
+
+		if len(entries) > 0 {
+			add(f.Shows.Section, f.Shows.Render(entries))
+		}
+	}
+
+	for section, read := range readers {
+		items, err := read(e, ctx, userID)
+		if err != nil {
+			return nil, err
+		}
+
+		add(section, items)
+	}
+
+	return document, nil
+}

@@ -1,0 +1,150 @@
+package export
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"herald/internal/redis/family"
+	"herald/internal/store/inbox"
+	"herald/notify"
+	"herald/sessions"
+)
+
+const (
+	logPage         = 100 // notifications
+	logPageBytes    = 512 << 10
+	concurrentReads = 4
+)
+
+// notifications returns those that the inbox shows, oldest first. It avoids Boxes.List, which may tidy the inbox.
+func (e *Exporter) notifications(ctx context.Context, userID string) (all []any, _ error) {
+	for after := notify.ID(0); ; {
+		page, err := e.d.Boxes.After(ctx, userID, after, logPage, logPageBytes)
+		if err != nil {
+			return nil, err
+		}
+
+		items, err := e.describe(ctx, userID, page.Entries)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, items...)
+
+		if !page.Full || len(page.Entries) == 0 {
+			return all, nil
+		}
+		after = page.Entries[len(page.Entries)-1].ID
+	}
+}
+
+// describe returns the items of the frames that are still there.
+func (e *Exporter) describe(ctx context.Context, userID string, frames []notify.Frame) ([]any, error) {
+	items := make([]any, len(frames))
+
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(concurrentReads)
+	for i, frame := range frames {
+		if frame.JSON == "" {
+			continue
+		}
+
+		reads.Go(func() error {
+			g, err := e.d.Boxes.Group(ctx, userID, frame.ID)
+			if err == nil && g.ID == frame.ID {
+				items[i] = e.notification(g)
+			}
+
+			return err
+		})
+	}
+	err := reads.Wait()
+
+	return slices.DeleteFunc(items, func(item any) bool { return item == nil }), err
+}
+
+func (e *Exporter) notification(g *inbox.Group) family.Item {
+	item := showFrame(g.JSON)
+	item["read"] = g.Read
+	item["seen"] = g.Seen
+	item["archived"] = g.Archived
+	item["markedUnreadBy"] = inbox.DeviceLabel(g.UnreadBy)
+
+	add := func(name string, element family.Item) {
+		list, _ := item[name].([]any)
+		item[name] = append(list, element)
+	}
+
+	for _, h := range g.Devices {
+		add("devices", family.Item{
+			"device": inbox.DeviceLabel(h.Device), "received": h.Acknowledged, "receivedAt": timeOf(h.AcknowledgedAt),
+			"read": h.Read, "readAt": timeOf(h.ReadAt), "pageWasHidden": h.Hidden,
+		})
+	}
+
+	for _, d := range g.Deliveries {
+		add("deliveries", family.Item{
+			"channel": d.Via(), "outcome": d.Outcome, "at": family.Time(d.At), "receiver": d.Subscription, "detail": d.Detail,
+		})
+	}
+
+	horizon := notify.ID(time.Now().Add(-e.d.Boxes.Retention()).UnixMilli())
+	for _, event := range g.Events {
+		if event.ReceiptID != g.ID && !event.Gone && event.ID > horizon {
+			add("earlierEvents", showFrame(event.JSON))
+		}
+	}
+
+	return item
+}
+
+func showFrame(frame string) family.Item {
+	fields := []string{"id", "rev", "kind", "workspace", "about", "ref", "broadcast", "collapseKey", "group", "action", "quiet", "message"}
+
+	item, err := family.Pick(frame, fields, "ts", "sentAt", "expiresAt")
+	if err != nil {
+		return family.Item{"unreadable": true}
+	}
+
+	item.Rename("ts", "storedAt")
+	item.Rename("rev", "revision")
+	item.Rename("action", "actionTaken")
+	if item["group"] != nil { // its collapse key is an encoding of the group's key
+		delete(item, "collapseKey")
+	}
+
+	return item
+}
+
+// sessions returns the live ones, without their data. It avoids Store.List, which removes dead ones from the index.
+func (e *Exporter) sessions(ctx context.Context, userID string) (items []any, _ error) {
+	if e.d.Sessions == nil {
+		return nil, nil
+	}
+
+	handles, err := e.entries(ctx, family.WithSuffix("sessions"), userID)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, handle := range handles {
+		s, err := e.d.Sessions.Peek(ctx, handle.Name)
+		if errors.Is(err, sessions.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		items = append(items, family.Item{
+			"device": inbox.DeviceLabel(s.Handle), "createdAt": timeOf(s.CreatedAt), "lastUsedAt": timeOf(s.LastUsedAt), "expiresAt": timeOf(s.ExpiresAt),
+		})
+	}
+
+	return items, nil
+}
+
+func timeOf(t time.Time) string { return family.Time(t.UnixMilli()) }
