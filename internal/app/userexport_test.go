@@ -69,9 +69,9 @@ func TestUserExportHasTheDataAndNoSecret(t *testing.T) {
 	asAna("POST", "/devices", fmt.Sprintf(`{"app":"ios","token":%q}`, ios.Token("ana")))
 	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com","locale":"de"}`)
 	succeed(t, g, "PUT", "/users/ana/preferences", `{"muted":["tips"]}`)
-	succeed(t, g, "PUT", "/users/ana/preferences?workspace=acme", `{"muted":["ads"]}`)
-	succeed(t, g, "PUT", "/users/ana/inbox/mutes?about=doc:7", "")
-	succeed(t, g, "PUT", "/topics/news/members/ana", "")
+	succeed(t, g, "PUT", "/users/ana/preferences/workspaces/acme", `{"muted":["ads"]}`)
+	succeed(t, g, "PUT", "/users/ana/inbox/mutes/doc:7", "")
+	succeed(t, g, "POST", "/topics/news/members", `{"add":["ana"]}`)
 	publishID(t, g, `{"userId":"bob","message":"for bob"}`)
 
 	const fallback = `"fallback":{"after":1,"via":["email","webpush","mobile","webhook"]}`
@@ -101,7 +101,7 @@ func TestUserExportHasTheDataAndNoSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	link := strings.TrimPrefix(strings.Trim(message.Header.Get("List-Unsubscribe"), "<>"), "https://notify.example.com")
-	page := g.Do("POST", link, "only=all", "Content-Type: application/x-www-form-urlencoded")
+	page := g.Do("POST", link, "", "Content-Type: application/x-www-form-urlencoded")
 	undo := regexp.MustCompile(`name="undo" value="(\w+)"`).FindStringSubmatch(page.Body)
 	if undo == nil {
 		t.Fatal("no undo token in ", page.Body)
@@ -112,7 +112,6 @@ func TestUserExportHasTheDataAndNoSecret(t *testing.T) {
 	rdb.HSet(t.Context(), "user:{ana}:state", "later1", "undeclared")
 
 	sections, text := exportOf(t, g, "ana")
-	t.Log(text)
 
 	for section, pattern := range map[string]string{
 		"contact":              `^{"email":"ana@example.com","locale":"de"}$`,
