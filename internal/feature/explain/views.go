@@ -11,14 +11,14 @@ import (
 
 var errLine = errors.New("a line of an unknown form")
 
-// showEvent shows Ref and Detail only of the events that it knows, because each event gives them another meaning.
+// showEvent shows Ref, Kind and Detail only of the events that it knows, because each event gives them another meaning.
 func showEvent(line family.Entry) (any, error) {
 	e, ok := parseLine(line.Value)
 	if !ok {
 		return nil, errLine
 	}
 
-	item := family.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef}
+	item := family.Item{}
 	var err error
 
 	switch e.What {
@@ -29,8 +29,8 @@ func showEvent(line family.Entry) (any, error) {
 	case history.Channel:
 		item["channel"] = e.Ref
 		item["by"] = e.Detail
-	case history.Due, history.Cancelled:
-		item["scheduledId"] = e.Ref
+	case history.Skipped, history.Due, history.Cancelled:
+		item = family.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef, "scheduledId": e.Ref}
 	case history.Taken:
 		item["receiver"] = e.Ref
 		e.ID = 0 // it is a time
