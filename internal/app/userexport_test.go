@@ -37,7 +37,9 @@ func exportOf(t *testing.T, g *apptest.Gateway, userID string) (sections map[str
 
 func TestUserExportHasTheDataAndNoSecret(t *testing.T) {
 	t.Parallel()
-	smtp, ios, browser := mailtest.StartMock(t, mailtest.MockOptions{}), mobiletest.NewAPNs(t), pushtest.Start(t).Subscribe()
+	smtp := mailtest.StartMock(t, mailtest.MockOptions{})
+	ios := mobiletest.NewAPNs(t)
+	browser := pushtest.Start(t).Subscribe()
 	redis := redistest.Start(t)
 	settings := hookSettings(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
 	settings = append(settings, withApps(t, ios.App()), "REDIS_URL="+redis.URL(), "HERALD_PUSH_HOSTS=127.0.0.1")
@@ -126,6 +128,7 @@ func TestUserExportHasTheDataAndNoSecret(t *testing.T) {
 		"emails":               `"event":"sent","notification":` + edited,
 		"events":               `"event":"skipped","kind":"tips"`,
 		"digestItems":          `"channel":"email"`,
+		"unsubscribes":         `"how":"link"`,
 		"undoableUnsubscribes": `"until":"20`,
 		"inbox":                `"readUpTo":` + edited,
 		"notifications": `"receivedAt":"20.*"message":{"title":"corrected"},"read":true,"revision":2.*"in a digest","read":false` +

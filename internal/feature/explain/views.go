@@ -31,6 +31,9 @@ func showEvent(line family.Entry) (any, error) {
 		item["by"] = e.Detail
 	case history.Skipped, history.Due, history.Cancelled:
 		item = family.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef, "scheduledId": e.Ref}
+	case history.Repaired:
+		item["channel"] = e.Ref
+		item["by"] = e.Kind
 	case history.Taken:
 		item["receiver"] = e.Ref
 		e.ID = 0 // it is a time
