@@ -56,6 +56,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(lossWatch),
 		FeatureFunc(explainer),
 		FeatureFunc(userExport),
+		FeatureFunc(figuresByKind),
 		new(janitorSettings),
 		&c.serverSettings,
 		FeatureFunc(subscription),

@@ -199,6 +199,7 @@ func (a *Admin) routes() *http.ServeMux {
 	handle(byAnyone, "GET /{$}", page)
 	handle(byAnyone, "GET /user", userPage)
 	handle(byAnyone, "GET /failures", failuresPage)
+	handle(byAnyone, "GET /kinds", kindsPage)
 	handle(byAnyone, "GET /assets/{name}", asset)
 	handle(byAnyone, "GET /key.json", a.showKey)
 	handle(byAnyone, "GET /metrics", metricsHandler(a.Deps).ServeHTTP)
@@ -261,6 +262,9 @@ func (a *Admin) Shutdown(ctx context.Context) error {
 
 // page is GET /: the dashboard.
 func page(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.Dashboard()) }
+
+// kindsPage is GET /kinds?workspace=<id>&days=<n>: the figures by kind.
+func kindsPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.Kinds()) }
 
 func sendPage(w http.ResponseWriter, body []byte) {
 	h := w.Header()

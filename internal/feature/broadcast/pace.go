@@ -72,6 +72,11 @@ func (b *Broadcasts) paced(ctx context.Context, n int, left int64, size int, ste
 	if size > 0 && !b.hasRoom(ctx, weight, need(left, size)) {
 		return errMemory
 	}
+	return b.Yielding(ctx, step)
+}
+
+// Yielding calls a step of bulk work, and then pauses if this node was busy with direct publishes meanwhile.
+func (b *Broadcasts) Yielding(ctx context.Context, step func() error) error {
 	began, direct := time.Now(), b.publisher.Direct()
 	err := step()
 	if took := time.Since(began); b.publisher.Direct()-direct >= max(busyFrom, uint64(took/busyGap)) {

@@ -1,0 +1,94 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"herald/notify"
+)
+
+// Surveyed is what statistics need of an item of an inbox.
+type Surveyed struct {
+	ID              notify.ID
+	Kind, Workspace string
+	Age             time.Duration   // by Redis's clock
+	Read            bool            // by a mark or by the read position
+	Replaces        bool            // it is a group's item, and earlier events have had other ids
+	Outcome         DeliveryOutcome // in its receipt, on the channel that was asked for; "": none
+}
+
+// Survey returns the newest items of an inbox, newest first. It reads in short commands, and writes nothing. It
+// stops at a number of entries or at so many bytes of frames, and then reports that there is more. The channel must
+// have one receiver for each user.
+func (b *Boxes) Survey(ctx context.Context, userID, channel string, entries, bytes int) (items []Surveyed, more bool, _ error) {
+	s := snapshot{b: b, userID: userID}
+
+	for from := notify.MaxID; ; {
+		page, err := s.page(ctx, cursor{from: from, backward: true}, min(entries+1, tripEntries), listBytes)
+		if err != nil || len(page.Entries) == 0 {
+			return items, false, err
+		}
+		oldest := page.Entries[len(page.Entries)-1].ID
+
+		outcomes, err := b.outcomesBetween(ctx, userID, channel, oldest, page.Entries[0].ID)
+		if err != nil {
+			return nil, false, err
+		}
+
+		for _, item := range page.Items(s.Read) {
+			if entries <= 0 || bytes <= 0 {
+				return items, true, nil
+			}
+			entries--
+			bytes -= len(item.JSON)
+
+			if item.JSON != "" {
+				items = append(items, surveyed(item, outcomes[item.ID], s.now))
+			}
+		}
+
+		if !page.Full {
+			return items, false, nil
+		}
+		from = oldest - 1
+	}
+}
+
+func surveyed(item Item, outcome DeliveryOutcome, now int64) Surveyed {
+	var fields struct {
+		Kind, Workspace string
+		TS              int64
+		Group           *struct{ Count int }
+	}
+	head, _, _ := strings.Cut(item.JSON, `,"message":`)
+	_ = json.Unmarshal([]byte(head+"}"), &fields) // what is not ours has no labels
+
+	published := cmp.Or(fields.TS, int64(item.ID))
+
+	return Surveyed{
+		ID: item.ID, Kind: fields.Kind, Workspace: fields.Workspace, Read: item.Read, Outcome: outcome,
+		Age:      time.Duration(max(0, now-published)) * time.Millisecond,
+		Replaces: fields.Group != nil && fields.Group.Count > 1,
+	}
+}
+
+// outcomesBetween returns what the receipts of a range of ids say about a channel.
+func (b *Boxes) outcomesBetween(ctx context.Context, userID, channel string, from, upTo notify.ID) (map[notify.ID]DeliveryOutcome, error) {
+	members, err := b.changesIn(ctx, userID, scores(sortReached, from, upTo))
+	if err != nil {
+		return nil, err
+	}
+
+	outcomes := map[notify.ID]DeliveryOutcome{}
+	for _, member := range members {
+		if d, ok := parseDelivery(member); ok && d.Via() == channel {
+			id, _, _ := strings.Cut(member[1:], " ")
+			outcomes[idIn(id)] = d.Outcome
+		}
+	}
+
+	return outcomes, nil
+}

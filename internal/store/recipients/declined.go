@@ -1,0 +1,54 @@
+package recipients
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"herald/internal/delivery"
+	"herald/notify"
+)
+
+// ReadWhole returns a user's choice for all workspaces, without the mutes of things. Damaged
+// preferences count as none.
+func (s *Store) ReadWhole(ctx context.Context, userID string) (*Choice, error) {
+	record, err := s.read(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+	general, _ := documentOf(record)
+
+	c := &Choice{Document: general, catalogue: s.Catalogue(), workspaces: map[string]*Document{}}
+
+	documents, err := s.GetWorkspaces(ctx, userID)
+	for workspace, d := range documents {
+		c.workspaces[workspace] = &d
+	}
+
+	return c, err
+}
+
+// Declines reports whether the user has turned a notification's kind or its e-mail off. The catalogue's defaults do
+// not count, nor does a switch that its lock overrides.
+func (c *Choice) Declines(l notify.Labels) bool {
+	chosen := func(by delivery.Party) bool { return by == delivery.User || by == delivery.InWorkspace }
+
+	return chosen(c.forbids(l, Inbox)) || chosen(c.forbids(l, Email))
+}
+
+// NamedKinds returns the kinds that the preferences name in full, by workspace. The general preferences are under "".
+func (c *Choice) NamedKinds() map[string][]string {
+	kinds := map[string][]string{"": c.namedKinds()}
+	for workspace, d := range c.workspaces {
+		kinds[workspace] = d.namedKinds()
+	}
+
+	return kinds
+}
+
+func (d *Document) namedKinds() []string {
+	patterns := slices.AppendSeq(slices.Clone(d.Muted), maps.Keys(d.Channels))
+
+	return slices.DeleteFunc(patterns, func(pattern string) bool { return strings.HasSuffix(pattern, "*") })
+}

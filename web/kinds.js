@@ -1,0 +1,147 @@
+// The page of figures by kind. Its URL has the chosen workspace and period, so it can be shared.
+import { $, element, moment } from './format.js';
+import { hasKey, onKey } from './key.js';
+import { load } from './load.js';
+
+/** @typedef {'stored' | 'read' | 'emailed' | 'failed' | 'usersOff'} Figure */
+/** @typedef {Record<Figure, number> & {kind: string, label?: string}} Kind */
+/** @typedef {{id: string, name?: string}} Workspace */
+/** @typedef {{users: number, sampled: boolean, sampleSize?: number, truncated?: boolean, countedAt: string, kinds: Kind[], workspaces?: Workspace[]}} Report */
+
+/** @type {[Figure, string][]} */
+const columns = [['stored', 'Notifications'], ['read', 'Read'], ['emailed', 'E-mailed'], ['failed', 'E-mail failed'], ['usersOff', 'Turned off']];
+
+const workspace = /** @type {HTMLSelectElement} */ ($('workspace'));
+const days = /** @type {HTMLSelectElement} */ ($('days'));
+const timeout = 30_000; // the gateway responds after 20 s at the latest
+let requests = 0;
+
+/** @param {number} n @param {string} noun */
+const amount = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
+
+/** percent never rounds to none or all. @param {number} share */
+function percent(share) {
+  if (share > 0 && share < 0.01) return '<1%';
+  if (share > 0.99 && share < 1) return '>99%';
+  return `${Math.round(100 * share)}%`;
+}
+
+/** @param {string} level @param {...string} sentences */
+function say(level, ...sentences) {
+  $('verdict').dataset.level = level;
+  $('verdict').replaceChildren(...sentences.map((text) => element('p', {}, text)));
+}
+
+/** choose selects a value, also one that only the URL has. @param {HTMLSelectElement} select @param {string} value */
+function choose(select, value, name = value) {
+  if (![...select.options].some((option) => option.value === value)) select.append(element('option', { value }, name));
+  select.value = value;
+}
+
+/** @param {Workspace[]} list */
+function offerWorkspaces(list) {
+  /** @param {Workspace} w */
+  const nameOf = (w) => {
+    const shared = list.some((other) => other !== w && (other.name ?? other.id) === w.name);
+    return w.name && shared ? `${w.name} (${w.id})` : w.name ?? w.id;
+  };
+  const options = list.map((w) => element('option', { value: w.id }, nameOf(w)));
+  options.sort((a, b) => a.text.localeCompare(b.text));
+
+  const chosen = workspace.value;
+  workspace.replaceChildren(workspace.options[0], ...options);
+  choose(workspace, chosen);
+}
+
+/** @param {Figure} figure @param {string} title @param {number} n @param {number} whole */
+function cell(figure, title, n, whole) {
+  const share = whole ? n / whole : 0;
+  const bar = element('div');
+  bar.style.width = `${100 * share}%`;
+
+  const text = element('div', { className: 'figure' }, element('b', {}, n.toLocaleString()), ' ');
+  if (figure !== 'stored' && n) text.append(element('small', {}, percent(share)));
+
+  return element('td', { role: 'cell', className: n ? figure : `${figure} zero`, data: { title } }, text, element('div', { className: 'bar' }, bar));
+}
+
+/** @param {Report} report */
+function showTable({ kinds, users }) {
+  const most = Math.max(...kinds.map((k) => k.stored));
+  const titles = ['Kind', ...columns.map(([, title]) => title)].map((title) => element('th', { role: 'columnheader', scope: 'col' }, title));
+
+  const rows = kinds.map((k) => {
+    const name = element('th', { role: 'rowheader', scope: 'row' }, element('bdi', {}, k.label || k.kind || 'Without a kind'));
+    if (k.label) name.append(element('small', {}, element('bdi', {}, k.kind)));
+
+    const wholes = { stored: most, read: k.stored, emailed: k.stored, failed: k.stored, usersOff: users };
+    return element('tr', { role: 'row' }, name, ...columns.map(([figure, title]) => cell(figure, title, k[figure], wholes[figure])));
+  });
+
+  $('kinds').replaceChildren(element('thead', {}, element('tr', { role: 'row' }, ...titles)), element('tbody', {}, ...rows));
+  $('list').hidden = rows.length === 0;
+}
+
+/** @param {Report} report */
+function showSummary(report) {
+  const stored = report.kinds.reduce((sum, k) => sum + k.stored, 0);
+  const read = report.kinds.reduce((sum, k) => sum + k.read, 0);
+  const where = workspace.value ? ' in this workspace' : '';
+
+  let headline = `${report.sampled ? 'About ' : ''}${amount(stored, 'notification')} and ${amount(report.users, 'user')}${where}. Read: ${percent(read / stored)}.`;
+  if (!stored) headline = report.sampled ? `The sample has no notifications${where} from this period.` : `No notifications${where} are stored from this period.`;
+
+  const notes = [`Counted at ${moment(report.countedAt)}.`];
+  if (report.sampled) notes.push(`All numbers are estimates from a random sample of ${amount(report.sampleSize ?? 0, 'user')}, so small ones are rough, and small workspaces may be missing.`);
+  if (report.truncated) notes.push('Rare kinds, or the oldest notifications of very large inboxes, are left out.');
+
+  say('none', headline, notes.join(' '));
+}
+
+async function show() {
+  const request = ++requests;
+  $('list').hidden = true;
+  if (!hasKey()) {
+    say('none', 'Enter your key to see the figures.', 'It needs the scope support or timeline.');
+    return;
+  }
+
+  say('none', 'Counting…');
+  const query = new URLSearchParams({ days: days.value });
+  try {
+    /** @type {Report} */
+    const all = await load(`kinds.json?${query}`, { timeout }); // only this lists the workspaces
+    if (workspace.value) query.set('workspace', workspace.value);
+    const report = query.has('workspace') ? await load(`kinds.json?${query}`, { timeout }) : all;
+    if (request !== requests) return;
+
+    offerWorkspaces(all.workspaces ?? []);
+    showSummary(report);
+    showTable(report);
+  } catch (error) {
+    if (request !== requests) return;
+
+    const { code, message } = /** @type {import('./load.js').LoadError} */ (error);
+    if (code === 'overloaded') setTimeout(() => request === requests && show(), 1000);
+    else say('bad', 'The figures cannot be shown.', message);
+  }
+}
+
+/** @param {Event} event */
+function change(event) {
+  event.preventDefault();
+
+  const query = new URLSearchParams({ days: days.value });
+  if (workspace.value) query.set('workspace', workspace.value);
+  history.replaceState(null, '', `?${query}`);
+  show();
+}
+
+const asked = new URLSearchParams(location.search);
+const askedDays = asked.get('days') || days.value;
+choose(workspace, asked.get('workspace') ?? '');
+choose(days, askedDays, `Last ${askedDays} days`);
+
+$('choice').onchange = change;
+$('choice').onsubmit = change;
+onKey(show);
