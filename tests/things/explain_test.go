@@ -80,7 +80,7 @@ func (s site) admin(path string) string {
 
 // follow sends the requests that advice names.
 func (s site) follow(advice string) {
-	for _, request := range regexp.MustCompile(`send (PATCH|DELETE) (\S+)(?: with (\{\S+\}))?`).FindAllStringSubmatch(advice, -1) {
+	for _, request := range regexp.MustCompile(`send (PATCH|DELETE|POST) (\S+)(?: with (\{\S+\}))?`).FindAllStringSubmatch(advice, -1) {
 		s.call(request[1], request[2], request[3])
 	}
 }

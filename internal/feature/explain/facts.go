@@ -33,6 +33,7 @@ type facts struct {
 	positions    map[string]notify.ID // by device
 	contact      recipients.Contact
 	choice       recipients.Choice
+	optOuts      []recipients.Unsubscribe
 
 	// Set by findPlans.
 	searched   map[notify.ID]bool
@@ -59,6 +60,9 @@ func (e *Explainer) load(ctx context.Context, f *facts) (err error) {
 		return err
 	}
 	if f.contact, err = e.Broker.Preferences().Contact(ctx, f.userID); err != nil {
+		return err
+	}
+	if f.optOuts, err = e.Broker.Preferences().Unsubscribes(ctx, f.userID); err != nil {
 		return err
 	}
 	choices, errs := e.Broker.Preferences().ReadEach(ctx, []string{f.userID})

@@ -78,18 +78,15 @@ func (f *facts) unsubscribes(l notify.Labels) (text string) {
 func (f *facts) optingIn(l notify.Labels, channel string) string {
 	var requests []string
 
-	for _, patch := range f.choiceFor(l).Remedy(l, channel) {
-		path := f.preferencesPath()
-		if patch.Workspace != "" {
-			path += "/workspaces/" + url.PathEscape(patch.Workspace)
+	for _, step := range f.choiceFor(l).Remedy(l, channel, f.optOuts) {
+		request := "PATCH " + f.preferencesPath()
+		if step.Resubscribes {
+			request = "POST /users/" + url.PathEscape(f.userID) + "/resubscribe"
+		} else if step.Workspace != "" {
+			request += "/workspaces/" + url.PathEscape(step.Workspace)
 		}
 
-		request := "send PATCH " + path + " with " + string(patch.Body)
-		if patch.Restores {
-			request += " so that what is off for other reasons stays off"
-		}
-
-		requests = append(requests, request)
+		requests = append(requests, "send "+request+" with "+string(step.Body))
 	}
 
 	return "If the user asks for it, your backend can " + strings.Join(requests, ", and then ") + "."

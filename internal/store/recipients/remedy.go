@@ -9,52 +9,81 @@ import (
 	"herald/notify"
 )
 
-// Patch is a PATCH of a user's preferences.
-type Patch struct {
-	Workspace string // "" for the general preferences
-	Body      []byte
-	// Restores says that it removes the switch that an earlier patch needed to end an unsubscribe, and that would
-	// also override what is off for other reasons.
-	Restores bool
+// Step is a request that changes a user's preferences: a PATCH, or a resubscribe.
+type Step struct {
+	Resubscribes bool
+	Workspace    string // of a PATCH; "" for the general preferences
+	Body         []byte
 }
 
-// Remedy returns the patches that turn a channel on for a notification, in order. They take back each choice that
+// Remedy returns the steps that turn a channel on for a notification, in order. They take back each choice that
 // has it off, for all the kinds of that choice, and leave the others alone. The choice must have been read for these
-// labels.
-func (c *Choice) Remedy(l notify.Labels, channel string) []Patch {
+// labels. unsubscribes is from Store.Unsubscribes.
+func (c *Choice) Remedy(l notify.Labels, channel string, unsubscribes []Unsubscribe) (steps []Step) {
 	after := Choice{
 		Document:   c.clone(),
 		catalogue:  c.catalogue,
 		workspaces: map[string]*Document{l.Workspace: new(c.Workspace(l.Workspace).clone())},
 	}
 	general := edit{document: &after.Document, channel: channel, switches: map[string]*bool{}}
-	scoped := edit{document: after.workspaces[l.Workspace], channel: channel, switches: map[string]*bool{}}
+	scoped := edit{document: after.workspaces[l.Workspace], workspace: l.Workspace, channel: channel, switches: map[string]*bool{}}
 
 	for {
+		e := &general
+
 		switch after.forbids(l, channel) {
-		case delivery.InWorkspace:
-			scoped.takeBack(l.Kind)
-		case delivery.User:
-			general.takeBack(l.Kind)
+		case "":
+			return slices.Concat(steps, general.flush(), scoped.flush())
 		case delivery.Catalogue:
 			general.optIn(c.catalogue.optInPattern(l.Kind, channel))
-		default:
-			offByDefault := anyOff(c.catalogue.allDefaults(), channel)
-			offInGeneral := anyOff(after.Channels, channel)
-
-			return slices.Concat(general.patches("", offByDefault), scoped.patches(l.Workspace, offByDefault || offInGeneral))
+			continue
+		case delivery.InWorkspace:
+			e = &scoped
 		}
+
+		pattern := deciding(e.document.Channels, l.Kind, channel)
+		if channel != Email || !slices.Contains(e.document.recordedPatterns(), pattern) {
+			e.takeBack(l.Kind)
+			continue
+		}
+
+		request := Resubscription{Workspace: e.workspace}
+		if e.workspace == "" {
+			request.Kind = pattern
+		}
+
+		end := endingOf(unsubscribes, request.selects)
+		if len(end.ended) == 0 { // it was made between the two reads
+			end.ended = []Unsubscribe{{Workspace: e.workspace, Kind: pattern, How: ByUnknown}}
+		}
+		request.UserAsked = end.needsConsent()
+
+		body, _ := json.Marshal(request) // strings and booleans cannot fail
+		steps = slices.Concat(steps, general.flush(), scoped.flush(), []Step{{Resubscribes: true, Body: body}})
+
+		end.simulate("", general.document)
+		if l.Workspace != "" {
+			end.simulate(l.Workspace, scoped.document)
+		}
+		unsubscribes = end.left
+	}
+}
+
+// simulate is apply without Redis.
+func (e ending) simulate(workspace string, d *Document) {
+	for i, inherited := range e.apply(workspace, d) {
+		e.left[i].replaced = e.left[i].replaced.overriddenBy(inherited)
 	}
 }
 
 // edit collects the changes of one channel in a document, and applies them to it.
 type edit struct {
-	document *Document
-	channel  string
+	document  *Document
+	workspace string
+	channel   string
 
-	switches  map[string]*bool // by pattern; nil removes the switch
-	temporary []string         // prefixes that are turned on only because nothing else ends an unsubscribe
-	unmutes   bool
+	switches map[string]*bool // by pattern; nil removes the switch
+	unmutes  bool
 }
 
 // takeBack removes the choice that has the channel off for a kind.
@@ -70,28 +99,21 @@ func (e *edit) takeBack(kind string) {
 
 	pattern := deciding(d.Channels, kind, e.channel)
 
-	switch {
-	case !strings.HasSuffix(pattern, "*"):
+	e.switches[pattern] = nil
+	if !strings.HasSuffix(pattern, "*") {
 		e.switches[pattern] = new(true)
-	case e.channel == Email && slices.Contains(d.unsubscribes(), pattern):
-		e.switches[pattern] = new(true)
-		e.temporary = append(e.temporary, pattern)
-	default:
-		e.switches[pattern] = nil
 	}
 
 	d.unset(pattern, e.channel)
-	d.Unsubscribed = without(d.Unsubscribed, pattern)
 }
 
 func (e *edit) optIn(pattern string) {
 	e.document.set(pattern, e.channel, true)
 	e.switches[pattern] = new(true)
-	e.temporary = without(e.temporary, pattern)
 }
 
-// patches returns none if nothing has changed. overrides says that the document beats something that is off.
-func (e *edit) patches(workspace string, overrides bool) []Patch {
+// flush returns the PATCH for what has changed since the last call, if anything has.
+func (e *edit) flush() []Step {
 	if len(e.switches) == 0 && !e.unmutes {
 		return nil
 	}
@@ -101,17 +123,11 @@ func (e *edit) patches(workspace string, overrides bool) []Patch {
 		muted = e.document.Muted
 	}
 
-	patches := []Patch{{Workspace: workspace, Body: patchBody(e.channel, e.switches, muted)}}
-	if !overrides || len(e.temporary) == 0 {
-		return patches
-	}
+	step := Step{Workspace: e.workspace, Body: patchBody(e.channel, e.switches, muted)}
+	clear(e.switches)
+	e.unmutes = false
 
-	removals := map[string]*bool{}
-	for _, pattern := range e.temporary {
-		removals[pattern] = nil
-	}
-
-	return append(patches, Patch{Workspace: workspace, Body: patchBody(e.channel, removals, nil), Restores: true})
+	return []Step{step}
 }
 
 // channelsPatch is the field channels of a patch.
@@ -145,14 +161,6 @@ func (c *Catalogue) optInPattern(kind, channel string) string {
 	}
 
 	return entry
-}
-
-func (c *Catalogue) allDefaults() map[string]Switches {
-	if c == nil {
-		return nil
-	}
-
-	return c.defaults
 }
 
 // deciding returns the pattern that switchOf follows, or "".

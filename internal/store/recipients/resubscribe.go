@@ -43,8 +43,7 @@ func (s *Store) Resubscribe(ctx context.Context, userID string, r Resubscription
 		return e.ended, e.left, nil
 	}
 
-	complained := list[0].How == ByComplaint // it also holds for one workspace
-	if !r.UserAsked && (complained || slices.ContainsFunc(e.ended, Unsubscribe.NeedsConsent)) {
+	if !r.UserAsked && e.needsConsent() {
 		return nil, nil, ErrNeedsConsent
 	}
 
@@ -113,6 +112,13 @@ func endingOf(list []Unsubscribe, selects func(Unsubscribe) bool) ending {
 	}
 
 	return e
+}
+
+// needsConsent is also true if only a narrower unsubscribe ends, while a complaint holds.
+func (e ending) needsConsent() bool {
+	complaintHolds := slices.ContainsFunc(e.left, func(u Unsubscribe) bool { return u.How == ByComplaint })
+
+	return complaintHolds || slices.ContainsFunc(e.ended, Unsubscribe.NeedsConsent)
 }
 
 // workspaces returns those whose documents change, in order.
