@@ -237,6 +237,8 @@ func TestSupportResendsWhatWasMissed(t *testing.T) {
 	r := s.newReader("ana", reports("bounce"))
 	for i := range 21 {
 		r.notify("news", fmt.Sprint("missed", i), byEmail)
+	}
+	for i := range 21 {
 		r.settledRow(fmt.Sprint("missed", i))
 	}
 	s.expect(s.as("ana", "POST", "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, r.settledRow("earlier").ID)), 200)
