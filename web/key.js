@@ -125,7 +125,7 @@ async function enter(key) {
   holder = found;
   storage(slot, key);
   render();
-  button.focus();
+  (document.getElementById('user') ?? button).focus();
   for (const listener of listeners) listener();
   return '';
 }

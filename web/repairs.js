@@ -67,8 +67,8 @@ async function resubscribe(u, call) {
   ]);
   if (!agreed) return '';
 
-  const { ended, warnings = [] } = await call('resubscribe.json', { userAsked: consent.input.checked });
-  return [`${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so e-mail is back on.`, ...warnings].join(' ');
+  const { ended } = await call('resubscribe.json', { userAsked: consent.input.checked });
+  return `${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so e-mail is back on.`;
 }
 
 /** @param {Missed[]} list */

@@ -22,8 +22,8 @@ function verdict(level, ...lines) {
 const fail = (error) => verdict('bad', error.status === 400 ? `The ${error.message}` : `The gateway did not respond: ${error.message}`);
 
 // upcoming returns the rows of the scheduled notifications, the latest first.
-const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind, title, workspace, about, ref }) => ({
-  userId, scheduled: id, kind, title, workspace, about, ref, cause: 'scheduled', text: 'It has not been published yet.', sentAt: 0, at: deliverAt,
+const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind, title, workspace, workspaceName, about, ref }) => ({
+  userId, scheduled: id, kind, title, workspace, workspaceName, about, ref, cause: 'scheduled', text: 'It has not been published yet.', sentAt: 0, at: deliverAt,
 })).reverse();
 
 function showNotifications({ userId, next, note, problem }, list, request) {
@@ -44,7 +44,7 @@ const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: '
 // headline begins with the sentence about e-mail. Other failures and the connections come second.
 function headline({ summary, known, problem, text, newestFailure }) {
   if (problem) return verdict('bad', text);
-  if (!known || !summary) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
+  if (!known) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
 
   const { email } = summary;
   const failure = ['failed', 'suppressed'].includes(email.reason) ? null : newestFailure;
@@ -118,6 +118,7 @@ onSearch((user) => {
   const stale = user !== asked().get('user') && notification === asked().get('notification');
   go(`?${new URLSearchParams(notification && !stale ? { user, notification } : { user })}`);
 }, () => {
+  if ($('notification').value === asked().get('notification')) $('notification').value = '';
   if (location.search) history.pushState(null, '', 'user');
   reset();
 });
@@ -126,7 +127,10 @@ $('notifications').onclick = (event) => {
   event.preventDefault();
   go(event.target.search);
 };
-addEventListener('popstate', show);
+addEventListener('popstate', () => {
+  clearSearch();
+  show();
+});
 
 await onKey(show);
 if (!$('user').value) $('user').focus();

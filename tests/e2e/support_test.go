@@ -81,7 +81,7 @@ func TestIntegrationSupportNamesAndRepairsEachCause(t *testing.T) {
 	p.awaitRow("notifications", "a group of 7", "workspace Acme <Labs>")
 	p.await("one row", `document.querySelectorAll("#notifications tbody").length === 1`)
 	p.lookAtAdmin("group", "light", 1280)
-	p.find(onDailySchedule, "daily")
+	p.find(onDailySchedule, "once a day")
 	p.awaitRow("preferences", "E-mail once a day")
 	p.find(readsInApp, "app")
 	p.await("no repair where none helps", `!`+visible("resubscribe")+` && !`+visible("resend-missed"))
@@ -131,7 +131,7 @@ func repairsUnsubscribes(p *tab, d *supportDesk) {
 		responds(p.t, d.backend("GET", c, "/timeline", ""), 200, `"email":{"reason":"turned_off"`)
 
 		p.press("resubscribe")
-		p.awaitShown("plan", []string{"All e-mail", "from Acme <Labs>"}[i])
+		p.awaitShown("plan", []string{"All e-mail", "E-mail about “comment”"}[i])
 		p.press("proceed")
 		p.awaitShown("progress", "e-mail is back on")
 		p.awaitRow("history", "maria")
@@ -207,6 +207,10 @@ func TestSearchForAnAddressAsksForAKey(t *testing.T) {
 	p.submit("key", supportKey)
 	p.awaitRow("contact", "ana@example.com")
 	p.await("the id in the URL", `location.search === "?user=ana"`)
+
+	p.run(`Promise.all(["", "{}", '{"text":1}'].map((body) => fetch("known.json", {method: "POST", body})))
+		.then((responses) => { window.statuses = responses.map((r) => r.status).join(); }); void 0`)
+	p.await("that bodies without a text are rejected", `statuses === "400,400,400"`)
 }
 
 // awaitAddressIndex waits until a search is complete.
