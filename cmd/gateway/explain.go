@@ -22,7 +22,7 @@ import (
 
 // explainCommand is `gateway explain`. It needs no settings to ask a running gateway.
 type explainCommand struct {
-	User         string `arg:"" help:"User id."`
+	User         string `arg:"" help:"User id, or the e-mail address of a contact. An address needs an API key."`
 	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as '2026-01-31 09:30:00' in UTC (default: the last 20)."`
 	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
 	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline or support, to show titles and the address, or if the gateway requires a login (default: the first suitable one of HERALD_API_KEYS)."`
@@ -137,8 +137,10 @@ func (x explainCommand) askEach(gateways []record, key string, transport *http.T
 	}
 	var failed error
 	for _, gateway := range gateways {
-		body, status, err := x.ask(transport, gateway.Admin, key)
+		body, status, err := x.askByIDOrAddress(transport, gateway.Admin, key)
 		switch {
+		case errors.Is(err, errNoSingleUser):
+			return complain(fmt.Errorf("%w (asked %s)", err, gateway.describe()), 2)
 		case err != nil:
 			failed = errors.Join(failed, err)
 		case status == http.StatusForbidden && x.APIKey == "":
@@ -174,12 +176,17 @@ func runningAdmins() (gateways []record) {
 }
 
 func (x explainCommand) ask(transport *http.Transport, address, key string) (body []byte, status int, _ error) {
-	client := http.Client{Timeout: explainTimeout, Transport: transport}
 	query := url.Values{"user": {x.User}, "notification": {x.Notification}, "before": {x.Before}}
 	req, err := http.NewRequest(http.MethodGet, "http://"+listen.Dialable(address)+"/explain.json?"+query.Encode(), nil)
 	if err != nil {
 		return nil, 0, err
 	}
+
+	return x.send(transport, req, address, key)
+}
+
+func (x explainCommand) send(transport *http.Transport, req *http.Request, address, key string) (body []byte, status int, _ error) {
+	client := http.Client{Timeout: explainTimeout, Transport: transport}
 	req.Host = "localhost" // the listener checks the names that browsers ask for
 	if x.APIKey != "" {
 		req.Header.Set("Herald-Key", key)

@@ -7,6 +7,7 @@ import (
 	"herald/auth"
 	"herald/internal/api/module"
 	"herald/internal/channel/email"
+	"herald/internal/store/addresses"
 	"herald/internal/store/bounces"
 	"herald/internal/store/recipients"
 )
@@ -25,6 +26,36 @@ func Contacts(store *recipients.Store) module.Module {
 			},
 		},
 		Erase: store.EraseContact, EraseStage: module.Sources,
+	}
+}
+
+// ContactSearch finds users by their address. The request is a POST, which keeps addresses out of URLs and their logs.
+func ContactSearch(index *addresses.Index, scanner *addresses.Scanner) module.Module {
+	search := func(r module.Request) (any, error) {
+		body, err := r.CheckedBody()
+		if err != nil {
+			return nil, err
+		}
+
+		address, err := recipients.ParseSearch(body)
+		if err != nil {
+			return nil, err
+		}
+
+		result, err := scanner.Search(r.Context(), address)
+		r.AuditUsers(result.UserIDs...)
+
+		return result, err
+	}
+
+	return module.Module{
+		Routes: []module.Route{{
+			Pattern: "POST /contacts/search", Guard: module.Backend(auth.ScopeTimeline, auth.ScopeSupport), Handle: search,
+			Audit: "search", Admin: "search.json",
+		}},
+		Run: scanner.Run, DataLost: index.Doubt,
+		// Last, because a contact that was stored during the erasure goes with the user's other keys.
+		Erase: index.Erase, EraseStage: module.Erased,
 	}
 }
 

@@ -39,6 +39,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(logins),
 		&emailSettings{events: emailEvents},
 		emailEvents,
+		FeatureFunc(contactSearch),
 		FeatureFunc(topicMembers),
 		FeatureFunc(publisher),
 		new(mobileSettings),

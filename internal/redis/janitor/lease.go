@@ -15,6 +15,11 @@ var ErrTaken = errors.New("janitor: another node has this cleanup")
 // leaseLife is how long a node that has died keeps the others from its cleanup.
 const leaseLife = 6 * time.Second
 
+// Exclusively calls clean unless another node is doing the cleanup of that name, and then returns ErrTaken.
+func (j *Janitor) Exclusively(ctx context.Context, name string, clean func(context.Context) error) error {
+	return j.withLease(ctx, name, 0, clean)
+}
+
 // withLease calls clean unless another node has the lease of that name. After a success the lease is kept
 // for cooldown. Unlike a lock it can be taken in a full Redis. It only saves work, since chores may run
 // concurrently, so clean is also called if the lease's shard is down.

@@ -3,7 +3,9 @@ package janitor
 import (
 	"context"
 	"fmt"
+	"time"
 
+	"herald/internal/redis/family"
 	"herald/internal/redis/redisx"
 )
 
@@ -18,6 +20,19 @@ func Scan(ctx context.Context, rdb redisx.Commands, pattern string, o Options, f
 	}
 	return err
 }
+
+// ScanUsers is Scan for the users who have a key of a family. It may name a user more than once.
+func (j *Janitor) ScanUsers(ctx context.Context, of *family.Family, f func(userIDs []string) error) error {
+	return Scan(ctx, j.rdb, of.Key(j.o.Keys, "*"), j.o, func(keys []string) error {
+		return f(userSet{}.add(j.o.Keys, keys))
+	})
+}
+
+// Pause returns Options.Pause.
+func (j *Janitor) Pause() time.Duration { return j.o.Pause }
+
+// Yield is Options.Yield.
+func (j *Janitor) Yield(ctx context.Context) error { return j.o.Yield(ctx) }
 
 func primaries(ctx context.Context, rdb redisx.Commands, o Options) ([]redisx.Commands, error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Budget)

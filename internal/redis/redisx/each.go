@@ -107,14 +107,25 @@ type Call struct {
 func RunEach(ctx context.Context, rdb Commands, script *redis.Script, calls []Call) []*redis.Cmd {
 	keys, answers := make([]string, len(calls)), make([]*redis.Cmd, len(calls))
 	for i, c := range calls {
-		keys[i], answers[i] = c.Keys[0], evalSha(ctx, script.Hash(), c.Keys, c.Args)
+		keys[i], answers[i] = c.Keys[0], c.Command(ctx, script)
 	}
-	EachShard(ctx, rdb, keys, func(indexes []int) {
-		cmds := make([]*redis.Cmd, len(indexes))
-		for n, i := range indexes {
-			cmds[n] = answers[i]
-		}
-		Send(ctx, rdb, cmds...)
-	})
+	SendEach(ctx, rdb, keys, answers)
 	return answers
+}
+
+// Command returns the command that runs a script of NewScript, for Send or SendEach.
+func (c Call) Command(ctx context.Context, script *redis.Script) *redis.Cmd {
+	return evalSha(ctx, script.Hash(), c.Keys, c.Args)
+}
+
+// SendEach is Send with one pipeline for each shard. keys has a key of each command.
+func SendEach(ctx context.Context, rdb Commands, keys []string, cmds []*redis.Cmd) {
+	EachShard(ctx, rdb, keys, func(indexes []int) {
+		some := make([]*redis.Cmd, len(indexes))
+		for n, i := range indexes {
+			some[n] = cmds[i]
+		}
+
+		Send(ctx, rdb, some...)
+	})
 }

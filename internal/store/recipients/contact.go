@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/message/translation"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/addresses"
 	"herald/notify"
 )
 
@@ -131,31 +132,59 @@ func contactOf(userID string, fields map[string]string) Contact {
 	}
 }
 
+// Addresses returns the index of the contacts' addresses.
+func (s *Store) Addresses() *addresses.Index { return s.addresses }
+
 // PutContacts replaces the contacts of users. One without a LinkKey keeps the stored key, or gets a new one.
 func (s *Store) PutContacts(ctx context.Context, userIDs []string, contacts []Contact) error {
-	calls := make([]redisx.Call, len(userIDs))
+	writes := make([]addresses.Write, len(userIDs))
 	for i, c := range contacts {
-		calls[i] = redisx.Call{Keys: []string{s.Keys.Contact(userIDs[i])}, Args: []any{c.Email, c.Locale, c.LinkKey, rand.Text(), c.Timezone}}
+		call := redisx.Call{Keys: []string{s.Keys.Contact(userIDs[i])}, Args: []any{c.Email, c.Locale, c.LinkKey, rand.Text(), c.Timezone}}
+		writes[i] = addresses.Write{UserID: userIDs[i], Address: c.Email, Command: call.Command(ctx, contactScript.Script)}
 	}
+
+	s.addresses.Apply(ctx, writes)
+
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	for i, reply := range redisx.RunEach(ctx, s.rdb, contactScript.Script, calls) {
-		if err := reply.Err(); err != nil {
+
+	for _, w := range writes {
+		if err := w.Command.Err(); err != nil {
 			return redisx.Unavailable("store a contact", err)
 		}
-		if reply.Val() == int64(2) {
-			s.TellQuietChange(ctx, userIDs[i])
+		if w.Command.Val() == int64(2) {
+			s.TellQuietChange(ctx, w.UserID)
 		}
 	}
+
 	return nil
 }
 
 // EraseContact removes a user's contact, if there is one.
 func (s *Store) EraseContact(ctx context.Context, userID string) error {
-	ctx, cancel := context.WithTimeout(ctx, s.budget)
-	defer cancel()
-	if err := s.rdb.Unlink(ctx, s.Keys.Contact(userID)).Err(); err != nil {
+	unlink := redis.NewCmd(ctx, "unlink", s.Keys.Contact(userID))
+	s.addresses.Apply(ctx, []addresses.Write{{UserID: userID, Command: unlink}})
+
+	if err := unlink.Err(); err != nil {
 		return redisx.Unavailable("erase a contact", err)
 	}
+
 	return nil
+}
+
+// ParseSearch reads {"email":…}, and returns the address. It need not be valid, since it is only compared. The errors
+// are *notify.FieldError.
+func ParseSearch(body []byte) (address string, _ error) {
+	var search struct{ Email any }
+	if err := json.Unmarshal(body, &search); err != nil {
+		return "", &notify.FieldError{Problem: "must be a JSON object"}
+	}
+
+	address, _ = search.Email.(string)
+	address = strings.TrimSpace(address)
+	if address == "" || len(address) > maxEmail {
+		return "", &notify.FieldError{Field: "email", Problem: "must be a string with an address of at most 254 bytes, such as ana@example.com"}
+	}
+
+	return address, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"herald/internal/base/recent"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/addresses"
 	"herald/internal/store/history"
 	"herald/notify"
 )
@@ -24,6 +25,8 @@ type Store struct {
 	Keys   Keys
 	rdb    redisx.Commands
 	budget time.Duration
+
+	addresses *addresses.Index
 
 	// History remembers what preferences have kept from users. It may be set before the first publish.
 	History *history.Log
@@ -38,7 +41,9 @@ type Store struct {
 
 // NewStore returns a Store without a catalogue. budget limits each round trip. rdb must not retry.
 func NewStore(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Store {
-	return &Store{watchers: new(quietWatchers), Keys: Keys{keys}, rdb: rdb, budget: budget}
+	index := addresses.New(rdb, keys, ContactFamily, budget)
+
+	return &Store{watchers: new(quietWatchers), Keys: Keys{keys}, rdb: rdb, budget: budget, addresses: index}
 }
 
 // Catalogue returns the operator's kinds; nil if there are none.

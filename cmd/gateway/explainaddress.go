@@ -1,0 +1,104 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"herald/internal/net/listen"
+	"herald/internal/store/addresses"
+	"herald/notify"
+)
+
+var errNoSingleUser = errors.New("cannot tell which user is meant")
+
+// askByIDOrAddress is ask for an argument that may be an e-mail address. A user who has exactly that id wins. If no
+// contact is found, it is explained as an id too, because even an unknown user may have had connects rejected.
+func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key string) (body []byte, status int, _ error) {
+	if !strings.Contains(x.User, "@") {
+		return x.ask(transport, admin, key)
+	}
+
+	isID := notify.ValidUserID(x.User)
+	if isID {
+		// Without the key where possible, so that the audit log does not get an address as a user's id.
+		probe := explainCommand{User: x.User}
+		body, status, err := probe.ask(transport, admin, "")
+		if err != nil {
+			return nil, 0, err
+		}
+		if status == http.StatusForbidden {
+			probe.APIKey = x.APIKey
+			body, _, _ = probe.ask(transport, admin, key) // the next request reports a failure
+		}
+
+		var user struct{ Known bool }
+		if json.Unmarshal(body, &user) == nil && user.Known {
+			return x.ask(transport, admin, key)
+		}
+	}
+
+	found, err := x.search(transport, admin, key)
+	switch {
+	case err != nil:
+		note("Cannot search for this address: %s.", printable(err.Error()))
+	case !found.Complete:
+		note("The index of addresses is incomplete, so a user may be missing. A running gateway completes it once no older release runs.")
+	case len(found.UserIDs) == 0:
+		note("No contact has this address.")
+	}
+
+	switch {
+	case len(found.UserIDs) > 1:
+		return nil, 0, fmt.Errorf("%w: several have this address, so give one of their ids: %s", errNoSingleUser, listUsers(found.UserIDs))
+	case len(found.UserIDs) == 1:
+		x.User = found.UserIDs[0]
+		note("This is the address of the user %s.", printable(x.User))
+	case !isID:
+		return nil, 0, fmt.Errorf("%w: no contact was found, and a user id %w", errNoSingleUser, notify.ErrUserID)
+	}
+
+	return x.ask(transport, admin, key)
+}
+
+func (x explainCommand) search(transport *http.Transport, admin, key string) (found addresses.Result, _ error) {
+	if key == "" {
+		return found, errors.New("give a key with the scope timeline or support in --api-key or HERALD_API_KEYS")
+	}
+
+	query := compactJSON(map[string]string{"email": x.User})
+	req, err := http.NewRequest(http.MethodPost, "http://"+listen.Dialable(admin)+"/search.json", bytes.NewReader(query))
+	if err != nil {
+		return found, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Herald-Key", key)
+
+	body, status, err := x.send(transport, req, admin, key)
+	if status == http.StatusOK && err == nil {
+		err = json.Unmarshal(body, &found)
+		return found, err
+	}
+
+	var problem struct{ Detail string }
+	if json.Unmarshal(body, &problem) == nil && problem.Detail != "" {
+		return found, errors.New(problem.Detail)
+	}
+	if err != nil {
+		return found, err
+	}
+
+	return found, fmt.Errorf("the gateway responds with status %d", status)
+}
+
+func listUsers(userIDs []string) string {
+	list := printable(strings.Join(userIDs, ", "))
+	if len(userIDs) == addresses.MaxUsers {
+		list += ", and perhaps more"
+	}
+
+	return list
+}

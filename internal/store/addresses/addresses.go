@@ -1,0 +1,201 @@
+// Package addresses finds users by the e-mail address of their contact.
+//
+// The index has one entry for each user, in a shard that the user's id selects. An erasure therefore finds the entry
+// whatever has happened to the contact, and users who share an address are spread over all shards. A search asks
+// every shard. An entry has only a short hash of the address, so each hit is checked against the contact.
+//
+// A contact and its entry are in different slots, and no script can write both. Instead, whoever writes either one
+// compares them afterwards, and corrects the entry until they agree. After any race, the last writer leaves it right.
+//
+// Release 0.7.0 writes contacts without the index. A Scanner fills and cleans it, and knows when it is complete.
+package addresses
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+)
+
+// shards is part of the stored format.
+const shards = 64
+
+// Index is the index of a deployment's contacts. It is safe for concurrent use, and its methods fail with
+// redisx.ErrUnavailable.
+type Index struct {
+	// Static after construction.
+	rdb      redisx.Commands
+	keys     redisx.Keyspace
+	contacts *family.Family
+	budget   time.Duration
+	wake     chan struct{} // holds one token when the Scanner should check the state; never closed
+
+	// The index is incomplete while this process has doubts that it has not recorded in Redis.
+	doubts, recorded atomic.Int64
+}
+
+// New returns the index of contacts, which are users' hashes with the field email. budget limits each round trip.
+func New(rdb redisx.Commands, keys redisx.Keyspace, contacts *family.Family, budget time.Duration) *Index {
+	return &Index{rdb: rdb, keys: keys, contacts: contacts, budget: budget, wake: make(chan struct{}, 1)}
+}
+
+// Write is a command that changes a user's contact.
+type Write struct {
+	UserID  string
+	Address string // what the contact has afterwards; "" if the command removes it
+	Command *redis.Cmd
+}
+
+// Apply sends the commands, and leaves their replies and errors in them. The entries share their pipeline, so that
+// Redis syncs its disk once for both. If only an entry cannot be written, the index is incomplete until the next scan.
+func (x *Index) Apply(ctx context.Context, writes []Write) {
+	var userIDs, keys []string
+	var cmds []*redis.Cmd
+	for _, w := range writes {
+		userIDs = append(userIDs, w.UserID)
+		keys = append(keys, x.contacts.Of(x.keys, w.UserID), x.shardOf(w.UserID))
+		cmds = append(cmds, w.Command, x.entryCommand(ctx, w.UserID, scoreOf(w.Address)))
+	}
+
+	round, cancel := context.WithTimeout(ctx, x.budget)
+	defer cancel()
+	redisx.SendEach(round, x.rdb, keys, cmds)
+
+	unavailable := func(cmd *redis.Cmd) bool { return cmd.Err() != nil && !redisx.Full(cmd.Err()) }
+	if slices.ContainsFunc(writes, func(w Write) bool { return unavailable(w.Command) }) {
+		x.Doubt() // the request fails, and should not wait for another timeout
+		return
+	}
+
+	if slices.ContainsFunc(cmds, unavailable) || x.reconcile(ctx, userIDs) != nil {
+		_ = x.Invalidate(ctx) // the Scanner retries it
+	}
+}
+
+// Erase removes the entry of a user whose contact has been removed. It works in a full Redis.
+func (x *Index) Erase(ctx context.Context, userID string) error {
+	return x.reconcile(ctx, []string{userID})
+}
+
+// maxCorrections bounds reconcile. Only a contact that keeps changing needs more than one.
+const maxCorrections = 10
+
+// reconcile makes the entries of some users agree with their contacts.
+func (x *Index) reconcile(ctx context.Context, userIDs []string) error {
+	for range maxCorrections {
+		corrected, err := x.correct(ctx, userIDs)
+		if err != nil || len(corrected) == 0 {
+			return err
+		}
+
+		userIDs = corrected
+	}
+
+	return redisx.Unavailable("index an address", errors.New("the contact keeps changing"))
+}
+
+// correct rewrites the entries that differ from their contacts, and returns their users.
+func (x *Index) correct(ctx context.Context, userIDs []string) (corrected []string, _ error) {
+	addresses, err := x.addressesOf(ctx, userIDs)
+	if err != nil {
+		return nil, err
+	}
+
+	entries, err := x.send(ctx, len(userIDs), func(i int) *redis.Cmd {
+		return redis.NewCmd(ctx, "zscore", x.shardOf(userIDs[i]), userIDs[i])
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	var scores []int64
+	for i, entry := range entries {
+		stored, _ := entry.Float64() // 0 without an entry
+		if score := scoreOf(addresses[i]); int64(stored) != score {
+			corrected = append(corrected, userIDs[i])
+			scores = append(scores, score)
+		}
+	}
+
+	_, err = x.send(ctx, len(corrected), func(i int) *redis.Cmd { return x.entryCommand(ctx, corrected[i], scores[i]) })
+
+	return corrected, err
+}
+
+// addressesOf reads the current addresses. A user without a contact has "".
+func (x *Index) addressesOf(ctx context.Context, userIDs []string) ([]string, error) {
+	replies, err := x.send(ctx, len(userIDs), func(i int) *redis.Cmd {
+		return redis.NewCmd(ctx, "hget", x.contacts.Of(x.keys, userIDs[i]), "email")
+	})
+
+	addresses := make([]string, len(replies))
+	for i, reply := range replies {
+		addresses[i], _ = reply.Val().(string)
+	}
+
+	return addresses, err
+}
+
+// send runs n commands, whose first argument is their key, in one round trip for each server. A missing key, or a
+// contact of another type, is no error.
+func (x *Index) send(ctx context.Context, n int, command func(i int) *redis.Cmd) ([]*redis.Cmd, error) {
+	keys := make([]string, n)
+	cmds := make([]*redis.Cmd, n)
+	for i := range n {
+		cmds[i] = command(i)
+		keys[i], _ = cmds[i].Args()[1].(string)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, x.budget)
+	defer cancel()
+	redisx.SendEach(ctx, x.rdb, keys, cmds)
+
+	for _, cmd := range cmds {
+		err := cmd.Err()
+		isContactOfAnotherType := cmd.Name() == "hget" && redis.HasErrorPrefix(err, "WRONGTYPE")
+		if err != nil && !errors.Is(err, redis.Nil) && !isContactOfAnotherType {
+			return cmds, redisx.Unavailable("use the index of addresses", err)
+		}
+	}
+
+	return cmds, nil
+}
+
+func (x *Index) entryCommand(ctx context.Context, userID string, score int64) *redis.Cmd {
+	if score == 0 {
+		return redis.NewCmd(ctx, "zrem", x.shardOf(userID), userID)
+	}
+
+	return redis.NewCmd(ctx, "zadd", x.shardOf(userID), score, userID)
+}
+
+func (x *Index) shardOf(userID string) string {
+	return x.shardKey(int(crc32.ChecksumIEEE([]byte(userID)) % shards))
+}
+
+func (x *Index) shardKey(shard int) string { return indexFamily.Key(x.keys, strconv.Itoa(shard)) }
+
+// scoreOf returns 0 only for "". Redis stores a number of 31 bits in four bytes.
+func scoreOf(address string) int64 {
+	if address == "" {
+		return 0
+	}
+
+	sum := sha256.Sum256([]byte(normalize(address)))
+
+	return cmp.Or(int64(binary.BigEndian.Uint32(sum[:])>>1), 1)
+}
+
+func normalize(address string) string { return strings.ToLower(strings.TrimSpace(address)) }

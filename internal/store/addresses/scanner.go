@@ -1,0 +1,202 @@
+package addresses
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"herald/internal/base/retry"
+	"herald/internal/redis/janitor"
+	"herald/internal/redis/redisx"
+)
+
+// The index is incomplete from each of these events until a scan has begun and ended:
+//
+//   - a node starts, because anything may have happened while none ran, such as a rollback or a restore
+//   - an old node is removed from the list of nodes; while it is listed, no scan completes the index
+//   - Redis loses data, or an entry cannot be written
+//
+// Limit: A search misses the contacts that release 0.7.0's `gateway import` stores beside running nodes until the next
+// periodic scan, and `complete` does not show it. That scan comes within minutes for few contacts, and at least daily.
+// Restart a node to start it at once.
+
+const (
+	pollEvery = 15 * time.Second
+	minPause  = 250 * time.Millisecond // between two checks of the state
+
+	// The time between two scans, as multiples of the duration of the last.
+	periodicFactor = 500
+	oldNodesFactor = 10
+
+	minInterval = time.Minute // of periodic scans
+	maxInterval = 24 * time.Hour
+
+	stepUsers = 200
+)
+
+var failureBackoff = retry.Backoff{Initial: time.Second, Max: 15 * time.Second}
+
+// ScannerOptions configures a Scanner. All fields are required.
+type ScannerOptions struct {
+	// Janitor sets the pace, and keeps two nodes from scanning at once.
+	Janitor *janitor.Janitor
+	// AllNodesIndex reports whether every listed node, dead or alive, writes the index. Before a node that does not
+	// is removed from the list, Index.Invalidate must have succeeded.
+	AllNodesIndex func(context.Context) (bool, error)
+	Log           *slog.Logger
+}
+
+// Scanner searches an Index, and keeps it complete.
+type Scanner struct {
+	// Static after construction.
+	index *Index
+	o     ScannerOptions
+
+	// Owned by Run.
+	ended time.Time // of this node's last scan, also one that failed
+	took  time.Duration
+}
+
+// NewScanner returns a Scanner. The index is incomplete until Run has scanned.
+func NewScanner(index *Index, o ScannerOptions) *Scanner {
+	index.Doubt()
+
+	return &Scanner{index: index, o: o}
+}
+
+// Run scans whenever that is needed, until ctx ends.
+func (s *Scanner) Run(ctx context.Context) {
+	failures := 0
+
+	for ctx.Err() == nil {
+		err := s.scanIfNeeded(ctx)
+
+		switch {
+		case err == nil:
+			failures = 0
+			s.awaitWake(ctx)
+		case errors.Is(err, janitor.ErrTaken): // that scan may have begun before this node's doubt
+			redisx.Sleep(ctx, time.Second)
+		case redisx.Full(err):
+			s.o.Log.Debug("the index of addresses is incomplete until Redis has room", "error", err)
+			redisx.Sleep(ctx, max(5*time.Second, oldNodesFactor*s.took))
+		default:
+			failures++
+			s.o.Log.Debug("cannot scan the contacts, will retry", "error", err) // an outage is reported elsewhere
+			redisx.Sleep(ctx, failureBackoff.Delay(failures))
+		}
+	}
+}
+
+func (s *Scanner) awaitWake(ctx context.Context) {
+	redisx.Sleep(ctx, minPause)
+
+	select {
+	case <-s.index.wake:
+	case <-time.After(pollEvery):
+	case <-ctx.Done():
+	}
+}
+
+func (s *Scanner) scanIfNeeded(ctx context.Context) error {
+	if err := s.index.recordDoubts(ctx); err != nil {
+		return err
+	}
+
+	state, err := s.state(ctx)
+	if err != nil {
+		return err
+	}
+
+	catchUp := state.oldNodes && time.Since(s.ended) > max(time.Second, oldNodesFactor*s.took)
+	if state.scanned && !state.due && !catchUp {
+		return nil
+	}
+
+	return s.o.Janitor.Exclusively(ctx, "addresses", s.scan)
+}
+
+// scan cleans before it fills, because only cleaning works in a full Redis.
+func (s *Scanner) scan(ctx context.Context) error {
+	began := time.Now()
+	defer func() {
+		s.ended = time.Now()
+		s.took = s.ended.Sub(began)
+	}()
+
+	epochs, err := s.index.beginScan(ctx)
+	if err != nil {
+		return err
+	}
+
+	for shard := range shards {
+		if err := s.clean(ctx, s.index.shardKey(shard)); err != nil {
+			return err
+		}
+	}
+
+	if err := s.o.Janitor.ScanUsers(ctx, s.index.contacts, func(userIDs []string) error { return s.step(ctx, userIDs) }); err != nil {
+		return err
+	}
+
+	interval := min(max(minInterval, periodicFactor*time.Since(began)), maxInterval)
+
+	return s.index.endScan(ctx, epochs, time.Now().Add(interval))
+}
+
+// clean removes the entries of a shard whose users have no contact.
+func (s *Scanner) clean(ctx context.Context, key string) error {
+	for cursor := uint64(0); ; {
+		round, cancel := context.WithTimeout(ctx, s.index.budget)
+		pairs, next, err := s.index.rdb.ZScan(round, key, cursor, "", stepUsers).Result()
+		cancel()
+		if err != nil {
+			return redisx.Unavailable("scan the index of addresses", err)
+		}
+
+		var userIDs []string
+		for pair := range slices.Chunk(pairs, 2) {
+			userIDs = append(userIDs, pair[0])
+		}
+
+		addresses, err := s.index.addressesOf(ctx, userIDs)
+		if err != nil {
+			return err
+		}
+
+		var gone []string
+		for i, address := range addresses {
+			if address == "" {
+				gone = append(gone, userIDs[i])
+			}
+		}
+
+		if err := s.step(ctx, gone); err != nil || next == 0 {
+			return err
+		}
+
+		cursor = next
+		redisx.Sleep(ctx, s.o.Janitor.Pause())
+	}
+}
+
+// step reconciles some users, and then waits as long as that took. The busier Redis is, the slower is the scan.
+func (s *Scanner) step(ctx context.Context, userIDs []string) error {
+	if len(userIDs) == 0 {
+		return nil
+	}
+	if err := s.o.Janitor.Yield(ctx); err != nil {
+		return err
+	}
+
+	began := time.Now()
+	if err := s.index.reconcile(ctx, userIDs); err != nil {
+		return err
+	}
+
+	redisx.Sleep(ctx, time.Since(began))
+
+	return nil
+}

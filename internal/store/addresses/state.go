@@ -1,0 +1,159 @@
+package addresses
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
+)
+
+// Each primary has a hash with these fields, so that one that comes back empty makes the index incomplete, and so
+// that a doubt can be recorded while another primary is down.
+const (
+	epochField   = "epoch"   // random; a scan sets it at its start if it is missing, and Invalidate removes it
+	scannedField = "scanned" // the epoch at the start of the last scan that has ended
+	dueField     = "due"     // when the next scan is due, in Unix ms
+)
+
+const stateLife = 2 * maxInterval
+
+// state is what is known about the index.
+type state struct {
+	scanned  bool // a whole scan has followed the last doubt
+	due      bool // it is time for the periodic scan
+	oldNodes bool // a node may be writing contacts without the index
+}
+
+func (s state) complete() bool { return s.scanned && !s.oldNodes }
+
+// Doubt makes the index incomplete until the next scan. It never blocks: the Scanner tells the other nodes.
+func (x *Index) Doubt() {
+	x.doubts.Add(1)
+	x.wakeScanner()
+}
+
+// Invalidate is Doubt, but tells the other nodes before it returns. It works in a full Redis.
+func (x *Index) Invalidate(ctx context.Context) error {
+	x.doubts.Add(1)
+	defer x.wakeScanner()
+
+	return x.recordDoubts(ctx)
+}
+
+func (x *Index) wakeScanner() {
+	select {
+	case x.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (x *Index) recordDoubts(ctx context.Context) error {
+	doubts := x.doubts.Load()
+	if doubts == x.recorded.Load() {
+		return nil
+	}
+
+	keys := x.stateKeys(ctx)
+	replies, err := x.send(ctx, len(keys), func(i int) *redis.Cmd { return redis.NewCmd(ctx, "hdel", keys[i], epochField) })
+	if !slices.ContainsFunc(replies, func(reply *redis.Cmd) bool { return reply.Err() == nil }) {
+		return err
+	}
+
+	x.recorded.Store(doubts) // after a race it is too low, which costs another scan
+
+	return nil
+}
+
+func (x *Index) stateKeys(ctx context.Context) (keys []string) {
+	ctx, cancel := context.WithTimeout(ctx, x.budget)
+	defer cancel()
+
+	for _, tag := range redisx.ShardTags(ctx, x.rdb, redisx.AllSlots) {
+		keys = append(keys, stateFamily.Key(x.keys, tag))
+	}
+
+	return keys
+}
+
+func (s *Scanner) state(ctx context.Context) (state, error) {
+	x := s.index
+
+	// The nodes come first, because an old one invalidates the index before it leaves the list.
+	allIndex, err := s.o.AllNodesIndex(ctx)
+	if err != nil {
+		return state{}, err
+	}
+	result := state{scanned: x.doubts.Load() == x.recorded.Load(), oldNodes: !allIndex}
+
+	keys := x.stateKeys(ctx)
+	replies, err := x.send(ctx, len(keys), func(i int) *redis.Cmd {
+		return redis.NewCmd(ctx, "hmget", keys[i], epochField, scannedField, dueField)
+	})
+	if err != nil {
+		return state{}, err
+	}
+
+	for _, reply := range replies {
+		fields, _ := reply.Slice() // send has checked the reply
+		text, _ := fields[2].(string)
+		due, _ := strconv.ParseInt(text, 10, 64)
+
+		result.scanned = result.scanned && fields[0] != nil && fields[0] == fields[1]
+		result.due = result.due || time.Now().UnixMilli() >= due
+	}
+
+	return result, nil
+}
+
+// beginScan returns the epoch in each key of the state.
+func (x *Index) beginScan(ctx context.Context) (map[string]string, error) {
+	epochs := map[string]string{}
+
+	for _, key := range x.stateKeys(ctx) {
+		var epoch *redis.StringCmd
+		err := x.writeState(ctx, key, func(p redis.Pipeliner) {
+			p.HSetNX(ctx, key, epochField, rand.Text())
+			epoch = p.HGet(ctx, key, epochField)
+		})
+		if err != nil {
+			return nil, err
+		}
+
+		epochs[key] = epoch.Val()
+	}
+
+	return epochs, nil
+}
+
+func (x *Index) endScan(ctx context.Context, epochs map[string]string, due time.Time) error {
+	for key, epoch := range epochs {
+		err := x.writeState(ctx, key, func(p redis.Pipeliner) { p.HSet(ctx, key, scannedField, epoch, dueField, due.UnixMilli()) })
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// writeState works in a full Redis.
+func (x *Index) writeState(ctx context.Context, key string, queue func(redis.Pipeliner)) error {
+	ctx, cancel := context.WithTimeout(ctx, x.budget)
+	defer cancel()
+
+	p := x.rdb.Pipeline()
+	queue(p)
+	redisx.Renew(ctx, p, key, stateLife)
+	cmds, _ := p.Exec(ctx) // Insist returns the error
+
+	if err := redisx.Insist(ctx, x.rdb, cmds...); err != nil {
+		return redisx.Unavailable("record a scan of the contacts", err)
+	}
+
+	return nil
+}
