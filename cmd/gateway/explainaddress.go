@@ -24,15 +24,9 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 
 	isID := notify.ValidUserID(x.User)
 	if isID {
-		// Without the key where possible, so that the audit log does not get an address as a user's id.
-		probe := explainCommand{User: x.User}
-		body, status, err := probe.ask(transport, admin, "")
+		body, _, err := explainCommand{User: x.User, APIKey: x.APIKey}.askUnaudited(transport, admin, key)
 		if err != nil {
 			return nil, 0, err
-		}
-		if status == http.StatusForbidden {
-			probe.APIKey = x.APIKey
-			body, _, _ = probe.ask(transport, admin, key) // the next request reports a failure
 		}
 
 		var user struct{ Known bool }
@@ -59,9 +53,21 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 		note("This is the address of the user %s.", printable(x.User))
 	case !isID:
 		return nil, 0, fmt.Errorf("%w: no contact was found, and a user id %w", errNoSingleUser, notify.ErrUserID)
+	default:
+		return x.askUnaudited(transport, admin, key)
 	}
 
 	return x.ask(transport, admin, key)
+}
+
+// askUnaudited sends the key only if the listener requires one, so that an address is not logged as a user's id.
+func (x explainCommand) askUnaudited(transport *http.Transport, admin, key string) (body []byte, status int, err error) {
+	body, status, err = x.ask(transport, admin, "")
+	if status == http.StatusForbidden {
+		return x.ask(transport, admin, key)
+	}
+
+	return body, status, err
 }
 
 func (x explainCommand) search(transport *http.Transport, admin, key string) (found addresses.Result, _ error) {

@@ -122,8 +122,7 @@ func (x *Index) correct(ctx context.Context, userIDs []string) (corrected []stri
 
 	var scores []int64
 	for i, entry := range entries {
-		stored, _ := entry.Float64() // 0 without an entry
-		if score := scoreOf(addresses[i]); int64(stored) != score {
+		if score := scoreOf(addresses[i]); score != scoreIn(entry) {
 			corrected = append(corrected, userIDs[i])
 			scores = append(scores, score)
 		}
@@ -196,6 +195,16 @@ func scoreOf(address string) int64 {
 	sum := sha256.Sum256([]byte(normalize(address)))
 
 	return cmp.Or(int64(binary.BigEndian.Uint32(sum[:])>>1), 1)
+}
+
+// scoreIn reads the reply to ZSCORE, which is a number in RESP3 and a string in RESP2. It is 0 without an entry.
+func scoreIn(reply *redis.Cmd) int64 {
+	score, isNumber := reply.Val().(float64)
+	if !isNumber {
+		score, _ = reply.Float64()
+	}
+
+	return int64(score)
 }
 
 func normalize(address string) string { return strings.ToLower(strings.TrimSpace(address)) }
