@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"herald/internal/app/commands"
 	"herald/internal/feature/explain"
 	"herald/internal/net/listen"
+	"herald/notify"
 )
 
 // explainCommand is `gateway explain`. It needs no settings to ask a running gateway.
@@ -247,13 +249,46 @@ func writeAnswer(s *screen, indent, about string, a explain.Answer) {
 	if len(steps) == 0 {
 		note = a.Also // all that an older gateway has
 	}
-	for _, line := range slices.Concat([]string{about}, moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), steps, []string{note}) {
+	for _, line := range slices.Concat([]string{about}, moment("delivered", a.DeliveredAt), moment("read", a.ReadAt), steps, messageID(a), []string{note}) {
 		if line != "" {
 			s.line("%s  %s", indent, line)
 		}
 	}
 	if a.Advice != "" {
 		s.line("%s  → %s", indent, a.Advice)
+	}
+}
+
+// messageID returns a line with the Message-ID of a notification's e-mail, or none.
+func messageID(a explain.Answer) []string {
+	if a.Channels == nil || (*a.Channels)["email"].MessageID == "" {
+		return nil
+	}
+
+	return []string{"Message-ID: " + (*a.Channels)["email"].MessageID}
+}
+
+// writeEarlierEvents folds the other rows of a group into a line, and the messages that were attempted for them.
+func writeEarlierEvents(s *screen, events []explain.Answer) {
+	if len(events) == 0 {
+		return
+	}
+
+	s.line("  earlier events of its group on this page: %d", len(events))
+
+	var lines []string
+	for _, a := range events {
+		attempted := maps.Clone(*cmp.Or(a.Channels, &explain.Steps{}))
+		maps.DeleteFunc(attempted, func(_ string, step explain.Step) bool {
+			return step.State != explain.Sent && step.State != explain.Failed
+		})
+
+		for _, line := range slices.Concat(attempted.Lines(), messageID(a)) {
+			if !slices.Contains(lines, line) {
+				lines = append(lines, line)
+				s.line("    %d, %s", a.ID, line)
+			}
+		}
 	}
 }
 
@@ -266,10 +301,21 @@ func moment(what string, at *int64) []string {
 }
 
 func heading(a explain.Answer) string {
-	if a.ID == 0 {
-		return joined("not stored", a.Kind, labelsText(a.Workspace, a.About, a.Ref), a.Title)
+	id := "not stored"
+	if a.ID != 0 {
+		id = fmt.Sprint(a.ID)
 	}
-	return joined(fmt.Sprint(a.ID), a.Kind, labelsText(a.Workspace, a.About, a.Ref), a.Title)
+
+	return joined(id, a.Kind, labelsText(named(a.Workspace, a.WorkspaceName), a.About, a.Ref), a.Title)
+}
+
+// named returns a workspace's name with its id, which requests need.
+func named(workspace, name string) string {
+	if name == "" {
+		return workspace
+	}
+
+	return name + " (" + workspace + ")"
 }
 
 func labelsText(workspace, about, ref string) string {
@@ -294,8 +340,8 @@ func joined(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
-// userText begins with the newest failure. It lists the scheduled and recent notifications, the newest first,
-// and then what happened to connections.
+// userText begins with the summary. It lists the scheduled and recent notifications, the newest first,
+// and then repairs and what happened to connections.
 func userText(u explain.User) string {
 	var s screen
 	event := func(at time.Time, text string) {
@@ -306,11 +352,21 @@ func userText(u explain.User) string {
 		s.line("")
 		s.line("scheduled for %s  %s", stamp(at), text)
 	}
-	if u.Lead != nil {
-		s.line("%s", u.Lead.Text)
-		s.line("  → %s", u.Lead.Advice)
+	advised := func(text, advice string) {
+		s.line("%s", text)
+		if advice != "" {
+			s.line("  → %s", advice)
+		}
+	}
+
+	if u.Summary != nil && u.Known {
+		advised(u.Summary.Email.Text, u.Summary.Email.Advice)
 	}
 	s.line("%s", u.Text)
+	if u.Lead != nil {
+		advised("The newest failure: "+u.Lead.Text, u.Lead.Advice)
+	}
+
 	if u.Contact != nil {
 		s.line("E-mail: %s", u.Contact.Email)
 		if b := u.Contact.Bounced; b != nil {
@@ -321,13 +377,13 @@ func userText(u explain.User) string {
 		s.line("Preferences: %s", compactJSON(u.Stored))
 	}
 	for _, id := range slices.Sorted(maps.Keys(u.Workspaces)) {
-		s.line("Preferences in the workspace %s: %s", id, compactJSON(u.Workspaces[id]))
+		s.line("Preferences in the workspace %s: %s", named(id, u.WorkspaceNames[id]), compactJSON(u.Workspaces[id]))
 	}
 	if u.MoreWorkspaces {
 		s.line("The user has preferences in further workspaces.")
 	}
 	for _, thing := range u.Mutes {
-		s.line("Muted: %s", labelsText(thing.Workspace, thing.About, ""))
+		s.line("Muted: %s", labelsText(named(thing.Workspace, u.WorkspaceNames[thing.Workspace]), thing.About, ""))
 	}
 	if u.MoreMutes {
 		s.line("GET /users/<id>/inbox/mutes lists the older mutes.")
@@ -336,22 +392,35 @@ func userText(u explain.User) string {
 		s.line("%s", u.Note)
 	}
 	for _, later := range slices.Backward(u.Scheduled) {
-		scheduled(later.At, joined(later.ID, later.Kind, labelsText(later.Workspace, later.About, later.Ref), later.Title))
+		scheduled(later.At, joined(later.ID, later.Kind, labelsText(named(later.Workspace, later.WorkspaceName), later.About, later.Ref), later.Title))
 		s.line("  %s: It is not due yet, and will be published at %s.", explain.Scheduled, stamp(later.At))
 	}
+
+	groups := map[notify.ID][]explain.Answer{}
 	for _, a := range u.Notifications {
+		groups[a.Group] = append(groups[a.Group], a)
+	}
+
+	for _, a := range u.Notifications {
+		if a.Group != 0 && groups[a.Group][0].ID != a.ID {
+			continue
+		}
+
 		if a.Cause == explain.Scheduled {
 			scheduled(a.At, heading(a))
 		} else {
 			event(a.At, heading(a))
 		}
 		writeAnswer(&s, "  ", "", a)
+		if a.Group != 0 {
+			writeEarlierEvents(&s, groups[a.Group][1:])
+		}
 	}
 	if u.Next != nil {
 		s.line("")
 		s.line("For older ones add --before %d", *u.Next)
 	}
-	for _, c := range u.Connections {
+	for _, c := range slices.Concat(u.Repairs, u.Connections) {
 		event(c.At, c.Text)
 	}
 	if u.Known && !u.Private {

@@ -13,8 +13,8 @@ import (
 func TestOthersTextCannotControlTheTerminal(t *testing.T) {
 	t.Parallel()
 	const bad = "a\x1b[2J\u009b\u202e\r\nforged"
-	answer := explain.Answer{Kind: bad, Text: bad, Also: bad, Advice: bad, Title: bad, Note: bad, Channels: &explain.Steps{bad: {Detail: bad}}}
-	body, _ := json.Marshal(explain.User{Text: bad, Lead: &explain.Lead{Text: bad, Advice: bad}, Notifications: []explain.Answer{answer}, Scheduled: []explain.Later{{Title: bad}}})
+	answer := explain.Answer{Kind: bad, Text: bad, Also: bad, Advice: bad, Title: bad, Note: bad, Channels: &explain.Steps{bad: {Detail: bad}, "email": {MessageID: bad}}, WorkspaceName: bad}
+	body, _ := json.Marshal(explain.User{Known: true, Summary: &explain.Summary{Email: explain.Finding{Text: bad, Advice: bad}}, Text: bad, Lead: &explain.Lead{Text: bad, Advice: bad}, Notifications: []explain.Answer{answer}, Scheduled: []explain.Later{{Title: bad}}})
 	var text, asJSON strings.Builder
 	if (explainCommand{}).print(body, &text) != nil || (explainCommand{JSON: true}).print(body, &asJSON) != nil || !json.Valid([]byte(asJSON.String())) {
 		t.Fatalf("printed %q and %q", &text, &asJSON)

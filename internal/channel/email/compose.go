@@ -70,7 +70,7 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 	}
 	msg.FromMailAddress(from)
 	msg.ToMailAddress(&mail.Address{Address: e.to})
-	msg.SetMessageIDWithValue(c.messageID(m))
+	msg.SetMessageIDWithValue(c.MessageID(m))
 	msg.Subject(asText(r.Subject))
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office replies
 	msg.SetGenHeader(gomail.HeaderContentLang, r.Language)
@@ -119,8 +119,8 @@ func (c *Channel) render(l Letter) (Rendered, error) {
 	return Render(l)
 }
 
-// messageID returns the Message-ID without its angle brackets.
-func (c *Channel) messageID(m delivery.Message) string {
+// MessageID returns the Message-ID without its angle brackets.
+func (c *Channel) MessageID(m delivery.Message) string {
 	about := fmt.Sprint("notification ", m.About())
 	if m.Resend != 0 {
 		about = fmt.Sprint("resend ", m.Resend, " of ", about)

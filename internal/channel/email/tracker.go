@@ -24,7 +24,7 @@ func (c *Channel) trackedAttempt(ctx context.Context, m delivery.Message, to Con
 	}
 
 	now := time.Now()
-	messageID := c.messageID(m)
+	messageID := c.MessageID(m)
 	err := c.o.Tracker.Sending(ctx, m.UserID, to.Email, messageID, m.ID, now)
 	c.warnUntracked(ctx, err)
 

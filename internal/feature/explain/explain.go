@@ -18,12 +18,14 @@ import (
 	"herald/internal/feature/broadcast"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/bounces"
 	"herald/internal/store/digests"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/internal/store/schedule"
 	"herald/internal/store/topics"
+	"herald/internal/store/workspaces"
 	"herald/notify"
 	"herald/push"
 )
@@ -43,6 +45,8 @@ type Deps struct {
 	Broadcasts *broadcast.Broadcasts // optional
 	Digests    *digests.Store        // optional
 	Topics     *topics.Store         // optional
+	Bounces    *bounces.Store        // optional
+	Workspaces *workspaces.Store     // optional
 	Channels   []delivery.Channel    // those of this node
 	Email      bool                  // this node sends e-mail
 
@@ -82,11 +86,17 @@ type Answer struct {
 	Ref       string `json:"ref,omitempty"`
 	Broadcast string `json:"broadcast,omitempty"` // of which it is a copy
 
+	WorkspaceName string    `json:"workspaceName,omitempty"` // if it is registered
+	Group         notify.ID `json:"group,omitempty"`         // the same for all events of a group
+	GroupCount    int       `json:"groupCount,omitempty"`    // of the events that a group's item stands for
+
 	Cause  Cause  `json:"cause"`
 	Text   string `json:"text"`             // the cause in a sentence
 	Advice string `json:"advice,omitempty"` // what to do
 	Also   string `json:"also,omitempty"`   // Note, and Channels in sentences
 	Note   string `json:"note,omitempty"`   // what else is known, or not known
+
+	PlainAdvice string `json:"plainAdvice,omitempty"` // Advice without HTTP
 
 	Title       string `json:"title,omitempty"` // only with permission
 	SentAt      int64  `json:"sentAt"`          // At in Unix ms; 0 if it is not known, or At is only a plan
@@ -138,7 +148,7 @@ func (e *Explainer) One(ctx context.Context, q Query) (Answer, error) {
 	if q.Reference == "" {
 		return Answer{}, ErrReference
 	}
-	t, err := e.Timeline(ctx, q)
+	t, err := e.timeline(ctx, e.ask(ctx, q.UserID), q)
 	switch {
 	case len(t.Notifications) > 0:
 		return t.Notifications[0], nil

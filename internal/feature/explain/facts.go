@@ -48,6 +48,9 @@ type facts struct {
 	fetched     func() *recipients.Preferences      // see fetchedPreferences
 	groups      map[notify.ID]*inbox.Group          // see groupAfter
 	groupThings map[notify.ID]notify.Thing          // see groupThing
+	answers     map[notify.ID]Answer                // see rowOf
+	names       map[string]string                   // see readName
+	wasSent     func(messageID string) bool         // see withMessageID
 	merged      []history.Event                     // the result of events
 }
 

@@ -42,6 +42,22 @@ func (e *Explainer) readChoice(ctx context.Context, f *facts, l notify.Labels) e
 	return nil
 }
 
+// readName returns the name of a workspace, or "" if it is not registered.
+func (e *Explainer) readName(ctx context.Context, f *facts, workspace string) (string, error) {
+	name, known := f.names[workspace]
+	if known || e.Workspaces == nil {
+		return name, nil
+	}
+
+	w, err := e.Workspaces.Get(ctx, workspace)
+	if err != nil {
+		return "", err
+	}
+	f.names[workspace] = w.Name
+
+	return w.Name, nil
+}
+
 // choiceFor returns what the user wants now for a notification.
 func (f *facts) choiceFor(l notify.Labels) *recipients.Choice {
 	if choice := f.choices[l.Thing()]; choice != nil {

@@ -11,13 +11,14 @@ import (
 	"herald/notify"
 )
 
-// Lead is a user's newest failure, with which a report begins: a channel that has given up on a message, or a
-// rejected publish.
+// Lead is a user's newest failure: a channel that has given up on a message, or a rejected publish.
 type Lead struct {
 	ID     notify.ID `json:"id,omitempty"` // absent if it was never stored
 	At     int64     `json:"at"`           // Unix ms
 	Text   string    `json:"text"`
 	Advice string    `json:"advice,omitempty"`
+
+	PlainAdvice string `json:"plainAdvice,omitempty"` // Advice without HTTP
 }
 
 // lead returns nil without a failure. page is the newest one, and the journal may know of a failure before it.
@@ -43,11 +44,11 @@ func (e *Explainer) lead(ctx context.Context, f *facts, page []Answer) (newest *
 // leads returns the failures of one notification.
 func (a Answer) leads() (list []Lead) {
 	if a.Cause == RateLimited || a.Cause == Refused {
-		return []Lead{{At: a.SentAt, Text: "A notification failed. " + a.Text, Advice: a.Advice}}
+		return []Lead{{At: a.SentAt, Text: "A notification failed. " + a.Text, Advice: a.Advice, PlainAdvice: a.PlainAdvice}}
 	}
 	for _, name := range slices.Sorted(maps.Keys(*a.Channels)) {
 		if s := (*a.Channels)[name]; s.State == Failed && s.At != nil {
-			list = append(list, Lead{a.ID, *s.At, fmt.Sprintf("Notification %d failed via %s. %s", a.ID, name, s.Detail), s.remedy})
+			list = append(list, Lead{a.ID, *s.At, fmt.Sprintf("Notification %d failed via %s. %s", a.ID, name, s.Detail), s.remedy, plain(s.remedy)})
 		}
 	}
 	return list

@@ -79,6 +79,10 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 		return a.because(Recalled, "A backend recalled it from its group."), nil
 	}
 
+	if origin := f.groups[absent.By].Plans.Origin; origin <= a.ID { // wasRecalledFromGroup has read it
+		a.Group = origin
+	}
+
 	t.gone = Replaced
 	if event := t.event(); event != nil && !event.Gone { // its group holds it, and judges it by itself
 		a = f.describe(a, parseFrame(event.JSON))

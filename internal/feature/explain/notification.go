@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
 	"herald/notify"
 )
 
@@ -83,6 +84,9 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	a, t := Answer{UserID: f.userID, ID: id, stored: found}, trail{Notification: n, id: id, plan: f.planOf(id, group), group: group}
 	if found {
 		a = f.received(f.describe(a, fr), n)
+		if fr.Group != nil {
+			a.Group, a.GroupCount = group.Plans.Origin, fr.Group.Count
+		}
 	} else if a, err = e.missing(ctx, f, a, &t); err != nil {
 		return Answer{}, err
 	}
@@ -100,6 +104,13 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		a = a.noting("It is hidden from the inbox, because it is older than " + e.retention() + "; gateway doctor says when it will be deleted.")
 	}
 	e.elaborate(ctx, f, a)
+
+	if s := a.email(); s.State != "" {
+		(*a.Channels)[recipients.Email], err = e.withMessageID(ctx, f, id, s)
+		if err != nil {
+			return Answer{}, err
+		}
+	}
 
 	if a.Cause == "" && fr.Quiet {
 		imported, err := e.Broker.Boxes().WasImported(ctx, f.userID, id)
@@ -208,6 +219,7 @@ func (a Answer) finished() Answer {
 		a = a.noting("Its title was not kept.")
 	}
 
+	a.PlainAdvice = plain(a.Advice)
 	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Channels.Lines(), " "))
 	return a
 }

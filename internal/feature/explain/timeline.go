@@ -16,6 +16,9 @@ import (
 
 // Timeline is the response of GET /users/<id>/timeline.
 type Timeline struct {
+	Summary *Summary `json:"summary"`
+	Repairs []Past   `json:"repairs,omitempty"` // who has resubscribed the user or resent something, the newest first
+
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last
 
@@ -53,6 +56,8 @@ type Later struct {
 	Workspace string `json:"workspace,omitempty"`
 	About     string `json:"about,omitempty"`
 	Ref       string `json:"ref,omitempty"`
+
+	WorkspaceName string `json:"workspaceName,omitempty"` // if it is registered
 }
 
 // Query selects a part of a user's timeline.
@@ -74,7 +79,19 @@ const (
 // Timeline says what became of a user's notifications. It only reads, so it delivers no announcement. It fails with
 // ErrReference or redisx.ErrUnavailable.
 func (e *Explainer) Timeline(ctx context.Context, q Query) (Timeline, error) {
-	return e.timeline(ctx, e.ask(ctx, q.UserID), q)
+	return e.summarized(ctx, e.ask(ctx, q.UserID), q)
+}
+
+// summarized is timeline with the parts that do not depend on the query.
+func (e *Explainer) summarized(ctx context.Context, f *facts, q Query) (Timeline, error) {
+	t, err := e.timeline(ctx, f, q)
+	if err != nil {
+		return t, err
+	}
+
+	t.Summary, err = e.summarize(ctx, f)
+
+	return t, err
 }
 
 // timeline returns what it has read so far even with an error.
@@ -91,18 +108,8 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 	if err != nil {
 		return t, err
 	}
-	for _, r := range rows {
-		a, err := r.explain()
-		if err != nil {
-			return t, err
-		}
-		if a.Cause == Muted {
-			if err := e.readChoice(ctx, f, a.labels()); err != nil {
-				return t, err
-			}
-			a.Advice = e.adviceOnMuted(f, a)
-		}
-		t.Notifications = append(t.Notifications, a.finished())
+	if t.Notifications, err = e.answers(ctx, f, rows); err != nil {
+		return t, err
 	}
 	switch err = e.addProfile(ctx, f, &t); {
 	case err != nil:
@@ -112,6 +119,46 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 		t.Note, err = e.droppedNote(ctx, f.userID)
 	}
 	return t, err
+}
+
+// answers explains rows. It returns those that it has so far even with an error.
+func (e *Explainer) answers(ctx context.Context, f *facts, rows []row) ([]Answer, error) {
+	list := []Answer{}
+	for _, r := range rows {
+		a, err := r.explain()
+		if err != nil {
+			return list, err
+		}
+
+		if a.Cause == Muted {
+			if err := e.readChoice(ctx, f, a.labels()); err != nil {
+				return list, err
+			}
+			a.Advice = e.adviceOnMuted(f, a)
+		}
+
+		if a.WorkspaceName, err = e.readName(ctx, f, a.Workspace); err != nil {
+			return list, err
+		}
+		list = append(list, a.finished())
+	}
+
+	return list, nil
+}
+
+// rowOf returns the row of a stored notification. The page and the summary share its explanation.
+func (e *Explainer) rowOf(ctx context.Context, f *facts, id notify.ID, published int64) row {
+	explain := func() (a Answer, err error) {
+		a, known := f.answers[id]
+		if !known {
+			a, err = e.notification(ctx, f, id)
+			f.answers[id] = a // an error ends the request
+		}
+
+		return a, err
+	}
+
+	return row{int64(id), published, explain}
 }
 
 // row is a notification of a page.
@@ -150,7 +197,7 @@ func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit 
 		return nil, nil, err
 	}
 	for id, at := range published {
-		rows = append(rows, row{int64(id), at, func() (Answer, error) { return e.notification(ctx, f, id) }})
+		rows = append(rows, e.rowOf(ctx, f, id, at))
 	}
 	for id, at := range withoutCopy {
 		rows = append(rows, row{place: at.UnixMilli(), explain: func() (Answer, error) { return e.broadcast(ctx, f, id) }})
@@ -216,7 +263,11 @@ func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error
 	later, _, err := e.Schedule.List(ctx, f.userID, "", listed)
 	for _, s := range later {
 		d := s.Draft
-		t.Scheduled = append(t.Scheduled, Later{ID: s.ID, At: s.At, Kind: d.Kind, Title: f.title(d.Message), Workspace: d.Workspace, About: d.About, Ref: d.Ref})
+		name, err := e.readName(ctx, f, d.Workspace)
+		if err != nil {
+			return err
+		}
+		t.Scheduled = append(t.Scheduled, Later{ID: s.ID, At: s.At, Kind: d.Kind, Title: f.title(d.Message), Workspace: d.Workspace, About: d.About, Ref: d.Ref, WorkspaceName: name})
 	}
 	if e.Topics != nil && err == nil {
 		var page topics.Page

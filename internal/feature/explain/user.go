@@ -23,7 +23,10 @@ import (
 type User struct {
 	UserID string `json:"userId"`
 	Known  bool   `json:"known"` // there is anything about the user
-	Text   string `json:"text"`  // the most important in a sentence
+	Text   string `json:"text"`  // the connections and the unread count, or why there are none
+
+	Summary *Summary `json:"summary,omitempty"` // absent with Problem
+	Repairs []Past   `json:"repairs,omitempty"`
 
 	Lead *Lead `json:"newestFailure,omitempty"` // only on the first page
 
@@ -44,6 +47,8 @@ type User struct {
 
 	Workspaces     map[string]recipients.Document `json:"workspacePreferences,omitempty"` // the first by id
 	MoreWorkspaces bool                           `json:"moreWorkspaces,omitempty"`
+
+	WorkspaceNames map[string]string `json:"workspaceNames,omitempty"` // by id, of the registered ones in this report
 
 	// As in Timeline.
 	Notifications []Answer             `json:"notifications"`
@@ -66,7 +71,7 @@ type Device struct {
 	UpTo notify.ID `json:"acknowledgedUpTo"`
 }
 
-// Past is the end of a connection, or a refused connect.
+// Past is the end of a connection, a refused connect, or a repair.
 type Past struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
@@ -82,7 +87,8 @@ func (e *Explainer) Report(ctx context.Context, q Query) User {
 	f := e.ask(ctx, q.UserID)
 	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past(), Private: q.Private}
 	var state inbox.State
-	t, err := e.timeline(ctx, f, q)
+	t, err := e.summarized(ctx, f, q)
+	u.Summary, u.Repairs = t.Summary, t.Repairs
 	u.Notifications, u.Next, u.Note, u.Scheduled, u.Stored, u.Profile = t.Notifications, t.Next, t.Note, t.Scheduled, t.Stored, t.Profile
 	if err == nil {
 		state, err = e.Broker.Boxes().State(ctx, q.UserID)
@@ -94,13 +100,16 @@ func (e *Explainer) Report(ctx context.Context, q Query) User {
 		err = e.addWorkspaces(ctx, &u)
 	}
 	if err == nil {
+		err = e.addWorkspaceNames(ctx, f, &u)
+	}
+	if err == nil {
 		u.Known, err = e.hasKeys(ctx, q.UserID)
 	}
 	if err == nil && q.Before == 0 {
 		u.Lead, err = e.lead(ctx, f, t.Notifications)
 	}
 	if err != nil {
-		u.Problem = cause(err).Error()
+		u.Problem, u.Summary = cause(err).Error(), nil
 		u.addUnsent(f)
 	} else if e.Email {
 		u.Email = new(f.contact.Email != "")
@@ -135,6 +144,24 @@ func (e *Explainer) addWorkspaces(ctx context.Context, u *User) (err error) {
 	}
 
 	return err
+}
+
+func (e *Explainer) addWorkspaceNames(ctx context.Context, f *facts, u *User) error {
+	ids := slices.Collect(maps.Keys(u.Workspaces))
+	for _, thing := range u.Mutes {
+		ids = append(ids, thing.Workspace)
+	}
+
+	for _, id := range ids {
+		if _, err := e.readName(ctx, f, id); err != nil {
+			return err
+		}
+	}
+
+	u.WorkspaceNames = maps.Clone(f.names)
+	maps.DeleteFunc(u.WorkspaceNames, func(_, name string) bool { return name == "" })
+
+	return nil
 }
 
 // hasKeys reports whether Redis has anything of a user, in any feature.
@@ -222,7 +249,7 @@ func (u *User) addUnsent(f *facts) {
 	}
 }
 
-// sum says the most important in a sentence.
+// sum sets Known and Text.
 func (u *User) sum(f *facts) {
 	connections, nodes := 0, 0
 	for _, n := range f.nodes {

@@ -1,0 +1,31 @@
+package explain
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	// httpClause matches the part of a sentence that says by which request to do something.
+	httpClause = regexp.MustCompile(`(, or)? with (PUT|POST) /[\w/<>]+( and the body \{\S+\})?` +
+		`|, or your backend can send .*? for the user| after the Retry-After of the response`)
+	// httpWord matches a method, a path or a query.
+	httpWord = regexp.MustCompile(`\b(GET|PUT|POST|PATCH|DELETE)\b| /\w| \?\w+=`)
+)
+
+// plain returns advice for somebody who sends no requests. It removes the clauses that name a request, and the
+// sentences that are about one.
+func plain(advice string) string {
+	if advice == "" {
+		return ""
+	}
+
+	list := strings.SplitAfter(httpClause.ReplaceAllString(advice, ""), ". ")
+	text := strings.TrimSpace(strings.Join(slices.DeleteFunc(list, httpWord.MatchString), ""))
+	if text == "" {
+		return "Ask a developer to look at this."
+	}
+
+	return text
+}

@@ -1,0 +1,383 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/history"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+// Limit: A timeline's summary looks at the newest 20 notifications and the newest e-mail. A mute, or a switch for some
+// kinds, appears there only if it stops one of them.
+
+// Summary says how things stand for a user now, whatever part of the timeline was asked for.
+type Summary struct {
+	Email Finding `json:"email"`
+}
+
+// Finding is why a user gets no e-mail, or that nothing is wrong. It has no address, title or HTTP.
+type Finding struct {
+	Reason string `json:"reason"`
+	Text   string `json:"text"`
+	Advice string `json:"advice,omitempty"`
+
+	partial bool // it leaves some e-mail unexplained
+}
+
+// The reasons of a Finding, beside NoReceiver, Suppressed and TurnedOff of package delivery.
+const (
+	reasonPaused     = "paused"
+	reasonFailed     = "failed"
+	reasonScheduled  = "scheduled"
+	reasonNoFallback = "no_fallback"
+	reasonSeenInApp  = "seen_in_app"
+	reasonOK         = "ok"
+)
+
+// mailbox is what a summary is made from.
+type mailbox struct {
+	*facts
+	channel channelFacts
+	recent  []Answer // the newest first
+	mails   []Answer // those of recent that were to be e-mailed
+}
+
+// summarize returns the first finding that applies. If that explains only some e-mail, it adds the next one's text.
+func (e *Explainer) summarize(ctx context.Context, f *facts) (*Summary, error) {
+	m, err := e.readMailbox(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+
+	var first Finding
+	for _, check := range []func() Finding{m.noReceiver, m.suppressed, m.turnedOff, m.paused, m.failed, m.scheduled, m.noFallback, m.seenInApp} {
+		next := check()
+		if next.Reason == "" {
+			continue
+		}
+
+		if first.Reason == "" {
+			first = next
+		} else {
+			first.Text += " " + next.Text
+			first.Advice = sentences(first.Advice, next.Advice)
+		}
+		if !next.partial {
+			break
+		}
+	}
+
+	if first.Reason == "" {
+		first = m.ok()
+	}
+
+	return &Summary{Email: first}, nil
+}
+
+func (e *Explainer) readMailbox(ctx context.Context, f *facts) (*mailbox, error) {
+	rows, _, err := e.page(ctx, f, notify.MaxID, listed)
+	if err != nil {
+		return nil, err
+	}
+
+	i := slices.IndexFunc(f.journal, func(e history.Event) bool { return e.What == history.Outcome && e.Ref == recipients.Email })
+	if i >= 0 && !slices.ContainsFunc(rows, func(r row) bool { return r.place == int64(f.journal[i].ID) }) {
+		rows = append(rows, e.rowOf(ctx, f, f.journal[i].ID, 0))
+	}
+
+	m := &mailbox{facts: f, channel: e.channelFacts(ctx, f, recipients.Email)}
+	m.recent, err = e.answers(ctx, f, rows)
+	m.mails = filter(m.recent, func(a Answer) bool { return a.email().State != "" })
+
+	return m, err
+}
+
+// email returns the zero value if the notification has no e-mail.
+func (a Answer) email() Step { return (*a.Channels)[recipients.Email] }
+
+func filter(list []Answer, keep func(Answer) bool) []Answer {
+	return slices.DeleteFunc(slices.Clone(list), func(a Answer) bool { return !keep(a) })
+}
+
+func (m *mailbox) noReceiver() Finding {
+	if m.contact.Email != "" {
+		return Finding{}
+	}
+
+	return Finding{
+		Reason: delivery.NoReceiver,
+		Text:   sentences("No e-mail address is stored for this user.", skippedText(m.countSkipped(delivery.NoReceiver, time.Time{}), "")),
+		Advice: "Have your application store the user's address, and then resend what was missed.",
+	}
+}
+
+func (m *mailbox) suppressed() Finding {
+	bounce := m.contact.Bounce()
+	if bounce == nil {
+		return Finding{}
+	}
+
+	at := time.UnixMilli(bounce.At)
+	text := "An e-mail bounced on " + day(at) + ", so the address is suppressed for 30 days."
+
+	return Finding{
+		Reason: delivery.Suppressed,
+		Text:   sentences(text, skippedText(m.countSkipped(delivery.Suppressed, at), " since")),
+		Advice: "Check the address with the user. If it is wrong, have it corrected in your application. Then resend what was missed.",
+	}
+}
+
+// countSkipped counts the notifications whose e-mail was skipped for a reason since a time. The journal reaches further
+// back than the recent ones, and their receipts are written sooner.
+func (m *mailbox) countSkipped(reason string, since time.Time) int {
+	ids := map[notify.ID]bool{}
+	for _, e := range m.journal {
+		ofEmail := e.What == history.Channel && slices.Contains(strings.Split(e.Ref, "+"), recipients.Email)
+		if ofEmail && e.Why == reason && !e.At.Before(since) {
+			ids[e.ID] = true
+		}
+	}
+
+	for _, a := range m.mails {
+		s := a.email()
+		if s.Reason == reason && !s.time().Before(since) {
+			ids[a.ID] = true
+		}
+	}
+
+	return len(ids)
+}
+
+func skippedText(n int, when string) string {
+	if n == 0 {
+		return ""
+	}
+
+	return were(n) + " skipped" + when + "."
+}
+
+func were(n int) string {
+	if n == 1 {
+		return "1 was"
+	}
+
+	return fmt.Sprint(n, " were")
+}
+
+// time returns the zero value if At is not known.
+func (s Step) time() time.Time {
+	if s.At == nil {
+		return time.Time{}
+	}
+
+	return time.UnixMilli(*s.At)
+}
+
+func (m *mailbox) paused() Finding {
+	found := Finding{Reason: reasonPaused, Advice: "Tell whoever operates Herald. What is waiting is sent afterwards."}
+
+	switch {
+	case m.channel.Unserved:
+		found.Text = "No gateway has a mail server configured, so no e-mail is sent to anybody."
+		found.Advice = "Tell whoever operates Herald."
+	case m.sending.allPaused():
+		found.Text = "The operator has paused all sending, so no e-mail is sent to anybody."
+	case m.channel.pause != "":
+		found.Text = "E-mail is paused for everybody: " + strings.TrimSuffix(m.channel.pause, ".") + "."
+	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == reasonPaused }):
+		found.Text = "An e-mail is held back, because the mail server took none at the last attempt."
+	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().overdue }):
+		found.Text = "An e-mail is overdue, because Herald's storage is full."
+	default:
+		return Finding{}
+	}
+
+	return found
+}
+
+// latest returns the newest e-mail step with one of some states, or the zero value.
+func (m *mailbox) latest(states ...State) (latest Step) {
+	for _, a := range m.mails {
+		s := a.email()
+		if slices.Contains(states, s.State) && (latest.State == "" || s.time().After(latest.time())) {
+			latest = s
+		}
+	}
+
+	return latest
+}
+
+// failed applies until an e-mail is sent, or the address is changed.
+func (m *mailbox) failed() Finding {
+	last := m.latest(Sent, Failed)
+	if last.State == Failed && !m.readdressed(last) {
+		text := "The last e-mail failed on " + day(last.time())
+		if last.response != "" {
+			text += ": " + strings.TrimSuffix(last.response, ".")
+		}
+
+		return Finding{Reason: reasonFailed, Text: text + ".", Advice: plain(last.remedy)}
+	}
+
+	if slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == "retrying" }) {
+		return Finding{Reason: reasonFailed, Text: "An attempt to send an e-mail has failed, and will be retried.", Advice: "Wait for the retry."}
+	}
+
+	return Finding{}
+}
+
+// scheduled applies if an e-mail waits for a time, or the next ones will.
+func (m *mailbox) scheduled() Finding {
+	found := Finding{Reason: reasonScheduled, Text: m.scheduleText()}
+	if found.Text != "" {
+		found.Advice = "The user chooses how often e-mail comes in the notification settings."
+	}
+
+	waiting := filter(m.mails, func(a Answer) bool { return a.email().State == Pending && a.email().At != nil })
+	if len(waiting) == 0 {
+		if found.Text == "" {
+			return Finding{}
+		}
+
+		found.Text += " Nothing is waiting for the next one."
+		found.partial = true
+
+		return found
+	}
+
+	next := slices.MinFunc(waiting, func(a, b Answer) int { return cmp.Compare(*a.email().At, *b.email().At) }).email()
+	when := "is due on " + dayAndTime(next.time())
+	if next.Reason == delivery.QuietHours || (!next.scheduled && m.channel.quietUntil.After(next.time())) {
+		when = "is held by the user's quiet hours, which end on " + dayAndTime(m.channel.quietUntil)
+	}
+
+	count := "1 notification is waiting."
+	if len(waiting) > 1 {
+		count = fmt.Sprint(len(waiting), " notifications are waiting.")
+	}
+	if len(waiting) >= listed {
+		count = "At least " + count
+	}
+	found.Text = sentences(found.Text, "The next e-mail "+when+".", count)
+
+	return found
+}
+
+// scheduleText describes the user's daily or weekly schedule, or is "" without one.
+func (m *mailbox) scheduleText() string {
+	all := []notify.Labels{{}}
+	for _, a := range m.mails {
+		all = append(all, a.labels())
+	}
+
+	often := map[string]string{recipients.Daily: "once a day", recipients.Weekly: "once a week"}
+	chosen := map[string]bool{}
+	for _, l := range all {
+		chosen[often[m.choiceFor(l).ScheduleFor(l, notify.UrgencyNormal, m.channel.retention)]] = true
+	}
+
+	which := "e-mail "
+	if chosen[""] {
+		which = "some e-mail "
+	}
+	delete(chosen, "")
+	if len(chosen) == 0 {
+		return ""
+	}
+
+	return "The user gets " + which + strings.Join(slices.Sorted(maps.Keys(chosen)), " or ") + ", as a digest."
+}
+
+// noFallback applies if none of the recent notifications was to be e-mailed.
+func (m *mailbox) noFallback() Finding {
+	known := filter(m.recent, func(a Answer) bool { return a.ID != 0 && !a.fallbackForgotten })
+	if len(known) == 0 || m.incomplete || slices.ContainsFunc(m.recent[:min(len(m.recent), listed)], func(a Answer) bool { return a.email().State != "" }) {
+		return Finding{}
+	}
+
+	text := "The user's recent notifications were published without an e-mail fallback, so they are only in the app."
+
+	return Finding{
+		Reason: reasonNoFallback,
+		Text:   sentences(text, m.lastSentText()),
+		Advice: "Ask a developer to publish them with an e-mail fallback.",
+	}
+}
+
+// seenInApp applies if the newest e-mail was not needed.
+func (m *mailbox) seenInApp() Finding {
+	met := []string{notify.FallbackRead, notify.FallbackSeen, notify.FallbackAcked, string(Archived)}
+
+	n := 0
+	for _, a := range m.mails {
+		if slices.Contains(met, a.email().Reason) {
+			n++
+		} else if a.Cause != Replaced && a.Cause != Recalled {
+			break
+		}
+	}
+	if n == 0 {
+		return Finding{}
+	}
+
+	what := "The last notification that could be e-mailed was"
+	if n > 1 {
+		what = fmt.Sprintf("The last %d notifications that could be e-mailed were", n)
+	}
+
+	return Finding{Reason: reasonSeenInApp, Text: sentences(what+" read or received in the app first, so no e-mail was needed.", m.lastSentText())}
+}
+
+func (m *mailbox) lastSentText() string {
+	last := m.latest(Sent)
+	if last.State == "" {
+		return ""
+	}
+
+	text := "The mail server accepted the last e-mail on " + dayAndTime(last.time())
+	if m.readdressed(last) {
+		text += ", for an earlier address"
+	}
+
+	return text + "."
+}
+
+func (m *mailbox) ok() Finding {
+	found := Finding{Reason: reasonOK, Text: sentences("Nothing stops e-mail to this user.", m.lastSentText())}
+	if m.latest(Sent).State != "" {
+		found.Advice = "If an e-mail is missing, ask the user to check the spam folder."
+	}
+	if m.latest(Pending).State != "" {
+		found.Text += " An e-mail is on its way."
+	}
+	if len(m.recent) == 0 {
+		found.Text += " There are no recent notifications."
+	}
+
+	missed := filter(m.mails, func(a Answer) bool { return a.email().State == Failed || slices.Contains(obstacles, a.email().Reason) })
+	if len(missed) > 0 {
+		found.Text += " Of the recent notifications, " + were(len(missed)) + " not e-mailed earlier."
+		found.Advice = "Resend what was missed, if the user still needs it."
+	}
+
+	return found
+}
+
+// day returns a date in UTC, with the year if it is another one.
+func day(t time.Time) string {
+	if t.UTC().Year() == time.Now().UTC().Year() {
+		return t.UTC().Format("2 January")
+	}
+
+	return t.UTC().Format("2 January 2006")
+}
+
+func dayAndTime(t time.Time) string { return day(t) + t.UTC().Format(" at 15:04 UTC") }

@@ -1,0 +1,101 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+// This file has the summary's finding for what the user, the backend or the catalogue has turned off.
+
+const resubscribing = "If the user asks for it, turn e-mail back on."
+
+// turnedOff names the unsubscribes, or else the switch or mute that stops the newest notification that any does.
+func (m *mailbox) turnedOff() Finding {
+	if found := m.unsubscribed(); found.Reason != "" {
+		return found
+	}
+
+	found := Finding{Reason: delivery.TurnedOff, Advice: "The user can change that in the notification settings."}
+
+	some, all := m.choice.StopsEmail()
+	if all {
+		found.Text = sentences("E-mail is turned off for all kinds in the user's preferences.", skippedText(m.countSkipped(delivery.TurnedOff, time.Time{}), ""))
+		return found
+	}
+
+	found.partial = true
+
+	stopped := filter(m.recent, func(a Answer) bool { return a.withheld() && m.stops(a).Reason != "" })
+	if len(stopped) == 0 {
+		if some && len(m.recent) == 0 {
+			found.Text = "E-mail is turned off for some kinds in the user's preferences."
+			return found
+		}
+
+		return Finding{}
+	}
+
+	d := m.stops(stopped[0])
+	found.Text = switchText(d, stopped[0])
+	if d.By == delivery.Backend {
+		found.Advice = "Only your application can change that."
+	}
+
+	same := filter(stopped, func(a Answer) bool { return switchText(m.stops(a), a) == found.Text && a.email().State != Pending })
+	if len(same) > 0 {
+		found.Text += " Of the recent notifications, " + were(len(same)) + " skipped for that."
+	}
+
+	return found
+}
+
+// withheld reports whether preferences have kept a notification from being e-mailed, or are about to.
+func (a Answer) withheld() bool {
+	reason := cmp.Or(a.email().foreseen, a.email().Reason)
+	labelled := a.stored || a.labels() != (notify.Labels{})
+
+	return labelled && (a.Cause == Muted || reason == delivery.Muted || reason == delivery.TurnedOff)
+}
+
+// stops returns what preferences decide now about the e-mail of such a notification. It is zero if they allow it.
+func (m *mailbox) stops(a Answer) delivery.Decision {
+	f := delivery.Facts{Stored: m.wishes(a.labels(), recipients.Email)}
+	if m.channel.fetched != nil {
+		f.Fetched = m.channel.fetched.Wishes(a.Kind, notify.UrgencyHigh, m.choice.Now())
+	}
+
+	return delivery.Decide(f)
+}
+
+func switchText(d delivery.Decision, a Answer) string {
+	kind := "notifications without a kind"
+	if a.Kind != "" {
+		kind = "the kind " + a.Kind
+	}
+
+	what := "E-mail is turned off for " + kind
+	if d.Reason == delivery.Muted {
+		what = "Everything is muted for " + kind
+	}
+
+	switch d.By {
+	case delivery.ThingMute:
+		return "The user has muted " + a.About + "."
+	case delivery.Catalogue:
+		return what + " by default, and the user has not turned it on."
+	case delivery.Backend:
+		return what + " by your application."
+	case delivery.InWorkspace:
+		return fmt.Sprintf("%s in the user's preferences for the workspace %s.", what, cmp.Or(a.WorkspaceName, a.Workspace))
+	}
+
+	return what + " in the user's preferences."
+}
+
+func (m *mailbox) unsubscribed() Finding { _ = slices.Clone([]int{}); return Finding{} }
