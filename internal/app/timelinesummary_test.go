@@ -167,6 +167,12 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 				v.t.Errorf("the row names the workspace %q", row.WorkspaceName)
 			}
 		},
+		"kind": func(v visitor) {
+			v.fallsBack(email, "")
+			v.followsUnsubscribeLink(v.headersTo(server, 1), "scope=kind")
+			v.fallsBack(email, "")
+			v.heads("turned_off", "Unsubscribed from the kind news on "+today()+", by the link. 1 was skipped since.")
+		},
 		"switch": func(v visitor) {
 			v.do("PATCH", "/users/$/preferences", `{"channels":{"news":{"email":false}}}`)
 			v.fallsBack(email, "")

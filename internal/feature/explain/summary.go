@@ -48,6 +48,10 @@ type mailbox struct {
 	channel channelFacts
 	recent  []Answer // the newest first
 	mails   []Answer // those of recent that were to be e-mailed
+
+	optOuts    []recipients.Unsubscribe
+	optOut     recipients.Unsubscribe // see mainOptOut
+	optOutName string                 // of its workspace
 }
 
 // summarize returns the first finding that applies. If that explains only some e-mail, it adds the next one's text.
@@ -94,8 +98,16 @@ func (e *Explainer) readMailbox(ctx context.Context, f *facts) (*mailbox, error)
 	}
 
 	m := &mailbox{facts: f, channel: e.channelFacts(ctx, f, recipients.Email)}
-	m.recent, err = e.answers(ctx, f, rows)
+	if m.recent, err = e.answers(ctx, f, rows); err != nil {
+		return nil, err
+	}
 	m.mails = filter(m.recent, func(a Answer) bool { return a.email().State != "" })
+
+	if m.optOuts, err = e.Broker.Preferences().Unsubscribes(ctx, f.userID); err != nil {
+		return nil, err
+	}
+	m.optOut = m.mainOptOut()
+	m.optOutName, err = e.readName(ctx, f, m.optOut.Workspace)
 
 	return m, err
 }

@@ -17,7 +17,7 @@ import (
 // Timeline is the response of GET /users/<id>/timeline.
 type Timeline struct {
 	Summary *Summary `json:"summary"`
-	Repairs []Past   `json:"repairs,omitempty"` // who has resubscribed the user or resent something, the newest first
+	Repairs []Repair `json:"repairs,omitempty"` // who has resubscribed the user or resent something, the newest first
 
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last
@@ -89,6 +89,7 @@ func (e *Explainer) summarized(ctx context.Context, f *facts, q Query) (Timeline
 		return t, err
 	}
 
+	t.Repairs = f.repairs()
 	t.Summary, err = e.summarize(ctx, f)
 
 	return t, err

@@ -13,12 +13,10 @@ import (
 
 // This file has the summary's finding for what the user, the backend or the catalogue has turned off.
 
-const resubscribing = "If the user asks for it, turn e-mail back on."
-
 // turnedOff names the unsubscribes, or else the switch or mute that stops the newest notification that any does.
 func (m *mailbox) turnedOff() Finding {
-	if found := m.unsubscribed(); found.Reason != "" {
-		return found
+	if len(m.optOuts) > 0 {
+		return m.unsubscribed()
 	}
 
 	found := Finding{Reason: delivery.TurnedOff, Advice: "The user can change that in the notification settings."}
@@ -98,4 +96,88 @@ func switchText(d delivery.Decision, a Answer) string {
 	return what + " in the user's preferences."
 }
 
-func (m *mailbox) unsubscribed() Finding { _ = slices.Clone([]int{}); return Finding{} }
+// origins complete "Unsubscribed from all e-mail".
+var origins = map[recipients.Origin]string{
+	recipients.ByLink:      ", by the link",
+	recipients.ByPanel:     ", in the notification settings",
+	recipients.ByComplaint: ", by reporting an e-mail as spam",
+	recipients.ByBackend:   ", by your application",
+	recipients.ByImport:    ", by an import",
+}
+
+// mainOptOut returns the unsubscribe from all e-mail, or else the one that has stopped the most, or the zero value.
+func (m *mailbox) mainOptOut() recipients.Unsubscribe {
+	switch {
+	case len(m.optOuts) == 0:
+		return recipients.Unsubscribe{}
+	case m.optOuts[0].FromAll():
+		return m.optOuts[0]
+	}
+
+	return slices.MaxFunc(m.optOuts, func(a, b recipients.Unsubscribe) int {
+		return cmp.Or(cmp.Compare(m.stoppedBy(a), m.stoppedBy(b)), cmp.Compare(a.At, b.At))
+	})
+}
+
+func (m *mailbox) unsubscribed() Finding {
+	u := m.optOut
+
+	text := "Unsubscribed from " + m.scopeText(u)
+	since := ""
+	if u.At != 0 {
+		text += " on " + day(time.UnixMilli(u.At))
+		since = " since"
+	}
+
+	skipped := skippedText(m.stoppedBy(u), since)
+	olderMayCount := len(m.recent) >= listed && m.recent[listed-1].SentAt > u.At
+	if u.FromAll() {
+		skipped = skippedText(m.countSkipped(delivery.TurnedOff, time.UnixMilli(u.At)), since)
+	} else if skipped != "" && olderMayCount {
+		skipped = "At least " + skipped
+	}
+
+	_, all := m.choice.StopsEmail()
+	found := Finding{
+		Reason:  delivery.TurnedOff,
+		Text:    sentences(text+origins[u.How]+".", skipped),
+		Advice:  "If the user asks for it, turn e-mail back on.",
+		partial: !all,
+	}
+
+	switch {
+	case u.FromAll() && !all:
+		found.Text += " E-mail is on again for some kinds."
+	case !u.FromAll() && len(m.optOuts) > 1:
+		found.Text += " The user has " + many(len(m.optOuts)-1, "other unsubscribe") + "."
+	}
+	if u.How == recipients.ByComplaint {
+		found.Advice = respectComplaint
+	}
+
+	return found
+}
+
+func (m *mailbox) scopeText(u recipients.Unsubscribe) string {
+	workspace := "the workspace " + cmp.Or(m.optOutName, u.Workspace)
+
+	switch {
+	case u.FromAll():
+		return "all e-mail"
+	case u.Workspace == "":
+		return "the kind " + u.Kind
+	case u.Kind == "*":
+		return workspace
+	}
+
+	return "the kind " + u.Kind + " in " + workspace
+}
+
+// stoppedBy counts the recent notifications whose e-mail an unsubscribe has stopped.
+func (m *mailbox) stoppedBy(u recipients.Unsubscribe) int {
+	return len(filter(m.mails, func(a Answer) bool {
+		covered := (u.Workspace == "" || u.Workspace == a.Workspace) && recipients.Matches(u.Kind, a.Kind)
+
+		return covered && a.email().Reason == delivery.TurnedOff && a.email().time().UnixMilli() >= u.At
+	}))
+}
