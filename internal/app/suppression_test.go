@@ -40,7 +40,7 @@ func TestRejectedAddressGetsOnlyLockedKinds(t *testing.T) {
 	for range 8 {
 		publishMail(g, "ana", "news")
 	}
-	awaitOccurrences(t, g, "/users/ana/timeline", `"reason":"suppressed"`, 7)
+	awaitOccurrences(t, g, "/users/ana/timeline", `"reason":"suppressed","detail"`, 7)
 	awaitOccurrences(t, g, "/failures", `"userId"`, 1)
 	if got := mock.Lines("RCPT"); len(got) != 1 {
 		t.Errorf("attempts: %q", got)

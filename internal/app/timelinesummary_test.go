@@ -169,7 +169,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 		},
 		"kind": func(v visitor) {
 			v.fallsBack(email, "")
-			v.followsUnsubscribeLink(v.headersTo(server, 1), "scope=kind")
+			v.followsUnsubscribeLink(v.headersTo(server, 1), "only=kind")
 			v.fallsBack(email, "")
 			v.heads("turned_off", "Unsubscribed from the kind news on "+today()+", by the link. 1 was skipped since.")
 		},

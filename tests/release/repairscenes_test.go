@@ -27,7 +27,7 @@ var repairScenes = []scene{
 			p.call("store what was read", "PUT /users/$user/contact", read, key)
 
 			skipped := p.publish("skipped", `"fallback":{"after":"1s","via":["email"]}`)
-			p.timeline("timeline of the skip", skipped, `"reason":"suppressed"`)
+			p.timeline("timeline of the skip", skipped, `"reason":"suppressed","detail"`)
 
 			p.resend("resend", skipped, "email")
 			p.email("resent e-mail")

@@ -102,7 +102,7 @@ func TestWaitingEmailsFollowTheirThing(t *testing.T) {
 		s.comment("digest", ref, inDigest)
 		s.comment("group", ref, `,"group":{"key":"comments"}`+byEmail)
 	}
-	s.awaitTimeline("recalled", `"reason":"paused"`)
+	s.awaitTimeline("recalled", `"reason":"paused","detail"`)
 
 	s.call("DELETE", "/notifications?about=recalled", "", `"recalled":1`)
 	s.call("PATCH", "/notifications?about=edited&ref=1", edit, `"updated":1`)
