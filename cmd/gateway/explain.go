@@ -420,10 +420,7 @@ func userText(u explain.User) string {
 		s.line("")
 		s.line("For older ones add --before %d", *u.Next)
 	}
-	for _, r := range u.Repairs {
-		event(r.At, r.Text)
-	}
-	for _, c := range u.Connections {
+	for _, c := range slices.Concat(u.Repairs, u.Connections) {
 		event(c.At, c.Text)
 	}
 	if u.Known && !u.Private {

@@ -17,7 +17,7 @@ import (
 // Timeline is the response of GET /users/<id>/timeline.
 type Timeline struct {
 	Summary *Summary `json:"summary"`
-	Repairs []Repair `json:"repairs,omitempty"` // who has resubscribed the user or resent something, the newest first
+	Repairs []Past   `json:"repairs,omitempty"` // who has resubscribed the user or resent something, the newest first
 
 	Notifications []Answer `json:"notifications"` // the newest first, also those that were never stored
 	Next          *int64   `json:"next"`          // the before of the next page; null on the last

@@ -26,7 +26,7 @@ type User struct {
 	Text   string `json:"text"`  // the connections and the unread count, or why there are none
 
 	Summary *Summary `json:"summary,omitempty"` // absent with Problem
-	Repairs []Repair `json:"repairs,omitempty"`
+	Repairs []Past   `json:"repairs,omitempty"`
 
 	Lead *Lead `json:"newestFailure,omitempty"` // only on the first page
 
@@ -71,7 +71,7 @@ type Device struct {
 	UpTo notify.ID `json:"acknowledgedUpTo"`
 }
 
-// Past is the end of a connection, or a refused connect.
+// Past is the end of a connection, a refused connect, or a repair.
 type Past struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
