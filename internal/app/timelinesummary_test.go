@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/mail"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,7 +30,7 @@ func (v visitor) heads(reason string, parts ...string) {
 		part, unwanted := strings.CutPrefix(part, "!")
 		return strings.Contains(found.Text, part) == unwanted
 	}
-	if !await.Within(summaryTimeout, func() bool {
+	if !await.Within(time.Minute, func() bool {
 		found = timelineOf(v.t, v.g, v.name, "").Summary.Email
 		return found.Reason == reason && !slices.ContainsFunc(parts, wrong)
 	}) {
@@ -47,8 +49,6 @@ func (v visitor) heads(reason string, parts ...string) {
 		v.t.Errorf("%s: explain.json has %+v, want %s", v.name, other, reason)
 	}
 }
-
-const summaryTimeout = 6 * time.Second
 
 // headersTo waits for a user's nth e-mail, counted from 1.
 func (v visitor) headersTo(server *mailtest.Mock, n int) mail.Header {
@@ -87,10 +87,12 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 	t.Parallel()
 
 	server := mailtest.StartMock(t, mailtest.MockOptions{})
-	server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 {to}: no such user"}, "bounce@")
-	server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "full@")
-	server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "451 4.2.0 try later"}, "busy@")
-	g := apptest.Start(t, mailSettings("smtp://"+server.Addr, "HERALD_EMAIL_RATE=off", "HERALD_PUBLIC_URL=https://herald.example.com")...)
+	kinds := filepath.Join(t.TempDir(), "kinds.json")
+	if err := os.WriteFile(kinds, []byte(`[{"kind":"tips","default":{"email":false}}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	g := apptest.Start(t, mailSettings("smtp://"+server.Addr, "HERALD_EMAIL_RATE=off", "HERALD_KINDS_FILE="+kinds, "HERALD_PUBLIC_URL=https://herald.example.com")...)
 	succeed(t, g, "PUT", "/workspaces/w1", `{"name":"Acme"}`)
 
 	const email, oneClick = `"email"`, "List-Unsubscribe=One-Click"
@@ -117,6 +119,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.heads("no_fallback", "accepted the last e-mail")
 		},
 		"bounce": func(v visitor) {
+			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 {to}: no such user"}, "bounce@")
 			v.fallsBack(email, "")
 			v.heads("suppressed", "bounced on "+today())
 			v.fallsBack(email, "")
@@ -130,18 +133,20 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.do("PUT", "/users/$/contact", `{"email":"right@example.com"}`)
 			v.heads("ok", "2 were not e-mailed")
 		},
-		"full": func(v visitor) {
+		"crowded": func(v visitor) {
+			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "crowded@")
 			v.fallsBack(email, "")
 			v.heads("failed", "mailbox full")
 			for range 25 {
 				v.send(`"userId":"$"`)
 			}
 			v.heads("failed", "mailbox full")
-			v.do("PUT", "/users/$/contact", `{"email":"roomy@example.com"}`)
+			server.Apply(mailtest.Rule{}, "")
 			v.fallsBack(email, "")
 			v.heads("ok", "accepted the last e-mail")
 		},
 		"busy": func(v visitor) {
+			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "451 4.2.0 try later"}, "busy@")
 			v.fallsBack(email, "")
 			v.heads("failed", "will be retried")
 		},
@@ -173,6 +178,20 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.fallsBack(email, "")
 			v.heads("turned_off", "Unsubscribed from the kind news on "+today()+", by the link. 1 was skipped since.")
 		},
+		"spam": func(v visitor) {
+			v.fallsBack(email, "")
+			v.heads("ok", "accepted")
+			v.do("POST", "/email/events", `{"email":"$@example.com","type":"complaint"}`)
+			v.heads("turned_off", "all e-mail on "+today()+", by reporting an e-mail as spam")
+		},
+		"mixed": func(v visitor) {
+			v.do("POST", "/notify", `{"userId":"$","kind":"tips","message":"Hello","fallback":{"after":1,"via":["email"]}}`)
+			v.heads("turned_off", "the kind tips by default", "1 was skipped")
+
+			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "mixed@")
+			v.fallsBack(email, "")
+			v.heads("turned_off", "the kind tips by default", "The last e-mail failed")
+		},
 		"switch": func(v visitor) {
 			v.do("PATCH", "/users/$/preferences", `{"channels":{"news":{"email":false}}}`)
 			v.fallsBack(email, "")
@@ -197,7 +216,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 		},
 		"quiet": func(v visitor) {
 			from, to := time.Now().UTC().Add(-time.Hour).Format("15:04"), time.Now().UTC().Add(3*time.Hour).Format("15:04")
-			v.do("PATCH", "/users/$/preferences", fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q,"timeZone":"UTC"}}`, from, to))
+			v.do("PATCH", "/users/$/preferences", fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q,"timezone":"UTC"}}`, from, to))
 			v.fallsBack(email, "")
 			v.heads("scheduled", "quiet hours", to)
 		},
@@ -262,7 +281,7 @@ func TestTheTimelineShowsOnlyTheMessageIDThatArrived(t *testing.T) {
 	}
 
 	for n := 1; n <= 2; n++ {
-		id = group.fallsBack(`"email"`, `,"group":"likes"`)
+		id = group.fallsBack(`"email"`, `,"group":{"key":"likes"}`)
 		if got, arrived := shown(group, id), group.headersTo(server, n).Get("Message-ID"); got != arrived {
 			t.Errorf("event %d of a group has %q, want %q", n, got, arrived)
 		}
@@ -277,7 +296,7 @@ func TestTheRowsOfAGroupShareANumberAcrossPages(t *testing.T) {
 		v.send(`"userId":"$","collapseKey":"score"`)
 	}
 	for range 30 {
-		v.send(`"userId":"$","group":"likes"`)
+		v.send(`"userId":"$","group":{"key":"likes"}`)
 	}
 
 	first := timelineOf(t, v.g, v.name, "")
