@@ -1,68 +1,121 @@
 package e2e
 
 import (
+	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 
-	"herald/internal/testing/gatewaytest"
-	"herald/internal/testing/redistest"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
 
-func TestUsersAreFoundByTheirAddress(t *testing.T) {
+func TestSearchRoutes(t *testing.T) {
 	t.Parallel()
-	const supportKey = "0123456789abcdef-support"
-	r := redistest.Start(t)
-	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), patientWithRedis,
-		"HERALD_API_KEYS=backend:"+gatewaytest.Key+",sam:"+supportKey+":support")...)
+	g, _ := node(t)
+	auth := bearer("alice")
 
-	for userID, address := range map[string]string{
-		"ana": "Ana@example.com", "bob": "team@example.com", "cy": "team@example.com",
-		"dee": "id@example.com", "id@example.com": "other@example.com",
+	read := g.Publish("alice", `"Café one"`).ID
+	archived := g.Publish("alice", `"Café two"`).ID
+	g.PublishBody(`{"userId":"alice","kind":"like","message":"Café three","group":{"key":"k","actor":{"id":"1","name":"Zoë"}}}`)
+	g.Publish("alice", `"Tea"`)
+	g.Publish("bob", `"Café"`)
+	responds(t, g.Do("POST", "/inbox/read", `{"upTo":`+itoa(read)+`}`, auth), 200, "")
+	responds(t, g.Do("POST", "/inbox/state", `{"archived":true,"ids":[`+itoa(archived)+`]}`, auth), 200, "")
+
+	for query, want := range map[string]string{
+		"q=CAFE":                 "[{Café one} {Café three}]",
+		"q=cafe&before=&limit=1": "[{Café three}]",
+		"q=cafe&unread=false":    "[{Café one}]",
+		"q=cafe&archived=true":   "[{Café two}]",
+		"q=cafe&kind=like":       "[{Café three}]",
+		"q=zoe+cafe":             "[{Café three}]",
+		"q=+":                    "[{Café one} {Café three} {Tea}]",
+		"q=%22%5C%00":            "[]",
+
+		"q=" + strings.Repeat("x", 256): "[]",
 	} {
-		g.Backend("PUT", "/users/"+userID+"/contact", `{"email":"`+address+`"}`)
-	}
-
-	search := func(body string) gatewaytest.Answer {
-		return g.Do("POST", "/contacts/search", body, "Authorization: Bearer "+supportKey)
-	}
-	eventually(t, "a complete index", func() bool { return strings.Contains(search(`{"email":"a@b.c"}`).Body, `"complete":true`) })
-
-	for body, want := range map[string]string{
-		`{"email":" ana@EXAMPLE.com "}`: `{"userIds":["ana"],"complete":true}`,
-		`{"email":"example.com"}`:       `{"userIds":[],"complete":true}`,
-	} {
-		if got := strings.TrimSpace(search(body).Body); got != want {
-			t.Errorf("%s: got %s, want %s", body, got, want)
+		var page struct {
+			Items  []struct{ Message string }
+			Q      string
+			Unread int
 		}
-	}
-	for _, body := range []string{`[]`, `{}`, `{"email":1}`, `{"email":" "}`, `{"email":"` + strings.Repeat("a", 255) + `"}`} {
-		checkProblem(t, search(body), 400)
-	}
+		g.Do("GET", "/inbox?"+query, "", auth).Decode(t, &page)
 
-	listener := "--admin-listen=" + g.AdminURL
-	key := "--api-key=" + supportKey
-	for _, c := range []struct {
-		args []string
-		env  string
-		code int
-		want string
-	}{
-		{[]string{"ana@example.com", key}, "", 0, "E-mail: Ana@example.com"},
-		{[]string{"ana@example.com"}, "HERALD_API_KEYS=sam:" + supportKey + ":support", 0, "the user ana."},
-		{[]string{"id@example.com", key}, "", 0, "E-mail: other@example.com"},
-		{[]string{"team@example.com", key}, "", 2, "bob, cy"},
-		{[]string{"nobody@example.com", key}, "", 0, "No contact has this address"},
-		{[]string{"ana@example.com"}, "", 0, "give a key"},
-	} {
-		code, out := runExplain(t, append(c.args, listener), strings.Fields(c.env)...)
-		if code != c.code || !strings.Contains(out, c.want) {
-			t.Errorf("%q: exit code %d, want %d and %q in:\n%s", c.args, code, c.code, c.want, out)
+		values, _ := url.ParseQuery(query)
+		if fmt.Sprint(page.Items) != want || page.Q != values.Get("q") || page.Unread != 2 {
+			t.Errorf("%s: %+v, want %s", query, page, want)
 		}
 	}
 
-	for _, address := range []string{"ana@", "team@", "nobody@"} {
-		if strings.Contains(strings.ToLower(g.Log()), address) {
-			t.Errorf("the log has %s", address)
-		}
+	responds(t, g.Backend("GET", "/users/alice/inbox?q=tea", ""), 200, `"q":"tea"`)
+	for query, detail := range map[string]string{strings.Repeat("%C3%A9", 129): "256 bytes", "%FF": "UTF-8", "a&q=b": "once"} {
+		responds(t, g.Do("GET", "/inbox?q="+query, "", auth), 400, detail)
 	}
+}
+
+func TestSearchByKeyboard(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata")
+	s.g.Publish("alice", `{"title":"Invoice 2041 is overdue","text":"Café Central, €240"}`)
+	edited := s.g.Publish("alice", `{"title":"Export started"}`).ID
+	for i := range 25 {
+		s.g.Publish("alice", fmt.Sprintf(`{"title":"Order %d"}`, i))
+	}
+
+	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	press := func(keys string) { p.do(chromedp.KeyEvent(keys)) }
+	awaitItems := func(what string, n int) { p.await(what, fmt.Sprintf("%s.length === %d", part("item"), n)) }
+	edit := func(title string) {
+		responds(t, s.g.Backend("PATCH", "/users/alice/notifications/"+itoa(edited), `{"message":{"title":"`+title+`"}}`), 200, "")
+	}
+
+	p.awaitText("badge", "27")
+	p.run(`document.querySelector("herald-inbox").setAttribute("search", ""); document.getElementById("before").focus()`)
+	press(kb.Tab + kb.Enter)
+	p.await("the focus in the dialog", focused+`?.role === "dialog"`)
+	awaitItems("the first page", 20)
+	press(strings.Repeat(kb.Tab, 4) + "invoice cafe") // after mark all read, settings and close
+	awaitItems("a result beyond the first page", 1)
+
+	s.g.Publish("alice", `{"title":"Order 25"}`)
+	s.g.Publish("alice", `{"title":"Invoice 2042 was paid","text":"Café Central, €85"}`)
+	p.awaitText("item-title", "Invoice 2042 was paid")
+	awaitItems("only the live item that matches", 2)
+	p.awaitText("count", "29")
+
+	edit("Invoices of Café Central were exported")
+	awaitItems("an item that matches after an edit", 3)
+	p.checkLayout("search-phone", "light", 375)
+	p.checkLayout("search-dark", "dark", 520)
+	p.checkLayout("search-light", "light", 520)
+	edit("Export deleted")
+	awaitItems("no item that has ceased to match", 2)
+
+	p.run(part("read-all") + `[0].focus()`)
+	press(kb.Enter)
+	p.awaitText("count", "27")
+	p.await("read results", part("unread")+`.length + `+part("read-all")+`.length === 0`)
+
+	press(strings.Repeat(kb.Tab, 3) + kb.End + " refund")
+	p.awaitText("empty-title", "No results")
+	p.checkLayout("search-none", "light", 520)
+
+	press(kb.Escape)
+	awaitItems("the whole list in the open panel", 20)
+
+	// Release 0.5.0 responds as if there were no q.
+	p.run(`{ const real = fetch; window.fetch = (url, init) => real(String(url).replace(/\bq=/, "ignored="), init); }`)
+	press("invoice")
+	p.await("a failure", part("notice")+`[0]?.textContent.includes("Could not be loaded")`)
+	p.await("nothing like a result", part("item")+`.length + `+part("empty")+`.length === 0`)
+
+	p.run(`Object.assign(document.documentElement, {lang: "ar", dir: "rtl"}); void 0`)
+	press(kb.Escape)
+	awaitItems("the whole list after the failure", 20)
+	p.await("an Arabic label", focused+`.ariaLabel === "البحث في الإشعارات"`)
+	p.checkLayout("search-arabic", "light", 375)
+
+	press(kb.Escape)
+	p.await("the focus on the bell", focused+` === `+part("bell")+`[0]`)
 }
