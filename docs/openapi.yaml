@@ -42,6 +42,7 @@ info:
     | recalling or editing by `about` | any selection other than `ref`, `kind` and `workspace` |
     | recalling a notification or a broadcast | a part, such as `channel` or `event` |
     | recalling or editing a broadcast | some recipients, such as `userId`, `topic` or `except` |
+    | resubscribing | a part, such as `channel`; `workspace`, which belongs in the body |
     | these, every other `DELETE`, `inbox/state`, and changing members | `dry_run` |
 
     Otherwise a backend's write succeeds, and its response has `warnings` if it ignored something
@@ -90,7 +91,9 @@ tags:
   - name: Notifications
     description: What became of a notification. For backends, with the scope `publish`.
   - name: Support
-    description: Why a user did not get a notification. For backends, with the scope `timeline`.
+    description: |
+      Finding a user, why they did not get a notification, and repairing it. For backends. The scope
+      `support` is spelled `herald:support` in a JWT.
   - name: Scheduling
     description: Notifications for later. For backends, with the scope `publish`.
   - name: Topics
@@ -1609,13 +1612,16 @@ paths:
         A resend is a separate message of normal urgency, with a new `Message-ID` or `webhook-id`.
         Rates, retries and pauses apply. It joins no digest, is sent even if its group already had a
         message, and leaves a pending fallback in place. Resending by e-mail ends the address's
-        suppression, even if the e-mail is then skipped.
+        suppression, even if the e-mail is then skipped. Without the scope `publish`, that needs
+        `liftSuppression`.
 
         The timeline shows the resend as pending, and then its result, with the time of the request and
         the earlier outcome. The receipt keeps the earlier outcome until the first attempt.
       security:
         - apiKey: [publish]
         - jwt: [publish]
+        - apiKey: [support]
+        - jwt: ['herald:support']
       requestBody:
         required: true
         content:
@@ -1630,6 +1636,7 @@ paths:
                   type: array
                   minItems: 1
                   items: { enum: [webpush, mobile, webhook, email] }
+                liftSuppression: { type: boolean, default: false, description: Confirms that a suppression may end }
             examples:
               queued:
                 value: { via: [webpush] }
@@ -1651,6 +1658,7 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '409': { $ref: '#/components/responses/NeedsConsent' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -1807,6 +1815,8 @@ paths:
       security:
         - apiKey: [timeline]
         - jwt: [timeline]
+        - apiKey: [support]
+        - jwt: ['herald:support']
       parameters:
         - name: notification
           in: query
@@ -1830,6 +1840,21 @@ paths:
                 type: object
                 required: [notifications, next, contact, storedPreferences, topics, mobileDevices, scheduled]
                 properties:
+                  summary:
+                    description: How things stand now, whatever page was asked for. Absent from a node of 0.7.0.
+                    type: object
+                    required: [email]
+                    properties:
+                      email: { $ref: '#/components/schemas/TimelineFinding' }
+                  repairs:
+                    description: Who has resubscribed the user or resent something. The last 20, newest first.
+                    type: array
+                    items:
+                      type: object
+                      required: [at, text]
+                      properties:
+                        at: { type: string, format: date-time }
+                        text: { type: string }
                   notifications: { type: array, items: { $ref: '#/components/schemas/TimelineEntry' } }
                   next: { type: [integer, 'null'], description: The next page's `before`; null on the last page. }
                   contact: { oneOf: [{ $ref: '#/components/schemas/Contact' }, { type: 'null' }] }
@@ -1859,12 +1884,15 @@ paths:
                         deliverAt: { type: string, format: date-time }
                         kind: { type: string }
                         workspace: { type: string }
+                        workspaceName: { type: string, description: If the workspace is registered }
                         about: { type: string }
                         ref: { type: string }
                         title: { type: string }
               examples:
                 example:
                   value:
+                    summary:
+                      email: { reason: no_receiver, text: No e-mail address is stored for this user. }
                     notifications:
                       - userId: '42'
                         id: 1764000000018
@@ -1901,6 +1929,8 @@ paths:
       security:
         - apiKey: [timeline]
         - jwt: [timeline]
+        - apiKey: [support]
+        - jwt: ['herald:support']
       parameters:
         - name: channel
           in: query
@@ -1946,6 +1976,221 @@ paths:
                         reason: rejected
                         detail: '550 5.1.1 <***@example.com>: no such user'
                     next: null
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /contacts/search:
+    post:
+      operationId: searchContacts
+      tags: [Support]
+      summary: Find users by their e-mail address
+      description: Matches the whole current address, ignoring case and surrounding spaces.
+      security:
+        - apiKey: [timeline]
+        - jwt: [timeline]
+        - apiKey: [support]
+        - jwt: ['herald:support']
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [email]
+              properties:
+                email: { type: string, minLength: 1, description: At most 254 bytes }
+            examples:
+              found:
+                value: { email: Ana@Example.com }
+      responses:
+        '200':
+          description: The users who have the address
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [userIds, complete]
+                properties:
+                  userIds: { type: array, maxItems: 100, items: { type: string }, description: 'Sorted; of more than 100, the first' }
+                  complete:
+                    type: boolean
+                    description: |
+                      False while the index may lack a contact: beside a node of 0.7.0, and until a
+                      background scan has ended after a node's start or a loss of data.
+                  warnings: { $ref: '#/components/schemas/Warnings' }
+              examples:
+                found:
+                  value: { userIds: ['42'], complete: true }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/resubscribe:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    post:
+      operationId: resubscribe
+      tags: [Support]
+      summary: End a user's unsubscribes
+      description: |
+        Ends all of them, including a backend's switch for all e-mail, or the one that the body
+        selects. It restores the switches that they replaced, and writes no `true` under `*`. Mutes
+        and a bounce's suppression stay. If an unsubscribe from all e-mail is left, `warnings` says so.
+      security:
+        - apiKey: [publish]
+        - jwt: [publish]
+        - apiKey: [support]
+        - jwt: ['herald:support']
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                workspace: { type: [string, 'null'], description: Only this workspace's }
+                kind: { type: [string, 'null'], description: 'Only that from this kind, or with `*` that from all e-mail. It excludes `workspace`.' }
+                userAsked:
+                  type: boolean
+                  default: false
+                  description: The user has asked for e-mail again. Needed after a spam complaint, or if an origin is unknown.
+            examples:
+              ended:
+                value: { userAsked: true }
+      responses:
+        '200':
+          description: The unsubscribes that have ended, if any
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ended]
+                properties:
+                  ended:
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, how]
+                      properties:
+                        workspace: { type: string }
+                        kind: { type: string, description: '`*` for all' }
+                        at: { type: integer, description: 'When it was made, in Unix ms; absent if not known' }
+                        how: { enum: [link, panel, complaint, backend, import, unknown] }
+                  warnings: { $ref: '#/components/schemas/Warnings' }
+              examples:
+                ended:
+                  value: { ended: [{ kind: '*', at: 1764000000000, how: panel }] }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/NeedsConsent' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/export:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    get:
+      operationId: exportUser
+      tags: [Support]
+      summary: Export everything that is stored under a user
+      description: |
+        For an access request. It is meant for people, and `gateway import` does not read it. It has no
+        session id or session `data`, link key, undo token, push key or endpoint, or whole device token.
+      security:
+        - apiKey: [support]
+        - jwt: ['herald:support']
+      responses:
+        '200':
+          description: The document, which is `{}` for an unknown user
+          content:
+            application/json:
+              schema:
+                description: Each section that is not empty is a further field, such as `contact`, `preferences` or `notifications`.
+                type: object
+                additionalProperties: true
+                properties:
+                  userId: { type: string }
+                  exportedAt: { type: string, format: date-time }
+              examples:
+                example:
+                  value: { userId: '42', exportedAt: '2026-01-31T09:35:00Z', topics: ['project:7'] }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /stats/kinds:
+    get:
+      operationId: getKindStats
+      tags: [Support]
+      summary: Count which kinds users read, get by e-mail and turn off
+      description: |
+        The figures describe the stored history, and may be five minutes old. A group counts as one
+        notification. If counting takes long, the response is 503 `overloaded`; it goes on, so retry.
+      security:
+        - apiKey: [timeline]
+        - jwt: [timeline]
+        - apiKey: [support]
+        - jwt: ['herald:support']
+      parameters:
+        - name: days
+          in: query
+          description: How old the notifications may be.
+          schema: { type: integer, minimum: 1, maximum: 365, default: 30 }
+        - name: workspace
+          in: query
+          schema: { type: string }
+      responses:
+        '200':
+          description: The figures
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [users, sampled, countedAt, kinds]
+                properties:
+                  users: { type: integer, description: 'Those with notifications or preferences, whatever the period' }
+                  sampled: { type: boolean, description: 'All numbers are estimates, as they may be beyond 2,000 users' }
+                  sampleSize: { type: integer, description: The users of the whole deployment from whom they are scaled up }
+                  truncated: { const: true, description: 'Rare kinds, or the oldest notifications of very large inboxes, are left out' }
+                  countedAt: { type: string, format: date-time }
+                  kinds:
+                    description: Those with the most notifications first.
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, stored, read, emailed, failed, usersOff]
+                      properties:
+                        kind: { type: string, description: Empty for notifications without one }
+                        label: { type: string, description: From the catalogue }
+                        stored: { type: integer }
+                        read: { type: integer }
+                        emailed: { type: integer, description: 'The mail server accepted their last e-mail, and it has not bounced' }
+                        failed: { type: integer, description: 'That e-mail was rejected, has bounced, or was given up' }
+                        usersOff: { type: integer, description: The users who have the kind or its e-mail turned off now }
+                  workspaces:
+                    description: Those that have figures. Only without `workspace`.
+                    type: array
+                    items:
+                      type: object
+                      required: [id]
+                      properties:
+                        id: { type: string }
+                        name: { type: string }
+              examples:
+                example:
+                  value:
+                    users: 120
+                    sampled: false
+                    countedAt: '2026-01-31T09:35:00Z'
+                    kinds: [{ kind: order.shipped, stored: 300, read: 210, emailed: 80, failed: 1, usersOff: 4 }]
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -5165,6 +5410,11 @@ components:
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
+    NeedsConsent:
+      description: '`needs_consent`: nothing was changed, because the body lacks the confirmation that `detail` names'
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
     ForeignSessions:
       description: |
         `foreign_sessions`: another program keeps the sessions (`HERALD_SESSION_FORMAT`,
@@ -5619,6 +5869,16 @@ components:
     OutcomeDetail: { type: string, description: "The service's words, with addresses masked." }
     RetryAt: { type: integer, description: 'While waiting: Unix ms before which there is no attempt.' }
     Paused: { const: true, description: 'While waiting: the service took no message at all.' }
+    TimelineFinding:
+      description: Why a user gets no e-mail, judged by their settings, the newest 20 notifications and the newest e-mail.
+      type: object
+      required: [reason, text]
+      properties:
+        reason:
+          description: The first of these that applies.
+          enum: [no_receiver, suppressed, turned_off, paused, failed, scheduled, no_fallback, seen_in_app, ok]
+        text: { type: string }
+        advice: { type: string }
     TimelineEntry:
       description: What became of one notification. Times in numbers are Unix ms.
       type: object
@@ -5628,6 +5888,9 @@ components:
         id: { type: integer, description: Absent if it was never stored }
         kind: { type: string }
         workspace: { type: string }
+        workspaceName: { type: string, description: If the workspace is registered }
+        group: { type: integer, description: The same for all events of a group }
+        groupCount: { type: integer, description: How many events a group's item stands for }
         about: { type: string }
         ref: { type: string }
         title: { type: string, maxLength: 200, description: "The message's title or else its text, while that is stored" }
@@ -5654,6 +5917,7 @@ components:
             - connected, but not received: `opened_later`, `unacknowledged`, `node_deaf`, `redis_down`
         text: { type: string, description: The cause in a sentence }
         advice: { type: string }
+        plainAdvice: { type: string, description: '`advice` without HTTP requests, for support' }
         note: { type: string, description: What else is known or not known }
         also: { type: string, description: '`note`, and `channels` in sentences' }
         channels:
@@ -5684,6 +5948,9 @@ components:
           description: |
             The reason in sentences: what was true when the message was sent or skipped, and what has
             changed since, such as a new address or a removed phone.
+        messageId:
+          type: string
+          description: An e-mail's `Message-ID`, with its angle brackets. It is known for 7 days, and not for a digest.
         receivers:
           description: The same four fields for each browser or phone, by its id.
           type: object
@@ -6416,6 +6683,7 @@ components:
             - internal
             - method_not_allowed
             - method_not_implemented
+            - needs_consent
             - not_found
             - origin_not_allowed
             - overloaded

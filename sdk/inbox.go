@@ -88,11 +88,21 @@ func (c *Client) UpdateNotification(ctx context.Context, userID string, id int64
 // ResendNotification sends a notification again on some channels, such as "email". It is not retried
 // once the gateway may have received it.
 func (c *Client) ResendNotification(ctx context.Context, userID string, id int64, via []string) error {
+	return c.resend(ctx, userID, id, map[string]any{"via": via})
+}
+
+// ResendAndLiftSuppression is ResendNotification to an address that has bounced. Without the scope publish,
+// ResendNotification fails with needs_consent there.
+func (c *Client) ResendAndLiftSuppression(ctx context.Context, userID string, id int64, via []string) error {
+	return c.resend(ctx, userID, id, map[string]any{"via": via, "liftSuppression": true})
+}
+
+func (c *Client) resend(ctx context.Context, userID string, id int64, body any) error {
 	r := toNotification("POST", userID, id)
 	r.path = append(r.path, "resend")
 	r.once = true
 
-	return c.do(ctx, r, map[string]any{"via": via})
+	return c.do(ctx, r, body)
 }
 
 // RecallNotification removes a notification from the user's inbox and devices.

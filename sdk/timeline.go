@@ -18,6 +18,9 @@ type Timeline struct {
 	MoreTopics        bool                `json:"moreTopics,omitzero"`
 	MobileDevices     []Device            `json:"mobileDevices"`
 	Scheduled         []TimelineScheduled `json:"scheduled"` // the next 20
+
+	Summary TimelineSummary  `json:"summary,omitzero"` // a node of 0.7.0 sends none
+	Repairs []TimelineRepair `json:"repairs,omitzero"` // the last 20, newest first
 }
 
 // TimelineEntry is what became of one notification. Times in numbers are Unix milliseconds.
@@ -40,6 +43,11 @@ type TimelineEntry struct {
 	Note        string                  `json:"note,omitzero"`
 	Also        string                  `json:"also,omitzero"` // Note, and Channels in sentences
 	Channels    map[string]TimelineStep `json:"channels"`
+
+	WorkspaceName string `json:"workspaceName,omitzero"`
+	Group         int64  `json:"group,omitzero"` // the same for all events of a group
+	GroupCount    int    `json:"groupCount,omitzero"`
+	PlainAdvice   string `json:"plainAdvice,omitzero"` // the advice without HTTP requests
 }
 
 // TimelineStep is what became of a notification on a channel, or at one of its receivers.
@@ -49,6 +57,8 @@ type TimelineStep struct {
 	Reason    string                  `json:"reason"`
 	Detail    string                  `json:"detail"`
 	Receivers map[string]TimelineStep `json:"receivers,omitzero"`
+
+	MessageID string `json:"messageId,omitzero"` // an e-mail's Message-ID, if it is known
 }
 
 // TimelineScheduled is a notification that is not due yet.
@@ -60,6 +70,26 @@ type TimelineScheduled struct {
 	About     string    `json:"about,omitzero"`
 	Ref       string    `json:"ref,omitzero"`
 	Title     string    `json:"title,omitzero"`
+
+	WorkspaceName string `json:"workspaceName,omitzero"`
+}
+
+// TimelineFinding is why a user gets no e-mail, or that nothing is wrong.
+type TimelineFinding struct {
+	Reason string `json:"reason"` // such as "turned_off", or "ok"
+	Text   string `json:"text"`
+	Advice string `json:"advice,omitzero"`
+}
+
+// TimelineSummary is how things stand for a user now.
+type TimelineSummary struct {
+	Email TimelineFinding `json:"email"`
+}
+
+// TimelineRepair is a resubscribe or a resend, and who made it.
+type TimelineRepair struct {
+	At   time.Time `json:"at"`
+	Text string    `json:"text"`
 }
 
 // TimelineFilter selects a part of a timeline. The zero value selects the newest page.

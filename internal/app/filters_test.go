@@ -64,6 +64,8 @@ var rejectedFilters = map[string]string{
 	"DELETE /users/{user}/preferences/cache":                 "dry",
 	"POST /users/{user}/inbox/state":                         "dry",
 	"POST /topics/{topic}/members":                           "dry",
+	"POST /users/{user}/resubscribe":                         "dry part workspace",
+	"POST /contacts/search":                                  "",
 	"POST /notify":                                           "",
 	"POST /notify/batch":                                     "",
 	"POST /presence":                                         "",

@@ -244,6 +244,13 @@ func (e example) run(c *cast, scheme string) {
 	if e.path == "/users/{user}/contact" {
 		c.g.Backend("PUT", "/users/"+c.user+"/contact", anaContact)
 	}
+	if e.path == "/contacts/search" {
+		c.g.Backend("PUT", "/users/"+c.user+"/contact", `{"email":"ana@example.com"}`)
+		awaitAddressIndex(c.t, c.g)
+	}
+	if e.path == "/users/{user}/resubscribe" {
+		c.g.Do("PATCH", "/preferences", `{"channels":{"*":{"email":false}}}`, bearer(c.user))
+	}
 	for _, p := range e.parameters {
 		value := p.Child("examples", e.name, "value").Value
 		name := p.Child("name").Text()

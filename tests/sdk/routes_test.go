@@ -23,6 +23,7 @@ func everyRoute(s *scene) {
 	scheduleRoutes(s, user+"-schedules")
 	deviceRoutes(s, user)
 	failureRoutes(s, user+"-missed")
+	supportRoutes(s, user+"-support")
 	userRoutes(s, user)
 	// `type` is another name of `kind`.
 	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
@@ -47,6 +48,7 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("listInbox", user, with{"q": "absent"}).is(list{})
 	s.ok("listInbox", user, with{"unread": true}).at("*.message").is(list{2})
 	s.ok("resendNotification", user, id, list{"webpush"})
+	s.ok("resendAndLiftSuppression", user, id, list{"webpush"})
 	s.ok("recallNotification", user, id)
 	s.fails("not_found", "resendNotification", user, id, list{"webpush"})
 	s.fails("not_found", "getNotification", user, id)

@@ -8,7 +8,7 @@ const ms = (seconds) => (seconds === undefined ? undefined : seconds * 1000);
 const functions = {userToken, verifyWebhook};
 const withFilter = [
   'listInbox', 'countInbox', 'getTimeline', 'getFailures', 'recallAbout', 'recallAboutForUser', 'updateAbout', 'mute', 'unmute', 'listMutes',
-  'getPreferenceOptions', 'leaveWorkspace',
+  'getPreferenceOptions', 'leaveWorkspace', 'resubscribe', 'getKindStats',
 ];
 const running = new Map();
 

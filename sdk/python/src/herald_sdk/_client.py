@@ -146,6 +146,43 @@ class Herald:
         query = _search({"channel": channel, "before": before, "limit": limit})
         return cast(schema.FailurePage, self._send("GET", _path("failures") + query))
 
+    def search_contacts(self, email: str) -> schema.ContactMatches:
+        """Finds users by their whole address. It needs the scope timeline or support."""
+        found = self._send("POST", _path("contacts", "search"), {"email": email})
+        return cast(schema.ContactMatches, found)
+
+    def resubscribe(
+        self,
+        user_id: UserId,
+        *,
+        workspace: str | int | None = None,
+        kind: str | None = None,
+        user_asked: bool = False,
+    ) -> list[schema.Unsubscribe]:
+        """Ends all of a user's unsubscribes, or that from a workspace or a kind, and returns them.
+
+        It needs the scope support or publish. After a spam complaint, or if an origin is unknown,
+        it fails with `needs_consent` unless `user_asked` is set.
+        """
+        name = None if workspace is None else id_text(workspace)
+        body = {"workspace": name, "kind": kind, "userAsked": user_asked}
+        response = self._send("POST", _path("users", user_id, "resubscribe"), body)
+        return cast(list[schema.Unsubscribe], response["ended"])
+
+    def export_user(self, user_id: UserId) -> dict[str, Any]:
+        """Returns everything that is stored under a user. It needs the scope support."""
+        return cast(dict[str, Any], self._send("GET", _path("users", user_id, "export")))
+
+    def get_kind_stats(
+        self, *, days: int | None = None, workspace: str | int | None = None
+    ) -> schema.KindStats:
+        """Says which kinds users read, get by e-mail and turn off, by default over 30 days.
+
+        It needs the scope timeline or support.
+        """
+        query = _search({"days": days, "workspace": workspace})
+        return cast(schema.KindStats, self._send("GET", _path("stats", "kinds") + query))
+
     def update_notification(self, user_id: UserId, id: int, message: Any) -> None:
         """Replaces a notification's message."""
         self._send("PATCH", _path("users", user_id, "notifications", id), {"message": message})
@@ -154,6 +191,15 @@ class Herald:
         """Sends a notification again. It is not retried once the gateway may have received it."""
         path = _path("users", user_id, "notifications", id, "resend")
         self._transport.send(Call("POST", path, encode({"via": via}), once=True))
+
+    def resend_and_lift_suppression(self, user_id: UserId, id: int, via: Sequence[str]) -> None:
+        """Resends to an address that has bounced.
+
+        Without the scope publish, resend_notification fails with `needs_consent` there.
+        """
+        path = _path("users", user_id, "notifications", id, "resend")
+        body = encode({"via": via, "liftSuppression": True})
+        self._transport.send(Call("POST", path, body, once=True))
 
     def recall_notification(self, user_id: UserId, id: int) -> None:
         self._send("DELETE", _path("users", user_id, "notifications", id))

@@ -437,6 +437,8 @@ class TimelineStep(_TimelineStep, total=False):
     """What became of a notification on a channel, or at one of its receivers."""
 
     receivers: dict[str, "TimelineStep"]
+    messageId: str
+    """An e-mail's Message-ID, if it is known."""
 
 
 class _TimelineEntry(TypedDict):
@@ -463,6 +465,12 @@ class TimelineEntry(_TimelineEntry, total=False):
     advice: str
     note: str
     also: str
+    workspaceName: str
+    group: int
+    """The same for all events of a group."""
+    groupCount: int
+    plainAdvice: str
+    """The advice without HTTP requests."""
 
 
 class _TimelineScheduled(TypedDict):
@@ -476,6 +484,32 @@ class TimelineScheduled(_TimelineScheduled, total=False):
     about: str
     ref: str
     title: str
+    workspaceName: str
+
+
+class _TimelineFinding(TypedDict):
+    reason: str
+    """Such as "turned_off", or "ok"."""
+    text: str
+
+
+class TimelineFinding(_TimelineFinding, total=False):
+    """Why a user gets no e-mail, or that nothing is wrong."""
+
+    advice: str
+
+
+class TimelineSummary(TypedDict):
+    """How things stand for a user now."""
+
+    email: TimelineFinding
+
+
+class TimelineRepair(TypedDict):
+    """A resubscribe or a resend, and who made it."""
+
+    at: str
+    text: str
 
 
 class _Timeline(TypedDict):
@@ -494,6 +528,10 @@ class Timeline(_Timeline, total=False):
 
     note: str
     moreTopics: bool
+    summary: TimelineSummary
+    """A node of 0.7.0 sends none."""
+    repairs: list[TimelineRepair]
+    """The last 20, newest first."""
 
 
 class Failure(TypedDict):
@@ -512,6 +550,73 @@ class FailurePage(TypedDict):
 
     failures: list[Failure]
     next: Optional[str]
+
+
+class ContactMatches(TypedDict):
+    """The list of users who have an address."""
+
+    userIds: list[str]
+    """At most 100."""
+    complete: bool
+    """False while the index may lack a contact."""
+
+
+class _Unsubscribe(TypedDict):
+    kind: str
+    """A kind, or "*" for all."""
+    how: str
+    """One of link, panel, complaint, backend, import and unknown."""
+
+
+class Unsubscribe(_Unsubscribe, total=False):
+    """An unsubscribe that has ended."""
+
+    workspace: str
+    at: int
+    """When it was made, in Unix ms."""
+
+
+class _KindCounts(TypedDict):
+    kind: str
+    stored: int
+    read: int
+    emailed: int
+    failed: int
+    usersOff: int
+    """The users who have the kind or its e-mail turned off now."""
+
+
+class KindCounts(_KindCounts, total=False):
+    """One kind's figures. A group counts as one notification."""
+
+    label: str
+
+
+class _StatsWorkspace(TypedDict):
+    id: str
+
+
+class StatsWorkspace(_StatsWorkspace, total=False):
+    """A workspace that has figures."""
+
+    name: str
+
+
+class _KindStats(TypedDict):
+    users: int
+    sampled: bool
+    """All numbers are estimates."""
+    countedAt: str
+    kinds: list[KindCounts]
+
+
+class KindStats(_KindStats, total=False):
+    """The stored history by kind. It may be five minutes old."""
+
+    sampleSize: int
+    truncated: bool
+    """Rare kinds, or the oldest notifications of very large inboxes, are left out."""
+    workspaces: list[StatsWorkspace]
 
 
 class MemberChange(TypedDict, total=False):

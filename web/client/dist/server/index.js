@@ -345,6 +345,22 @@ var Herald = class {
   async getFailures({ channel, before, limit } = {}, options) {
     return this.#send("GET", `/failures${search({ channel, before, limit })}`, options);
   }
+  /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
+  async searchContacts(email, options) {
+    return this.#send("POST", "/contacts/search", options, { email });
+  }
+  /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
+  async resubscribe(userId, which = {}, options) {
+    return (await this.#send("POST", path`/users/${userId}/resubscribe`, options, which)).ended;
+  }
+  /** Returns everything that is stored under a user. It needs the scope `support`. */
+  async exportUser(userId, options) {
+    return this.#send("GET", path`/users/${userId}/export`, options);
+  }
+  /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
+  async getKindStats({ days, workspace } = {}, options) {
+    return this.#send("GET", `/stats/kinds${search({ days, workspace })}`, options);
+  }
   /** Replaces a notification's message. */
   async updateNotification(userId, id, message, options) {
     await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message });
@@ -353,6 +369,11 @@ var Herald = class {
   async resendNotification(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
     await this.#transport.send({ method: "POST", path: target, body: encode({ via }), once: true, signal: options?.signal });
+  }
+  /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
+  async resendAndLiftSuppression(userId, id, via, options) {
+    const target = path`/users/${userId}/notifications/${id}/resend`;
+    await this.#transport.send({ method: "POST", path: target, body: encode({ via, liftSuppression: true }), once: true, signal: options?.signal });
   }
   async recallNotification(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);

@@ -7,7 +7,7 @@ import type {
   Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
   LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions,
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
-  Timeline, UserId, Workspace,
+  ContactMatches, KindStats, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
 import {ALL_USERS_WAIT_MS, checkNames, thingQuery} from './things.js';
 import type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';
@@ -58,6 +58,21 @@ export interface FailureFilter {
   before?: string;
   /** 1 to 100. Default: 50. */
   limit?: number;
+}
+
+export interface ResubscribeOptions {
+  /** Ends only this workspace's unsubscribe. */
+  workspace?: string;
+  /** Ends only that from this kind. It excludes `workspace`. */
+  kind?: string;
+  /** Without it, a spam complaint or an unknown origin fails with `needs_consent`. */
+  userAsked?: boolean;
+}
+
+export interface StatsFilter {
+  /** How old the notifications may be, 1 to 365. Default: 30. */
+  days?: number;
+  workspace?: Name;
 }
 
 export interface OptionsFilter {
@@ -121,6 +136,26 @@ export class Herald {
     return this.#send('GET', `/failures${search({channel, before, limit})}`, options);
   }
 
+  /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
+  async searchContacts(email: string, options?: CallOptions): Promise<ContactMatches> {
+    return this.#send('POST', '/contacts/search', options, {email});
+  }
+
+  /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
+  async resubscribe(userId: UserId, which: ResubscribeOptions = {}, options?: CallOptions): Promise<Unsubscribe[]> {
+    return (await this.#send<{ended: Unsubscribe[]}>('POST', path`/users/${userId}/resubscribe`, options, which)).ended;
+  }
+
+  /** Returns everything that is stored under a user. It needs the scope `support`. */
+  async exportUser(userId: UserId, options?: CallOptions): Promise<Record<string, unknown>> {
+    return this.#send('GET', path`/users/${userId}/export`, options);
+  }
+
+  /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
+  async getKindStats({days, workspace}: StatsFilter = {}, options?: CallOptions): Promise<KindStats> {
+    return this.#send('GET', `/stats/kinds${search({days, workspace})}`, options);
+  }
+
   /** Replaces a notification's message. */
   async updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void> {
     await this.#send('PATCH', path`/users/${userId}/notifications/${id}`, options, {message});
@@ -130,6 +165,12 @@ export class Herald {
   async resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void> {
     const target = path`/users/${userId}/notifications/${id}/resend`;
     await this.#transport.send({method: 'POST', path: target, body: encode({via}), once: true, signal: options?.signal});
+  }
+
+  /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
+  async resendAndLiftSuppression(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void> {
+    const target = path`/users/${userId}/notifications/${id}/resend`;
+    await this.#transport.send({method: 'POST', path: target, body: encode({via, liftSuppression: true}), once: true, signal: options?.signal});
   }
 
   async recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void> {

@@ -1,6 +1,8 @@
 // herald-client/server: the SDK for backends. It uses only fetch and WebCrypto.
 export {Herald} from './client.js';
-export type {CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, Selection, TimelineFilter} from './client.js';
+export type {
+  CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, ResubscribeOptions, Selection, StatsFilter, TimelineFilter,
+} from './client.js';
 export {HeraldError} from './error.js';
 export type {NotifyOptions} from './publish.js';
 export type * from './schema.js';

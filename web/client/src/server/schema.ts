@@ -188,6 +188,10 @@ export interface Timeline {
   moreTopics?: boolean;
   mobileDevices: Device[];
   scheduled: TimelineScheduled[];
+  /** A node of 0.7.0 sends none. */
+  summary?: TimelineSummary;
+  /** The last 20, newest first. */
+  repairs?: TimelineRepair[];
 }
 
 /** What became of one notification. Times in numbers are Unix ms. */
@@ -211,6 +215,12 @@ export interface TimelineEntry {
   note?: string;
   also?: string;
   channels: Record<string, TimelineStep>;
+  workspaceName?: string;
+  /** The same for all events of a group. */
+  group?: number;
+  groupCount?: number;
+  /** The advice without HTTP requests. */
+  plainAdvice?: string;
 }
 
 /** What became of a notification on a channel, or at one of its receivers. */
@@ -221,6 +231,8 @@ export interface TimelineStep {
   reason: string;
   detail: string;
   receivers?: Record<string, TimelineStep>;
+  /** An e-mail's Message-ID, if it is known. */
+  messageId?: string;
 }
 
 export interface TimelineScheduled {
@@ -231,6 +243,76 @@ export interface TimelineScheduled {
   about?: string;
   ref?: string;
   title?: string;
+  workspaceName?: string;
+}
+
+/** Why a user gets no e-mail, or that nothing is wrong. */
+export interface TimelineFinding {
+  /** Such as "turned_off", or "ok". */
+  reason: string;
+  text: string;
+  advice?: string;
+}
+
+/** How things stand for a user now. */
+export interface TimelineSummary {
+  email: TimelineFinding;
+}
+
+/** A resubscribe or a resend, and who made it. */
+export interface TimelineRepair {
+  at: string;
+  text: string;
+}
+
+/** The list of users who have an address. */
+export interface ContactMatches {
+  /** At most 100. */
+  userIds: string[];
+  /** False while the index may lack a contact. */
+  complete: boolean;
+}
+
+/** An unsubscribe that has ended. */
+export interface Unsubscribe {
+  workspace?: string;
+  /** A kind, or "*" for all. */
+  kind: string;
+  /** When it was made, in Unix ms. */
+  at?: number;
+  /** One of link, panel, complaint, backend, import and unknown. */
+  how: string;
+}
+
+/** One kind's figures. A group counts as one notification. */
+export interface KindCounts {
+  kind: string;
+  label?: string;
+  stored: number;
+  read: number;
+  emailed: number;
+  failed: number;
+  /** The users who have the kind or its e-mail turned off now. */
+  usersOff: number;
+}
+
+/** A workspace that has figures. */
+export interface StatsWorkspace {
+  id: string;
+  name?: string;
+}
+
+/** The stored history by kind. It may be five minutes old. */
+export interface KindStats {
+  users: number;
+  /** All numbers are estimates. */
+  sampled: boolean;
+  sampleSize?: number;
+  /** Rare kinds, or the oldest notifications of very large inboxes, are left out. */
+  truncated?: boolean;
+  countedAt: string;
+  kinds: KindCounts[];
+  workspaces?: StatsWorkspace[];
 }
 
 /** A page of the messages that have failed for good, newest first. */

@@ -1,5 +1,5 @@
 import type { NotifyOptions } from './publish.js';
-import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, Timeline, UserId, Workspace } from './schema.js';
+import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, KindStats, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
 import type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
 import type { CallOptions, Options } from './transport.js';
 export interface Selection {
@@ -43,6 +43,19 @@ export interface FailureFilter {
     /** 1 to 100. Default: 50. */
     limit?: number;
 }
+export interface ResubscribeOptions {
+    /** Ends only this workspace's unsubscribe. */
+    workspace?: string;
+    /** Ends only that from this kind. It excludes `workspace`. */
+    kind?: string;
+    /** Without it, a spam complaint or an unknown origin fails with `needs_consent`. */
+    userAsked?: boolean;
+}
+export interface StatsFilter {
+    /** How old the notifications may be, 1 to 365. Default: 30. */
+    days?: number;
+    workspace?: Name;
+}
 export interface OptionsFilter {
     /** Without it, the options of the general preferences. */
     workspace?: Name;
@@ -77,10 +90,20 @@ export declare class Herald {
     getTimeline(userId: UserId, { notification, before, limit }?: TimelineFilter, options?: CallOptions): Promise<Timeline>;
     /** Says which users were missed, and why. It needs the scope `timeline`. */
     getFailures({ channel, before, limit }?: FailureFilter, options?: CallOptions): Promise<FailurePage>;
+    /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
+    searchContacts(email: string, options?: CallOptions): Promise<ContactMatches>;
+    /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
+    resubscribe(userId: UserId, which?: ResubscribeOptions, options?: CallOptions): Promise<Unsubscribe[]>;
+    /** Returns everything that is stored under a user. It needs the scope `support`. */
+    exportUser(userId: UserId, options?: CallOptions): Promise<Record<string, unknown>>;
+    /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
+    getKindStats({ days, workspace }?: StatsFilter, options?: CallOptions): Promise<KindStats>;
     /** Replaces a notification's message. */
     updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void>;
     /** Sends a notification again. It is not retried once the gateway may have received it. */
     resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
+    /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
+    resendAndLiftSuppression(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
     recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void>;
     /** Removes an event that its group still holds, and leaves the others. */
     recallEvent(userId: UserId, id: number, options?: CallOptions): Promise<void>;
