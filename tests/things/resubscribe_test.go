@@ -270,3 +270,42 @@ func TestSupportResendsWhatWasMissed(t *testing.T) {
 	s.expect(support("POST", "/resubscribe.json?user=bo", ""), 200)
 	s.call("GET", "/users/bo/timeline", "", "turned back on by maria.")
 }
+
+func TestResendOfWhatWasMissedIncludesEachKindOfAGroup(t *testing.T) {
+	s := startTimelineSite(t, "HERALD_EMAIL_RATE=off")
+	admin := *s.Gateway
+	admin.URL = s.AdminURL
+
+	const grouped = `,"group":{"key":"issue"}`
+	for id, c := range map[string]struct {
+		commentFallback string
+		read            bool
+		want            int
+	}{"mention": {"", false, 1}, "both": {byEmail, false, 2}, "read": {byEmail, true, 0}} {
+		r := reader{s, id}
+		for _, ref := range []string{"older", "mention"} {
+			r.notify("mention", ref, grouped+byEmail)
+			r.settledRow(ref)
+		}
+
+		r.notify("comment", "comment", grouped+c.commentFallback)
+		if c.commentFallback != "" {
+			r.settledRow("comment")
+		}
+		if c.read {
+			s.expect(s.as(id, "POST", "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, r.settledRow("comment").ID)), 200)
+		}
+
+		s.newReader(id) // only now has the user an address
+		for _, want := range []int{c.want, 0} {
+			resent := s.expect(admin.Do("POST", "/resend-missed.json?user="+id, "", "Herald-Key: "+gatewaytest.Key), 200)
+			if strings.Count(resent, `"id"`) != want {
+				t.Fatalf("%s: got %s, want %d", id, resent, want)
+			}
+		}
+
+		if !c.read {
+			await.True(t, "the mention's e-mail", func() bool { return r.wasMailed("mention") })
+		}
+	}
+}

@@ -78,7 +78,8 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool
 }
 
 func (m *MissedEmail) consider(f *facts, a Answer) {
-	if !a.stored || a.Cause == Read || a.Cause == Archived || a.Channels == nil {
+	unread := a.unreadInGroup || (a.stored && a.Cause != Read && a.Cause != Archived)
+	if !unread || a.Channels == nil {
 		return
 	}
 

@@ -89,6 +89,7 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 		deliveries := t.Deliveries
 		t.Notification, t.gone, t.pruned = event.Notification, "", false
 		t.Deliveries = deliveries
+		a.unreadInGroup = !event.Read && !event.Archived && event.ReceiptID == a.ID && t.group.NewestOfKind(event)
 	} else if t.plan.group { // it is about later events now
 		t.plan = plan{}
 	}
