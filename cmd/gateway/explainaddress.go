@@ -60,7 +60,7 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 	return x.ask(transport, admin, key)
 }
 
-// askUnaudited sends the key only if the listener requires one, so that an address is not logged as a user's id.
+// askUnaudited sends the key only if the listener requires one, so that trying an address as an id logs no audit line.
 func (x explainCommand) askUnaudited(transport *http.Transport, admin, key string) (body []byte, status int, err error) {
 	body, status, err = x.ask(transport, admin, "")
 	if status == http.StatusForbidden {

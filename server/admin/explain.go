@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"herald/internal/api"
 	"herald/internal/api/audit"
@@ -44,10 +46,19 @@ func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if q.Private {
-		audit.Entry{Action: audit.Timeline, By: key, Users: []string{userID}}.Log(a.o.Log)
+		audit.Entry{Action: audit.Timeline, By: key, Users: a.auditedUsers(r.Context(), userID)}.Log(a.o.Log)
 	}
 
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	_ = json.NewEncoder(w).Encode(answer) // an error means that the client has gone
+}
+
+// auditedUsers leaves out an e-mail address that was tried as an id, because an audit line must not have one.
+func (a *Admin) auditedUsers(ctx context.Context, userID string) []string {
+	if strings.Contains(userID, "@") && !a.Explainer.User(ctx, userID).Known {
+		return nil
+	}
+
+	return []string{userID}
 }

@@ -12,7 +12,7 @@ import (
 
 // known is POST /known.json with {"text":…}. It responds with {"userId":…} if the text is the id of a known user, with
 // or without its surrounding spaces, and otherwise with {}. The search box asks this about what may be an e-mail
-// address, which /explain.json would put into a URL and an audit line.
+// address, which /explain.json would put into a URL.
 func (a *Admin) known(w http.ResponseWriter, r *http.Request) {
 	body, p := readBody(w, r, module.Route{})
 	if p != nil {
