@@ -24,6 +24,7 @@ name: herald
 x-settings: &settings
   # Written by: go test ./internal/testing/rules -run Generated -update
   # settings: generated
+  HERALD_ADMIN_LOGIN:
   HERALD_ALLOWED_ORIGINS:
   HERALD_AUTH_FORWARD:
   HERALD_AUTH_ROLLING_COOKIES:
