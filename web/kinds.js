@@ -9,7 +9,7 @@ import { load } from './load.js';
 /** @typedef {{users: number, sampled: boolean, sampleSize?: number, truncated?: boolean, countedAt: string, kinds: Kind[], workspaces?: Workspace[]}} Report */
 
 /** @type {[Figure, string][]} */
-const columns = [['stored', 'Notifications'], ['read', 'Read'], ['emailed', 'E-mailed'], ['failed', 'E-mail failed'], ['usersOff', 'Turned off']];
+const columns = [['stored', 'Notifications'], ['read', 'Read'], ['emailed', 'E-mailed'], ['failed', 'E-mail failed'], ['usersOff', 'Users with it off']];
 
 const workspace = /** @type {HTMLSelectElement} */ ($('workspace'));
 const days = /** @type {HTMLSelectElement} */ ($('days'));

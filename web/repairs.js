@@ -59,7 +59,7 @@ async function resubscribe(u, call) {
   if (!ends.length) return 'Nothing was changed: this user is no longer unsubscribed.';
 
   const consent = checkbox('user-asked', true, 'The user has asked to get these e-mails again. Without that, you must not undo a spam report or an unsubscribe of unknown origin.');
-  const agreed = await confirm(`Turn e-mail back on for ${u.userId}?`, 'Turn e-mail back on', [
+  const agreed = await confirm(`Turn e-mail back on for ${u.contact?.email ?? u.userId}?`, 'Turn e-mail back on', [
     paragraph(`This ends ${plural(ends.length, 'unsubscribe')}:`),
     element('ul', {}, ...ends.map((end) => describe(u, end))),
     paragraph('Their earlier choices apply again, and mutes stay. Nothing is sent now. The timeline will show that you did this.'),
@@ -73,11 +73,11 @@ async function resubscribe(u, call) {
 
 /** @param {Missed[]} list */
 function preview(list) {
-  if (!list.length) return [paragraph('Nothing has failed. The user has only missed what they had declined.')];
+  if (!list.length) return [paragraph('Nothing has failed. The user has only missed what they had declined, so there is nothing to resend unless you tick the box.')];
 
   const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || m.kind || `Notification ${m.id}`), m.declined ? ' (declined)' : ''));
-  const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}.`;
-  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by e-mail.${limit}`), element('ul', {}, ...items)];
+  const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}; resend again for any older ones.`;
+  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by e-mail, one e-mail each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
 }
 
 /** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */

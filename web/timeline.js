@@ -115,8 +115,8 @@ function item([a, ...older], channels) {
   /** @param {string} channel */
   const state = (channel) => {
     const newest = [a, ...older].find((member) => member.channels?.[channel])?.channels?.[channel];
-    const sent = older.filter((member) => member.channels?.[channel]?.state === 'sent').length;
-    return newest ? [...step(newest), ...(sent && a.channels?.[channel] ? [element('small', {}, `${sent} sent earlier`)] : [])] : [];
+    const sentEarlier = newest?.state !== 'sent' && older.some((member) => member.channels?.[channel]?.state === 'sent');
+    return newest ? [...step(newest), ...(sentEarlier ? [element('small', {}, 'earlier events were sent')] : [])] : [];
   };
   const body = element('tbody', { role: 'rowgroup' }, element('tr', { role: 'row' },
     cell('Time', ...(scheduledFor(a) ? ['scheduled for ', time(scheduledFor(a))] : [a.sentAt ? time(a.sentAt) : ''])),

@@ -112,7 +112,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.send(`"userId":"$"`)
 			v.heads("no_fallback")
 			v.fallsBack(email, "")
-			v.heads("ok", "accepted the last e-mail")
+			v.heads("ok", "accepted the last e-mail", "1 was published without an e-mail fallback")
 			for range 25 {
 				v.send(`"userId":"$"`)
 			}
@@ -225,7 +225,11 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			id := v.send(`"userId":"$","fallback":{"after":"1h","via":["email"]}`)
 			v.heads("scheduled", "2 notifications are waiting")
 			v.g.Do("POST", "/inbox/read", `{"upTo":`+id+`}`, "Authorization: Bearer "+gatewaytest.UserToken(v.name))
-			v.heads("seen_in_app", "last 2")
+			v.heads("seen_in_app", "last 2", "!your application")
+
+			id = v.send(`"userId":"$","fallback":{"after":"1h","via":["email"]}`)
+			v.do("POST", "/users/$/inbox/read", `{"upTo":`+id+`}`)
+			v.heads("seen_in_app", "last 3", "1 was marked as read by your application")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -261,7 +265,9 @@ func TestTheTimelineShowsOnlyTheMessageIDThatArrived(t *testing.T) {
 		return (*timelineOf(t, g, v.name, "?notification="+id).Notifications[0].Channels)["email"].MessageID
 	}
 
-	single, digest, group := visitor{t, g, "single"}, visitor{t, g, "digest"}, visitor{t, g, "group"}
+	single := visitor{t, g, "single"}
+	digest := visitor{t, g, "digest"}
+	group := visitor{t, g, "group"}
 	for _, v := range []visitor{single, digest, group} {
 		v.do("PUT", "/users/$/contact", `{"email":"$@example.com"}`)
 	}

@@ -71,7 +71,8 @@ func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest
 			got = append(got, s.redis.ZRange(t.Context(), key, 0, -1).Val()...)
 		}
 
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("the index has %q, want %q", got, want)
 		}
 	}

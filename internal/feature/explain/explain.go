@@ -111,6 +111,7 @@ type Answer struct {
 	mutedBy delivery.Party // with Muted, if it is recorded
 
 	fallbackForgotten bool // Note says that the records of its fallback are gone
+	readByBackend     bool
 }
 
 // because sets the cause, its sentence and the advice.

@@ -177,6 +177,7 @@ func (f *facts) received(a Answer, n inbox.Notification) Answer {
 	case n.Read && reader == backendDevice:
 		a = a.because(Read, "A backend marked it as read%s.", receipt(n))
 		a.Advice = "The user may not have seen it. Check why your backend marked it."
+		a.readByBackend = true
 		return a
 	case n.Read && reader == "":
 		return a.because(Read, "It was marked as read%s.", receipt(n))

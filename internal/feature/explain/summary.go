@@ -143,7 +143,7 @@ func (m *mailbox) suppressed() Finding {
 	return Finding{
 		Reason: delivery.Suppressed,
 		Text:   sentences(text, skippedText(m.countSkipped(delivery.Suppressed, at), " since")),
-		Advice: "Check the address with the user. If it is wrong, have it corrected in your application. Then resend what was missed.",
+		Advice: "Check the address with the user. If it is wrong, have it corrected in your application. Then resend what was missed, which also ends the suppression.",
 	}
 }
 
@@ -328,24 +328,31 @@ func (m *mailbox) noFallback() Finding {
 func (m *mailbox) seenInApp() Finding {
 	met := []string{notify.FallbackRead, notify.FallbackSeen, notify.FallbackAcked, string(Archived)}
 
-	n := 0
+	var seen []Answer
 	for _, a := range m.mails {
 		if slices.Contains(met, a.email().Reason) {
-			n++
+			seen = append(seen, a)
 		} else if a.Cause != Replaced && a.Cause != Recalled {
 			break
 		}
 	}
-	if n == 0 {
+	if len(seen) == 0 {
 		return Finding{}
 	}
 
 	what := "The last notification that could be e-mailed was"
-	if n > 1 {
-		what = fmt.Sprintf("The last %d notifications that could be e-mailed were", n)
+	if len(seen) > 1 {
+		what = fmt.Sprintf("The last %d notifications that could be e-mailed were", len(seen))
 	}
 
-	return Finding{Reason: reasonSeenInApp, Text: sentences(what+" read or received in the app first, so no e-mail was needed.", m.lastSentText())}
+	found := Finding{Reason: reasonSeenInApp, Text: what + " read or received in the app first, so no e-mail was needed."}
+	if marked := filter(seen, func(a Answer) bool { return a.readByBackend }); len(marked) > 0 {
+		found.Text += " But " + were(len(marked)) + " marked as read by your application, perhaps without the user looking."
+		found.Advice = "If the user has not seen them, ask a developer why they were marked."
+	}
+	found.Text = sentences(found.Text, m.lastSentText())
+
+	return found
 }
 
 func (m *mailbox) lastSentText() string {
@@ -372,6 +379,11 @@ func (m *mailbox) ok() Finding {
 	}
 	if len(m.recent) == 0 {
 		found.Text += " There are no recent notifications."
+	}
+
+	inApp := filter(m.recent, func(a Answer) bool { return a.stored && !a.fallbackForgotten && a.email().State == "" })
+	if len(inApp) > 0 && !m.incomplete {
+		found.Text += " Recently, " + were(len(inApp)) + " published without an e-mail fallback, for the app only."
 	}
 
 	missed := filter(m.mails, func(a Answer) bool { return a.email().State == Failed || slices.Contains(obstacles, a.email().Reason) })

@@ -181,7 +181,11 @@ func ParseSearch(body []byte) (address string, _ error) {
 	}
 
 	address, _ = search.Email.(string)
-	address = strings.TrimSpace(address)
+	address = strings.TrimPrefix(strings.TrimSpace(address), "mailto:")
+	if start := strings.LastIndexByte(address, '<'); start >= 0 && strings.HasSuffix(address, ">") {
+		address = address[start+1 : len(address)-1] // as mail programs copy it, often with an unquoted comma in the name
+	}
+
 	if address == "" || len(address) > maxEmail {
 		return "", &notify.FieldError{Field: "email", Problem: "must be a string with an address of at most 254 bytes, such as ana@example.com"}
 	}
