@@ -115,6 +115,7 @@ func (v UnsubscribeView) option(choice Choice, w *Words) option {
 		label := ""
 		if v.KindLabel != "" && v.PartOfLabel {
 			label = " (" + p.PartOf + ")"
+			o.Hint = p.PartOfHint
 		} else if v.KindLabel != "" {
 			label = " (#)"
 		}
