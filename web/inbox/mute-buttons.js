@@ -5,8 +5,8 @@ import {MutableKinds} from './mutable-kinds.js';
 import {Mutes} from './mutes.js';
 import {labelsOf, withName} from './preferences/label.js';
 
-const BELL = 'M7 10a5 5 0 0 1 10 0c0 4.5 1.5 6 1.5 6h-13S7 14.5 7 10M10.5 19a1.8 1.8 0 0 0 3 0';
 const CROSSED_BELL = 'M9.7 5.5A5 5 0 0 1 17 10c0 1 .1 2 .3 2.8M7.2 8.7C7 9.1 7 9.5 7 10c0 4.5-1.5 6-1.5 6H15M10.5 19a1.8 1.8 0 0 0 3 0M5 5l14 14';
+const SOLID_CROSSED_BELL = 'M10.5 5.3A5 5 0 0 1 17 10l.1 1.9zM7 11.5C6.7 14.8 5.5 16 5.5 16h6zM10.5 19a1.8 1.8 0 0 0 3 0M5 5l14 14';
 
 /** What the control says, as in words.js. The other languages are in lang/. */
 export const muteWords = {
@@ -36,7 +36,7 @@ const exceptWords = /** @type {Record<string, string>} */ ({
 /** An item's mute button, and the notice that says what it did. */
 class MuteControl {
   #label = h('span', 'said');
-  #icon = icon(BELL);
+  #icon = icon(CROSSED_BELL);
   #button = h('button', 'mute', {}, this.#icon, this.#label);
   #said = h('p', '', {role: 'status', dir: 'auto'}); // always there, because screen readers announce only changes
   #problem = h('p', 'action-said', {role: 'alert', dir: 'auto'});
@@ -79,7 +79,7 @@ class MuteControl {
     };
 
     say(this.#label, text(muted ? 'unmute' : 'mute'));
-    this.#icon.firstElementChild?.setAttribute('d', muted ? CROSSED_BELL : BELL);
+    this.#icon.firstElementChild?.setAttribute('d', muted ? SOLID_CROSSED_BELL : CROSSED_BELL);
     button.title = text(muted ? 'unmute' : 'mute-hint');
     button.part.toggle('muted', Boolean(muted));
     button.hidden = muted === undefined && !failed && !saving;

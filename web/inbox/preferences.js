@@ -187,7 +187,7 @@ export class HeraldPreferences extends Base {
     this.#banners.draw(mailed ? this.#edited : undefined, this.#lang, this.workspace, workspaceName);
     this.#table.node.hidden = !channels.length;
     this.#table.draw(this.#edited, channels, this.#lang, scoped);
-    this.#schedules.draw(mailed && rows.some((row) => row.schedule), options, preferences.digestAt);
+    this.#schedules.draw(mailed ? rows : [], options, preferences.digestAt);
     this.#quiet.draw(preferences.quietHours, loaded);
     this.#mutes?.draw(this.#lang, kinds);
     if (this.#mutes && !loaded) this.#mutes.node.hidden = true; // the panel's notice says why

@@ -4,6 +4,7 @@ import {readdirSync, readFileSync} from 'node:fs';
 import {test} from 'node:test';
 import {setImmediate as settle} from 'node:timers/promises';
 import {causesOf, resumeEmail} from '../../inbox/preferences/causes.js';
+import {nameOf} from '../../inbox/preferences/row-name.js';
 import {CHANNELS, ignoringMutes, merge, rowsOf, switchPatch, wishes} from '../../inbox/preferences/rules.js';
 import {Gateway} from '../src/gateway.js';
 import {Emitter} from '../src/emitter.js';
@@ -54,6 +55,12 @@ test('a label is in the closest language', () => {
   const label = {fr: 'fr', EN_us: 'en', 'pt-BR': 'pt-BR', 'pt-PT': 'pt-PT', zh: 'zh', 'zh-Hant': 'hant', de: ''};
   assert.deepEqual(['pt-PT', 'pt', 'zh-Hant-TW', 'zh-HK', 'zh-CN', 'de'].map((lang) => labelOf({kind: 'k', label}, lang)), ['pt-PT', 'pt-BR', 'hant', 'hant', 'zh', 'en']);
   assert.deepEqual([{fr: 'fr'}, {}, '', undefined].map((each) => labelOf({kind: 'k', label: each}, 'de')), ['fr', 'k', 'k', 'k']);
+});
+
+test('a kind without a label is named after the entry that covers it', () => {
+  const kinds = [{kind: '*', label: 'Other'}, {kind: 'comment.*', label: 'Comments'}];
+  const rows = [kinds[1], {kind: 'comment.new_reply'}, {kind: 'comment.new.*'}, {kind: 'tip'}];
+  assert.deepEqual(rows.map((row) => nameOf(row, kinds, 'en')), ['Comments', 'Comments (new reply)', 'Comments (new *)', 'Other (tip)']);
 });
 
 test('each language has every text', async () => {

@@ -1,20 +1,9 @@
 import {h, say} from '../dom.js';
 import {arrange} from './arrange.js';
 import {causesOf} from './causes.js';
-import {labelOf, labelsOf, withName} from './label.js';
-import {ALL, covering} from './rules.js';
-
-/**
- * A row's label. A kind that only a wider entry of the catalogue names gets that name too.
- *
- * @param {import('./rules.js').Row} row
- * @param {import('./rules.js').Kind[]} kinds
- * @param {string} lang
- */
-function nameOf(row, kinds, lang) {
-  const entry = covering(row.kind).map((pattern) => kinds.find(({kind, label}) => label && kind === pattern)).find(Boolean);
-  return row.label || !entry ? labelOf(row, lang) : `${labelOf(entry, lang)} (${row.kind})`;
-}
+import {labelsOf, withName} from './label.js';
+import {nameOf} from './row-name.js';
+import {ALL} from './rules.js';
 
 function newBanner() {
   const sentence = h('p', 'email-off-text');

@@ -4,6 +4,9 @@ import {h, say} from '../dom.js';
 
 const DIGEST_AT = '09:00'; // the gateway's default
 
+/** @param {import('./rules.js').Row} row */
+export const scheduleOf = ({schedule}) => schedule?.chosen || schedule?.inherited;
+
 /**
  * Fills a row's menu of schedules. What the row inherits is one of the choices, so that none is listed twice.
  *
@@ -61,14 +64,14 @@ export class Schedules {
   }
 
   /**
-   * @param {boolean} offered some row has a schedule
+   * @param {import('./rules.js').Row[]} rows none if the table has no e-mail
    * @param {import('./rules.js').Options|undefined} options
    * @param {string|undefined} digestAt
    */
-  draw(offered, options, digestAt) {
+  draw(rows, options, digestAt) {
     const text = this.#text;
-    this.node.hidden = !offered;
-    say(this.#hint, options?.schedules.includes('weekly') ? text('weekly-hint') : '');
+    this.node.hidden = !rows.some((row) => row.schedule);
+    say(this.#hint, rows.map(scheduleOf).includes('weekly') ? text('weekly-hint') : '');
     say(this.#title, text('schedules'));
     say(this.#timeLabel, text('digest-at'));
     say(this.#zone, options ? `${text('timezone')}: ${options.timezone.replace(/_/g, ' ')}` : '');

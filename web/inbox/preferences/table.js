@@ -1,16 +1,13 @@
 import {h, say} from '../dom.js';
 import {arrange} from './arrange.js';
-import {labelOf} from './label.js';
+import {nameOf} from './row-name.js';
 import {ALL, wishes} from './rules.js';
-import {drawSchedule} from './schedules.js';
+import {drawSchedule, scheduleOf} from './schedules.js';
 
 /**
  * @typedef {import('./rules.js').Row} Row
  * @typedef {import('./store.js').Store} Store
  */
-
-/** @param {Row} row */
-const scheduleOf = ({schedule}) => schedule?.chosen || schedule?.inherited;
 
 /**
  * The channels in which a workspace differs from the general preferences, by the row whose own choice causes that.
@@ -71,7 +68,7 @@ export class Table {
    * @param {Store} [scoped] the workspace's, which may be `store`
    */
   draw(store, channels, lang, scoped) {
-    const rows = store?.snapshot.rows ?? [];
+    const {rows = [], kinds = []} = store?.snapshot ?? {};
     const changed = differences(scoped, channels);
     const timed = channels.includes('email') ? rows.filter((row) => row.schedule) : [];
     const varies = new Set(timed.map(scheduleOf)).size > 1;
@@ -82,7 +79,7 @@ export class Table {
 
     for (const row of rows) {
       const nodes = /** @type {ReturnType<typeof newRow>} */ (this.#drawn.get(row.kind));
-      const label = row.kind === ALL ? this.#text('all') : labelOf(row, lang);
+      const label = row.kind === ALL ? this.#text('all') : nameOf(row, kinds, lang);
       const marked = changed.get(row.kind) ?? [];
       const resettable = row.kind === ALL ? [...changed.values()].flat() : marked;
 

@@ -1,4 +1,6 @@
 export type Schedule = import('./rules.js').Schedule;
+/** @param {import('./rules.js').Row} row */
+export declare const scheduleOf: ({ schedule }: import('./rules.js').Row) => "" | import("herald-client").Schedule | undefined;
 /**
  * Fills a row's menu of schedules. What the row inherits is one of the choices, so that none is listed twice.
  *
@@ -19,9 +21,9 @@ export declare class Schedules {
      */
     constructor(text: (name: string) => string, saveTime: (digestAt: string) => void);
     /**
-     * @param {boolean} offered some row has a schedule
+     * @param {import('./rules.js').Row[]} rows none if the table has no e-mail
      * @param {import('./rules.js').Options|undefined} options
      * @param {string|undefined} digestAt
      */
-    draw(offered: boolean, options: import('./rules.js').Options | undefined, digestAt: string | undefined): void;
+    draw(rows: import('./rules.js').Row[], options: import('./rules.js').Options | undefined, digestAt: string | undefined): void;
 }
