@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"herald/internal/base/footprint"
 	"herald/loadtest/measure"
@@ -63,6 +64,15 @@ func instructions(run func(context.Context, *scenario.Env, scenario.Options) (*m
 	return spec{run: run, setup: setup, defaults: scenario.Options{Users: users, Publishers: batch}, runs: 1}
 }
 
+// withData returns the spec of a scenario on one gateway with --data and e-mail, whose rate is off unless flags set it.
+func withData(run func(context.Context, *scenario.Env, scenario.Options) (*measure.Run, error), defaults scenario.Options, flags ...string) spec {
+	setup := target.Setup{Data: true, Mail: true, Flags: slices.Concat(patient.Flags, flags)}
+
+	return spec{run: run, setup: setup, defaults: defaults, runs: 1}
+}
+
+const defaultEmailRate = "--email-rate=50/s"
+
 var (
 	normalUse = publishing(scenario.NormalUse, target.Setup{Nodes: 2})
 	keyed     = scenario.Traffic{Keyed: true}
@@ -70,6 +80,9 @@ var (
 	patient   = target.Setup{Flags: []string{anyRequests, "--redis-timeout=10s"}}
 	offline   = scenario.Options{Members: 100_000, Publishers: 1}
 	online    = scenario.Options{Users: 10_000}
+	watchers  = scenario.Options{Members: 5, Publishers: 16}
+	mailing   = scenario.Options{Members: 2000, WarmUp: 3 * time.Second, Duration: 10 * time.Second}
+	bulkMail  = scenario.Options{Members: 20_000, Rate: 10, WarmUp: 2 * time.Second, Duration: 15 * time.Second}
 )
 
 // loads begins with the headline.
@@ -100,6 +113,13 @@ var loads = []load{
 	{"history", "Redis's bytes for a notification of 231 bytes, without and with an e-mail", historySpec()},
 	{"embedded", "plain publishes on the embedded Redis", publishing(scenario.Traffic{}, target.Setup{Embedded: true})},
 	{"embedded-normal", "normal use on the embedded Redis, one gateway", publishing(scenario.NormalUse, target.Setup{Embedded: true})},
+	{"data-comment", "syncs and commands with --data for a lone comment to a topic of 5 --members; needs cc", withData(scenario.LoneComments, watchers)},
+	{"data-email", "the same for each e-mail of a broadcast to 2,000 --members, with the rate off", withData(scenario.Emails, mailing)},
+	{"data-recall", "the same for each of 10,000 --members whose comment is recalled", withData(scenario.RecallComment, scenario.Options{Members: 10_000})},
+	{"slow-topic", "--data at 20 ms a sync: comments from 16 --publishers to a topic of 5, until all are stored", withData(scenario.CommentsByTopic, watchers)},
+	{"slow-userids", "the same by userIds", withData(scenario.CommentsByUserIDs, watchers)},
+	{"slow-email", "e-mails a second on that disk, at the default rate", withData(scenario.EmailRate, mailing, defaultEmailRate)},
+	{"slow-bystander", "how long a direct publish waits on that disk while 20,000 e-mails go out", withData(scenario.EmailBystander, bulkMail, defaultEmailRate)},
 	{"count-normal", "Redis's instructions in normal use, one publish at a time, under callgrind", instructions(scenario.NormalUse.Instructions, 32, 1, target.Setup{Nodes: 2})},
 	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 32, 1, target.Setup{})},
 	{"count-things", "count-keyed about things that have five watchers and five events", instructions(scenario.Traffic{Keyed: true, Things: true}.Instructions, 30, 1, target.Setup{})},

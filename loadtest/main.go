@@ -51,6 +51,16 @@
 // by itself, and those that a gateway's periodic commands disturbed are left out. On an overloaded machine few
 // remain, and the run warns that its count is not exact.
 //
+// # Syncs with --data
+//
+// The loads data-* and slow-* start a gateway with --data, and preload a library into its Redis that counts
+// fdatasync. They need cc, and a dynamically linked redis-server 7. In slow-*, each sync takes at least 20 ms.
+// Commands include those that scripts call. Both counts include the gateway's heartbeats and polls, so they rise a
+// little on a busy machine.
+//
+// A comment has a kind, about and ref, and its readers are offline. data-email counts from the publish to the last
+// e-mail. slow-email and slow-bystander slow the disk only once e-mails are going out, and measure for --duration.
+//
 // # Other measurements
 //
 //   - make bench-release, loadtest pair OLD NEW: two gateways in alternating rounds

@@ -205,7 +205,7 @@ func Everyone(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 	}
 	defer c.Close()
 	defer st.yieldToServer(o)()
-	stored := func() int64 { return st.Server.Metric(ctx, "herald_broadcast_copies_total") }
+	stored := func() int64 { return st.Server.Metric(ctx, copiesSeries) }
 	await(ctx, stored, int64(timed*o.Users), 100*time.Millisecond, stalled) // connecting copies the earlier ones
 
 	st.phase("announcing", time.Duration(o.Users)*50*time.Microsecond)

@@ -63,6 +63,13 @@ func (s *Server) AddMembers(topic string, users []int) []byte {
 	return s.post("/topics/"+topic+"/members", `{"add":`+idList(users)+`}`)
 }
 
+// Recall returns a request to a gateway that recalls an event for all users. The names must be safe in a URL.
+func (s *Server) Recall(about, ref string) []byte {
+	get := wire.Get(s.Addr, "/notifications?about="+about+"&ref="+ref, s.Dialect.(*herald).authorization())
+
+	return append([]byte(http.MethodDelete), get[len(http.MethodGet):]...)
+}
+
 // Delivered returns how many copies of a broadcast a gateway has stored; 0 if it does not respond.
 func (s *Server) Delivered(ctx context.Context, broadcast string) int64 {
 	var status struct{ Delivered int64 }

@@ -110,7 +110,12 @@ func (s *Server) startNode(ctx context.Context, program string, flags []string) 
 		"--publish-limit=" + noLimit, "--user-connect-limit=" + noLimit, "--connect-rate=off", "--log-format=text", "--log-level=warn",
 	}, flags...)
 	// No HERALD_* variable of this process may change the gateway.
-	p, err := start("the gateway", processOptions{bare: true, log: s.log}, program, args...)
+	options := processOptions{bare: true, log: s.log}
+	if s.Disk != nil {
+		options.env = []string{"PATH=" + s.Disk.dir, "HERALD_DATA=" + s.Disk.dataDir()}
+	}
+
+	p, err := start("the gateway", options, program, args...)
 	if err != nil {
 		return err
 	}

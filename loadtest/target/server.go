@@ -27,6 +27,7 @@ type Server struct {
 	DeliveryNode *Server     // a second node on the same Redis, for the sockets; nil: none
 	Nodes        []string    // host:port of all nodes that share the load, Addr first; nil: only Addr
 	TLS          *tls.Config // of clients; nil: no TLS
+	Disk         *Disk       // nil without Setup.Data
 
 	others []*Server // the other nodes that share the load
 	shards []string  // host:port of the primaries of a Redis Cluster

@@ -29,6 +29,7 @@ type Setup struct {
 	Nodes      int      // gateways that share sockets and publishers evenly
 	Shards     int      // primaries of a Redis Cluster; 0: no cluster
 	Embedded   bool     // the gateway's embedded Redis
+	Data       bool     // one gateway with --data, for Server.Disk
 	TLS        bool     // the gateways terminate TLS themselves
 	Token      bool     // publishers send a JWT instead of the API key
 	RequestLog bool     // the gateways log each request to a file
@@ -130,6 +131,8 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 		s.profiled = map[string]string{}
 	}
 	switch {
+	case u.Data:
+		err = s.prepareDisk(ctx, dir)
 	case u.Shards > 0:
 		err = s.startCluster(ctx, u.Shards, u.RedisFlags)
 	case !u.Embedded:

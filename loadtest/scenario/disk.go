@@ -1,0 +1,76 @@
+//go:build linux
+
+package scenario
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"herald/loadtest/measure"
+)
+
+// Metrics of the scenarios that need target.Setup.Data, for each comment, e-mail or user.
+const (
+	Syncs    = "syncs each"
+	Commands = "commands each" // including those that scripts call
+)
+
+// slowSync is the time of a sync on a busy cloud disk.
+const slowSync = 20 * time.Millisecond
+
+// countDisk measures work, which returns how many units it has done. The counts include the gateway's
+// heartbeats and polls meanwhile. A syncTime of 0 leaves the disk as it is, and reports no rate.
+func (st *Env) countDisk(ctx context.Context, syncTime time.Duration, work func() (int64, error)) (*measure.Run, error) {
+	disk := st.Server.Disk
+	if err := disk.SetSyncTime(syncTime); err != nil {
+		return nil, err
+	}
+
+	before, err := disk.Counts(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	began := time.Now()
+	units, err := work()
+	took := time.Since(began)
+	if err != nil {
+		return nil, err
+	}
+	if units == 0 {
+		return nil, fmt.Errorf("nothing was done in %v", took)
+	}
+
+	after, err := disk.Counts(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	run := &measure.Run{}
+	if syncTime > 0 {
+		run.Add(Rate, measure.PerSecond, float64(units)/took.Seconds())
+	}
+	run.Add(Syncs, measure.Plain, (after.Syncs-before.Syncs)/float64(units))
+	run.Add(Commands, measure.Plain, (after.Commands-before.Commands)/float64(units))
+	run.Add(Errors, measure.Plain, 0)
+
+	return run, nil
+}
+
+// awaitMetric waits until one of the gateway's counters reaches n, which costs Redis nothing.
+func (st *Env) awaitMetric(ctx context.Context, series string, n int) error {
+	var count int64
+	read := func() int64 {
+		count = max(count, st.Server.Metric(ctx, series))
+		return count
+	}
+
+	await(ctx, read, int64(n), 20*time.Millisecond, stalled)
+	if count < int64(n) {
+		return cmp.Or(ctx.Err(), fmt.Errorf("%s stalled at %d of %d", series, count, n))
+	}
+
+	return nil
+}

@@ -1,0 +1,153 @@
+//go:build linux
+
+package scenario
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"herald/loadtest/clients"
+	"herald/loadtest/measure"
+	"herald/loadtest/target"
+)
+
+// Metrics of EmailBystander, besides BystanderP99.
+const (
+	BystanderAlone = "bystander p50 without e-mail"
+	BystanderP50   = "bystander p50"
+)
+
+const (
+	emailFallback = `"fallback":{"after":"1s","unless":"read","via":["email"]},`
+	emailedSeries = `herald_fallback_total{outcome="emailed"}`
+)
+
+// Emails counts the cost of one e-mail of a broadcast to Options.Members, from the publish to the last record.
+func Emails(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if err := st.createReaders(ctx, o.Members); err != nil {
+		return nil, err
+	}
+
+	st.phase("sending e-mails", time.Duration(o.Members)*2*time.Millisecond)
+
+	return st.countDisk(ctx, 0, func() (int64, error) {
+		if err := st.broadcastEmail(ctx, o); err != nil {
+			return 0, err
+		}
+
+		return int64(o.Members), st.awaitMetric(ctx, emailedSeries, o.Members)
+	})
+}
+
+// EmailRate measures for Options.Duration how fast the e-mails of a broadcast go out on a slow disk.
+func EmailRate(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if err := st.createReaders(ctx, o.Members); err != nil {
+		return nil, err
+	}
+
+	return st.duringEmails(ctx, o, func() error { return target.Sleep(ctx, o.Duration) })
+}
+
+// EmailBystander is EmailRate beside direct publishes, whose latency it measures. The counts include them.
+func EmailBystander(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if err := st.createReaders(ctx, o.Members); err != nil {
+		return nil, err
+	}
+
+	caller, err := st.caller(o.Publishers)
+	if err != nil {
+		return nil, err
+	}
+	defer caller.Close()
+
+	if err := st.Server.Disk.SetSyncTime(slowSync); err != nil {
+		return nil, err
+	}
+
+	work := clients.Work{
+		Request:  st.publication(o.Message, func() int { return 0 }),
+		Schedule: measure.Schedule{PerSecond: o.Rate},
+		For:      o.WarmUp,
+	}
+	st.phase("publishing without e-mail", o.WarmUp)
+	alone := caller.Do(ctx, work)
+
+	var beside clients.Answers
+	work.For = o.Duration
+	run, err := st.duringEmails(ctx, o, func() error {
+		beside = caller.Do(ctx, work)
+		return ctx.Err()
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	beside.Latency.Merge(beside.Unsent)
+	run.Add(BystanderAlone, measure.Seconds, alone.Latency.Quantile(0.5).Seconds())
+	run.Add(BystanderP50, measure.Seconds, beside.Latency.Quantile(0.5).Seconds())
+	run.Add(BystanderP99, measure.Seconds, beside.Latency.Quantile(0.99).Seconds())
+	undone(run, int64(alone.Failed+beside.Failed), "%d requests of the bystander failed.")
+
+	return run, nil
+}
+
+// createReaders gives the topic n members with an e-mail address.
+func (st *Env) createReaders(ctx context.Context, n int) error {
+	if _, err := st.toEach(ctx, st.Server.SetContact(), 0, n, 1); err != nil {
+		return err
+	}
+
+	return st.join(ctx, n)
+}
+
+// broadcastEmail publishes a comment with an e-mail to the topic, and waits until the copies are stored.
+func (st *Env) broadcastEmail(ctx context.Context, o Options) error {
+	if _, err := st.broadcast(ctx, toTopic+commentFields(0)+emailFallback, o.Message, 0); err != nil {
+		return err
+	}
+
+	return st.awaitMetric(ctx, copiesSeries, o.Members)
+}
+
+// startEmails returns when all copies of a broadcast are stored, and its e-mails have then been going out for
+// Options.WarmUp. The disk is not slowed meanwhile, to keep the run short.
+func (st *Env) startEmails(ctx context.Context, o Options) error {
+	st.phase("starting the e-mails", o.WarmUp+time.Duration(o.Members)*time.Millisecond)
+	if err := st.Server.Disk.SetSyncTime(0); err != nil {
+		return err
+	}
+
+	if err := st.broadcastEmail(ctx, o); err != nil {
+		return err
+	}
+
+	if err := st.awaitMetric(ctx, emailedSeries, 1); err != nil {
+		return err
+	}
+
+	return target.Sleep(ctx, o.WarmUp)
+}
+
+// duringEmails starts a broadcast's e-mails, and measures those that go out while window runs.
+func (st *Env) duringEmails(ctx context.Context, o Options, window func() error) (*measure.Run, error) {
+	if err := st.startEmails(ctx, o); err != nil {
+		return nil, err
+	}
+
+	st.phase("sending e-mails on a slow disk", o.Duration)
+
+	var sent int64
+	run, err := st.countDisk(ctx, slowSync, func() (int64, error) {
+		before := st.Server.Metric(ctx, emailedSeries)
+		err := window()
+		sent = st.Server.Metric(ctx, emailedSeries)
+
+		return sent - before, err
+	})
+	if sent >= int64(o.Members) {
+		return nil, errors.New("the e-mails ran out during the measurement: raise --members or lower --duration")
+	}
+
+	return run, err
+}
