@@ -13,11 +13,12 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// Acks and marks of many users share a script run, each with its own result. Marks and positions change through one
-// typed value, inbox.Change. Requests that arrive as frames get no response, so a busy node gathers them for up to
-// 20 ms. A connection has at most one ack and one mark in flight, which keeps their order. An ack beyond what was
-// delivered is not gathered, because it would cover what is published meanwhile. READONLY fails the whole run, so
-// that the client leaves a demoted primary.
+// Acks, marks, recalls and updates of many users share a script run, each with its own result.
+//
+// Marks and positions change through one typed value, inbox.Change. Requests that arrive as frames get no response,
+// so a busy node gathers them for up to 20 ms. A connection has at most one ack and one mark in flight, which keeps
+// their order. An ack beyond what was delivered is not gathered, because it would cover what is published meanwhile.
+// READONLY fails the whole run, so that the client leaves a demoted primary.
 
 // The most operations of one run, where a mark counts once for each of its ids. They keep Redis's other
 // clients waiting for about 2 ms. A mark with more ids goes alone.
@@ -29,7 +30,16 @@ const (
 // failedMark begins the reply to an operation that has failed.
 const failedMark = "!"
 
-func (op *operation) weight() int { return max(1, len(op.marks.IDs)) }
+// bytesPerWeight is how much of a message counts as a further operation.
+const bytesPerWeight = 4 << 10
+
+func (op *operation) weight() int { return max(1, len(op.marks.IDs)) + len(op.message)/bytesPerWeight }
+
+// ChangesAtOnce returns how many edits with a message, or recalls without one, a caller should have in flight: enough
+// to fill a run while another is under way. Further ones would spend their timeout in the queue.
+func ChangesAtOnce(message []byte) int {
+	return max(1, 2*maxChangeBatch/(1+len(message)/bytesPerWeight))
+}
 
 // key returns a key in the operation's slot.
 func (op *operation) key() string { return op.b.keys.Log(op.userID) }
@@ -95,6 +105,12 @@ func (b *batcher) send(server redisx.Commands, ops []*operation, perRun int) {
 	redisx.Send(ctx, server, cmds...)
 	for i, run := range runs {
 		distribute(cmds[i], run)
+
+		// If all fail, the run has the last one's error. Callers give up on a user after this one, so it must be their own.
+		err := cmds[i].Err()
+		if len(run) > 1 && err != nil && strings.Contains(err.Error(), "WRONGTYPE") {
+			b.send(server, run, 1)
+		}
 	}
 }
 

@@ -207,3 +207,35 @@ func TestAcksOutliveTheLastOneByTheRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullRedisTakesEachRecallOfARun(t *testing.T) {
+	b, id := batchBoxes(t, redistest.Start(t).Addr, "ann", "bob", "late")
+	b.rdb.Set(t.Context(), b.keys.State("bad"), "x", 0)
+	b.rdb.ConfigSet(t.Context(), "maxmemory", "1")
+
+	recall := func(user string) *operation {
+		return &operation{b: b, userID: user, id: id, deadline: int64(notify.MaxID)}
+	}
+	late := recall("late")
+	late.deadline = 1
+
+	replies := inOneRun(b.changing[b.scripts.recall], recall("bad"), recall("ann"), late, recall("ann"), recall("bob"))
+	checkReplies(t, replies, "failed", "1 {", "late ", "0", "1 {")
+}
+
+// A broadcast would skip every user of the run.
+func TestAForeignKeyDoesNotHideTheErrorsOfOtherUsers(t *testing.T) {
+	b, id := batchBoxes(t, redistest.Start(t).Addr, "ann")
+	b.rdb.Set(t.Context(), b.keys.State("bad"), "x", 0)
+	b.rdb.ConfigSet(t.Context(), "maxmemory", "1")
+
+	update := func(user string) *operation {
+		return &operation{b: b, userID: user, id: id, message: "2", deadline: int64(notify.MaxID)}
+	}
+	ann := update("ann")
+	inOneRun(b.changing[b.scripts.update], ann, update("bad"))
+
+	if !redisx.Full(ann.err) {
+		t.Errorf("the error is %v", ann.err)
+	}
+}

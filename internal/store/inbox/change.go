@@ -65,7 +65,7 @@ func (b *Boxes) changeOnce(ctx context.Context, s *redisx.Script, op *operation)
 	return v, err
 }
 
-// send runs a change, together with others if its script includes changeeach.lua.
+// send runs a change, together with others if its script includes changeeach.lua or reviseeach.lua.
 func (b *Boxes) send(ctx context.Context, s *redisx.Script, op *operation) ([]string, error) {
 	var reply string
 	var err error

@@ -26,9 +26,8 @@ end
 
 -- Records that a notification was removed or updated, for clients that come back. The last 1,000 are
 -- kept. kind is 'u' for an update, 'c' for a removal. Further scores and members may follow. The zset may
--- be new, so the caller must see to keepChanges.
-local function recordChange(box, id, kind, ...)
-  local time = nextChange(box)
+-- be new, so the caller must see to keepChanges. time is from nextChange.
+local function recordChange(box, time, id, kind, ...)
   redis.call('ZADD', box.changes, digits(CHANGED * WIDTH + time), kind .. digits(id), ...)
   if box.seq > 500 then -- a notification has two such members at most
     local from, upTo = span(CHANGED, 0)

@@ -58,19 +58,19 @@ type Found struct {
 
 // Find returns what a recall or an edit of the selected notifications must change. If the selection
 // has a ref or kinds, it looks into the groups that are about a thing. It leaves out what was published after until,
-// a time of this process's clock.
+// a time of this process's clock. A match may be gone already, which its change then reports.
 func (b *Boxes) Find(ctx context.Context, userID string, sel *notify.Selection, until time.Time) (found Found, _ error) {
-	age := time.Since(until)
-	s, entries, err := b.indexed(ctx, userID)
+	entries, at, err := b.candidates(ctx, userID, sel.About)
 	if err != nil {
 		return found, err
 	}
 
 	// Only the log's own clock is compared. A time beyond it is from before a step of that clock.
-	last := s.now - age.Milliseconds()
+	age := at.sent.Sub(until)
+	last := at.redis - age.Milliseconds()
 	selected := func(frame string) bool {
 		published, _ := notify.PublishedAt(frame)
-		return (published <= last || published > s.now) && sel.Matches(notify.LabelsOf(frame))
+		return (published <= last || published > at.redis) && sel.Matches(notify.LabelsOf(frame))
 	}
 
 	byEvent := sel.Ref != "" || len(sel.Kinds) > 0
@@ -187,7 +187,7 @@ func (b *Boxes) NewestAbout(ctx context.Context, userID string, things []notify.
 	return frames, err
 }
 
-// concurrentChanges is how many scripts of ChangeEach are in flight.
+// concurrentChanges is how many calls of ChangeEach are in flight.
 const concurrentChanges = 8
 
 // ChangeEach calls change for each match, several at a time, and returns how often that reported true. It stops at

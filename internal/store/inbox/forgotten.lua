@@ -9,7 +9,7 @@ local function groupAt(box, id, collapseKey)
   local function spanning(item)
     local group = item >= id and groupOf(box, item)
     local spans = group and group.item == item and group.members.o and string.sub(group.members.o, 2) + 0 <= id
-    return spans and string.find(frameOf(box, item), ',"collapseKey":"' .. collapseKey .. '"', 1, true) and group or nil
+    return spans and string.find(group.frame, ',"collapseKey":"' .. collapseKey .. '"', 1, true) and group or nil
   end
 
   local score = redis.call('ZSCORE', box.changes, 'k' .. collapseKey)
@@ -36,7 +36,7 @@ local function findForgotten(box, id, trace)
   end
 
   -- Its place is in a gap of the count. The recall of a last event moves a gap before the event that is then last.
-  local frame, before, counted = frameOf(box, group.item), nil, 0
+  local frame, before, counted = group.frame, nil, 0
   group.at = nil
   for i, event in ipairs(group.events) do
     local count = readTally(event.frame).count

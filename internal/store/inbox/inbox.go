@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"golang.org/x/sync/semaphore"
 
 	"herald/internal/redis/redisx"
 )
@@ -73,9 +74,10 @@ type Boxes struct {
 	rdb      redisx.Commands
 	writes   redisx.Commands // for changes whose scripts take one user
 	acking   *batcher
-	changing map[*redisx.Script]*batcher // for the scripts that include changeeach.lua
+	changing map[*redisx.Script]*batcher // for the scripts that include changeeach.lua or reviseeach.lua
 	gatherer gatherer
 	reads    *reads
+	indexing *semaphore.Weighted
 	node     Node
 	o        Options
 	keys     Keys
@@ -101,9 +103,13 @@ func New(rdb redisx.Commands, node Node, o Options) *Boxes {
 		b.scripts.mark: newBatcher(rdb, b.scripts.mark, maxChangeBatch),
 		b.scripts.read: newBatcher(rdb, b.scripts.read, maxChangeBatch),
 		b.scripts.seen: newBatcher(rdb, b.scripts.seen, maxChangeBatch),
+
+		b.scripts.recall: newBatcher(rdb, b.scripts.recall, maxChangeBatch),
+		b.scripts.update: newBatcher(rdb, b.scripts.update, maxChangeBatch),
 	}
 	b.gatherer.longest = min(maxGather, o.Budget/8)
 	b.reads = newReads(rdb)
+	b.indexing = semaphore.NewWeighted(concurrentIndexing)
 	b.expiries = b.newExpiries()
 	return b
 }

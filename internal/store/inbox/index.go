@@ -167,17 +167,19 @@ func (x *index) relabel(members []string) {
 	}
 }
 
+// indexStep is how many entries one call reads for an index: 2 MiB of the largest messages.
+const indexStep = 32
+
 // extendIndex adds the entries up to state.Last, and stores the result. It reads the log without a
 // script, which would cost Redis several times as much. With lazy it does not store what one call can read again.
 func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state State, lazy bool) error {
 	if x.upTo >= state.Last {
 		return nil
 	}
-	const atOnce = 32 // 2 MiB of the largest messages
 	had := len(x.entries)
 	for x.upTo = max(x.upTo, state.Oldest-1); x.upTo < state.Last; {
 		within, cancel := b.budget(ctx)
-		entries, err := b.rdb.XRangeN(within, b.keys.Log(userID), strconv.FormatInt(int64(x.upTo+1), 10), "+", atOnce).Result()
+		entries, err := b.rdb.XRangeN(within, b.keys.Log(userID), strconv.FormatInt(int64(x.upTo+1), 10), "+", indexStep).Result()
 		cancel()
 		if err != nil {
 			return redisx.Unavailable("read log", err)
@@ -187,11 +189,11 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state 
 			e.id, e.ends = idOf(m), endOf(m)
 			x.upTo, x.entries = e.id, append(x.entries, e)
 		}
-		if len(entries) < atOnce {
+		if len(entries) < indexStep {
 			x.upTo = max(x.upTo, state.Last)
 		}
 	}
-	if lazy && len(x.entries)-had < atOnce {
+	if lazy && len(x.entries)-had < indexStep {
 		return nil
 	}
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"hash/maphash"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -39,6 +40,9 @@ type trip struct {
 	cmds  []redis.Cmder
 	bytes int // expected of the replies, if the log has all the entries that are asked for
 
+	timed bool           // it needs now
+	now   *redis.TimeCmd // the server's time after the commands; the trips of a pipeline share it
+
 	buffer  bytes.Buffer // has memory only while the trip is in flight, because thousands may be queued
 	replies string       // of the commands that addRange has added
 }
@@ -55,6 +59,9 @@ func (t *trip) decode() ([]entry, error) {
 			return nil, err
 		}
 	}
+	if t.timed && t.now.Err() != nil {
+		return nil, t.now.Err()
+	}
 	return parseEntries(t.replies)
 }
 
@@ -68,8 +75,15 @@ func sendTrips(ctx context.Context, server redisx.Commands, trips []*trip) {
 		t.buffer = *lent[i]
 		_ = p.BatchProcess(ctx, t.cmds...) // it only queues them
 	}
+
+	var now *redis.TimeCmd
+	if slices.ContainsFunc(trips, func(t *trip) bool { return t.timed }) {
+		now = p.Time(ctx)
+	}
+
 	_, _ = p.Exec(ctx)
 	for i, t := range trips {
+		t.now = now
 		t.replies = t.buffer.String()
 		if t.buffer.Reset(); t.buffer.Cap() <= 1<<20 {
 			*lent[i] = t.buffer

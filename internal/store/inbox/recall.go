@@ -62,7 +62,7 @@ func (b *Boxes) recall(ctx context.Context, op *operation) (found bool, rewound 
 }
 
 // RecallWorkspace recalls the notifications that have exactly this workspace, archived ones too, and
-// returns how many. It leaves those that are published meanwhile. Each takes a script of its own, so Redis
+// returns how many. It leaves those that are published meanwhile. A script takes only a few, so Redis
 // serves others in between. After an error some may be recalled, and another call recalls the rest.
 func (b *Boxes) RecallWorkspace(ctx context.Context, userID, workspace string) (recalled int, _ error) {
 	found, err := b.Find(ctx, userID, &notify.Selection{Workspace: workspace, Exact: true}, time.Now().Add(b.o.Budget))

@@ -10,13 +10,36 @@
 -- message follows. If a fallback has lost all of its events, it returns {'1', the item's id, that of the
 -- newest event that is left, the collapse key}. badge.lua may put a value in front.
 
---#include change.lua edits.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua forgotten.lua badge.lua
+--#include reviseeach.lua edits.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua forgotten.lua badge.lua
 --#fields id:number onlyEvent:bool isCopy:bool wholeGroup:bool message
 
-local id = op.id
-tidy(box)
-local entry = entryOf(box, id)
-if op.onlyEvent or not entry or op.isCopy and redis.call('HEXISTS', box.edits, digits(id)) == 1 then
+local function recallItem(box, id, entry)
+  local untouched = box.changed > 0 and box.changed < id -- as in frameOf
+  local edit = not untouched and redis.call('HGET', box.edits, digits(id))
+  local frame = edit or entry[2][FRAME]
+  local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
+  box.unedited = not edit
+
+  local unread, unseen = remove(box, id, entry, 0)
+  if mayBeGroup(head) then
+    forgetGroups(box, id, id)
+  end
+  keepChanges(box)
+
+  tell(box, '{"type":"recall","id":' .. digits(id) .. tail(box.last, unread, unseen))
+  return withBadge(box, unread, { '1', string.gsub(head, '[\t\n]', ' ') .. '}' })
+end
+
+local function recall(box, op)
+  local id = op.id
+  tidy(box)
+
+  local entry = entryOf(box, id)
+  local ofEvent = not entry or (mayBeGroup(entry[2][FRAME]) and (op.onlyEvent or (op.isCopy and isEdited(box, id))))
+  if not ofEvent then
+    return recallItem(box, id, entry)
+  end
+
   local group = findGroup(box, id) or (op.message ~= '' and findForgotten(box, id, op.message))
   if not group then
     return { '0' }
@@ -30,13 +53,7 @@ if op.onlyEvent or not entry or op.isCopy and redis.call('HEXISTS', box.edits, d
     rewriteEvent(box, group, nil)
     return { found and '1' or '0' }
   end
-  id = group.item
-  entry = entryOf(box, id)
+  return recallItem(box, group.item, (entryOf(box, group.item)))
 end
-local frame = redis.call('HGET', box.edits, digits(id)) or entry[2][FRAME]
-local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
-local unread, unseen = remove(box, id, entry, 0)
-forgetGroups(box, id, id)
-keepChanges(box)
-tell(box, '{"type":"recall","id":' .. digits(id) .. tail(box.last, unread, unseen))
-return withBadge(box, unread, { '1', head .. '}' })
+
+return reviseEach(recall)

@@ -6,6 +6,7 @@
 -- Returns the group with an item or event, or nil. A notification without a group is one of a single event.
 --
 --   item      the id of its item
+--   frame     the item's, when the group was read
 --   members   those of the sort GROUP, by first letter
 --   events    {id, sign, note, frame, withdrawn}, oldest first
 --   at        the index of the event; nil if the id is only that of the item
@@ -19,7 +20,7 @@ local function groupOf(box, id)
   if not frame then
     return nil
   end
-  local group = { item = item, members = {}, events = {} }
+  local group = { item = item, frame = frame, members = {}, events = {} }
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, item, item))) do
     group.members[string.sub(member, 1, 1)] = member
   end
@@ -246,7 +247,7 @@ end
 -- the item must go: it counts no other event, or with needsMessage holds none that it can show.
 local function recallEvent(box, group, needsMessage)
   local events = group.events
-  local frame = frameOf(box, group.item)
+  local frame = group.frame
   if not group.members.o or readTally(frame).count == 1 then
     return nil
   end

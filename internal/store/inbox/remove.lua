@@ -3,10 +3,15 @@
 --#include inbox.lua edits.lua changeset.lua tidy.lua
 --#settings SHOWN HOLE REMOVER WIDTH HAS_OTHER_ITEMS OTHER_ITEM_KEYS
 
--- Returns the score and the member of the hole that an entry leaves. Holes that meet become one.
-local function holeOf(box, id, entry)
+-- Returns the score and the member of the hole that an entry leaves. Holes that meet become one. tidied says that
+-- those among what the log has trimmed are forgotten already.
+local function holeOf(box, id, entry, tidied)
   local before, upTo, member = prevOf(entry), digits(HOLE * WIDTH + id), nil
-  local near = redis.call('ZRANGEBYSCORE', box.changes, digits(HOLE * WIDTH + before), digits((HOLE + 1) * WIDTH - 1), 'LIMIT', '0', '2')
+  if box.changed == 0 then -- every removal sets it
+    return upTo, '-' .. digits(before)
+  end
+  local near = box.changed < before and {} -- it is at least the id of whatever was removed
+    or redis.call('ZRANGEBYSCORE', box.changes, digits(HOLE * WIDTH + before), digits((HOLE + 1) * WIDTH - 1), 'LIMIT', '0', '2')
   for i = 1, #near do
     local after = -near[i] -- the member is '-' and that id
     if after < before then
@@ -16,7 +21,7 @@ local function holeOf(box, id, entry)
       redis.call('ZREM', box.changes, near[i])
     end
   end
-  if not member then
+  if not member and not tidied then
     forgetHoles(box)
   end
   return upTo, member or '-' .. digits(before)
@@ -35,9 +40,12 @@ local function remove(box, id, entry, by)
   end
   -- The first write, because a full Redis accepts a deletion, and then all further writes of the script.
   redis.call('XDEL', box.log, entry[1])
-  recordChange(box, id, 'c', holeOf(box, id, entry))
-  if by ~= box.changed then
-    redis.call('ZADD', box.changes, digits(REMOVER * WIDTH + box.changed), 'b' .. digits(id) .. ' ' .. digits(by))
+  local upTo, hole = holeOf(box, id, entry, by == 0) -- a collapse tidies only the marks
+  local time = nextChange(box)
+  if by == time then
+    recordChange(box, time, id, 'c', upTo, hole)
+  else
+    recordChange(box, time, id, 'c', upTo, hole, digits(REMOVER * WIDTH + time), 'b' .. digits(id) .. ' ' .. digits(by))
   end
   if mark or entry ~= box.head then -- the oldest entry leaves no gap in the numbers
     markGone(box, { id })

@@ -4,7 +4,8 @@
 
 -- Forgets the messages of notifications that the log has trimmed, once these are the most.
 local function prune(box)
-  if redis.call('HLEN', box.edits) <= 2 * redis.call('XLEN', box.log) then
+  local edits = redis.call('HLEN', box.edits)
+  if edits <= 2 or edits <= 2 * redis.call('XLEN', box.log) then
     return
   end
   local first = redis.call('XRANGE', box.log, '-', '+', 'COUNT', 1)[1]
@@ -25,7 +26,7 @@ local function revise(box, fields, rest, ts)
   redis.call('HSET', box.edits, digits(fields.id), frame)
   redis.call('PEXPIRE', box.edits, lifeOf(box))
   prune(box)
-  recordChange(box, fields.id, 'u')
+  recordChange(box, nextChange(box), fields.id, 'u')
   keepChanges(box)
   tell(box, updateFrame(fields.id, fields.rev, ts or now, rest))
   return frame

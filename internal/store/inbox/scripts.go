@@ -19,8 +19,8 @@ var Lua = &redisx.Lua{Name: "inbox", Files: luaFiles, Defaults: Options{}.Settin
 
 // scripts are those that depend on Options.
 type scripts struct {
-	ack, read, seen, mark                     *redisx.Script // for many users at once
-	action, recall, update, reached, expire   *redisx.Script
+	ack, read, seen, mark, recall, update     *redisx.Script // for many users at once
+	action, reached, expire                   *redisx.Script
 	snapshot, stateEach, changes, get, follow *redisx.Script
 	progress, evict, events                   *redisx.Script
 	tidyingSnapshot, tidyingStateEach         *redisx.Script

@@ -43,7 +43,7 @@ local function tidy(box, marksOnly)
     end
   end
   local holes = not marksOnly and box.head and box.changed > 0 -- every removal sets changed
-  if holes and box.head[2][NUMBER] ~= '1' and redis.call('EXISTS', box.changes) == 1 then
+  if holes and box.head[2][NUMBER] ~= '1' then
     forgetHoles(box)
   end
   if box.altered and not pcall(saveMarks, box, true) then
