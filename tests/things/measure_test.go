@@ -11,9 +11,8 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// A recall for everybody costs 33 Redis commands for each user of the thing, including those in its four scripts:
-// 334 for 10 users and 330,066 for 10,000, each beside 100,000 other users. go test -v -run MeasureRecall
-// ./tests/things -measure counts them with INFO commandstats, for users who have one notification.
+// go test -v -run MeasureRecall ./tests/things -measure counts the commands of a recall for everybody with INFO
+// commandstats, including those in scripts. Its users have one notification each, beside 100,000 other users.
 //
 // In TestMeasureMemory, each of the 200 users has 20 things.
 

@@ -118,7 +118,7 @@ func TestSweepKeepsOnlyWhatIsScheduledFarAhead(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		users, _, err := store.Members(t.Context(), notify.Thing{About: "issue:17"})
+		users, _, err := store.Members(t.Context(), notify.Thing{About: "issue:17"}, "")
 		if got := strings.Join(users, " "); err != nil || got != want {
 			t.Fatalf("after %v the thing lists %q, want %q: %v", ahead, got, want, err)
 		}

@@ -73,7 +73,7 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 
 	proposed := newID()
 	if !d.Ephemeral || when.Scheduled() {
-		if err := b.listInThing(ctx, proposed, d.Labels().Thing(), things.Due(when)); err != nil {
+		if err := b.listInThing(ctx, proposed, d.Labels().Thing(), d.Ref, things.Due(when)); err != nil {
 			return "", false, err
 		}
 	}

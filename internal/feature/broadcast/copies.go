@@ -81,8 +81,8 @@ type revision struct {
 	of     *record
 }
 
-// concurrentRevisions is how many scripts of revise are in flight.
-const concurrentRevisions = 8
+// concurrentRevisions is how many changes of revise are in flight. Those of a step share a script, and so a sync.
+const concurrentRevisions = stepWeight / copyWeight
 
 // revise edits or recalls copies. One that is gone needs neither.
 func (b *Broadcasts) revise(ctx context.Context, list []revision) error {

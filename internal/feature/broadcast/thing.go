@@ -12,12 +12,12 @@ import (
 
 // A thing lists a broadcast instead of its recipients, whom the job knows.
 
-func (b *Broadcasts) listInThing(ctx context.Context, id string, thing notify.Thing, at time.Time) error {
+func (b *Broadcasts) listInThing(ctx context.Context, id string, thing notify.Thing, ref string, at time.Time) error {
 	if thing.About == "" {
 		return nil
 	}
 
-	return b.things.Add(ctx, []things.Entry{{Thing: thing, BroadcastID: id, At: at}})[0]
+	return b.things.Add(ctx, []things.Entry{{Thing: thing, BroadcastID: id, Ref: ref, At: at}})[0]
 }
 
 // listAgainIfLate keeps a job in its thing's list for as long as its last copies last. The list has an hour to spare.
@@ -26,7 +26,7 @@ func (j *job) listAgainIfLate(ctx context.Context) error {
 		return nil
 	}
 
-	return j.b.listInThing(ctx, j.id, j.r.thing, time.Time{})
+	return j.b.listInThing(ctx, j.id, j.r.thing, j.r.ref, time.Time{})
 }
 
 // ChangeSelected is Broadcasts.Change for those of some broadcasts that are selected, and returns how many it

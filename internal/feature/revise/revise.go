@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"herald/broker"
 	"herald/internal/feature/broadcast"
@@ -49,13 +50,16 @@ type Result struct {
 	Missed  bool // of a recall: a group may count a selected event that it no longer holds
 }
 
-// concurrentUsers is how many users ForAll handles at a time.
-const concurrentUsers = 16
+// How many users ForAll handles at a time. Those whose inboxes it changes share round trips and syncs.
+const (
+	concurrentSchedules = 16
+	concurrentInboxes   = 128
+)
 
 // ForAll changes every user's notifications about the thing of an exact selection, and returns how many. A
 // broadcast counts as one, and its copies may follow in the background.
 func (r Reviser) ForAll(ctx context.Context, c Change) (Result, error) {
-	userIDs, broadcastIDs, err := r.Things.Members(ctx, c.Selection.Thing())
+	userIDs, broadcastIDs, err := r.Things.Members(ctx, c.Selection.Thing(), c.Selection.Ref)
 	if err != nil {
 		return Result{}, err
 	}
@@ -91,22 +95,30 @@ const clockMargin = 2 * time.Second
 // Each pass ends at what is published by about its start. Otherwise a slow attempt, whose caller has given up and
 // retried, would reach what is published after the retry's response.
 func (r Reviser) forUsers(ctx context.Context, userIDs []string, c Change, withCopies bool) (Result, error) {
-	until := time.Now().Add(clockMargin)
-	scheduled, err := eachUser(ctx, userIDs, func(userID string) (int, error) { return r.changeSchedule(ctx, userID, c, until) })
+	scheduled, err := r.changeSchedules(ctx, userIDs, c)
 	if err != nil {
 		return Result{Changed: scheduled}, err
 	}
 
-	until = time.Now().Add(clockMargin)
+	until := time.Now().Add(clockMargin)
 	reach := &reach{}
-	stored, err := eachUser(ctx, userIDs, func(userID string) (int, error) {
-		found, err := r.Broker.Boxes().Find(ctx, userID, c.Selection, until)
+	slots := semaphore.NewWeighted(int64(inbox.ChangesAtOnce(c.Message)))
+
+	stored, err := eachUser(ctx, userIDs, concurrentInboxes, func(running context.Context, userID string) (int, error) {
+		found, err := r.Broker.Boxes().Find(running, userID, c.Selection, until)
 		if err != nil {
 			return 0, err
 		}
 		reach.add(found)
 
-		return r.changeInbox(ctx, userID, c, found.Matches, withCopies)
+		return inbox.ChangeEach(running, found.Matches, func(m inbox.Match) (bool, error) {
+			if err := slots.Acquire(running, 1); err != nil {
+				return false, redisx.Unavailable("change notifications", err)
+			}
+			defer slots.Release(1)
+
+			return r.changeMatch(ctx, userID, c, m, withCopies)
+		})
 	})
 
 	return Result{Changed: scheduled + stored, Missed: c.Message == nil && reach.missed(c.Selection)}, err
@@ -139,11 +151,11 @@ func (r *reach) missed(sel *notify.Selection) bool {
 	return r.missedBefore != 0
 }
 
-// eachUser sums what change returns. It stops at the first error, and no call is running when it returns.
-func eachUser(ctx context.Context, userIDs []string, change func(userID string) (int, error)) (int, error) {
+// eachUser sums what change returns. The first error ends running, and no call is under way when it returns.
+func eachUser(ctx context.Context, userIDs []string, atOnce int, change func(running context.Context, userID string) (int, error)) (int, error) {
 	var changed atomic.Int64
 	all, running := errgroup.WithContext(ctx)
-	all.SetLimit(concurrentUsers)
+	all.SetLimit(atOnce)
 
 	for _, userID := range userIDs {
 		all.Go(func() error {
@@ -151,7 +163,7 @@ func eachUser(ctx context.Context, userIDs []string, change func(userID string) 
 				return redisx.Unavailable("change notifications", running.Err())
 			}
 
-			n, err := change(userID)
+			n, err := change(running, userID)
 			changed.Add(int64(n))
 
 			return err
@@ -162,17 +174,16 @@ func eachUser(ctx context.Context, userIDs []string, change func(userID string) 
 	return int(changed.Load()), err
 }
 
-func (r Reviser) changeInbox(ctx context.Context, userID string, c Change, matches []inbox.Match, withCopies bool) (int, error) {
-	return inbox.ChangeEach(ctx, matches, func(m inbox.Match) (bool, error) {
-		counts := withCopies || !m.Copy
-		if !counts && c.Message != nil {
-			return false, nil
-		}
+// changeMatch reports whether it has changed a notification that counts.
+func (r Reviser) changeMatch(ctx context.Context, userID string, c Change, m inbox.Match, withCopies bool) (bool, error) {
+	counts := withCopies || !m.Copy
+	if !counts && c.Message != nil {
+		return false, nil
+	}
 
-		found, err := r.changeStored(ctx, userID, m, c.Message)
+	found, err := r.changeStored(ctx, userID, m, c.Message)
 
-		return found && counts, err
-	})
+	return found && counts, err
 }
 
 func (r Reviser) changeStored(ctx context.Context, userID string, m inbox.Match, message []byte) (found bool, _ error) {
@@ -188,11 +199,23 @@ func (r Reviser) changeStored(ctx context.Context, userID string, m inbox.Match,
 	return r.Broker.Boxes().RecallItem(ctx, userID, m.ID)
 }
 
-func (r Reviser) changeSchedule(ctx context.Context, userID string, c Change, until time.Time) (changed int, _ error) {
+func (r Reviser) changeSchedules(ctx context.Context, userIDs []string, c Change) (int, error) {
 	if r.Schedule == nil {
 		return 0, nil
 	}
 
+	until := time.Now().Add(clockMargin)
+	userIDs, err := r.Schedule.MayHaveEntries(ctx, userIDs)
+	if err != nil {
+		return 0, err
+	}
+
+	return eachUser(ctx, userIDs, concurrentSchedules, func(_ context.Context, userID string) (int, error) {
+		return r.changeSchedule(ctx, userID, c, until)
+	})
+}
+
+func (r Reviser) changeSchedule(ctx context.Context, userID string, c Change, until time.Time) (changed int, _ error) {
 	ids, err := r.Schedule.Find(ctx, userID, c.Selection)
 	if err == nil {
 		ids, err = r.Schedule.AcceptedUntil(ctx, ids, until)

@@ -14,6 +14,51 @@ import (
 
 var editScript = lua.Script("schedule", "edit.lua")
 
+// MayHaveEntries returns those of some users who have an entry, and perhaps some others. It fails with
+// redisx.ErrUnavailable.
+func (s *Scheduler) MayHaveEntries(ctx context.Context, userIDs []string) (found []string, _ error) {
+	const commandsPerTrip = 500
+
+	usersPerCommand := 8
+	if redisx.Clustered(s.rdb) {
+		usersPerCommand = 1
+	}
+
+	groups := slices.Collect(slices.Chunk(userIDs, usersPerCommand))
+	for some := range slices.Chunk(groups, commandsPerTrip) {
+		for i, count := range s.countSchedules(ctx, some) {
+			if err := count.Err(); err != nil {
+				return nil, redisx.Unavailable("list scheduled", err)
+			}
+			if count.Val() > 0 {
+				found = append(found, some[i]...)
+			}
+		}
+	}
+
+	return found, nil
+}
+
+// countSchedules returns how many users of each group have an entry. A group must be in one slot.
+func (s *Scheduler) countSchedules(ctx context.Context, groups [][]string) []*redis.IntCmd {
+	ctx, cancel := s.budget(ctx)
+	defer cancel()
+
+	keys := make([][]string, len(groups))
+	firstKeys := make([]string, len(groups))
+	for i, group := range groups {
+		for _, userID := range group {
+			keys[i] = append(keys[i], s.userKey(userID))
+		}
+		firstKeys[i] = keys[i][0]
+	}
+
+	counts := make([]*redis.IntCmd, len(groups))
+	redisx.PipelineEach(ctx, s.rdb, firstKeys, func(p redis.Pipeliner, i int) { counts[i] = p.Exists(ctx, keys[i]...) })
+
+	return counts
+}
+
 // Find returns the ids of a user's entries that are selected. It fails with redisx.ErrUnavailable.
 func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selection) (ids []string, _ error) {
 	const page = 100

@@ -21,6 +21,7 @@ type Entry struct {
 	Thing       notify.Thing
 	UserID      string // or else
 	BroadcastID string
+	Ref         string    // of the broadcast
 	At          time.Time // when it is published; zero: now
 }
 
@@ -49,6 +50,7 @@ func (s *Store) Add(ctx context.Context, entries []Entry) []error {
 
 		return redisx.Values{
 			"members": members, "workspaces": workspaces, "workspace": workspace, "member": e.member(), "score": scores[i], "time": e.time(),
+			"fraction": e.fraction(),
 		}
 	})
 

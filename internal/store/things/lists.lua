@@ -10,8 +10,8 @@ local function scoreFor(time)
 end
 
 -- Returns whether the member was missing, or had a lower score.
-local function addMember(key, member, score)
-  return redis.call('ZADD', key, 'GT', 'CH', string.format('%d', score), member) == 1
+local function addMember(key, member, score, fraction)
+  return redis.call('ZADD', key, 'GT', 'CH', string.format('%d', score) .. (fraction or ''), member) == 1
 end
 
 -- Makes a key last for life ms after a score, and drops the members that are older than forgetAfter ms. Returns
@@ -38,10 +38,11 @@ local function noteThing(key, thing, score)
   end
 end
 
--- Adds a user or a broadcast to a thing. workspace is the hash of the thing's workspace.
-local function joinThing(members, workspaces, workspace, member, score)
+-- Adds a user or a broadcast to a thing. workspace is the hash of the thing's workspace. A broadcast has a
+-- fraction for its score (ref.go).
+local function joinThing(members, workspaces, workspace, member, score, fraction)
   local life = KEEP_BESIDE_LOG + 0
-  if addMember(members, member, score) and keepList(members, score, life, life) then
+  if addMember(members, member, score, fraction) and keepList(members, score, life, life) then
     addMember(workspaces, workspace, score)
     keepList(workspaces, score, life, life)
   end

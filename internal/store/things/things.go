@@ -88,8 +88,9 @@ func (s *Store) keysOf(name string) (members, workspaces, workspace string) {
 // broadcastMark begins the member of a broadcast. No user id has it.
 const broadcastMark = "\n"
 
-// Members returns the ids of the users and the broadcasts that may have a notification about a thing.
-func (s *Store) Members(ctx context.Context, t notify.Thing) (userIDs, broadcastIDs []string, _ error) {
+// Members returns the ids of the users and the broadcasts that may have a notification about a thing, and
+// with a ref unless that is "".
+func (s *Store) Members(ctx context.Context, t notify.Thing, ref string) (userIDs, broadcastIDs []string, _ error) {
 	key, _, _ := s.keysOf(Name(t))
 
 	var members []string
@@ -102,7 +103,9 @@ func (s *Store) Members(ctx context.Context, t notify.Thing) (userIDs, broadcast
 		}
 
 		for pair := range slices.Chunk(pairs, 2) {
-			members = append(members, pair[0])
+			if mayHaveRef(pair[1], ref) {
+				members = append(members, pair[0])
+			}
 		}
 		cursor = next
 	}
