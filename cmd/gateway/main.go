@@ -25,7 +25,7 @@ type cli struct {
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
 	Backup      backupCommand      `cmd:"" shows:"data" help:"Write all data of --data to an RDB file."`
 	Restore     restoreCommand     `cmd:"" shows:"data" help:"Replace the data of --data with a backup."`
-	Export      exportCommand      `cmd:"" shows:"redis-url* data" help:"Write preferences, mutes, workspaces, contacts and memberships as JSON Lines."`
+	Export      exportCommand      `cmd:"" shows:"redis-url* data" help:"Write preferences, workspaces, contacts and more as JSON Lines."`
 	Import      importCommand      `cmd:"" shows:"redis-url* data log-retention log-length" help:"Store an export, or notifications from your own database."`
 	Trim        trimCommand        `cmd:"" shows:"redis-url* data log-retention log-length" help:"Show the history that waits to be deleted, or delete it now."`
 	Script      scriptCommand      `cmd:"" help:"Print a Lua script as it is assembled for Redis."`
