@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/base/retry"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
@@ -79,6 +81,8 @@ func (s *Scanner) Run(ctx context.Context) {
 			s.awaitWake(ctx)
 		case errors.Is(err, janitor.ErrTaken): // that scan may have begun before this node's doubt
 			redisx.Sleep(ctx, time.Second)
+		case redis.IsReadOnlyError(err): // each write that a replica rejects costs new connections
+			redisx.Sleep(ctx, failureBackoff.Max)
 		case redisx.Full(err):
 			s.o.Log.Debug("the index of addresses is incomplete until Redis has room", "error", err)
 			redisx.Sleep(ctx, max(5*time.Second, oldNodesFactor*s.took))
