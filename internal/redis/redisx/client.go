@@ -50,11 +50,34 @@ func newClient(rdb redis.UniversalClient, patient bool) *Client {
 // EvalSha implements redis.Scripter.
 func (c *Client) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
 	cmd := evalSha(ctx, sha1, keys, args)
+	if m := memberOf(ctx, c.UniversalClient); m != nil {
+		m.write(ctx, cmd)
+		return cmd
+	}
+
 	if err := c.run(ctx, keys, cmd); err != nil {
 		cmd = redis.NewCmd(ctx) // a pipeline may still write to the other
 		cmd.SetErr(err)
 	}
 	return cmd
+}
+
+// Pipelined implements redis.Cmdable. Within a Batch the commands share a round trip with those of other jobs.
+func (c *Client) Pipelined(ctx context.Context, queue func(redis.Pipeliner) error) ([]redis.Cmder, error) {
+	m := memberOf(ctx, c.UniversalClient)
+	if m == nil {
+		return c.UniversalClient.Pipelined(ctx, queue)
+	}
+
+	p := c.Pipeline()
+	if err := queue(p); err != nil {
+		return nil, err
+	}
+
+	cmds := p.Cmds()
+	m.write(ctx, cmds...)
+
+	return cmds, firstError(cmds)
 }
 
 // run returns an error if cmd has no answer.
