@@ -85,6 +85,10 @@ func (q *Queue) finish(ctx context.Context, e Entry, store func(context.Context)
 
 func (j *job) replace(ctx context.Context, owner string, next []Next) error {
 	q := j.q
+	if len(next) == 0 {
+		return q.runIndexed(ctx, removeScript, j.shard, j.stored).Err()
+	}
+
 	args, head := []any{j.stored, owner}, strings.Join(strings.SplitN(j.stored, " ", 3)[:2], " ")
 	for _, n := range next {
 		args = append(args, n.After.Milliseconds(), head+" "+n.Text)

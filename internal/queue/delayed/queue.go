@@ -61,7 +61,7 @@ type Options struct {
 	Log        *slog.Logger  // default: discarded
 	While      While         // for Queue.AddDated, and for a Next with a new text; optional
 
-	// Sift gets the entries of each claim before Handle, and reports those that it has handled itself. It
+	// Sift gets the entries of most claims before Handle, and reports those that it has handled itself. It
 	// must return soon after ctx ends. The others wait for it, so it is for what a few round trips can tell about
 	// all of them, such as that there is nothing to do. Optional.
 	Sift func(ctx context.Context, entries []Entry) (handled []bool)
@@ -84,7 +84,8 @@ type Queue struct {
 	node   string // random; "" unless the queue is ordered
 
 	lines     lines
-	abandoned atomic.Bool // a handler was still running when its time after the end of Run was up
+	unsifted  atomic.Int32 // claims that are still to go without Options.Sift
+	abandoned atomic.Bool  // a handler was still running when its time after the end of Run was up
 
 	mu     sync.Mutex
 	delays [due.Shards][]string // guarded by mu: of the lists that were there at the last look
@@ -128,6 +129,7 @@ func New(rdb redisx.Commands, keys Keys, handle Handle, o Options) *Queue {
 	q.runner = due.New(rdb, keys.dueKey, q.claim, due.Options{
 		Concurrent: o.Concurrent, Claims: claims, Slow: o.Slow, Lease: o.Lease, OutagePause: outagePause,
 		Budget: o.Budget, Pending: o.Pending, Turn: o.Turn, Log: o.Log, Late: "scheduled work in the queue " + keys.Queue + " is delayed",
+		Batch: redisx.NewBatch(rdb, o.Budget),
 	})
 	return q
 }

@@ -15,6 +15,7 @@ var (
 	addScript    = lua.Script("delayed", "add.lua")
 	takeScript   = lua.Script("delayed", "take.lua")
 	settleScript = lua.Script("delayed", "settle.lua")
+	removeScript = lua.Script("delayed", "remove.lua").Variadic()
 	forgetScript = lua.Script("delayed", "forget.lua")
 
 	datedScript   = lua.Script("delayed", "dated.lua")

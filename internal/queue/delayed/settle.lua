@@ -19,9 +19,7 @@ end
 
 local t = redis.call('TIME')
 local now = t[1] * 1000 + math.floor(t[2] / 1000)
-if #ARGV == 2 then
-  return remove(ARGV[1])
-elseif not redis.call('ZSCORE', KEYS[1], ARGV[1]) then
+if not redis.call('ZSCORE', KEYS[1], ARGV[1]) then
   return 0
 end
 redis.call('ZREM', KEYS[1], '') -- removes nothing, but a full Redis accepts ZADD only after a deletion

@@ -12,12 +12,24 @@ import (
 // one after another, and a sifted claim takes up to three round trips instead of one.
 const siftedClaims = 4 * due.MaxClaims
 
+// If Options.Sift handles none of futileSift entries, as after a broadcast to absent users, it only adds to their cost.
+// The next skippedSifts claims then go without it.
+const (
+	futileSift   = 32
+	skippedSifts = 16
+)
+
 // sift passes claimed entries to Options.Sift. It returns those that are left, and a job for each of the
 // others, of which the first removes them all and the rest are nil.
 func (q *Queue) sift(ctx context.Context, shard int, claimed []*job) (left []*job, handled []due.Job) {
 	if q.o.Sift == nil || len(claimed) == 0 {
 		return claimed, nil
 	}
+	if q.unsifted.Load() > 0 {
+		q.unsifted.Add(-1)
+		return claimed, nil
+	}
+
 	entries := make([]Entry, len(claimed))
 	for i, j := range claimed {
 		entries[i] = j.entry
@@ -33,6 +45,9 @@ func (q *Queue) sift(ctx context.Context, shard int, claimed []*job) (left []*jo
 		}
 	}
 	if len(r.stored) == 0 {
+		if len(left) >= futileSift {
+			q.unsifted.Store(skippedSifts)
+		}
 		return left, nil
 	}
 	if q.o.Ordered { // the claim has made this node the shard's owner, which it stays until a line empties

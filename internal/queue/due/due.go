@@ -90,6 +90,9 @@ type Options struct {
 	Slow        time.Duration
 	Lease       time.Duration // how long a claim lasts; required if a job is a Renewer
 	OutagePause time.Duration // between two attempts of Persist; default 1 s
+
+	// Batch lets the jobs of Concurrent share their writes; optional.
+	Batch *redisx.Batch
 }
 
 // watch calls drain for the shards in which something is due. After an error it calls it again.

@@ -172,7 +172,7 @@ func (r *Runner) runJobs(ctx context.Context, shard int) error {
 	jobs, more, err := r.claim(ctx, shard, 1)
 	cancel()
 	for _, j := range jobs { // they hold no slot, as if they were slow
-		err = cmp.Or(err, r.work(j, &r.slow))
+		err = cmp.Or(err, r.work(r.working, j, &r.slow))
 	}
 	if more && err == nil {
 		r.Visit(shard, time.Now())
@@ -185,6 +185,10 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for n := 0; n < r.o.Concurrent; {
+		if r.o.Limit()-len(r.slots) < MaxClaims { // jobs that are about to end make room for a larger claim
+			r.o.Batch.AwaitIdle(ctx)
+		}
+
 		room := r.reserve()
 		if room == 0 {
 			r.starved.Store(int32(shard) + 1)
@@ -200,10 +204,13 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 				<-r.slots
 				continue
 			}
+			working, leave := r.o.Batch.Join(r.working)
 			r.jobs.Go(func() { // Run waits for it
+				defer leave() // after its slot is free
+
 				slot := r.slots
 				defer func() { <-slot; r.resume() }()
-				if err := r.work(j, &slot); err != nil {
+				if err := r.work(working, j, &slot); err != nil {
 					r.warn(r.working, err)
 					r.Visit(shard, time.Now().Add(retryPause))
 				}
@@ -240,26 +247,26 @@ func (r *Runner) reserve() (n int) {
 func (r *Runner) Full() bool { return len(r.slots) == cap(r.slots) }
 
 // work runs a job to its end. slot points to the channel that holds the job's token.
-func (r *Runner) work(j Job, slot *chan struct{}) error {
+func (r *Runner) work(ctx context.Context, j Job, slot *chan struct{}) error {
 	for {
-		if more, err := j.Next(r.working); err != nil || !more {
+		if more, err := j.Next(ctx); err != nil || !more {
 			return err
 		}
 		select {
 		case <-r.stopping:
-			j.Release(r.working)
+			j.Release(ctx)
 			return nil
 		default:
 		}
-		if err := r.step(j, slot); err != nil {
-			j.Release(r.working)
+		if err := r.step(ctx, j, slot); err != nil {
+			j.Release(ctx)
 			return err
 		}
 	}
 }
 
 // step calls Work. Meanwhile it renews the lease, and frees the slot of a slow job.
-func (r *Runner) step(j Job, slot *chan struct{}) error {
+func (r *Runner) step(ctx context.Context, j Job, slot *chan struct{}) error {
 	var renew, late <-chan time.Time
 	renewer, ok := j.(Renewer)
 	if ok {
@@ -269,7 +276,7 @@ func (r *Runner) step(j Job, slot *chan struct{}) error {
 		late = time.After(r.o.Slow)
 	}
 	done := make(chan error, 1)
-	go func() { done <- j.Work(r.working) }() // step waits for it
+	go func() { done <- j.Work(ctx) }() // step waits for it
 	var slow chan struct{}
 	for {
 		select {
