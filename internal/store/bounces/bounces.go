@@ -99,10 +99,11 @@ func (s *Store) pipeline(ctx context.Context, operation string, queue func(p red
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	p := s.rdb.Pipeline()
-	queue(p)
-
-	if _, err := p.Exec(ctx); err != nil {
+	_, err := s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		queue(p)
+		return nil
+	})
+	if err != nil {
 		return redisx.Unavailable(operation, err)
 	}
 	return nil

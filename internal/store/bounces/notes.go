@@ -10,7 +10,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/redisx"
 	"herald/notify"
 )
 
@@ -121,10 +120,15 @@ func expiredScore() string { return strconv.FormatInt(time.Now().Add(-noteTTL).U
 
 // addAndTrim adds members to a zset that keeps at most limit of them, for noteTTL.
 func addAndTrim(ctx context.Context, p redis.Pipeliner, key string, limit int64, members ...redis.Z) {
-	p.ZAdd(ctx, key, members...)
-	redisx.Renew(ctx, p, key, noteTTL)
-	p.ZRemRangeByScore(ctx, key, "-inf", expiredScore())
-	p.ZRemRangeByRank(ctx, key, 0, -limit-1)
+	expired := expiredScore()
+	for some := range slices.Chunk(members, maxNotes) { // Lua limits the arguments of a command
+		var rows []any
+		for _, z := range some {
+			rows = append(rows, z.Score, z.Member, expired, limit)
+		}
+
+		noteScript.Eval(ctx, p, []string{key}, rows...)
+	}
 }
 
 // write adds notes after the commands of first, in one round trip. An erasure removes the contact before the notes,

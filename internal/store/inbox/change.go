@@ -13,7 +13,7 @@ import (
 func (b *Boxes) view(ctx context.Context, s *redisx.Script, op *operation) ([]string, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	return redisx.Run(ctx, b.o.States, s, nil, op).StringSlice()
+	return redisx.Run(redisx.Unbatched(ctx), b.o.States, s, nil, op).StringSlice()
 }
 
 // verdictLate begins the reply of a script that has arrived after its deadline.

@@ -27,11 +27,12 @@ local function describe(op, id)
       add(kind .. devices[i], devices[i + 1])
     end
   end
-  local records = redis.call('ZRANGEBYSCORE', box.changes, span(REACHED, id, id))
-  for _, member in ipairs(records) do
+  local anySent = false
+  for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(REACHED, id, id))) do
     add('s', member)
+    anySent = anySent or string.find(member, '"outcome":"sent"', 1, true)
   end
-  if records[1] then
+  if anySent then
     for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(RUN, id))) do
       add('d', member)
     end

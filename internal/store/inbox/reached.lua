@@ -4,9 +4,21 @@
 -- them. It replaces what was recorded for that receiver, unless it was overtaken. A line may go on with a tab, a
 -- shorter record, a tab and what that leaves to its run (runs.go). Returns {}.
 
---#include change.lua changeset.lua
---#settings REACHED RUN WIDTH
---#fields id:number deliveries
+--#include changeset.lua
+--#settings REACHED RUN WIDTH LATE LIFETIME
+--#fields deadline:number id:number deliveries
+
+-- As change.lua, but without reading the user's state.
+local op = rowAt(1)
+if now > op.deadline then
+  return { LATE, digits(now) }
+end
+local box = { log = op.log, changes = op.changes, horizon = now - LIFETIME + 1 }
+
+-- Is put without keepChanges, which is needed only once.
+local function add(sort, id, member)
+  redis.call('ZADD', box.changes, digits(sort * WIDTH + id), member)
+end
 
 -- Returns the outcome and the time of a record.
 local function parse(record)
@@ -39,10 +51,10 @@ local function joinRun(id, receiver, shared)
     end
   end
 
-  if not previous then
+  if runs[1] and not previous then
     forgetTrimmed(box, RUN)
   end
-  put(box, RUN, id, previous or 'd' .. digits(id) .. receiver .. ' ' .. shared)
+  add(RUN, id, previous or 'd' .. digits(id) .. receiver .. ' ' .. shared)
   return true
 end
 
@@ -53,40 +65,41 @@ local PACKED_BYTES, PACKED_MEMBERS = 64, 128
 local function repack()
   if redis.call('ZCARD', box.changes) <= PACKED_MEMBERS then
     redis.pcall('ZUNIONSTORE', box.changes, '1', box.changes)
-    keepChanges(box)
   end
 end
 
 local id = op.id
 if entryOf(box, id) then
-  redis.pcall('ZREM', box.changes, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
   local recorded = redis.call('ZRANGEBYSCORE', box.changes, span(REACHED, id, id))
   local shortened = false
   for yieldsFrom, receiver, forms in string.gmatch(op.deliveries, '(%d+) (%S+) ([^\n]+)') do
     local head = 's' .. digits(id) .. ' ' .. receiver .. ' '
     local outcome = string.match(forms, '^[^\t]+')
     local short, shared = string.match(forms, '\t([^\t]+)\t(.+)$')
-    local wasLong = false
+    local replaced
     for _, member in ipairs(recorded) do
       if string.sub(member, 1, #head) == head then
         redis.call('ZREM', box.changes, member)
-        wasLong = #member > PACKED_BYTES
+        replaced = member
         if overtaken(outcome, tonumber(yieldsFrom), member) then
           outcome, short = string.sub(member, #head + 1), nil
         end
       end
     end
+    if not replaced then -- so a deletion always comes first, after which a full Redis accepts ZADD
+      forgetTrimmed(box, REACHED)
+    end
 
     if short and joinRun(id, receiver, shared) then
       outcome = short
     end
-    put(box, REACHED, id, head .. outcome)
-    shortened = shortened or (wasLong and #head + #outcome <= PACKED_BYTES)
+    add(REACHED, id, head .. outcome)
+    shortened = shortened or (replaced and #replaced > PACKED_BYTES and #head + #outcome <= PACKED_BYTES)
   end
 
-  forgetTrimmed(box, REACHED)
   if shortened then
     repack()
   end
+  keepChanges(box)
 end
 return {}

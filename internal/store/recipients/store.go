@@ -123,7 +123,7 @@ func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notif
 	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
 		p := s.rdb.Pipeline()
 		reply := s.getEach(ctx, p, keys, indexes)
-		clock := timeScript.Eval(ctx, p, []string{keys[indexes[0]]})
+		clock := s.queueTime(ctx, p, keys[indexes[0]])
 		narrower := make([]func(*Choice) error, len(indexes))
 		for n, i := range indexes {
 			if labels != nil {
@@ -136,8 +136,8 @@ func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notif
 		_, _ = p.Exec(ctx) // each command has its own error
 
 		now := time.Now()
-		if seconds, err := clock.Int64(); err == nil {
-			now = time.Unix(seconds, 0)
+		if parts, err := clock.Int64Slice(); err == nil {
+			now = time.Unix(parts[0], 0)
 		}
 		for n, i := range indexes {
 			record, err := reply(n)
@@ -149,6 +149,15 @@ func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notif
 		}
 	})
 	return choices, errs
+}
+
+// queueTime queues TIME for the server that has a key.
+func (s *Store) queueTime(ctx context.Context, p redis.Pipeliner, key string) *redis.Cmd {
+	if redisx.Clustered(s.rdb) {
+		return timeScript.Eval(ctx, p, []string{key})
+	}
+
+	return p.Do(ctx, "time")
 }
 
 // queueNarrower queues the reads of what a user has chosen for some notifications, beyond the general document. Once

@@ -1,2 +1,2 @@
--- Returns the time in Unix seconds. KEYS[1] only chooses the server of a Redis Cluster.
-return redis.call('TIME')[1]
+-- Returns the reply of TIME. KEYS[1] only chooses the server of a Redis Cluster.
+return redis.call('TIME')
