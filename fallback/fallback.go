@@ -80,6 +80,9 @@ type Deps struct {
 	QuietUntil func(ctx context.Context, userID string) time.Time
 	// InAudience reports whether a broadcast is still for a user who has its copy. nil: it always is.
 	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
+	// HasFewRecipients reports whether a broadcast's messages may overtake scheduled digests and other broadcasts in a
+	// backlog. nil: none may.
+	HasFewRecipients func(ctx context.Context, broadcastID string) bool
 	// EndSuppression lets a user's address be e-mailed again after a bounce. Resend calls it. Optional.
 	EndSuppression func(ctx context.Context, userID string) error
 	// OlderNodes is ignored.

@@ -41,6 +41,7 @@ func (m *message) content() delivery.Message {
 		c.ID = newest.itemID
 	}
 	c.Groups = m.groups()
+	c.Contact = m.contact()
 
 	if m.window == 0 {
 		c.Resend = newest.resend
@@ -63,6 +64,18 @@ func (m *message) content() delivery.Message {
 		}
 	}
 	return c
+}
+
+// contact returns delivery.Message.Contact.
+func (m *message) contact() *delivery.Contact {
+	it := m.items[0]
+	if !it.isEmail() || it.contact.Email == "" {
+		return nil
+	}
+
+	c := it.contact
+
+	return &delivery.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey, Zone: it.choice.Document.DigestZone(c)}
 }
 
 // schedule returns delivery.Digest.Schedule. A Monday's digest that has both daily and weekly kinds is a daily one.
@@ -99,10 +112,10 @@ func (m *message) groups() *delivery.Groups {
 }
 
 // ranked returns the entry with the best rank of the items.
-func (m *message) ranked() delivery.Item {
+func (m *message) ranked(ctx context.Context) delivery.Item {
 	rank := delivery.RankOf(notify.UrgencyLow, true)
 	for _, it := range m.items {
-		rank = min(rank, delivery.RankOf(it.facts.Urgency, it.broadcast != "" || m.scheduled))
+		rank = min(rank, m.rankOf(ctx, it))
 	}
 
 	queued := delivery.Item{Entry: m.entry, Rank: rank}
@@ -111,6 +124,19 @@ func (m *message) ranked() delivery.Item {
 	}
 
 	return queued
+}
+
+func (m *message) rankOf(ctx context.Context, it *item) delivery.Rank {
+	if m.scheduled || it.broadcast == "" {
+		return delivery.RankOf(it.facts.Urgency, m.scheduled)
+	}
+
+	hasFew := m.f.d.HasFewRecipients
+	if hasFew != nil && hasFew(ctx, it.broadcast) {
+		return delivery.RankOfFew(it.facts.Urgency)
+	}
+
+	return delivery.RankOf(it.facts.Urgency, true)
 }
 
 // mustWait reports whether all items must. One urgent notification takes the others along.
@@ -125,7 +151,7 @@ func (m *message) postpone(ctx context.Context) (again time.Duration, _ error) {
 	if m.record(ctx, m.items[0].decide()); m.f.polls() {
 		return quietPause, nil
 	}
-	return 0, m.f.postpone(ctx, m.ch, m.ranked())
+	return 0, m.f.postpone(ctx, m.ch, m.ranked(ctx))
 }
 
 // ready reports whether send may be called.
@@ -136,13 +162,17 @@ func (m *message) ready() bool {
 // queue puts the message into the channel's queue. If the user has no receiver it reports false, and the message is
 // ready instead.
 func (m *message) queue(ctx context.Context) (queued bool, _ error) {
-	has, err := m.ch.queue.HasReceiver(ctx, m.entry.UserID)
-	if m.empty = !has; m.empty || err != nil {
-		return false, err
+	if m.contact() == nil {
+		has, err := m.ch.queue.HasReceiver(ctx, m.entry.UserID)
+		m.empty = !has
+		if m.empty || err != nil {
+			return false, err
+		}
 	}
+
 	m.noteWait(ctx)
 	m.record(ctx, waitsForTurn) // first, because the turn may come at once
-	return true, m.ch.queue.Add(ctx, m.ranked())
+	return true, m.ch.queue.Add(ctx, m.ranked(ctx))
 }
 
 var waitsForTurn = delivery.Decision{Action: delivery.Wait, Reason: delivery.Queued}

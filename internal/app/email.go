@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -278,6 +279,7 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	o.From = cmp.Or(o.From, &mail.Address{Name: "Example Team"}) // only the demo may have none
 	o.KindLabel = func(kind, locale string) string { return api.KindLabel(store.Catalogue(), kind, locale) }
 	o.Tracker = g.bounces
+	o.RateInMemory = g.alone() && o.Rate.Per <= time.Second // a longer window, such as a daily quota, must outlast a restart
 	o.Log, o.Zone = g.log, store.Zone
 	o.Locked = func(kind string) bool { return store.Catalogue().Locks(kind, email.Via.Name) }
 	o.Mutable = func(l notify.Labels) bool { return api.Mutable(store.Catalogue(), l) }

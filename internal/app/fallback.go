@@ -26,6 +26,7 @@ func (s *fallbackSettings) Checks(*Config) []config.Check {
 // Module sends fallbacks on the channels of the modules before it.
 func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	d := fallback.Deps{Inbox: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
+	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
 	if g.directory != nil {
 		d.Mark, d.QuietUntil = g.directory.Mark, g.directory.QuietUntil

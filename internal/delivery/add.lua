@@ -1,29 +1,56 @@
--- Adds an item that waits for its turn. One that is already waiting gets the better of the two ranks.
+-- Adds items that wait for their turn. One that is already waiting gets the better of the two ranks.
 --
 -- KEYS  1 items   2 index
--- ARGV  1 member   2 its score
--- Returns the number of items, or 0 if the item is claimed or postponed.
+-- ARGV  a member and its score, …
+-- Returns {the number of items, a member that is claimed or postponed and so was not added, …}.
 
 --#include index.lua redisx/lifetime.lua
 --#settings LIFE INDEXED_LIFE
 
-local member, score = ARGV[1], ARGV[2]
 local WAITING = 8 -- scores below this are ranks
 
-local before = redis.call('ZSCORE', items, member)
-if before and tonumber(before) >= WAITING then
-  return 0
+local members, scores = {}, {}
+for i = 1, #ARGV, 2 do
+  local member, score = ARGV[i], ARGV[i + 1]
+  if not scores[member] then
+    members[#members + 1] = member
+  end
+  if not scores[member] or tonumber(score) < tonumber(scores[member]) then
+    scores[member] = score
+  end
 end
+
+local reply = { '0' }
+local added, entries = {}, {} -- arguments of ZADD, for the items and the index
+local stored = redis.call('ZMSCORE', items, unpack(members))
+for i, member in ipairs(members) do
+  local before = stored[i] and tonumber(stored[i])
+  if before and before >= WAITING then
+    reply[#reply + 1] = member
+  elseif not before or tonumber(scores[member]) < before then
+    table.insert(added, scores[member])
+    table.insert(added, member)
+  end
+  if not before then
+    table.insert(entries, '0')
+    table.insert(entries, entryOf(member))
+  end
+end
+if #reply > #members then
+  return reply
+end
+
 local first = redis.call('EXISTS', items) == 0
 local indexed = index and (first or complete())
-if not before or tonumber(score) < tonumber(before) then
-  redis.call('ZADD', items, score, member)
+if added[1] then
+  redis.call('ZADD', items, unpack(added))
 end
 if indexed and first then
   redis.call('UNLINK', index)
 end
+
 -- An entry that is there without its item stands for the unindexed ones that have replaced it.
-if indexed and (before or redis.call('ZADD', index, 0, entryOf(member)) == 1) then
+if indexed and (#entries == 0 or redis.call('ZADD', index, unpack(entries)) == #entries / 2) then
   redis.call('PEXPIRE', index, longerLife(index, INDEXED_LIFE))
   redis.call('PEXPIRE', items, longerLife(items, INDEXED_LIFE))
 elseif redis.call('PTTL', items) <= INDEXED_LIFE then
@@ -31,4 +58,6 @@ elseif redis.call('PTTL', items) <= INDEXED_LIFE then
 elseif index then -- the clock is behind, so a shorter life would end the queue when the clock is corrected
   redis.call('UNLINK', index)
 end
-return redis.call('ZCARD', items)
+
+reply[1] = string.format('%d', redis.call('ZCARD', items))
+return reply

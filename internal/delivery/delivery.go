@@ -8,6 +8,7 @@
 // Only nodes that have a channel claim from its queue, and no more than its rate admits. The queue is
 // a single key, so that its order is global and its scripts work during a slot migration; an index beside
 // it finds a user's items. Resends have a second such key (Lane).
+// The items of one claim are checked together, just before they are sent, and share their writes (redisx.Batch).
 // A pause is per node, because its cause may be that node's settings.
 package delivery
 
@@ -59,6 +60,8 @@ type Suppressor interface {
 type Limits struct {
 	Rate       limiter.Limit // of all nodes together; default: none
 	Concurrent int           // calls of Send at the same time on one node; default 256
+
+	RateInMemory bool // see limiter.Options.InMemory
 }
 
 // Message is a notification for one user.
@@ -77,6 +80,16 @@ type Message struct {
 
 	// Groups is set if the message shows events of groups.
 	Groups *Groups
+
+	// Contact is the one with which an e-mail has just been checked. If it is nil, the channel looks it up.
+	Contact *Contact
+}
+
+// Contact says how e-mail reaches a user, who has none if Email is empty.
+type Contact struct {
+	Email, Locale string
+	LinkKey       string         // signs the user's unsubscribe links
+	Zone          *time.Location // optional
 }
 
 // Groups has what the frames of a message do not tell about their groups.

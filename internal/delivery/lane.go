@@ -27,8 +27,8 @@ func (l Lane) ItemsKey(keys redisx.Keyspace, channel string) string {
 	return l.key(keys, channel, "items")
 }
 
-// hasBacklog reports whether, as far as this node knows, items are waiting for their turn.
-func (q *Queue) hasBacklog() bool {
+// HasBacklog reports whether, as far as this node knows, items are waiting for their turn.
+func (q *Queue) HasBacklog() bool {
 	return q.backlog[MainLane].Load() || q.backlog[ResendLane].Load()
 }
 

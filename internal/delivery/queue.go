@@ -51,6 +51,16 @@ func RankOf(u notify.Urgency, broadcast bool) Rank {
 	return direct
 }
 
+// RankOfFew is RankOf for a broadcast to few users, such as a comment to its watchers. Unless its urgency is low, it
+// precedes scheduled digests and large broadcasts.
+func RankOfFew(u notify.Urgency) Rank {
+	if u == notify.UrgencyLow {
+		return lastRank
+	}
+
+	return RankOf(u, false) + 1
+}
+
 // Item is an entry of a queue. Its text only refers to a message, which is made when its turn has come.
 type Item struct {
 	delayed.Entry
@@ -92,7 +102,7 @@ type Queue struct {
 	lost    chan struct{} // holds a token after DataLost; never closed
 	gate    *Gate
 
-	backlog   [Lanes]atomic.Bool // see hasBacklog
+	backlog   [Lanes]atomic.Bool // see HasBacklog
 	sending   atomic.Int64       // calls of Channel.Send
 	uncounted atomic.Int64       // turns that the rate does not know of yet
 	ours      sync.Map           // the members that this node has claimed
@@ -113,11 +123,12 @@ func NewQueue(rdb redisx.Commands, spec via.Spec, ch Channel, handle Handle, o Q
 		limits.Concurrent = 1
 	}
 	concurrent := cmp.Or(limits.Concurrent, defaultConcurrent)
-	q.rate = limiter.New(rdb, spec.Name, limits.Rate, limiter.Options{Keys: o.Keys, Log: o.Log, Budget: o.Budget})
+	q.rate = limiter.New(rdb, spec.Name, limits.Rate, limiter.Options{Keys: o.Keys, Log: o.Log, Budget: o.Budget, InMemory: limits.RateInMemory})
 	q.runner = due.New(rdb, func(lane int) string { return q.itemsKey(Lane(lane)) }, q.claim, due.Options{
 		Shards: int(Lanes), Concurrent: concurrent, Limit: func() int { return q.gate.concurrency(concurrent) },
 		Lease: q.lease, OutagePause: 20 * time.Millisecond, Budget: o.Budget, Pending: pendingLook,
 		Paused: o.Paused, Log: o.Log, Late: "messages via " + spec.Name + " are delayed",
+		Batch: redisx.NewBatch(rdb, o.Budget),
 	})
 	return q
 }
@@ -131,7 +142,7 @@ func (q *Queue) Run(ctx context.Context) {
 	defer tending.Wait()
 	tending.Go(func() { q.tend(ctx) })
 	q.runner.Run(ctx)
-	if q.Len() > 0 || q.hasBacklog() { // the others may not know of what is left
+	if q.Len() > 0 || q.HasBacklog() { // the others may not know of what is left
 		q.signal()
 	}
 }
@@ -151,7 +162,7 @@ func (q *Queue) Free() bool {
 	if q.spec.Queued {
 		return true
 	}
-	return !q.limited && !q.hasBacklog() && q.gate.state() == closed && q.sending.Load() < mostDirect
+	return !q.limited && !q.HasBacklog() && q.gate.state() == closed && q.sending.Load() < mostDirect
 }
 
 // HasReceiver reports false if the channel knows that a user has no receiver (Addressed).

@@ -12,17 +12,15 @@ if not call('ZSCORE', items, member) then
   return 0
 end
 local indexed, stays = index and call('ZSCORE', index, entryOf(member)), false
-if #ARGV > 2 then
-  local t = call('TIME')
-  local now = t[1] * 1000 + math.floor(t[2] / 1000)
-  call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
-  for i = 3, #ARGV, 2 do
-    call('ZADD', items, string.format('%.3f', now + ARGV[i] + rank / 8), ARGV[i + 1])
-    if indexed then
-      call('ZADD', index, 0, entryOf(ARGV[i + 1]))
-    end
-    stays = stays or ARGV[i + 1] == member
+local t = call('TIME')
+local now = t[1] * 1000 + math.floor(t[2] / 1000)
+call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
+for i = 3, #ARGV, 2 do
+  call('ZADD', items, string.format('%.3f', now + ARGV[i] + rank / 8), ARGV[i + 1])
+  if indexed then
+    call('ZADD', index, 0, entryOf(ARGV[i + 1]))
   end
+  stays = stays or ARGV[i + 1] == member
 end
 if not stays then -- last: while the slot migrates, a key that was emptied cannot be written again
   call('ZREM', items, member)

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,9 +24,10 @@ var (
 		"LIFE": longestLife.Milliseconds(), "INDEXED_LIFE": (longestLife + LongestWait).Milliseconds(),
 	}}
 
-	addScript    = lua.Script("delayed", "add.lua")
+	addScript    = lua.Script("delayed", "add.lua").Variadic()
 	takeScript   = lua.Script("delayed", "take.lua")
 	settleScript = lua.Script("delayed", "settle.lua")
+	removeScript = lua.Script("delayed", "remove.lua").Variadic()
 	expireScript = lua.Script("delayed", "expire.lua")
 	forgetScript = lua.Script("delayed", "forget.lua")
 )
@@ -105,13 +107,15 @@ func (q *Queue) Add(ctx context.Context, it Item) error {
 func (q *Queue) Offer(ctx context.Context, it Item) (waits bool, _ error) {
 	t := &Turn{Item: it}
 	t.member = t.encode()
-	n, err := q.run(ctx, it.Lane, addScript, t.member, fmt.Sprintf("%d.%013d", it.Rank, it.Added)).Int()
+	reply, err := q.run(ctx, it.Lane, addScript, t.member, fmt.Sprintf("%d.%013d", it.Rank, it.Added)).StringSlice()
 	if err != nil {
 		return false, redisx.Unavailable("queue a message", err)
 	}
 	if q.o.While.Erased(ctx, q.rdb, it.UserID, q.o.Budget) {
 		return true, q.withdraw(ctx, t)
 	}
+
+	n, _ := strconv.Atoi(reply[0])                                       // add.lua has written it
 	if q.channel == nil || q.runner.Stopped() || n > 1 && q.Len() == 0 { // the others send it, or help with a backlog
 		q.signal()
 	}
@@ -119,7 +123,7 @@ func (q *Queue) Offer(ctx context.Context, it Item) (waits bool, _ error) {
 		q.backlog[it.Lane].Store(true)
 		q.runner.Visit(int(it.Lane), time.Now())
 	}
-	return n > 0, nil
+	return !slices.Contains(reply[1:], t.member), nil
 }
 
 func (q *Queue) withdraw(ctx context.Context, t *Turn) error {
@@ -159,6 +163,10 @@ func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, 
 
 // settle replaces a claimed item with others, each given as ms until it is due, and its member.
 func (q *Queue) settle(ctx context.Context, t *Turn, next []any) error {
+	if len(next) == 0 {
+		return q.run(ctx, t.Lane, removeScript, t.member).Err()
+	}
+
 	return q.run(ctx, t.Lane, settleScript, append([]any{t.member, int(t.Rank)}, next...)...).Err()
 }
 
@@ -197,7 +205,7 @@ func (q *Queue) scanAndForget(ctx context.Context, lane Lane, user string) (done
 		found, next, err := q.rdb.ZScan(ctx, q.itemsKey(lane), cursor, user+" *", 1000).Result()
 		for i := 0; i < len(found) && err == nil; i += 2 { // members and scores
 			var removed bool
-			removed, err = q.run(ctx, lane, settleScript, found[i], 0).Bool()
+			removed, err = q.run(ctx, lane, removeScript, found[i]).Bool()
 			done = done && removed
 		}
 		if cursor = next; cursor == 0 || err != nil {

@@ -17,11 +17,16 @@ for i = 1, #back, 2 do
 end
 
 local first = call('ZRANGEBYSCORE', items, '-inf', '(' .. WAITING, 'WITHSCORES', 'LIMIT', 0, most)
+local leases = {}
 for i = 1, #first, 2 do
   local rank = math.floor(tonumber(first[i + 1]))
-  call('ZADD', items, string.format('%.3f', now + lease + rank / 8), first[i])
+  leases[i] = string.format('%.3f', now + lease + rank / 8)
+  leases[i + 1] = first[i]
   answer[i + 2] = first[i]
   answer[i + 3] = string.format('%d', rank)
+end
+if leases[1] then
+  call('ZADD', items, unpack(leases))
 end
 answer[2] = call('ZRANGE', items, 0, 0, 'WITHSCORES')[2] or ''
 return answer

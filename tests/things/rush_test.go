@@ -119,6 +119,29 @@ func TestUrgentEmailOvertakesDueDigests(t *testing.T) {
 	}
 }
 
+func TestEmailToASmallTopicOvertakesDueDigests(t *testing.T) {
+	t.Parallel()
+
+	const users = 200
+	d := startDigestSite(t, "HERALD_EMAIL_RATE=off", "HERALD_SMTP_CONNECTIONS=1")
+
+	released := make(chan struct{})
+	release := sync.OnceFunc(func() { close(released) })
+	defer release()
+
+	r := startRush(d, users, func() { <-released })
+	await.True(t, "the digests are queued", func() bool { return r.queued() == users })
+
+	d.call("POST", "/topics/watchers/members", `{"add":["ana"]}`)
+	d.publish("note_comment", `"kind":"comment","topics":["watchers"],"fallback":{"after":1,"via":["email"]}`)
+	await.True(t, "the comment is queued", func() bool { return r.queued() == users+1 })
+	release()
+
+	if n := r.awaitUrgent(); n > 1 {
+		t.Errorf("%d digests came before the comment", n)
+	}
+}
+
 // The urgent e-mail comes due while the digests' timers are still being handled.
 func TestMeasureDigestRush(t *testing.T) {
 	if !*measure {

@@ -19,11 +19,7 @@ import (
 )
 
 // Contact says how to reach a user, who has none if Email is empty.
-type Contact struct {
-	Email, Locale string
-	LinkKey       string         // signs the user's unsubscribe links
-	Zone          *time.Location // optional
-}
+type Contact = delivery.Contact
 
 // Contacts looks up a user's contact.
 type Contacts func(ctx context.Context, userID string) (Contact, error)
@@ -42,6 +38,8 @@ type Options struct {
 	Brand       Brand
 	Connections int           // the most that are open; default 4
 	Rate        limiter.Limit // of all nodes together; default: none
+	// RateInMemory counts Rate in this process, for a deployment of one node.
+	RateInMemory bool
 	// ConfiguredAppURL is AppURL if the operator has set it, and nil if that is a guess. See the function AppURL.
 	ConfiguredAppURL *url.URL
 	// Locked reports whether users cannot unsubscribe from a kind. Default: they can from all.
@@ -114,19 +112,27 @@ func (*Channel) Spec() via.Spec { return Via }
 
 // Limits implements delivery.Limited.
 func (c *Channel) Limits() delivery.Limits {
-	return delivery.Limits{Rate: c.o.Rate, Concurrent: cmp.Or(c.o.Connections, 4)}
+	return delivery.Limits{Rate: c.o.Rate, RateInMemory: c.o.RateInMemory, Concurrent: cmp.Or(c.o.Connections, 4)}
 }
 
 // Send implements delivery.Channel.
 func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
 	known := c.refusal.Load()
-	to, err := c.contacts(ctx, m.UserID)
+	to, err := c.contactFor(ctx, m)
 	if err != nil || to.Email == "" {
 		return nil, err
 	}
 	o := c.trackedAttempt(ctx, m, to, known)
 	o.Host, o.Address = c.o.Server.host, delivery.Fingerprint(m.UserID, to.Email)
 	return []delivery.Outcome{o}, nil
+}
+
+func (c *Channel) contactFor(ctx context.Context, m delivery.Message) (Contact, error) {
+	if m.Contact != nil {
+		return *m.Contact, nil
+	}
+
+	return c.contacts(ctx, m.UserID)
 }
 
 // interrupted is the outcome when the caller has given up, which says nothing about the server.

@@ -29,6 +29,7 @@ import (
 
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/base/recent"
 	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/things"
@@ -93,7 +94,8 @@ type Broadcasts struct {
 	memory     memory
 	live       announcements
 	adoption   adoption
-	failures   redisx.Throttle // of log lines
+	audiences  recent.Map[string, *record] // see readAudience
+	failures   redisx.Throttle             // of log lines
 	counts     counts
 }
 
@@ -116,6 +118,7 @@ func New(rdb redisx.Commands, br *broker.Broker, h *hub.Hub, p Publisher, nodes 
 	}
 	b.members = topics.New(rdb, topics.Options{Keys: o.Keys, Budget: o.Budget})
 	b.things = things.New(rdb, o.Keys, o.Budget, br.Boxes())
+	b.audiences.Life = time.Second
 	b.live.wake = make(chan struct{}, 1)
 	b.live.changes.Store(1) // nothing is loaded yet
 	b.runner = due.New(rdb, func(int) string { return b.dueKey() }, b.claim, due.Options{

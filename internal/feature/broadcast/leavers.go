@@ -17,7 +17,7 @@ import (
 // announcement, for a broadcast that is no longer known, and after a deletion with pending=send. It fails
 // with redisx.ErrUnavailable.
 func (b *Broadcasts) Reaches(ctx context.Context, userID, id string) (bool, error) {
-	r, err := b.readOne(ctx, id)
+	r, err := b.readAudience(ctx, id)
 	if errors.Is(err, ErrNotFound) || err == nil && r.mode != modeTopics {
 		return true, nil
 	} else if err != nil {
@@ -28,6 +28,28 @@ func (b *Broadcasts) Reaches(ctx context.Context, userID, id string) (bool, erro
 		return len(members) > 0, err
 	}
 	return b.keepsFallbacks(ctx, r, userID)
+}
+
+// HasFewRecipients reports whether a broadcast went to at most smallTopic members. It reports false if that is not known.
+func (b *Broadcasts) HasFewRecipients(ctx context.Context, id string) bool {
+	r, err := b.readAudience(ctx, id)
+
+	return err == nil && r.mode == modeTopics && r.members <= smallTopic
+}
+
+// readAudience is readOne with a cache, for a broadcast that has copies. Only its mode, topics, time and number of
+// members may be used, which no longer change.
+func (b *Broadcasts) readAudience(ctx context.Context, id string) (*record, error) {
+	if r, ok := b.audiences.Get(id); ok {
+		return r, nil
+	}
+
+	r, err := b.readOne(ctx, id)
+	if err == nil {
+		b.audiences.Set(id, r)
+	}
+
+	return r, err
 }
 
 // leaversAtOnce is how many users' copies Withdraw reads in one round trip. A user can have thousands.

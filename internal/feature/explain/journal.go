@@ -36,7 +36,8 @@ const (
 	mostUnwritten = 50_000 // events; further ones are dropped while Redis is slow
 	usersAtOnce   = 200    // in one round trip
 	retryPause    = 250 * time.Millisecond
-	erasureMemory = 10 * time.Minute // longer than an attempt that is under way: each step of an e-mail may take a minute
+	gatherTime    = 500 * time.Millisecond // of events with NoHurry, because each flush costs a sync
+	erasureMemory = 10 * time.Minute       // longer than an attempt that is under way: each step of an e-mail may take a minute
 )
 
 // Journal stores what became of a user's notifications and messages (history.Log.Keep), and lists the failures
@@ -102,7 +103,12 @@ func (j *Journal) Keep(e history.Event) {
 		j.dropped.Add(1)
 	}
 	j.unlisted.add(failures...)
-	j.signal()
+
+	if !e.NoHurry {
+		j.signal()
+	} else if j.waiting == 1 { // otherwise a flush is planned already
+		time.AfterFunc(gatherTime, j.signal)
+	}
 }
 
 func lineOf(e history.Event) string {
@@ -302,21 +308,23 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 	defer cancel()
 	keys, pushed := make([]string, len(users)), make([]*redis.IntCmd, len(users))
 	exists := make([]*redis.IntCmd, len(users))
-	oldest := make([]*redis.StringCmd, len(users))
 	for i, userID := range users {
 		keys[i] = j.key(userID)
 	}
 	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
 		pushed[i] = p.RPush(ctx, keys[i], lines[users[i]]...)
 		redisx.Renew(ctx, p, keys[i], j.life())
-		p.LTrim(ctx, keys[i], -journalLength, -1)
-		oldest[i] = p.LIndex(ctx, keys[i], 0)
 		if slices.ContainsFunc(lines[users[i]], ofMessage) {
 			exists[i] = p.Exists(ctx, inbox.Keys{Keyspace: j.keys}.State(users[i]))
 		}
 	})
 
+	lengths := map[string]int64{} // of the journals that may need trimming
 	for i, cmd := range pushed {
+		if cmd.Val() > 1 {
+			lengths[users[i]] = cmd.Val()
+		}
+
 		if exists[i] != nil && exists[i].Err() == nil && exists[i].Val() == 0 {
 			j.withdraw(ctx, keys[i], lines[users[i]])
 		}
@@ -328,13 +336,27 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 		}
 	}
 
-	j.trimOld(ctx, users, oldest)
+	j.trim(ctx, lengths)
 
 	return anyWritten, err
 }
 
-// trimOld trims the journals whose oldest line is too old, since writing keeps them from expiring.
-func (j *Journal) trimOld(ctx context.Context, users []string, oldest []*redis.StringCmd) {
+// trim trims the journals that are too long or whose oldest line is too old, since writing keeps them from expiring.
+func (j *Journal) trim(ctx context.Context, lengths map[string]int64) {
+	var users, keys []string
+	for userID := range lengths {
+		users = append(users, userID)
+		keys = append(keys, j.key(userID))
+	}
+
+	oldest := make([]*redis.StringCmd, len(users))
+	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
+		if lengths[users[i]] > journalLength {
+			p.LTrim(ctx, keys[i], -journalLength, -1)
+		}
+		oldest[i] = p.LIndex(ctx, keys[i], 0)
+	})
+
 	var stale []string
 	for i, line := range oldest {
 		var at int64

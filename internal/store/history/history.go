@@ -73,6 +73,8 @@ type Event struct {
 	First   notify.ID `json:"first,omitempty"`   // the client was sent nothing before this id
 
 	Times int `json:"times,omitempty"` // how often it has happened in a row, if more than once
+
+	NoHurry bool `json:"-"` // Log.Keep may wait for further events before it writes
 }
 
 // Labelled returns the event with the labels of its notification.
