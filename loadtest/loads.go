@@ -81,7 +81,7 @@ var (
 	offline   = scenario.Options{Members: 100_000, Publishers: 1}
 	online    = scenario.Options{Users: 10_000}
 	watchers  = scenario.Options{Members: 5, Publishers: 16}
-	mailing   = scenario.Options{Members: 2000, WarmUp: 3 * time.Second, Duration: 10 * time.Second}
+	mailing   = scenario.Options{Members: 2000, WarmUp: 20 * time.Second, Duration: 10 * time.Second} // the warm-up outlasts queueing
 	bulkMail  = scenario.Options{Members: 20_000, Rate: 10, WarmUp: 2 * time.Second, Duration: 15 * time.Second}
 )
 
