@@ -8,7 +8,6 @@ import (
 
 	"herald/auth"
 	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/redis/redisx"
 	"herald/notify"
 	"herald/sessions"
@@ -23,7 +22,7 @@ import (
 // A response that says that something is gone waits too: an earlier attempt may have removed it on the
 // primary alone.
 func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
-	if !waitsForReplicas(r.Route) || !s.Broker.WaitsForReplicas() {
+	if !waitsForReplicas(r) || !s.Broker.WaitsForReplicas() {
 		return handle
 	}
 	return func(c *fiber.Ctx) error {
@@ -41,8 +40,8 @@ func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
 	}
 }
 
-func waitsForReplicas(r module.Route) bool {
-	method := route{Route: r}.method()
+func waitsForReplicas(r route) bool {
+	method := r.method()
 	return r.Confirm || (method != fiber.MethodGet && method != fiber.MethodPost)
 }
 

@@ -3,11 +3,14 @@ package server
 import (
 	"cmp"
 	"context"
+	"net/http"
 
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
+	"herald/internal/api/audit"
 	"herald/internal/api/module"
+	"herald/internal/redis/redisx"
 	"herald/limiter"
 )
 
@@ -83,4 +86,68 @@ func (r fiberRequest) Guess(credential string, check func() (wrong bool)) error 
 		r.s.Refused.Refused(r.s.ctx, subject, credential)
 	}
 	return nil
+}
+
+// handle calls a module's handler, and logs the route's audit line. A rejected request has read and changed
+// nothing, so it gets none.
+func (s *Server) handle(m module.Route, r module.Request) (any, error) {
+	if m.Audit == "" {
+		return m.Handle(r)
+	}
+
+	audited := &auditedRequest{Request: r}
+	if userID, err := r.UserParam(); err == nil {
+		audited.users = []string{userID}
+	}
+
+	body, err := m.Handle(audited)
+	if err == nil || translate(err).status >= http.StatusInternalServerError {
+		audit.Entry{Action: m.Audit, By: r.Principal(), Users: audited.users, Failed: err != nil}.Log(s.o.Log)
+	}
+
+	return body, err
+}
+
+// auditedRequest is a request to a route with Audit.
+type auditedRequest struct {
+	module.Request
+	users []string
+}
+
+func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
+
+// HandleAdmin serves a request that the admin listener has admitted to a module's route, with the audit line, the
+// wait for replicas and the errors of the API.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
+func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, *module.Problem) {
+	body, err := s.handle(m, r)
+	if err == nil && waitsForReplicas(route{Route: m}) && s.Broker.WaitsForReplicas() {
+		err = s.Broker.AwaitReplicas(r.Context(), s.touchedByAdmin(m, r))
+	}
+	if err == nil {
+		return body, nil
+	}
+
+	p := translate(err)
+	if p == errInternal {
+		s.o.Log.Error("request failed", "path", "/"+m.Admin, "error", err)
+	}
+
+	return nil, &module.Problem{Status: p.status, Code: p.code, Detail: p.detail, RetryAfter: p.retryAfter}
+}
+
+// touchedByAdmin is touched for a request to the admin listener.
+func (s *Server) touchedByAdmin(m module.Route, r module.Request) redisx.SlotRange {
+	if s.Broker.Single() {
+		return redisx.AllSlots
+	}
+	if m.Slots != nil {
+		return m.Slots(r)
+	}
+	if userID, err := r.UserParam(); err == nil {
+		return redisx.UserSlot(userID)
+	}
+
+	return redisx.AllSlots
 }

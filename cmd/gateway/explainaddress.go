@@ -9,11 +9,18 @@ import (
 	"strings"
 
 	"herald/internal/net/listen"
-	"herald/internal/store/addresses"
 	"herald/notify"
 )
 
 var errNoSingleUser = errors.New("cannot tell which user is meant")
+
+// searchResult is the response of POST /contacts/search, which has at most maxSearchResults users.
+type searchResult struct {
+	UserIDs  []string
+	Complete bool
+}
+
+const maxSearchResults = 100
 
 // askByIDOrAddress is ask for an argument that may be an e-mail address. A user who has exactly that id wins. If no
 // contact is found, it is explained as an id too, because even an unknown user may have had connects rejected.
@@ -70,7 +77,7 @@ func (x explainCommand) askUnaudited(transport *http.Transport, admin, key strin
 	return body, status, err
 }
 
-func (x explainCommand) search(transport *http.Transport, admin, key string) (found addresses.Result, _ error) {
+func (x explainCommand) search(transport *http.Transport, admin, key string) (found searchResult, _ error) {
 	if key == "" {
 		return found, errors.New("give a key with the scope timeline or support in --api-key or HERALD_API_KEYS")
 	}
@@ -102,7 +109,7 @@ func (x explainCommand) search(transport *http.Transport, admin, key string) (fo
 
 func listUsers(userIDs []string) string {
 	list := printable(strings.Join(userIDs, ", "))
-	if len(userIDs) == addresses.MaxUsers {
+	if len(userIDs) == maxSearchResults {
 		list += ", and perhaps more"
 	}
 
