@@ -51,6 +51,15 @@ func historySpec() spec {
 	return s
 }
 
+// sizingSpec returns the spec that measures the mixes of the sizing table.
+func sizingSpec() spec {
+	s := historySpec()
+	s.run = scenario.Sizing
+	s.defaults = scenario.Options{Users: 10, Message: footprint.TypicalMessage}
+
+	return s
+}
+
 // instructions returns the spec that counts Redis's instructions under callgrind, with so many
 // publishes in a batch.
 func instructions(run func(context.Context, *scenario.Env, scenario.Options) (*measure.Run, error), users, batch int, setup target.Setup) spec {
@@ -111,6 +120,7 @@ var loads = []load{
 	{"memory", "Redis's bytes for a user with 1, 10 and 100 notifications, and for an idempotency record", memoryOn(target.Setup{})},
 	{"cluster-memory", "the same on a Redis Cluster", memoryOn(cluster)},
 	{"history", "Redis's bytes for a notification of 231 bytes, without and with an e-mail", historySpec()},
+	{"sizing", "Redis's bytes for a notification of varied size: to user ids, topics and groups, without and with an e-mail", sizingSpec()},
 	{"embedded", "plain publishes on the embedded Redis", publishing(scenario.Traffic{}, target.Setup{Embedded: true})},
 	{"embedded-normal", "normal use on the embedded Redis, one gateway", publishing(scenario.NormalUse, target.Setup{Embedded: true})},
 	{"data-comment", "syncs and commands with --data for a lone comment to a topic of 5 --members; needs cc", withData(scenario.LoneComments, watchers)},

@@ -94,6 +94,8 @@ type Load struct {
 	Offline        int           `placeholder:"N" help:"Further users who have stored notifications, but no connection and no session."`
 	Acked          float64       `default:"1" placeholder:"SHARE" help:"Share of stored notifications that are as in normal use: with a kind, a ttl and an ack, and a quarter read. The others are plain (default 1)."`
 	Emailed        float64       `placeholder:"SHARE" help:"Share of stored notifications that were also e-mailed (default 0)."`
+	Things         float64       `placeholder:"SHARE" help:"Share of stored notifications with about, ref and workspace (default 0)."`
+	Grouped        float64       `placeholder:"SHARE" help:"Share of stored notifications that are events of groups. Count each event in --stored (default 0)."`
 	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of publishes with an Idempotency-Key (default 1)."`
 	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL, in units up to h (default 24h)."`
 
@@ -130,6 +132,7 @@ func (l Load) Check() error {
 		{"users", float64(l.Users), 1, most}, {"publishes", l.Publishes, 0, most}, {"connects", l.Connects, 0, most},
 		{"message", float64(l.Message), 1, 64 << 10}, {"stored", float64(l.Stored), 0, most}, {"spare", float64(l.Spare), 0, maxGateways},
 		{"offline", float64(l.Offline), 0, most}, {"acked", l.Acked, 0, 1}, {"keyed", l.Keyed, 0, 1}, {"emailed", l.Emailed, 0, 1},
+		{"things", l.Things, 0, 1}, {"grouped", l.Grouped, 0, 1},
 		{"cores", l.Cores, 0.001, 10_000}, {"busy", l.Busy, 0.001, 1}, {"idempotency-ttl, in hours,", l.IdempotencyTTL.Hours(), 0, 720},
 		{"broadcasts", l.Broadcasts, 0, most}, {"members", l.Members, 0, most}, {"retention, in hours,", l.Retention.Hours(), 0, most},
 	} {

@@ -31,26 +31,38 @@ func (c Costs) inbox(l Load) float64 {
 	return size + float64(l.Stored-stored)*further + float64(l.Stored*(l.Message-measuredMessage))
 }
 
-// What a publish to topics leaves in Redis 7.0 beside the logs, until an hour after the retention.
-const (
-	redisJob  = 550 // its record, and the list of who has a copy
-	redisCopy = 150 // for each member; a third of that while the member has at most 128 copies
-)
-
 // week is how long an e-mail's bounce note stays.
 const week = 7 * 24 * time.Hour
 
+// features returns what things, groups and e-mails add to one user's notifications.
+func features(l Load) float64 {
+	stored := float64(l.Stored)
+	emails := l.Emailed * stored
+	email := footprint.MixedEmail(emails, l.Grouped)
+	notes := emails * float64(week) / float64(max(week, l.Retention))
+
+	return stored*(l.Things*footprint.Thing+l.Grouped*footprint.GroupEvent) + emails*email + notes*footprint.BounceNote
+}
+
+// jobs returns what the publishes to topics add, which stay until an hour after the retention.
+func jobs(l Load) float64 {
+	count := l.Broadcasts * (l.Retention + time.Hour).Seconds()
+	copies := count * l.Members
+	perUser := copies / float64(l.Users+l.Offline)
+
+	return count*footprint.Job(l.Grouped) + copies*(footprint.CopyFrame+footprint.Copy(perUser))
+}
+
 // addRedisMemory sets the memory of Redis in n.
 func (c Costs) addRedisMemory(n *Need, l Load, r Routing) {
-	n.RedisUsers = float64(l.Users) * (c.RedisUser + r.RedisSubscription)
-	emails := l.Emailed * float64(l.Stored)
-	notes := emails * float64(week) / float64(max(week, l.Retention))
-	n.RedisInboxes = float64(l.Users+l.Offline) * (c.inbox(l) + emails*footprint.Email(emails) + notes*footprint.BounceNote)
 	record := c.RedisRecord
 	if n.Redis > 1 {
 		record = c.ClusterRecord
 	}
+
+	n.RedisUsers = float64(l.Users) * (c.RedisUser + r.RedisSubscription)
+	n.RedisInboxes = float64(l.Users+l.Offline) * (c.inbox(l) + features(l))
 	n.RedisRecords = l.Publishes * l.Keyed * l.IdempotencyTTL.Seconds() * record
-	n.RedisJobs = l.Broadcasts * (l.Retention + time.Hour).Seconds() * (redisJob + l.Members*redisCopy)
+	n.RedisJobs = jobs(l)
 	n.RedisRAM = n.RedisUsers + n.RedisInboxes + n.RedisRecords + n.RedisJobs
 }

@@ -27,7 +27,7 @@ func TestRedisMemory(t *testing.T) {
 		"offline users":         {func(l *Load) { l.Stored, l.Offline = 1, 9 }, 9000},
 		"a day of keys":         {func(l *Load) { l.Publishes, l.Keyed = 10, 0.5 }, 5 * 86400 * 250},
 		"keys on a cluster":     {func(l *Load) { l.Publishes, l.Keyed, l.IdempotencyTTL = 20000, 1, time.Second }, 20000 * 500},
-		"publishes to topics":   {func(l *Load) { l.Broadcasts, l.Members, l.Retention = 2, 5, 23*time.Hour }, 2 * 86400 * 1300},
+		"publishes to topics":   {func(l *Load) { l.Broadcasts, l.Members, l.Retention = 2, 5, 23*time.Hour }, 2 * 86400 * 1800},
 		"publishes without one": {func(l *Load) { l.Publishes = 10 }, 0},
 	} {
 		l := Load{Users: 1, Message: 200, Cores: 2, Busy: 0.5, IdempotencyTTL: 24 * time.Hour}
@@ -48,5 +48,34 @@ func TestThePlanAgreesWithTheSizingTable(t *testing.T) {
 	planned := c.inbox(Load{Stored: stored, Message: footprint.MeasuredMessage, Acked: 1}) / stored
 	if want := footprint.Notification(footprint.MeasuredMessage); math.Abs(planned/want-1) > 0.1 {
 		t.Errorf("the plan has %.0f bytes for a notification, and the table %.0f", planned, want)
+	}
+}
+
+func TestThePlanAgreesWithEachMixOfTheSizingTable(t *testing.T) {
+	c, err := Measured()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const users, days = 10_000, 90
+	share := map[bool]float64{true: 1}
+
+	for bits := range 8 {
+		mix := footprint.Mix{Topics: bits&1 != 0, Groups: bits&2 != 0, Emailed: bits&4 != 0}
+
+		for _, daily := range []float64{0.5, 1, 5} {
+			l := Load{
+				Users: users, Cores: 2, Busy: 0.5, Acked: 1,
+				Message: footprint.TypicalMessage, Stored: int(daily * days), Retention: days * 24 * time.Hour,
+				Things: share[mix.Topics], Grouped: share[mix.Groups], Emailed: share[mix.Emailed],
+				Broadcasts: share[mix.Topics] * users * daily / footprint.Watchers / 86400, Members: footprint.Watchers,
+			}
+
+			need, err := c.For(l, "pattern")
+			want := users * mix.Data(daily, days)
+			if err != nil || math.Abs(need.RedisRAM/want-1) > 0.06 {
+				t.Errorf("%+v, %v a day: the plan has %.0f bytes, and the table %.0f (%v)", mix, daily, need.RedisRAM, want, err)
+			}
+		}
 	}
 }

@@ -96,6 +96,11 @@ func (s *Server) SetPreferences(document string) []byte {
 	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
 }
 
+// MarkKindRead returns a template of a backend's request that marks a user's notifications of a kind as read.
+func (s *Server) MarkKindRead(kind string) []byte {
+	return s.post("/users/"+wire.AnyUser+"/inbox/read", `{"kinds":["`+kind+`"]}`)
+}
+
 // InboxOf returns a template of a backend's request for a user's inbox.
 func (s *Server) InboxOf() []byte {
 	return wire.Get(s.Addr, "/users/"+wire.AnyUser+"/inbox", s.Dialect.(*herald).authorization())

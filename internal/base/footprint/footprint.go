@@ -1,5 +1,6 @@
-// Package footprint says how many bytes of Redis's memory the history takes. "go run ./loadtest load history" measures
-// the figures, and tests hold them to that measurement and the sizing table of docs/performance.md to them.
+// Package footprint says how many bytes of Redis's memory the history takes. "go run ./loadtest load history" and
+// "load sizing" measure the figures. Tests hold them to those measurements, and the README, the sizing table of
+// docs/performance.md and "loadtest plan" to them.
 package footprint
 
 // The measured notification has a kind, a ttl and a message of MeasuredMessage bytes.

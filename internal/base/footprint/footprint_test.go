@@ -2,34 +2,30 @@ package footprint
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"testing"
 )
 
 func TestTheSizingTableUsesTheFigures(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/performance.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	const (
-		typicalMessage = 440
-		userBytes      = 3500
-		machineShare   = 0.6 * 0.8 // the default maxmemory with --data, and what auto keeps of it
-	)
-
-	gigabytes := func(bytes float64) string {
-		if bytes >= 10e9 {
-			return fmt.Sprintf("%.0f GB", bytes/1e9)
-		}
-		return fmt.Sprintf("%.1f GB", bytes/1e9)
-	}
+	const machineShare = 0.6 * 0.8 // the default maxmemory with --data, and what auto keeps of it
 
 	want := []string{
+		fmt.Sprintf("users × %.1f KB", User/1e3),
+		fmt.Sprintf("messages of %d bytes", TypicalMessage),
 		fmt.Sprintf("message of %d bytes, a kind and a ttl | %d bytes", MeasuredMessage, notification),
 		fmt.Sprintf("| its e-mail | %d bytes, or %d ", packedEmail, unpackedEmail),
+		fmt.Sprintf("`workspace` | %d bytes", Thing),
+		fmt.Sprintf("| %s bytes, or %s with a group; %d for each copy, or %d ", rounded(job), rounded(groupedJob), CopyFrame+packedCopy, CopyFrame+unpackedCopy),
 	}
+
+	for _, mix := range []Mix{{}, {Topics: true}, {Topics: true, Groups: true}} {
+		emailed := mix
+		emailed.Emailed = true
+		want = append(want, fmt.Sprintf("| %s | %s |", typical(mix), typical(emailed)))
+	}
+
 	for _, row := range []struct {
 		name               string
 		users, daily, days float64
@@ -41,17 +37,53 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 		{"50,000 | one a day | 90 days", 50_000, 1, 90},
 		{"50,000 | one a day | a year", 50_000, 1, 365},
 	} {
-		stored := row.daily * row.days
-		plain := row.users * (userBytes + stored*Notification(typicalMessage))
-		emailed := plain + row.users*(stored*Email(stored)+7*row.daily*BounceNote)
+		topics := row.users * Mix{Topics: true}.Data(row.daily, row.days)
+		all := row.users * Mix{Topics: true, Groups: true, Emailed: true}.Data(row.daily, row.days)
 
-		cells := []string{row.name, gigabytes(plain), gigabytes(plain / machineShare), gigabytes(emailed), gigabytes(emailed / machineShare)}
+		cells := []string{row.name, gigabytes(topics), gigabytes(topics / machineShare), gigabytes(all), gigabytes(all / machineShare)}
 		want = append(want, "| "+strings.Join(cells, " | ")+" |")
 	}
 
+	wantOnPage(t, "docs/performance.md", want...)
+}
+
+func TestTheReadmeUsesTheFigures(t *testing.T) {
+	wantOnPage(t, "README.md", fmt.Sprintf("about %s bytes, %s through a topic, or %s if also grouped and e-mailed",
+		typical(Mix{}), typical(Mix{Topics: true}), typical(Mix{Topics: true, Groups: true, Emailed: true})))
+}
+
+func wantOnPage(t *testing.T, name string, want ...string) {
+	t.Helper()
+
+	page, err := os.ReadFile("../../../" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	unwrapped := strings.Join(strings.Fields(string(page)), " ")
 	for _, text := range want {
-		if !strings.Contains(string(page), text) {
-			t.Errorf("docs/performance.md lacks %s", text)
+		if !strings.Contains(unwrapped, text) {
+			t.Errorf("%s lacks %s", name, text)
 		}
 	}
+}
+
+func typical(m Mix) string { return rounded(m.Bytes(TypicalMessage, 90)) }
+
+// rounded spells the nearest multiple of 50.
+func rounded(bytes float64) string {
+	n := int(math.Round(bytes/50) * 50)
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+
+	return fmt.Sprintf("%d,%03d", n/1000, n%1000)
+}
+
+func gigabytes(bytes float64) string {
+	if bytes >= 10e9 {
+		return fmt.Sprintf("%.0f GB", bytes/1e9)
+	}
+
+	return fmt.Sprintf("%.1f GB", bytes/1e9)
 }

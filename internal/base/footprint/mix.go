@@ -1,0 +1,101 @@
+package footprint
+
+// The sizing table assumes messages of TypicalMessage bytes, and things with Watchers users and Events events.
+const (
+	TypicalMessage = 440
+	Watchers       = 5
+	Events         = 5
+)
+
+// User is what a user takes besides the history: the inbox's keys, a contact, preferences and a session.
+const User = 3500
+
+// What a thing takes.
+const (
+	// Listing is for each of its users, with a share of its keys.
+	Listing = 200
+	// Thing is for each notification, whose frame has about, ref and workspace.
+	Thing = 70 + Listing/Events
+)
+
+// What a publish to topics takes. Redis packs up to PackedCopies copies of a user. It does not pack the record of a
+// job that has a group.
+const (
+	PackedCopies = 128
+
+	job          = 850
+	groupedJob   = 2100
+	packedCopy   = 40
+	unpackedCopy = 130
+
+	// CopyFrame is what the broadcast's id and time add to each notification.
+	CopyFrame = 60
+)
+
+// What a group takes.
+const (
+	// GroupEvent is the average for each event. It is about half as much if every event is read before the next,
+	// and less in a long group, which only counts its middle events.
+	GroupEvent = 400
+	// HeldEvent is for an event that a later one has replaced, besides its frame.
+	HeldEvent = 650
+	// groupEmail replaces Email for an event, because its group keeps the fallback and what was sent.
+	groupEmail = 600
+)
+
+// Job returns the bytes of a publish to topics without its copies, if such a share of the publishes has a group.
+func Job(grouped float64) float64 { return job + grouped*(groupedJob-job) }
+
+// Copy returns the bytes by which a recall finds each copy, for a user whose history has so many.
+func Copy(copies float64) float64 {
+	if copies > PackedCopies {
+		return unpackedCopy
+	}
+
+	return packedCopy
+}
+
+// MixedEmail is Email if such a share of the e-mails is about groups.
+func MixedEmail(emails, grouped float64) float64 {
+	return grouped*groupEmail + (1-grouped)*Email(emails)
+}
+
+// Mix is a way to publish.
+type Mix struct {
+	Topics  bool // about a thing in a workspace, to the topic of its Watchers; otherwise to user ids
+	Groups  bool
+	Emailed bool
+}
+
+// Bytes returns what each notification takes for the retention, for a user whose history has so many. Each event of a
+// group counts as one. BounceNote is not included.
+func (m Mix) Bytes(message int, stored float64) float64 {
+	bytes := Notification(message)
+
+	grouped := 0.0
+	if m.Groups {
+		grouped = 1
+		bytes += GroupEvent
+	}
+	if m.Topics {
+		bytes += Thing + CopyFrame + Copy(stored) + Job(grouped)/Watchers
+	}
+
+	if m.Emailed {
+		bytes += MixedEmail(stored, grouped)
+	}
+
+	return bytes
+}
+
+// Data returns the bytes of a user who gets so many typical notifications a day, for a retention of a week or more.
+func (m Mix) Data(daily, days float64) float64 {
+	stored := daily * days
+	bytes := User + stored*m.Bytes(TypicalMessage, stored)
+
+	if m.Emailed {
+		bytes += 7 * daily * BounceNote
+	}
+
+	return bytes
+}

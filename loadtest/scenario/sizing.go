@@ -1,0 +1,209 @@
+//go:build linux
+
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"herald/internal/base/footprint"
+	"herald/loadtest/measure"
+	"herald/loadtest/wire"
+)
+
+// SizingMix is a way to publish that Sizing measures.
+type SizingMix struct {
+	Name   string
+	Stored int // for each user
+	footprint.Mix
+}
+
+// SizingMixes are those of the sizing table.
+var SizingMixes = []SizingMix{
+	{"user ids", UsualHistory, footprint.Mix{}},
+	{"user ids, e-mailed", UsualHistory, footprint.Mix{Emailed: true}},
+	{"topics", UsualHistory, footprint.Mix{Topics: true}},
+	{"topics, e-mailed", UsualHistory, footprint.Mix{Topics: true, Emailed: true}},
+	{"topics, 450 per user", LongHistory, footprint.Mix{Topics: true}},
+	{"groups", UsualHistory, footprint.Mix{Topics: true, Groups: true}},
+	{"groups, e-mailed", UsualHistory, footprint.Mix{Topics: true, Groups: true, Emailed: true}},
+}
+
+// Sizing measures the bytes of a notification in each of SizingMixes. It needs target.Setup.Mail.
+func Sizing(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	run := &measure.Run{}
+	run.Add(Errors, measure.Plain, 0)
+
+	tracker := NewTracker(st, o)
+	for _, mix := range SizingMixes {
+		bytes, notifications, err := tracker.Measure(ctx, mix)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", mix.Name, err)
+		}
+
+		run.Add(mix.Name, measure.Bytes, bytes/notifications)
+	}
+
+	return run, nil
+}
+
+// Tracker publishes as an issue tracker does. Its messages have from half to one and a half times Options.Message
+// bytes, and its users read their inboxes after every second comment on an issue.
+type Tracker struct {
+	env    *Env
+	o      Options
+	random *rand.Rand
+
+	users, issues  int // so far
+	copies, emails int64
+}
+
+// issue is a thing of a Tracker.
+type issue struct {
+	number   int
+	watchers []int
+}
+
+func (i issue) topic() string { return fmt.Sprint("acme:issue:", i.number) }
+
+// NewTracker returns a Tracker for a gateway that has published nothing yet.
+func NewTracker(st *Env, o Options) *Tracker {
+	return &Tracker{env: st, o: o, random: rand.New(rand.NewPCG(1, 2))}
+}
+
+// Measure fills the inboxes of new users, and returns the growth of used_memory, including the notes for bounces.
+// MEMORY USAGE would overstate a log by a tenth.
+func (t *Tracker) Measure(ctx context.Context, mix SizingMix) (bytes, notifications float64, _ error) {
+	// One issue makes Redis load the scripts.
+	if err := t.fill(ctx, mix.Mix, 1, 1); err != nil {
+		return 0, 0, err
+	}
+
+	m := &memory{env: t.env}
+	if _, err := m.grown(ctx); err != nil {
+		return 0, 0, err
+	}
+
+	teams := max(1, t.o.Users*UsualHistory/mix.Stored/footprint.Watchers)
+	if err := t.fill(ctx, mix.Mix, teams, mix.Stored/footprint.Events); err != nil {
+		return 0, 0, err
+	}
+
+	bytes, err := m.grown(ctx)
+
+	return bytes, float64(teams * footprint.Watchers * mix.Stored), err
+}
+
+// fill publishes all comments of some issues for each of some new teams.
+func (t *Tracker) fill(ctx context.Context, mix footprint.Mix, teams, each int) error {
+	first := t.users
+	issues := t.newIssues(teams, each)
+
+	if _, err := t.env.toEach(ctx, t.env.Server.SetContact(), first, t.users-first, 1); err != nil {
+		return err
+	}
+
+	for event := range footprint.Events {
+		if err := t.commentOnAll(ctx, mix, issues, event); err != nil {
+			return err
+		}
+		if event%2 == 0 {
+			continue
+		}
+
+		if _, err := t.env.toEach(ctx, t.env.Server.MarkKindRead(commentKind), first, t.users-first, 1); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (t *Tracker) newIssues(teams, each int) (issues []issue) {
+	for range teams {
+		watchers := users(t.users + footprint.Watchers)[t.users:]
+		t.users += footprint.Watchers
+
+		for range each {
+			t.issues++
+			issues = append(issues, issue{number: 1000 + t.issues, watchers: watchers})
+		}
+	}
+
+	return issues
+}
+
+// commentOnAll publishes one comment on each issue, and waits for its copies and e-mails.
+func (t *Tracker) commentOnAll(ctx context.Context, mix footprint.Mix, issues []issue, event int) error {
+	var requests [][]byte
+	for _, i := range issues {
+		if mix.Topics && event == 0 {
+			requests = append(requests, t.env.Server.AddMembers(i.topic(), i.watchers))
+		}
+		requests = append(requests, t.comment(mix, i, event))
+	}
+
+	if err := t.env.send(ctx, 1, requests, func(wire.Response) {}); err != nil {
+		return err
+	}
+
+	published := int64(len(issues) * footprint.Watchers)
+	if mix.Topics {
+		t.copies += published
+	}
+	if mix.Emailed {
+		t.emails += published
+	}
+
+	if err := t.awaitMetric(ctx, "herald_broadcast_copies_total", t.copies); err != nil {
+		return err
+	}
+
+	return t.awaitMetric(ctx, `herald_fallback_total{outcome="emailed"}`, t.emails)
+}
+
+func (t *Tracker) awaitMetric(ctx context.Context, name string, want int64) error {
+	count := func() int64 { return t.env.Server.Metric(ctx, name) }
+	await(ctx, count, want, 250*time.Millisecond, time.Minute)
+
+	if got := count(); got < want {
+		return fmt.Errorf("%s is %d instead of %d", name, got, want)
+	}
+
+	return nil
+}
+
+const commentKind = "comment.new"
+
+// comment returns the request for an event of an issue.
+func (t *Tracker) comment(mix footprint.Mix, i issue, event int) []byte {
+	fields := fmt.Sprintf(`"kind":%q,"ttl":86400,`, commentKind)
+	if mix.Groups {
+		fields += fmt.Sprintf(`"group":{"key":"comments","actor":{"id":"author-%d","name":"Ana Author %[1]d"}},`, event)
+	}
+	if mix.Emailed {
+		fields += `"fallback":{"after":"1s","unless":"read","via":["email"]},`
+	}
+	if !mix.Topics {
+		return t.env.Server.NotifyAllWith(i.watchers, fields, t.message(i))
+	}
+
+	fields += fmt.Sprintf(`"about":"issue:%d","ref":"comment:%[1]d%d","workspace":"acme","topics":[%q],`, i.number, event, i.topic())
+
+	return t.env.Server.Broadcast(fields, t.message(i))
+}
+
+// message varies in size, because with one size the allocator would round every part of a log alike.
+func (t *Tracker) message(i issue) []byte {
+	const letters, end = "eeettaaooiinnsshrdlcumwfgyp     ", `"}`
+
+	size := t.o.Message/2 + t.random.IntN(t.o.Message+1)
+	message := fmt.Appendf(nil, `{"title":"New comment on issue %d","url":"/acme/issues/%[1]d","text":"`, i.number)
+	for len(message)+len(end) < size {
+		message = append(message, letters[t.random.IntN(len(letters))])
+	}
+
+	return append(message, end...)
+}
