@@ -57,3 +57,10 @@ func CountDeliveries(ctx context.Context, p redis.Cmdable, changes string) *redi
 
 	return p.ZCount(ctx, changes, all.Min, all.Max)
 }
+
+// CountHeldEvents asks how many earlier events a user's groups hold. changes is Keys.Changes.
+func CountHeldEvents(ctx context.Context, p redis.Cmdable, changes string) *redis.IntCmd {
+	all := scores(sortEarlier, 0, 1<<sortBits-1)
+
+	return p.ZCount(ctx, changes, all.Min, all.Max)
+}

@@ -21,65 +21,87 @@ const (
 	// A sample ends at either number.
 	sampleLogs = 1000
 	sampleKeys = 50_000
+
+	// sampleFrames is the most entries that are read of one log.
+	sampleFrames = 32
 )
 
-// Growth estimates by how many bytes the logs on a primary will grow until they span the retention, if users go on
-// getting notifications at the same rate. That includes the records of their messages, each counted as an e-mail. It
-// reads a sample. Of o, the keys, the retention and the length matter.
+// Growth estimates by how many bytes the history on a primary will grow until it spans the retention, if users go on
+// getting notifications at the same rate. That includes things, broadcasts, the events of groups, and the records of
+// messages, each counted as an e-mail. It reads a sample. Of o, the keys, the retention and the length matter.
 func Growth(ctx context.Context, primary redisx.Commands, o inbox.Options) (int64, error) {
 	now, err := primary.Time(ctx).Result()
 	if err != nil {
 		return 0, err
 	}
 
-	keys, scale, err := sampleLogKeys(ctx, primary, o.Keys)
+	keys, err := sampleHistory(ctx, primary, o.Keys)
 	if err != nil {
 		return 0, err
 	}
 
-	window := min(maxRateWindow, o.LogRetention)
-	logs, err := measureLogs(ctx, primary, keys, now.Add(-window))
+	logs, err := measureLogs(ctx, primary, keys.logs, now.Add(-rateWindow(o.LogRetention)))
 	if err != nil {
 		return 0, err
 	}
 
-	age := minRateWindow
+	growth, err := jobGrowth(ctx, primary, keys.jobs, now, o.LogRetention)
+	if err != nil {
+		return 0, err
+	}
+
+	var age time.Duration
 	for _, log := range logs {
 		age = max(age, now.Sub(log.oldest))
 	}
-	windows := float64(o.LogRetention) / float64(min(window, age))
 
-	var growth float64
 	for _, log := range logs {
-		final := min(log.recent*windows, float64(o.LogLength))
-		growth += (final - log.length) * log.entryBytes
-
-		messages := log.messages * final / log.length
-		growth += messages*footprint.Email(messages) - log.messages*footprint.Email(log.messages)
+		final := min(log.recent*windowsIn(o.LogRetention, age), float64(o.LogLength))
+		growth += log.bytesAt(final) - log.bytesAt(log.length)
 	}
 
-	return int64(max(0, growth*scale)), nil
+	return int64(max(0, growth*keys.scale)), nil
 }
 
-// sampleLogKeys returns the keys of some logs, and for how many logs each one stands.
-func sampleLogKeys(ctx context.Context, primary redisx.Commands, space redisx.Keyspace) ([]string, float64, error) {
+// rateWindow returns for how long a publish counts as recent.
+func rateWindow(retention time.Duration) time.Duration { return min(maxRateWindow, retention) }
+
+// windowsIn returns how often the recent part of a history of some age fits into the retention.
+func windowsIn(retention, age time.Duration) float64 {
+	observed := min(rateWindow(retention), max(minRateWindow, age))
+
+	return float64(retention) / float64(observed)
+}
+
+// keySample has the keys of some logs, and of some broadcasts that have copies.
+type keySample struct {
+	logs, jobs []string
+	scale      float64 // for how many keys each one stands
+}
+
+func sampleHistory(ctx context.Context, primary redisx.Commands, space redisx.Keyspace) (keySample, error) {
 	total, err := primary.DBSize(ctx).Result()
 	if err != nil {
-		return nil, 0, err
+		return keySample{}, err
 	}
 
-	var logs []string
+	var sample keySample
 	scanned := 0
+	jobs := space.Key("broadcast:{jobs}:")
 
 	keys := primary.Scan(ctx, 0, "", 1000).Iterator()
-	for scanned < sampleKeys && len(logs) < sampleLogs && keys.Next(ctx) {
+	for scanned < sampleKeys && len(sample.logs) < sampleLogs && keys.Next(ctx) {
 		scanned++
 		if _, name, ok := space.CutUserKey(keys.Val()); ok && name == "log" {
-			logs = append(logs, keys.Val())
+			sample.logs = append(sample.logs, keys.Val())
+		}
+		if job, ok := strings.CutSuffix(keys.Val(), ":pages"); ok && strings.HasPrefix(job, jobs) {
+			sample.jobs = append(sample.jobs, job)
 		}
 	}
+	sample.scale = float64(total) / float64(max(scanned, 1))
 
-	return logs, float64(total) / float64(max(scanned, 1)), keys.Err()
+	return sample, keys.Err()
 }
 
 type logSize struct {
@@ -87,25 +109,50 @@ type logSize struct {
 	length, recent float64 // entries
 	entryBytes     float64
 	messages       float64 // that fallbacks have recorded
+	copies         float64 // of broadcasts
+	things         float64
+	held           float64 // earlier events of groups
+	grouped        float64 // share of the entries
+}
+
+// bytesAt returns what the user's history takes when the log has some length, and all else has grown with it.
+func (l logSize) bytesAt(length float64) float64 {
+	factor := length / l.length
+
+	bytes := l.length * l.entryBytes
+	bytes += l.held * (l.entryBytes + footprint.HeldEvent)
+	bytes += l.things * footprint.Listing
+	bytes += l.copies * footprint.Copy(factor*l.copies)
+	bytes += l.messages * footprint.MixedEmail(factor*l.messages, l.grouped)
+
+	return factor * bytes
 }
 
 // measureLogs leaves out empty logs. Entries are recent from since on.
 func measureLogs(ctx context.Context, primary redisx.Commands, keys []string, since time.Time) ([]logSize, error) {
 	type replies struct {
-		length, messages    *redis.IntCmd
-		first, recent, last *redis.XMessageSliceCmd
+		length, messages     *redis.IntCmd
+		copies, things, held *redis.IntCmd
+		first, recent, last  *redis.XMessageSliceCmd
 	}
+
+	// Messages vary, so of a few logs it reads several entries each.
+	frames := int64(min(sampleFrames, sampleLogs/max(1, len(keys))))
 
 	var all []replies
 	_, err := primary.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, key := range keys {
+			user := strings.TrimSuffix(key, "log")
 			all = append(all, replies{
 				length: p.XLen(ctx, key),
 				first:  p.XRangeN(ctx, key, "-", "+", 1),
 				recent: p.XRangeN(ctx, key, strconv.FormatInt(since.UnixMilli(), 10), "+", 1),
-				last:   p.XRevRangeN(ctx, key, "+", "-", 1),
+				last:   p.XRevRangeN(ctx, key, "+", "-", frames),
 
-				messages: inbox.CountDeliveries(ctx, p, strings.TrimSuffix(key, "log")+"changes"),
+				messages: inbox.CountDeliveries(ctx, p, user+"changes"),
+				held:     inbox.CountHeldEvents(ctx, p, user+"changes"),
+				copies:   p.ZCard(ctx, user+"copies"),
+				things:   p.ZCard(ctx, user+"things"),
 			})
 		}
 		return nil
@@ -119,9 +166,11 @@ func measureLogs(ctx context.Context, primary redisx.Commands, keys []string, si
 		}
 
 		id, _ := strconv.ParseInt(strings.TrimSuffix(first[0].ID, "-0"), 10, 64)
-		frame, _ := last[0].Values["f"].(string)
 		log := logSize{oldest: time.UnixMilli(id), length: float64(r.length.Val()), messages: float64(r.messages.Val())}
-		log.entryBytes = float64(footprint.Entries(1, int64(len(frame))))
+		log.entryBytes, log.grouped = describeEntries(last)
+		log.copies = float64(r.copies.Val())
+		log.things = float64(r.things.Val())
+		log.held = float64(r.held.Val())
 
 		if recent := r.recent.Val(); len(recent) > 0 {
 			log.recent = log.length * published(recent[0], last[0]) / published(first[0], last[0])
@@ -130,6 +179,23 @@ func measureLogs(ctx context.Context, primary redisx.Commands, keys []string, si
 	}
 
 	return logs, err
+}
+
+// describeEntries returns the average bytes of some entries, and the share of them that are groups.
+func describeEntries(entries []redis.XMessage) (bytes, grouped float64) {
+	for _, entry := range entries {
+		frame, _ := entry.Values["f"].(string)
+		bytes += float64(footprint.Entries(1, int64(len(frame))))
+
+		head, _, _ := strings.Cut(frame, `"message":`)
+		if strings.Contains(head, `"group":`) {
+			grouped++
+		}
+	}
+
+	count := float64(len(entries))
+
+	return bytes / count, grouped / count
 }
 
 // published counts the notifications from one entry to another, including those that were replaced or recalled.
