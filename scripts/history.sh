@@ -5,7 +5,7 @@
 #   history.sh fill USERS EACH   stores EACH notifications of 200 B for each of USERS users
 #   history.sh read USERS        fetches the newest 20 for 2,000 of them, one request at a time
 #
-# `fill 50000 100` needs 3 GiB of disk on Kvrocks, whose INFO then has the sizes in used_memory_rss and
+# `fill 50000 100` needs up to 3 GiB of disk on Kvrocks, whose INFO then has the sizes in used_memory_rss and
 # used_db_size. It stores each inbox in one place, so a real one can need more disk reads. read prints
 # latencies. For CPU time, run loadtest with --target, --api-key, --redis and --redis-pid, against a
 # gateway whose rate limits are off.

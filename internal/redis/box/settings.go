@@ -18,6 +18,10 @@ import (
 
 // defaults come before the override file, and fixed after it. With aof-load-truncated the server would
 // change the file before it has read all of it; see cutTail. The settings of replication are for Snapshot.
+//
+// The encodings keep Redis's defaults, which inbox/reached.lua and the estimates of memory assume. A higher
+// zset-max-listpack-entries makes each publish slower, because a packed zset is searched from its start. A higher
+// stream-node-max-bytes saves little: most of the gain in MEMORY USAGE is that command's overestimate of a node.
 const (
 	defaults = "appendfsync always\nsave \"\"\nmaxclients 1000\nmaxmemory %d\n"
 	fixed    = "port 0\nunixsocket %s\nunixsocketperm 700\nappendonly yes\naof-load-truncated no\nmaxmemory-policy noeviction\n" +
