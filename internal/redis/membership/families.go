@@ -9,6 +9,6 @@ var (
 	})
 	aboutFamily = family.Declare(family.Family{
 		Name: "herald:about", Type: family.Hash, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "node → host, address, version, Redis format (4), fingerprints of shared settings, abilities such as `permits1:<limit>`, and when it died, as JSON; a day",
+		Doc: "node → host, address, version, Redis format, fingerprints of shared settings, abilities such as `permits1:<limit>`, and when it died, as JSON; a day",
 	})
 )
