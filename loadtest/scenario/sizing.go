@@ -14,6 +14,8 @@ import (
 )
 
 // SizingMix is a way to publish that Sizing measures.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type SizingMix struct {
 	Name   string
 	Stored int // for each user
@@ -157,7 +159,7 @@ func (t *Tracker) commentOnAll(ctx context.Context, mix footprint.Mix, issues []
 		t.emails += published
 	}
 
-	if err := t.awaitMetric(ctx, "herald_broadcast_copies_total", t.copies); err != nil {
+	if err := t.awaitMetric(ctx, copiesSeries, t.copies); err != nil {
 		return err
 	}
 
