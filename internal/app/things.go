@@ -16,7 +16,10 @@ import (
 func recalls(g *Gateway) module.Module { return api.Things(g.reviser()) }
 
 func (g *Gateway) reviser() revise.Reviser {
-	return revise.Reviser{Broker: g.broker, Schedule: g.schedule, History: g.history, Things: g.things, Broadcasts: g.broadcasts}
+	return revise.Reviser{
+		Broker: g.broker, Schedule: g.schedule, History: g.history,
+		Things: g.things, Broadcasts: g.broadcasts, Budget: g.budget,
+	}
 }
 
 // mutes lets users mute things.

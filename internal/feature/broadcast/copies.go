@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -81,13 +82,18 @@ type revision struct {
 	of     *record
 }
 
-// concurrentRevisions is how many changes of revise are in flight. Those of a step share a script, and so a sync.
-const concurrentRevisions = stepWeight / copyWeight
+// concurrentRevisions returns how many changes of revise are in flight. More of them share a sync, but even a slow
+// server must get through all within one timeout.
+func (b *Broadcasts) concurrentRevisions() int {
+	const timePerChange = 30 * time.Millisecond
+
+	return min(max(8, int(b.o.Budget/timePerChange)), stepWeight/copyWeight)
+}
 
 // revise edits or recalls copies. One that is gone needs neither.
 func (b *Broadcasts) revise(ctx context.Context, list []revision) error {
 	var all errgroup.Group
-	all.SetLimit(concurrentRevisions)
+	all.SetLimit(b.concurrentRevisions())
 	for _, c := range list {
 		if c.id == 0 {
 			continue

@@ -36,6 +36,7 @@ type Reviser struct {
 	// ForAll needs these.
 	Things     *things.Store
 	Broadcasts *broadcast.Broadcasts
+	Budget     time.Duration // the timeout of one call to Redis
 }
 
 // Change is a recall or an edit.
@@ -50,11 +51,16 @@ type Result struct {
 	Missed  bool // of a recall: a group may count a selected event that it no longer holds
 }
 
-// How many users ForAll handles at a time. Those whose inboxes it changes share round trips and syncs.
-const (
-	concurrentSchedules = 16
-	concurrentInboxes   = 128
-)
+// concurrentSchedules is how many users' schedules ForAll changes at a time.
+const concurrentSchedules = 16
+
+// concurrentInboxes returns the same for inboxes. More of them share a sync, but even a slow server must get through
+// all within one timeout.
+func (r Reviser) concurrentInboxes() int {
+	const timePerUser = 16 * time.Millisecond
+
+	return min(max(16, int(r.Budget/timePerUser)), 128)
+}
 
 // ForAll changes every user's notifications about the thing of an exact selection, and returns how many. A
 // broadcast counts as one, and its copies may follow in the background.
@@ -104,7 +110,7 @@ func (r Reviser) forUsers(ctx context.Context, userIDs []string, c Change, withC
 	reach := &reach{}
 	slots := semaphore.NewWeighted(int64(inbox.ChangesAtOnce(c.Message)))
 
-	stored, err := eachUser(ctx, userIDs, concurrentInboxes, func(running context.Context, userID string) (int, error) {
+	stored, err := eachUser(ctx, userIDs, r.concurrentInboxes(), func(running context.Context, userID string) (int, error) {
 		found, err := r.Broker.Boxes().Find(running, userID, c.Selection, until)
 		if err != nil {
 			return 0, err
