@@ -4,7 +4,7 @@
 --
 -- Returns what each.lua does. A row may also have the line LEFT_OUT, or that of a replay (record.lua).
 
---#include each.lua redisx/lifetime.lua
+--#include each.lua
 --#settings REPLAY LEFT_OUT SKIPPED KEEP_BESIDE_LOG SLACK LOG_LENGTH
 --#keys guard condition?
 --#fields name
@@ -21,10 +21,27 @@ local function noteCopy(n, entry)
     redis.pcall('ZREMRANGEBYSCORE', n.guard, '-inf', string.format('%d', now - KEEP_BESIDE_LOG))
     redis.pcall('ZREMRANGEBYRANK', n.guard, '0', string.format('%d', -LOG_LENGTH - 10001))
   end
-  redis.pcall('PEXPIRE', n.guard, longerLife(n.guard, KEEP_BESIDE_LOG))
+
+  -- Like the log, it is renewed once in each period of SLACK ms.
+  local left = redis.pcall('PTTL', n.guard)
+  if type(left) ~= 'number' or left < KEEP_BESIDE_LOG - now % SLACK then
+    redis.pcall('PEXPIRE', n.guard, KEEP_BESIDE_LOG)
+  end
+end
+
+-- A condition is rarely missing, so one command checks those of all rows.
+local function allConditionsExist()
+  local keys, n = {}, nil
+  for i = 1, rowCount do
+    n = rowAt(i, n)
+    keys[#keys + 1] = n.condition or nil
+  end
+  return #keys > 0 and #keys <= 1000 and redis.pcall('EXISTS', unpack(keys)) == #keys -- unpack has a limit
 end
 
 local lastTail
+local allExist = allConditionsExist()
+local failed = {} -- by guard
 
 return publishEach(function(n)
   lastTail = n.tail ~= '' and n.tail or lastTail
@@ -34,10 +51,18 @@ return publishEach(function(n)
     local reason = score % 1 * 8
     local outcome = reason > 0 and SKIPPED or string.format('%d', score + 0)
     return string.format('%s 0 %s %d', REPLAY, outcome, reason), n.guard, KEEP_BESIDE_LOG
-  elseif n.condition and redis.call('EXISTS', n.condition) == 0 then
+  elseif n.condition and not allExist and redis.call('EXISTS', n.condition) == 0 then
     return LEFT_OUT
+  elseif failed[n.guard] and not n.skip then -- it must not overtake the user's earlier copy
+    return failed[n.guard]
   end
-  local entry = store(n)
+
+  local ok, entry = pcall(store, n)
+  if not ok then
+    failed[n.guard] = failure(entry)
+    return failed[n.guard]
+  end
+
   local result, online = announce(n, entry)
   noteCopy(n, entry)
   return result .. ' ' .. online

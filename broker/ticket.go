@@ -49,7 +49,7 @@ type Copy struct {
 
 // PublishCopies is PublishTickets for copies. A draft whose copy was published or skipped before gets a
 // receipt with Repeated set. Unlike PublishTickets it waits for Options.WaitReplicas, and does not
-// find out Receipt.Online.
+// find out Receipt.Online. If a copy cannot be stored, neither are the later ones with its Key.
 func (b *Broker) PublishCopies(ctx context.Context, drafts []notify.Draft, copies []Copy) ([]Receipt, error) {
 	if len(copies) != len(drafts) {
 		return nil, fmt.Errorf("publish: %d copies for %d notifications", len(copies), len(drafts))
