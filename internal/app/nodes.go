@@ -19,7 +19,7 @@ func nodes(g *Gateway) module.Module {
 	host, _ := os.Hostname() // without a name the address tells enough
 	g.members = membership.New(g.commands, g.node, membership.Options{
 		Keys: g.keys, Budget: g.budget, Log: g.log, Shared: g.cfg.SharedSettings(g.retention()),
-		Abilities: []string{g.cfg.permitsAbility(), snapshotsAbility, addressesAbility}, Forgetting: g.forgettingNode,
+		Abilities: []string{g.cfg.permitsAbility(), snapshotsAbility, addressesAbility, followersAbility}, Forgetting: g.forgettingNode,
 		Signalled: func() { g.notify(func(m module.Module) func() { return m.Wake }) },
 		About: membership.About{
 			Host: host, Listen: g.publicText(), Version: g.o.Version, Format: membership.Format, SendingPaused: g.cfg.sendingPaused(),

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -71,19 +72,26 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		return "", false, err
 	}
 
-	proposed := newID()
-	if !d.Ephemeral || when.Scheduled() {
-		if err := b.listInThing(ctx, proposed, d.Labels().Thing(), d.Ref, things.Due(when)); err != nil {
+	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem}
+	if d.About != "" && (!d.Ephemeral || when.Scheduled()) {
+		entry := things.Entry{Thing: d.Labels().Thing(), BroadcastID: req.id, Ref: d.Ref, At: things.Due(when)}
+		if b.broker.Single() {
+			req.thing = &entry
+		} else if err := b.things.Add(ctx, []things.Entry{entry})[0]; err != nil {
 			return "", false, err
 		}
 	}
 
-	fields := b.fieldsOf(mode, d, to)
-	verdict, reply, err := b.store(ctx, proposed, fields, when, idem, 0)
+	if mode == modeTopics && !when.Scheduled() {
+		req.firstPage = b.readSinglePage(ctx, to)
+	}
+
+	verdict, reply, err := b.store(ctx, req)
 	if verdict == "live" {
 		b.live.changes.Add(1) // nodes are not told of scheduled ones
 		if err = b.refresh(ctx); err == nil {
-			verdict, reply, err = b.store(ctx, proposed, fields, when, idem, b.exempt(when))
+			req.exempt = b.exempt(when)
+			verdict, reply, err = b.store(ctx, req)
 		}
 	}
 	switch {
@@ -95,17 +103,23 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		return "", false, ErrAnnouncements
 	case verdict == "mismatch":
 		return "", false, broker.ErrMismatch
-	case len(reply) != 2:
+	case len(reply) < 2:
 		return "", false, redisx.Unavailable("broadcast", errLate)
 	}
 	if replayed = verdict == "replay"; !replayed {
 		count.Add(1)
 	}
-	if at, _ := due.Time(reply[1], b.now()); when.Scheduled() {
+
+	switch {
+	case len(reply) > 2:
+		b.startLeased(ctx, req, reply[1], reply[2])
+	case when.Scheduled():
+		at, _ := due.Time(reply[1], b.now())
 		b.wake(at)
-	} else {
+	default:
 		b.changed(ctx, mode)
 	}
+
 	return reply[0], replayed, b.broker.AwaitReplicas(ctx, Slot())
 }
 
@@ -122,24 +136,47 @@ func (b *Broadcasts) exempt(when notify.When) int {
 	return min(recalled, maxRecalled) + scheduled
 }
 
+// acceptance is what accept.lua gets.
+type acceptance struct {
+	id        string
+	fields    []any         // of the record, with their values
+	firstPage []any         // further ones, with which the caller asks for a lease
+	thing     *things.Entry // nil on a Cluster, where the thing is in another slot
+	when      notify.When
+	idem      broker.Idempotency
+	exempt    int
+}
+
 // store runs accept.lua, once more if it came too late: Redis's clock may have stepped.
-func (b *Broadcasts) store(ctx context.Context, id string, fields []any, when notify.When, idem broker.Idempotency, exempt int) (verdict string, reply []string, err error) {
+func (b *Broadcasts) store(ctx context.Context, req acceptance) (verdict string, reply []string, err error) {
+	keys := b.keysOf(req.id)
+	listing := []any{"", "", ""}
+	if req.thing != nil {
+		thingKeys, args := b.things.Listing(*req.thing)
+		keys = append(keys, thingKeys...)
+		listing = args
+	}
+	if req.idem.Key != "" {
+		keys = append(keys, b.broker.RecordKey(req.idem, tag))
+	}
+
 	due := ""
-	keys := b.keysOf(id)
-	if idem.Key != "" {
-		keys = append(keys, b.broker.RecordKey(idem, tag))
+	if req.when.Delay > 0 {
+		due = "+" + strconv.FormatInt(req.when.Delay.Milliseconds(), 10)
+	} else if req.when.Scheduled() {
+		due = strconv.FormatInt(req.when.At.UnixMilli(), 10)
 	}
-	if when.Delay > 0 {
-		due = "+" + strconv.FormatInt(when.Delay.Milliseconds(), 10)
-	} else if when.Scheduled() {
-		due = strconv.FormatInt(when.At.UnixMilli(), 10)
-	}
+
 	for range 2 {
 		deadline := b.now() + b.o.Budget.Milliseconds()
-		if verdict, reply, err = b.eval(ctx, acceptScript, keys, append([]any{id, deadline, idem.Print, due, exempt}, fields...)...); verdict != "late" {
+		args := []any{req.id, deadline, req.idem.Print, due, req.exempt, len(req.firstPage)}
+
+		verdict, reply, err = b.eval(ctx, acceptScript, keys, slices.Concat(args, listing, req.fields, req.firstPage)...)
+		if verdict != "late" {
 			break
 		}
 	}
+
 	return verdict, reply, err
 }
 
@@ -150,8 +187,8 @@ func (b *Broadcasts) fieldsOf(mode string, d *notify.Draft, to *notify.Audience)
 	head.Message = nil
 
 	fields := []any{
-		"mode", mode, "audience", audience, "draft", notify.AppendPacked(nil, &head), "message", d.Message,
-		"v", recordVersion, "topics", strings.Join(to.Topics, "\n"), "lasts", b.lifetime(d).Milliseconds(), "rev", 1, "applied", 1,
+		"mode", mode, "audience", string(audience), "draft", string(notify.AppendPacked(nil, &head)), "message", string(d.Message),
+		"topics", strings.Join(to.Topics, "\n"), "v", recordVersion, "lasts", b.lifetime(d).Milliseconds(), "rev", 1, "applied", 1,
 		"kind", d.Kind, "title", shortTitle(d.Message),
 	}
 	if d.About != "" {

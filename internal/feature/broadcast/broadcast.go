@@ -10,7 +10,8 @@
 // A job visits members in the order of their ids, so several topics merge without a set in memory. It
 // stores each page before it serves it, and a node that takes over repeats that page. Whatever the old
 // node still publishes is then a duplicate, or meets a recall's tombstone. All jobs are in one slot,
-// because their order spans topics.
+// because their order spans topics. A job for small topics is begun by the node that accepts it (leased.go),
+// and those that queue up share their steps (followers.go).
 //
 // For ephemeral broadcasts, nodes keep no index of their users' topics, which would cost every connect
 // a round trip and could go stale. They read the topic or ask about their own users, whichever is
@@ -68,6 +69,8 @@ type Options struct {
 	Fallbacks []notify.FallbackRule
 	// Announced makes all nodes call Changed, and waits for them. Default: they hear of it a moment later.
 	Announced func(ctx context.Context)
+	// AllUpdated reports whether every node knows that a waiting job may have copies (followers.go). Default: true.
+	AllUpdated func(ctx context.Context) bool
 	// Recalled is called in the background with users whose badges may count a recalled announcement. Their copies stay
 	// until Contact or ApplyRecalls. It is retried after an error. Optional.
 	Recalled func(ctx context.Context, userIDs []string) error
@@ -91,6 +94,7 @@ type Broadcasts struct {
 	heard     chan string         // ephemeral broadcasts; never closed
 
 	heardBytes atomic.Int64
+	leased     leasedJobs
 	memory     memory
 	live       announcements
 	adoption   adoption
@@ -111,6 +115,9 @@ func New(rdb redisx.Commands, br *broker.Broker, h *hub.Hub, p Publisher, nodes 
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Announced == nil {
 		o.Announced = func(context.Context) {}
+	}
+	if o.AllUpdated == nil {
+		o.AllUpdated = func(context.Context) bool { return true }
 	}
 	b := &Broadcasts{
 		rdb: rdb, broker: br, hub: h, publisher: p, nodes: nodes, o: o, topics: topics.Keys{Keyspace: o.Keys},
@@ -135,6 +142,7 @@ func (b *Broadcasts) Run(ctx context.Context) {
 	others.Go(func() { b.serveConnected(ctx) })
 	others.Go(func() { b.serveEphemeral(ctx) })
 	others.Go(func() { b.reviveJobs(ctx) })
+	others.Go(func() { b.leased.run(ctx) })
 	b.runner.Run(ctx)
 }
 

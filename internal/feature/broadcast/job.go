@@ -55,6 +55,8 @@ type job struct {
 	revised int64         // copies that this node has brought up to the revision
 	yields  bool          // it has had its turn, in case all slots of the runner are taken
 
+	followers []*job // that share its steps; only their records and progress are used
+
 	lost  atomic.Bool
 	until atomic.Pointer[time.Time] // no other node has the job before this time
 }
@@ -87,61 +89,58 @@ func (j *job) Next(ctx context.Context) (more bool, err error) {
 		j.fresh = false
 		return true, nil
 	}
-	var pause string
-	var known int64
-	if j.r != nil {
-		if known = j.r.rev; j.b.runner.Full() && j.yields {
-			pause = "0" // to the back of the queue, so that a small job does not wait for the end of a large one
-		}
+
+	pause := ""
+	if j.yields && j.b.runner.Full() {
+		pause = "0" // to the back of the queue, so that a small job does not wait for the end of a large one
 	}
-	fields, held, err := j.step(ctx, known, pause, j.served, j.changes...)
-	j.changes, j.served, j.yields = nil, nil, false
-	if err != nil || !held {
+
+	result, err := j.storeProgress(ctx, pause)
+	if err != nil || result.verdict != "held" {
 		j.b.runner.Visit(0, time.Now()) // other jobs may have waited for this one
 		return false, err
 	}
-	if len(fields) == 0 {
+	if len(result.fields) == 0 {
 		return true, nil
 	}
-	if j.r, err = parseRecord(j.id, fields); err != nil {
-		return false, err
-	}
-	if d := &j.r.draft; d.Fallback == nil {
-		d.Fallback = notify.FallbackOf(j.b.o.Fallbacks, d.Kind)
-	}
-	return true, nil
+
+	j.followers = nil
+	err = j.load(result.fields)
+
+	return err == nil, err
 }
 
-// step runs step.lua. fields is empty if the record has the known revision.
-func (j *job) step(ctx context.Context, known int64, pause string, served []string, changes ...any) (fields map[string]string, held bool, _ error) {
-	between := "\n"
-	if len(served) <= fewUsers {
-		between = "\v"
+// load replaces the job's record.
+func (j *job) load(fields map[string]string) error {
+	r, err := parseRecord(j.id, fields)
+	if err != nil {
+		return err
 	}
-	args := append([]any{j.id, j.token, known, pause, strings.Join(served, between)}, changes...)
-	until := time.Now().Add(j.b.o.Lease)
-	verdict, reply, err := j.b.eval(ctx, stepScript, j.b.keysOf(j.id), args...)
-	if err != nil || verdict != "held" {
-		return nil, false, err
+
+	j.r = j.b.withDefaultFallback(r)
+
+	return nil
+}
+
+func (b *Broadcasts) withDefaultFallback(r *record) *record {
+	if r.draft.Fallback == nil {
+		r.draft.Fallback = notify.FallbackOf(b.o.Fallbacks, r.draft.Kind)
 	}
-	j.until.Store(&until)
-	j.token, fields = reply[0], map[string]string{}
-	for pair := range slices.Chunk(reply[1:], 2) {
-		fields[pair[0]] = pair[1]
-	}
-	return fields, true, nil
+
+	return r
 }
 
 // Renew implements due.Renewer.
 func (j *job) Renew(ctx context.Context) {
-	if _, held, err := j.step(ctx, j.r.rev, "", nil); err == nil && !held {
+	result, err := j.step(ctx, "", progress{id: j.id, rev: j.r.rev})
+	if err == nil && result.verdict != "held" {
 		j.lost.Store(true)
 	}
 }
 
 // Release implements due.Job. It follows an error of Work, or comes when the node stops.
 func (j *job) Release(ctx context.Context) {
-	_, _, _ = j.step(ctx, j.r.rev, "0", nil) // or the lease ends by itself
+	_, _ = j.step(ctx, "0", progress{id: j.id, rev: j.r.rev}) // or the lease ends by itself
 	j.b.nodes.Signal()
 }
 
@@ -186,6 +185,11 @@ func (b *Broadcasts) countPause(reason string) {
 // work serves the stored page, if there is one, and prepares the next. Edits and recalls come before further
 // members, so they only need to visit those who have an older revision.
 func (j *job) work(ctx context.Context) error {
+	if len(j.followers) > 0 && j.serveTogether(ctx) {
+		return nil
+	}
+	j.followers = nil
+
 	r := j.r
 	switch {
 	case r.page != "":
@@ -195,30 +199,47 @@ func (j *job) work(ctx context.Context) error {
 	case r.applied != r.rev:
 		return j.fixPage(ctx)
 	}
+	if r.cursor == "" && j.openTogether(ctx) {
+		return nil
+	}
+
 	return j.openPage(ctx)
 }
 
 // openPage reads the next members.
 func (j *job) openPage(ctx context.Context) error {
-	r := j.r
 	users, more, err := j.nextMembers(ctx)
 	if err != nil {
 		return err
 	}
+
+	j.setPage(j.members, users, more)
+	if j.r.page == "" {
+		j.noteEnd()
+	}
+
+	return nil
+}
+
+// setPage makes the next page of what a reader has returned.
+func (j *job) setPage(from *memberReader, users []string, more bool) {
+	r := j.r
 	if r.cursor == "" {
-		r.members, r.largest = j.members.all, j.members.largest-int64(len(r.audience.Except))
+		r.members = from.all
+		r.largest = from.largest - int64(len(r.audience.Except))
 		j.changes = append(j.changes, "members", r.members, "largest", r.largest)
 	}
+
 	if len(users) > 0 {
 		r.cursor = users[len(users)-1]
 	}
-	r.page = strings.Join(slices.DeleteFunc(users, r.audience.Excludes), "\n")
-	j.set("cursor", r.cursor)
-	j.set("page", r.page)
-	if r.last = !more; r.page == "" {
-		j.noteEnd()
-	}
-	return nil
+	r.page = strings.Join(j.notExcepted(users), "\n")
+	r.last = !more
+	j.changes = append(j.changes, "cursor", r.cursor, "page", r.page)
+}
+
+func (j *job) notExcepted(users []string) []string {
+	return slices.DeleteFunc(slices.Clone(users), j.r.audience.Excludes)
 }
 
 // nextMembers returns the members after the cursor, and whether more may follow.
@@ -254,13 +275,8 @@ func (j *job) noteEnd() {
 // makes sure that nobody else gets one. After an error the page has the members who are left.
 func (j *job) servePage(ctx context.Context) error {
 	r, users := j.r, split(j.r.page)
-	if err := j.listAgainIfLate(ctx); err != nil {
+	if err := j.prepareRecall(ctx); err != nil {
 		return err
-	}
-	if !j.b.broker.Single() { // or a failover could keep the copies and lose the page, which a recall needs
-		if err := j.b.broker.AwaitReplicas(ctx, Slot()); err != nil {
-			return err
-		}
 	}
 	steps := slices.Collect(slices.Chunk(users, stepSize(&r.draft)))
 	receipts := make([][]broker.Receipt, len(steps))
@@ -277,13 +293,35 @@ func (j *job) servePage(ctx context.Context) error {
 		users = users[len(some):]
 	}
 	if left := strings.Join(users, "\n"); left != r.page {
-		r.page, j.yields = left, true
-		j.changes = append(j.changes, "page", left, "delivered", r.delivered, "skipped", r.skipped, "failed", r.failed)
+		j.setUnserved(left)
 	}
 	if err == nil {
 		j.noteEnd()
 	}
 	return err
+}
+
+// prepareRecall makes sure that a recall will find the copies of the stored pages.
+func (j *job) prepareRecall(ctx context.Context) error {
+	for _, each := range j.withFollowers() {
+		if err := each.listAgainIfLate(ctx); err != nil {
+			return err
+		}
+	}
+
+	if j.b.broker.Single() {
+		return nil
+	}
+
+	return j.b.broker.AwaitReplicas(ctx, Slot()) // or a failover could keep the copies and lose the page
+}
+
+// setUnserved notes what is left of the page, and the counts so far.
+func (j *job) setUnserved(page string) {
+	r := j.r
+	r.page = page
+	j.yields = true
+	j.changes = append(j.changes, "page", page, "delivered", r.delivered, "skipped", r.skipped, "failed", r.failed)
 }
 
 // count notes the result of one step of servePage.

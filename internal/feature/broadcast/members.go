@@ -17,7 +17,7 @@ type memberReader struct {
 	keys  []string // of the topics' members
 	after string   // the last one returned
 
-	all, largest int64 // sizes of the topics, together and of the largest; set by the first call of next
+	all, largest int64 // sizes of the topics, together and of the largest; set by the first call of next, if after is empty
 
 	ahead []lookahead // by topic
 }
@@ -73,26 +73,45 @@ func (m *memberReader) fill(ctx context.Context, most int) error {
 	}
 	ctx, cancel := m.b.budget(ctx)
 	defer cancel()
-	pages, sizes := make([]*redis.StringSliceCmd, len(keys)), make([]*redis.IntCmd, len(keys))
+	pages := make([]*redis.StringSliceCmd, len(keys))
 	redisx.PipelineEach(ctx, m.b.rdb, keys, func(p redis.Pipeliner, n int) {
 		last := m.after
 		if users := ahead[short[n]].users; len(users) > 0 {
 			last = users[len(users)-1]
 		}
 		from := topics.After(last)
-		if pages[n] = p.ZRangeByLex(ctx, keys[n], &redis.ZRangeBy{Min: from, Max: "+", Count: int64(each)}); first {
-			sizes[n] = p.ZCard(ctx, keys[n])
-		}
+		pages[n] = p.ZRangeByLex(ctx, keys[n], &redis.ZRangeBy{Min: from, Max: "+", Count: int64(each)})
 	})
 	if n := slices.IndexFunc(pages, func(page *redis.StringSliceCmd) bool { return page.Err() != nil }); n >= 0 {
 		return redisx.Unavailable("read members", pages[n].Err())
 	}
 	for n, i := range short {
 		ahead[i] = lookahead{append(ahead[i].users, pages[n].Val()...), len(pages[n].Val()) < each}
-		if first {
-			m.all, m.largest = m.all+sizes[n].Val(), max(m.largest, sizes[n].Val())
-		}
 	}
 	m.ahead = ahead
+	if first {
+		m.measure(ctx)
+	}
 	return nil
+}
+
+// measure sets all and largest after the first read. It asks Redis only about the topics that were not read whole.
+// After an error they are lower bounds.
+func (m *memberReader) measure(ctx context.Context) {
+	sizes := make([]*redis.IntCmd, len(m.keys))
+	redisx.PipelineEach(ctx, m.b.rdb, m.keys, func(p redis.Pipeliner, i int) {
+		if !m.ahead[i].ended {
+			sizes[i] = p.ZCard(ctx, m.keys[i])
+		}
+	})
+
+	for i, a := range m.ahead {
+		size := int64(len(a.users))
+		if sizes[i] != nil {
+			size = max(size, sizes[i].Val())
+		}
+
+		m.all += size
+		m.largest = max(m.largest, size)
+	}
 }

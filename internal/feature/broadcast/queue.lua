@@ -25,43 +25,59 @@ local function firstOf(topic)
   return entry and string.match(entry, '%w+$')
 end
 
+-- Returns whether no other job is ahead in the job's lines.
 local function isFirst(j)
   for topic in string.gmatch(j.topics, '[^\n]+') do
-    if firstOf(topic) ~= id then
+    if (firstOf(topic) or id) ~= id then
       return false
     end
   end
   return true
 end
 
--- Lets the jobs run that wait for this one. One that waits for another topic too finds that out itself.
+-- Lets the jobs run that wait for this one, and returns whether there are any. One that waits for another topic
+-- too finds that out itself.
 local function leaveLines(j)
+  local awaited = false
   for topic in string.gmatch(j.place and j.topics or '', '[^\n]+') do
     redis.call('ZREM', lines, topic .. '\n' .. j.place .. ' ' .. id)
     local following = firstOf(topic)
     if following then
       redis.call('ZADD', due, 'NX', digits(now), following)
+      awaited = true
     end
   end
-  redis.call('HDEL', job, 'place')
-  j.place = false
+  return awaited
 end
 
--- Puts the job behind all unfinished ones, and returns its place.
-local function enqueue()
-  local place = (redis.call('ZRANGE', open, -1, -1, 'WITHSCORES')[2] or 0) + 1
-  redis.call('ZADD', open, digits(place), id)
-  return string.format('%016d', place)
+-- Returns the place after all unfinished jobs.
+local function nextPlace()
+  return string.format('%016d', (redis.call('ZRANGE', open, -1, -1, 'WITHSCORES')[2] or 0) + 1)
+end
+
+-- Lists the job as unfinished, by default after all others.
+local function enqueue(place)
+  redis.call('ZADD', open, string.match(place or nextPlace(), '[1-9]%d*'), id)
+end
+
+local function joinLines(j)
+  enqueue(j.place)
+  for topic in string.gmatch(j.topics, '[^\n]+') do
+    redis.call('ZADD', lines, 0, topic .. '\n' .. j.place .. ' ' .. id)
+  end
 end
 
 -- What a finished job does not need, and the values that mean the same as none.
-local SPENT = { message = true, draft = true, audience = true, cursor = true, fixed = true, fixing = true, lasts = true, largest = true }
+local SPENT = {
+  message = true, draft = true, audience = true, cursor = true, fixed = true, fixing = true, lasts = true, largest = true,
+  place = true, finished = true,
+}
 local BLANK = { [''] = true, ['0'] = true }
 
--- Writes the record anew. Redis never gives a hash that has had a long value its compact encoding back, which
--- takes a quarter of the memory.
+-- Writes the record anew, as finished. Redis never gives a hash that has had a long value its compact encoding
+-- back, which takes a quarter of the memory.
 local function compact()
-  local fields, kept = redis.call('HGETALL', job), {}
+  local fields, kept = redis.call('HGETALL', job), { 'finished', digits(now) }
   for i = 1, #fields, 2 do
     if not SPENT[fields[i]] and (fields[i] == 'topics' or fields[i] == 'kind' or not BLANK[fields[i + 1]]) then
       kept[#kept + 1], kept[#kept + 2] = fields[i], fields[i + 1]
@@ -90,10 +106,11 @@ local function finish(j)
   if j.mode ~= EVERYONE then
     compact()
     redis.call('ZREM', excepting, id)
+  else
+    redis.call('HSET', job, 'finished', digits(now))
   end
-  redis.call('HSET', job, 'finished', digits(now))
   redis.call('PEXPIRE', job, life)
-  redis.call('PEXPIRE', pages, longerLife(pages, KEEP))
+  redis.call('PEXPIRE', pages, life)
   redis.call('ZADD', finished, 0, id)
   redis.call('ZREMRANGEBYRANK', finished, 0, digits(-MAX_FINISHED - 1))
   redis.call('PEXPIRE', finished, longerLife(finished, KEEP))
@@ -119,11 +136,9 @@ local function keepLive(begins) list(live, begins + redis.call('HGET', job, 'las
 local function begin(j)
   redis.call('HSET', job, 'begun', digits(now))
   if j.mode == TOPICS then
-    j.place = enqueue()
+    j.place = nextPlace()
     redis.call('HSET', job, 'place', j.place)
-    for topic in string.gmatch(j.topics, '[^\n]+') do
-      redis.call('ZADD', lines, 0, topic .. '\n' .. j.place .. ' ' .. id)
-    end
+    joinLines(j)
     return true
   elseif j.mode == EVERYONE then
     keepLive(now)

@@ -4,16 +4,18 @@ import (
 	"context"
 	"embed"
 	"errors"
+	"maps"
 	"time"
 
 	"herald/internal/redis/redisx"
 	"herald/internal/store/inbox"
+	"herald/internal/store/things"
 )
 
 //go:embed *.lua
 var luaFiles embed.FS
 
-var lua = &redisx.Lua{Name: "broadcast", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: settings(Options{}, 0)}
+var lua = &redisx.Lua{Name: "broadcast", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua, things.Lua}, Defaults: defaults()}
 
 var (
 	acceptScript = lua.Script("broadcast", "accept.lua")
@@ -32,6 +34,23 @@ func settings(o Options, retention time.Duration) redisx.Settings {
 		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "MAX_FINISHED": maxFinished, "CHANNEL": channel(o.Keys),
 		"TOPICS": modeTopics, "EVERYONE": modeEveryone,
 	}
+}
+
+func defaults() redisx.Settings {
+	all := maps.Clone(things.Lua.Defaults)
+	maps.Copy(all, settings(Options{}, 0))
+
+	return all
+}
+
+// currentSettings follow the retention.
+func (b *Broadcasts) currentSettings() redisx.Settings {
+	all := settings(b.o, b.retention())
+	for _, name := range []string{"RETENTION", "KEEP_BESIDE_LOG"} { // of things/lists.lua
+		all[name] = b.broker.Boxes().Limit(name)
+	}
+
+	return all
 }
 
 // retention is for how long copies are stored. It can change.
@@ -54,7 +73,7 @@ func (b *Broadcasts) evalTimed(ctx context.Context, script *redisx.Script, keys 
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget+redisx.AnswerTime)
 	defer cancel()
 	sent := time.Now()
-	reply, err := script.With(settings(b.o, b.retention())).Run(ctx, b.rdb, keys, args...).StringSlice()
+	reply, err := script.With(b.currentSettings()).Run(ctx, b.rdb, keys, args...).StringSlice()
 	if err == nil && len(reply) < 2 {
 		err = errReply
 	}

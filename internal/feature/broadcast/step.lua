@@ -1,25 +1,74 @@
 -- Stores the progress of a job, and renews or ends its lease.
 --
--- KEYS  as in queue.lua
+-- KEYS  1 to 9 as in queue.lua, then job and pages of each follower (followers.go)
 -- ARGV  1 its id
 --       2 the token of the lease
---       3 the revision that the caller knows
---       4 '' to renew the lease, or the ms after which any node may continue
---       5 pages of users who have a copy now, with '\v' between them
---       then the fields and values to set
--- Returns 'held' with the new token, and the whole record if it has another revision; 'ended' if the caller
--- has nothing more to do; or 'lost' if another node has the job.
+--       3 '' to renew the lease, or the ms after which any node may continue
+--       then the progress of the job, and of each follower:
+--         its id
+--         the revision that the caller knows
+--         pages of users who have a copy now, with '\v' between them
+--         how many fields and values to set, and those
+-- Returns 'held' with the new token, the number of followers whose progress is stored, and the whole record if it
+-- has another revision; 'finished' if it is, and no job has waited for it; 'ended' if the caller has nothing more
+-- to do for another reason; or 'lost' if another node has the job.
 
 --#include queue.lua
 --#settings LEASE
 
-local token, known, pause, served = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+local OWN = 4 -- where the job's own progress begins in ARGV
+local token, pause, known = ARGV[2], ARGV[3], ARGV[OWN + 1]
+
+local function progressAfter(at) return at + 4 + ARGV[at + 3] end
+
+-- Stores the progress that begins at an index of ARGV, also in the loaded record j.
+local function storeProgress(j, at)
+  local first, last = at + 4, progressAfter(at) - 1
+  if first < last then
+    redis.call('HSET', job, unpack(ARGV, first, last))
+  end
+  for i = first, last, 2 do
+    j[ARGV[i]] = ARGV[i + 1] ~= '' and ARGV[i + 1]
+  end
+
+  local served = {}
+  for page in string.gmatch(ARGV[at + 2], '[^\v]+') do
+    served[#served + 1] = '0'
+    served[#served + 1] = page
+  end
+  if served[1] then
+    redis.call('ZADD', pages, unpack(served))
+  end
+end
+
+-- Stores the followers' progress, up to the first that has changed or no longer waits. Returns for how many.
+local function storeFollowers()
+  local stored, at = 0, progressAfter(OWN)
+  while ARGV[at] do
+    job, pages, id = KEYS[10 + 2 * stored], KEYS[11 + 2 * stored], ARGV[at]
+    local follower = load()
+    if not follower.place or follower.rev ~= ARGV[at + 1] or redis.call('ZSCORE', due, id) then
+      break
+    end
+
+    storeProgress(follower, at)
+    if follower.sent then
+      leaveLines(follower)
+      finish(follower)
+    end
+    stored, at = stored + 1, progressAfter(at)
+  end
+
+  job, pages, id = KEYS[1], KEYS[2], ARGV[1]
+  return stored
+end
 
 if tonumber(redis.call('ZSCORE', due, id) or 0) ~= token + 0 then
   return reply('lost')
 end
 redis.call('HDEL', job, '') -- after this write a full Redis accepts the others, so a job can pause or be recalled
-if redis.call('HEXISTS', job, 'mode') == 0 then -- it has expired or was deleted, and must not block its topics
+local j = load()
+if not j.mode then -- it has expired or was deleted, and must not block its topics
   for _, entry in ipairs(redis.call('ZRANGE', lines, 0, -1)) do
     local topic, place, owner = string.match(entry, '^(.*)\n(%d+) (%w+)$')
     if owner == id then
@@ -30,25 +79,24 @@ if redis.call('HEXISTS', job, 'mode') == 0 then -- it has expired or was deleted
   redis.call('ZREM', open, id)
   return reply('ended')
 end
-if ARGV[6] then
-  redis.call('HSET', job, unpack(ARGV, 6))
-end
-for page in string.gmatch(served, '[^\v]+') do
-  redis.call('ZADD', pages, 0, page)
-end
 
-local j = load()
+local followers = storeFollowers()
+storeProgress(j, OWN)
+
 if not j.begun and not begin(j) then
   return reply('ended')
 end
 if j.sent or j.recalled then
-  leaveLines(j)
+  local awaited = leaveLines(j)
   if not j.page and j.applied == j.rev then
     finish(j)
-    return reply('ended')
+    return reply(awaited and 'ended' or 'finished')
   end
+  redis.call('HDEL', job, 'place')
 elseif known ~= j.rev and not isFirst(j) then
-  redis.call('HSET', job, 'applied', j.rev) -- it has no copies yet
+  if not j.page then -- it has no copies yet
+    redis.call('HSET', job, 'applied', j.rev)
+  end
   redis.call('ZREM', due, id)
   return reply('ended')
 end
@@ -58,4 +106,4 @@ if pause ~= '' then
 end
 token = digits(now + LEASE)
 redis.call('ZADD', due, token, id)
-return reply('held', token, unpack(known ~= j.rev and redis.call('HGETALL', job) or {}))
+return reply('held', token, digits(followers), unpack(known ~= j.rev and redis.call('HGETALL', job) or {}))

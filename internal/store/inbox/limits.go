@@ -45,6 +45,9 @@ func (b *Boxes) FollowLimits(script *redisx.Script, settings redisx.Settings) *r
 	return script.Following(settings, func() *redisx.Settings { return &b.kept().settings })
 }
 
+// Limit returns the current value of one of those settings, for a script that cannot use FollowLimits.
+func (b *Boxes) Limit(name string) any { return b.kept().settings[name] }
+
 // limitSettings returns the settings that depend on how much is stored. Times are in ms. Those that commands take
 // are strings.
 func (o *Options) limitSettings() redisx.Settings {

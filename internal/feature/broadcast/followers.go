@@ -1,0 +1,243 @@
+package broadcast
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/broker"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/topics"
+	"herald/notify"
+)
+
+// A job's followers are the jobs for the same topics that wait directly after it. If the copies of all fit in one page,
+// the job stores their pages with its own, serves them with its own, and finishes them with itself. A user's copies are
+// in one script, in the order of the jobs.
+//
+// Followers have no lease. To them the job is like a node that has lost one: it publishes only to a stored page. So
+// after an error, an edit, a recall or a change of members it just drops them, and each repeats its page in its turn.
+
+// maxFollowers keeps one user's copies within a step.
+const maxFollowers = stepWeight/copyWeight - 1
+
+var errMembersChanged = errors.New("the members have changed")
+
+// followerFields are those of a record that a follower needs.
+var followerFields = slices.Concat(allFields, []string{"cursor"})
+
+func (j *job) withFollowers() []*job { return append([]*job{j}, j.followers...) }
+
+// openTogether is openPage for a new job and its followers. It reports false, and changes nothing, if there are none.
+func (j *job) openTogether(ctx context.Context) bool {
+	b, names := j.b, j.r.audience.Topics
+
+	// The members are read after the line, so they include whoever was added before a follower was accepted.
+	line, err := b.commonLine(ctx, names)
+	if err != nil || len(line) < 2 || line[0] != j.id {
+		return false
+	}
+
+	members := &memberReader{b: b, keys: b.memberKeys(names)}
+	users, more, err := members.next(ctx, pageSize/2)
+	if err != nil || more || len(users) == 0 {
+		return false
+	}
+
+	// On a slow disk even a read waits for the syncs of others, so these overlap.
+	var updated, unchanged bool
+	var checks sync.WaitGroup
+	checks.Go(func() { updated = b.o.AllUpdated(ctx) })
+	checks.Go(func() { unchanged = j.checkNotDeleted(ctx) == nil })
+
+	jobs := min(len(line), pageSize/len(users), stepSize(&j.r.draft))
+	followers := j.readFollowers(ctx, line[1:jobs])
+	checks.Wait()
+	if !updated || !unchanged || len(followers) == 0 {
+		return false
+	}
+
+	j.followers = followers
+	for _, each := range j.withFollowers() {
+		each.setPage(members, users, false)
+	}
+	j.members = nil // it would be behind the cursor
+
+	return true
+}
+
+// commonLine returns the ids with which the lines of all of some topics begin.
+func (b *Broadcasts) commonLine(ctx context.Context, names []string) (ids []string, _ error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	p := b.rdb.Pipeline()
+	lines := make([]*redis.StringSliceCmd, len(names))
+	for i, topic := range names {
+		lines[i] = p.ZRangeByLex(ctx, b.linesKey(), &redis.ZRangeBy{Min: topics.After(topic), Max: "(" + topic + "\v", Count: 1 + maxFollowers})
+	}
+	if _, err := p.Exec(ctx); err != nil {
+		return nil, redisx.Unavailable("find a topic's jobs", err)
+	}
+
+	for n, entry := range lines[0].Val() {
+		id := entry[strings.LastIndexByte(entry, ' ')+1:]
+		for _, line := range lines {
+			if n >= len(line.Val()) || !strings.HasSuffix(line.Val()[n], id) {
+				return ids, nil
+			}
+		}
+
+		ids = append(ids, id)
+	}
+
+	return ids, nil
+}
+
+// readFollowers returns the jobs with some ids, up to the first that cannot follow.
+func (j *job) readFollowers(ctx context.Context, ids []string) (followers []*job) {
+	records, err := j.b.read(ctx, followerFields, ids...)
+	if err != nil {
+		return nil
+	}
+
+	weight := copyWeight + len(j.r.draft.Message)
+	for _, r := range records {
+		weight += copyWeight + len(r.draft.Message)
+		untouched := r.cursor == "" && !r.recalled && r.applied == r.rev
+		sameMembers := slices.Equal(r.audience.Topics, j.r.audience.Topics) && r.at >= j.r.at // or a deletion may lie between
+		if !untouched || !sameMembers || weight > stepWeight {
+			break
+		}
+
+		followers = append(followers, &job{b: j.b, id: r.id, r: j.b.withDefaultFallback(r)})
+	}
+
+	return followers
+}
+
+// checkNotDeleted fails if one of the job's topics was deleted since the job was due.
+func (j *job) checkNotDeleted(ctx context.Context) error {
+	deletions, err := j.b.members.DeletionsOf(ctx, j.r.audience.Topics, j.r.at)
+	if slices.ContainsFunc(deletions, func(d topics.Deletion) bool { return d.At != 0 }) {
+		return errMembersChanged
+	}
+
+	return err
+}
+
+// serveTogether is servePage for a job and its followers. Unless all copies succeed it notes none, and reports false.
+func (j *job) serveTogether(ctx context.Context) bool {
+	if err := j.prepareRecall(ctx); err != nil {
+		return false
+	}
+
+	jobs := j.withFollowers()
+	var users []string
+	var bytes int
+	for _, each := range jobs {
+		users = append(users, split(each.r.page)...)
+		bytes += len(each.r.draft.Message)
+	}
+
+	copies := int64(len(users))
+	slices.Sort(users)
+	steps := slices.Collect(slices.Chunk(slices.Compact(users), stepWeight/(len(jobs)*copyWeight+bytes)))
+	receipts := make([][]broker.Receipt, len(steps))
+
+	_, err := overlapped(len(steps), func(i int) error {
+		return j.b.paced(ctx, len(steps[i])*len(jobs), copies, bytes/len(jobs), func() (err error) {
+			receipts[i], err = j.copyTogether(ctx, steps[i])
+
+			return err
+		})
+	})
+	if err != nil {
+		return false
+	}
+
+	for _, each := range jobs {
+		for i, step := range steps {
+			served := each.notExcepted(step)
+			each.count(served, receipts[i][:len(served)])
+			receipts[i] = receipts[i][len(served):]
+		}
+
+		each.setUnserved("")
+		each.noteEnd()
+	}
+
+	return true
+}
+
+// copyTogether gives some users their copies of a job and its followers, and returns the receipts job by job.
+func (j *job) copyTogether(ctx context.Context, users []string) ([]broker.Receipt, error) {
+	if j.lost.Load() {
+		return nil, errLost
+	}
+
+	members, err := j.b.usersIn(ctx, users, j.b.memberKeys(j.r.audience.Topics))
+	if err != nil {
+		return nil, err
+	}
+	if len(members) < len(users) {
+		return nil, errMembersChanged
+	}
+	if err := j.checkNotDeleted(ctx); err != nil {
+		return nil, err
+	}
+
+	var drafts []notify.Draft
+	var copies []broker.Copy
+	for _, each := range j.withFollowers() {
+		moreDrafts, moreCopies := j.b.copiesOf(each.id, each.r.draft, each.notExcepted(users), j.b.topics.Topics)
+		drafts = append(drafts, moreDrafts...)
+		copies = append(copies, moreCopies...)
+	}
+
+	receipts, err := j.b.copy(ctx, drafts, copies)
+	for _, receipt := range receipts {
+		if receipt.Err != nil {
+			return nil, receipt.Err
+		}
+		if receipt.LeftOut {
+			return nil, errMembersChanged
+		}
+	}
+
+	return receipts, err
+}
+
+// BarFollowers keeps a topic's followers from giving a copy to users who have been removed from it: their memberships
+// may have been checked just before. Call it before Withdraw. It fails with redisx.ErrUnavailable, and is safe to retry.
+func (b *Broadcasts) BarFollowers(ctx context.Context, topic string, users []string) error {
+	line, err := b.commonLine(ctx, []string{topic})
+	if err != nil || len(line) < 2 {
+		return err
+	}
+
+	records, err := b.read(ctx, []string{"v", "mode", "topics", "at", "page"}, line[1:]...)
+	if err != nil {
+		return err
+	}
+
+	for _, r := range records {
+		listed := slices.DeleteFunc(split(r.page), func(user string) bool { return !slices.Contains(users, user) })
+
+		for some := range slices.Chunk(listed, stepWeight/copyWeight) {
+			members, err := b.recipientsAmong(ctx, r, some)
+			if err != nil {
+				return err
+			}
+			if _, err := b.bar(ctx, r.id, without(some, members)); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,89 @@
+package broadcast
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// progress is what a job has done since its last step.
+type progress struct {
+	id      string
+	rev     int64    // of the record that it has; 0: none
+	served  []string // users who have a copy now
+	changes []any    // fields and values
+}
+
+// stepResult is the reply of step.lua.
+type stepResult struct {
+	verdict   string
+	followers int               // whose progress is stored
+	fields    map[string]string // empty if the record has the known revision
+}
+
+// storeProgress stores what the job and its followers have done, and keeps the followers that it can go on with.
+func (j *job) storeProgress(ctx context.Context, pause string) (stepResult, error) {
+	var all []progress
+	for _, each := range j.withFollowers() {
+		all = append(all, each.takeProgress())
+	}
+
+	result, err := j.step(ctx, pause, all...)
+	j.followers = slices.DeleteFunc(j.followers[:result.followers], func(f *job) bool { return f.r.sent })
+
+	return result, err
+}
+
+func (j *job) takeProgress() progress {
+	p := progress{id: j.id, served: j.served, changes: j.changes}
+	if j.r != nil {
+		p.rev = j.r.rev
+	}
+
+	j.served, j.changes = nil, nil
+	j.yields = false
+
+	return p
+}
+
+// step runs step.lua with the progress of the job, and then that of any followers.
+func (j *job) step(ctx context.Context, pause string, all ...progress) (stepResult, error) {
+	keys := j.b.keysOf(j.id)
+	for _, p := range all[1:] {
+		keys = append(keys, j.b.jobKey(p.id), j.b.pagesKey(p.id))
+	}
+
+	args := []any{j.id, j.token, pause}
+	for _, p := range all {
+		args = append(args, p.id, p.rev, p.pages(), len(p.changes))
+		args = append(args, p.changes...)
+	}
+
+	until := time.Now().Add(j.b.o.Lease)
+	verdict, reply, err := j.b.eval(ctx, stepScript, keys, args...)
+	if err != nil || verdict != "held" {
+		return stepResult{verdict: verdict}, err
+	}
+
+	j.until.Store(&until)
+	j.token = reply[0]
+
+	result := stepResult{verdict: verdict, fields: map[string]string{}}
+	result.followers, _ = strconv.Atoi(reply[1])
+	for pair := range slices.Chunk(reply[2:], 2) {
+		result.fields[pair[0]] = pair[1]
+	}
+
+	return result, nil
+}
+
+// pages returns the new members of pagesKey, with '\v' between them.
+func (p progress) pages() string {
+	if len(p.served) <= fewUsers {
+		return strings.Join(p.served, "\v")
+	}
+
+	return strings.Join(p.served, "\n")
+}
