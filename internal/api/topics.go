@@ -22,7 +22,6 @@ var (
 
 // TopicBroadcasts is what a change of members needs from broadcasts (broadcast.Broadcasts).
 type TopicBroadcasts interface {
-	BarFollowers(ctx context.Context, topic string, userIDs []string) error
 	Withdraw(ctx context.Context, topic string, userIDs []string) error
 	PlanDeletion(ctx context.Context, topic string) (topics.Deletion, error)
 	DeletionLife() time.Duration
@@ -95,9 +94,6 @@ func (a topicAPI) change(r module.Request, topic string) (any, error) {
 		return nil, err
 	}
 	if c.Recall {
-		if err := a.broadcasts().BarFollowers(r.Context(), topic, c.Remove); err != nil {
-			return nil, err
-		}
 		if err := a.broadcasts().Withdraw(r.Context(), topic, c.Remove); err != nil {
 			return nil, err
 		}

@@ -96,6 +96,7 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 	}
 	switch {
 	case err != nil:
+		b.runner.Visit(0, time.Now().Add(b.o.Lease)) // if only the reply was lost, the job has a lease that nobody uses
 		return "", false, err
 	case verdict == "backlog":
 		return "", false, ErrBacklog

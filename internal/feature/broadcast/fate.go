@@ -87,7 +87,7 @@ func (b *Broadcasts) Fate(ctx context.Context, id, userID string) (f Fate, _ err
 		f.Ended = r.mode == modeEveryone && r.begun+r.lasts <= b.now()
 		f.Outlived = r.begun+b.retention().Milliseconds() <= b.now()
 		f.Passed = r.sent || userID <= r.cursor && !slices.Contains(split(r.page), userID)
-		f.Waiting = r.finished == 0 && r.cursor == "" && due == nil
+		f.Waiting = r.finished == 0 && !r.sent && due == nil
 	}
 	return f, nil
 }

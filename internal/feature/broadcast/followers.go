@@ -212,9 +212,9 @@ func (j *job) copyTogether(ctx context.Context, users []string) ([]broker.Receip
 	return receipts, err
 }
 
-// BarFollowers keeps a topic's followers from giving a copy to users who have been removed from it: their memberships
-// may have been checked just before. Call it before Withdraw. It fails with redisx.ErrUnavailable, and is safe to retry.
-func (b *Broadcasts) BarFollowers(ctx context.Context, topic string, users []string) error {
+// barFollowers keeps a topic's followers from giving a copy to users who have been removed from it: their memberships
+// may have been checked just before.
+func (b *Broadcasts) barFollowers(ctx context.Context, topic string, users []string) error {
 	line, err := b.commonLine(ctx, []string{topic})
 	if err != nil || len(line) < 2 {
 		return err

@@ -73,8 +73,8 @@ func (j *job) endLease(ctx context.Context) {
 	}
 }
 
-// maxLeased is how many jobs a node serves outside its runner.
-const maxLeased = 8 * concurrentJobs
+// maxLeased is how many jobs a node serves outside its runner. They do not renew their leases, so they must be few.
+const maxLeased = 2 * concurrentJobs
 
 // leasedJobs has the goroutines of those jobs.
 type leasedJobs struct {

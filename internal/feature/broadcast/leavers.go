@@ -58,6 +58,10 @@ const leaversAtOnce = 16
 // Withdraw recalls the copies of a topic's broadcasts from users who have been removed from it, except those
 // that went to another of their topics too. It fails with redisx.ErrUnavailable, and is safe to retry.
 func (b *Broadcasts) Withdraw(ctx context.Context, topic string, users []string) error {
+	if err := b.barFollowers(ctx, topic, users); err != nil {
+		return err
+	}
+
 	w := withdrawal{b: b, topic: topic, jobs: map[string]*record{}}
 	running, err := b.runningFor(ctx, topic)
 	if err != nil {
@@ -80,7 +84,7 @@ func (b *Broadcasts) Withdraw(ctx context.Context, topic string, users []string)
 	return nil
 }
 
-// runningFor returns the only job that can have read members of a topic and not served them, or nil.
+// runningFor returns the first job of a topic, which may have read members and not served them, or nil.
 func (b *Broadcasts) runningFor(ctx context.Context, topic string) (*record, error) {
 	within, cancel := b.budget(ctx)
 	defer cancel()
