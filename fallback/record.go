@@ -280,7 +280,7 @@ func (f *Fallback) journal(it *item, o outcome, list []inbox.Delivery) {
 
 		f.past.Add(history.Event{
 			At: time.UnixMilli(d.At), What: history.Outcome, UserID: it.facts.UserID, ID: it.id, Ref: it.ch.Name, Why: string(d.Outcome), Detail: string(text),
-			NoHurry: d.Outcome == inbox.DeliverySent && it.ch.queue.HasBacklog(), // the receipt has it, and more will follow
+			NoHurry: d.Outcome == inbox.DeliverySent && !it.replaced() && it.ch.queue.HasBacklog(), // the receipt has it, and more will follow
 		})
 	}
 }

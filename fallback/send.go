@@ -7,6 +7,7 @@ import (
 
 	"herald/broker"
 	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisx"
 )
 
 // Limit: A message that is already on its way cannot be stopped. It may arrive after a recall, a logout or an
@@ -95,6 +96,7 @@ func (f *Fallback) sendAll(ctx context.Context, e delayed.Entry, c check, inLine
 
 // sendInLine passes a message to a queued channel, after those of the user's earlier notifications that are due.
 func (f *Fallback) sendInLine(ctx context.Context, e delayed.Entry, c check, m *message) (r result) {
+	ctx = redisx.Unbatched(ctx) // the user's later messages wait for each of these writes
 	c.channels = []*channel{m.ch}
 	err := f.persist(ctx, func() (err error) {
 		if err := e.Await(ctx, int64(c.id)); err != nil {

@@ -17,6 +17,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -91,6 +92,9 @@ type Contact struct {
 	LinkKey       string         // signs the user's unsubscribe links
 	Zone          *time.Location // optional
 }
+
+// ErrNoContact means that a user's contact was removed after an e-mail had been checked.
+var ErrNoContact = errors.New("the contact has been removed")
 
 // Groups has what the frames of a message do not tell about their groups.
 type Groups struct {

@@ -2,6 +2,7 @@ package email
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"herald/internal/delivery"
@@ -26,6 +27,9 @@ func (c *Channel) trackedAttempt(ctx context.Context, m delivery.Message, to Con
 	now := time.Now()
 	messageID := c.MessageID(m)
 	err := c.o.Tracker.Sending(ctx, m.UserID, to.Email, messageID, m.ID, now)
+	if errors.Is(err, delivery.ErrNoContact) {
+		return interrupted // its next check ends it
+	}
 	c.warnUntracked(ctx, err)
 
 	o := c.attempt(ctx, m, to, known)

@@ -209,7 +209,9 @@ func TestErasureLeavesNoNote(t *testing.T) {
 	r.check(r.d.Recipients.EraseContact(t.Context(), "ana"))
 	r.check(r.Erase(t.Context(), "ana"))
 	r.expect("", dead(home, 0), dead(work, 0))
-	r.check(r.Sending(t.Context(), "ana", work, "", 1, time.Now())) // an attempt that was under way
+	if err := r.Sending(t.Context(), "ana", work, "", 1, time.Now()); !errors.Is(err, delivery.ErrNoContact) {
+		t.Errorf("an attempt that was under way is not stopped: %v", err)
+	}
 
 	for _, pattern := range []string{"*mailed1*", "*strike1"} {
 		if keys := r.client.Keys(t.Context(), pattern).Val(); len(keys) > 0 {

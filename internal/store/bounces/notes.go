@@ -2,6 +2,7 @@ package bounces
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/delivery"
 	"herald/notify"
 )
 
@@ -134,6 +136,13 @@ func addAndTrim(ctx context.Context, p redis.Pipeliner, key string, limit int64,
 // write adds notes after the commands of first, in one round trip. An erasure removes the contact before the notes,
 // so a write that finds no contact may have come too late for it, and erases the notes itself.
 func (s *Store) write(ctx context.Context, userID string, added []redis.Z, first func(p redis.Pipeliner)) error {
+	_, err := s.writeOrErase(ctx, userID, added, first)
+
+	return err
+}
+
+// writeOrErase is write, and also reports that it has found no contact.
+func (s *Store) writeOrErase(ctx context.Context, userID string, added []redis.Z, first func(p redis.Pipeliner)) (erased bool, _ error) {
 	var contacts *redis.IntCmd
 	err := s.pipeline(ctx, "store a note about an e-mail", func(p redis.Pipeliner) {
 		first(p)
@@ -141,23 +150,29 @@ func (s *Store) write(ctx context.Context, userID string, added []redis.Z, first
 		contacts = p.Exists(ctx, s.d.Recipients.Keys.Contact(userID))
 	})
 	if err != nil || contacts.Val() > 0 {
-		return err
+		return false, err
 	}
 
-	return s.Erase(ctx, userID)
+	return true, s.Erase(ctx, userID)
 }
 
-// Sending notes an e-mail in one round trip. Call it first, because a bounce can overtake the server's reply.
+// Sending notes an e-mail in one round trip. Call it first, because a bounce can overtake the server's reply. After
+// delivery.ErrNoContact the e-mail must not be sent.
 func (s *Store) Sending(ctx context.Context, userID, address, messageID string, id notify.ID, at time.Time) error {
 	m := mail{hashAddress(address), id, at.UnixMilli()}
 	added := []redis.Z{dated(m.sentNote(messageID, s.d.Tagged), at), dated(addressNote+m.address, at.Add(noteTTL))}
 
-	return s.write(ctx, userID, added, func(p redis.Pipeliner) {
+	erased, err := s.writeOrErase(ctx, userID, added, func(p redis.Pipeliner) {
 		addAndTrim(ctx, p, s.addressKey(m.address), maxUsers, dated(userID, at))
 		if s.d.Sender != "" {
 			addAndTrim(ctx, p, s.sendersKey(), maxSenders, dated(hashAddress(s.d.Sender), at))
 		}
 	})
+	if erased {
+		return errors.Join(delivery.ErrNoContact, err)
+	}
+
+	return err
 }
 
 // NotSent follows Sending, with the same arguments, if the server has not accepted the e-mail.
