@@ -92,6 +92,7 @@ async function useElement() {
   };
   element.setAttribute('src', gateway);
   element.setAttribute('token-url', 'token');
+  element.setAttribute('search', ''); // without it there is no field to style
   element.setAttribute('text-title', 'Own title');
   element.renderers = {'*': (/** @type {{message: string}} */ n) => ({title: `Own ${n.message}`, text: 'Text', url: '#followed'})};
   element.addEventListener('notificationclick', (/** @type {CustomEvent} */ e) => {
