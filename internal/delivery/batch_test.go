@@ -14,7 +14,11 @@ import (
 
 func TestItemsThatAreAddedTogetherKeepTheirOwnResults(t *testing.T) {
 	onBoth(t, func(t *testing.T, rdb redisx.Commands) {
-		const claimed, waiting, twice = "a 1 0 0 mail", "b 1 0 0 mail", "c 1 0 0 mail"
+		const (
+			claimed = "a 1 0 0 mail"
+			waiting = "b 1 0 0 mail"
+			twice   = "c 1 0 0 mail"
+		)
 
 		p := newPost(t, rdb, Limits{})
 		p.add("a", "mail", 1, 1)

@@ -120,8 +120,6 @@ func TestUrgentEmailOvertakesDueDigests(t *testing.T) {
 }
 
 func TestEmailToASmallTopicOvertakesDueDigests(t *testing.T) {
-	t.Parallel()
-
 	const users = 200
 	d := startDigestSite(t, "HERALD_EMAIL_RATE=off", "HERALD_SMTP_CONNECTIONS=1")
 
