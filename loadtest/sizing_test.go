@@ -26,11 +26,11 @@ func TestTheSizingTableAndTheDoctorMatchMeasuredMixes(t *testing.T) {
 			measured, forecast := measureMix(t, builder, mix)
 
 			// The notes last only a week, so neither figure has them.
-			if mix.Emailed {
+			if mix.Emailed() {
 				measured -= footprint.BounceNote
 			}
 
-			table := mix.Bytes(footprint.TypicalMessage, float64(mix.Stored))
+			table := mix.ByFormula()
 			t.Logf("bytes per notification: %.0f measured, %.0f in the table, %.0f by the doctor", measured, table, forecast)
 
 			if math.Abs(table/measured-1) > 0.15 {

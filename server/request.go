@@ -59,9 +59,6 @@ func (r fiberRequest) Query(name string) []string        { return queryValues(r.
 func (r fiberRequest) Header(name string) []string       { return values(r.c, name) }
 func (r fiberRequest) CheckedBody() ([]byte, error)      { return checkedBody(r.c) }
 
-// AuditUsers does nothing, because the route has no Audit. See auditedRequest.
-func (fiberRequest) AuditUsers(...string) {}
-
 func (r fiberRequest) Body() ([]byte, error) {
 	if r.rawBody {
 		return r.c.Request().Body(), nil
@@ -120,7 +117,7 @@ func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
 // wait for replicas and the errors of the API.
 //
 // Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
-func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, *module.Problem) {
+func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, error) {
 	body, err := s.handle(m, r)
 	if err == nil && waitsForReplicas(route{Route: m}) && s.Broker.WaitsForReplicas() {
 		err = s.Broker.AwaitReplicas(r.Context(), s.touchedByAdmin(m, r))

@@ -43,7 +43,7 @@ func ContactSearch(index *addresses.Index, scanner *addresses.Scanner) module.Mo
 		}
 
 		result, err := scanner.Search(r.Context(), address)
-		r.AuditUsers(result.UserIDs...)
+		module.AuditUsers(r, result.UserIDs...)
 
 		return result, err
 	}

@@ -57,7 +57,7 @@ func explainer(g *Gateway) module.Module {
 	m := api.Timeline(g.explainer)
 	m.Sweep = d.Journal.Sweep
 
-	g.broker.Preferences().LastComplaint = d.Journal.LastComplaint
+	g.broker.Preferences().Complaints = d.Journal
 	m.Routes = append(m.Routes, api.Repairs(g.broker.Preferences(), g.explainer, g.fallback)...)
 
 	return m

@@ -14,12 +14,18 @@ import (
 )
 
 // SizingMix is a way to publish that Sizing measures.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type SizingMix struct {
 	Name   string
 	Stored int // for each user
-	footprint.Mix
+	mix    footprint.Mix
+}
+
+// Emailed reports whether each notification is also e-mailed.
+func (m SizingMix) Emailed() bool { return m.mix.Emailed }
+
+// ByFormula returns the bytes that the sizing table expects of a typical notification.
+func (m SizingMix) ByFormula() float64 {
+	return m.mix.Bytes(footprint.TypicalMessage, float64(m.Stored))
 }
 
 // SizingMixes are those of the sizing table.
@@ -79,7 +85,7 @@ func NewTracker(st *Env, o Options) *Tracker {
 // MEMORY USAGE would overstate a log by a tenth.
 func (t *Tracker) Measure(ctx context.Context, mix SizingMix) (bytes, notifications float64, _ error) {
 	// One issue makes Redis load the scripts.
-	if err := t.fill(ctx, mix.Mix, 1, 1); err != nil {
+	if err := t.fill(ctx, mix.mix, 1, 1); err != nil {
 		return 0, 0, err
 	}
 
@@ -89,7 +95,7 @@ func (t *Tracker) Measure(ctx context.Context, mix SizingMix) (bytes, notificati
 	}
 
 	teams := max(1, t.o.Users*UsualHistory/mix.Stored/footprint.Watchers)
-	if err := t.fill(ctx, mix.Mix, teams, mix.Stored/footprint.Events); err != nil {
+	if err := t.fill(ctx, mix.mix, teams, mix.Stored/footprint.Events); err != nil {
 		return 0, 0, err
 	}
 

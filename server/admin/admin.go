@@ -107,7 +107,7 @@ type Deps struct {
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
-	Handle func(module.Route, module.Request) (any, *module.Problem)
+	Handle func(module.Route, module.Request) (any, error)
 
 	RedisCalls         func() map[string]histogram.Counts[time.Duration]
 	SettingsRefused    func() int64     // number of settings whose changed files are refused

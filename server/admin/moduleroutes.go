@@ -54,8 +54,10 @@ func (a *Admin) serveRoute(w http.ResponseWriter, r *http.Request, route module.
 		return
 	}
 
-	result, p := a.Handle(route, request{ctx: a.ctx, http: r, key: key, body: body, rawBody: route.RawBody})
-	if p != nil {
+	result, err := a.Handle(route, request{ctx: a.ctx, http: r, key: key, body: body, rawBody: route.RawBody})
+	if err != nil {
+		p = &module.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "the request has failed"}
+		_ = errors.As(err, &p) // each error of the server is one
 		sendProblem(w, p)
 		return
 	}
@@ -130,7 +132,6 @@ func (r request) Principal() auth.Principal   { return r.key }
 func (r request) Query(name string) []string  { return r.http.URL.Query()[name] }
 func (r request) Header(name string) []string { return r.http.Header.Values(name) }
 func (request) SessionCookies() []string      { return nil }
-func (request) AuditUsers(...string)          {}
 
 // Guess is only for routes that check credentials themselves, which this listener does not serve.
 func (request) Guess(string, func() bool) error { return errors.ErrUnsupported }

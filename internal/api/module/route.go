@@ -16,7 +16,7 @@ type Route struct {
 	Status  int // of a response with a body; default 200
 
 	// Audit is the action of the line that the server logs for each request, unless it is rejected. The line's user
-	// is :user, or what the handler passes to Request.AuditUsers.
+	// is :user, or what the handler passes to AuditUsers.
 	Audit string
 	// Admin makes the admin listener serve a backend's route too, at /<Admin>. There the API key is in Herald-Key, the
 	// parameters of the path are in the query, and a missing or unknown key gets 403.
@@ -159,8 +159,13 @@ type Request interface {
 	// Guess calls check for a credential that the handler verifies itself. A wrong one counts against
 	// the client's address (HERALD_CONNECT_LIMIT). Over that limit Guess fails without calling check.
 	Guess(credential string, check func() (wrong bool)) error
-	// AuditUsers names the users for Route.Audit, if the path has none.
-	AuditUsers(userIDs ...string)
+}
+
+// AuditUsers names the users for Route.Audit, if the path has none.
+func AuditUsers(r Request, userIDs ...string) {
+	if audited, ok := r.(interface{ AuditUsers(...string) }); ok {
+		audited.AuditUsers(userIDs...)
+	}
 }
 
 // Problem is an error with its HTTP response. Code must be one of those in docs/openapi.yaml.

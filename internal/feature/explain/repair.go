@@ -38,7 +38,7 @@ func (j *Journal) RecordResubscribe(ctx context.Context, userID, by string) {
 	})
 }
 
-// LastComplaint is recipients.Store.LastComplaint. It fails with redisx.ErrUnavailable.
+// LastComplaint is for recipients.Store.Complaints. It fails with redisx.ErrUnavailable.
 func (j *Journal) LastComplaint(ctx context.Context, userID string) (int64, error) {
 	events, _, err := j.read(ctx, userID)
 	for _, e := range events {

@@ -159,7 +159,7 @@ func (s *Store) carryOut(ctx context.Context, userID string, r *report, v verdic
 // changeContact unsubscribes or suppresses a user who still has the event's address.
 func (s *Store) changeContact(ctx context.Context, userID string, contact recipients.Contact, r *report, v verdict) error {
 	if v.unsubscribe {
-		return s.d.Recipients.Unsubscribe(ctx, userID, recipients.ByComplaint)
+		return s.d.Recipients.UnsubscribeBy(ctx, userID, recipients.ByComplaint)
 	}
 
 	if v.strike != nil {

@@ -17,7 +17,12 @@ const Email = "email"
 
 // Unsubscribe turns e-mail off for all of a user's kinds, until a write turns it on by name. It succeeds
 // whatever the size of the document, and in a full Redis.
-func (s *Store) Unsubscribe(ctx context.Context, userID string, how Origin) error {
+func (s *Store) Unsubscribe(ctx context.Context, userID string) error {
+	return s.UnsubscribeBy(ctx, userID, ByUnknown)
+}
+
+// UnsubscribeBy is Unsubscribe with a known origin.
+func (s *Store) UnsubscribeBy(ctx context.Context, userID string, how Origin) error {
 	_, err := s.unsubscribe(ctx, userID, Scope{}, how)
 
 	return err

@@ -48,7 +48,7 @@ func TestTheLargestDocumentCanUnsubscribeInAFullRedisAndBeImported(t *testing.T)
 	}
 	large := largestDocument(t)
 	err := errors.Join(s.PutEach(ctx, []string{"ana", "bo"}, []Document{large, large})...)
-	if err := errors.Join(err, rdb.ConfigSet(ctx, "maxmemory", "1").Err(), s.Unsubscribe(ctx, "ana", ByLink), s.Unsubscribe(ctx, "ana", ByLink), s.Unsubscribe(ctx, "new", ByLink),
+	if err := errors.Join(err, rdb.ConfigSet(ctx, "maxmemory", "1").Err(), s.Unsubscribe(ctx, "ana"), s.Unsubscribe(ctx, "ana"), s.Unsubscribe(ctx, "new"),
 		patch("bo", `{"channels":{"*":{"email":false,"webpush":false}}}`), patch("new", `{"muted":["ads"]}`)); err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func (s *Store) Unsubscribes(ctx context.Context, userID string) ([]Unsubscribe,
 	documents[""], _ = documentOf(record) // a damaged one has no unsubscribe
 
 	list, err := s.unsubscribesIn(ctx, userID, documents)
-	if err != nil || len(list) == 0 || s.LastComplaint == nil {
+	if err != nil || len(list) == 0 || s.Complaints == nil {
 		return list, err
 	}
 
@@ -125,7 +125,7 @@ func (s *Store) Unsubscribes(ctx context.Context, userID string) ([]Unsubscribe,
 		return list, nil
 	}
 
-	complained, err := s.LastComplaint(ctx, userID)
+	complained, err := s.Complaints.LastComplaint(ctx, userID)
 	if complained > first.At {
 		first.How, first.At = ByComplaint, complained
 	}

@@ -30,9 +30,11 @@ type Store struct {
 
 	// History remembers what preferences have kept from users. It may be set before the first publish.
 	History *history.Log
-	// LastComplaint returns the Unix ms of a user's last spam complaint, or 0. Release 0.7.0 records one nowhere else.
+	// Complaints has the Unix ms of a user's last spam complaint, or 0. Release 0.7.0 records one nowhere else.
 	// It may be nil, or set before the first call of Unsubscribes.
-	LastComplaint func(ctx context.Context, userID string) (int64, error)
+	Complaints interface {
+		LastComplaint(ctx context.Context, userID string) (int64, error)
+	}
 
 	watchers                           *quietWatchers
 	catalogue                          atomic.Pointer[Catalogue]
