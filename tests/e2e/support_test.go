@@ -192,6 +192,10 @@ func listsSeveralUsersAndPrefersAnID(p *tab, d *supportDesk) {
 	p.submit("user", readsInApp.address)
 	p.awaitShown("title", readsInApp.address)
 	p.await("the user's page", visible("about"))
+
+	// That id is rightly in this document's URLs, so later checks for addresses need another document.
+	p.run(`location.assign("user?user=` + bounced.id + `")`)
+	p.awaitShown("contact", bounced.address)
 }
 
 func TestSearchForAnAddressAsksForAKey(t *testing.T) {
