@@ -36,7 +36,7 @@ func (a *Admin) known(w http.ResponseWriter, r *http.Request) {
 
 		user := a.Explainer.User(r.Context(), userID)
 		if user.Problem != "" {
-			http.Error(w, user.Problem, http.StatusServiceUnavailable)
+			http.Error(w, "Redis is unavailable: "+user.Problem, http.StatusServiceUnavailable)
 			return
 		}
 		if user.Known {
