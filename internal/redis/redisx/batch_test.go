@@ -74,6 +74,7 @@ func TestBatchWaitsForQuickJobsButNotForSlowOnes(t *testing.T) {
 		if !slices.Equal(server.trips, want) {
 			t.Errorf("when idle: %q, want %q", server.trips, want)
 		}
+		b.flush() // holds nothing, but its lock orders that read before the slow job's writes
 
 		jobs.Wait()
 		want = append(want, "[record slow]", "[remove slow]")
