@@ -1,8 +1,20 @@
 # shellcheck shell=sh
 # The linters and the tests source this. With the same flags they share one compilation, also between
-# checkouts. It needs no debug information.
+# checkouts. These flags halve its cost:
+#
+#   - no debug information;
+#   - no inlining in our packages and go-redis, which otherwise has its clients' methods compiled again in
+#     each package that uses them;
+#   - less garbage collection in the compiler and the linker. The tests keep the default.
 GOFLAGS=$(go env GOFLAGS)
-case $GOFLAGS in *-dwarf=false*) ;; *) GOFLAGS="-trimpath -ldflags=-w -gcflags=all=-dwarf=false $GOFLAGS" ;; esac
+case $GOFLAGS in
+*-dwarf=false*) ;; # an outer script has set them
+*)
+	GOFLAGS="-trimpath -ldflags=-w -gcflags=all=-dwarf=false \
+'-gcflags=herald/...=-dwarf=false -l' '-gcflags=github.com/redis/go-redis/...=-dwarf=false -l' \
+'-toolexec=env GOGC=400' $GOFLAGS"
+	;;
+esac
 export GOFLAGS CGO_ENABLED=0
 # By default the race detector makes every process sleep for a second before it exits.
 export GORACE="atexit_sleep_ms=0 ${GORACE:-}"
