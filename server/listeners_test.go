@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/gofiber/fiber/v2"
 
+	"herald/internal/testing/proctest"
 	"herald/limiter"
 )
 
@@ -43,6 +44,7 @@ func (h *testServer) talk(from, text string) string {
 
 func (h *testServer) dialFrom(addr string) net.Conn {
 	h.t.Helper()
+	proctest.RequireLinux(h.t) // elsewhere only 127.0.0.1 is local
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(addr)}}
 	c, err := d.Dial("tcp", strings.TrimPrefix(h.url, "http://"))
 	if err != nil {

@@ -160,10 +160,10 @@ func smallDisk(t *testing.T) string { return volume(t, 4) }
 func volume(t *testing.T, mebibytes int) string {
 	redistest.Require(t, "redis-server")
 	dir := t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm,mode=700", mebibytes)); err != nil {
+	if err := mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm,mode=700", mebibytes)); err != nil {
 		t.Skipf("cannot mount a small file system: %v", err)
 	}
-	t.Cleanup(func() { check(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	t.Cleanup(func() { check(t, unmount(dir)) })
 	return dir
 }
 

@@ -113,7 +113,7 @@ func lowDiskAfterMoreMemory(s *site) {
 
 func noInodes(s *site) {
 	disk := s.useSmallDisk()
-	check(s.t, syscall.Mount("", disk, "", syscall.MS_REMOUNT, "nr_inodes=64"))
+	check(s.t, mount("", disk, "", mountAgain, "nr_inodes=64"))
 	s.start()
 	s.g.Stop()
 
@@ -325,8 +325,8 @@ func removed(s *site) {
 
 // mountAt shows a directory at another path too, until the test ends.
 func mountAt(t *testing.T, dir, path string) {
-	check(t, syscall.Mount(dir, path, "", syscall.MS_BIND, ""))
-	t.Cleanup(func() { _ = syscall.Unmount(path, syscall.MNT_DETACH) }) // unless the test has
+	check(t, mount(dir, path, "", mountBind, ""))
+	t.Cleanup(func() { _ = unmount(path) }) // unless the test has
 }
 
 func unmounted(s *site) {
@@ -335,7 +335,7 @@ func unmounted(s *site) {
 	mountAt(s.t, disk, s.dir)
 	s.start()
 
-	check(s.t, syscall.Unmount(s.dir, syscall.MNT_DETACH))
+	check(s.t, unmount(s.dir))
 	s.expectMissing("put the directory back")
 	mountAt(s.t, disk, s.dir)
 }
@@ -346,11 +346,11 @@ func readOnly(s *site) {
 
 	// Only the kernel can make a file that is open read-only. The server then exits.
 	mountAt(s.t, s.dir, s.dir)
-	check(s.t, syscall.Mount("", s.dir, "", syscall.MS_REMOUNT|syscall.MS_BIND|syscall.MS_RDONLY, ""))
+	check(s.t, mount("", s.dir, "", mountAgain|mountBind|mountReadOnly, ""))
 	s.killChild()
 
 	s.expectOutage("unwritable", "read-only", "make the file system writable")
-	check(s.t, syscall.Mount("", s.dir, "", syscall.MS_REMOUNT|syscall.MS_BIND, ""))
+	check(s.t, mount("", s.dir, "", mountAgain|mountBind, ""))
 }
 
 func truncatedBeforeAStop(s *site) {

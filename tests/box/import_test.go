@@ -19,6 +19,7 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -33,7 +34,7 @@ func startPostgres(t *testing.T) string {
 	check(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 
-	attributes := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
+	attributes := proctest.Attr(syscall.SIGQUIT)
 	if os.Geteuid() == 0 { // PostgreSQL does not run as root
 		nobody, err := user.Lookup("nobody")
 		check(t, err)
@@ -96,7 +97,7 @@ func startMariaDB(t *testing.T) string {
 
 	server := exec.Command(program, "--no-defaults", "--user="+me.Username, "--datadir="+dir, "--socket="+socket, "--skip-networking",
 		"--skip-grant-tables", "--default-time-zone=+05:30", "--character-set-server=utf8mb4", "--innodb-log-file-size=8M")
-	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	server.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	check(t, server.Start())
 	t.Cleanup(func() {
 		_ = server.Process.Kill()

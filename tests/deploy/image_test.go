@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -134,9 +135,9 @@ func TestImageRunsAlone(t *testing.T) {
 		cmd := exec.Command(args[0], args[1:]...)
 		cmd.Env, cmd.Dir = env, "/"
 		uid, gid := user(t, file.final)
-		cmd.SysProcAttr = &syscall.SysProcAttr{
-			Chroot: root, Credential: &syscall.Credential{Uid: uid, Gid: gid}, Pdeathsig: syscall.SIGKILL,
-		}
+		cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
+		cmd.SysProcAttr.Chroot = root
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uid, Gid: gid}
 		return cmd
 	}
 	if out, err := inImage(entry[0], "--version").CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != testVersion {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -120,7 +121,7 @@ func runServer(t *testing.T, cmd *exec.Cmd, addr string) {
 	name := filepath.Base(cmd.Path)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	cmd.SysProcAttr = proctest.Attr(syscall.SIGTERM)
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("start %s: %v", name, err)
 	}

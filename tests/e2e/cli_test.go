@@ -13,13 +13,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -98,18 +96,7 @@ func (c *subcommand) stop(signal os.Signal) string {
 // startOnTerminal starts the command with both outputs on a pseudo-terminal, which is copied to c.out.
 func (c *subcommand) startOnTerminal() *subcommand {
 	c.t.Helper()
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	if err := unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0); err != nil {
-		c.t.Fatal(err)
-	}
-	n, err := unix.IoctlGetUint32(int(screen.Fd()), unix.TIOCGPTN)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|syscall.O_NOCTTY, 0)
+	screen, terminal, err := proctest.OpenTerminal()
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"herald/internal/testing/proctest"
 )
 
 // nodeClient drives one process of node/client.mjs.
@@ -38,7 +40,7 @@ func dialNode(t *testing.T, url string, header map[string]string) client {
 	}
 	c := &nodeClient{t: t, cmd: exec.Command("node", "node/client.mjs", url, string(headers)), pongs: make(chan struct{}, 16)}
 	c.cmd.Stderr = os.Stderr
-	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	c.cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"herald/internal/testing/childtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -52,7 +53,7 @@ func startTeamApp(t *testing.T, env ...string) *teamApp {
 		t.Fatal(err)
 	}
 	cmd.Stdout, cmd.Stderr = output, output
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
+	cmd.SysProcAttr = proctest.GroupAttr(syscall.SIGTERM)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -125,7 +126,7 @@ func startScreen(t *testing.T) string {
 func startGroup(t *testing.T, cmd *exec.Cmd, signal syscall.Signal) {
 	t.Helper()
 
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: signal}
+	cmd.SysProcAttr = proctest.GroupAttr(signal)
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("start %s: %v", cmd, err)
 	}

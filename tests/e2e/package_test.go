@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -46,7 +47,7 @@ func run(t *testing.T, dir, program string, args ...string) string {
 func linesOf(t *testing.T, cmd *exec.Cmd) <-chan string {
 	t.Helper()
 	cmd.Stderr = os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

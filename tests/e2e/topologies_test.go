@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -36,7 +37,7 @@ func TestIntegrationTopologies(t *testing.T) {
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), self, "-test.v", "-test.run=^("+strings.Join(onEveryTopology, "|")+")$")
 			cmd.Env = append(os.Environ(), "REDIS_TOPOLOGY="+string(kind))
-			cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+			cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 			out, err := cmd.CombinedOutput()
 			for _, name := range onEveryTopology {
 				if !strings.Contains(string(out), "--- PASS: "+name+" ") {

@@ -24,6 +24,7 @@ import (
 
 	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -218,7 +219,7 @@ func onScreen(t *testing.T, cmd *exec.Cmd, more ...string) {
 func (a *app) launch(cmd *exec.Cmd) *window {
 	a.t.Helper()
 	takeSeat(a.t)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.GroupAttr(syscall.SIGKILL)
 	if err := cmd.Start(); err != nil {
 		a.t.Fatalf("start %s: %v", cmd, err)
 	}

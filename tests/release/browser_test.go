@@ -17,6 +17,7 @@ import (
 
 	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -102,7 +103,7 @@ func startChromium(t *testing.T, chromium, url string) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(chromium, slices.Concat(chromiumtest.Flags, []string{"--remote-debugging-port=0", "--user-data-dir=" + profile, url})...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.GroupAttr(syscall.SIGKILL)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

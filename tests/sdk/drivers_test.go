@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 	"herald/sdk"
 )
@@ -72,7 +73,7 @@ func startDriver(t *testing.T, program string, args ...string) driver {
 	t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Env = []string{"PYTHONPATH=../../sdk/python/src", "DENO_NO_UPDATE_CHECK=1", "DO_NOT_TRACK=1", "HOME=" + t.TempDir()}
-	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Stderr, cmd.SysProcAttr = os.Stderr, proctest.Attr(syscall.SIGKILL)
 	in, out := json.NewEncoder(must(cmd.StdinPipe())), bufio.NewReader(must(cmd.StdoutPipe()))
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -55,7 +56,7 @@ func (s *installed) restart() {
 	s.t.Helper()
 	s.kill()
 	cmd := exec.Command("sh", "-c", `exec "$0" `+s.command, redistest.Program(s.t))
-	cmd.Dir, cmd.SysProcAttr = s.dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Dir, cmd.SysProcAttr = s.dir, proctest.Attr(syscall.SIGKILL)
 	if err := cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}

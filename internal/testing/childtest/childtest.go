@@ -10,8 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -25,7 +24,7 @@ func Start(t testing.TB, cmd *exec.Cmd) (in io.WriteCloser, lines *bufio.Scanner
 	if cmd.Stderr == nil {
 		cmd.Stderr = os.Stderr
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +97,7 @@ func (p *Process) Send(line string) {
 func (p *Process) Stop() {
 	p.t.Helper()
 	p.signal(syscall.SIGSTOP)
-	if err := unix.Waitid(unix.P_PID, p.cmd.Process.Pid, nil, unix.WSTOPPED, nil); err != nil {
+	if err := proctest.AwaitStop(p.cmd.Process.Pid); err != nil {
 		p.t.Fatalf("wait until the child process has stopped: %v", err)
 	}
 }

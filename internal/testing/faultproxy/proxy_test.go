@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"herald/internal/testing/proctest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -446,6 +448,7 @@ func TestCutReplies(t *testing.T) {
 // TestRename: a server that names itself leads its clients to a proxy on another address.
 func TestRename(t *testing.T) {
 	s := startServer(t, "")
+	proctest.RequireLinux(t) // elsewhere only 127.0.0.1 is local
 	p := StartAt(t, strings.Replace(s.addr, "127.0.0.1", "127.0.0.9", 1), s.addr)
 	p.Rename("127.0.0.1", "127.0.0.9")
 	c := dial(t, p)

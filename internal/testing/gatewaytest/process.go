@@ -18,9 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -89,7 +88,7 @@ func LaunchActivated(t testing.TB, program string, sockets []*os.File, env ...st
 	}
 	g.cmd.Env = environment(t, env)
 	g.cmd.Stdout, g.cmd.Stderr = g.stdout.file, g.stderr.file
-	g.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	g.cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	if err := g.cmd.Start(); err != nil {
 		t.Fatalf("start the gateway: %v", err)
 	}
@@ -107,7 +106,7 @@ func Refused(t testing.TB, env ...string) (code int, output string) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, Build(t))
 	cmd.Env = environment(t, env)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	b, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		t.Fatalf("the gateway runs with %q:\n%s", env, b)
@@ -287,7 +286,7 @@ func (g *Gateway) Pause() {
 	g.t.Helper()
 	g.signal(syscall.SIGSTOP)
 	// One thread takes the signal. Until that one gets a CPU, the others keep serving.
-	if err := unix.Waitid(unix.P_PID, g.PID(), nil, unix.WSTOPPED|unix.WNOWAIT, nil); err != nil {
+	if err := proctest.AwaitStop(g.PID()); err != nil {
 		g.t.Fatalf("wait until the gateway has stopped: %v", err)
 	}
 }
@@ -346,14 +345,11 @@ type output struct{ file *os.File }
 // newOutput leaves closing the file to the garbage collector: cleanups may still read it.
 func newOutput(t testing.TB) output {
 	t.Helper()
-	fd, err := unix.MemfdCreate("output", unix.MFD_CLOEXEC)
-	if err == nil {
-		_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_APPEND)
-	}
+	file, err := proctest.MemoryFile()
 	if err != nil {
 		t.Fatalf("a file for the gateway's output: %v", err)
 	}
-	return output{os.NewFile(uintptr(fd), "output")}
+	return output{file}
 }
 
 // String returns the complete lines.

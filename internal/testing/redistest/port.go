@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+
+	"herald/internal/testing/proctest"
 )
 
 // FreePort returns a TCP port on 127.0.0.1 that is free, and that no other caller gets until the
@@ -39,6 +41,8 @@ func FreeAddr(t testing.TB) string {
 
 // reserve holds a port until the test ends. It fails if the port is reserved or in use.
 func reserve(t testing.TB, port int) error {
+	proctest.RequireLinux(t)
+
 	// An abstract address: it leaves no file.
 	reservation, err := net.ListenPacket("unixgram", "@redistest-port-"+strconv.Itoa(port))
 	if err != nil {

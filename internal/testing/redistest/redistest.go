@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"golang.org/x/sys/unix"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 )
 
 // patience is the timeout for everything that must happen.
@@ -45,13 +45,14 @@ type Server struct {
 	logMu sync.Mutex
 }
 
-// Require returns the path of a program that the test starts. Under -short it
-// skips the test. If the program is not installed it calls Missing.
+// Require returns the path of a program that the test starts. Under -short, and on other systems
+// than Linux, it skips the test. If the program is not installed it calls Missing.
 func Require(t testing.TB, program string) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("-short starts no processes")
 	}
+	proctest.RequireLinux(t)
 	path, err := exec.LookPath(program)
 	if cache, _ := os.UserCacheDir(); err != nil {
 		path, err = exec.LookPath(filepath.Join(cache, "herald", "bin", program)) // see scripts/deps.sh
@@ -187,7 +188,7 @@ func (s *Server) signal(sig syscall.Signal) {
 		s.t.Fatalf("signal %v: %v", sig, err)
 	}
 	if sig == syscall.SIGSTOP { // on a busy machine, the server may serve more commands before it stops
-		if err := unix.Waitid(unix.P_PID, s.cmd.Process.Pid, nil, unix.WSTOPPED|unix.WNOWAIT, nil); err != nil {
+		if err := proctest.AwaitStop(s.cmd.Process.Pid); err != nil {
 			s.t.Fatalf("wait until redis-server has stopped: %v", err)
 		}
 	}
@@ -207,7 +208,7 @@ func (s *Server) Restart() {
 	cmd := exec.Command(s.path, s.args...)
 	cmd.Stdout, cmd.Stderr = (*logWriter)(s), (*logWriter)(s)
 	cmd.Env = append(os.Environ(), s.env...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	if err := cmd.Start(); err != nil {
 		s.t.Fatalf("start redis-server: %v", err)
 	}
