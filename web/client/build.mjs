@@ -5,6 +5,7 @@ import {mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:
 import {basename, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {build, transform} from 'esbuild';
+import {minify} from 'terser';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const out = process.argv[2] ?? join(here, 'dist');
@@ -55,14 +56,32 @@ const internalToClient = [
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
 ];
 
-const bundle = async (format, entryPoints, alsoInternal = []) => (await build({
+/** Terser makes esbuild's scripts another 3% smaller after compression. Returns them with their source maps. */
+async function shrink(format, {outputFiles}) {
+  const shrunk = [];
+
+  for (const {path, text} of outputFiles.filter((file) => file.path.endsWith('.js'))) {
+    const sourceMap = outputFiles.find((file) => file.path === `${path}.map`);
+    const {code, map} = await minify(text, {
+      module: format === 'esm',
+      compress: {passes: 2},
+      format: {ascii_only: format !== 'esm', preamble: '/*! herald-client | MIT */'},
+      sourceMap: {content: sourceMap.text, url: basename(sourceMap.path), includeSources: true},
+    });
+
+    shrunk.push({path, text: `${code}\n`}, {path: sourceMap.path, text: `${map}\n`});
+  }
+
+  return shrunk;
+}
+
+const bundle = async (format, entryPoints, alsoInternal = []) => shrink(format, await build({
   absWorkingDir: here, entryPoints, format,
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
   bundle: true, minify: true, sourcemap: true, target: 'es2022', charset: format === 'esm' ? 'utf8' : 'ascii', // modules are always UTF-8
   mangleProps: new RegExp(`^(${[...internal, ...alsoInternal].join('|')})$`),
   external: ['react'], plugins: [neighbours],
-  banner: {js: '/*! herald-client | MIT */'},
-})).outputFiles;
+}));
 const outputFiles = [
   ...await bundle('esm', {herald: 'src/herald.js', core: 'src/core.js'}, internalToClient),
   ...await bundle('esm', {inbox: '../inbox/inbox.js'}, ['connection', 'current', 'cut', 'offerSearch', 'pending', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate']),
