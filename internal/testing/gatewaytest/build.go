@@ -41,7 +41,7 @@ func Main(m *testing.M, options ...goleak.Option) {
 	goleak.VerifyTestMain(redistest.Settled(m), options...)
 }
 
-// fitDefaultTimeout leaves the second tier out of a plain `go test`, which ends a package after ten minutes.
+// fitDefaultTimeout leaves the slow tests out of a plain `go test`, which ends a package after ten minutes.
 func fitDefaultTimeout() {
 	flag.Parse()
 	value := func(name string) string { return flag.Lookup("test." + name).Value.String() }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"io/fs"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -181,14 +183,53 @@ func (r Release) Archived() (map[string][]byte, error) {
 }
 
 // Build returns the path of one of the release's programs, such as cmd/gateway. It is built
-// without the race detector.
+// without the race detector, and kept in the user's cache directory for later test runs.
 func (r Release) Build(t testing.TB, pkg string) string {
 	t.Helper()
+
 	cmd := r.Go(t, "build", "-buildvcs=false")
-	return produce(t, path.Base(pkg)+"-"+r.Version, func(file string) error {
+	compile := func(file string) error {
 		cmd.Args = append(cmd.Args, "-o", file, "./"+pkg)
 		return runGo(cmd)
-	})
+	}
+
+	name := path.Base(pkg) + "-" + r.Version
+
+	cache, err := r.cacheDir(r.Dir(t), pkg)
+	if err != nil {
+		return produce(t, name, compile)
+	}
+
+	file := filepath.Join(cache, name)
+	if err := createOnce(file, compile); err != nil {
+		t.Fatalf("build %s: %v", name, err)
+	}
+
+	return file
+}
+
+// cacheDir returns a lasting directory whose name depends on all that a program is built from. It fails for a
+// package of overlayDir, which changes with the checkout.
+func (r Release) cacheDir(source, pkg string) (string, error) {
+	if _, err := os.Stat(filepath.Join(source, pkg)); err != nil {
+		return "", err
+	}
+
+	modules, err := os.ReadFile(filepath.Join(source, "go.mod"))
+	if err != nil {
+		return "", err
+	}
+
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+
+	hash := fnv.New64a()
+	fmt.Fprintln(hash, r.commit, string(modules), runtime.Version(), runtime.GOARCH, os.Getenv("GOFLAGS"), os.Getenv("CGO_ENABLED"))
+	dir := filepath.Join(cache, "herald", "releases", fmt.Sprintf("%x", hash.Sum64()))
+
+	return dir, os.MkdirAll(dir, 0o755)
 }
 
 // Go returns a go command that runs in the release's module.
