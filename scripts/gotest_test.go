@@ -94,7 +94,7 @@ func TestGotest(t *testing.T) {
 		{"the slowest first", all, []string{slow}, 0, []string{"slowest tests:\n N s  m/a TestSlow\n N s  m/a TestFast\n"}},
 		{"parallel subtests have their own times", all, []string{parallel}, 0, []string{"slowest tests:\n N s  m/a TestP/sub\nskipped"}},
 		{"a test that hangs", []string{"-timeout=1s ./a"}, []string{hangs}, 1, []string{"panic: test timed out", "FAIL\tm/a\t"}},
-		{"several runs", []string{"-count=1 ./a", "-count=1 ./b"}, []string{fails, passes}, 1, []string{"FAIL\tm/a\t", "ok  \tm/b\t", "skipped: 0 of 2 tests"}},
+		{"several runs", []string{"-count=1 ./a", "-count=1 ./b"}, []string{fails, passes}, 1, []string{"FAIL\tm/a\t", "ok  \tm/b\t", "skipped: 0 of 2 tests", "\n1 passed, 1 failed, 0 skipped\n"}},
 		{"a failure beside skips", all, []string{fails, skips}, 1, []string{"loud", "--- FAIL: TestF", "FAIL\tm/a\t", "ok  \tm/b\t", "no moon: m/b TestS"}},
 		{"a panic", all, []string{panics}, 1, []string{"panic: boom", "FAIL\tm/a\t"}},
 		{"a package that does not compile", all, []string{broken, passes}, 1, []string{"undefined: y", "FAIL\tm/a [build failed]", "ok  \tm/b\t"}},

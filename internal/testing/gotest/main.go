@@ -5,13 +5,16 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // event is a line of go test -json.
@@ -42,6 +45,7 @@ func main() {
 	}
 	printSlowest(slowest)
 	printSkipped(tests)
+	printTotals(tests)
 	if slices.ContainsFunc(runs, func(r run) bool { return r.err != nil }) {
 		os.Exit(1)
 	}
@@ -67,25 +71,109 @@ func (r *run) execute(arguments []string) {
 		fmt.Println(err)
 		return
 	}
-	for lines := bufio.NewReader(out); ; {
-		line, err := lines.ReadBytes('\n')
-		var e event
-		if json.Unmarshal(line, &e) == nil {
+
+	r.follow(out, os.Stdout)
+	r.err = cmd.Wait()
+
+	if err := r.saveResults(slices.Contains(arguments, "-race")); err != nil {
+		fmt.Println(err)
+		r.err = err
+	}
+}
+
+// progressInterval is the longest time without a line of output.
+const progressInterval = 20 * time.Second
+
+// follow records the events of go test until they end, and reports progress while no package ends.
+func (r *run) follow(events io.Reader, progress io.Writer) {
+	lines := make(chan []byte)
+	go sendLines(events, lines) // ends by closing lines, which the loop waits for
+
+	start := time.Now()
+	ticker := time.NewTicker(progressInterval)
+	defer ticker.Stop()
+
+	for {
+		select {
+		case <-ticker.C:
+			elapsed := time.Since(start).Round(time.Second)
+			fmt.Fprintf(progress, "... %s: %d tests done; %s\n", elapsed, len(r.ended), r.activity())
+
+		case line, open := <-lines:
+			if !open {
+				return
+			}
+
+			var e event
+			if json.Unmarshal(line, &e) != nil {
+				fmt.Printf("%s", line)
+				continue
+			}
+
 			r.record(e)
-		} else {
-			fmt.Printf("%s", line)
-		}
-		if err != nil {
-			break
+			if r.test(e.Package, "").result != "" {
+				ticker.Reset(progressInterval)
+			}
 		}
 	}
-	r.err = cmd.Wait()
+}
+
+func sendLines(from io.Reader, lines chan<- []byte) {
+	defer close(lines)
+
+	reader := bufio.NewReader(from)
+	for {
+		line, err := reader.ReadBytes('\n')
+		lines <- line
+
+		if err != nil {
+			return
+		}
+	}
+}
+
+// activity says what the run is doing.
+func (r *run) activity() string {
+	var running []string
+	for _, t := range r.begun {
+		if t.pkg != "" && t.name == "" && t.result == "" {
+			running = append(running, t.pkg)
+		}
+	}
+
+	if len(running) == 0 {
+		return "compiling"
+	}
+
+	return "running " + strings.Join(running, ", ")
+}
+
+// saveResults appends a line for each test to the file that RESULTS names, if any.
+func (r *run) saveResults(race bool) error {
+	name := os.Getenv("RESULTS")
+	if name == "" {
+		return nil
+	}
+
+	var lines strings.Builder
+	for _, t := range r.ended {
+		fmt.Fprintf(&lines, "%s %s race=%t %s %.2f\n", t.pkg, t.name, race, t.result, t.seconds)
+	}
+
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+
+	_, err = file.WriteString(lines.String())
+
+	return errors.Join(err, file.Close())
 }
 
 // goTest returns the command for a run. The race detector needs cgo, so it gets that even with
 // CGO_ENABLED=0, but the programs that its tests build do not.
 func goTest(arguments []string) *exec.Cmd {
-	wrapper, env := "", os.Environ()
+	wrapper, env := "", append(os.Environ(), "RESULTS=") // the tests of this command run it too
 	if os.Getenv("CGO_ENABLED") == "0" && slices.Contains(arguments, "-race") {
 		wrapper, env = "env CGO_ENABLED=0", append(env, "CGO_ENABLED=1")
 	}
@@ -196,4 +284,13 @@ func printSkipped(tests []*test) {
 		}
 	}
 	fmt.Println()
+}
+
+func printTotals(tests []*test) {
+	count := map[string]int{}
+	for _, t := range tests {
+		count[t.result]++
+	}
+
+	fmt.Printf("%d passed, %d failed, %d skipped\n", count["pass"], count["fail"], count["skip"])
 }
