@@ -1,18 +1,51 @@
-#!/bin/sh
-# chaos.sh: the long versions of the fault scenarios and model tests, which also check limits on real time.
-# With REDIS_TOPOLOGY it leaves out the tests that choose their own servers, which include Clusters.
+#!/usr/bin/env bash
+# chaos.sh [SCENARIO...]: the long versions of the fault scenarios and model tests, which also check limits on
+# real time. Without an argument it runs them all, and goes on after a failure.
+#
+#	make chaos SCENARIOS='email restarts'
+#	make chaos SCENARIOS=faults FAULT=SIGSTOP    the faults of tests/chaos whose names match
+#	make chaos RACE=1                            with the race detector, which takes several times as long
+#
+# With REDIS_TOPOLOGY the default leaves out the scenarios that choose their own servers, which include Clusters.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/goenv.sh
+. scripts/steps.sh
 
-CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -v -timeout 60m \
-	-run 'Nothing|TheChecker' ./tests/chaos ${REDIS_TOPOLOGY:+-skip NothingOfABroadcast} -chaos.long
-go test -count=1 -run 'OfManyRecalled|TwoNodesDeliver|ScheduledSurvivesKills|ScheduledOnceThroughKills|ScheduledForTheSameSecond' ./tests/e2e \
-	-recalls.long -bulk.long
-go test -count=1 -v -run 'TenOrderlyRestarts' ./tests/channels -channels.long
-[ -z "${REDIS_TOPOLOGY:-}" ] || exit 0
+long() {
+	if [ -n "${RACE:-}" ]; then
+		CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -vet=off -v -timeout "${TIMEOUT:-60m}" "$@"
+	else
+		go test -count=1 -vet=off -v -timeout "${TIMEOUT:-60m}" "$@"
+	fi
+}
 
-go test -count=1 -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redis/redisx -redisx.timed
-go test -count=1 -run '^TestModel$' ./internal/store/inbox -long
-go test -count=1 -v -run 'DelaysBehind' ./fallback -backlog
-go test -count=1 -timeout "${TIMEOUT:-30m}" ./tests/model -model.steps 3000 -model.seed "$(date +%s)"
+step() {
+	case $1 in
+	faults) long -run "NothingAcknowledgedIsLost/scenarios/${FAULT:-}" ./tests/chaos -chaos.long ;;
+	checker) long -run 'TheCheckerCatches' ./tests/chaos -chaos.long ;;
+	fallbacks) long -run 'NothingStaysUnnoticed' ./tests/chaos -chaos.long ;;
+	email) long -run 'NothingIsMissingFromEmail' ./tests/chaos -chaos.long ;;
+	inbox) long -run 'NothingInAnInboxDiverges' ./tests/chaos -chaos.long ;;
+	recalls) long -run 'OfManyRecalled|TwoNodesDeliver' ./tests/e2e -recalls.long -bulk.long ;;
+	scheduled) long -run 'ScheduledSurvivesKills|ScheduledOnceThroughKills|ScheduledForTheSameSecond' ./tests/e2e -recalls.long -bulk.long ;;
+	restarts) long -run 'TenOrderlyRestarts' ./tests/channels -channels.long ;;
+	broadcast) long -run 'BroadcastIsMissedOrRepeated|BroadcastGoesBackToAnOlderEdit' ./tests/chaos -chaos.long ;;
+	broadcast-failover) long -run 'BroadcastIsMissedInAFailover' ./tests/chaos -chaos.long ;;
+	broadcast-slots) long -run 'BroadcastIsMissedWhileSlotsMove' ./tests/chaos -chaos.long ;;
+	failover) long -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redis/redisx -redisx.timed ;;
+	backlog) long -run 'DelaysBehind' ./fallback -backlog ;;
+	inbox-model) long -run '^TestModel$' ./internal/store/inbox -long ;;
+	model) long ./tests/model -model.steps 3000 -model.seed "$(date +%s)" ;;
+	esac
+}
+
+on_any_redis='faults checker fallbacks email inbox recalls scheduled restarts'
+on_their_own='broadcast broadcast-failover broadcast-slots failover backlog inbox-model model'
+
+if [ $# -eq 0 ] && [ -n "${REDIS_TOPOLOGY:-}" ]; then
+	# shellcheck disable=SC2086 # a list of words
+	set -- $on_any_redis
+fi
+
+run_steps "$on_any_redis $on_their_own" "$@"
