@@ -1,16 +1,20 @@
 #!/bin/sh
-# deps.sh [test|integration|compare]: lists what that target of make needs and this machine lacks,
-# then installs it: npm packages, programs from conda-forge, and as root Debian packages. `compare` is
-# for `make bench-compare`. The default is `test`.
-# It prints what it could not install and succeeds, unless CI is set.
+# deps.sh [lint|test|integration|compare [COMMAND...]]: installs what that target of make needs and this machine
+# lacks: npm packages, programs from conda-forge, and as root Debian packages. `compare` is for
+# `make bench-compare`. The default is `test`. Then it runs the command, and exits with its status.
+#
+# Its last lines say what it could not install, and how to install that. With CI set it fails instead of running
+# the command.
 set -eu
 cd "$(dirname "$0")/.."
 
-npm='' debian='' conda=''
+target=${1:-test}
+[ $# -eq 0 ] || shift
 
 # npm writes node_modules/.package-lock.json last, so an interrupted install counts as missing.
 need_npm() {
 	for dir; do
+		case "$npm " in *" $dir "*) continue ;; esac
 		installed=$dir/node_modules/.package-lock.json
 		[ -f "$installed" ] && [ -z "$(find "$dir/package-lock.json" -newer "$installed")" ] || npm="$npm $dir"
 	done
@@ -54,9 +58,9 @@ need_lint() {
 }
 
 need_test() {
-	need_lint
-	need_npm tests/e2e/node
+	need_npm web/client examples/team tests/e2e/node
 	for program in redis-server curl python3; do need_debian $program; done
+	need_debian cc gcc libc6-dev
 	need_debian chromium chromium fonts-liberation
 	need_debian chromium-headless-shell
 	need_debian luacheck lua-check
@@ -64,6 +68,7 @@ need_test() {
 }
 
 need_integration() {
+	need_lint
 	need_test
 	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
 	need_conda traefik=3 valkey-server=9
@@ -84,23 +89,24 @@ need_compare() {
 	need_debian /usr/lib/nginx/modules/ngx_nchan_module.so libnginx-mod-nchan
 }
 
-case ${1:-test} in
-test | integration | compare) "need_${1:-test}" ;;
-*) echo "usage: $0 [test|integration|compare]" >&2 && exit 2 ;;
+# find_missing sets npm, conda and debian to lists of words.
+find_missing() {
+	npm='' conda='' debian=''
+	"need_$target"
+}
+
+case $target in
+lint | test | integration | compare) find_missing ;;
+*) echo "usage: $0 [lint|test|integration|compare [COMMAND...]]" >&2 && exit 2 ;;
 esac
 
 [ -z "$npm" ] || echo "deps: npm will install the packages of$npm"
 [ -z "$conda" ] || echo "deps: micromamba will install$conda in $tools"
 [ -z "$debian" ] || echo "deps: apt-get will install$debian"
 
-# try WHAT COMMAND...: prints the command's output only if it fails.
+# try COMMAND...: prints the command's output only if it fails. report_missing names the consequence.
 try() {
-	what=$1
-	shift
-	log=$("$@" 2>&1) && return
-	printf '%s\n' "$log" >&2
-	echo "deps: not installed: $what. Tests that need it are skipped; with CI=true they fail."
-	[ -z "${CI:-}" ]
+	log=$("$@" 2>&1) || printf '%s\n' "$log" >&2
 }
 
 apt_install() {
@@ -117,18 +123,52 @@ apt_install() {
 	apt-get install -y --no-install-recommends --no-remove "$@"
 }
 
+# report_missing prints the commands that install what is missing, and fails if anything is.
+report_missing() {
+	[ -n "$npm$conda$debian" ] || return 0
+
+	echo
+	echo "INCOMPLETE: the tests and checks that need the following did not run. To install it:"
+
+	if [ -n "$debian" ]; then
+		echo "  # On Debian; elsewhere, install your system's packages of these programs."
+		echo "  sudo apt-get update && sudo apt-get install --no-install-recommends --no-remove$debian"
+	fi
+
+	if [ -n "$npm" ] && ! command -v npm >/dev/null 2>&1; then
+		echo "  # First install Node.js with npm: https://nodejs.org/en/download"
+	fi
+	for dir in $npm; do
+		echo "  npm --prefix $dir ci"
+	done
+
+	if [ -n "$conda" ] && ! command -v micromamba >/dev/null 2>&1; then
+		echo "  # First install micromamba: https://mamba.readthedocs.io"
+	fi
+	for package in $conda; do
+		echo "  micromamba create -y -p \"$tools/$package\" -c conda-forge $package"
+	done
+
+	return 1
+}
+
 # npm mostly waits for the network and the disk, so all directories are installed at once.
-installing='' failed=''
 for dir in $npm; do
-	try "the packages of $dir" npm --prefix "$dir" ci --no-audit --no-fund --loglevel=error &
-	installing="$installing $!"
+	try npm --prefix "$dir" ci --no-audit --no-fund --loglevel=error &
 done
-for process in $installing; do wait "$process" || failed=yes; done
-[ -z "$failed" ]
+wait
 for package in $conda; do
-	try "$package" micromamba create -y -p "$tools/$package" -c conda-forge "$package"
+	try micromamba create -y -p "$tools/$package" -c conda-forge "$package"
 done
 # shellcheck disable=SC2086 # a list of words
-[ -z "$debian" ] || try "${debian# }" apt_install $debian
+[ -z "$debian" ] || try apt_install $debian
 # tests/install takes the dependencies of Herald's module from this cache.
-[ "${1:-}" != integration ] || try "the Go modules" go mod download
+[ "$target" != integration ] || try go mod download
+
+find_missing
+[ -z "${CI:-}" ] || report_missing
+
+status=0
+"$@" || status=$?
+report_missing || true
+exit $status
