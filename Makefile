@@ -1,4 +1,4 @@
-# `make` alone lists the targets. .ci/run calls `make test` and `make integration`.
+# `make` alone lists the targets. .ci/run has the stages of CI.
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 # No target is a file.
@@ -20,36 +20,35 @@ build: ## bin/gateway, static
 	CGO_ENABLED=0 go build -trimpath -ldflags "-s -X main.version=$(VERSION)" -o bin/gateway ./cmd/gateway
 
 quick: ## package tests that start no processes, node --test: about a minute, nothing to install
-	scripts/tier.sh quick
+	scripts/suite.sh quick
 
 flakes: ## repeat the quick Go tests ROUNDS=20 times beside BUSY=3 busy loops; counts failures by test
-	scripts/tier.sh flakes
+	scripts/suite.sh flakes
 
-test: ## linters, package and end-to-end tests, the last release's guard, in 15 to 25 minutes; installs Redis and Chromium
-	scripts/deps.sh test
-	scripts/lint.sh && scripts/tier.sh first
+test: ## package tests on a real Redis, the simulation, the documented commands, the browser; installs what it lacks
+	@scripts/deps.sh test scripts/suite.sh test
 
-integration: deps windows ## proxies, frameworks, other browsers, attacks, the release before the last, more faults
-	scripts/tier.sh second
+integration: ## data directories, channels, faults, proxies, frameworks, other browsers, Valkey
+	@scripts/deps.sh integration scripts/suite.sh integration
 
-deps: ## install what both tiers of tests need, if it is missing
-	scripts/deps.sh integration
+deps: ## install what all tests need, if it is missing
+	@scripts/deps.sh integration
 
-lint: ## gofmt, plain Go, go vet, staticcheck, oxlint, tsc, ruff, mypy
-	scripts/lint.sh
+lint: ## gofmt, plain Go, go vet, staticcheck, types for macOS and Windows, oxlint, tsc, ruff, mypy
+	@scripts/deps.sh lint scripts/lint.sh
 
-windows: ## check that the gateway compiles for Windows, without the optimiser
-	GOOS=windows GOARCH=amd64 go build -trimpath -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/gateway
+windows: ## check the gateway's types for Windows, as `make lint` does
+	go run ./internal/testing/typecheck -platform windows/amd64 ./cmd/gateway
 
-released: deps ## the guard with the programs of all releases; the tiers build only the last two
+released: deps ## the guard with the programs of all releases; `.ci/run releases` has the last two
 	TIMEOUT=90m scripts/gotest.sh "-count=1 ./tests/release -release.all" \
 		"-count=1 -run ErasuresOfARelease|PushWithAReleasedClient ./tests/box ./tests/e2e -release.all"
 
-race: deps ## all end-to-end tests and fault scenarios with the race detector in their gateways
+race: deps ## all end-to-end tests and fault scenarios with the race detector; `.ci/run race` has some
 	scripts/gotest.sh "-count=1 -race -p 1 ./tests/e2e ./tests/chaos ./tests/deploy"
 
-chaos: deps ## minutes of faults while clients listen; prints the cost of each; REDIS_TOPOLOGY=cluster
-	scripts/chaos.sh
+chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster
+	scripts/chaos.sh $(SCENARIOS)
 
 soak: deps ## a day of load and faults on three nodes in SOAK=15m; fails if memory, goroutines, descriptors or keys grow; writes artefacts/soak.html
 	@mkdir -p artefacts

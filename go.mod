@@ -2,7 +2,7 @@ module herald
 
 go 1.26.8
 
-// `make test` installs npm packages while the linters run, and ./... fails on a directory that vanishes.
+// Some npm packages contain Go files, and ./... fails on a directory that npm removes meanwhile.
 ignore node_modules
 
 require (
@@ -49,6 +49,7 @@ require (
 	golang.org/x/term v0.48.0
 	golang.org/x/text v0.44.0
 	golang.org/x/time v0.15.0
+	golang.org/x/tools v0.52.1-0.20261106145633-d407941a339a
 	google.golang.org/protobuf v1.36.12
 	nhooyr.io/websocket v1.8.17
 )
@@ -84,6 +85,6 @@ require (
 	go.uber.org/atomic v1.12.0 // indirect
 	go.yaml.in/yaml/v4 v4.0.0 // indirect
 	golang.org/x/crypto v0.59.0 // indirect
-	golang.org/x/tools v0.52.1-0.20261106145633-d407941a339a // indirect
+	golang.org/x/mod v0.42.0 // indirect
 	gonum.org/v1/gonum v0.17.0 // indirect
 )

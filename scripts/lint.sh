@@ -1,5 +1,5 @@
 #!/bin/sh
-# lint.sh: runs the linters and type checkers of Go, JavaScript and Python.
+# lint.sh: runs the linters and type checkers of Go, JavaScript and Python. They use the build of `make test`.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/goenv.sh
@@ -10,20 +10,27 @@ unformatted=$(find . -name node_modules -prune -o -name '*.go' -exec gofmt -l {}
 echo "plain Go"
 go test -count=1 -vet=off -run "^TestNewFilesArePlainGo$" ./internal/testing/rules
 
-bin=$(mktemp -d)
-trap 'rm -rf "$bin"' EXIT
-GOBIN=$bin go install honnef.co/go/tools/cmd/staticcheck@v0.8.2
+export GOGC=400 GOMEMLIMIT=3GiB
 
 check() {
-	echo "go vet and staticcheck $*"
 	go vet "$@"
-	GOGC=400 GOMEMLIMIT=2GiB "$bin/staticcheck" "$@"
+	go run honnef.co/go/tools/cmd/staticcheck@v0.8.2 "$@"
 }
 
-# The linters compile every package with its tests. With -race that is the build that the tests use.
-(export CGO_ENABLED=1 GOFLAGS="$GOFLAGS -race" && check ./...)
-# These have files which that build leaves out.
-check -tags failpoints ./internal/base/failpoint ./internal/net/transport ./internal/testing/gatewaytest
+echo "go vet and staticcheck"
+check ./...
 
+# These have files which that build leaves out. A list of files spares compiling every dependency with the tags.
+for dir in internal/base/failpoint internal/net/transport internal/testing/gatewaytest; do
+	files=$(go list -tags race,failpoints -f "{{range .GoFiles}}$dir/{{.}} {{end}}{{range .TestGoFiles}}$dir/{{.}} {{end}}" ./$dir)
+	# shellcheck disable=SC2086 # a list of paths
+	check $files
+done
+
+echo "types for macOS and Windows"
+go run ./internal/testing/typecheck -platform darwin/arm64 -tests ./...
+go run ./internal/testing/typecheck -platform windows/amd64 ./cmd/gateway
+
+echo "JavaScript and Python"
 scripts/jslint.sh
 scripts/pylint.sh

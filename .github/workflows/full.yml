@@ -1,3 +1,4 @@
+# What is too slow for the stages of .ci/run, which pull.yml runs in the same night.
 name: full
 on:
   schedule:
@@ -21,7 +22,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3 # for what Debian lacks
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
       - run: make race
       - run: make chart
       - if: failure()

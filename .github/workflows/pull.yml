@@ -1,7 +1,10 @@
-# The two tiers of tests, side by side.
+# The stages of .ci/run, side by side.
 name: pull
 on:
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 permissions:
   contents: read
 concurrency:
@@ -12,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [test, integration]
+        stage: [test, lint, race, releases, integration]
     runs-on: ubuntu-latest
     # Debian, because scripts/deps.sh installs with apt-get; as root, because a test uses chroot.
     container:
@@ -31,11 +34,12 @@ jobs:
           path: |
             /go/pkg/mod
             ~/.cache/go-build
-          key: ${{ matrix.tier }}-${{ hashFiles('go.mod', 'go.sum') }}
-          restore-keys: ${{ matrix.tier }}-
+            ~/.cache/herald/releases
+          key: ${{ matrix.stage }}-${{ hashFiles('go.mod', 'go.sum', 'scripts/goenv.sh', 'tests/release/releases.txt') }}
+          restore-keys: ${{ matrix.stage }}-
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make "$TIER"
-        env: {TIER: "${{ matrix.tier }}"}
+      - run: .ci/run "$STAGE"
+        env: {STAGE: "${{ matrix.stage }}"}
       - if: failure()
         uses: actions/upload-artifact@v7
-        with: {name: "artefacts-${{ matrix.tier }}", path: artefacts, if-no-files-found: ignore}
+        with: {name: "artefacts-${{ matrix.stage }}", path: artefacts, if-no-files-found: ignore}

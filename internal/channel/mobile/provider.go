@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The mocks of FCM, APNs and Expo are made from their documents and source code, and "make integration" compares
+// The mocks of FCM, APNs and Expo are made from their documents and source code, and ".ci/run race" compares
 // our requests with those of firebase-admin, expo-server-sdk and @parse/node-apn.
 
 // provider sends to one app's devices through one service. It is safe for concurrent use.

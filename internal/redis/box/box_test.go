@@ -43,7 +43,7 @@ func open(t *testing.T, path string, programs ...string) *Dir {
 	return must(Open(path, Options{Getenv: func(name string) string { return map[string]string{"PATH": bin}[name] }}))
 }
 
-// eachServer runs a test on a new directory with Redis, and in the second tier with each version.
+// eachServer runs a test on a new directory with Redis, and in a TestIntegration… with each version.
 func eachServer(t *testing.T, test func(*testing.T, *Dir)) {
 	with := func(t *testing.T, program string) { test(t, open(t, t.TempDir(), program)) }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // EachVersion runs a subtest with the system's Redis, and with the newest Redis and Valkey, which
-// scripts/deps.sh installs for the second tier. It calls Missing for those that are not installed.
+// `make deps` installs. It calls Missing for those that are not installed.
 // program is a full path that ends in redis-server or valkey-server.
 func EachVersion(t *testing.T, test func(t *testing.T, program string)) {
 	t.Run("system-redis", func(t *testing.T) {

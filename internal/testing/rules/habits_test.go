@@ -100,10 +100,12 @@ func TestTheMakefileSelectsTestsThatExist(t *testing.T) {
 	}
 }
 
-// The tiers name each directory of tests, so a new one would be left out unnoticed.
+// The stages name each directory of tests, so a new one would be left out unnoticed.
 func TestTheTiersNameEveryDirectoryOfTests(t *testing.T) {
-	named := strings.Fields(strings.ReplaceAll(document(t, "scripts/tier.sh"), `"`, " "))
+	named := strings.Fields(strings.ReplaceAll(document(t, "scripts/suite.sh"), `"`, " "))
 	files, _ := fs.Glob(os.DirFS(top), "tests/*/*_test.go")
+	nested, _ := fs.Glob(os.DirFS(top), "tests/*/*/*_test.go")
+	files = append(files, nested...)
 	if len(files) == 0 {
 		t.Fatal("no tests")
 	}
@@ -111,7 +113,7 @@ func TestTheTiersNameEveryDirectoryOfTests(t *testing.T) {
 		dir := path.Dir(file)
 		_, err := os.Stat(filepath.Join(top, dir, "go.mod"))
 		if ownModule := err == nil; !ownModule && !slices.Contains(named, "./"+dir) {
-			t.Fatalf("scripts/tier.sh does not run %s", dir)
+			t.Fatalf("scripts/suite.sh does not run %s", dir)
 		}
 	}
 }
