@@ -4,7 +4,7 @@
 #
 #   - no debug information;
 #   - no inlining in our packages and go-redis, which otherwise has its clients' methods compiled again in
-#     each package that uses them;
+#     each package that uses them. The limiter keeps it for a test that counts an iterator's allocations;
 #   - less garbage collection in the compiler and the linker. The tests keep the default.
 GOFLAGS=$(go env GOFLAGS)
 case $GOFLAGS in
@@ -12,7 +12,7 @@ case $GOFLAGS in
 *)
 	GOFLAGS="-trimpath -ldflags=-w -gcflags=all=-dwarf=false \
 '-gcflags=herald/...=-dwarf=false -l' '-gcflags=github.com/redis/go-redis/...=-dwarf=false -l' \
-'-toolexec=env GOGC=400' $GOFLAGS"
+-gcflags=herald/limiter=-dwarf=false '-toolexec=env GOGC=400' $GOFLAGS"
 	;;
 esac
 export GOFLAGS CGO_ENABLED=0
