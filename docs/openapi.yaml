@@ -1763,9 +1763,6 @@ paths:
         members, and not of those who are added afterwards. One that is scheduled for later reaches
         whoever is a member then. Removing a member, leaving a workspace and erasing a user still
         stop that user's copies and fallbacks afterwards.
-
-        While a node of an older release runs, unfinished broadcasts and all fallbacks stop, and
-        `warnings` says so.
       security:
         - apiKey: [broadcast]
         - jwt: [broadcast]
@@ -2018,8 +2015,8 @@ paths:
                   complete:
                     type: boolean
                     description: |
-                      False while the index may lack a contact: beside a node of 0.7.0, and until a
-                      background scan has ended after a node's start or a loss of data.
+                      False while the index may lack a contact: until a background scan has ended
+                      after a node's start or a loss of data.
                   warnings: { $ref: '#/components/schemas/Warnings' }
               examples:
                 found:

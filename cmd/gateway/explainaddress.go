@@ -47,7 +47,7 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 	case err != nil:
 		note("Cannot search for this address: %s.", printable(err.Error()))
 	case !found.Complete:
-		note("The index of addresses is incomplete, so a user may be missing. A running gateway completes it once no older release runs.")
+		note("The index of addresses is incomplete, so a user may be missing. A running gateway completes it in the background.")
 	case len(found.UserIDs) == 0:
 		note("No contact has this address.")
 	}

@@ -30,14 +30,13 @@ type TopicBroadcasts interface {
 // TopicsDeps are what the routes for topics work with.
 type TopicsDeps struct {
 	Store      *topics.Store
-	Broadcasts func() TopicBroadcasts              // they are built later
-	AllUpdated func(context.Context) (bool, error) // whether every node knows the snapshots of deleted topics
+	Broadcasts func() TopicBroadcasts // they are built later
 }
 
 // Topics lets backends manage the members of topics.
 func Topics(deps TopicsDeps) module.Module {
 	store := deps.Store
-	api, guard := topicAPI{store, deps.Broadcasts, deps.AllUpdated}, module.Backend(auth.ScopeBroadcast)
+	api, guard := topicAPI{store, deps.Broadcasts}, module.Backend(auth.ScopeBroadcast)
 	return module.Module{
 		Routes: []module.Route{
 			{
@@ -77,7 +76,6 @@ func ofTopic(handle func(r module.Request, topic string) (any, error)) module.Ha
 type topicAPI struct {
 	store      *topics.Store
 	broadcasts func() TopicBroadcasts
-	allUpdated func(context.Context) (bool, error)
 }
 
 func (a topicAPI) change(r module.Request, topic string) (any, error) {
@@ -108,9 +106,6 @@ func (a topicAPI) change(r module.Request, topic string) (any, error) {
 	}{n, slices.Concat(topics.Doubts("topic", topic), topics.Doubts("add", c.Add...), topics.Doubts("remove", c.Remove...))}, err
 }
 
-const olderNodesWarning = "a node runs an older release, so this deletion has stopped the topic's unfinished broadcasts and all its " +
-	"pending fallbacks, even with pending=send: update all nodes"
-
 func (a topicAPI) delete(r module.Request, topic string) (any, error) {
 	pending := r.Query("pending")
 	if slices.ContainsFunc(pending, func(value string) bool { return value != "send" }) {
@@ -127,18 +122,6 @@ func (a topicAPI) delete(r module.Request, topic string) (any, error) {
 	warnings, err := a.warnOfWildcard(ctx, topic)
 	if err != nil {
 		return nil, err
-	}
-
-	if deletion.NeedsSnapshot() {
-		updated, err := a.allUpdated(ctx)
-		if err != nil {
-			return nil, err
-		}
-
-		if !updated {
-			deletion = topics.Deletion{At: deletion.At}
-			warnings = append(warnings, olderNodesWarning)
-		}
 	}
 
 	return deleted(warnings...), a.store.DeleteWithHistory(ctx, topic, deletion, a.broadcasts().DeletionLife())

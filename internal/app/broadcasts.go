@@ -23,10 +23,6 @@ func (s *broadcastSettings) Checks(*Config) []config.Check {
 // contact that follows the publisher's response.
 const announcedQuestion = "announced"
 
-// followersAbility is what all nodes must have before consecutive jobs share their steps. A node without it would not
-// apply an edit to the copies of a job that still waits.
-const followersAbility = "job-followers1"
-
 // autoAnnouncementTTL keeps a long history from greeting new users with months of announcements.
 const autoAnnouncementTTL = 7 * 24 * time.Hour
 
@@ -43,9 +39,8 @@ func (s *broadcastSettings) Module(g *Gateway) (module.Module, error) {
 	b := broadcast.New(g.commands, g.broker, g.hub, g.publisher.Copier(), g.members, broadcast.Options{
 		Keys: g.keys, Budget: g.budget, KeyLife: g.cfg.IdempotencyTTL, Backlog: s.BroadcastBacklog,
 		AnnouncementTTL: ttl, Fallbacks: g.cfg.fallback, Log: g.log,
-		Announced:  func(ctx context.Context) { g.members.Ask(ctx, announcedQuestion, nil) },
-		AllUpdated: func(ctx context.Context) bool { return g.members.AllHave(ctx, followersAbility) },
-		Recalled:   g.phones.Badges().Check,
+		Announced: func(ctx context.Context) { g.members.Ask(ctx, announcedQuestion, nil) },
+		Recalled:  g.phones.Badges().Check,
 	})
 	g.members.Answer(announcedQuestion, func(context.Context, []byte) ([]byte, error) { b.Changed(); return nil, nil })
 	g.broadcasts, g.publisher.Broadcasts = b, b

@@ -19,7 +19,7 @@ func nodes(g *Gateway) module.Module {
 	host, _ := os.Hostname() // without a name the address tells enough
 	g.members = membership.New(g.commands, g.node, membership.Options{
 		Keys: g.keys, Budget: g.budget, Log: g.log, Shared: g.cfg.SharedSettings(g.retention()),
-		Abilities: []string{g.cfg.permitsAbility(), snapshotsAbility, addressesAbility, followersAbility}, Forgetting: g.forgettingNode,
+		Abilities: g.abilities(),
 		Signalled: func() { g.notify(func(m module.Module) func() { return m.Wake }) },
 		About: membership.About{
 			Host: host, Listen: g.publicText(), Version: g.o.Version, Format: membership.Format, SendingPaused: g.cfg.sendingPaused(),
@@ -29,6 +29,19 @@ func nodes(g *Gateway) module.Module {
 	})
 
 	return module.Module{Run: g.members.Run, Channels: g.members.Channels()}
+}
+
+// abilities returns what other nodes may ask for with membership.AllHave. Keep an ability for as long as the last
+// release asks for it, or its nodes take this one for an old node.
+func (g *Gateway) abilities() []string {
+	return []string{
+		g.cfg.permitsAbility(),
+
+		// Only release 0.8.0 asks for these.
+		"topic-snapshots1", // removes users from the snapshots of deleted topics
+		"addresses1",       // updates the index of addresses with each contact
+		"job-followers1",   // applies an edit to the copies of a job that still waits
+	}
 }
 
 // HistoryNodes returns a retention.KeeperOptions.Nodes.
@@ -75,7 +88,7 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 
 	shared.Set("HERALD_LOG_LENGTH", fmt.Sprint(policy.Length))
 	shared.Set("HERALD_LOG_RETENTION", policy.Duration.String())
-	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of release 0.7.0 compare it
+	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of release 0.8.0 compare it
 		shared.Set("HERALD_LOG_RETENTION=auto", fmt.Sprint(policy.Auto))
 	}
 

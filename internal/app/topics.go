@@ -1,16 +1,10 @@
 package app
 
 import (
-	"context"
-
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/store/topics"
 )
-
-// snapshotsAbility is what all nodes must have before a deleted topic keeps its members for its broadcasts. A node
-// without it would leave a removed or erased user among them.
-const snapshotsAbility = "topic-snapshots1"
 
 // topicMembers stores the members of topics.
 func topicMembers(g *Gateway) module.Module {
@@ -23,6 +17,5 @@ func topicMembers(g *Gateway) module.Module {
 	return api.Topics(api.TopicsDeps{
 		Store:      g.topics,
 		Broadcasts: func() api.TopicBroadcasts { return g.broadcasts },
-		AllUpdated: func(ctx context.Context) (bool, error) { return g.members.CheckAllHave(ctx, snapshotsAbility) },
 	})
 }

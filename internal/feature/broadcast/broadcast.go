@@ -69,8 +69,6 @@ type Options struct {
 	Fallbacks []notify.FallbackRule
 	// Announced makes all nodes call Changed, and waits for them. Default: they hear of it a moment later.
 	Announced func(ctx context.Context)
-	// AllUpdated reports whether every node knows that a waiting job may have copies (followers.go). Default: true.
-	AllUpdated func(ctx context.Context) bool
 	// Recalled is called in the background with users whose badges may count a recalled announcement. Their copies stay
 	// until Contact or ApplyRecalls. It is retried after an error. Optional.
 	Recalled func(ctx context.Context, userIDs []string) error
@@ -115,9 +113,6 @@ func New(rdb redisx.Commands, br *broker.Broker, h *hub.Hub, p Publisher, nodes 
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Announced == nil {
 		o.Announced = func(context.Context) {}
-	}
-	if o.AllUpdated == nil {
-		o.AllUpdated = func(context.Context) bool { return true }
 	}
 	b := &Broadcasts{
 		rdb: rdb, broker: br, hub: h, publisher: p, nodes: nodes, o: o, topics: topics.Keys{Keyspace: o.Keys},

@@ -290,26 +290,3 @@ func TestDeletionRejectsAnUnknownPending(t *testing.T) {
 	n.responds("GET", "/topics/t/members", `"members":1`)
 	n.responds("DELETE", "/topics/t?pending=send", `{"deleted":true}`)
 }
-
-func TestDeletionKeepsNoMembersBesideAnOlderNode(t *testing.T) {
-	t.Parallel()
-	server := redistest.Start(t)
-	n := start(t, "REDIS_URL="+server.URL())
-	rdb := server.Client()
-
-	deleteTopic := func(want string, snapshots int) {
-		t.Helper()
-
-		n.members("add", "t", "ana")
-		n.responds("DELETE", "/topics/t?pending=send", want)
-		if keys := rdb.Keys(t.Context(), "topic:{t}:snapshot*").Val(); len(keys) != snapshots {
-			t.Errorf("the snapshots are %q", keys)
-		}
-	}
-
-	rdb.HSet(t.Context(), "herald:nodes", "older", "1")
-	deleteTopic("update all nodes", 0)
-
-	rdb.HDel(t.Context(), "herald:nodes", "older")
-	deleteTopic(`{"deleted":true}`, 1)
-}

@@ -49,15 +49,14 @@ func (j *job) openTogether(ctx context.Context) bool {
 	}
 
 	// On a slow disk even a read waits for the syncs of others, so these overlap.
-	var updated, unchanged bool
+	var unchanged bool
 	var checks sync.WaitGroup
-	checks.Go(func() { updated = b.o.AllUpdated(ctx) })
 	checks.Go(func() { unchanged = j.checkNotDeleted(ctx) == nil })
 
 	jobs := min(len(line), pageSize/len(users), stepSize(&j.r.draft))
 	followers := j.readFollowers(ctx, line[1:jobs])
 	checks.Wait()
-	if !updated || !unchanged || len(followers) == 0 {
+	if !unchanged || len(followers) == 0 {
 		return false
 	}
 

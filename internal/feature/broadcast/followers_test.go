@@ -165,22 +165,3 @@ func TestFollowersRunAloneAfterAFailedCopy(t *testing.T) {
 	}
 	q.has("ana", messages...)
 }
-
-func TestJobsShareNoStepsBesideAnOlderNode(t *testing.T) {
-	t.Parallel()
-	settings, held, resume := holdLookups(t)
-	q := startQueue(t, settings...)
-	q.members("add", "t", "ana")
-
-	ids, _ := q.sendNumbers(2)
-	q.rdb.HSet(t.Context(), "herald:nodes", "older", "1")
-	q.release(ids[0])
-	await.True(t, "the first job is about to publish", held)
-
-	if q.rdb.HExists(t.Context(), "broadcast:{jobs}:"+ids[1], "page").Val() {
-		t.Error("the second job has a page")
-	}
-
-	resume()
-	q.reach(ids[1], broadcast.Done)
-}

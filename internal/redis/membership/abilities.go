@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"maps"
 	"slices"
 )
 
@@ -16,47 +15,22 @@ func (m *Membership) AllHave(ctx context.Context, ability string) bool {
 
 // CheckAllHave is AllHave for a caller that must not take an outage for an old node. It fails with redisx.ErrUnavailable.
 func (m *Membership) CheckAllHave(ctx context.Context, ability string) (bool, error) {
-	return m.allHave(ctx, ability, m.livingIn)
-}
-
-// CheckAllListedHave is CheckAllHave, but includes dead nodes until they are forgotten (Options.Forgetting). A node
-// that has stopped cleanly has no abilities.
-func (m *Membership) CheckAllListedHave(ctx context.Context, ability string) (bool, error) {
-	return m.allHave(ctx, ability, func(counts map[string]string) []string {
-		return slices.DeleteFunc(slices.Collect(maps.Keys(counts)), func(name string) bool {
-			return name == signalField || identity(name) == m.node
-		})
-	})
-}
-
-func (m *Membership) allHave(ctx context.Context, ability string, among func(counts map[string]string) []string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
+
 	counts, err := m.rdb.HGetAll(ctx, m.nodesKey()).Result()
 	if err != nil {
 		return false, failure("list the nodes", err)
 	}
+
 	records, err := m.records(ctx)
 	if err != nil {
 		return false, err
 	}
-	return !slices.ContainsFunc(among(counts), func(name string) bool {
+
+	return !slices.ContainsFunc(m.livingIn(counts), func(name string) bool {
 		return !slices.Contains(records[name].Abilities, ability)
 	}), nil
-}
-
-// announceForgetting calls Options.Forgetting.
-func (m *Membership) announceForgetting(ctx context.Context, name string) error {
-	if m.o.Forgetting == nil || identity(name) == m.node {
-		return nil
-	}
-
-	records, err := m.records(ctx)
-	if err != nil {
-		return err
-	}
-
-	return m.o.Forgetting(ctx, records[name].Abilities)
 }
 
 // livingIn returns the other nodes in the hash of heartbeats that are not known to be dead.
@@ -66,5 +40,6 @@ func (m *Membership) livingIn(counts map[string]string) (names []string) {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }

@@ -42,9 +42,6 @@ type Options struct {
 	// the start. It is also called after a node has died, which may have had no time to signal. It
 	// must not block. Optional.
 	Signalled func()
-	// Forgetting is called before this node forgets another, with that node's abilities. After an error the node
-	// stays listed. Optional.
-	Forgetting func(ctx context.Context, abilities []string) error
 }
 
 // silentBeats is how many heartbeats a dead node has missed.
@@ -315,10 +312,6 @@ func (m *Membership) Condemn(ctx context.Context, name string) error {
 
 // Forget removes a dead node, of which nothing is left.
 func (m *Membership) Forget(ctx context.Context, name string) error {
-	if err := m.announceForgetting(ctx, name); err != nil {
-		return err
-	}
-
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 	if err := m.bury(ctx, name); err != nil {

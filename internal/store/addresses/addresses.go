@@ -7,7 +7,7 @@
 // A contact and its entry are in different slots, and no script can write both. Instead, whoever writes either one
 // compares them afterwards, and corrects the entry until they agree. After any race, the last writer leaves it right.
 //
-// Release 0.7.0 writes contacts without the index. A Scanner fills and cleans it, and knows when it is complete.
+// Releases before 0.8.0 stored contacts without the index. A Scanner fills and cleans it, and knows when it is complete.
 package addresses
 
 import (

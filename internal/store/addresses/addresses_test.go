@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,19 +23,17 @@ import (
 // node has what a gateway has of the index.
 type node struct {
 	*addresses.Scanner
-	t        *testing.T
-	rdb      *redis.Client
-	store    *recipients.Store
-	oldNodes atomic.Bool
+	t     *testing.T
+	rdb   *redis.Client
+	store *recipients.Store
 }
 
 func newNode(t *testing.T, server *redistest.Server) *node {
 	n := &node{t: t, rdb: server.Client()}
 	n.store = recipients.NewStore(n.rdb, redisx.Keyspace{}, time.Minute)
 	n.Scanner = addresses.NewScanner(n.store.Addresses(), addresses.ScannerOptions{
-		Janitor:       janitor.New(n.rdb, nil, nil, janitor.Options{Budget: time.Minute}),
-		AllNodesIndex: func(context.Context) (bool, error) { return !n.oldNodes.Load(), nil },
-		Log:           slog.New(slog.DiscardHandler),
+		Janitor: janitor.New(n.rdb, nil, nil, janitor.Options{Budget: time.Minute}),
+		Log:     slog.New(slog.DiscardHandler),
 	})
 
 	return n
@@ -212,9 +209,6 @@ func TestIndexIsIncompleteUntilAScanFollowsEachDoubt(t *testing.T) {
 
 	n.scan()
 	newNode(t, server).expect("ana@example.com", false)
-
-	n.oldNodes.Store(true)
-	n.expect("ana@example.com", false)
 }
 
 func TestScanThatBeganBeforeADoubtDoesNotCompleteTheIndex(t *testing.T) {

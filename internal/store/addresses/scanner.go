@@ -16,21 +16,16 @@ import (
 
 // The index is incomplete from each of these events until a scan has begun and ended:
 //
-//   - a node starts, because anything may have happened while none ran, such as a rollback or a restore
-//   - an old node is removed from the list of nodes; while it is listed, no scan completes the index
+//   - a node starts, because anything may have happened while none ran, such as an upgrade or a restore
 //   - Redis loses data, or an entry cannot be written
-//
-// Limit: A search misses the contacts that release 0.7.0's `gateway import` stores beside running nodes until the next
-// periodic scan, and `complete` does not show it. That scan comes within minutes for few contacts, and at least daily.
-// Restart a node to start it at once.
 
 const (
 	pollEvery = 15 * time.Second
 	minPause  = 250 * time.Millisecond // between two checks of the state
 
 	// The time between two scans, as multiples of the duration of the last.
-	periodicFactor = 500
-	oldNodesFactor = 10
+	periodicFactor  = 500
+	fullRedisFactor = 10
 
 	minInterval = time.Minute // of periodic scans
 	maxInterval = 24 * time.Hour
@@ -44,10 +39,7 @@ var failureBackoff = retry.Backoff{Initial: time.Second, Max: 15 * time.Second}
 type ScannerOptions struct {
 	// Janitor sets the pace, and keeps two nodes from scanning at once.
 	Janitor *janitor.Janitor
-	// AllNodesIndex reports whether every listed node, dead or alive, writes the index. Before a node that does not
-	// is removed from the list, Index.Invalidate must have succeeded.
-	AllNodesIndex func(context.Context) (bool, error)
-	Log           *slog.Logger
+	Log     *slog.Logger
 }
 
 // Scanner searches an Index, and keeps it complete.
@@ -57,8 +49,7 @@ type Scanner struct {
 	o     ScannerOptions
 
 	// Owned by Run.
-	ended time.Time // of this node's last scan, also one that failed
-	took  time.Duration
+	took time.Duration // by this node's last scan, also one that failed
 }
 
 // NewScanner returns a Scanner. The index is incomplete until Run has scanned.
@@ -85,7 +76,7 @@ func (s *Scanner) Run(ctx context.Context) {
 			redisx.Sleep(ctx, failureBackoff.Max)
 		case redisx.Full(err):
 			s.o.Log.Debug("the index of addresses is incomplete until Redis has room", "error", err)
-			redisx.Sleep(ctx, max(5*time.Second, oldNodesFactor*s.took))
+			redisx.Sleep(ctx, max(5*time.Second, fullRedisFactor*s.took))
 		default:
 			failures++
 			s.o.Log.Debug("cannot scan the contacts, will retry", "error", err) // an outage is reported elsewhere
@@ -109,13 +100,12 @@ func (s *Scanner) scanIfNeeded(ctx context.Context) error {
 		return err
 	}
 
-	state, err := s.state(ctx)
+	state, err := s.index.state(ctx)
 	if err != nil {
 		return err
 	}
 
-	catchUp := state.oldNodes && time.Since(s.ended) > max(time.Second, oldNodesFactor*s.took)
-	if state.scanned && !state.due && !catchUp {
+	if state.scanned && !state.due {
 		return nil
 	}
 
@@ -125,10 +115,7 @@ func (s *Scanner) scanIfNeeded(ctx context.Context) error {
 // scan cleans before it fills, because only cleaning works in a full Redis.
 func (s *Scanner) scan(ctx context.Context) error {
 	began := time.Now()
-	defer func() {
-		s.ended = time.Now()
-		s.took = s.ended.Sub(began)
-	}()
+	defer func() { s.took = time.Since(began) }()
 
 	epochs, err := s.index.beginScan(ctx)
 	if err != nil {

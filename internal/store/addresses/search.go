@@ -21,16 +21,16 @@ type Result struct {
 // redisx.ErrUnavailable.
 func (s *Scanner) Search(ctx context.Context, address string) (Result, error) {
 	// The state comes first, because a scan may end while the entries are read.
-	state, err := s.state(ctx)
+	state, err := s.index.state(ctx)
 	if err != nil {
 		return Result{}, err
 	}
-	if !state.complete() {
+	if !state.scanned {
 		s.index.wakeScanner()
 	}
 
 	result, err := s.index.find(ctx, address)
-	result.Complete = result.Complete && state.complete()
+	result.Complete = result.Complete && state.scanned
 
 	return result, err
 }

@@ -24,12 +24,9 @@ const stateLife = 2 * maxInterval
 
 // state is what is known about the index.
 type state struct {
-	scanned  bool // a whole scan has followed the last doubt
-	due      bool // it is time for the periodic scan
-	oldNodes bool // a node may be writing contacts without the index
+	scanned bool // a whole scan has followed the last doubt
+	due     bool // it is time for the periodic scan
 }
-
-func (s state) complete() bool { return s.scanned && !s.oldNodes }
 
 // Doubt makes the index incomplete until the next scan. It never blocks: the Scanner tells the other nodes.
 func (x *Index) Doubt() {
@@ -80,15 +77,8 @@ func (x *Index) stateKeys(ctx context.Context) (keys []string) {
 	return keys
 }
 
-func (s *Scanner) state(ctx context.Context) (state, error) {
-	x := s.index
-
-	// The nodes come first, because an old one invalidates the index before it leaves the list.
-	allIndex, err := s.o.AllNodesIndex(ctx)
-	if err != nil {
-		return state{}, err
-	}
-	result := state{scanned: x.doubts.Load() == x.recorded.Load(), oldNodes: !allIndex}
+func (x *Index) state(ctx context.Context) (state, error) {
+	result := state{scanned: x.doubts.Load() == x.recorded.Load()}
 
 	keys := x.stateKeys(ctx)
 	replies, err := x.send(ctx, len(keys), func(i int) *redis.Cmd {

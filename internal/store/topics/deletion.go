@@ -23,8 +23,8 @@ type Deletion struct {
 	saved int64 // members that its snapshot began with
 }
 
-// NeedsSnapshot reports whether the topic's broadcasts still need its members.
-func (d Deletion) NeedsSnapshot() bool { return d.Oldest != 0 || d.Send }
+// needsSnapshot reports whether the topic's broadcasts still need its members.
+func (d Deletion) needsSnapshot() bool { return d.Oldest != 0 || d.Send }
 
 // Serves reports whether a broadcast that belongs to the deletion gets its recipients from the snapshot. The lower
 // bound keeps a later broadcast from the former members if the clock is set back.

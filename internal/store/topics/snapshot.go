@@ -43,7 +43,7 @@ func (s *Store) DeleteWithHistory(ctx context.Context, topic string, d Deletion,
 	switch {
 	case members == 0:
 		err = s.retireNewest(ctx, topic, life) // this may be a retry
-	case d.NeedsSnapshot():
+	case d.needsSnapshot():
 		s.deleted.Add(1)
 		s.removed.Add(members)
 		err = s.retire(ctx, topic, s.keys.Snapshot(topic, d), life)
@@ -63,7 +63,7 @@ func (s *Store) record(ctx context.Context, topic string, d Deletion, life time.
 	defer cancel()
 
 	keys := []string{s.keys.Members(topic), s.keys.Deletions(topic), s.keys.Snapshot(topic, d)}
-	members, err := recordScript.Run(ctx, s.rdb, keys, d.At, life.Milliseconds(), d.encode(), d.NeedsSnapshot(), d.Oldest).Uint64()
+	members, err := recordScript.Run(ctx, s.rdb, keys, d.At, life.Milliseconds(), d.encode(), d.needsSnapshot(), d.Oldest).Uint64()
 	if err != nil {
 		return 0, redisx.Unavailable("delete a topic", err)
 	}
