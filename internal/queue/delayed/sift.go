@@ -3,8 +3,6 @@ package delayed
 import (
 	"context"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/queue/due"
 )
 
@@ -72,15 +70,12 @@ func (r *removal) Next(ctx context.Context) (more bool, _ error) {
 }
 
 func (r *removal) remove(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, r.q.o.Budget)
-	defer cancel()
+	entries := make([]any, len(r.stored))
+	for i, entry := range r.stored {
+		entries[i] = entry
+	}
 
-	_, err := r.q.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		p.ZRem(ctx, r.q.keys.indexKey(r.shard), indexMembers(r.stored)) // first: a claimed entry needs no index
-		p.ZRem(ctx, r.q.keys.dueKey(r.shard), r.stored)
-		return nil
-	})
-	return err
+	return r.q.runIndexed(ctx, removeScript, r.shard, entries...).Err()
 }
 
 func (*removal) Work(context.Context) error { return nil }
