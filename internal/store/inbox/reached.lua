@@ -4,15 +4,11 @@
 -- them. It replaces what was recorded for that receiver, unless it was overtaken. A line may go on with a tab, a
 -- shorter record, a tab and what that leaves to its run (runs.go). Returns {}.
 
---#include changeset.lua
---#settings REACHED RUN WIDTH LATE LIFETIME
---#fields deadline:number id:number deliveries
+--#include changeset.lua deadline.lua
+--#settings REACHED RUN WIDTH LIFETIME
+--#fields id:number deliveries
 
--- As change.lua, but without reading the user's state.
-local op = rowAt(1)
-if now > op.deadline then
-  return { LATE, digits(now) }
-end
+-- Unlike openInbox, this does not read the user's state.
 local box = { log = op.log, changes = op.changes, horizon = now - LIFETIME + 1 }
 
 -- Is put without keepChanges, which is needed only once.
