@@ -16,23 +16,52 @@
 --#include queue.lua
 --#settings LEASE
 
-local OWN = 4 -- where the job's own progress begins in ARGV
-local token, pause, known = ARGV[2], ARGV[3], ARGV[OWN + 1]
-
-local function progressAfter(at) return at + 4 + ARGV[at + 3] end
-
--- Stores the progress that begins at an index of ARGV, also in the loaded record j.
-local function storeProgress(j, at)
-  local first, last = at + 4, progressAfter(at) - 1
-  if first < last then
-    redis.call('HSET', job, unpack(ARGV, first, last))
+-- Returns a function that returns the next value of a list with each call.
+local function reader(list, skipped)
+  local at = skipped
+  return function()
+    at = at + 1
+    return list[at]
   end
-  for i = first, last, 2 do
-    j[ARGV[i]] = ARGV[i + 1] ~= '' and ARGV[i + 1]
+end
+
+-- Both begin after what belongs to queue.lua.
+local nextKey = reader(KEYS, 9)
+local nextArg = reader(ARGV, 1)
+
+-- Returns the next job's progress, or nil after the last.
+local function nextProgress()
+  local progress = { id = nextArg() }
+  if not progress.id then
+    return nil
+  end
+
+  progress.rev = nextArg()
+  progress.served = nextArg()
+  progress.changes = {}
+  for i = 1, tonumber(nextArg()) do
+    progress.changes[i] = nextArg()
+  end
+  return progress
+end
+
+local token = nextArg()
+local pause = nextArg()
+local own = nextProgress()
+
+-- Stores a job's progress, also in its loaded record j.
+local function storeProgress(j, progress)
+  local changes = progress.changes
+  if changes[1] then
+    redis.call('HSET', job, unpack(changes))
+  end
+  for i = 1, #changes, 2 do
+    local field, value = changes[i], changes[i + 1]
+    j[field] = value ~= '' and value
   end
 
   local served = {}
-  for page in string.gmatch(ARGV[at + 2], '[^\v]+') do
+  for page in string.gmatch(progress.served, '[^\v]+') do
     served[#served + 1] = '0'
     served[#served + 1] = page
   end
@@ -43,20 +72,23 @@ end
 
 -- Stores the followers' progress, up to the first that has changed or no longer waits. Returns for how many.
 local function storeFollowers()
-  local stored, at = 0, progressAfter(OWN)
-  while ARGV[at] do
-    job, pages, id = KEYS[10 + 2 * stored], KEYS[11 + 2 * stored], ARGV[at]
+  local stored = 0
+  for progress in nextProgress do
+    job = nextKey()
+    pages = nextKey()
+    id = progress.id
+
     local follower = load()
-    if not follower.place or follower.rev ~= ARGV[at + 1] or redis.call('ZSCORE', due, id) then
+    if not follower.place or follower.rev ~= progress.rev or redis.call('ZSCORE', due, id) then
       break
     end
 
-    storeProgress(follower, at)
+    storeProgress(follower, progress)
     if follower.sent then
       leaveLines(follower)
       finish(follower)
     end
-    stored, at = stored + 1, progressAfter(at)
+    stored = stored + 1
   end
 
   job, pages, id = KEYS[1], KEYS[2], ARGV[1]
@@ -81,7 +113,7 @@ if not j.mode then -- it has expired or was deleted, and must not block its topi
 end
 
 local followers = storeFollowers()
-storeProgress(j, OWN)
+storeProgress(j, own)
 
 if not j.begun and not begin(j) then
   return reply('ended')
@@ -93,7 +125,7 @@ if j.sent or j.recalled then
     return reply(awaited and 'ended' or 'finished')
   end
   redis.call('HDEL', job, 'place')
-elseif known ~= j.rev and not isFirst(j) then
+elseif own.rev ~= j.rev and not isFirst(j) then
   if not j.page then -- it has no copies yet
     redis.call('HSET', job, 'applied', j.rev)
   end
@@ -106,4 +138,4 @@ if pause ~= '' then
 end
 token = digits(now + LEASE)
 redis.call('ZADD', due, token, id)
-return reply('held', token, digits(followers), unpack(known ~= j.rev and redis.call('HGETALL', job) or {}))
+return reply('held', token, digits(followers), unpack(own.rev ~= j.rev and redis.call('HGETALL', job) or {}))
