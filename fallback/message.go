@@ -41,7 +41,11 @@ func (m *message) content() delivery.Message {
 		c.ID = newest.itemID
 	}
 	c.Groups = m.groups()
-	c.Contact = m.contact()
+
+	if m.hasContact() {
+		zone := newest.choice.Document.DigestZone(newest.contact)
+		c.Contact = new(newest.contact.ForDelivery(zone))
+	}
 
 	if m.window == 0 {
 		c.Resend = newest.resend
@@ -66,16 +70,11 @@ func (m *message) content() delivery.Message {
 	return c
 }
 
-// contact returns delivery.Message.Contact.
-func (m *message) contact() *delivery.Contact {
-	it := m.items[0]
-	if !it.isEmail() || it.contact.Email == "" {
-		return nil
-	}
+// hasContact reports whether the message is an e-mail whose address has been read already.
+func (m *message) hasContact() bool {
+	newest := m.items[0]
 
-	c := it.contact
-
-	return &delivery.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey, Zone: it.choice.Document.DigestZone(c)}
+	return newest.isEmail() && newest.contact.Email != ""
 }
 
 // schedule returns delivery.Digest.Schedule. A Monday's digest that has both daily and weekly kinds is a daily one.
@@ -162,7 +161,7 @@ func (m *message) ready() bool {
 // queue puts the message into the channel's queue. If the user has no receiver it reports false, and the message is
 // ready instead.
 func (m *message) queue(ctx context.Context) (queued bool, _ error) {
-	if m.contact() == nil {
+	if !m.hasContact() {
 		has, err := m.ch.queue.HasReceiver(ctx, m.entry.UserID)
 		m.empty = !has
 		if m.empty || err != nil {

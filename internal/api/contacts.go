@@ -66,7 +66,7 @@ func Bounces(store *bounces.Store) module.Module { return module.Module{Erase: s
 func ContactLookup(store *recipients.Store) email.Contacts {
 	return func(ctx context.Context, userID string) (email.Contact, error) {
 		c, err := store.Contact(ctx, userID)
-		return email.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey, Zone: c.Zone()}, err
+		return c.ForDelivery(c.Zone()), err
 	}
 }
 

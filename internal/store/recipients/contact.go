@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/delivery"
 	"herald/internal/message/translation"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/addresses"
@@ -88,6 +89,11 @@ func (c Contact) Zone() *time.Location {
 	}
 	zone, _ := location(c.Timezone)
 	return zone
+}
+
+// ForDelivery returns the contact as a channel needs it, for an e-mail that shows times in zone, which may be nil.
+func (c Contact) ForDelivery(zone *time.Location) delivery.Contact {
+	return delivery.Contact{Email: c.Email, Locale: c.Locale, LinkKey: c.LinkKey, Zone: zone}
 }
 
 func validEmail(s string) bool {
