@@ -16,6 +16,8 @@
 // until a minute after it has crashed. It subscribes through one random server. If that hangs, its
 // deliveries pause for about 0.5 s, or up to 2 s on an idle node. A node that finds no SSUBSCRIBE at
 // its start must be restarted after Redis is upgraded.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package broker
 
 import (
@@ -42,8 +44,6 @@ var ErrMismatch = errors.New("broker: idempotency key used with another request"
 const defaultIdempotencyTTL = 24 * time.Hour
 
 // Options configures a Broker. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	LogLength      int            // notifications kept per user; default 1000
 	LogRetention   time.Duration  // how long they are kept; default 7 days

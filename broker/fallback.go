@@ -32,8 +32,6 @@ import (
 // reference that is written, and those that ask for an earlier message. Its code ends with via.GroupMark.
 
 // Fallbacks names the keys of that queue.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func Fallbacks(keys redisx.Keyspace) delayed.Keys {
 	return delayed.Keys{Keyspace: keys, Queue: "fallback"}
 }
@@ -124,8 +122,6 @@ var ErrNotYet = errors.New("broker: not published yet")
 
 // FallbackID returns which notification an entry of the queue is about, 0 if it was not published.
 // Errors: ErrNotYet, redisx.ErrUnavailable.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) FallbackID(ctx context.Context, e delayed.Entry, reference string) (notify.ID, error) {
 	if !strings.HasPrefix(reference, referenceMark) {
 		return offsetID(e, reference), nil
@@ -145,8 +141,6 @@ func (b *Broker) FallbackID(ctx context.Context, e delayed.Entry, reference stri
 // DropNeedless finds the entries whose notification was removed, or for which needless accepts what the
 // user has done, and drops their references. It takes a few round trips for all of them, and may miss
 // some: needless gets only Read, Archived, Seen and the acks of Devices, and perhaps not all that hold.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) DropNeedless(ctx context.Context, entries []delayed.Entry, references []string, needless func(i int, n inbox.Notification) bool) (dropped []bool) {
 	questions := make([]inbox.Question, len(entries))
 	for i, e := range entries {
@@ -178,8 +172,6 @@ func offsetID(e delayed.Entry, reference string) notify.ID {
 
 // KnownReference returns a reference for an entry whose notification is known. DropFallback does not
 // affect it.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func KnownReference(e delayed.Entry, id notify.ID) string {
 	return strconv.FormatInt(int64(id)-e.Added, 10)
 }

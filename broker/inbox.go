@@ -16,8 +16,6 @@ func (o Options) forInbox() inbox.Options {
 }
 
 // Boxes returns the users' inboxes. It is for Herald's own packages: its API may change in any release.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) Boxes() *inbox.Boxes { return b.boxes }
 
 func (b *Broker) newBoxes() *inbox.Boxes {

@@ -3,8 +3,6 @@ package broker
 import "herald/internal/store/recipients"
 
 // Preferences returns the users' stored preferences, which every publish obeys.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) Preferences() *recipients.Store { return b.preferences }
 
 // reportDecisions tells the store what the script has made of a request's drafts, if it ran.

@@ -11,8 +11,6 @@ import (
 )
 
 // Bus returns this node's subscription. It is for Herald's own packages: its API may change in any release.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) Bus() *pubsub.Bus { return b.bus }
 
 // Single reports whether all keys are on one server. Reading the states of many users at once needs that.

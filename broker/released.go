@@ -14,8 +14,6 @@ import (
 // this package: Herald calls those packages directly, through Broker.Boxes and Broker.Bus. Add nothing here.
 
 // The types of an inbox.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type (
 	Page            = inbox.Page            // a range of a user's log
 	Item            = inbox.Item            // a notification with its marks
@@ -201,15 +199,11 @@ func (b *Broker) ForgetExpiries(ctx context.Context, userID string) error {
 
 // FollowGroup returns the newest item of the group whose fallback the event first has planned. From then on,
 // the group's next event plans another. It fails with redisx.ErrUnavailable.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) FollowGroup(ctx context.Context, userID string, first notify.ID) (inbox.Newest, error) {
 	return b.boxes.Follow(ctx, userID, first)
 }
 
 // The types of a subscription.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type (
 	// Handlers are called by Listen, all on its receive loop. None may block.
 	Handlers = pubsub.Handlers

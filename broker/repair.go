@@ -15,8 +15,6 @@ import (
 
 // Local is the access of a repair to the sockets of this node (hub.Hub). While the broker checks all local
 // users after a resubscription, the hub holds back newer frames.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Local interface {
 	pubsub.Users
 	HoldBack(userIDs []string) // delivers nothing newer until Repair

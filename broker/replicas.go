@@ -12,8 +12,6 @@ func (b *Broker) WaitsForReplicas() bool { return b.o.WaitReplicas > 0 }
 // AwaitReplicas returns when Options.WaitReplicas replicas have everything that any client has written
 // before the call; on a Redis Cluster, everything in those slots. It fails with redisx.ErrUnconfirmed
 // if they take longer than Options.WaitTimeout. Publish waits by itself.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (b *Broker) AwaitReplicas(ctx context.Context, slots redisx.SlotRange) error {
 	if !b.WaitsForReplicas() {
 		return nil

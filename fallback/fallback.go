@@ -27,6 +27,8 @@
 // Plain fallbacks via webpush and webhook are in the queue fallback. Those with e-mail, a digest or a group are in
 // fallback2, and those with any other channel in fallback3 (via.LaneOf). A node claims only from the queues that it
 // knows, so it never takes what it cannot send. The lanes of internal/store/schedule have the same reason.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package fallback
 
 import (
@@ -60,8 +62,6 @@ import (
 )
 
 // Deps are what a Fallback works with.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Deps struct {
 	Inbox Inbox // Required.
 	// Channels are those that this node can send on. What is for another is left to a node that has
@@ -92,8 +92,6 @@ type Deps struct {
 }
 
 // Inbox has the users' notifications (broker.Broker). Package broker exports the types of its methods.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Inbox interface {
 	// Notification returns a notification as it is now, with who has it.
 	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
@@ -106,8 +104,6 @@ type Inbox interface {
 }
 
 // Options configures a Fallback. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Keys  redisx.Keyspace // names of the Redis keys
 	Queue delayed.Options
@@ -245,8 +241,6 @@ func (f *Fallback) Forget(ctx context.Context, userID string) error {
 }
 
 // ForgetTraced is Forget that searches only where the user's notifications can have left something.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (f *Fallback) ForgetTraced(ctx context.Context, userID string, where delayed.Trace) (err error) {
 	if f == nil {
 		return nil

@@ -16,8 +16,6 @@ import (
 //
 // A single message no longer knows its fallback's Unless, so acks do not cancel it. After an error the
 // channel must try again later.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame string) (m delivery.Message, ok bool, err error) {
 	ch := named(f.channels, name)
 	if ch == nil {

@@ -8,8 +8,6 @@ import (
 )
 
 // Reports returns what each of this node's channels has done. A queued channel reports for itself.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (f *Fallback) Reports() map[string]delivery.Report {
 	reports := map[string]delivery.Report{}
 	for _, ch := range f.channels {

@@ -44,8 +44,6 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 
 // Undelivered records that a message has failed after a service had accepted it. If it was a digest, id is its newest
 // notification, and the others are corrected too. While Redis is down it waits, until ctx ends.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id notify.ID, o delivery.Outcome) {
 	d := inbox.Record{Delivery: deliveryOf(o), Address: o.Address}
 	f.report(ctx, channel, userID, id, d)

@@ -5,6 +5,8 @@
 // While Redis is down, Get fails with redisx.ErrUnavailable. Changes are kept, the
 // newest count of each user only, and written when Redis is back. On a Redis Cluster that
 // holds for the users of each shard on their own.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package presence
 
 import (
@@ -53,8 +55,6 @@ type Nodes interface {
 }
 
 // Options configures a Tracker. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Lifetime time.Duration   // of an entry, renewed after a third of it; default 30 days
 	Check    time.Duration   // between two looks for dead nodes; default 1 s

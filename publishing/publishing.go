@@ -10,6 +10,8 @@
 // On a Redis Cluster, the rate limit is checked before the publish, so a failed publish counts. A batch
 // with scheduled items publishes to its first unscheduled user first; if that fails, nothing takes
 // effect. After a partial failure, Idempotency-Replay appears once a retry has nothing left to publish.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package publishing
 
 import (
@@ -41,8 +43,6 @@ type Recipients interface {
 }
 
 // Schedule stores notifications until they are due (schedule.Scheduler).
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Schedule interface {
 	Add(ctx context.Context, items []schedule.Item, f schedule.Fence) ([]schedule.Placed, error)
 	AddPending(ctx context.Context, items []schedule.Item, f schedule.Fence, commit string) ([]schedule.Placed, error)
@@ -53,8 +53,6 @@ type Schedule interface {
 
 // Publisher publishes the requests of all clients. Every field is required, except Recipients and
 // Fallbacks: without Recipients everyone wants everything.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Publisher struct {
 	Broker     *broker.Broker
 	Limit      *limiter.Limiter // by client; 1 for each recipient of each notification
@@ -74,8 +72,6 @@ type Publisher struct {
 }
 
 // Receipt is the result for one recipient of one notification.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Receipt struct {
 	broker.Receipt
 	Scheduled *schedule.Placed // not nil: it is delivered later, and the broker's part is zero
@@ -362,8 +358,6 @@ func (p *Publisher) schedule(ctx context.Context, r *Request, f schedule.Fence, 
 // Due publishes scheduled notifications as if they were sent now: their recipients'
 // preferences apply now. It publishes each once, however often it is called, because the
 // entry in the schedule is the ticket of its publish. It is a schedule.Deliver.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (p *Publisher) Due(ctx context.Context, due []schedule.Due) (published int, err error) {
 	drafts := make([]notify.Draft, len(due))
 	tickets := make([]broker.Ticket, len(due))

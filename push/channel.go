@@ -15,8 +15,6 @@ import (
 )
 
 // NewChannel returns Web Push as a delivery channel. send is Sender.Send. tracer may be nil.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func NewChannel(send func(ctx context.Context, userID string, n Notification, only ...string) ([]Outcome, error), tracer *tracing.Tracer) delivery.Channel {
 	return channel{send, tracer}
 }
@@ -78,8 +76,6 @@ func (o Outcome) translated() delivery.Outcome {
 }
 
 // Text returns what a push shows of a message, also of a digest, in a language. The title is never empty.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func Text(m delivery.Message, locale string) (title, body, link string) {
 	t := pushtext.Of(m).In(locale)
 	if m.Digest != nil && m.Digest.Count > 1 {

@@ -2,6 +2,8 @@
 // the users' subscriptions in Redis, and the key that signs the messages, so every node can send.
 //
 // It does not retry. The outcomes of Send say to whom the caller should send again, and when.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package push
 
 import (
@@ -38,8 +40,6 @@ func (s *Sender) loginKey(handle string) string { return s.o.Keys.Key(s.name + "
 func (s *Sender) vapidKey() string { return vapidFamily.Key(s.o.Keys) }
 
 // Options configures a Sender. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Key      Key             // signs the messages; default: generated once, and kept in Redis for all nodes
 	Subject  string          // contact for the push services; default no one's

@@ -115,8 +115,6 @@ func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
 
 // HandleAdmin serves a request that the admin listener has admitted to a module's route, with the audit line, the
 // wait for replicas and the errors of the API.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, error) {
 	body, err := s.handle(m, r)
 	if err == nil && waitsForReplicas(route{Route: m}) && s.Broker.WaitsForReplicas() {

@@ -1,5 +1,7 @@
 // Package server is the gateway's HTTP side: routes, checks, handlers, the table of
 // errors, and the upgrade of a request to a stream. Only this package imports Fiber.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package server
 
 import (
@@ -40,8 +42,6 @@ import (
 
 // Deps are the parts of the gateway that the server puts on the network. All but
 // Webhooks and those marked optional are required.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Deps struct {
 	Hub       *hub.Hub
 	Broker    *broker.Broker
@@ -90,8 +90,6 @@ func (d Deps) modules() []module.Module {
 }
 
 // Options configures a Server. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Cookie         string          // the session cookie's name; default sid
 	Origins        auth.Origins    // besides the request's own host

@@ -8,8 +8,6 @@ import (
 
 // SessionManager is implemented by Deps.Sessions if the gateway itself keeps the
 // sessions. Sessions of another program can be looked up, but not managed.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type SessionManager = api.SessionManager
 
 // manage calls f with the gateway's own sessions, or responds 409 if another program keeps them.

@@ -16,6 +16,8 @@
 //
 // While Redis does not answer, every operation fails with redisx.ErrUnavailable within
 // Options.Budget. Nothing is cached, and an outage is never reported as "logged out".
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package sessions
 
 import (
@@ -58,8 +60,6 @@ type Session struct {
 }
 
 // Options configures a Store. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	TTL    time.Duration   // from the last use to the end; default 24 h, at least 1 ms
 	MaxAge time.Duration   // from creation to the end, whatever the use; default 30 days, at least 1 ms

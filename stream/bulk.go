@@ -8,8 +8,6 @@ import (
 
 // Client is a client to serve over WebSocket: its connection, the handshake's answer, and what the
 // server has found out about it.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Client struct {
 	Conn transport.Conn
 	Head []byte

@@ -47,8 +47,6 @@ type libraryStream struct {
 
 // AcceptWebSocket is OpenWebSocket for a connection with its own goroutine. The WebSocket library
 // responds to the handshake r, which must be valid, and then owns the connection.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Streams) AcceptWebSocket(conn *transport.Blocking, r *http.Request, early []byte, a Admission) error {
 	ws := &libraryStream{early: early}
 	in, response, err := handshake.Accept(r, inward{ws}, bufio.NewReaderSize(nil, 128))

@@ -27,8 +27,6 @@ const atOnce = 5 * time.Second
 // does, at most for wait, and then answers 204. With wait 0 it answers at once, also
 // without frames. head are further header lines for the answer. After an error the connection
 // is closed.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Streams) AnswerPoll(conn transport.Conn, head string, early []byte, a Admission, wait time.Duration) error {
 	p := &pollStream{answer: pollAnswer{conn: conn, head: head, atOnce: wait == 0}}
 	p.answer.sock = func() *hub.Socket { return p.sock }

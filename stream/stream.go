@@ -18,6 +18,8 @@
 // write finished frames, and a pool of library connections parses whole messages. With HERALD_EVENT_LOOP=off and
 // outside Linux, the library reads and writes every frame, and guard.go adds the limits that it lacks.
 // server/differential_test.go compares the modes.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package stream
 
 import (
@@ -48,8 +50,6 @@ type Deps struct {
 // Broker subscribes to a user's messages, and reads the user's log and read position. Its calls
 // return an error while Redis is down; resuming clients then wait, with their connections open.
 // Package broker exports the types of its methods.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Broker interface {
 	Follow(ctx context.Context, userID string) error
 	State(ctx context.Context, userID string) (inbox.State, error)
@@ -85,8 +85,6 @@ type PolledSessions interface {
 }
 
 // Options configures Streams. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Ping         time.Duration // ping interval that hello tells clients; default 25 s
 	SessionCheck time.Duration // interval at which PolledSessions are looked up; default 30 s
@@ -163,8 +161,6 @@ func New(d Deps, o Options) *Streams {
 
 // Resumes counts the streams that have resumed, by the entries of the log that they have read. Polls
 // are left out: each of them resumes.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Streams) Resumes() histogram.Counts[int] { return s.resumes.Counts() }
 
 // Go runs f, which opens a stream, in a goroutine that Close waits for.
@@ -226,16 +222,12 @@ type progress interface {
 // OpenWebSocket serves a client over WebSocket. It writes head, the handshake's
 // answer, and hello in one write. early is what the client sent behind its request.
 // After an error the connection is closed.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Streams) OpenWebSocket(conn transport.Conn, head, early []byte, a Admission) error {
 	return s.serve(conn, conn, head, early, a, webSocket, &webSocketStream{})
 }
 
 // OpenEvents is OpenWebSocket for server-sent events. It appends the stream's opening
 // to head, which should have room for OpeningBytes.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Streams) OpenEvents(conn transport.Conn, head, early []byte, a Admission) error {
 	return s.serve(conn, conn, appendOpening(head), early, a, eventStream, &eventsStream{})
 }

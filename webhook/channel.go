@@ -14,8 +14,6 @@ import (
 
 // Channel returns the delivery channel that sends Unacked events. The caller must check that s Wants
 // them. while returns the Event.While of a user, so that nothing is stored for one who was just erased.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Sender) Channel(while func(userID string) string) delivery.Channel { return channel{s, while} }
 
 type channel struct {

@@ -114,8 +114,6 @@ func (s *Sender) Health() Health {
 }
 
 // Report returns what this node has done with events of all types.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Sender) Report() delivery.Report {
 	r, st := s.gate.Report(), s.Stats()
 	r.Failed, r.Paused = st.GivenUp+st.Dropped, r.Paused || s.outbox.Pause() > 0
@@ -134,8 +132,6 @@ func (s *Sender) Waiting(ctx context.Context) (int64, error) {
 }
 
 // Stats returns the counters of the outbox.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 func (s *Sender) Stats() outbox.Stats {
 	stats := s.outbox.Stats()
 	stats.Queues += s.resends.Stats().Queues

@@ -3,6 +3,8 @@
 //
 // Send stores an event in an outbox, which sends the events of a user in order and at least once.
 // The receiver recognizes a repeated one by its webhook-id.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package webhook
 
 import (
@@ -60,8 +62,6 @@ type Event struct {
 }
 
 // Options configures a Sender. URL and Secrets are required.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	URL     string   // http or https; it is trusted, so it may be in a private network
 	Secrets []Secret // each signs; two or more while they rotate. See SetSecrets

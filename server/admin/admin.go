@@ -17,6 +17,8 @@
 // the data; if the retention auto keeps less than its full time or cannot make room; and 50 hours after the last
 // backup or without one. A channel is failing after a run of failures on any node. A node counts as dead after
 // about 8 s of silence, and stays listed for an hour.
+//
+// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package admin
 
 import (
@@ -65,8 +67,6 @@ type Server interface {
 }
 
 // Counters are the public server's.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Counters struct {
 	Started time.Time
 	Refused map[string]uint64 // requests answered with an error, by status
@@ -83,8 +83,6 @@ type Counters struct {
 type Limit interface{ Stats() limiter.Stats }
 
 // Deps are the parts whose counters are shown. Those marked optional may be nil.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Deps struct {
 	Server     Server
 	Hub        *hub.Hub
@@ -134,8 +132,6 @@ func (d Deps) modules() []module.Module {
 }
 
 // Options configures an Admin. The zero value works.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 type Options struct {
 	Listen  string          // the configured address; its host is accepted in Host headers
 	Version string          // shown on the dashboard

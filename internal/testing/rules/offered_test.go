@@ -16,68 +16,109 @@ const notOffered = "Fields and methods that internal types gain after release 0.
 
 var notPublic = regexp.MustCompile(`^(internal|tests|examples|scripts)/`)
 
-func TestSignaturesWithInternalTypesSayWhatIsOffered(t *testing.T) {
-	t.Parallel()
+// publicPackages returns the files of the packages that other modules can import, by directory.
+func publicPackages(t *testing.T) map[string][]*ast.File {
+	t.Helper()
 
+	byDir := map[string][]*ast.File{}
 	for _, f := range sources(t) {
 		if notPublic.MatchString(f.Path) {
 			continue
 		}
 
-		for _, position := range unmarkedSignatures(t, f.Path, document(t, f.Path)) {
-			t.Errorf("%s names an internal type, so its comment must say: %s", position, notOffered)
+		parsed := parseWithComments(t, f.Path, document(t, f.Path))
+		if parsed.Name.Name != "main" {
+			dir := path.Dir(f.Path)
+			byDir[dir] = append(byDir[dir], parsed)
+		}
+	}
+
+	return byDir
+}
+
+func parseWithComments(t *testing.T, name, source string) *ast.File {
+	t.Helper()
+
+	parsed, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return parsed
+}
+
+func TestPackagesWithInternalTypesSayOnceWhatIsOffered(t *testing.T) {
+	t.Parallel()
+
+	for dir, files := range publicPackages(t) {
+		if !saysWhatIsOffered(files...) {
+			t.Errorf("%s: if its API names an internal type, its package comment, and no other, must say: %s", dir, notOffered)
 		}
 	}
 }
 
 func TestUnmarkedSignaturesAreFound(t *testing.T) {
-	for declaration, want := range map[string]int{
-		"func Open() *inbox.Boxes":                               1,
-		"func (*Broker) Keep(inbox.Options)":                     1,
-		"type Options struct{ Boxes *inbox.Boxes }":              1,
-		"type Page = inbox.Page":                                 1,
-		"var Default inbox.Page":                                 1,
-		"// " + notOffered + "\nfunc Open() *inbox.Boxes":        0,
-		"// " + notOffered + "\ntype (Page = inbox.Page)":        0,
-		"func Open() { inbox.New() }":                            0,
-		"func (*broker) Keep(inbox.Options)":                     0,
-		"type Options struct{ boxes *inbox.Boxes; ID time.Day }": 0,
-		"const MaxPage = inbox.MaxPage":                          0,
-	} {
-		source := "package p\nimport \"herald/internal/store/inbox\"\n" + declaration
+	const header = "package p\nimport \"herald/internal/store/inbox\"\n"
+	const sentence = "// " + notOffered + "\n"
 
-		if got := unmarkedSignatures(t, "p.go", source); len(got) != want {
-			t.Errorf("%s: got %q, want %d", declaration, got, want)
+	for declaration, internal := range map[string]bool{
+		"func Open() *inbox.Boxes":                               true,
+		"func (*Broker) Keep(inbox.Options)":                     true,
+		"type Options struct{ Boxes *inbox.Boxes }":              true,
+		"type Page = inbox.Page":                                 true,
+		"type (Page = inbox.Page)":                               true,
+		"var Default inbox.Page":                                 true,
+		"func Open() { inbox.New() }":                            false,
+		"func (*broker) Keep(inbox.Options)":                     false,
+		"type Options struct{ boxes *inbox.Boxes; ID time.Day }": false,
+		"const MaxPage = inbox.MaxPage":                          false,
+	} {
+		for start, want := range map[string]bool{
+			header:                       !internal,
+			sentence + header:            true,
+			header + sentence:            false,
+			sentence + header + sentence: false,
+		} {
+			source := start + declaration
+
+			if got := saysWhatIsOffered(parseWithComments(t, "p.go", source)); got != want {
+				t.Errorf("got %t for:\n%s", got, source)
+			}
 		}
 	}
 }
 
-// unmarkedSignatures returns the positions of the exported declarations that name an internal type without notOffered.
-func unmarkedSignatures(t *testing.T, name, source string) (positions []string) {
-	t.Helper()
-
-	files := token.NewFileSet()
-	parsed, err := parser.ParseFile(files, name, source, parser.ParseComments|parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if parsed.Name.Name == "main" {
-		return nil
-	}
-
-	internal := internalImports(parsed)
-	ast.FileExports(parsed)
-
-	for _, declaration := range parsed.Decls {
-		comment, signatures := signaturesOf(declaration)
-
-		text := strings.Join(strings.Fields(comment.Text()), " ")
-		if usesPackage(signatures, internal) && !strings.Contains(text, notOffered) {
-			positions = append(positions, files.Position(declaration.Pos()).String())
+// saysWhatIsOffered reports whether a package has notOffered once, in its package comment, or neither has nor needs it.
+func saysWhatIsOffered(files ...*ast.File) bool {
+	var inPackageComment, total int
+	for _, f := range files {
+		inPackageComment += countNotOffered(f.Doc)
+		for _, comment := range f.Comments {
+			total += countNotOffered(comment)
 		}
 	}
 
-	return positions
+	if total == 0 {
+		return !slices.ContainsFunc(files, exposesInternalType)
+	}
+
+	return total == 1 && inPackageComment == 1
+}
+
+func countNotOffered(comment *ast.CommentGroup) int {
+	text := strings.Join(strings.Fields(comment.Text()), " ")
+
+	return strings.Count(text, notOffered)
+}
+
+// exposesInternalType reports whether an exported declaration names an internal type. It removes the others from f.
+func exposesInternalType(f *ast.File) bool {
+	internal := internalImports(f)
+	ast.FileExports(f)
+
+	return slices.ContainsFunc(f.Decls, func(declaration ast.Decl) bool {
+		return usesPackage(signaturesOf(declaration), internal)
+	})
 }
 
 // internalImports returns the names that internal packages have in a file.
@@ -97,15 +138,15 @@ func internalImports(f *ast.File) (names []string) {
 	return names
 }
 
-// signaturesOf returns a declaration's comment and the types that it writes out.
-func signaturesOf(declaration ast.Decl) (comment *ast.CommentGroup, signatures []ast.Expr) {
+// signaturesOf returns the types that a declaration writes out.
+func signaturesOf(declaration ast.Decl) (signatures []ast.Expr) {
 	switch d := declaration.(type) {
 	case *ast.FuncDecl:
 		if d.Recv != nil && !hasExportedName(d.Recv.List[0].Type) {
-			return nil, nil
+			return nil
 		}
 
-		return d.Doc, []ast.Expr{d.Type}
+		return []ast.Expr{d.Type}
 	case *ast.GenDecl:
 		for _, spec := range d.Specs {
 			if typeSpec, ok := spec.(*ast.TypeSpec); ok {
@@ -116,10 +157,10 @@ func signaturesOf(declaration ast.Decl) (comment *ast.CommentGroup, signatures [
 			}
 		}
 
-		return d.Doc, signatures
+		return signatures
 	}
 
-	return nil, nil
+	return nil
 }
 
 func hasExportedName(receiver ast.Expr) bool {
