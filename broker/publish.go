@@ -70,9 +70,9 @@ func (b *Broker) RecordKey(i Idempotency, userID string) string {
 //
 // A context that ends before the publish is sent withdraws it. Redis runs no publish later
 // than Options.Budget after it was sent, or after the context's deadline; Publish waits
-// redisx.AnswerTime longer for the answer. After redisx.ErrUnavailable and
-// redisx.ErrOverloaded nothing has been stored or announced, unless the connection was lost
-// or silent after Redis had run the publish, or the error is also redisx.ErrUnconfirmed
+// redisx.AnswerTime longer for the answer. After ErrUnavailable and
+// ErrOverloaded nothing has been stored or announced, unless the connection was lost
+// or silent after Redis had run the publish, or the error is also ErrUnconfirmed
 // (Options.WaitReplicas): retry with the same idempotency key.
 func (b *Broker) Publish(ctx context.Context, drafts []notify.Draft, idem Idempotency) (_ []Receipt, replayed bool, _ error) {
 	j := &Job{Drafts: drafts, Idempotency: idem}

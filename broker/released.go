@@ -198,7 +198,7 @@ func (b *Broker) ForgetExpiries(ctx context.Context, userID string) error {
 }
 
 // FollowGroup returns the newest item of the group whose fallback the event first has planned. From then on,
-// the group's next event plans another. It fails with redisx.ErrUnavailable.
+// the group's next event plans another. It fails with ErrUnavailable.
 func (b *Broker) FollowGroup(ctx context.Context, userID string, first notify.ID) (inbox.Newest, error) {
 	return b.boxes.Follow(ctx, userID, first)
 }
@@ -237,7 +237,7 @@ func SubscriberName(node string) string { return pubsub.SubscriberName(node) }
 // Listen keeps this node subscribed until ctx ends. It panics if a required handler is missing.
 func (b *Broker) Listen(ctx context.Context, sub *Subscriber, h Handlers) { b.bus.Listen(ctx, sub, h) }
 
-// Follow returns when messages for the user reach this node, or fails with redisx.ErrUnavailable. Call
+// Follow returns when messages for the user reach this node, or fails with ErrUnavailable. Call
 // it after the user's socket has joined Users, and before the log is read.
 func (b *Broker) Follow(ctx context.Context, userID string) error { return b.bus.Follow(ctx, userID) }
 

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-
-	"herald/internal/redis/redisx"
 )
 
 func TestSweep(t *testing.T) {
@@ -56,7 +54,7 @@ func sweep(t *testing.T, rdb redis.UniversalClient) {
 func TestSweepWithoutRedis(t *testing.T) {
 	t.Parallel()
 	b := New(client(t, "127.0.0.1:1"), Options{})
-	if _, err := b.Sweep(t.Context(), []string{"42"}); !errors.Is(err, redisx.ErrUnavailable) {
+	if _, err := b.Sweep(t.Context(), []string{"42"}); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -235,7 +235,7 @@ func (f *Fallback) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Forget removes what waits for a user. It fails with redisx.ErrUnavailable.
+// Forget removes what waits for a user. It fails with ErrUnavailable.
 func (f *Fallback) Forget(ctx context.Context, userID string) error {
 	return f.ForgetTraced(ctx, userID, delayed.Trace{Spans: delayed.Since(0), Stored: true})
 }

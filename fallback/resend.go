@@ -58,7 +58,7 @@ var (
 
 // Resend sends a stored notification on some channels, whether or not it had a fallback. It adds nothing on a channel
 // that has a pending resend of it. found is false if the notification is gone. It fails with a *notify.FieldError if no
-// node has one of the channels, or with redisx.ErrUnavailable, after which the call should be repeated.
+// node has one of the channels, or with ErrUnavailable, after which the call should be repeated.
 func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, channels []string) (found bool, _ error) {
 	g, err := f.boxes.Group(ctx, userID, id)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
@@ -38,7 +37,7 @@ func TestSweepWithoutRedis(t *testing.T) {
 	srv := redistest.Start(t)
 	n := start(t, client(t, srv.Addr), newGroup(), "a", Options{Budget: 50 * time.Millisecond})
 	srv.Kill()
-	if _, err := n.Sweep(t.Context(), []string{"42"}); !errors.Is(err, redisx.ErrUnavailable) {
+	if _, err := n.Sweep(t.Context(), []string{"42"}); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }

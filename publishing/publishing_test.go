@@ -126,7 +126,7 @@ func TestEveryEntrance(t *testing.T) {
 				t.Errorf("muted: %d notifications, want %d; %s, %v", after, before, out.Body, err)
 			}
 			r.Kill()
-			if _, err := p.Publish(t.Context(), "away", request(t, name, "")); !errors.Is(err, redisx.ErrUnavailable) {
+			if _, err := p.Publish(t.Context(), "away", request(t, name, "")); !errors.Is(err, ErrUnavailable) {
 				t.Errorf("Redis away: %v", err)
 			}
 			if n := p.Limit.Stats().FailedOpen; n != 0 {
@@ -143,7 +143,7 @@ func TestMixedBatchCutBetweenItsHalves(t *testing.T) {
 	r := redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always")
 	p, s, rdb := newPublisher(t, r)
 	p.Schedule = failing{s, r.Kill}
-	if _, err := p.Publish(t.Context(), "c", request(t, "mixed", "")); !errors.Is(err, redisx.ErrUnavailable) {
+	if _, err := p.Publish(t.Context(), "c", request(t, "mixed", "")); !errors.Is(err, ErrUnavailable) {
 		t.Fatalf("cut off: %v", err)
 	}
 	r.Restart()
@@ -199,7 +199,7 @@ func TestKeyedRetrySchedulesAgainWhatWasTakenBack(t *testing.T) {
 	p, s, rdb := newPublisher(t, redistest.Start(t))
 	ctx, cancel := context.WithCancel(t.Context())
 	p.Schedule = failing{s, cancel}
-	if _, err := p.Publish(ctx, "c", request(t, "mixed", "k")); !errors.Is(err, redisx.ErrUnavailable) {
+	if _, err := p.Publish(ctx, "c", request(t, "mixed", "k")); !errors.Is(err, ErrUnavailable) {
 		t.Fatalf("cut off: %v", err)
 	}
 	p.Schedule = s

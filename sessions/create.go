@@ -11,7 +11,7 @@ import (
 // Create creates a session of a user and returns its secret id, which is not stored and
 // can't be retrieved later. Members of data that are null are left out.
 //
-// After redisx.ErrUnavailable the session may exist without anyone having its id, until it
+// After ErrUnavailable the session may exist without anyone having its id, until it
 // expires.
 func (s *Store) Create(ctx context.Context, userID string, data map[string]json.RawMessage) (id string, _ Session, _ error) {
 	id, session, err := s.create(ctx, userID, data)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
@@ -39,7 +38,7 @@ func wantOutage(t *testing.T, s *Store, id string) map[string]error {
 	errs := map[string]error{}
 	for name, operation := range operations(t.Context(), s, id) {
 		errs[name] = operation()
-		if err := errs[name]; !errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, ErrNotFound) {
+		if err := errs[name]; !errors.Is(err, ErrUnavailable) || errors.Is(err, ErrNotFound) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -76,7 +75,7 @@ func TestACallToRedisTakesAtMostItsBudget(t *testing.T) {
 				if strings.HasPrefix(name, "Revoke") { // they first record the revocation for tickets
 					want *= 2
 				}
-				if err := operation(); !errors.Is(err, redisx.ErrUnavailable) || time.Since(began) != want {
+				if err := operation(); !errors.Is(err, ErrUnavailable) || time.Since(began) != want {
 					t.Errorf("%s: %v after %v, want an outage after %v", name, err, time.Since(began), want)
 				}
 			}
@@ -100,7 +99,7 @@ func TestRedisStopped(t *testing.T) {
 	server.Continue()
 	again := New(server.Client(), patient(Options{}))
 	for name, operation := range operations(t.Context(), again, id) {
-		if err := operation(); errors.Is(err, redisx.ErrUnavailable) {
+		if err := operation(); errors.Is(err, ErrUnavailable) {
 			t.Errorf("%s after the outage: %v", name, err)
 		}
 	}
@@ -152,7 +151,7 @@ func TestRedisOutOfMemory(t *testing.T) {
 	rdb.HSet(t.Context(), s.sessionKey(one.Handle), "indexedAt", "1") // the first use renews the index too
 	memory("1")
 	_, _, err := s.Create(t.Context(), "43", nil)
-	wantErr(t, "create", err, redisx.ErrUnavailable)
+	wantErr(t, "create", err, ErrUnavailable)
 	if _, err = s.Use(t.Context(), id); err != nil {
 		t.Fatalf("first use: %v", err)
 	}
@@ -163,7 +162,7 @@ func TestRedisOutOfMemory(t *testing.T) {
 		t.Fatalf("use: %v", err)
 	}
 	_, err = s.Update(t.Context(), one.Handle, data{"a": json.RawMessage(`1`)})
-	wantErr(t, "update", err, redisx.ErrUnavailable)
+	wantErr(t, "update", err, ErrUnavailable)
 	if n := rdb.DBSize(t.Context()).Val(); n != 3 {
 		t.Errorf("%d keys, want 3", n)
 	}
@@ -185,7 +184,7 @@ func TestCallerGaveUp(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := s.Use(ctx, newID())
-	wantErr(t, "use", err, redisx.ErrUnavailable)
+	wantErr(t, "use", err, ErrUnavailable)
 	wantErr(t, "use", err, context.Canceled)
 }
 
@@ -210,7 +209,7 @@ func TestAShardThatIsDownFailsOnlyItsSessions(t *testing.T) {
 		if s.budget = time.Minute; down[user] {
 			s.budget = 50 * time.Millisecond
 		}
-		if _, err := s.Use(t.Context(), id); down[user] != errors.Is(err, redisx.ErrUnavailable) || !down[user] && err != nil {
+		if _, err := s.Use(t.Context(), id); down[user] != errors.Is(err, ErrUnavailable) || !down[user] && err != nil {
 			t.Errorf("use of %s, whose shard is down: %t, %v", user, down[user], err)
 		}
 	}

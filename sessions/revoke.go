@@ -10,7 +10,7 @@ import (
 // ErrNotFound if the session does not exist.
 //
 // If Redis refuses only the PUBLISH (its ACL does not allow the channel), the session is
-// deleted and the error is redisx.ErrUnavailable. Nodes then notice at their next re-check
+// deleted and the error is ErrUnavailable. Nodes then notice at their next re-check
 // (Expiries).
 func (s *Store) Revoke(ctx context.Context, handle string) error {
 	if err := s.revoke(ctx, handle); err != nil {

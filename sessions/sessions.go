@@ -14,7 +14,7 @@
 // Cluster, so it is written in steps of their own, in an order that never leaves a usable
 // session out of it.
 //
-// While Redis does not answer, every operation fails with redisx.ErrUnavailable within
+// While Redis does not answer, every operation fails with ErrUnavailable within
 // Options.Budget. Nothing is cached, and an outage is never reported as "logged out".
 //
 // Fields and methods that internal types gain after release 0.7.0 are not offered to programs.

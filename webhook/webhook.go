@@ -170,7 +170,7 @@ func (s *Sender) Look() {
 func (s *Sender) Wants(kind string) bool { return s != nil && slices.Contains(s.o.Events, kind) }
 
 // Send stores an event, which then is sent at least once within a day, or reported as given up.
-// It ignores types that are not wanted. It fails with redisx.ErrUnavailable.
+// It ignores types that are not wanted. It fails with ErrUnavailable.
 func (s *Sender) Send(ctx context.Context, e Event) error {
 	if !s.Wants(e.Type) {
 		return nil
@@ -194,7 +194,7 @@ func (s *Sender) Send(ctx context.Context, e Event) error {
 	return queue.Add(ctx, outbox.Item{UserID: e.UserID, ID: idPrefix + e.ID, Body: body, While: e.While})
 }
 
-// Forget removes the events of a user that are not sent yet. It fails with redisx.ErrUnavailable.
+// Forget removes the events of a user that are not sent yet. It fails with ErrUnavailable.
 func (s *Sender) Forget(ctx context.Context, userID string) error {
 	if s == nil {
 		return nil

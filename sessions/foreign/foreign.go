@@ -62,7 +62,7 @@ type Session struct {
 // Store reads the sessions of another program in one Redis. It is safe for concurrent use
 // and needs no closing; the caller owns the client. Its errors are sessions.ErrNotFound
 // for a session that is not live or has the wrong form (ErrMalformed if its cookie has), and
-// redisx.ErrUnavailable if Redis did not answer, which says nothing about the session.
+// ErrUnavailable if Redis did not answer, which says nothing about the session.
 type Store struct {
 	// Static after construction.
 	rdb    redisx.Commands

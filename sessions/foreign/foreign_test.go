@@ -358,7 +358,7 @@ func TestRedisStopped(t *testing.T) {
 			},
 			"Notified": func(ctx context.Context) error { _, err := s.Notified(ctx); return err },
 		} {
-			if err := ask(t.Context()); !errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, sessions.ErrNotFound) {
+			if err := ask(t.Context()); !errors.Is(err, ErrUnavailable) || errors.Is(err, sessions.ErrNotFound) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
