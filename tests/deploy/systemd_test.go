@@ -53,6 +53,10 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 	}
 	for _, file := range files {
 		name := file.Name()
+		if name == clockDropIn { // not a unit
+			continue
+		}
+
 		text := strings.ReplaceAll(read(t, units+name), unit(t, "herald.service", "ExecStart"), gatewaytest.Build(t))
 		copied := filepath.Join(dir, name)
 		if err := os.WriteFile(copied, []byte(text), 0o600); err != nil {
