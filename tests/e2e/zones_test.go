@@ -12,11 +12,15 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// The offsets of December 2026, before and after the changes of that year.
-const (
-	zonesOf2025c = "Zone America/Vancouver -8 - PST\nZone Africa/Casablanca 1 - +01\n"
-	zonesOf2026b = "Zone America/Vancouver -7 - MST\nZone Africa/Casablanca 1 - +01\n"
-	zonesOf2026c = "Zone America/Vancouver -7 - MST\nZone Africa/Casablanca 0 - +00\n"
+// The offsets of December 2026 in each version. All have every zone, or the machine's rules would fill the gap.
+var (
+	zonesOf2025c = "Zone America/Vancouver -8 - %z\nZone Africa/Casablanca 1 - %z\nZone America/Inuvik -7 - %z\n" +
+		"Zone America/Winnipeg -6 - %z\nZone America/Havana -5 - %z\n"
+	zonesOf2026b = strings.Replace(zonesOf2025c, "Vancouver -8", "Vancouver -7", 1)
+	zonesOf2026c = strings.Replace(zonesOf2026b, "Casablanca 1", "Casablanca 0", 1)
+	zonesOf2026d = strings.Replace(zonesOf2026c, "Inuvik -7", "Inuvik -6", 1)
+	zonesOf2026e = strings.Replace(zonesOf2026d, "Winnipeg -6", "Winnipeg -5", 1)
+	zonesOf2026f = strings.Replace(zonesOf2026e, "Havana -5", "Havana -4", 1)
 )
 
 // zoneinfo compiles rules, and returns the setting that selects them.
@@ -62,9 +66,13 @@ func TestDoctorWarnsOfOutdatedZoneRules(t *testing.T) {
 	for _, c := range []struct{ header, rules, want string }{
 		{"", zonesOf2025c, "America/Vancouver"},
 		{"# version 2026b", zonesOf2026b, "Africa/Casablanca"},
-		{"# version 1999a", zonesOf2026c, "version 1999a"},
-		{"", zonesOf2026c, ""},
-		{"# version 9000a", zonesOf2026c, ""},
+		{"# version 2026c", zonesOf2026c, "America/Inuvik"},
+		{"# version 2026d", zonesOf2026d, "America/Winnipeg"},
+		{"", zonesOf2026e, "America/Havana"},
+		{"", zonesOf2025c, "at least version 2026f"},
+		{"# version 1999a", zonesOf2026f, "version 1999a"},
+		{"", zonesOf2026f, ""},
+		{"# version 9000a", zonesOf2026f, ""},
 	} {
 		got := zoneWarnings(t, zoneinfo(t, c.header, c.rules))
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
@@ -77,7 +85,7 @@ func TestDoctorNamesANodeWithOutdatedZoneRulesUntilItsAdviceIsFollowed(t *testin
 	t.Parallel()
 	server := redistest.Start(t)
 	url := server.URL()
-	current := zoneinfo(t, "", zonesOf2026c)
+	current := zoneinfo(t, "", zonesOf2026f)
 
 	g := gatewaytest.Start(t, gatewaytest.Settings(url, zoneinfo(t, "", zonesOf2025c))...)
 

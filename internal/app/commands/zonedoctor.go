@@ -12,11 +12,11 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-const (
-	zonesCheck  = "time zones"
-	zonesAdvice = "update the package tzdata or the image, or set ZONEINFO to a directory with current rules, and restart the gateway: " +
-		"where the rules have changed, quiet hours and digests come at the wrong time"
-)
+const zonesCheck = "time zones"
+
+var zonesAdvice = "update the package tzdata or the image, or set ZONEINFO to a directory with current rules " +
+	"(at least version " + zones.MinVersion() + "), and restart the gateway: " +
+	"where the rules have changed, quiet hours and digests come at the wrong time"
 
 // examineZones examines the time zone rules of the doctor's machine.
 func examineZones() redisinfo.Finding {

@@ -24,7 +24,8 @@ const BuiltIn = "the program"
 // systemDirs are where package time looks after ZONEINFO, in its order.
 var systemDirs = []string{"/usr/share/zoneinfo", "/usr/share/lib/zoneinfo", "/usr/lib/locale/TZ", "/etc/zoneinfo"}
 
-// changes are offsets that only recent rules know. They also expose a source that has no version, as Go's own.
+// changes are offsets that only recent rules know, oldest first. They also expose a source that has no version, as
+// Go's own.
 var changes = []struct {
 	zone, version string
 	at            time.Time
@@ -32,7 +33,13 @@ var changes = []struct {
 }{
 	{"America/Vancouver", "2026b", time.Date(2026, time.December, 1, 0, 0, 0, 0, time.UTC), -7 * time.Hour},
 	{"Africa/Casablanca", "2026c", time.Date(2026, time.December, 1, 0, 0, 0, 0, time.UTC), 0},
+	{"America/Inuvik", "2026d", time.Date(2026, time.December, 1, 0, 0, 0, 0, time.UTC), -6 * time.Hour},
+	{"America/Winnipeg", "2026e", time.Date(2026, time.December, 1, 0, 0, 0, 0, time.UTC), -5 * time.Hour},
+	{"America/Havana", "2026f", time.Date(2026, time.December, 1, 0, 0, 0, 0, time.UTC), -4 * time.Hour},
 }
+
+// MinVersion returns the oldest version that has all the changes that Examine checks.
+func MinVersion() string { return changes[len(changes)-1].version }
 
 // Examine judges the rules in use at a time.
 func Examine(now time.Time) Rules {
