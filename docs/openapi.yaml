@@ -1838,7 +1838,7 @@ paths:
                 required: [notifications, next, contact, storedPreferences, topics, mobileDevices, scheduled]
                 properties:
                   summary:
-                    description: How things stand now, whatever page was asked for. Absent from a node of 0.7.0.
+                    description: How things stand now, whatever page was asked for.
                     type: object
                     required: [email]
                     properties:

@@ -82,9 +82,6 @@ func TestOtherNodesTellTheCause(t *testing.T) {
 		"a client that is being replayed to": {func(notify.ID) []Node {
 			return []Node{{Name: "b", Connections: []Connection{{Resumed: true, Replaying: true}}}}
 		}, Unacknowledged, "still being sent what it has missed"},
-		"a later resume on a node that does not say from where": {func(id notify.ID) []Node {
-			return []Node{{Name: "b", Connections: []Connection{{Position: id, Resumed: true, Opened: began.Add(time.Hour)}}}}
-		}, Unacknowledged, "Whether it was sent then is not known"},
 		"the newest node knows more": {func(notify.ID) []Node {
 			return []Node{{Name: "a", Events: []history.Event{closed(-time.Hour, "4002", 7)}}, {Name: "b", Events: []history.Event{closed(0, "1000", 7)}}}
 		}, Offline, "the client closed it"},

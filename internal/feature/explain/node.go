@@ -36,7 +36,7 @@ type Connection struct {
 	Waiting   int       `json:"waitingBytes"`       // that the client has not taken yet
 	Resumed   bool      `json:"resumed"`            // the client said what it had
 
-	First     notify.ID `json:"first,omitempty"`     // it was sent nothing before this id; release 0.7.0 does not say
+	First     notify.ID `json:"first,omitempty"`     // it was sent nothing before this id
 	Replaying bool      `json:"replaying,omitempty"` // it is still being sent what it has missed
 }
 

@@ -42,13 +42,8 @@ func receipt(n inbox.Notification) string {
 	return ": " + strings.Join(acks, ", ")
 }
 
-// carried reports whether a notification is among those that were written or queued for the connection. If a node
-// does not say where a connection began, that is known only for one that was open at the publish.
+// carried reports whether a notification is among those that were written or queued for the connection.
 func (c Connection) carried(a Answer) bool {
-	if c.First == 0 {
-		return a.ID <= c.Position && !c.Opened.After(a.At)
-	}
-
 	return c.First <= a.ID && a.ID <= c.Position
 }
 
@@ -117,8 +112,6 @@ func (f *facts) undelivered(a Answer, quiet bool) Answer {
 		return f.storedQuietly(a)
 	case slices.ContainsFunc(others, func(c Connection) bool { return c.Replaying }):
 		return a.because(Unacknowledged, "The user's client is connected, and is still being sent what it has missed.")
-	case resumed >= 0 && others[resumed].First == 0:
-		return a.because(Unacknowledged, "The user's client resumed at %s, and has not acknowledged it. Whether it was sent then is not known.", clock(others[resumed].Opened))
 	case resumed >= 0:
 		return a.because(Unacknowledged, "The user's client resumed at %s from a later position, so that connection was not sent it. No device has acknowledged it.", clock(others[resumed].Opened))
 	case len(others) > 0:
