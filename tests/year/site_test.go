@@ -121,10 +121,6 @@ func (s *site) restartWith(retention int) {
 // confirmRetention deletes what a lower retention hides. The nodes of this test never run for the 24 hours after which
 // they would.
 func (s *site) confirmRetention() {
-	if *lastRelease {
-		return
-	}
-
 	trim := exec.CommandContext(s.t.Context(), s.program, "trim", "--yes")
 	trim.Env = s.settings()
 
