@@ -147,6 +147,11 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 		players = append(players, p)
 	}
 
+	// The releases before 0.8.0 have no index of addresses, and so no response to compare with.
+	if !r.Before("0.3.0") && program == gatewaytest.BuildWithClock(t) {
+		awaitSearch(t, s.g, "exporting", "exporting")
+	}
+
 	s.g.CloseIdleConnections()
 	s.g.Stop()
 

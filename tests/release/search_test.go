@@ -12,20 +12,24 @@ import (
 )
 
 func TestSearchFindsContactsThatAnOldNodeStored(t *testing.T) {
-	eachRelease(t, "0.7.0", "0.8.0", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.OneServer) })
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.OneServer) })
+}
+
+func TestIntegrationSearchFindsContactsThatAnOldNodeStored(t *testing.T) {
+	olderReleases(t, "0.7.0", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.OneServer) })
 }
 
 func TestIntegrationSearchFindsContactsThatAnOldNodeStoredOnACluster(t *testing.T) {
-	eachRelease(t, "0.7.0", "0.8.0", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.Sharded) })
+	eachRelease(t, "0.7.0", "", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.Sharded) })
 }
 
-// searchAcrossUpdates updates, rolls back and updates again. r has no index of addresses.
+// searchAcrossUpdates updates, rolls back and updates again. Only the last release runs beside today's gateway.
+// Release 0.7.0 has no index of addresses.
 func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest.Topology) {
 	s := &stage{release: r, backend: startBackend(t)}
 	s.startRedis(t, topology)
 	oldProgram, todaysProgram := r.Build(t, "cmd/gateway"), gatewaytest.Build(t)
 
-	var today *gatewaytest.Gateway
 	launch := func(program string) *gatewaytest.Gateway {
 		s.program = program
 		return s.launch(t)
@@ -34,35 +38,8 @@ func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest
 		g.CloseIdleConnections()
 		g.Stop()
 	}
-	succeed := func(g *gatewaytest.Gateway, method, path, body string) gatewaytest.Answer {
-		t.Helper()
-		a := g.Backend(method, path, body)
-		if a.Status != http.StatusOK {
-			t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
-		}
-
-		return a
-	}
 	put := func(g *gatewaytest.Gateway, userID, name string) {
-		succeed(g, "PUT", "/users/"+userID+"/contact", fmt.Sprintf(`{"email":"%s@example.com"}`, name))
-	}
-	// No response on the way may claim to be complete without the users.
-	awaitSearch := func(name string, complete bool, userIDs ...string) {
-		t.Helper()
-		await.True(t, "the search for "+name, func() bool {
-			var got struct {
-				UserIDs  []string
-				Complete bool
-			}
-			succeed(today, "POST", "/contacts/search", fmt.Sprintf(`{"email":"%s@Example.com"}`, name)).Decode(t, &got)
-
-			found := slices.Equal(got.UserIDs, userIDs)
-			if got.Complete && (!found || !complete) {
-				t.Fatalf("%s: got %+v, want %q and complete %v", name, got, userIDs, complete)
-			}
-
-			return found && got.Complete == complete
-		})
+		succeed(t, g, "PUT", "/users/"+userID+"/contact", fmt.Sprintf(`{"email":"%s@example.com"}`, name))
 	}
 	expectIndexed := func(want ...string) {
 		t.Helper()
@@ -79,36 +56,71 @@ func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest
 
 	old := launch(oldProgram)
 	put(old, "ana", "before")
+	put(old, "bob", "bob")
 	put(old, "leaver", "leaver")
+	stop(old)
 
-	today = launch(todaysProgram)
-	awaitSearch("before", false, "ana")
-	put(old, "bob", "during")
-	awaitSearch("during", false, "bob")
+	today := launch(todaysProgram)
+	awaitSearch(t, today, "before", "ana")
 
-	put(old, "leaver", "moved")
-	succeed(today, "DELETE", "/users/leaver", "")
+	if r == gatewaytest.LastRelease(t) {
+		old = launch(oldProgram)
+		awaitSearch(t, old, "before", "ana")
+
+		// The scans have ended, so each node finds the entry that the other has written.
+		put(old, "bob", "during")
+		awaitSearch(t, today, "during", "bob")
+		put(today, "bob", "changed")
+		awaitSearch(t, old, "changed", "bob")
+
+		put(old, "leaver", "moved")
+		stop(old)
+	}
+
+	succeed(t, today, "DELETE", "/users/leaver", "")
 	expectIndexed("ana", "bob")
-
-	put(old, "cy", "last")
-	stop(old)
-	awaitSearch("last", true, "cy")
-
-	// A node that comes and goes between two searches.
-	old = launch(oldProgram)
-	put(old, "dee", "brief")
-	stop(old)
-	awaitSearch("brief", true, "dee")
-
 	stop(today)
+
 	old = launch(oldProgram)
 	put(old, "ana", "rollback")
-	succeed(old, "DELETE", "/users/bob", "")
+	put(old, "cy", "new")
+	succeed(t, old, "DELETE", "/users/bob", "")
 	stop(old)
 	s.redis.Del(t.Context(), "herald:nodes") // as after a day
 
 	today = launch(todaysProgram)
-	awaitSearch("rollback", true, "ana")
-	awaitSearch("before", true)
-	expectIndexed("ana", "cy", "dee")
+	awaitSearch(t, today, "rollback", "ana")
+	awaitSearch(t, today, "new", "cy")
+	awaitSearch(t, today, "before")
+	expectIndexed("ana", "cy")
+}
+
+// awaitSearch searches for name@example.com until the response is complete. It must then have exactly these users.
+func awaitSearch(t *testing.T, g *gatewaytest.Gateway, name string, userIDs ...string) {
+	t.Helper()
+
+	var got struct {
+		UserIDs  []string
+		Complete bool
+	}
+	await.True(t, "a complete search for "+name, func() bool {
+		succeed(t, g, "POST", "/contacts/search", fmt.Sprintf(`{"email":"%s@Example.com"}`, name)).Decode(t, &got)
+		return got.Complete
+	})
+
+	if !slices.Equal(got.UserIDs, userIDs) {
+		t.Errorf("the search for %s finds %q, want %q", name, got.UserIDs, userIDs)
+	}
+}
+
+// succeed sends a backend's request that must get 200.
+func succeed(t *testing.T, g *gatewaytest.Gateway, method, path, body string) gatewaytest.Answer {
+	t.Helper()
+
+	a := g.Backend(method, path, body)
+	if a.Status != http.StatusOK {
+		t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
+	}
+
+	return a
 }
