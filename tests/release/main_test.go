@@ -8,14 +8,16 @@
 // skip those that the clone lacks, even with CI=true; `git fetch --unshallow` gets the history.
 //
 // The comparison covers routes, frames, webhooks, metrics, commands, flags, OpenAPI, the Go and browser APIs,
-// the SDKs, export files, stored data and queued messages. Go types may move behind aliases and internal
-// packages may move, but an internal type that 0.7.0 exposes keeps the fields and methods in pinned.txt. It may gain
-// others, which are not offered to programs. A test fails if the offered API exposes a further internal type.
+// the SDKs, export files, stored data and queued messages. Everything that a release exports in Go keeps working.
+// So does what 0.7.0 exposed of internal types, as listed in pinned.txt; their later methods and fields are not offered
+// to programs. Types may move behind aliases, and internal packages may move. A test fails if the offered API exposes
+// a further internal type.
 //
-// `make test` checks the last release, which is built from last/herald.tar.gz and needs no history. Its data
+// The CI stage `.ci/run releases` runs this package, including its TestIntegration… tests; `make test` does not.
+// The plain tests check the last release, which is built from last/herald.tar.gz and needs no history. Its data
 // and the checkout's must open in both directions, also with both nodes running side by side, which on a
 // Cluster share one publish limit. The checkout must open its data directory, restore its backup file and
-// accept that file's counts. `make integration` adds stored data on a Cluster, the load generator's flags, the
+// accept that file's counts. The integration tests add stored data on a Cluster, the load generator's flags, the
 // React module and the release before the last. An older release's programs and data must keep working, but its
 // nodes need not run beside today's.
 //
@@ -76,7 +78,13 @@ func olderReleases(t *testing.T, since string, test func(*testing.T, gatewaytest
 // eachRelease runs a parallel subtest for each release from a version on, and before another unless that is "".
 func eachRelease(t *testing.T, since, before string, test func(*testing.T, gatewaytest.Release)) {
 	t.Parallel()
-	for _, r := range gatewaytest.Releases(t) {
+
+	releases := gatewaytest.Releases(t)
+	if before != "" && !releases[0].Before(before) {
+		t.Skipf("releases before %s need -release.all", before)
+	}
+
+	for _, r := range releases {
 		if !r.Before(since) && (before == "" || r.Before(before)) {
 			t.Run(r.Version, func(t *testing.T) {
 				t.Parallel()
