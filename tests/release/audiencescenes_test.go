@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
@@ -65,11 +67,7 @@ var audienceScenes = []scene{
 	}},
 	{"pausing", "0.3.0", func(p *player) func() { // pauses reach every user, so it has its own Redis
 		rdb, ownURL := p.startOwnRedis()
-		rdb.SetRange(p.t.Context(), "ballast", 30<<20, "x")
-		used, _ := strconv.Atoi(rdb.InfoMap(p.t.Context(), "memory").Item("Memory", "used_memory"))
-		if err := rdb.ConfigSet(p.t.Context(), "maxmemory", strconv.Itoa(used*100/91)).Err(); err != nil || used == 0 { // jobs pause at 90%
-			p.t.Fatalf("fill Redis, which uses %d bytes: %v", used, err)
-		}
+		p.pauseBroadcasts(rdb)
 		defer p.with(ownURL)()
 		p.call("add", "POST /topics/all/members", `{"add":["$user"]}`, key)
 		id := p.broadcast("unfinished", `"topics":["all"]`)
@@ -181,6 +179,11 @@ var audienceScenes = []scene{
 			p.call("mute", "PUT /users/$user/inbox/mutes/issue:1?workspace=exported", "", key)
 			parts = append(parts, "preferences/workspaces/exported", "inbox/mutes")
 		}
+		if !p.release.Before("0.8.0") {
+			id := p.publish("unwanted", `"kind":"comment"`, emailAtOnce)
+			p.awaitSent(id, "email")
+			p.submit("unsubscribe from the kind", p.email("unwanted e-mail"), "only=kind")
+		}
 		p.record("export", p.run("export", file))
 		records := map[string]any{}
 		for line := range strings.Lines(readFile(p.t, file)) {
@@ -202,6 +205,9 @@ var audienceScenes = []scene{
 			p.record("import", p.run("import", file))
 			for _, part := range parts {
 				p.call("imported "+part, "GET /users/$user/"+part, "", key)
+			}
+			if !p.release.Before("0.8.0") {
+				p.call("imported origin", "POST /users/$user/resubscribe", `{"kind":"comment"}`, bySupport)
 			}
 			p.unsubscribe(link)
 		}
@@ -247,6 +253,18 @@ var audienceScenes = []scene{
 			p.rejected("logged out", "GET /inbox", "", "Cookie: own=1")
 		}
 	}},
+}
+
+// pauseBroadcasts fills 91% of a Redis, until the key ballast is deleted. Jobs pause at 90%.
+func (p *player) pauseBroadcasts(rdb *redis.Client) {
+	p.t.Helper()
+
+	ctx := p.t.Context()
+	must(p.t, rdb.SetRange(ctx, "ballast", 30<<20, "x").Err())
+
+	used, err := strconv.Atoi(rdb.InfoMap(ctx, "memory").Item("Memory", "used_memory"))
+	must(p.t, err)
+	must(p.t, rdb.ConfigSet(ctx, "maxmemory", strconv.Itoa(used*100/91)).Err())
 }
 
 // broadcast sends a message with further fields, and returns the broadcast's id.

@@ -351,6 +351,7 @@ func (p *player) timeline(step, id string, texts ...string) {
 		p.t.Fatalf("%s > %s: want one entry: %s", p.user, step, brief(page))
 	}
 	withoutProse(entries[0].(map[string]any))
+	withoutSummaryProse(page)
 	devices, byApp := page["mobileDevices"], map[string]any{}
 	if list, ok := devices.([]any); ok { // devices of one millisecond have no fixed order
 		for _, device := range list {
@@ -387,7 +388,7 @@ func (p *player) awaitSent(id string, channels ...string) {
 
 // withoutProse keeps only the types of a timeline entry's sentences, which may be reworded.
 func withoutProse(entry map[string]any) map[string]any {
-	for _, name := range []string{"text", "advice", "note", "also"} {
+	for _, name := range []string{"text", "advice", "plainAdvice", "note", "also"} {
 		if sentence, ok := entry[name]; ok {
 			entry[name] = shape{sentence}
 		}

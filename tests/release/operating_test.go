@@ -123,6 +123,7 @@ var operatingScenes = []scene{
 		p.metrics("herald_redis_replication_lag_seconds")
 		return nil
 	}},
+	{"admin-login", "0.8.0", playAdminLogin},
 	{"data", "0.5.0", playDataCommands},
 	{"draining", "0.1.0", func(p *player) func() {
 		restore := p.with("HERALD_DRAIN=1s")

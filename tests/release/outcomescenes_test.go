@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/pushtest"
 )
@@ -126,24 +127,35 @@ func (p *player) badgePush(step string, service *mobiletest.Service, token strin
 func (p *player) adminWithKey(request, keyHeader string) any {
 	p.t.Helper()
 
-	method, path, _ := strings.Cut(request, " ")
-	req, err := http.NewRequestWithContext(p.t.Context(), method, p.g.AdminURL+path, nil)
-	if err != nil {
-		p.t.Fatal(err)
+	a := p.sendToAdmin(request, "", keyHeader)
+	if a.Status != http.StatusOK {
+		p.t.Fatalf("%s > %s: %d %s", p.user, request, a.Status, a.Body)
 	}
-	req.Header = header([]string{keyHeader})
+
+	return decode(a.Body)
+}
+
+// sendToAdmin sends one request to the admin port. In it and in the JSON body, $user is the user's id.
+func (p *player) sendToAdmin(request, body string, lines ...string) gatewaytest.Answer {
+	p.t.Helper()
+
+	method, path, _ := strings.Cut(strings.ReplaceAll(request, "$user", p.user), " ")
+	body = strings.ReplaceAll(body, "$user", p.user)
+	req, err := http.NewRequestWithContext(p.t.Context(), method, p.g.AdminURL+path, strings.NewReader(body))
+	must(p.t, err)
+
 	req.Close = true
+	req.Header = header(lines)
+	if body != "" {
+		req.Header.Set("Content-Type", "application/json")
+	}
 
 	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	must(p.t, err)
 	defer resp.Body.Close()
 
-	body, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		p.t.Fatalf("%s > %s: %d %s, %v", p.user, path, resp.StatusCode, body, err)
-	}
+	text, err := io.ReadAll(resp.Body)
+	must(p.t, err)
 
-	return decode(string(body))
+	return gatewaytest.Answer{Status: resp.StatusCode, Header: resp.Header, Body: string(text)}
 }

@@ -136,7 +136,8 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 
 // scenes returns those that the run can play with a release.
 func (run run) scenes(r gatewaytest.Release) []scene {
-	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes, storedScenes)
+	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
+		supportScenes, storedScenes)
 	if run.all {
 		scenes = slices.Concat(wireScenes, operatingScenes, programScenes, scenes)
 	}
@@ -168,6 +169,7 @@ var noSlowLog = []string{"--slowlog-log-slower-than", "-1"}
 const (
 	limitedKey  = "0123456789abcdef-limited"
 	presenceKey = "0123456789abcdef-presence"
+	supportKey  = "0123456789abcdef-support"
 	noExitDelay = "GORACE=atexit_sleep_ms=0"
 	otherSite   = "https://app.example.com"
 	publicURL   = "https://herald.example.com"
@@ -176,9 +178,14 @@ const (
 
 // settings returns those that a deployment of the release might have. Today's gateway gets the same.
 func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
+	keys := "backend:" + gatewaytest.Key + ",limited:" + limitedKey + ",asking:" + presenceKey + ":presence"
+	if !r.Before("0.8.0") {
+		keys += ",maria:" + supportKey + ":support"
+	}
+
 	list := []string{
 		"REDIS_URL=" + redisURL,
-		"HERALD_API_KEYS=backend:" + gatewaytest.Key + ",limited:" + limitedKey + ",asking:" + presenceKey + ":presence",
+		"HERALD_API_KEYS=" + keys,
 		"HERALD_JWT_KEYS=" + gatewaytest.JWTKeyID + "=HS256:" + gatewaytest.JWTSecret,
 		"HERALD_PUBLISH_LIMIT=290/1h", "HERALD_CONNECT_LIMIT=100000/1m", "HERALD_LOG_LENGTH=10", "HERALD_PING=5m",
 		"HERALD_ALLOWED_ORIGINS=" + otherSite, "HERALD_DEMO=on", "HERALD_JANITOR=off", noExitDelay,
@@ -361,7 +368,7 @@ func headers(h http.Header) map[string]any {
 }
 
 // varyingField matches fields whose value depends on chance or timing, or is prose.
-var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|linkKey|window)$`)
+var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|linkKey|window|messageId)$`)
 
 // generalize removes from a value what differs between two plays with the same gateway.
 func (p *player) generalize(field string, value any) any {

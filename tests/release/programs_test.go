@@ -177,7 +177,7 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 			p.t.Fatalf("%s: the timeline lacks the recalled notification: %s", p.user, brief(entries))
 		}
 		timeline["notifications"] = withoutProse(entries[recalled].(map[string]any)) // the journal's entries may be unwritten
-		p.record("timeline", timeline)
+		p.record("timeline", withoutSummaryProse(timeline))
 		call("removeDevice", user+","+strconv.Quote(device))
 
 		event := p.name(call("notify", `{"userId":"$user","message":7,"group":{"key":"events","actor":{"id":"ana"}}}`)["id"], "event")
@@ -225,6 +225,21 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 		call("unmute", user+","+thing)
 		call("recallAboutForUser", user+","+thing)
 		call("recallAbout", thing)
+	}
+
+	if !p.release.Before("0.8.0") {
+		found, _ := result("searchContacts", `"$user@Example.com"`).(map[string]any)
+		found["complete"] = shape{found["complete"]} // a scan follows each start of a node
+		p.record("search", found)
+
+		p.call("unsubscribe", "PATCH /preferences", allEmailOff, p.token())
+		p.record("export", p.sections(result("exportUser", user), "userId", "preferences", "unsubscribes"))
+		call("resubscribe", user)
+		p.record("kinds", shape{p.sections(result("getKindStats", ""), "users", "sampled", "countedAt", "kinds")})
+
+		resent := p.name(call("notify", `{"userId":"$user","message":13}`)["id"], "id resent with consent")
+		call("resendAndLiftSuppression", user+","+resent+`,["webhook"]`)
+		call("deleteTopicAndSendPending", user)
 	}
 
 	var sent any

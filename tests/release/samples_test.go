@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/testing/await"
 	"herald/internal/testing/pushtest"
 )
@@ -208,12 +210,34 @@ var samples = []sample{
 	}, func(p *player, _ map[string]string) {
 		p.email("digest")
 	}},
+	addressSample,
+	originsSample,
+	repairSample,
+	deletedTopicSample,
+	heldEventsSample,
 	{"outbox", "0.2.0", func(p *player, _ map[string]string) {
 		id := p.publish("rejected", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)
 	}, func(p *player, _ map[string]string) {
 		p.webhook("notification.unacked")
 	}},
+	{"disbanded", "0.8.0", func(p *player, kept map[string]string) { // the last, because it pauses all broadcasts
+		p.pauseBroadcasts(p.redis.(*redis.Client))
+		must(p.t, p.redis.Expire(p.t.Context(), "ballast", dueAfter).Err())
+		kept["id"] = p.deleteTopicDuringBroadcast()
+	}, func(p *player, kept map[string]string) {
+		p.finishBroadcastOfDeletedTopic(kept["id"])
+	}},
+}
+
+// scene plays both halves in one run. The sample must not wait for dueAfter.
+func (s sample) scene() scene {
+	return scene{s.name, s.since, func(p *player) func() {
+		kept := map[string]string{}
+		s.write(p, kept)
+
+		return func() { s.read(p, kept) }
+	}}
 }
 
 // awaitDigested waits until so many of the user's messages are in pending digests.
