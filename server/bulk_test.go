@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/net/transport"
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 	"herald/limiter"
 )
 
@@ -39,6 +40,7 @@ func newBackend(t *testing.T, h *testServer) *backend {
 // busyBackend has published until the event loop took its connection.
 func busyBackend(t *testing.T, h *testServer) *backend {
 	t.Helper()
+	proctest.RequireLinux(t)
 	b := newBackend(t, h)
 	for range 2 {
 		b.published(plainRequest("u"))

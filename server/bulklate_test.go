@@ -12,10 +12,12 @@ import (
 
 	"herald/internal/net/transport"
 	"herald/internal/testing/await"
+	"herald/internal/testing/proctest"
 )
 
 // fasthttp no longer counts a connection that it has handed over, so Shutdown may end before the adoption.
 func TestAConnectionAdoptedAfterShutdownIsClosed(t *testing.T) {
+	proctest.RequireLinux(t)
 	h := newTestServer(t)
 	if h.bulk.engine == nil {
 		t.Skip("there are no event loops")

@@ -124,6 +124,7 @@ type dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 
 // eachListener runs a test over each kind of listener, with event loops and without.
 func eachListener(t *testing.T, test func(t *testing.T, h *testServer, dial dialer)) {
+	proctest.RequireLinux(t) // macOS lacks 127.0.0.2, and its temporary paths are too long for a socket
 	eachWay(t, func(t *testing.T, way func(*testOptions)) {
 		t.Run("PROXY protocol", func(t *testing.T) {
 			h := newTestServer(t, way, whoami("127.0.0.2", true))
