@@ -75,16 +75,25 @@ func olderReleases(t *testing.T, since string, test func(*testing.T, gatewaytest
 	eachRelease(t, since, gatewaytest.LastRelease(t).Version, test)
 }
 
+// oneRelease runs a test with a release, however old it is.
+func oneRelease(t *testing.T, version string, test func(*testing.T, gatewaytest.Release)) {
+	t.Parallel()
+
+	for _, r := range gatewaytest.AllReleases(t) {
+		if r.Version == version {
+			t.Run(version, func(t *testing.T) { test(t, r) })
+			return
+		}
+	}
+
+	t.Fatalf("there is no release %s", version)
+}
+
 // eachRelease runs a parallel subtest for each release from a version on, and before another unless that is "".
 func eachRelease(t *testing.T, since, before string, test func(*testing.T, gatewaytest.Release)) {
 	t.Parallel()
 
-	releases := gatewaytest.Releases(t)
-	if before != "" && !releases[0].Before(before) {
-		t.Skipf("releases before %s need -release.all", before)
-	}
-
-	for _, r := range releases {
+	for _, r := range gatewaytest.Releases(t) {
 		if !r.Before(since) && (before == "" || r.Before(before)) {
 			t.Run(r.Version, func(t *testing.T) {
 				t.Parallel()

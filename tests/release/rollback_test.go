@@ -19,7 +19,7 @@ import (
 
 // Release 0.6.0 has a lower default maxmemory, and its auto deletes sooner.
 func TestIntegrationTheStepsOfARollbackKeepADirectorysHistory(t *testing.T) {
-	eachRelease(t, "0.6.0", "0.7.0", func(t *testing.T, r gatewaytest.Release) {
+	oneRelease(t, "0.6.0", func(t *testing.T, r gatewaytest.Release) {
 		guide := strings.Join(strings.Fields(readFile(t, top, "CHANGELOG.md")), " ")
 		steps := regexp.MustCompile("`(\\w+)` from `(/health/redis)`.*?`(maxmemory) \\d+` to `(\\S+)`.*?`(HERALD_LOG_RETENTION=\\w+)`").FindStringSubmatch(guide)
 		if steps == nil {
@@ -71,7 +71,7 @@ func TestIntegrationTheStepsOfARollbackKeepADirectorysHistory(t *testing.T) {
 
 // Release 0.6.0 drops the unsubscribe from a kind, and its erasure misses what it does not know.
 func TestIntegrationTheStepsOfARollbackRestoreUnsubscribesAndErasures(t *testing.T) {
-	eachRelease(t, "0.6.0", "0.7.0", func(t *testing.T, r gatewaytest.Release) {
+	oneRelease(t, "0.6.0", func(t *testing.T, r gatewaytest.Release) {
 		_, section, _ := strings.Cut(readFile(t, top, "CHANGELOG.md"), "### Rolling back to 0.6.0")
 		section, _, _ = strings.Cut(section, "\n### ")
 		export := regexp.MustCompile("`(gateway export \\S+)`").FindStringSubmatch(section)
