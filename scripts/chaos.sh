@@ -7,17 +7,20 @@
 #	make chaos RACE=1                            with the race detector, which takes several times as long
 #
 # With REDIS_TOPOLOGY the default leaves out the scenarios that choose their own servers, which include Clusters.
-set -eu
+set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/goenv.sh
 . scripts/steps.sh
 
+# long ARGUMENTS...: runs go test, and also fails if -run matches nothing.
 long() {
 	if [ -n "${RACE:-}" ]; then
-		CGO_ENABLED=1 go test -race -exec 'env CGO_ENABLED=0' -count=1 -vet=off -v -timeout "${TIMEOUT:-60m}" "$@"
-	else
-		go test -count=1 -vet=off -v -timeout "${TIMEOUT:-60m}" "$@"
+		export CGO_ENABLED=1
+		set -- -race -exec 'env CGO_ENABLED=0' "$@"
 	fi
+
+	go test -count=1 -vet=off -v -timeout "${TIMEOUT:-60m}" "$@" | tee "$steps_dir/output"
+	! grep -qF '[no tests to run]' "$steps_dir/output"
 }
 
 step() {

@@ -100,6 +100,14 @@ lint | test | integration | compare) find_missing ;;
 *) echo "usage: $0 [lint|test|integration|compare [COMMAND...]]" >&2 && exit 2 ;;
 esac
 
+if [ "$(uname -s)" != Linux ] && [ "$target" != lint ]; then
+	status=0
+	"$@" || status=$?
+	printf '\nINCOMPLETE: the tests that start Redis, a gateway or a browser did not run. They need Linux.\n'
+	[ -z "${CI:-}" ] || status=1
+	exit $status
+fi
+
 [ -z "$npm" ] || echo "deps: npm will install the packages of$npm"
 [ -z "$conda" ] || echo "deps: micromamba will install$conda in $tools"
 [ -z "$debian" ] || echo "deps: apt-get will install$debian"
@@ -163,7 +171,7 @@ done
 # shellcheck disable=SC2086 # a list of words
 [ -z "$debian" ] || try apt_install $debian
 # tests/install takes the dependencies of Herald's module from this cache.
-[ "$target" != integration ] || try go mod download
+[ "$target" != integration ] || go mod download
 
 find_missing
 [ -z "${CI:-}" ] || report_missing

@@ -37,6 +37,7 @@ func newBareMachine(t *testing.T) bareMachine {
 		}
 	}
 	m.addProgram("id", "echo 1000")
+	m.addProgram("uname", "echo Linux")
 
 	return m
 }
@@ -112,5 +113,16 @@ func TestCIFailsWithoutItsTools(t *testing.T) {
 
 	if code != 1 || strings.Contains(out, "finished") || !strings.Contains(out, "INCOMPLETE") {
 		t.Errorf("exit code %d, want 1 and only what is missing:\n%s", code, out)
+	}
+}
+
+func TestOtherSystemsGetNoAdviceThatWouldNotHelp(t *testing.T) {
+	m := newBareMachine(t)
+	m.addProgram("uname", "echo Darwin")
+
+	out, code := m.run("sh scripts/deps.sh test echo finished")
+
+	if code != 0 || !strings.HasPrefix(out, "finished\n") || !strings.HasSuffix(out, "They need Linux.\n") {
+		t.Errorf("exit code %d, want 0, no installation, and the reason at the end:\n%s", code, out)
 	}
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# .ci/run and chaos.sh source this, and define the function `step NAME`.
+# .ci/run and chaos.sh source this, and define the function `step NAME`. A step may keep files in $steps_dir.
 
 # run_steps ALL [NAME...]: runs the named steps, or ALL of them, and goes on after a failure. Prints the time and
 # CPU of each when it ends, and of all at the end. Exits with 1 if a step failed, and with 2 for an unknown name.
