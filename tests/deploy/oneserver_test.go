@@ -62,7 +62,14 @@ func TestRunItOnOneServer(t *testing.T) {
 	if inbox := s.expectInbox(first); strings.Contains(inbox, later) {
 		t.Errorf("the restore has kept a later notification: %s", inbox)
 	}
+
+	// A second run of the upgrade must keep the old program, which a rollback needs.
+	installed := "'" + s.root + "/usr/local/bin/gateway'"
+	s.shell("cp " + installed + " older && echo older >>older && install -m 755 older " + installed)
 	s.follow("Upgrade")
+	s.followed--
+	s.follow("Upgrade")
+	s.shell("cmp older " + installed + "~")
 	s.shell("'" + s.root + "/usr/local/bin/gateway~' --version")
 	s.shell("gateway send alice 'sent before the move'")
 
