@@ -34,7 +34,7 @@ integration: ## data directories, channels, faults, proxies, frameworks, other b
 deps: ## install what all tests need, if it is missing
 	@scripts/deps.sh integration
 
-lint: ## gofmt, plain Go, go vet, staticcheck, types for macOS and Windows, oxlint, tsc, ruff, mypy
+lint: ## gofmt, the project's rules, go vet, staticcheck, types for macOS and Windows, oxlint, tsc, ruff, mypy
 	@scripts/deps.sh lint scripts/lint.sh
 
 windows: ## check the gateway's types for Windows, as `make lint` does

@@ -114,6 +114,7 @@ fi
 
 # try COMMAND...: prints the command's output only if it fails. report_missing names the consequence.
 try() {
+	command -v "$1" >/dev/null 2>&1 || return 0
 	log=$("$@" 2>&1) || printf '%s\n' "$log" >&2
 }
 

@@ -7,8 +7,8 @@ cd "$(dirname "$0")/.."
 unformatted=$(find . -name node_modules -prune -o -name '*.go' -exec gofmt -l {} +)
 [ -z "$unformatted" ] || { printf "not gofmt'd:\n%s\n" "$unformatted" && exit 1; }
 
-echo "plain Go"
-go test -count=1 -vet=off -run "^TestNewFilesArePlainGo$" ./internal/testing/rules
+echo "the project's rules"
+scripts/gotest.sh '-count=1 -vet=off ./internal/testing/rules'
 
 export GOGC=400 GOMEMLIMIT=3GiB
 

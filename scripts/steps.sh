@@ -8,6 +8,11 @@ run_steps() {
 	shift
 
 	for name; do
+		if [[ $name == --help || $name == -h ]]; then
+			echo "usage: $0 [NAME...] runs some or all of: $all"
+			exit 0
+		fi
+
 		if [[ $name == *' '* || " $all " != *" $name "* ]]; then
 			echo "$0: \"$name\" is not one of: $all" >&2
 			exit 2

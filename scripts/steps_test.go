@@ -32,6 +32,7 @@ run_steps 'bad good' "$@"`
 		{"one step", []string{"good"}, 0, "== good\nstart good\nend good\n" + good},
 		{"a failure ends only its step", nil, 1,
 			"== bad\nstart bad\n" + bad + "== good\nstart good\nend good\n" + good + "\n" + bad + good + "== total N min N CPU-min\n"},
+		{"help", []string{"--help"}, 0, "usage: run [NAME...] runs some or all of: bad good\n"},
 		{"an unknown name runs nothing", []string{"good", "god"}, 2, "run: \"god\" is not one of: bad good\n"},
 	}
 

@@ -42,7 +42,7 @@ flakes)
 	;;
 test)
 	scripts/gotest.sh \
-		"$plain -p 3 -skip ^TestIntegration $packages ./internal/testing/rules" \
+		"$plain -p 3 -skip ^TestIntegration $packages" \
 		"$plain -p 2 -skip ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web"
 	;;
 race)

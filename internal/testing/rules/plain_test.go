@@ -19,7 +19,6 @@ const (
 	manyValues     = "three or more values are assigned at once: assign one per line"
 )
 
-// scripts/lint.sh runs this test.
 func TestNewFilesArePlainGo(t *testing.T) {
 	exempt := strings.Split(document(t, "scripts/lint/exempt-go.txt"), "\n")
 
