@@ -21,7 +21,7 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --shm-size=1g
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0} # older releases are built from their commits
