@@ -1450,6 +1450,7 @@ paths:
                   ref: { type: string }
                   group: { $ref: '#/components/schemas/Group' }
                   kind: { type: string }
+                  urgency: { enum: [low, high] }
                   traceparent: { type: string }
                   broadcast: { $ref: '#/components/schemas/BroadcastId' }
                   sentAt: { $ref: '#/components/schemas/SentAt' }
@@ -6361,6 +6362,7 @@ components:
         ref: { type: string }
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
+        urgency: { enum: [low, high] }
         traceparent: { type: string }
         broadcast: { $ref: '#/components/schemas/BroadcastId' }
         sentAt: { $ref: '#/components/schemas/SentAt' }
@@ -6469,6 +6471,7 @@ components:
         ref: { type: string }
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
+        urgency: { enum: [low, high] }
         traceparent: { type: string }
         broadcast: { $ref: '#/components/schemas/BroadcastId' }
         sentAt: { $ref: '#/components/schemas/SentAt' }
@@ -6523,6 +6526,7 @@ components:
         ref: { type: string }
         group: { $ref: '#/components/schemas/Group' }
         kind: { type: string }
+        urgency: { enum: [low, high] }
         traceparent: { type: string }
         broadcast: { $ref: '#/components/schemas/BroadcastId' }
         sentAt: { $ref: '#/components/schemas/SentAt' }

@@ -96,6 +96,7 @@ var fields = [...]field{
 		parse:  func(r *parser, v []byte) (err error) { r.Urgency, err = parseUrgency(v); return err },
 		stored: func(d *Draft) any { return &d.Urgency },
 		listed: listedUrgency,
+		framed: framedUrgency,
 	},
 	{
 		name:  fieldDeliverAt,
@@ -169,6 +170,15 @@ func listedUrgency(d *Draft) any {
 	if d.Urgency == UrgencyNormal {
 		return nil
 	}
+	return d.Urgency.String()
+}
+
+// framedUrgency keeps the urgency with a stored notification, for what is sent of it later.
+func framedUrgency(d Draft) string {
+	if d.Ephemeral || d.Urgency == UrgencyNormal {
+		return ""
+	}
+
 	return d.Urgency.String()
 }
 

@@ -29,7 +29,8 @@ func TestSameTail(t *testing.T) {
 		d    Draft
 		same bool
 	}{
-		{Draft{Message: message, UserID: "other", Urgency: UrgencyHigh}, true},
+		{Draft{Message: message, UserID: "other"}, true},
+		{Draft{Message: message, Urgency: UrgencyHigh}, false},
 		{Draft{Message: []byte("2")}, false},
 		{Draft{}, false},
 		{Draft{Message: message, Kind: "k"}, false},

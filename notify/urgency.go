@@ -1,6 +1,9 @@
 package notify
 
-import "errors"
+import (
+	"errors"
+	"strings"
+)
 
 // Urgency is a notification's urgency, with the values of RFC 8030, section 5.3,
 // except very-low.
@@ -23,6 +26,23 @@ func parseUrgency(value []byte) (Urgency, error) {
 		return UrgencyHigh, nil
 	}
 	return 0, errors.New(`must be "low", "normal" or "high"`)
+}
+
+// UrgencyOf returns the urgency in a stored notification's frame, UrgencyNormal if it has none. A group's
+// item has that of the event which it shows.
+func UrgencyOf(frame string) Urgency {
+	// Before the message, a publisher's text is only in strings, where quotes are escaped.
+	head, _, _ := strings.Cut(frame, `,"message":`)
+	_, value, _ := strings.Cut(head, `,"urgency":`)
+
+	switch {
+	case strings.HasPrefix(value, `"high"`):
+		return UrgencyHigh
+	case strings.HasPrefix(value, `"low"`):
+		return UrgencyLow
+	}
+
+	return UrgencyNormal
 }
 
 // String returns the value of the field urgency.

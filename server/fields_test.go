@@ -28,7 +28,7 @@ var (
 	// setByTheNode are the fields of notify.Draft that a node sets when it delivers.
 	setByTheNode = []string{"Span", "Quiet", "Skip", "Broadcast", "SentAt"}
 	// notForClients are the fields of a publish that frames and the inbox do not show.
-	notForClients = []string{"ttl", "urgency", "fallback"}
+	notForClients = []string{"ttl", "fallback"}
 )
 
 const exampleTraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -149,6 +149,9 @@ func TestPublishesAreStoredAsByRelease020(t *testing.T) {
 		}
 		if want := draftOf(t, body+`}`, g.TraceParent); !reflect.DeepEqual(entry.Draft, want) {
 			t.Errorf("%q is read as %+v, want %+v", g.Entry, entry.Draft, want)
+		}
+		if strings.Contains(g.Fields, `"urgency":"high"`) { // the one addition to these frames
+			g.Tail = strings.Replace(g.Tail, `"message":`, `"urgency":"high","message":`, 1)
 		}
 		if tail := string(notify.AppendTail(nil, &entry.Draft)); tail != g.Tail && !entry.Draft.Ephemeral {
 			t.Errorf("frame …%s, want …%s", tail, g.Tail)
