@@ -24,6 +24,7 @@ type InboxItem struct {
 	Ref         string          `json:"ref,omitzero"`
 	Group       *Group          `json:"group,omitzero"`
 	Kind        string          `json:"kind,omitzero"`
+	Urgency     string          `json:"urgency,omitzero"` // "low" or "high"; "" if normal
 	Traceparent string          `json:"traceparent,omitzero"`
 	Broadcast   string          `json:"broadcast,omitzero"`
 	SentAt      int64           `json:"sentAt,omitzero"` // when the broadcast was published or came due

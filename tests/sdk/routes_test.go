@@ -37,7 +37,7 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("updateNotification", user, id, obj{"text": "Hello"})
 	s.ok("getNotification", user, id).is(obj{
 		"id": id, "message": obj{"text": "Hello"}, "rev": 2, "kind": "comment", "workspace": "acme", "traceparent": traceparent,
-		"group": obj{"count": 1, "actors": list{group["actor"]}}, "acknowledged": false, "devices": list{},
+		"group": obj{"count": 1, "actors": list{group["actor"]}}, "urgency": "high", "acknowledged": false, "devices": list{},
 	})
 	s.ok("notifyBatch", list{to(user, 2)}, with{"traceparent": traceparent})
 	s.ok("notify", obj{"userIds": list{user}, "message": 3, "ephemeral": true}).is(obj{"results": list{obj{"userId": user, "id": nil}}})

@@ -102,7 +102,7 @@ func (e *Exporter) notification(g *inbox.Group) family.Item {
 }
 
 func showFrame(frame string) family.Item {
-	fields := []string{"id", "rev", "kind", "workspace", "about", "ref", "broadcast", "collapseKey", "group", "action", "quiet", "message"}
+	fields := []string{"id", "rev", "kind", "workspace", "about", "ref", "broadcast", "collapseKey", "group", "urgency", "action", "quiet", "message"}
 
 	item, err := family.Pick(frame, fields, "ts", "sentAt", "expiresAt")
 	if err != nil {

@@ -7,7 +7,9 @@ const REMEMBERED = 256; // ids kept to recognise what a log that lost its end re
 const GAP_PAGE = 50; // notifications fetched after a gap
 
 /** What a group's item takes from its newest event. After that event's recall, an update lacks those that the one before has not. */
-const OF_AN_EVENT = {kind: undefined, ref: undefined, broadcast: undefined, sentAt: undefined, traceparent: undefined, action: undefined};
+const OF_AN_EVENT = {
+  kind: undefined, ref: undefined, broadcast: undefined, sentAt: undefined, traceparent: undefined, urgency: undefined, action: undefined,
+};
 
 /**
  * One tab's position in the user's notifications. It turns frames into the client's events, whichever

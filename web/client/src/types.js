@@ -17,6 +17,7 @@
  * @property {boolean} [quiet] it was published in the user's quiet hours: list it, but do not alert the user
  * @property {number} [expiresAt] when its ttl is over, by the clock of `ts`
  * @property {string} [kind] what the publisher called it
+ * @property {'low'|'high'} [urgency] absent: normal, or ephemeral
  * @property {string} [traceparent] W3C Trace Context of the publisher
  * @property {string} [collapseKey] it replaces the unread notification with the same key
  * @property {EventGroup} [group] the events that it stands for; it then also has an opaque `collapseKey`

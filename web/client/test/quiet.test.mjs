@@ -40,9 +40,10 @@ test('its ack cancels no e-mail until the user looks at the inbox', async () => 
 test('after the recall of an event, a group keeps nothing of it', async () => {
   const {list} = await listed({kinds: ['comment']});
   const group = {key: 'k', count: 1, actors: []};
-  current().frame({type: 'notification', id: 101, ts: 9, sentAt: 5, kind: 'comment', group: {...group, count: 2}});
+  current().frame({type: 'notification', id: 101, ts: 9, sentAt: 5, kind: 'comment', urgency: 'high', group: {...group, count: 2}});
   current().frame({type: 'update', id: 101, rev: 2, ts: 3, kind: 'comment', group});
   assert.deepEqual(list.snapshot.items.map(({ts, sentAt}) => sentAt ?? ts), [3]);
+  assert.equal(list.snapshot.items[0].urgency, undefined);
   current().frame({type: 'update', id: 101, rev: 3, ts: 2, group});
   assert.deepEqual(list.snapshot.items, []);
 });

@@ -154,6 +154,7 @@ class InboxItem(_InboxItem, total=False):
     ref: str
     group: Group
     kind: str
+    urgency: Literal["low", "high"]
     traceparent: str
     broadcast: str
     sentAt: int

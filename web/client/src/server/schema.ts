@@ -130,6 +130,7 @@ export interface InboxItem {
   ref?: string;
   group?: Group;
   kind?: string;
+  urgency?: 'low' | 'high';
   traceparent?: string;
   broadcast?: string;
   /** When the broadcast was published or came due. */

@@ -100,6 +100,7 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
         quiet?: boolean;
         expiresAt?: number;
         kind?: string;
+        urgency?: 'low' | 'high';
         traceparent?: string;
         collapseKey?: string;
         group?: import("herald-client").EventGroup;
