@@ -4282,7 +4282,9 @@ webhooks:
                         window: { $ref: '#/components/schemas/Id' }
                         count: { type: integer, minimum: 1 }
                         notifications:
-                          description: Newest first; at most 50, as many as fit into 64 KiB, and at least one.
+                          description: >-
+                            At most 50, as many as fit into 64 KiB, and at least one. Newest first
+                            if all fit; otherwise locked and urgent ones, then some of every kind.
                           type: array
                           items: { $ref: '#/components/schemas/NotificationFrame' }
             examples:

@@ -62,6 +62,7 @@ var secrets = regexp.MustCompile(`https?:[^\s"]+|[\w%:=+/.-]*\d[\w%:=+/.-]{19,}|
 
 func (o Outcome) translated() delivery.Outcome {
 	t := delivery.Outcome{Receiver: o.Subscription, Host: o.Host, Result: results[o.Result], Status: o.Status, RetryAfter: o.RetryAfter}
+	t.Listing = o.listing
 	switch {
 	case o.Err != nil && o.Status == 0:
 		t.Detail = o.Err.Error()

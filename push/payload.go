@@ -1,12 +1,14 @@
 package push
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"net/url"
 	"slices"
 	"strconv"
 
+	"herald/internal/delivery"
 	"herald/internal/delivery/pushtext"
 	"herald/internal/message/pushjson"
 	"herald/internal/message/pushoptions"
@@ -77,6 +79,24 @@ func (d data) MarshalJSON() ([]byte, error) {
 // encode returns the payload for a page of the origin. It shows what <herald-inbox> shows, in the language of
 // n.locale. A long body is cut, and the app's data never is.
 func (n Notification) encode(origin string) []byte {
+	p, _ := n.layOut(origin)
+
+	return pushjson.Marshal(p)
+}
+
+// listingFor returns what a digest's payload lists in a browser.
+func (n Notification) listingFor(sub Subscription) *delivery.Listing {
+	if n.several == nil {
+		return nil
+	}
+
+	n.locale = cmp.Or(sub.Locale, n.locale)
+	_, listing := n.layOut(sub.Origin)
+
+	return listing
+}
+
+func (n Notification) layOut(origin string) (payload, *delivery.Listing) {
 	n = n.parsed()
 	c, low := n.content(), n.Urgency == notify.UrgencyLow
 	p := payload{8030, notification{
@@ -97,8 +117,12 @@ func (n Notification) encode(origin string) []byte {
 			break
 		}
 	}
-	p.Notification.Body = pushjson.Cut(c.Body, p.room())
-	return pushjson.Marshal(p)
+
+	room := p.room()
+	body, listing := c.FitBody(func(body string) bool { return pushjson.Size(body) <= room })
+	p.Notification.Body = pushjson.Cut(body, room)
+
+	return p, listing
 }
 
 // room returns the bytes that are left for the body of a payload that has none yet.

@@ -92,6 +92,8 @@ type Outcome struct {
 	Err          error         // why it was not delivered; without the endpoint, which is a secret
 
 	words string // of the response, on one line; they may quote the endpoint
+
+	listing *delivery.Listing
 }
 
 const (
@@ -147,6 +149,7 @@ func (s *Sender) send(ctx context.Context, key Key, sub Subscription, n Notifica
 		o.Result, o.Err = Refused, errors.New("its host is not in HERALD_PUSH_HOSTS")
 		return o
 	}
+	o.listing = n.listingFor(sub)
 	resp, err := s.post(ctx, key, sub, n)
 	if err != nil {
 		o.Result, o.Err = Retry, withoutEndpoint(err)

@@ -33,6 +33,11 @@ func summaryOf(d *delivery.Digest) *summary {
 	}
 
 	s.Last = slices.Max(ids)
+	for _, it := range d.Items { // the newest may not be listed
+		id, _, _ := notify.ParseStored(it.Frame)
+		s.Last = max(s.Last, id)
+	}
+
 	if len(ids) == d.Count {
 		s.First = slices.Min(ids)
 	}

@@ -34,7 +34,7 @@ func (c channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outco
 func unackedData(m delivery.Message) map[string]any {
 	data := map[string]any{"id": m.ID, "notification": json.RawMessage(m.Frame)}
 	if d := m.Digest; d != nil {
-		data["digest"] = map[string]any{"window": d.Window, "count": d.Count, "notifications": fitting(d.Frames)}
+		data["digest"] = map[string]any{"window": d.Window, "count": d.Count, "notifications": listedFrames(d)}
 	}
 	return data
 }
@@ -43,14 +43,25 @@ func unackedData(m delivery.Message) map[string]any {
 // below the 100 KB that many web frameworks accept by default.
 const maxListed = 64 << 10
 
-// fitting returns the first frames that fit into maxListed, and at least one.
-func fitting(frames []string) (list []json.RawMessage) {
-	size := 0
-	for _, frame := range frames {
-		if size += len(frame); size > maxListed && len(list) > 0 {
-			break
-		}
-		list = append(list, json.RawMessage(frame))
+// listedFrames returns all of a digest's frames, or else those of the highest priority.
+func listedFrames(d *delivery.Digest) []json.RawMessage {
+	items := d.Listed()
+	if list := fitting(items); len(list) == len(items) {
+		return list
 	}
+
+	return fitting(delivery.Prioritize(items))
+}
+
+// fitting returns the first frame, and each further one that still fits into maxListed.
+func fitting(items []delivery.DigestItem) (list []json.RawMessage) {
+	size := 0
+	for _, it := range items {
+		if len(list) == 0 || size+len(it.Frame) <= maxListed {
+			size += len(it.Frame)
+			list = append(list, json.RawMessage(it.Frame))
+		}
+	}
+
 	return list
 }

@@ -111,6 +111,8 @@ type Groups struct {
 type GroupEvent struct {
 	Frame    string // the group's item as it was after the event
 	HasActor bool   // the frame's first actor is the event's
+
+	Important bool // see DigestItem
 }
 
 // About returns the id that tells a single message from the user's others: that of its event, or else ID.
@@ -125,8 +127,10 @@ func (m Message) About() notify.ID {
 // Digest is what a user has still not dealt with when a window closes.
 type Digest struct {
 	Window notify.ID // identifies the window among the user's on this channel; the same in every attempt
-	Frames []string  // newest first; at least one, and at most MaxDigest
+	Frames []string  // 1 to MaxDigest; newest first, or in PriorityOrder if there are more
 	Count  int       // of all its notifications, also those beyond Frames
+
+	Items []DigestItem // those of Frames, and then the rest; optional
 
 	OneThing bool   // they are all about the same thing
 	Schedule string // "daily" or "weekly", if the reader's schedule has collected them
@@ -187,6 +191,8 @@ type Outcome struct {
 	// Inconclusive is, with DeadAddress, the Message.EventID if the address counts as dead only once another message
 	// has failed too.
 	Inconclusive string
+
+	Listing *Listing // with Sent: set if the message has only counted some notifications
 
 	doubted bool // a Gate has not accepted a refusal as final
 }

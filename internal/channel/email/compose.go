@@ -60,6 +60,8 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		return e, err
 	}
 
+	e.listing = r.listing
+
 	c.setThread(msg, m.UserID, l)
 	from, replyTo := c.o.From, c.o.ReplyTo
 	if b == fullBranding {
@@ -92,6 +94,7 @@ func (c *Channel) letter(ctx context.Context, m delivery.Message, to Contact) Le
 	}
 	if d := m.Digest; d != nil {
 		l.Frames, l.Count = d.Frames, d.Count
+		l.Items = d.Items
 		l.OneThing, l.Schedule = d.OneThing, d.Schedule
 	}
 	if m.Groups != nil {

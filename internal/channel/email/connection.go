@@ -33,6 +33,8 @@ type envelope struct {
 	content  []byte // nil: the server is only asked whether it accepts the addresses
 
 	workspaces []string // the ids of those that have a name or a look to show
+
+	listing *delivery.Listing
 }
 
 // connection belongs to one goroutine at a time.

@@ -89,6 +89,7 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 
 		o := c.outcome(ctx, m, f)
 		o.Untried = untried
+		o.Listing = e.listing
 		if f == nil && rejection != nil {
 			o.Detail = c.reportDebranding(e, b, rejection)
 		}

@@ -7,67 +7,69 @@ import (
 	"herald/internal/delivery/display"
 )
 
-// fitSingle renders an e-mail about one notification, and cuts its strings only as far as maxBody requires.
-func (t *Template) fitSingle(p Page) (Rendered, error) {
-	r, err := t.execute(p)
+// In characters.
+const (
+	minText  = 60 // below this, an e-mail drops entries instead of shortening texts
+	textStep = 20
+)
+
+// fit renders rows within maxBody. It shortens texts, then drops minor entries, and then those of the lowest priority.
+func (t *Template) fit(p Page, rows []row) (Rendered, error) {
+	shortest := minText
+	longest := maxBody
+	page := p.withRows(rows, nil)
+
+	if p.Count > 1 {
+		longest = maxText
+		page = page.shortened(maxText)
+		if !t.condenses {
+			shortest = maxText
+		}
+	}
+
+	r, err := t.execute(page)
 	if err != nil || r.size() <= maxBody {
 		return r, err
 	}
 
-	const step = 100 // characters
-	whole := p.Items[0]
-	cutTo := func(steps int) (Rendered, error) {
-		p.Items = []Item{whole.cut(maxTitle, max(steps*step, maxText), steps*step)}
-		return t.execute(p)
+	if t.overflows(page.shortened(shortest)) {
+		entries, minor := entriesByPriority(rows)
+		if p.Count == 1 {
+			entries = append(entries, minor...)
+		}
+
+		count := sort.Search(len(entries), func(i int) bool {
+			return i > 0 && t.overflows(p.withEntries(rows, entries[:i+1]).shortened(shortest))
+		})
+		page = p.withEntries(rows, entries[:count])
 	}
 
-	steps := sort.Search(maxBody/step, func(steps int) bool {
-		r, err := cutTo(steps + 1)
-		return err != nil || r.size() > maxBody
+	steps := sort.Search((longest-shortest)/textStep, func(i int) bool {
+		return t.overflows(page.shortened(shortest + (i+1)*textStep))
 	})
 
-	return cutTo(max(steps, 1))
+	return t.execute(page.shortened(shortest + steps*textStep))
 }
 
-// fitDigest renders a digest. To stay within maxBody it first drops the groups' earlier events, and then the oldest
-// notifications.
-func (t *Template) fitDigest(p Page) (Rendered, error) {
-	for i, it := range p.Items {
-		p.Items[i] = it.cut(maxTitle, maxText, maxText)
-	}
+func (t *Template) overflows(p Page) bool {
+	r, err := t.execute(p)
 
-	for {
-		if rest := p.Count - len(p.Items); rest > 0 {
-			p.More = p.count(p.more, rest)
-		}
-
-		r, err := t.execute(p)
-		size := r.size()
-		if err != nil || size <= maxBody {
-			return r, err
-		}
-
-		if p.dropEarlier() {
-			continue
-		}
-		if len(p.Items) == 1 {
-			return r, nil
-		}
-		p.Items = p.Items[:max(1, len(p.Items)*3/4, len(p.Items)*maxBody/size)]
-	}
+	return err == nil && r.size() > maxBody // the final rendering reports an error
 }
 
-// dropEarlier replaces the groups' earlier events by their number, and reports whether there were any.
-func (p Page) dropEarlier() (dropped bool) {
-	for i, it := range p.Items {
-		if len(it.Earlier) > 0 {
-			p.Items[i].Earlier = nil
-			p.Items[i].MoreEarlier = p.count(p.more, it.events-1)
-			dropped = true
-		}
+// shortened returns a copy whose texts have at most so many characters. A single notification keeps more of its own.
+func (p Page) shortened(length int) Page {
+	own := length
+	if p.Count == 1 {
+		own = max(length, maxText)
 	}
 
-	return dropped
+	p.Items = slices.Clone(p.Items)
+	for i, it := range p.Items {
+		p.Items[i] = it.cut(min(own, maxTitle), own, length)
+	}
+
+	return p
 }
 
 // cut returns a copy whose titles, text and earlier texts have at most so many characters.

@@ -46,7 +46,7 @@ func TestFullDigestDropsEventsBeforeItems(t *testing.T) {
 	l := Letter{Earlier: map[int][]GroupEvent{}}
 	for i := range 30 {
 		l.Frames = append(l.Frames, groupFrame("Newest"))
-		l.Earlier[i] = slices.Repeat([]GroupEvent{{Frame: groupFrame(strings.Repeat("x", 600))}}, 5)
+		l.Earlier[i] = slices.Repeat([]GroupEvent{{Frame: groupFrame(strings.Repeat("語", 600))}}, 5)
 	}
 
 	r := mustRender(t, l)

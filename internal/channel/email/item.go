@@ -41,6 +41,8 @@ type Item struct {
 	Author       string // whose words Title and Text are: the event's actor, or Actors if all events say the same
 	AuthorAvatar string // Avatar, unless that is another actor's
 
+	Repeats string // "55 notifications", if it stands for several identical ones
+
 	events    int    // of its group
 	ownAvatar string // the message's, whoever its actor is
 }

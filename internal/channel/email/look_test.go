@@ -97,7 +97,10 @@ func TestBadBrandsAreRejected(t *testing.T) {
 func TestGmailClipsNoDigest(t *testing.T) {
 	r := newRig(t, "smtp://127.0.0.1:1", anyone)
 	for text, least := range map[string]int{strings.Repeat("語", 5000): 6, strings.Repeat("я=", 300): 10, strings.Repeat("<", 600): 15, "Looks good to me": 50} {
-		frames := slices.Repeat([]string{fmt.Sprintf(`{"ts":1,"message":{"title":"Title","text":%q,"url":"https://example.com/a"}}`, text)}, 50)
+		var frames []string
+		for i := range 50 {
+			frames = append(frames, fmt.Sprintf(`{"ts":1,"message":{"title":"Title","text":%q,"url":"https://example.com/%d"}}`, text, i))
+		}
 		e, err := r.compose(t.Context(), delivery.Message{UserID: "ana", Digest: &delivery.Digest{Frames: frames, Count: 50}}, Contact{Email: "ana@example.com", LinkKey: "key"})
 		plain := mustRender(t, Letter{Frames: frames}).Text
 		listed := strings.Count(plain, "Title")

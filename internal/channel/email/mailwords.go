@@ -8,7 +8,7 @@ type mailWords struct {
 	quote                 string // around a label
 	turnedOn, turnedOnFor string
 	locked, lockedFor     string
-	notifications         forms                    // counts a digest that cannot be turned off
+	notifications         forms                    // counts a folded row, or a digest that cannot be turned off
 	schedules             map[string]scheduleWords // by Letter.Schedule
 }
 

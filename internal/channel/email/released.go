@@ -12,8 +12,13 @@ var templateNames = []string{"subject.txt", "body.txt", "body.html"}
 
 // laterField matches an action with a field that templates did not get in 0.7.0. template/README.md lists them.
 // Comments, and text such as a style sheet's selectors, do not count.
-var laterField = regexp.MustCompile(`\{\{([^}/]*[\s(|])?(\$\w*)?\.(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
-	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle)\b`)
+var laterField = regexp.MustCompile(fieldPrefix + `(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
+	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle|Repeats)\b`)
+
+var repeatsField = regexp.MustCompile(fieldPrefix + `Repeats\b`)
+
+// fieldPrefix matches an action up to the name of a field.
+const fieldPrefix = `\{\{([^}/]*[\s(|])?(\$\w*)?\.`
 
 // defaultsFor returns the folder with the files that an operator's directory lacks.
 func defaultsFor(read func(name string) ([]byte, error)) string {

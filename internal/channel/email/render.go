@@ -16,12 +16,13 @@ import (
 	"time"
 
 	"herald/internal/base/input"
+	"herald/internal/delivery"
 	"herald/internal/delivery/display"
 )
 
 // Letter is what one e-mail is about.
 type Letter struct {
-	Frames         []string       // notifications as clients get them, newest first; at least one
+	Frames         []string       // notifications as clients get them, in a digest's order; at least one
 	Count          int            // of all notifications, also those beyond Frames; default: len(Frames)
 	Locale         string         // a language tag; default: English
 	Zone           *time.Location // default: UTC
@@ -33,6 +34,8 @@ type Letter struct {
 
 	Earlier map[int][]GroupEvent // of groups, newest first, by index in Frames; optional
 	NoActor map[int]bool         // see delivery.Groups; optional
+
+	Items []delivery.DigestItem // see delivery.Digest; optional
 
 	OneThing   bool     // the notifications beyond Frames are about the thing of the first
 	Schedule   string   // "daily" or "weekly", if it is that digest of the reader
@@ -50,6 +53,8 @@ type Letter struct {
 type Rendered struct {
 	Subject, Text, HTML string
 	Language            string // for Content-Language: "de", or "he, en" for a translation among the English fixed texts
+
+	listing *delivery.Listing
 }
 
 // Page is what a template gets.
@@ -63,7 +68,7 @@ type Page struct {
 
 	Items []Item
 	Count int
-	More  string // "and 5 more", if Items has fewer than Count
+	More  string // "and 5 more", if Items stand for fewer than Count
 
 	// A new field also belongs in laterField.
 	Subject           string
@@ -77,10 +82,16 @@ type Page struct {
 	// Only older templates show these.
 	Heading string // "3 unread notifications"
 	Reason  string // the same for all kinds
+
+	listing *delivery.Listing
 }
 
 // Template makes e-mails. It is safe for concurrent use.
-type Template struct{ subject, text, html executor }
+type Template struct {
+	subject, text, html executor
+
+	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
+}
 
 type executor interface {
 	Execute(io.Writer, any) error
@@ -144,6 +155,7 @@ func (t *Template) tryExamples() error {
 // conditionals is set.
 func parseTemplate(read func(name string) ([]byte, error), defaults string, conditionals bool) (*Template, error) {
 	var failed error
+	showsRepeats := map[string]bool{}
 	source := func(name string) string {
 		text, err := read(name)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -156,6 +168,7 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 			err = fmt.Errorf("%s is not UTF-8", name)
 		}
 		failed = cmp.Or(failed, err)
+		showsRepeats[name] = repeatsField.MatchString(s)
 		return s
 	}
 	funcs := template.FuncMap{"lines": lines, "button": button, "orBlank": orBlank}
@@ -174,7 +187,7 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 			walk(t.Tree.Root, disguiseConditionals)
 		}
 	}
-	return &Template{subject, text, html}, nil
+	return &Template{subject, text, html, showsRepeats["body.txt"] && showsRepeats["body.html"]}, nil
 }
 
 // button lets a template lay out a link like a notification's actions.
@@ -219,10 +232,8 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	}
 
 	p.introduce(l)
-	if p.Count == 1 {
-		return t.fitSingle(p)
-	}
-	return t.fitDigest(p)
+
+	return t.fit(p, l.rows(p.Items, t.condenses))
 }
 
 const testReason = "You are receiving this e-mail because somebody ran gateway doctor with your address."
@@ -250,6 +261,7 @@ func (t *Template) execute(p Page) (Rendered, error) {
 		Text:     text.String(),
 		HTML:     restoreConditionals(html.String()),
 		Language: p.languages(),
+		listing:  p.listing,
 	}, nil
 }
 

@@ -140,7 +140,17 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 			p, t := common, text.In(cmp.Or(d.Locale, locale))
 			p.Title, p.Text = t.Plain()
 			p.URL, p.Android = t.URL, d.Platform == platformAndroid
+
+			var listing *delivery.Listing
+			if p.Items > 1 {
+				p.fitLines = func(fits func(string) bool) (body string) {
+					body, listing = t.FitBody(fits)
+					return body
+				}
+			}
+
 			outcomes[i] = c.attempt(ctx, m, d, p)
+			outcomes[i].Listing = listing
 		})
 	}
 	requests.Wait()

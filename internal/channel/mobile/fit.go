@@ -18,7 +18,7 @@ const (
 // lead to the wrong place, so a URL that leaves no room for a readable title and text is left out.
 func (p Push) fit(size func(Push) int) Push {
 	if size(p) <= maxPayload {
-		return p
+		return p.withFittingLines(size)
 	}
 	group, picture := p.Group, p.Picture
 	p.Picture = ""
@@ -42,6 +42,9 @@ func (p Push) fit(size func(Push) int) Push {
 			p.Group = nil
 		}
 	}
+
+	p = p.withFittingLines(size)
+
 	for _, step := range []struct {
 		field *string
 		keep  int
@@ -63,6 +66,22 @@ func (p Push) fit(size func(Push) int) Push {
 	if size(p) > maxPayload {
 		p.About = ""
 	}
+
+	return p
+}
+
+// withFittingLines returns a digest with the lines for which it has room, and any other push as it is.
+func (p Push) withFittingLines(size func(Push) int) Push {
+	if p.fitLines == nil {
+		return p
+	}
+
+	p.Text = p.fitLines(func(text string) bool {
+		trial := p
+		trial.Text = text
+
+		return size(trial) <= maxPayload
+	})
 
 	return p
 }

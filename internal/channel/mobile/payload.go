@@ -30,6 +30,9 @@ type Push struct {
 	Android bool // the device is known to be no iPhone
 	urlOnce bool // there is no room for the URL in bodyData
 
+	// fitLines chooses the Text of a digest of several, and notes the choice for the outcome.
+	fitLines func(fits func(text string) bool) string
+
 	// OnlyBadge makes it a push for iOS that shows nothing and has only Badge and TTL. A TTL of 0 then means that
 	// the service must not keep it.
 	OnlyBadge bool

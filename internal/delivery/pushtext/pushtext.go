@@ -28,6 +28,8 @@ type Message struct {
 	newest item
 	listed []item // of a digest of several notifications
 	count  int    // of that digest, also those that it does not list
+
+	digest *delivery.Digest // with listed
 }
 
 // Of parses a message. What cannot be read gets the default title.
@@ -45,6 +47,7 @@ func Parse(message, group json.RawMessage, d *delivery.Digest) *Message {
 	}
 
 	m.count = d.Count
+	m.digest = d
 	for _, frame := range d.Frames {
 		c, _ := delivery.Message{Frame: frame}.Content()
 		m.listed = append(m.listed, parseItem(c.Message, c.Group))
@@ -71,6 +74,8 @@ type Text struct {
 	Lang, Dir   string // of the title, else of the body; "" if unknown
 
 	titleDir, bodyDir string
+
+	digest *delivery.Digest // if Body has a line for each of its frames
 }
 
 // In returns the text for a locale, which may be "". Groups and digests have an ordinary title and body, so every
@@ -98,6 +103,7 @@ func (m *Message) In(locale string) Text {
 		lines[i] = listed.line(locale)
 	}
 	t.Body, t.bodyDir = strings.Join(lines, "\n"), ""
+	t.digest = m.digest
 
 	return t
 }

@@ -1,0 +1,151 @@
+package email
+
+import (
+	"slices"
+
+	"herald/internal/delivery"
+)
+
+// row is an item of an e-mail, with what it was made from.
+type row struct {
+	item   Item
+	source delivery.DigestItem
+	frames []string // of the notifications that it stands for
+}
+
+// rows returns a row for each of a letter's items or, with fold, for each that differs from those before it.
+func (l Letter) rows(items []Item, fold bool) []row {
+	sources := l.Items
+	if sources == nil {
+		for i, frame := range l.Frames {
+			sources = append(sources, delivery.DigestItem{Frame: frame, Earlier: l.Earlier[i]})
+		}
+	}
+
+	rows := make([]row, len(items))
+	for i, it := range items {
+		rows[i] = row{item: it, source: sources[i], frames: []string{l.Frames[i]}}
+	}
+
+	if !fold || len(sources) == 1 {
+		return rows
+	}
+
+	frames := map[int][]string{}
+	for i, original := range delivery.Originals(sources) {
+		frames[original] = append(frames[original], sources[i].Frame)
+	}
+
+	for i := range rows {
+		rows[i].frames = frames[i]
+	}
+
+	return slices.DeleteFunc(rows, func(r row) bool { return len(r.frames) == 0 })
+}
+
+// entry is what an e-mail can leave out: a row, or one of its earlier events. An event brings its row along.
+type entry struct {
+	row   int
+	event int // in Item.Earlier, or noEvent
+}
+
+const noEvent = -1
+
+// entriesByPriority returns all entries of rows. The minor ones are earlier events that are neither important nor of
+// another kind than their row.
+func entriesByPriority(rows []row) (major, minor []entry) {
+	var entries []entry
+	var candidates []delivery.DigestItem
+
+	for i, r := range rows {
+		entries = append(entries, entry{i, noEvent})
+		candidates = append(candidates, r.source)
+		if len(r.item.Earlier) > 0 { // they compete by themselves
+			candidates[i].Earlier = nil
+		}
+	}
+
+	for i, r := range rows {
+		for j, event := range r.item.Earlier {
+			source := r.source.Earlier[j]
+			if !source.Important && event.Kind == r.item.Kind {
+				minor = append(minor, entry{i, j})
+				continue
+			}
+
+			entries = append(entries, entry{i, j})
+			candidates = append(candidates, delivery.DigestItem{Frame: source.Frame, Important: source.Important})
+		}
+	}
+
+	for _, i := range delivery.PriorityOrder(candidates) {
+		major = append(major, entries[i])
+	}
+
+	return major, minor
+}
+
+// withEntries returns the page with only some entries of rows. If no row is missing, they keep their order.
+func (p Page) withEntries(rows []row, entries []entry) Page {
+	var order []int
+	for _, e := range entries {
+		if !slices.Contains(order, e.row) {
+			order = append(order, e.row)
+		}
+	}
+
+	if len(order) == len(rows) {
+		slices.Sort(order)
+	}
+
+	var kept []row
+	var dropped []string
+
+	for _, i := range order {
+		r := rows[i]
+		earlier := r.item.Earlier
+		r.item.Earlier = nil
+
+		for j, event := range earlier {
+			if slices.Contains(entries, entry{i, j}) {
+				r.item.Earlier = append(r.item.Earlier, event)
+			} else {
+				dropped = append(dropped, r.source.Earlier[j].Frame)
+			}
+		}
+
+		if len(r.item.Earlier) < len(earlier) {
+			r.item.MoreEarlier = p.count(p.more, max(r.item.events-1, len(earlier))-len(r.item.Earlier))
+		}
+
+		kept = append(kept, r)
+	}
+
+	return p.withRows(kept, dropped)
+}
+
+// withRows returns the page that lists rows and counts the rest. droppedEvents are the frames that the rows have lost.
+func (p Page) withRows(rows []row, droppedEvents []string) Page {
+	var listed []string
+	p.Items = nil
+
+	for _, r := range rows {
+		if len(r.frames) > 1 {
+			r.item.Repeats = p.count(mailWordsOf[p.Lang].notifications, len(r.frames))
+		}
+
+		p.Items = append(p.Items, r.item)
+		listed = append(listed, r.frames...)
+	}
+
+	rest := p.Count - len(listed)
+	if rest > 0 {
+		p.More = p.count(p.more, rest)
+	}
+
+	if rest > 0 || len(droppedEvents) > 0 {
+		p.listing = delivery.NewListing(listed, droppedEvents)
+	}
+
+	return p
+}

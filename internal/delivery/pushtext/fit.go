@@ -1,0 +1,32 @@
+package pushtext
+
+import (
+	"sort"
+	"strings"
+
+	"herald/internal/delivery"
+)
+
+// FitBody returns the lines of a digest that fit, and says which those are. It keeps at least one line, and the
+// whole body of a single notification, so the caller may still have to cut the result.
+func (t Text) FitBody(fits func(body string) bool) (string, *delivery.Listing) {
+	if t.digest == nil {
+		return t.Body, nil
+	}
+
+	if len(t.digest.Frames) == t.digest.Count && fits(t.Body) {
+		return t.Body, nil
+	}
+
+	all := strings.Split(t.Body, "\n")
+
+	var lines, frames []string
+	for _, i := range delivery.PriorityOrder(t.digest.Listed()) {
+		lines = append(lines, all[i])
+		frames = append(frames, t.digest.Frames[i])
+	}
+
+	count := sort.Search(len(lines), func(i int) bool { return i > 0 && !fits(strings.Join(lines[:i+1], "\n")) })
+
+	return strings.Join(lines[:count], "\n"), delivery.NewListing(frames[:count], nil)
+}

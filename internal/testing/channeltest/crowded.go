@@ -1,0 +1,32 @@
+package channeltest
+
+import (
+	"fmt"
+	"strings"
+
+	"herald/internal/delivery"
+	"herald/notify"
+)
+
+// CrowdedDigest returns a digest that is too long for a push or a webhook. It has the important notification 1,
+// "Locked", then 2, "Mentioned", which is the only one of its kind, and then long ones up to 45.
+func CrowdedDigest(userID string) delivery.Message {
+	const newest = 45
+
+	frame := func(id int, kind, title string) string {
+		return fmt.Sprintf(`%s%d,"prev":0,"ts":1,"kind":%q,"message":{"title":%q}}`, notify.StoredHead, id, kind, title)
+	}
+
+	var items []delivery.DigestItem
+	for id := newest; id > 2; id-- {
+		items = append(items, delivery.DigestItem{Frame: frame(id, "job", fmt.Sprint(id, strings.Repeat(" long", 500)))})
+	}
+
+	items = append(items,
+		delivery.DigestItem{Frame: frame(2, "mention", "Mentioned")},
+		delivery.DigestItem{Frame: frame(1, "job", "Locked"), Important: true},
+	)
+	digest, groups := delivery.NewDigest(items)
+
+	return delivery.Message{UserID: userID, ID: newest, Frame: items[0].Frame, Digest: digest, Groups: groups}
+}
