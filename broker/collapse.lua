@@ -28,8 +28,8 @@ local function holderOfKey(n)
 end
 
 -- Gives the collapse key to the notification that was stored as id, and removes the one that had it, if that
--- is unread. known is from lookedUp, or empty.
-local function replaceOlder(n, id, known)
+-- is unread and keepsOlder (split.lua) is not set. known is from lookedUp, or empty.
+local function replaceOlder(n, id, known, keepsOlder)
   local old = known.old
   if old == nil then
     old = holderOfKey(n)
@@ -42,7 +42,7 @@ local function replaceOlder(n, id, known)
   if not old then -- collapse forgets the keys that the log's length has ended
     redis.pcall('ZREMRANGEBYSCORE', n.changes, span(COLLAPSE, 0, now - RETENTION - 1))
   end
-  if not old or old == id then
+  if not old or old == id or keepsOlder then
     return
   end
   local box = known.box or openInbox(n, SHARDED)
@@ -68,7 +68,7 @@ local function collapse(n, entry)
   if n.collapseKey then
     local known = lookedUp[n.log]
     collapsed, lookedUp[n.log] = true, nil
-    pcall(replaceOlder, n, entry.id + 0, known and known.collapseKey == n.collapseKey and known or {})
+    pcall(replaceOlder, n, entry.id + 0, known and known.collapseKey == n.collapseKey and known or {}, entry.keepsOlder)
   end
   if entry == newest[n.log] and entry.seq > LOG_LENGTH and redis.pcall('XTRIM', n.log, 'MAXLEN', MAXLEN) ~= 0 then
     forgetTrimmed(n, COLLAPSE)

@@ -5,7 +5,7 @@
 -- the group's newest item:
 --
 --   'a', the collapse key, and for each actor a space, a digest of the id, and ':' with the number of events
---        if there are several
+--        if there are several. After a split (split.lua), the id of the item that stays follows the key
 --   'o' and the id of the group's first item, which tells a group from an earlier one with its key
 --   'f' and the id of the event that has planned the group's last fallback, which so finds the newest item
 --   'w', the id of the planner whose message is soonest, when its fallback is due, and when its digest is, with
@@ -17,7 +17,7 @@
 -- inbox/plans.lua keeps the fallbacks before the last.
 
 --#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
---#include inbox/plans.lua hold.lua
+--#include inbox/plans.lua hold.lua split.lua
 --#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH
 --#fields eventUrgency? eventDigest? eventKind? eventRule? eventChannels?
 
@@ -26,17 +26,25 @@ local LOST_AFTER = 3600000 -- ms after it was due, a fallback no longer stands i
 
 -- A request announces only once all of it is stored. Until then its groups are only in memory, so a request
 -- that is undone leaves nothing of its events.
-local unsaved = {} -- by log and collapse key
-local counted -- { group, tally, note } of the event that is being stored, or nil
+local unsaved = {} -- by log and collapse key; after a split, the old group's also by its id
+local counted -- { group, tally, note, split } of the event that is being stored, or nil
+
+-- name begins its member 'a', which must differ from those of the user's other groups.
+local function emptyGroup(box, name)
+  local tally = { count = 0, actorCount = 0, actors = {}, digests = 'a' .. name }
+  -- members and before are those now and in Redis, by first letter. The first known of its events are in Redis, and
+  -- newFrames has the frames of the others, by index.
+  return {
+    box = box, tally = tally, members = {}, before = {}, events = {}, known = 0, newFrames = {}, superseded = {},
+    forgottenKinds = '.', soonest = '0', -- see headerOf
+  }
+end
 
 -- Returns the user's unread group with a row's collapse key, or an empty one.
 local function loadGroup(n)
   local box, old = openInbox(n, SHARDED), holderOfKey(n)
   local known = { collapseKey = n.collapseKey, box = box, old = old, entry = nil }
-  local tally = { count = 0, actorCount = 0, actors = {}, digests = 'a' .. n.collapseKey }
-  -- members and before are those now and in Redis, by first letter. The first known of its events are in Redis.
-  local group = { box = box, tally = tally, members = {}, before = {}, events = {}, known = 0, superseded = {} }
-  group.forgottenKinds, group.soonest = '.', '0' -- see headerOf
+  local group = emptyGroup(box, n.collapseKey)
   lookedUp[n.log] = known
   if not old then
     return group
@@ -64,7 +72,7 @@ local function loadGroup(n)
   local frame = edit or entry[2][FRAME]
   known.entry, box.unedited = entry, not edit
   group.tally, group.old, group.frame = readTally(frame), digits(old), frame
-  group.tally.digests = before.a or tally.digests
+  group.tally.digests = before.a or 'a' .. n.collapseKey
   if string.match(before.h or '', '%d+') == group.old then
     group.forgottenKinds, group.soonest = headerOf(before.h)
   else -- it has one event, or release 0.3.0 has added the last
@@ -84,6 +92,11 @@ local function countEvent(n, text)
     return text
   end
   local group = unsaved[n.log .. n.collapseKey] or loadGroup(n)
+  local split = needsNewGroup(group, n, text)
+  if split then
+    group = emptyGroup(group.box, n.collapseKey .. (group.id and digits(group.id) or group.old))
+  end
+
   local earlier = group.tally
   local tally, before, after = readTally(text)
   local actor = tally.actors[1]
@@ -93,7 +106,7 @@ local function countEvent(n, text)
     local digests, events = countActor(tally.digests, actorID(actor), 1)
     tally.actorCount, tally.digests = tally.actorCount + (events == 0 and 1 or 0), digests
   end
-  counted = { group = group, tally = tally, note = ' ' .. n.eventKind }
+  counted = { group = group, tally = tally, note = ' ' .. n.eventKind, split = split }
   return writeTally(text, tally, before, after)
 end
 
@@ -153,8 +166,15 @@ end
 local function noteEvent(n, entry)
   if counted then
     local group = counted.group
-    unsaved[n.log .. n.collapseKey], group.tally, group.id = group, counted.tally, entry.id + 0
+    local name = n.log .. n.collapseKey
+    if counted.split and unsaved[name] then
+      unsaved[name .. digits(unsaved[name].id)] = unsaved[name]
+    end
+    entry.keepsOlder = counted.split
+
+    unsaved[name], group.tally, group.id = group, counted.tally, entry.id + 0
     group.events[#group.events + 1] = group.tally.sign .. entry.id .. counted.note
+    group.newFrames[#group.events] = entry.frame
     if group.members.f and n.eventUrgency then
       group.members.u = withUrgency(group.members.u or 'u1', n.eventUrgency, entry.id)
     end
@@ -182,9 +202,8 @@ local function keepEvents(group)
       held[#held + 1] = event
     end
     if not forgotten[i] and i >= known and i < #events then
-      local frame = i == known and group.frame or redis.call('XRANGE', box.log, id, id)[1][2][FRAME]
       added[#added + 1] = digits(EARLIER * WIDTH + id)
-      added[#added + 1] = 'e' .. string.sub(group.members.o, 2) .. ' ' .. frame
+      added[#added + 1] = 'e' .. string.sub(group.members.o, 2) .. ' ' .. heldFrame(group, i)
     end
   end
 

@@ -25,8 +25,8 @@ import (
 // some row has. Redis therefore holds several forms of each script, and learns one when it first replies NOSCRIPT.
 // Calls with different forms for one user never share a round trip, so that retry keeps their order.
 //
-// Loading one entry of a log costs as much as nine simple commands. Scripts never decode the message, but the order
-// of a frame's first fields is part of the stored format.
+// Loading one entry of a log costs as much as nine simple commands. Only split.lua decodes a message, but the
+// order of a frame's first fields is part of the stored format.
 
 //go:embed *.lua
 var luaFiles embed.FS

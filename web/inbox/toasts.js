@@ -32,8 +32,11 @@ export class Toasts {
    * @param {Notification[]} arrived
    */
   show(arrived) {
-    const replaced = (/** @type {Notification} */ n, /** @type {number} */ i) =>
-      n.collapseKey && arrived.slice(i + 1).some(({collapseKey}) => collapseKey === n.collapseKey);
+    const replaced = (/** @type {Notification} */ n, /** @type {number} */ i) => {
+      const next = n.collapseKey && arrived.slice(i + 1).find(({collapseKey}) => collapseKey === n.collapseKey);
+
+      return next && next.group?.count !== 1; // a group's first event replaces nothing
+    };
     const due = arrived.filter((n, i) => !replaced(n, i) && !toasted.has(n));
 
     for (const n of arrived) toasted.add(n);

@@ -41,7 +41,9 @@ const (
 var luaFiles embed.FS
 
 var (
-	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: redisx.Settings{"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds()}}
+	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: redisx.Settings{
+		"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds(), "WIDTH": inbox.Lua.Defaults["WIDTH"],
+	}}
 
 	joinScript   = lua.Script("digest", "join.lua")
 	sealScript   = lua.Script("digest", "seal.lua")
@@ -198,7 +200,7 @@ func stateIn(fields map[string]string, w Window) State {
 // own fallbacks then find that they are members already.
 func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
 	for key, m := range state.Groups {
-		id, err := s.Newest(ctx, w.UserID, key, m.ID)
+		id, err := s.itemOf(ctx, w.UserID, key, m)
 		if id > m.ID {
 			state.Groups[key] = Member{id, m.Code}
 			_, err = s.join(ctx, w, state.Groups[key], Group{}, Lane{})
@@ -226,20 +228,22 @@ func (s *Store) Following(ctx context.Context, userID, key string) (map[Window]i
 	return closes, failure("read a digest", err)
 }
 
-// Newest returns the newest item of the group that a member was an item of, or 0 if the key has a new group.
+// Newest returns the newest item of the group that a member was an item of, or 0 if that group is gone.
 func (s *Store) Newest(ctx context.Context, userID, key string, member notify.ID) (notify.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	for last := notify.ID(0); ; { // an event between the two commands removes the record of the item before it
 		score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)).Result()
 		id := inbox.CollapsedID(score)
-		if err != nil || id == last {
+		if err != nil {
 			return 0, failure("follow a group", err)
 		}
 		about, err := s.rdb.ZRangeByScore(ctx, s.keys.Changes(userID), &redis.ZRangeBy{Min: inbox.GroupScore(id), Max: inbox.GroupScore(id)}).Result()
 		switch origin := inbox.GroupOrigin(about); {
-		case err != nil || origin > member:
+		case err != nil:
 			return 0, failure("follow a group", err)
+		case origin > member || (origin == 0 && id == last):
+			return s.earlierItem(ctx, userID, key, member, id)
 		case origin != 0:
 			return id, nil
 		}

@@ -17,7 +17,7 @@
 -- Returns {window, when it closes, 1 if its lane has an hour or else 0}, or {} if the notification is gone or its window has ended.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua
---#settings MOST_FIELDS STALE_AFTER
+--#settings MOST_FIELDS STALE_AFTER WIDTH
 --#keys windows members log changes?
 --#args channel id code length:number keep:number group origin:number events opener only lane at:number
 
@@ -83,13 +83,22 @@ if only == '' then -- which may be sealed
   end
 end
 local before, itsCode = string.match(group ~= '' and call('HGET', windows, name .. ' g' .. group) or '', '^(%d+) (.*)')
-local merged = before and origin > 0 and before + 0 >= origin and strongest(code, itsCode) or code
+
+-- A window follows only the latest group of a key. No event joins an earlier one, so its last item becomes a member.
+local followed = events ~= '' and before and tonumber(string.match(itsCode, ' (%d+)$') or '') or origin
+local score = followed ~= origin and call('ZSCORE', keys.changes, 'o' .. digits(math.min(followed, origin)))
+if score then
+  local item = digits(score % WIDTH)
+  call('ZADD', members, item, name .. ' ' .. item .. ' ' .. (followed < origin and itsCode or code))
+end
+
+local merged = before and origin > 0 and followed == origin and before + 0 >= origin and strongest(code, itsCode) or code
 local entry = name .. ' ' .. id .. ' ' .. merged
 call('ZADD', members, id, entry)
 if joined and joined ~= entry then
   call('ZREM', members, joined)
 end
-if before or group ~= '' and call('HLEN', windows) < MOST_FIELDS then
+if followed <= origin and (before or (group ~= '' and call('HLEN', windows) < MOST_FIELDS)) then
   call('HSET', windows, name .. ' g' .. group, id .. ' ' .. merged)
 end
 for _, key in ipairs({ windows, members }) do

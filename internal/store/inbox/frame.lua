@@ -2,7 +2,7 @@
 --
 --   head     type, id, prev, ts, and after an update rev; release 0.2.0 needs exactly this order
 --   details  the other fields of the notification, which scripts copy unchanged
---   message  the publisher's JSON. It is never decoded: it can be large, and cjson would alter it
+--   message  the publisher's JSON. It is copied as it is: it can be large, and cjson would alter it
 
 --#settings STORED_HEAD STORED_PREV STORED_TS
 

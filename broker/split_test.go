@@ -1,0 +1,131 @@
+package broker
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/store/digests"
+	"herald/internal/testing/redistest"
+	"herald/notify"
+)
+
+const withButtons = `{"actions":[{"id":"yes","label":"Yes"}]}`
+
+func eventOfKind(kind string, ttl time.Duration, message string) notify.Draft {
+	d := groupEvent("u", "k", "ana")
+	d.Kind = kind
+	d.TTL = ttl
+	d.Message = []byte(message)
+
+	return d
+}
+
+// wantGroupCounts checks how many events each of a user's items counts, oldest first.
+func wantGroupCounts(t *testing.T, b *Broker, user string, want ...int) {
+	t.Helper()
+
+	var got []int
+	groups := groupsOf(t, b, user)
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		got = append(got, groups[id].Count)
+	}
+
+	if !slices.Equal(got, want) {
+		t.Errorf("%s: the items count %v events, want %v", user, got, want)
+	}
+}
+
+func TestEventThatWouldHarmAnotherKindStartsANewGroup(t *testing.T) {
+	t.Parallel()
+
+	type events = []notify.Draft
+	mention := eventOfKind("mention", 0, "1")
+	comment := eventOfKind("comment", 0, "1")
+	brief := eventOfKind("comment", time.Hour, "1")
+	approval := eventOfKind("approval", 0, withButtons)
+	thread := slices.Repeat(events{comment}, 8)
+
+	cases := map[string]struct {
+		events events
+		want   []int
+	}{
+		"shorter life":       {events{mention, brief, comment, mention}, []int{1, 3}},
+		"shorter ttl":        {events{eventOfKind("mention", 2*time.Hour, "1"), brief}, []int{1, 1}},
+		"no kind":            {events{eventOfKind("", 0, "1"), brief}, []int{1, 1}},
+		"earlier event":      {events{mention, comment, brief}, []int{2, 1}},
+		"forgotten event":    {slices.Concat(events{comment, mention}, thread, events{brief}), []int{10, 1}},
+		"same kind":          {slices.Concat(thread, thread, events{brief}), []int{17}},
+		"same ttl":           {events{eventOfKind("mention", time.Hour, "1"), brief}, []int{2}},
+		"other ends sooner":  {events{eventOfKind("mention", time.Hour/2, "1"), comment, brief}, []int{3}},
+		"ttl over retention": {events{mention, eventOfKind("comment", 1000*time.Hour, "1")}, []int{2}},
+		"buttons":            {events{approval, comment, approval, comment}, []int{1, 2, 1}},
+		"own buttons":        {events{approval, approval}, []int{2}},
+		"no buttons":         {events{eventOfKind("a", 0, `{"actions":[1,{}],"x":`+withButtons+`}`), comment}, []int{2}},
+	}
+
+	onAllServers(t, func(t *testing.T, rdb redis.UniversalClient) {
+		b := New(rdb, Options{Budget: patience})
+
+		for name, c := range cases {
+			var batch events
+			for _, d := range c.events {
+				d.UserID = name
+				publish(t, b, d)
+
+				d.UserID = name + " in a batch"
+				batch = append(batch, d)
+			}
+			publish(t, b, batch...)
+
+			wantGroupCounts(t, b, name, c.want...)
+			wantGroupCounts(t, b, name+" in a batch", c.want...)
+		}
+	})
+}
+
+func TestPendingMessageFindsItsGroupAfterASplit(t *testing.T) {
+	t.Parallel()
+	rdb := client(t, redistest.Start(t).Addr)
+	b := New(rdb, Options{Budget: patience})
+	windows := digests.New(rdb, b.o.Keys, patience)
+
+	mention := eventOfKind("mention", 0, "1")
+	other := groupEvent("u", "other", "bo")
+	receipts := publish(t, b, other, mention)
+	receipts = append(receipts, publish(t, b, other, mention, eventOfKind("comment", time.Hour, "1"))...)
+
+	check := func(when string) {
+		got, err := windows.Newest(t.Context(), "u", mention.Replaces(), receipts[1].ID)
+		if err != nil || got != receipts[3].ID {
+			t.Errorf("%s: got the item %d, want %d; %v", when, got, receipts[3].ID, err)
+		}
+	}
+	check("beside the new group")
+
+	if _, err := b.Recall(t.Context(), "u", receipts[4].ID); err != nil {
+		t.Fatal(err)
+	}
+	check("after the new group's recall")
+}
+
+func TestButtonsFromAnEditStayAndCanBeAnswered(t *testing.T) {
+	t.Parallel()
+	b := New(client(t, redistest.Start(t).Addr), Options{Budget: patience})
+	comment := eventOfKind("comment", 0, "1")
+
+	id := publish(t, b, comment, eventOfKind("approval", 0, "1"))[1].ID
+	if _, err := b.Update(t.Context(), "u", id, []byte(withButtons)); err != nil {
+		t.Fatal(err)
+	}
+
+	publish(t, b, comment)
+	wantGroupCounts(t, b, "u", 2, 1)
+
+	if _, err := b.boxes.Act(t.Context(), "u", "device", id, "yes"); err != nil {
+		t.Error(err)
+	}
+}

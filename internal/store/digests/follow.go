@@ -1,0 +1,64 @@
+package digests
+
+import (
+	"context"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/store/inbox"
+	"herald/notify"
+)
+
+// itemOf returns the newest item of a member's group, or 0 if the group is gone.
+func (s *Store) itemOf(ctx context.Context, userID, key string, m Member) (notify.ID, error) {
+	if m.Origin() == 0 {
+		return s.Newest(ctx, userID, key, m.ID)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	score, err := s.rdb.ZScore(ctx, s.keys.Changes(userID), "o"+decimal(m.Origin())).Result()
+
+	return inbox.CollapsedID(score), failure("follow a group", err)
+}
+
+// earlierItem is Newest for a group whose key has passed to a later one, which has the item successor.
+func (s *Store) earlierItem(ctx context.Context, userID, key string, member, successor notify.ID) (notify.ID, error) {
+	if member >= successor {
+		return 0, nil
+	}
+
+	between := &redis.ZRangeBy{Min: inbox.GroupScore(member), Max: inbox.GroupScore(successor - 1)}
+	records, err := s.rdb.ZRangeByScoreWithScores(ctx, s.keys.Changes(userID), between).Result()
+	if err != nil {
+		return 0, failure("follow a group", err)
+	}
+
+	for _, record := range records {
+		text, _ := record.Member.(string)
+		origin := inbox.GroupOrigin([]string{text})
+		if origin == 0 || origin > member {
+			continue
+		}
+
+		id := inbox.CollapsedID(record.Score)
+		entries, err := s.rdb.XRange(ctx, s.keys.Log(userID), decimal(id), decimal(id)).Result()
+		if err != nil {
+			return 0, failure("follow a group", err)
+		}
+		if len(entries) == 1 && hasCollapseKey(entries[0], key) {
+			return id, nil
+		}
+	}
+
+	return 0, nil
+}
+
+func hasCollapseKey(entry redis.XMessage, key string) bool {
+	frame, _ := entry.Values["f"].(string)
+	envelope, _, _ := strings.Cut(frame, `,"message":`)
+
+	return strings.Contains(envelope, `,"collapseKey":"`+inbox.CollapseName(key)+`"`)
+}
