@@ -74,9 +74,7 @@ func (p *Publisher) warnOfItems(r *Request, receipts []Receipt) {
 		warnings, fallback := item.Warnings(retention), item.Fallback
 		if item.Fallback == nil && !item.Ephemeral && (item.Audience == nil || !item.Audience.Everyone) {
 			fallback = notify.FallbackOf(p.Fallbacks, item.Kind) // a scheduled notification gets its rule when it is due
-			if text := fallback.Warning(retention); text != "" {
-				warnings = append(warnings, "in HERALD_FALLBACK, "+text)
-			}
+			warnings = append(warnings, ruleWarnings(fallback, item.TTL, retention)...)
 		}
 		warnings = append(warnings, p.warnOfChannels(r, &drafts[0], fallback)...)
 		n, text := max(1, len(item.Users)), strings.Join(warnings, "; ") // a broadcast has one receipt
@@ -85,6 +83,24 @@ func (p *Publisher) warnOfItems(r *Request, receipts []Receipt) {
 		}
 		receipts, drafts = receipts[n:], drafts[n:]
 	}
+}
+
+// ruleWarnings returns the warnings that a fallback from HERALD_FALLBACK would get as part of a request. f may be nil.
+func ruleWarnings(f *notify.Fallback, ttl, retention time.Duration) []string {
+	if f == nil {
+		return nil
+	}
+
+	var r notify.Request
+	r.Fallback = f
+	r.TTL = min(ttl, retention) // a longer one has a warning of its own
+
+	warnings := r.Warnings(retention)
+	for i, text := range warnings {
+		warnings[i] = "in HERALD_FALLBACK, " + text
+	}
+
+	return warnings
 }
 
 func (r *Receipt) warn(text string) {
