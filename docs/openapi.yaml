@@ -2369,7 +2369,8 @@ paths:
       summary: Stop a broadcast, and recall every copy
       description: |
         Responds after up to 3 s for the copies to follow. Absent users' copies of an announcement
-        go at their next visit.
+        go at their next visit. Without `only=event`, a copy that is the newest event of a group
+        takes the whole group with it, and `warnings` says so.
       security:
         - apiKey: [broadcast]
         - jwt: [broadcast]

@@ -137,7 +137,8 @@ func (c *Client) UpdateBroadcast(ctx context.Context, id string, message any) er
 	return c.do(ctx, to("PATCH", "broadcasts", id), Notification{Message: message})
 }
 
-// RecallBroadcast stops a broadcast, and recalls every copy.
+// RecallBroadcast stops a broadcast, and recalls every copy. A copy that is the newest event of a group takes the
+// whole group with it, which causes a warning; prefer RecallBroadcastEvent.
 func (c *Client) RecallBroadcast(ctx context.Context, id string) error {
 	return c.do(ctx, to("DELETE", "broadcasts", id), nil)
 }

@@ -275,7 +275,8 @@ groups:
           summary: A broadcast job stays paused
           description: >-
             Its remaining copies would take Redis beyond 90% of `maxmemory`, or a shard is down. Later
-            jobs for its topics wait. The dashboard shows the reason. Make room, or recall it.
+            jobs for its topics wait. The dashboard shows the reason. Make room, or recall it
+            with only=event.
 
       - alert: HeraldCleaningFails
         expr: increase(herald_janitor_runs_total{result="failed"}[1h]) > 5

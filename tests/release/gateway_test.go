@@ -21,6 +21,8 @@ var announced = map[string]*regexp.Regexp{
 	"0.3.0": regexp.MustCompile(`^pausing > paused > body > reason was "Redis uses 90%`),
 	// The timeline keeps the kind of a cancelled notification, so after a rollback it need not apologise.
 	"0.6.0": regexp.MustCompile(`^journal > .* is missing, was "Its kind and title were not kept\."$`),
+	// The advice on closing a workspace recalls its broadcasts with only=event.
+	"0.8.0": regexp.MustCompile(` > warnings\[0\] was "only the name and look are removed: .*, is "only the name and look .*only=event`),
 }
 
 // announcedFilters matches the extras that releases before 0.6.0 ignored, and so deleted or marked every workspace.

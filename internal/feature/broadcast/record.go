@@ -108,10 +108,10 @@ func split(lines string) []string {
 }
 
 // statusFields are those of a record that a Status needs.
-var statusFields = strings.Fields("v mode kind about ref workspace topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
+var statusFields = strings.Fields("v mode kind about ref workspace group topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
 
 // allFields adds what a copy needs.
-var allFields = append([]string{"audience", "draft", "message", "group"}, statusFields...)
+var allFields = append([]string{"audience", "draft", "message"}, statusFields...)
 
 // read returns some fields of the broadcasts that exist, in the order of ids.
 func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) (list []*record, _ error) {

@@ -57,7 +57,7 @@ type Status struct {
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	ExpiresAt  time.Time `json:"expiresAt,omitzero"` // of one to everyone
 
-	Warnings []string `json:"warnings,omitempty"` // about the message of an edit
+	Warnings []string `json:"warnings,omitempty"` // about an edit or a recall
 }
 
 func (r *record) status() Status {
@@ -212,7 +212,19 @@ func (b *Broadcasts) awaitChange(ctx context.Context, id string, rev int64, unti
 
 		waits := r.applied < rev && (r.recalled || r.paused == "")
 		if !waits || time.Now().After(until) || !redisx.Sleep(ctx, backoff.Delay(attempt)) {
-			return r.status(), nil
+			return r.statusAfterChange(), nil
 		}
 	}
+}
+
+const wholeGroupsWarning = "whole groups were recalled: where this broadcast was a group's newest event, the earlier events went with it. " +
+	"Next time, add ?only=event to leave them"
+
+func (r *record) statusAfterChange() Status {
+	s := r.status()
+	if r.recalled && !r.onlyEvent && r.group != "" && r.begun != 0 {
+		s.Warnings = []string{wholeGroupsWarning}
+	}
+
+	return s
 }
