@@ -28,18 +28,45 @@ func (m *Membership) CheckAllHave(ctx context.Context, ability string) (bool, er
 		return false, err
 	}
 
+	lacking := slices.DeleteFunc(m.livingIn(counts), func(name string) bool {
+		return slices.Contains(records[name].Abilities, ability)
+	})
+	if len(lacking) == 0 {
+		return true, nil
+	}
+
+	// A node may have stopped, and removed its record, between the two reads.
+	counts, err = m.heartbeats(ctx)
+	if err != nil {
+		return false, err
+	}
+
 	return !slices.ContainsFunc(m.livingIn(counts), func(name string) bool {
-		return !slices.Contains(records[name].Abilities, ability)
+		return slices.ContainsFunc(lacking, func(other string) bool { return identity(other) == identity(name) })
 	}), nil
 }
 
-// livingIn returns the other nodes in the hash of heartbeats that are not known to be dead.
+// livingIn returns the other nodes in the hash of heartbeats that are not known to be dead, by their latest names.
 func (m *Membership) livingIn(counts map[string]string) (names []string) {
 	for name, count := range counts {
-		if name != signalField && count != deadMark && identity(name) != m.node && !m.Dead(name) {
+		if name == signalField || identity(name) == m.node || superseded(name, counts) {
+			continue
+		}
+
+		if count != deadMark && !m.diedAt(name, count) {
 			names = append(names, name)
 		}
 	}
 
 	return names
+}
+
+// diedAt is Dead, unless the node's count has moved since this node's last heartbeat.
+func (m *Membership) diedAt(name, count string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	p := m.others[name]
+
+	return p != nil && p.dead && p.count == count
 }

@@ -12,8 +12,7 @@ func TestAllHaveAnAbility(t *testing.T) {
 	rdb := redistest.Start(t).Client()
 	join := func(name string, abilities ...string) *Membership {
 		m := New(rdb, name, Options{Budget: time.Minute, Abilities: abilities})
-		m.introduce(t.Context(), &introduction{})
-		if _, err := m.beat(t.Context()); err != nil {
+		if _, err := m.announce(t.Context(), &introduction{}); err != nil {
 			t.Fatal(err)
 		}
 		return m

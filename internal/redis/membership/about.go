@@ -46,33 +46,41 @@ type introduction struct {
 	at     time.Time
 }
 
-// introduce writes Options.About if the name or the shared settings are new, and renews it. The next
-// heartbeat tries again what fails.
-func (m *Membership) introduce(ctx context.Context, last *introduction) {
+// introduce writes this node's record if the name or the shared settings are new, or the record may be lost, and
+// renews it.
+func (m *Membership) introduce(ctx context.Context, last *introduction) error {
 	name := m.Name()
 	shared := m.shared.Load()
-	if last.name == name && last.shared == shared && time.Since(last.at) < nodesLife/4 {
-		return
+	if last.name == name && last.shared == shared && time.Since(last.at) < nodesLife/4 && !m.missedHeartbeat() {
+		return nil
 	}
+
 	text, err := json.Marshal(record{m.o.About, *shared, m.o.Abilities})
 	if err != nil {
-		return // it has only strings
+		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
+
 	cmds, _ := m.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
 		p.HSet(ctx, m.aboutKey(), name, text)
 		redisx.Renew(ctx, p, m.aboutKey(), nodesLife)
 		return nil
 	})
-	if redisx.Insist(ctx, m.rdb, cmds...) == nil {
-		*last = introduction{name, shared, time.Now()}
+	if err := redisx.Insist(ctx, m.rdb, cmds...); err != nil {
+		return failure("describe this node", err)
 	}
+
+	*last = introduction{name, shared, time.Now()}
+
+	return nil
 }
 
-// bury keeps the About of a dead node for the Lost, and removes those that are too old.
+// bury adds the time of death to a node's record, for Lost, and removes the records that are too old. The rest of
+// the record stays, because the node may only be stalled.
 func (m *Membership) bury(ctx context.Context, name string) error {
-	all, err := m.abouts(ctx)
+	all, err := m.records(ctx)
 	if err != nil {
 		return err
 	}

@@ -212,7 +212,7 @@ func (m *Membership) livingNow(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 	all := m.rdb.HGetAll(ctx, m.nodesKey()).Val()
-	names := m.living()
+	names := slices.DeleteFunc(m.living(), func(name string) bool { return superseded(name, all) })
 	for _, name := range m.livingIn(all) {
 		if !slices.Contains(names, name) {
 			names = append(names, name)

@@ -12,7 +12,9 @@ func TestRequireNamesTheNodesThatLackAFormat(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.Start(t).Client()
 	other := New(rdb, "other", Options{Budget: time.Minute, About: About{Host: "web-1", Listen: ":3000", Version: "1", Format: Format}})
-	other.introduce(t.Context(), &introduction{})
+	if err := other.introduce(t.Context(), &introduction{}); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := other.beat(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -117,8 +117,7 @@ func (m *Membership) Run(ctx context.Context) {
 	defer answering.Wait()
 	failing, introduced, compared := false, introduction{}, comparison{}
 	for ctx.Err() == nil {
-		m.introduce(ctx, &introduced)
-		joined, err := m.beat(ctx)
+		joined, err := m.announce(ctx, &introduced)
 		if err != nil && !failing && ctx.Err() == nil {
 			m.o.Log.Warn("heartbeat failed, other nodes are not seen", "error", err)
 		}
@@ -127,10 +126,8 @@ func (m *Membership) Run(ctx context.Context) {
 			m.sleep(ctx)
 		}
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.o.Budget)
-	defer cancel()
-	m.rdb.HDel(last, m.aboutKey(), m.names()...) // or it counts as lost
-	if err := m.set(last, m.nodesKey(), m.Name(), deadMark); err != nil {
+
+	if err := m.leave(context.WithoutCancel(ctx)); err != nil {
 		m.o.Log.Info("cannot announce the stop; the other nodes notice it within ten seconds", "error", err)
 	}
 }
@@ -176,6 +173,9 @@ func (m *Membership) beat(ctx context.Context) (joined bool, _ error) {
 		return false, redisx.Unavailable("heartbeat", err)
 	}
 	joined, signalled := m.see(name, count, all.Val())
+	if !joined && count.Val() == 1 { // this heartbeat has brought a forgotten name back
+		_ = m.Condemn(ctx, name) // or it dies of its silence
+	}
 	if signalled {
 		m.o.Signalled()
 	}

@@ -15,7 +15,9 @@ func TestADifferenceInASharedSettingIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
 	join := func(name string, shared Shared) *Membership {
 		m := New(rdb, name, Options{Budget: time.Minute, Shared: shared, About: About{Host: name}, Log: slog.New(slog.NewTextHandler(&log, nil))})
-		m.introduce(t.Context(), &introduction{})
+		if err := m.introduce(t.Context(), &introduction{}); err != nil {
+			t.Fatal(err)
+		}
 		if _, err := m.beat(t.Context()); err != nil {
 			t.Fatal(err)
 		}
