@@ -113,6 +113,7 @@ type part struct {
 	*watch
 	shards []int
 	wake   chan struct{} // capacity 1; never closed
+	guard  stallGuard
 
 	mu    sync.Mutex
 	next  map[int]time.Time // guarded by mu: when to look at a shard; by this node's monotonic clock
@@ -122,7 +123,9 @@ type part struct {
 func (w *watch) divide(clustered bool) {
 	for shard := range w.o.Shards {
 		if clustered || shard == 0 {
-			w.parts = append(w.parts, &part{watch: w, wake: make(chan struct{}, 1), next: map[int]time.Time{}})
+			w.parts = append(w.parts, &part{
+				watch: w, wake: make(chan struct{}, 1), guard: stallGuard{lease: w.o.Lease, poll: w.o.Pending}, next: map[int]time.Time{},
+			})
 		}
 		p := w.parts[len(w.parts)-1]
 		p.shards = append(p.shards, shard)
@@ -246,13 +249,14 @@ func (p *part) untilNext() time.Duration {
 func (p *part) round(ctx context.Context) (failed error) {
 	now := time.Now()
 	p.mu.Lock()
-	check := !p.check.After(now)
+	check := !p.check.After(now) || p.guard.mustRead()
 	if check {
 		p.check = now.Add(p.o.Recheck)
 	}
 	p.mu.Unlock()
 	if check {
 		if err := p.peek(ctx); err != nil {
+			p.guard.noteFailure()
 			p.checkAgain()
 			return err
 		}
@@ -260,8 +264,16 @@ func (p *part) round(ctx context.Context) (failed error) {
 			p.checkAllBy(now.Add(p.o.Pending))
 		}
 	}
+
+	wait := p.guard.waitLeft()
 	for _, shard := range p.due() {
+		if wait > 0 {
+			p.set(shard, time.Now().Add(wait))
+			continue
+		}
+
 		if err := p.drain(ctx, shard); err != nil {
+			p.guard.noteFailure()
 			p.set(shard, time.Now()) // without a signal: the next round comes after a pause
 			failed = err
 		}
@@ -323,13 +335,21 @@ func (p *part) peek(ctx context.Context) error {
 		return fmt.Errorf("read what is due: %w", err)
 	}
 	p.o.Clock.Learn(now, began)
+
+	var firstDue time.Time
 	for i, shard := range p.shards {
 		n, err := strconv.ParseInt(v[1+2*i], 10, 64)
 		if err != nil {
 			return fmt.Errorf("read what is due: %w", err)
 		}
 		p.pending[shard].Store(n)
-		switch at, ok := Time(v[2+2*i], now); {
+
+		at, ok := Time(v[2+2*i], now)
+		if ok && (firstDue.IsZero() || at.Before(firstDue)) {
+			firstDue = at
+		}
+
+		switch {
 		case !ok:
 		case time.Since(at) > overdue: // the nodes whose turn it is have died
 			p.Visit(shard, at)
@@ -337,6 +357,9 @@ func (p *part) peek(ctx context.Context) error {
 			p.noteInTurn(shard, at)
 		}
 	}
+
+	p.guard.noteRead(firstDue)
+
 	return nil
 }
 

@@ -189,13 +189,24 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 			r.o.Batch.AwaitIdle(ctx)
 		}
 
+		guard := &r.of[shard].guard
+		if guard.mustRead() {
+			break
+		}
+
 		room := r.reserve()
 		if room == 0 {
 			r.starved.Store(int32(shard) + 1)
 			r.Visit(shard, time.Now().Add(fullPause))
 			return nil
 		}
+
+		sent := time.Now()
 		jobs, more, err := r.claim(ctx, shard, room)
+		if len(jobs) > 0 { // without any, it may not have asked Redis
+			guard.noteClaim(sent)
+		}
+
 		for range room - len(jobs) {
 			<-r.slots
 		}
@@ -270,7 +281,7 @@ func (r *Runner) step(ctx context.Context, j Job, slot *chan struct{}) error {
 	var renew, late <-chan time.Time
 	renewer, ok := j.(Renewer)
 	if ok {
-		renew = time.Tick(r.o.Lease / 3)
+		renew = time.After(r.o.Lease / renewalsPerLease)
 	}
 	if r.o.Slow > 0 && *slot == r.slots {
 		late = time.After(r.o.Slow)
@@ -283,7 +294,7 @@ func (r *Runner) step(ctx context.Context, j Job, slot *chan struct{}) error {
 		case err := <-done:
 			return err
 		case <-renew:
-			renewer.Renew(r.working)
+			renew = time.After(r.renew(renewer))
 		case <-late:
 			slow = r.slow
 		case slow <- struct{}{}:
@@ -291,6 +302,22 @@ func (r *Runner) step(ctx context.Context, j Job, slot *chan struct{}) error {
 			*slot, slow = r.slow, nil
 		}
 	}
+}
+
+// renew extends a job's lease, and returns the time until the next renewal. After a timeout there is no pause, so
+// that the lease is renewed as soon as a stall ends.
+func (r *Runner) renew(j Renewer) time.Duration {
+	began := time.Now()
+	j.Renew(r.working)
+
+	took := time.Since(began)
+	if took >= r.o.Budget {
+		r.noteFailure()
+
+		return 0
+	}
+
+	return r.o.Lease/renewalsPerLease - took
 }
 
 // Persist calls try until it succeeds, and fails only if ctx ends. A job uses it to store a result that
@@ -301,6 +328,7 @@ func (r *Runner) Persist(ctx context.Context, try func() error) error {
 		if err == nil {
 			return nil
 		}
+		r.noteFailure()
 		r.warn(ctx, err)
 		sleep(ctx, r.o.OutagePause, nil)
 	}
