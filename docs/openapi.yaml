@@ -5079,8 +5079,8 @@ components:
         users on all nodes, for up to six hours, and is no failed attempt. Without that header, a 429
         pauses for 1 s, doubling up to a minute, and a 502 or 504 for 1 s; these count as failed
         attempts. So does any other status with `Retry-After`, which delays only that user's events.
-        Pauses count towards an event's 24 hours, survive restarts, and show as `webhook.pausedUntil` in
-        `/health`.
+        Pauses survive restarts, and show as `webhook.pausedUntil` in `/health`. Long pauses and outages
+        of the gateway extend an event's 24 hours, to at most 7 days.
 
         After 24 hours of failures or a 410, a node disables the endpoint and sends one event a minute
         as a probe. A success or a restart enables it again. `/health` shows this as `webhook.status`.

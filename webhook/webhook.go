@@ -169,7 +169,7 @@ func (s *Sender) Look() {
 // Wants reports whether events of a type are sent.
 func (s *Sender) Wants(kind string) bool { return s != nil && slices.Contains(s.o.Events, kind) }
 
-// Send stores an event, which then is sent at least once within a day, or reported as given up.
+// Send stores an event, which then is sent at least once, or reported as given up.
 // It ignores types that are not wanted. It fails with ErrUnavailable.
 func (s *Sender) Send(ctx context.Context, e Event) error {
 	if !s.Wants(e.Type) {
@@ -233,12 +233,12 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	var wanted bool
 	var err error
 	if it.Body, wanted, err = s.current(ctx, it); err != nil {
-		return outbox.Retry(err, time.Second)
+		return outbox.Untried(err, time.Second)
 	} else if !wanted {
 		return outbox.Drop
 	}
 	if wait := s.gate.Admit(); wait > 0 {
-		return outbox.Retry(errDisabled, wait)
+		return outbox.Untried(errDisabled, wait)
 	}
 	now := time.Now()
 	header := http.Header{}

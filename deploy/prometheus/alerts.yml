@@ -204,8 +204,7 @@ groups:
         annotations:
           summary: A gateway has had sending paused for an hour
           description: >-
-            Restart it without `HERALD_SENDING=paused`. Fallbacks are kept for 7 days, and other
-            webhooks for 24 hours.
+            Restart it without `HERALD_SENDING=paused`. Messages are kept for 7 days.
 
       - alert: HeraldChannelFails
         expr: herald_delivery_failing == 1

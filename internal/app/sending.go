@@ -30,7 +30,7 @@ const (
 	pauseReminderInterval = time.Hour
 )
 
-var queueLifetimes = fmt.Sprintf("the queues keep e-mails, pushes and other fallbacks for %.0f days, and other webhooks for %.0f hours",
+var queueLifetimes = fmt.Sprintf("the queues keep e-mails, pushes and webhooks for %.0f days, and retry failed ones for %.0f hours",
 	delivery.LongestWait.Hours()/24, outbox.DefaultMaxAge.Hours())
 
 // Module implements Feature.

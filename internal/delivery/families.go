@@ -21,7 +21,7 @@ var (
 	})
 	servedFamily = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:served", Type: family.String, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "exists while a node has the channel, and for an hour afterwards",
+		Doc: "exists while a node has the channel, and for 7 days afterwards; delete it after removing a channel",
 	})
 	troubleFamily = family.Declare(family.Family{
 		Name: "<channel>:trouble", Type: family.String, Ends: family.AfterTime, Housekeeping: true,

@@ -12,11 +12,11 @@ import (
 )
 
 // Limit: Nodes with different channels add a delay. A node that lacks a channel leaves its messages to the others,
-// which can add 3 s and change the order of a user's webhooks. Once no node has had the channel for an hour, its
-// messages are skipped. Give all nodes the same settings; the log and gateway doctor warn if they differ.
+// which can add 4 s and change the order of a user's webhooks. Its messages are skipped only once no node has had the
+// channel for 7 days. Give all nodes the same settings; the log and gateway doctor warn if they differ.
 
-// servedKey: string; "1". Exists while a node has the channel, and for servedFor after that, so that a
-// restart of the only such node loses nothing.
+// servedKey: string; "1". Exists while a node has the channel, and for servedFor after that, so that an
+// outage of the only such node loses nothing.
 func servedKey(keys redisx.Keyspace, channel string) string {
 	return servedFamily.Key(keys, channel)
 }
@@ -28,7 +28,7 @@ func Served(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, chan
 }
 
 const (
-	servedFor = time.Hour
+	servedFor = LongestWait
 	tendEvery = time.Minute
 	// replicaPause follows a write that a replica has rejected, because each of those costs new connections.
 	replicaPause = 15 * time.Second

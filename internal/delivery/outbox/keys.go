@@ -16,7 +16,7 @@ import (
 // of a Redis Cluster, so no script has both. An item is stored before its queue becomes due.
 
 // itemsKey: hash; "<number>" → "<attempts> <id>\n<body>". Numbers are Unix µs, and
-// rise. Lives for Options.MaxAge after the last item.
+// rise. Lives for Outbox.keep after the last item.
 func (b *Outbox) itemsKey(userID string) string {
 	return family.WithSuffix("outbox:"+b.name).Of(b.o.Keys, userID)
 }
@@ -28,7 +28,7 @@ func (b *Outbox) dueKey(shard int) string { return b.inShard(b.name, shard, "due
 
 // allKey: zset; "<number>/<queue>" → number, of all items, to find the oldest ones. An item that
 // is sent while Add still runs is there as "done:<number>/<queue>" for a moment. Lives for
-// Options.MaxAge after the last item.
+// Outbox.keep after the last item.
 func (b *Outbox) allKey(shard int) string { return b.inShard(b.name, shard, "items") }
 
 // pausedKey: string; "1", the format's version. Exists while the receiver has asked for a pause. Each

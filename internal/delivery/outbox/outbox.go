@@ -37,7 +37,7 @@ type Item struct {
 	Age      time.Duration // set for Send: since Add
 }
 
-// Outcome is what became of an attempt: Done, Drop, or the result of Retry or Pause.
+// Outcome is what became of an attempt: Done, Drop, or the result of Retry, Untried or Pause.
 type Outcome struct {
 	verdict verdict
 	after   time.Duration
@@ -52,6 +52,7 @@ const (
 	drop
 	retry
 	paused
+	untried
 )
 
 var (
@@ -65,6 +66,11 @@ var (
 // time to the outbox. The reason is logged if the item is given up.
 func Retry(reason error, after time.Duration) Outcome {
 	return Outcome{verdict: retry, after: after, reason: reason}
+}
+
+// Untried is Retry for an item that was not offered to the receiver, so no attempt is counted.
+func Untried(reason error, after time.Duration) Outcome {
+	return Outcome{verdict: untried, after: after, reason: reason}
 }
 
 // Pause means that the receiver wants no items from any node for the given time, of which a quarter
@@ -87,7 +93,7 @@ type Send func(ctx context.Context, it Item) Outcome
 type Options struct {
 	MaxPerUser int             // maximum items of one user; default 5,000. The oldest are dropped
 	MaxItems   int             // maximum items of all users, 1/16 for each shard; default 100,000. The oldest are dropped
-	MaxAge     time.Duration   // after which an item is given up; default 24 h
+	MaxAge     time.Duration   // of retries; default 24 h. With outages and pauses an item is kept seven times as long
 	Backoff    time.Duration   // about the pause after the first failure, which then doubles; default 1 s
 	MaxBackoff time.Duration   // default 15 min
 	Timeout    time.Duration   // of one attempt; default 15 s
@@ -108,6 +114,9 @@ type Options struct {
 
 // pending is the pause between two looks while there are items. A node that sends them may die.
 const pending = time.Second
+
+// outagePause is short, so that an item that was sent is removed before another node claims its queue.
+const outagePause = 100 * time.Millisecond
 
 // Outbox is the queue of one kind of items. It is safe for concurrent use.
 type Outbox struct {
@@ -181,7 +190,7 @@ func New(rdb redisx.Commands, name string, send Send, o Options) *Outbox {
 	b.runner = due.New(rdb, b.dueKey, b.claim, due.Options{
 		Concurrent: o.Concurrent, Limit: func() int { return b.throttle.concurrency(o.Concurrent) }, Lease: o.Lease,
 		Budget: o.Budget, Recheck: o.Recheck, Pending: pending, Turn: o.Turn, Log: o.Log, Late: "items of the outbox " + name + " are delayed",
-		Paused: o.Paused, WhilePaused: b.expire,
+		Paused: o.Paused, WhilePaused: b.expire, OutagePause: outagePause,
 	})
 	return b
 }
@@ -227,7 +236,7 @@ func (b *Outbox) Add(ctx context.Context, it Item) error {
 }
 
 // keep returns how long items live in Redis, ms.
-func (b *Outbox) keep() int64 { return (b.o.MaxAge + time.Hour).Milliseconds() }
+func (b *Outbox) keep() int64 { return (b.lifetime() + time.Hour).Milliseconds() }
 
 // arm makes a user's queue due. stored is what item.lua returned for the new item.
 func (b *Outbox) arm(ctx context.Context, userID string, stored []string) error {

@@ -56,12 +56,12 @@ func (b *Outbox) paused(ctx context.Context, shard int) bool {
 // Pause returns how long the pause still lasts that this node knows of; 0 without one.
 func (b *Outbox) Pause() time.Duration { return b.throttle.pauseLeft() }
 
-// expire gives up the items of a shard that have reached Options.MaxAge. During a pause no attempt
+// expire gives up the items of a shard that have reached their lifetime. During a pause no attempt
 // does that, and they would vanish with their keys, unreported.
 func (b *Outbox) expire(ctx context.Context, shard int) error {
 	limited, cancel := context.WithTimeout(ctx, b.o.Budget)
 	defer cancel()
-	old, err := expireScript.Run(limited, b.rdb, []string{b.allKey(shard)}, b.o.MaxAge.Milliseconds(), due.MaxClaims).StringSlice()
+	old, err := expireScript.Run(limited, b.rdb, []string{b.allKey(shard)}, b.lifetime().Milliseconds(), due.MaxClaims).StringSlice()
 	if err != nil {
 		return fmt.Errorf("give up old items: %w", err)
 	}

@@ -11,7 +11,7 @@ import (
 //go:embed *.lua
 var luaFiles embed.FS
 
-var lua = &redisx.Lua{Name: "outbox", Files: luaFiles, Uses: []*redisx.Lua{due.Lua}, Defaults: redisx.Settings{"MAX_PER_USER": defaultMaxPerUser, "KEEP": (25 * time.Hour).Milliseconds()}}
+var lua = &redisx.Lua{Name: "outbox", Files: luaFiles, Uses: []*redisx.Lua{due.Lua}, Defaults: redisx.Settings{"MAX_PER_USER": defaultMaxPerUser, "KEEP": (lifetimeFactor*DefaultMaxAge + time.Hour).Milliseconds()}}
 
 var (
 	pauseScript     = lua.Script("eval", "pause.lua")
@@ -23,5 +23,6 @@ var (
 	claimScript     = lua.Script("outbox", "claim.lua")
 	nextScript      = lua.Script("outbox", "next.lua")
 	releaseScript   = lua.Script("outbox", "release.lua")
+	reserveScript   = lua.Script("outbox", "reserve.lua")
 	expireScript    = lua.Script("outbox", "expire.lua")
 )

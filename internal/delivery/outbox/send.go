@@ -93,8 +93,20 @@ func (c *claim) Work(ctx context.Context) error {
 	return nil
 }
 
-// Renew extends the lease.
-func (c *claim) Renew(ctx context.Context) { c.outbox.extend(ctx, c) }
+// Renew extends the lease. A renewal or claim that Redis runs after its timeout leaves a lease that no node knows of.
+// So even without the lease, Renew keeps other nodes from repeating the attempt that is under way.
+func (c *claim) Renew(ctx context.Context) {
+	b := c.outbox
+	if c.id != "" && b.release(ctx, c, b.o.Lease, false) {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
+	defer cancel()
+
+	keys := []string{b.dueKey(c.shard)}
+	_ = reserveScript.Run(ctx, b.rdb, keys, c.queue, b.o.Lease.Milliseconds()).Err() // the next call tries again
+}
 
 // Release makes the queue due again, after those that are due now.
 func (c *claim) Release(ctx context.Context) {
@@ -170,7 +182,7 @@ func (b *Outbox) judge(it Item, o Outcome) (wait time.Duration) {
 	if wait = b.backoff(it.Attempts, o.after); o.verdict == paused {
 		wait = min(o.pause, b.longestWait())
 	}
-	if it.Age+wait < b.o.MaxAge {
+	if b.mayRetry(it, o, wait) {
 		b.counts.retried.Add(1)
 		return wait
 	}
@@ -182,7 +194,7 @@ func (b *Outbox) judge(it Item, o Outcome) (wait time.Duration) {
 // sooner.
 func (b *Outbox) postpone(ctx context.Context, c *claim, wait time.Duration) {
 	counted := c.field
-	if c.outcome.verdict == paused {
+	if c.outcome.verdict != retry {
 		counted = ""
 	}
 	if v, err := b.settle(ctx, c, counted, "again", c.field); err == nil && (len(v) < 3 || v[1] != c.field) {

@@ -11,8 +11,9 @@ const maxRampSteps = 20
 // throttle is this node's copy of the pause that all nodes share, and the slow start after it. The zero value has no
 // pause. It is safe for concurrent use.
 type throttle struct {
-	mu    sync.Mutex
-	until time.Time // the end of the last pause
+	mu        sync.Mutex
+	until     time.Time // the end of the last pause
+	longUntil time.Time // the end of the last pause that was longer than those after failed attempts
 }
 
 // extend makes the pause last at least d. If it was shorter, it gets some slack too, and extend reports true.
@@ -25,7 +26,19 @@ func (t *throttle) extend(d, slack time.Duration) bool {
 	}
 
 	t.until = time.Now().Add(d + slack)
+	if d > longPause+pauseSlack {
+		t.longUntil = t.until
+	}
+
 	return true
+}
+
+// sinceLongPause returns the time since the end of the last long pause, 0 during one.
+func (t *throttle) sinceLongPause() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return max(time.Since(t.longUntil), 0)
 }
 
 // pauseLeft returns the rest of the pause, 0 without one.
