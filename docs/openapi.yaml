@@ -1610,7 +1610,7 @@ paths:
         newest event of each kind can be resent, and stands for the earlier ones; for the others, as for one that is gone, the response is 404. If no
         gateway has one of the channels, it is 400 and nothing is queued.
 
-        A resend is a separate message of normal urgency, with a new `Message-ID` or `webhook-id`.
+        A resend is a separate message of the same urgency, with a new `Message-ID` or `webhook-id`.
         Rates, retries and pauses apply. It joins no digest, is sent even if its group already had a
         message, and leaves a pending fallback in place. Resending by e-mail ends the address's
         suppression, even if the e-mail is then skipped. Without the scope `publish`, that needs

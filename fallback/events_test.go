@@ -155,7 +155,7 @@ var eventScenes = map[string]func(o *office){
 		o.eventOf("mention", "m2", inAnHour)
 		o.eventOf("mention", "m3", inAnHour)
 		o.comments(7)
-		first.entry.Age = 2 * time.Hour
+		first.entry.Age = time.Hour + time.Minute
 		o.shows(first.entry, "m3 m2 (2 by 2: m3 m2)")
 	},
 	"a frequent kind is counted": func(o *office) {

@@ -6,6 +6,8 @@
 // Any node handles it when it is due. While Redis is down nothing is sent; it is sent afterwards. If a
 // node dies while it sends, the same message may be sent again.
 //
+// Package internal/verdict decides what is sent. This package locks, sends and records.
+//
 // A queued channel, such as webhooks, gets the messages of one user that are due together in the order
 // of the notifications' ids. Other channels get them concurrently.
 //
@@ -38,8 +40,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,6 +57,7 @@ import (
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/workspaces"
+	"herald/internal/verdict"
 	"herald/notify"
 	"herald/push"
 )
@@ -135,13 +136,13 @@ type Fallback struct {
 	postponed  [delivery.Lanes]*postponed
 	queues     []*delayed.Queue // one for each of via.Lanes, and then scheduledQueue
 	windows    *digests.Store
-	workspaces *workspaces.Store
+	sources    verdict.Sources
 	counts     map[string]*atomic.Uint64 // by outcome
 	allUpdated func(context.Context) error
 
 	// Set by adapt.
 	boxes       boxes
-	preferences preferences
+	preferences verdict.Preferences
 	while       delayed.While
 	urge        func(ctx context.Context, e delayed.Entry, name string) []delayed.Next
 
@@ -166,14 +167,11 @@ const (
 	givenUp   = "given_up"
 )
 
-// patience is how long the attempts at a message may fail.
-const patience = digests.Patience
-
 const (
 	quietPause   = 15 * time.Minute       // between two checks of a user's quiet hours
 	unknownPause = time.Minute            // until another node may take a fallback via a channel that this one does not know
 	retryPause   = time.Second            // after a failure of Redis
-	linePatience = 30 * time.Second       // that a user's later messages wait for one that fails
+	lineTimeout  = 30 * time.Second       // that a user's later messages wait for one that fails
 	slowAfter    = 500 * time.Millisecond // see delayed.Options.Slow
 )
 
@@ -214,7 +212,11 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	o.Queue.Ordered, o.Queue.Sift = false, nil
 	f.queues = append(f.queues, delayed.New(rdb, delayed.Keys{Keyspace: o.Keys, Queue: scheduledQueue}, f.handle, o.Queue))
-	f.workspaces = workspaces.New(rdb, o.Keys, f.budget)
+
+	f.sources = verdict.Sources{
+		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
+		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
+	}
 
 	return f
 }
@@ -295,44 +297,4 @@ func (f *Fallback) Outcomes() map[string]uint64 {
 		counts[outcome] = n.Load()
 	}
 	return counts
-}
-
-// check is an entry of the queue: "<code> <reference> <receiver>", of which the last two may be
-// missing.
-type check struct {
-	notify.Fallback
-	urgency   notify.Urgency
-	reference string // which notification it is (broker.FallbackID)
-	only      string // the one receiver that has not got it yet
-	group     bool   // it is about the newest item of that notification's group
-	resend    int64  // see delivery.Message.Resend
-
-	channels []*channel    // set by read: those of Via that this release knows
-	late     time.Duration // set by read: see lateness
-	first    notify.ID     // set by look: the notification of the reference
-	id       notify.ID     // set by look: first, or the newest item of its group
-	looked   time.Time     // set by look
-	frame    string        // set by look for a group: that of id
-	plans    inbox.Plans   // set by look for a group
-	early    bool          // set by look for a group: a device is likely to acknowledge it within ackTime
-}
-
-func parse(text string) (c check, ok bool) {
-	code, rest, _ := strings.Cut(text, " ")
-	c.reference, c.only, _ = strings.Cut(rest, " ")
-	code, c.resend = cutResend(code)
-	code, c.group = strings.CutSuffix(code, via.GroupMark)
-	c.Fallback, c.urgency, ok = notify.ParseFallbackCode(code)
-	return c, ok
-}
-
-func (c check) String() string {
-	code := string(c.AppendCode(nil, c.urgency))
-	if c.group {
-		code += via.GroupMark
-	}
-	if c.resend != 0 {
-		code += resendMark + strconv.FormatInt(c.resend, 10)
-	}
-	return code + " " + c.reference + " " + c.only
 }

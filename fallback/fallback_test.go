@@ -19,10 +19,12 @@ import (
 	"go.uber.org/goleak"
 
 	"herald/broker"
+	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
+	"herald/internal/verdict"
 	"herald/notify"
 	"herald/push"
 )
@@ -265,7 +267,7 @@ func TestEachBusyPushServiceGetsAnotherAttempt(t *testing.T) {
 	var got []string
 	d.Push = func(_ context.Context, _ string, _ push.Notification, only ...string) ([]push.Outcome, error) {
 		if len(only) == 0 {
-			return []push.Outcome{{Subscription: "laptop", Result: push.Retry, RetryAfter: 2 * patience}, {Subscription: "phone", Result: push.Retry}}, nil
+			return []push.Outcome{{Subscription: "laptop", Result: push.Retry, RetryAfter: 2 * maxFailingTime}, {Subscription: "phone", Result: push.Retry}}, nil
 		}
 		got = append(got, only...)
 		return []push.Outcome{{Subscription: only[0], Result: push.Delivered}}, nil
@@ -274,7 +276,15 @@ func TestEachBusyPushServiceGetsAnotherAttempt(t *testing.T) {
 	for _, next := range f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a10 ?7"}) {
 		f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: next.Text, Age: next.After})
 	}
-	if !slices.Equal(got, []string{"laptop", "phone"}) {
+
+	// A late retry goes through the channel's queue.
+	queued, err := delivery.Waiting(t.Context(), f.rdb, f.keys, "alice")
+	if err != nil || len(queued) != 1 {
+		t.Fatalf("queued: %v, %v", queued, err)
+	}
+	f.handle(t.Context(), queued[0])
+
+	if !slices.Equal(got, []string{"phone", "laptop"}) {
 		t.Errorf("sent to %q", got)
 	}
 }
@@ -322,7 +332,7 @@ func TestRefusalsOfPushServicesAreCounted(t *testing.T) {
 func TestWhatIsGivenUpLeavesNoReference(t *testing.T) {
 	w := newWorld(7)
 	f := unstarted(t, w.deps())
-	if later := f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a10 7", Age: 2 * patience}); len(later) > 0 || !w.gone["7"] {
+	if later := f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a10 7", Age: delivery.LongestWait + time.Second}); len(later) > 0 || !w.gone["7"] {
 		t.Errorf("%q is to be sent later; dropped: %v", later, w.gone)
 	}
 }
@@ -333,7 +343,7 @@ func TestABrowserThatIsGivenUpIsInTheReceipt(t *testing.T) {
 		{Subscription: "laptop", Outcome: broker.DeliverySent}, {Subscription: "phone", Outcome: broker.DeliveryWaiting, Status: 503},
 	}}
 	f := unstarted(t, w.deps())
-	f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a10 7 phone", Age: 2 * patience})
+	f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a10 7 phone", Age: delivery.LongestWait + time.Second})
 	if want := []string{"alice 7 phone given_up"}; !slices.Equal(w.reached, want) || w.state[7].Deliveries[0].Status != 503 {
 		t.Errorf("recorded %q, want %q; %+v", w.reached, want, w.state[7].Deliveries)
 	}
@@ -357,11 +367,11 @@ func FuzzParse(f *testing.F) {
 	f.Add("60a30 17 sub")
 	f.Add("60a30")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, ok := parse(text)
+		c, ok := verdict.ParseEntry(text)
 		if !ok {
 			return
 		}
-		if again, ok := parse(c.String()); !ok || !reflect.DeepEqual(again, c) {
+		if again, ok := verdict.ParseEntry(c.Text()); !ok || !reflect.DeepEqual(again, c) {
 			t.Errorf("%q is %+v, and written again %+v", text, c, again)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/verdict"
 )
 
 // A second timer has read the notification before the outcome, and records its decision afterwards.
@@ -19,7 +20,7 @@ func TestLateDecisionDoesNotReplaceAFinalOutcome(t *testing.T) {
 	quiet := outcome{Decision: delivery.Decision{Action: delivery.Wait, Reason: delivery.QuietHours}, receivers: everyReceiver}
 
 	inOffices(t, func(o *office) {
-		ch := *named(o.f.channels, "pager")
+		ch := named(o.f.channels, "pager")
 		ch.Several = false
 
 		for _, row := range []struct {
@@ -38,12 +39,12 @@ func TestLateDecisionDoesNotReplaceAFinalOutcome(t *testing.T) {
 			{attempt(delivery.Sent), attempt(delivery.Refused), false, ":refused"},
 			{attempt(delivery.Refused), attempt(delivery.Retry), true, ":waiting"},
 		} {
-			c := check{id: o.publish("alice", "one", hourly), channels: []*channel{&ch}}
-			read := func() []*item {
-				items, err := o.f.receipt(o.Context(), "alice", c)
+			scope := verdict.Scope{UserID: "alice", ID: o.publish("alice", "one", hourly)}
+			read := func() []*verdict.Verdict {
+				cases, err := o.f.sources.EntryCases(o.Context(), scope, nil, ch.Spec)
 				o.must(err)
 
-				return items
+				return cases[0].Decide()
 			}
 
 			o.f.record(o.Context(), read(), queued)
@@ -51,14 +52,14 @@ func TestLateDecisionDoesNotReplaceAFinalOutcome(t *testing.T) {
 			o.f.record(o.Context(), read(), row.final)
 
 			if row.resend {
-				stale[0].resend = time.Now().UnixMilli() + 1
+				stale[0].Resend = time.Now().UnixMilli() + 1
 			}
 			o.f.record(o.Context(), stale, row.late)
-			o.expectReceipt(c.id, row.want)
+			o.expectReceipt(scope.ID, row.want)
 
 			if row.want == ":sent" {
 				o.f.record(o.Context(), read(), quiet)
-				o.expectReceipt(c.id, row.want)
+				o.expectReceipt(scope.ID, row.want)
 			}
 		}
 	})

@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"herald/broker"
+	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -20,7 +21,7 @@ import (
 // recalled or acknowledged, the forgotten events between them get no message.
 
 // A group has an entry for each kind and fallback among its events, and later events like the first share that entry
-// until it is due (broker/group.lua). Each entry judges its own events (events.go). On each channel the first to get
+// until it is due (broker/group.lua). Each entry judges its own events (internal/verdict). On each channel the first to get
 // there sends, and the others then find that their events are no longer owed. No entry cancels another before it has
 // sent, so a recall, a skip or a crash of one loses nothing.
 //
@@ -34,120 +35,50 @@ import (
 // ackTime is how long a device may take to acknowledge a notification.
 const ackTime = 2 * time.Second
 
-// lookAtGroup points c at the newest item of its group, and returns the group.
-func (f *Fallback) lookAtGroup(ctx context.Context, e delayed.Entry, c *check) (*inbox.Group, error) {
-	g, err := f.boxes.FollowGroup(ctx, e.UserID, c.first)
-	if err != nil || g.ID == 0 {
-		return g, err
+// followGroup returns the group of an entry that is due, or nil if it has none.
+func (f *Fallback) followGroup(ctx context.Context, t *task) (g *inbox.Group, err error) {
+	if t.Grouped {
+		g, err = f.boxes.FollowGroup(ctx, t.claimed.UserID, t.id)
 	}
-	c.id, c.frame, c.plans = g.ID, g.JSON, g.Plans
 
-	// A user who is following the thread would otherwise get a message whenever an ack is on its way.
-	met, _ := g.Meets(c.Unless)
-	fresh := e.Age-time.Duration(int64(g.ID)-e.Added)*time.Millisecond < ackTime
-	c.early = c.Unless == notify.FallbackAcked && met == "" && g.FirstAcked && fresh && e.Age < c.After+2*ackTime
-
-	return g, nil
+	return g, err
 }
 
-// judgeEntry returns the items of a group's entry. There are none if its events were recalled or have had their message.
-func (f *Fallback) judgeEntry(ctx context.Context, userID string, c check, g *inbox.Group, plan bool) ([]*item, error) {
-	if g.ID == 0 {
-		return c.items(userID, inbox.Notification{}, false), nil
-	}
+// awaitsAck reports whether a device is likely to acknowledge a group's item within ackTime. A user who is following
+// the thread would otherwise get a message whenever an ack is on its way.
+func awaitsAck(t *task, g *inbox.Group) bool {
+	met, _ := g.Meets(t.Unless)
+	fresh := nowOf(t.claimed).Sub(time.UnixMilli(int64(g.ID))) < ackTime
 
-	has := func(e *inbox.GroupEvent, channel string) bool {
-		taken := func(d inbox.Delivery) bool { return d.Via() == channel && d.Outcome == inbox.DeliverySent }
-		_, sentUpTo := g.Plans.LastSent(channel)
-
-		switch {
-		case !e.PlannedBy(c.first):
-			return false
-		case c.only != "": // the message has reached other receivers
-			return g.Owes(e, channel) || g.Plans.Sent(c.first, channel)
-		case sentUpTo == 0 && g.Plans.Superseded(c.first) && slices.ContainsFunc(g.Deliveries, taken): // release 0.4.0 stored only this
-			return false
-		}
-
-		return g.Owes(e, channel)
-	}
-
-	cl := claim{has: has, planner: c.first, since: c.first, plan: plan, sources: []source{learnServed}}
-
-	// The other receivers have the message, so a later event with a fallback still needs its own.
-	if c.only != "" && len(c.channels) == 1 && g.Plans.Sent(c.first, c.channels[0].Name) {
-		_, sentUpTo := g.Plans.LastSent(c.channels[0].Name)
-		cl.omits = func(e *inbox.GroupEvent) bool { return e.ID > sentUpTo && e.Planner != 0 && e.Planner != c.first }
-	}
-
-	return f.judgeGroup(ctx, userID, c, g, cl)
+	return t.Unless == notify.FallbackAcked && met == "" && g.FirstAcked && fresh && t.overdue() < 2*ackTime
 }
 
-// judgeResend returns the one item of a resend. If that is of a group's event, its message stands for the earlier events
-// of the same kind too, and shows no later ones. whole is the notification's item, whose facts are only its receipt's.
-func (f *Fallback) judgeResend(ctx context.Context, userID string, c check, whole *item) ([]*item, error) {
-	items := []*item{whole}
-	g := &inbox.Group{}
-
-	if whole.facts.Gone || inGroup(whole.facts.Frame) {
-		var err error
-		if g, err = f.boxes.Group(ctx, userID, c.id); err != nil {
-			return nil, err
-		}
-	}
-
-	resent := g.Event(c.id)
-	if resent == nil || resent.ReceiptID != c.id {
-		whole.facts.Gone = whole.facts.Gone || g.ID != 0
-
-		return items, learn(ctx, userID, items, learnServed, f.learnAudience, f.learnFetched, f.learnStored)
-	}
-
-	items, err := f.judgeGroup(ctx, userID, c, g, claim{
-		has:   func(e *inbox.GroupEvent, _ string) bool { return e.ID <= resent.ID && e.Kind == resent.Kind },
-		omits: func(e *inbox.GroupEvent) bool { return e.ID > resent.ID },
-		since: notify.MaxID, repeats: true, sources: []source{learnServed},
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	it := items[slices.IndexFunc(items, func(it *item) bool { return it.event == resent })]
-	it.group = nil // it leaves the group's fallbacks alone
-
-	return []*item{it}, nil
+// hasPlans reports whether a group keeps track of the verdict's message. A resend leaves the group's fallbacks alone.
+func hasPlans(v *verdict.Verdict) bool {
+	return v.Group != nil && v.Group.Plans.Origin != 0 && v.Resend == 0
 }
 
-// share is the part of a group's fallbacks that an item stands for.
-type share struct {
-	inbox.Plans
-	planner notify.ID // 0 in a digest
-}
-
-func (it *item) groupMessage(e delayed.Entry) inbox.GroupMessage {
-	holder := it.group.planner
-	if w, ok := parseTimer(e); ok {
+func groupMessage(v *verdict.Verdict, e delayed.Entry) inbox.GroupMessage {
+	holder := v.Planner
+	if w, ok := verdict.ParseTimer(e); ok {
 		holder = w.ID
 	}
 
 	return inbox.GroupMessage{
-		UserID: e.UserID, Channel: it.ch.Name, Origin: it.group.Origin, Planner: it.group.planner, Holder: fmt.Sprint(holder, "@", e.Added),
+		UserID: e.UserID, Channel: v.Channel.Name, Origin: v.Group.Plans.Origin, Planner: v.Planner, Holder: fmt.Sprint(holder, "@", e.Added),
 	}
 }
 
-// ofGroup reports whether the message is a single one about a group.
-func (m *message) ofGroup() bool { return m.window == 0 && m.items[0].group != nil }
-
 // lockGroups keeps the other entries and windows of some items' groups from sending at the same time. It takes all
 // locks or none, and none if one of the others has sent since the events were judged.
-func (m *message) lockGroups(ctx context.Context, items []*item) (locked bool, _ error) {
-	for i, it := range items {
-		if it.group == nil {
+func (m *message) lockGroups(ctx context.Context, items []*verdict.Verdict) (locked bool, _ error) {
+	for i, v := range items {
+		if !hasPlans(v) {
 			continue
 		}
 
-		_, sentUpTo := it.group.LastSent(it.ch.Name)
-		lock, err := m.f.boxes.LockGroup(ctx, it.groupMessage(m.entry), sentUpTo+1)
+		_, sentUpTo := v.Group.Plans.LastSent(v.Channel.Name)
+		lock, err := m.f.boxes.LockGroup(ctx, groupMessage(v, m.entry), sentUpTo+1)
 		if err != nil || lock != inbox.Locked {
 			m.unlockGroups(ctx, items[:i], false, true)
 			return false, err
@@ -158,19 +89,19 @@ func (m *message) lockGroups(ctx context.Context, items []*item) (locked bool, _
 }
 
 // unlockGroups tells the groups of some of the message's items what has come of an attempt.
-func (m *message) unlockGroups(ctx context.Context, items []*item, reached, retried bool) {
-	for _, it := range items {
-		if it.group == nil {
+func (m *message) unlockGroups(ctx context.Context, items []*verdict.Verdict, reached, retried bool) {
+	for _, v := range items {
+		if !hasPlans(v) {
 			continue
 		}
 		m.f.warnUnrecorded(followup.UntilStored(ctx, func() error {
-			switch groups, message := m.f.boxes, it.groupMessage(m.entry); {
+			switch groups, message := m.f.boxes, groupMessage(v, m.entry); {
 			case reached:
-				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: it.id, Window: m.window, Ended: it.covered, Passed: it.leftOut})
+				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: v.ID, Window: m.window, Ended: verdict.EventIDs(v.Ended), Passed: verdict.EventIDs(v.LeftOut)})
 			case retried:
 				return groups.UnlockGroup(ctx, message)
 			default:
-				return groups.EndEvents(ctx, message, inbox.Ending{Ended: it.claimed})
+				return groups.EndEvents(ctx, message, inbox.Ending{Ended: verdict.EventIDs(v.Due)})
 			}
 		}))
 	}
@@ -178,21 +109,21 @@ func (m *message) unlockGroups(ctx context.Context, items []*item, reached, retr
 
 // noteWait lets handleUrge find the message. After an error an urgent event must wait for its own entry.
 func (m *message) noteWait(ctx context.Context) {
-	if m.ofGroup() && m.receivers[0] == "" {
+	if m.window == 0 && hasPlans(m.items[0]) && m.receivers[0] == "" {
 		code, _, _ := strings.Cut(m.entry.Text, " ")
-		m.f.warnUnrecorded(m.f.boxes.GroupWaits(ctx, m.items[0].groupMessage(m.entry), code))
+		m.f.warnUnrecorded(m.f.boxes.GroupWaits(ctx, groupMessage(m.items[0], m.entry), code))
 	}
 }
 
 // endSkipped notes that the events of skipped items are no longer owed, and undoes noteWait.
-func (f *Fallback) endSkipped(ctx context.Context, e delayed.Entry, skipped []*item) {
-	for _, it := range skipped {
+func (f *Fallback) endSkipped(ctx context.Context, e delayed.Entry, skipped []*verdict.Verdict) {
+	for _, v := range skipped {
 		switch {
-		case it.group == nil:
-		case it.group.planner != 0 && it.group.Waiting[it.ch.Name].Planner == it.group.planner:
-			f.warnUnrecorded(f.boxes.EndEvents(ctx, it.groupMessage(e), inbox.Ending{Ended: it.claimed}))
+		case !hasPlans(v):
+		case v.Planner != 0 && v.Group.Plans.Waiting[v.Channel.Name].Planner == v.Planner:
+			f.warnUnrecorded(f.boxes.EndEvents(ctx, groupMessage(v, e), inbox.Ending{Ended: verdict.EventIDs(v.Due)}))
 		default:
-			f.warnUnrecorded(f.boxes.SkipEvents(ctx, it.groupMessage(e), it.claimed))
+			f.warnUnrecorded(f.boxes.SkipEvents(ctx, groupMessage(v, e), verdict.EventIDs(v.Due)))
 		}
 	}
 }
@@ -201,7 +132,7 @@ func (f *Fallback) endSkipped(ctx context.Context, e delayed.Entry, skipped []*i
 // entries, which pass quiet hours and have the better rank.
 func (f *Fallback) handleUrge(ctx context.Context, e delayed.Entry, name string) (next []delayed.Next) {
 	key, err := strconv.Unquote(`"` + name + `"`)
-	if err != nil || e.Age > patience {
+	if err != nil || e.Age > delivery.LongestWait {
 		return nil
 	}
 	plans, err := f.plansOf(ctx, e.UserID, key)
@@ -213,7 +144,7 @@ func (f *Fallback) handleUrge(ctx context.Context, e delayed.Entry, name string)
 		return []delayed.Next{{Text: e.Text, After: retryPause}}
 	}
 	for channel, w := range plans.Waiting {
-		if c, ok := parse(w.Code); ok && plans.Urgency(c.urgency, w.Planner, channel) != c.urgency {
+		if c, ok := verdict.ParseEntry(w.Code); ok && plans.Urgency(c.Urgency, w.Planner, channel) != c.Urgency {
 			next = append(next, delayed.Next{Text: w.Code + " " + broker.KnownReference(e, w.Planner)})
 		}
 	}
@@ -243,11 +174,4 @@ func (f *Fallback) urgeWindows(ctx context.Context, e delayed.Entry, key string)
 		}
 	}
 	return err
-}
-
-// inGroup reports whether a frame is that of a group's item.
-func inGroup(frame string) bool {
-	envelope, _, _ := strings.Cut(frame, `,"message":`)
-
-	return strings.Contains(envelope, `"group":{`)
 }

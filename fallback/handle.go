@@ -12,7 +12,58 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
+	"herald/notify"
 )
+
+// task is a fallback's entry that this node has claimed.
+type task struct {
+	verdict.Entry
+	claimed  delayed.Entry
+	channels []*channel // those of Via that this release knows
+
+	// Set by decide.
+	id        notify.ID // of the notification that Reference means
+	item      notify.ID // id, or the item of its group
+	decided   time.Time
+	awaitsAck bool // see awaitsAck
+}
+
+// newTask parses an entry, and adds those of the channels that it names.
+func newTask(e delayed.Entry, channels []*channel) (t task, ok bool) {
+	t.claimed = e
+	t.Entry, ok = verdict.ParseEntry(e.Text)
+
+	for _, ch := range channels {
+		if slices.Contains(t.Via, ch.Name) {
+			t.channels = append(t.channels, ch)
+		}
+	}
+
+	return t, ok
+}
+
+func (t *task) overdue() time.Duration { return t.claimed.Age - t.After }
+
+// hasTurn reports whether the entry comes from a channel's queue.
+func (t *task) hasTurn() bool { return len(t.channels) == 1 && t.channels[0].turn != nil }
+
+// inOrder reports whether the entry takes turns with its user's others.
+func (t *task) inOrder() bool { return t.Digest == 0 && anyInLine(t.channels) }
+
+// tooLate reports whether it is time to give up.
+func (t *task) tooLate() bool {
+	return t.overdue() >= delivery.LongestWait || (t.hasTurn() && t.channels[0].givesUp(t.overdue()))
+}
+
+// foreign reports whether the entry names a channel that this release does not know.
+func (t *task) foreign() bool {
+	return slices.ContainsFunc(t.Via, func(name string) bool { return named(t.channels, name) == nil })
+}
+
+func (t *task) retryAfter(delay time.Duration) []delayed.Next {
+	return []delayed.Next{{Text: t.claimed.Text, After: delay}}
+}
 
 // handle is delayed.Handle.
 func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
@@ -21,151 +72,132 @@ func (f *Fallback) handle(ctx context.Context, e delayed.Entry) []delayed.Next {
 
 // handleOn handles an entry on those of the channels that it names.
 func (f *Fallback) handleOn(ctx context.Context, e delayed.Entry, channels []*channel) []delayed.Next {
-	if w, ok := parseTimer(e); ok {
+	if w, ok := verdict.ParseTimer(e); ok {
 		return f.handleTimer(ctx, e, w, named(channels, w.Channel))
 	}
 	if name, ok := strings.CutPrefix(e.Text, via.UrgeMark); ok {
 		e.Leave()
 		return f.urge(ctx, e, name)
 	}
-	c, ok := read(e, channels)
-	if !ok {
+
+	t, ok := newTask(e, channels)
+	var next []delayed.Next
+
+	switch {
+	case !ok:
 		return nil
-	}
-	if c.overdue() {
-		f.giveUp(ctx, e, c)
-		f.d.Inbox.DropFallback(ctx, e.UserID, c.reference)
-		return nil
-	}
-	if c.foreign() {
-		return []delayed.Next{{Text: e.Text, After: unknownPause}} // for a node of a later release
-	}
-	var items []*item
-	look := func() (err error) { items, err = f.look(ctx, e, &c); return err }
-	var err error
-	if c.inOrder() {
-		err = f.persist(ctx, look)
-	} else {
-		e.Leave()
-		err = look()
+	case t.tooLate():
+		f.giveUp(ctx, &t)
+	case t.foreign():
+		next = t.retryAfter(unknownPause) // for a node of a later release
+	default:
+		next = f.handleTask(ctx, &t)
 	}
 
-	collected := slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return !it.collected })
-	items = slices.DeleteFunc(items, func(it *item) bool { return it.collected })
-	if err == nil && !c.early && len(collected) > 0 {
-		if err = f.collect(ctx, e, c, collected); err == nil && len(items) == 0 {
-			f.d.Inbox.DropFallback(ctx, e.UserID, c.reference)
-			return nil
-		}
-	}
-	if err != nil {
-		f.warnDelayed(err)
-		return []delayed.Next{{Text: e.Text, After: retryPause}}
-	}
-	if c.early {
-		return []delayed.Next{{Text: e.Text, After: ackTime}}
+	if len(next) == 0 {
+		f.d.Inbox.DropFallback(ctx, e.UserID, t.Reference)
 	}
 
-	c.Digest = 0 // what is left is sent at once, also when it is retried
-	later := f.reach(ctx, e, c, items)
-	if len(later) == 0 {
-		f.d.Inbox.DropFallback(ctx, e.UserID, c.reference)
-	}
-	next := make([]delayed.Next, len(later))
-	for i, r := range later {
-		again := c
-		again.Via, again.only = []string{r.via}, r.only
-		if i > 0 { // the first entry drops the reference when it is done
-			again.reference = broker.KnownReference(e, c.first)
-		}
-		next[i] = delayed.Next{Text: again.String(), After: r.after}
-	}
 	return next
 }
 
-// read parses an entry, and adds those of the channels that it names.
-func read(e delayed.Entry, channels []*channel) (c check, ok bool) {
-	c, ok = parse(e.Text)
-	for _, ch := range channels {
-		if slices.Contains(c.Via, ch.Name) {
-			c.channels = append(c.channels, ch)
+func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
+	var verdicts []*verdict.Verdict
+	decide := func() (err error) {
+		verdicts, err = f.decide(ctx, t)
+		return err
+	}
+
+	var err error
+	if t.inOrder() {
+		err = f.persist(ctx, decide)
+	} else {
+		t.claimed.Leave()
+		err = decide()
+	}
+
+	if err == nil && t.awaitsAck {
+		return t.retryAfter(ackTime)
+	}
+	if err == nil {
+		err = f.joinWindows(ctx, t, verdicts)
+	}
+	if err != nil {
+		f.warnDelayed(err)
+		return t.retryAfter(retryPause)
+	}
+
+	t.Digest = 0 // what is left is sent at once, also when it is retried
+
+	var next []delayed.Next
+	for i, r := range f.reach(ctx, t, verdicts) {
+		again := t.Entry
+		again.Via = []string{r.via}
+		again.Receiver = r.receiver
+		if i > 0 { // the first entry drops the reference when it is done
+			again.Reference = broker.KnownReference(t.claimed, t.id)
 		}
+
+		next = append(next, delayed.Next{Text: again.Text(), After: r.after})
 	}
-	c.late = lateness(e.Age-c.After, c.channels...)
-	return c, ok
+
+	return next
 }
 
-// lateness returns how much of patience an entry has used. In a channel's queue only failed attempts count,
-// until the entry is overdue by delivery.LongestWait.
-func lateness(overdue time.Duration, channels ...*channel) time.Duration {
-	if len(channels) == 1 && channels[0].turn != nil && overdue < delivery.LongestWait {
-		return channels[0].turn.Failing
-	}
-	return overdue
-}
-
-// inOrder reports whether the entry takes turns with its user's others.
-func (c check) inOrder() bool { return c.Digest == 0 && anyInLine(c.channels) }
-
-// overdue reports whether it is time to give up.
-func (c check) overdue() bool { return c.late > patience }
-
-// foreign reports whether c names a channel that this release does not know.
-func (c check) foreign() bool {
-	return slices.ContainsFunc(c.Via, func(name string) bool { return named(c.channels, name) == nil })
-}
-
-// look returns an item for each channel, with all that is known now. It sets c.id, and returns none if the
-// notification was never published.
-func (f *Fallback) look(ctx context.Context, e delayed.Entry, c *check) (items []*item, err error) {
-	if c.id, err = f.d.Inbox.FallbackID(ctx, e, c.reference); err != nil || c.id == 0 {
+// decide returns the verdicts on all channels of an entry. There are none if its notification was never published, or if
+// the events of its group were recalled or have had their message.
+func (f *Fallback) decide(ctx context.Context, t *task) (_ []*verdict.Verdict, err error) {
+	t.id, err = f.d.Inbox.FallbackID(ctx, t.claimed, t.Reference)
+	if err != nil || t.id == 0 {
 		return nil, err
 	}
-	c.first, c.looked = c.id, time.Now()
 
-	var g *inbox.Group
-	if c.group {
-		if g, err = f.lookAtGroup(ctx, e, c); err != nil {
+	g, err := f.followGroup(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
+	t.decided = time.Now()
+	t.item = t.id
+	if g != nil && g.ID != 0 {
+		t.item = g.ID
+		t.awaitsAck = awaitsAck(t, g)
+	}
+
+	if t.inOrder() {
+		if err := t.claimed.Rank(ctx, int64(t.item)); err != nil {
 			return nil, err
 		}
 	}
-	if c.inOrder() {
-		if err := e.Rank(ctx, int64(c.id)); err != nil {
-			return nil, err
-		}
-	}
 
-	waited := len(c.channels) == 1 && c.channels[0].turn != nil // in the channel's queue
-	if c.group {
-		items, err = f.judgeEntry(ctx, e.UserID, *c, g, !waited)
-		if err == nil && len(items) == 0 {
-			f.counts[needless].Add(1)
-		}
-
-		return items, err
-	}
-
-	if items, err = f.receipt(ctx, e.UserID, *c); err != nil {
-		return nil, err
-	}
-	if c.resend != 0 && len(items) == 1 {
-		return f.judgeResend(ctx, e.UserID, *c, items[0])
-	}
-
-	stored := f.learnPlanned
-	if waited {
-		stored = f.learnStored
-	}
-
-	return items, learn(ctx, e.UserID, items, learnServed, f.learnAudience, f.learnFetched, stored)
+	return f.decideOn(ctx, t, g, t.channels...)
 }
 
-// persist calls try until it succeeds, for up to linePatience. The entry stays in line meanwhile, so no
+func (f *Fallback) decideOn(ctx context.Context, t *task, g *inbox.Group, channels ...*channel) ([]*verdict.Verdict, error) {
+	specs := make([]via.Spec, len(channels))
+	for i, ch := range channels {
+		specs[i] = ch.Spec
+	}
+
+	scope := verdict.Scope{Trigger: verdict.EntryDue, UserID: t.claimed.UserID, Entry: t.Entry, ID: t.id}
+	if t.hasTurn() {
+		scope.Trigger = verdict.EntryTurn
+	}
+
+	cases, err := f.sources.EntryCases(ctx, scope, g, specs...)
+	if err != nil {
+		return nil, err
+	}
+
+	return f.sources.Decide(ctx, cases...)
+}
+
+// persist calls try until it succeeds, for up to lineTimeout. The entry stays in line meanwhile, so no
 // later event of the user overtakes it. A notification that has no id yet holds nothing back.
 func (f *Fallback) persist(ctx context.Context, try func() error) error {
 	for began := time.Now(); ; {
 		err := try()
-		if err == nil || errors.Is(err, broker.ErrNotYet) || time.Since(began) > linePatience {
+		if err == nil || errors.Is(err, broker.ErrNotYet) || time.Since(began) > lineTimeout {
 			return err
 		}
 		f.warnDelayed(err)
@@ -184,13 +216,16 @@ func (f *Fallback) warnDelayed(err error) {
 }
 
 // giveUp records that a receiver was busy for too long, or that a queued channel has not taken the message.
-func (f *Fallback) giveUp(ctx context.Context, e delayed.Entry, c check) {
-	f.countGivenUp(1, "user", e.UserID)
-	items, _ := f.look(ctx, e, &c) // after an error there may be nothing to record
-	needed, skipped := split(items)
-	f.recordSkipped(ctx, skipped, []string{c.only})
-	for _, it := range needed {
-		f.single(e, c, it).record(ctx, givenUpOn)
+func (f *Fallback) giveUp(ctx context.Context, t *task) {
+	f.countGivenUp(1, "user", t.claimed.UserID)
+
+	verdicts, _ := f.decide(ctx, t) // after an error there is nothing to record
+	needed, skipped := verdict.Split(verdicts)
+
+	f.recordSkipped(ctx, skipped, []string{t.Receiver})
+	for _, v := range needed {
+		f.single(t, v).record(ctx, givenUpOn)
 	}
-	f.endSkipped(ctx, e, items)
+
+	f.endSkipped(ctx, t.claimed, verdicts)
 }

@@ -6,21 +6,22 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/redis/redisx"
+	"herald/internal/verdict"
 )
 
 // beginResend returns the number and time of the resend to queue, or nothing if one is pending. It replaces a marker
 // whose item is gone, as after the failover of one Cluster shard.
-func (f *Fallback) beginResend(ctx context.Context, it *item) ([]int64, error) {
+func (f *Fallback) beginResend(ctx context.Context, it *verdict.Item) ([]int64, error) {
 	marker, err := f.markResend(ctx, "begin", it)
 	if err != nil || len(marker) == 2 {
 		return marker, err
 	}
-	if it.ch.Queued { // the message may be in the channel's own outbox
+	if it.Channel.Queued { // the message may be in the channel's own outbox
 		return nil, nil
 	}
 
 	pending := *it
-	pending.resend = marker[0]
+	pending.Resend = marker[0]
 
 	stored, err := f.resendStored(ctx, &pending)
 	if err != nil || stored {
@@ -40,13 +41,13 @@ func (f *Fallback) beginResend(ctx context.Context, it *item) ([]int64, error) {
 
 // resendStored reports whether a resend is queued or waits for the end of quiet hours. It checks the queue twice,
 // because an item moves both ways.
-func (f *Fallback) resendStored(ctx context.Context, it *item) (bool, error) {
+func (f *Fallback) resendStored(ctx context.Context, it *verdict.Item) (bool, error) {
 	type place struct{ key, prefix string }
-	queue := place{delivery.ResendLane.ItemsKey(f.keys, it.ch.Name), redisx.Escape(it.facts.UserID)}
-	quiet := place{f.postponed[delivery.ResendLane].key(it.facts.UserID), it.ch.Name}
+	queue := place{delivery.ResendLane.ItemsKey(f.keys, it.Channel.Name), redisx.Escape(it.UserID)}
+	quiet := place{f.postponed[delivery.ResendLane].key(it.UserID), it.Channel.Name}
 
 	for _, p := range []place{queue, quiet, queue} {
-		found, err := f.hasMember(ctx, p.key, fmt.Sprintf("%s *%s%d*", p.prefix, resendMark, it.resend))
+		found, err := f.hasMember(ctx, p.key, fmt.Sprintf("%s *%s%d*", p.prefix, verdict.ResendMark, it.Resend))
 		if err != nil || found {
 			return found, err
 		}

@@ -8,6 +8,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -16,10 +17,10 @@ type message struct {
 	f         *Fallback
 	ch        *channel
 	entry     delayed.Entry // stands for it in the channel's queue
-	late      time.Duration // see lateness
-	window    notify.ID     // of a digest
-	receivers []string      // that have not got it yet; everyReceiver before the first attempt
-	items     []*item       // those that are needed, newest first
+	overdue   time.Duration
+	window    notify.ID          // of a digest
+	receivers []string           // that have not got it yet; everyReceiver before the first attempt
+	items     []*verdict.Verdict // those that are needed, newest first
 
 	empty bool // the user has no receiver, so the channel need not be asked
 
@@ -36,34 +37,39 @@ func (m *message) record(ctx context.Context, d delivery.Decision) {
 // content is as urgent as the most urgent notification, and lasts as long as the one that lasts longest.
 func (m *message) content() delivery.Message {
 	newest := m.items[0]
-	c := delivery.Message{UserID: m.entry.UserID, ID: newest.id, Frame: newest.facts.Frame, Urgency: newest.facts.Urgency, TTL: newest.receipt.TTL}
-	if newest.event != nil {
-		c.ID = newest.itemID
+	c := delivery.Message{UserID: m.entry.UserID, ID: newest.InboxID, Frame: newest.Frame, Urgency: newest.Urgency, TTL: newest.Receipt.TTL}
+
+	lines := make([]delivery.DigestItem, len(m.items))
+	for i, v := range m.items {
+		lines[i] = delivery.DigestItem{Frame: v.Frame, Important: v.Important(), Earlier: v.Earlier, NoActor: v.Event != nil && !v.Event.HasActor}
 	}
-	c.Groups = m.groups()
+
+	if newest.Event != nil || m.window != 0 {
+		c.Digest, c.Groups = delivery.NewDigest(lines)
+		c.Groups.Event = newest.ID
+	}
 
 	if m.hasContact() {
-		zone := newest.choice.Document.DigestZone(newest.contact)
-		c.Contact = new(newest.contact.ForDelivery(zone))
+		c.Contact = new(newest.Reader.Contact.ForDelivery(newest.Reader.Zone()))
 	}
 
 	if m.window == 0 {
-		c.Resend = newest.resend
+		c.Digest = nil
+		c.Resend = newest.Resend
 		return c
 	}
-	c.Digest = &delivery.Digest{Window: m.window, Count: len(m.items), Schedule: m.schedule()}
-	c.Digest.OneThing = newest.labels.About != ""
-	for i, it := range m.items {
-		if it.labels.Thing() != newest.labels.Thing() {
+
+	c.Digest.Window = m.window
+	c.Digest.Schedule = m.schedule()
+	c.Digest.OneThing = newest.Labels.About != ""
+	for _, it := range m.items {
+		if it.Labels.Thing() != newest.Labels.Thing() {
 			c.Digest.OneThing = false
 		}
-		if i < delivery.MaxDigest {
-			c.Digest.Frames = append(c.Digest.Frames, it.facts.Frame)
+		if it.Urgency == notify.UrgencyHigh || c.Urgency == notify.UrgencyLow {
+			c.Urgency = it.Urgency
 		}
-		if it.facts.Urgency == notify.UrgencyHigh || c.Urgency == notify.UrgencyLow {
-			c.Urgency = it.facts.Urgency
-		}
-		if ttl := it.receipt.TTL; c.TTL != 0 && (ttl == 0 || ttl > c.TTL) {
+		if ttl := it.Receipt.TTL; c.TTL != 0 && (ttl == 0 || ttl > c.TTL) {
 			c.TTL = ttl
 		}
 	}
@@ -74,7 +80,7 @@ func (m *message) content() delivery.Message {
 func (m *message) hasContact() bool {
 	newest := m.items[0]
 
-	return newest.isEmail() && newest.contact.Email != ""
+	return newest.IsEmail() && newest.Reader.Contact.Email != ""
 }
 
 // schedule returns delivery.Digest.Schedule. A Monday's digest that has both daily and weekly kinds is a daily one.
@@ -83,31 +89,13 @@ func (m *message) schedule() string {
 		return ""
 	}
 
-	for rank, schedule := range []string{recipients.Daily, recipients.Weekly} {
-		if slices.ContainsFunc(m.items, func(it *item) bool { return m.f.scheduleRank(it) == rank }) {
+	for _, schedule := range []string{recipients.Daily, recipients.Weekly} {
+		if slices.ContainsFunc(m.items, func(it *verdict.Verdict) bool { return it.Schedule() == schedule }) {
 			return schedule
 		}
 	}
 
 	return "" // the reader has changed it since
-}
-
-// groups returns delivery.Message.Groups.
-func (m *message) groups() *delivery.Groups {
-	if !slices.ContainsFunc(m.items, func(it *item) bool { return it.event != nil }) {
-		return nil
-	}
-
-	groups := &delivery.Groups{Earlier: map[int][]delivery.GroupEvent{}, NoActor: map[int]bool{}}
-	for i, it := range m.items[:min(len(m.items), delivery.MaxDigest)] {
-		groups.Earlier[i] = it.earlier
-		groups.NoActor[i] = it.event != nil && !it.event.HasActor
-	}
-	if m.window == 0 {
-		groups.Event = m.items[0].id
-	}
-
-	return groups
 }
 
 // ranked returns the entry with the best rank of the items.
@@ -125,29 +113,26 @@ func (m *message) ranked(ctx context.Context) delivery.Item {
 	return queued
 }
 
-func (m *message) rankOf(ctx context.Context, it *item) delivery.Rank {
-	if m.scheduled || it.broadcast == "" {
-		return delivery.RankOf(it.facts.Urgency, m.scheduled)
+func (m *message) rankOf(ctx context.Context, it *verdict.Verdict) delivery.Rank {
+	if m.scheduled || it.Broadcast == "" {
+		return delivery.RankOf(it.Urgency, m.scheduled)
 	}
 
 	hasFew := m.f.d.HasFewRecipients
-	if hasFew != nil && hasFew(ctx, it.broadcast) {
-		return delivery.RankOfFew(it.facts.Urgency)
+	if hasFew != nil && hasFew(ctx, it.Broadcast) {
+		return delivery.RankOfFew(it.Urgency)
 	}
 
-	return delivery.RankOf(it.facts.Urgency, true)
-}
-
-// mustWait reports whether all items must. One urgent notification takes the others along.
-func (m *message) mustWait() bool {
-	return len(m.items) > 0 && !slices.ContainsFunc(m.items, func(it *item) bool { return it.decide().Action == delivery.Send })
+	return delivery.RankOf(it.Urgency, true)
 }
 
 // postpone puts the message aside until the quiet hours end. If their end cannot be known, it returns when to check
 // again instead.
 func (m *message) postpone(ctx context.Context) (again time.Duration, _ error) {
 	m.noteWait(ctx)
-	if m.record(ctx, m.items[0].decide()); m.f.polls() {
+	m.record(ctx, m.items[0].Decision)
+
+	if m.f.polls() {
 		return quietPause, nil
 	}
 	return 0, m.f.postpone(ctx, m.ch, m.ranked(ctx))
@@ -155,7 +140,7 @@ func (m *message) postpone(ctx context.Context) (again time.Duration, _ error) {
 
 // ready reports whether send may be called.
 func (m *message) ready() bool {
-	return len(m.items) == 0 || m.empty || m.ch.turn != nil || m.ch.queue.Free()
+	return len(m.items) == 0 || m.empty || m.ch.takes(m.overdue)
 }
 
 // queue puts the message into the channel's queue. If the user has no receiver it reports false, and the message is
@@ -184,15 +169,15 @@ type result struct {
 
 // retry is a part of a fallback that is sent later.
 type retry struct {
-	via   string
-	only  string // see check
-	after time.Duration
+	via      string
+	receiver string // see verdict.Entry
+	after    time.Duration
 }
 
 // send makes an attempt for one of m.receivers, and records it.
 func (m *message) send(ctx context.Context, receiver string) (r result, err error) {
 	// A retry for one receiver stands in for a message to all only if no attempt has reached any.
-	decisive := slices.DeleteFunc(slices.Clone(m.items), func(it *item) bool { return receiver != "" && !it.unsent })
+	decisive := slices.DeleteFunc(slices.Clone(m.items), func(it *verdict.Verdict) bool { return receiver != "" && !it.Unsent })
 
 	locked, err := m.lockGroups(ctx, decisive)
 	if err != nil {
@@ -210,7 +195,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	content := m.content()
 	content.Receiver = receiver
 
-	o := outcome{receivers: []string{receiver}, late: m.late, began: time.Now()}
+	o := outcome{receivers: []string{receiver}, failing: m.ch.failingTime(m.overdue), began: time.Now()}
 	if !m.empty {
 		if o.attempts, err = m.ch.Send(ctx, content); err != nil {
 			return r, err
@@ -224,7 +209,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	for _, a := range o.attempts {
 		r.reached = r.reached || a.Result == delivery.Sent || a.Result == delivery.Refused
 		if a.Result.Pending() {
-			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: m.late})
+			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: o.failing})
 			r.later = append(r.later, retry{m.ch.Name, a.Receiver, delay})
 		}
 	}

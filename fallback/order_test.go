@@ -113,7 +113,7 @@ func TestAFailureRepeatsOnlyThePartThatFailed(t *testing.T) {
 	if len(later) != 1 || later[0].Text != "1a20 7 " || f.Stats() != (Stats{Pushed: 1}) {
 		t.Fatalf("after a failed event: %q, %+v", later, f.Stats())
 	}
-	f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: later[0].Text, Age: 2 * patience})
+	f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: later[0].Text, Age: delivery.LongestWait + time.Second})
 	if last := w.reached[len(w.reached)-1]; last != "alice 7 backend given_up" {
 		t.Errorf("recorded %q", w.reached)
 	}

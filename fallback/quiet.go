@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
-	"herald/internal/redis/family"
 	"herald/internal/redis/redisx"
 )
 
@@ -35,22 +33,15 @@ type postponed struct {
 	alarms *delayed.Queue // their texts only keep them apart
 }
 
-// postponedNames name a user's key and the queue of alarms.
-var postponedNames = [delivery.Lanes]string{"postponed", "postponed2"}
-
 func newPostponed(f *Fallback, lane delivery.Lane, o Options) *postponed {
 	p := &postponed{f: f, lane: lane}
-	p.alarms = delayed.New(f.rdb, delayed.Keys{Keyspace: o.Keys, Queue: postponedNames[lane]}, p.handleAlarm, delayed.Options{
+	p.alarms = delayed.New(f.rdb, delayed.Keys{Keyspace: o.Keys, Queue: lane.PostponedName()}, p.handleAlarm, delayed.Options{
 		Budget: f.budget, Pending: time.Second, Ordered: true, Log: o.Log, Turn: o.Queue.Turn, Added: o.Queue.Added, While: f.while,
 	})
 	return p
 }
 
-// key: zset; "<channel> <rank> <added, Unix ms> <entry's text>" → when it is given up, Unix ms.
-// Exists while a user has such messages, at most for a day beyond the last of those times.
-func (p *postponed) key(userID string) string {
-	return family.WithSuffix(postponedNames[p.lane]).Of(p.f.keys, userID)
-}
+func (p *postponed) key(userID string) string { return p.lane.PostponedKey(p.f.keys, userID) }
 
 // polls reports whether the end of quiet hours is unknown, so that a postponed entry must check for itself.
 func (f *Fallback) polls() bool { return f.d.Mark != nil && f.d.QuietUntil == nil }
@@ -65,7 +56,7 @@ func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item) 
 	member := fmt.Sprint(ch.Name, " ", it.Rank, " ", it.Added, " ", it.Text)
 	_, err := f.rdb.Pipelined(limited, func(p redis.Pipeliner) error {
 		p.ZAddNX(limited, key, redis.Z{Score: float64(now.Add(delivery.LongestWait).UnixMilli()), Member: member})
-		redisx.Renew(limited, p, key, postponedLife)
+		redisx.Renew(limited, p, key, delivery.PostponedLife)
 		return nil
 	})
 	if err == nil && f.while.Erased(ctx, f.rdb, it.UserID, f.budget) {
@@ -140,7 +131,7 @@ func (p *postponed) release(ctx context.Context, userID, upTo string) (left bool
 	key := p.key(userID)
 	members, err := p.f.rdb.ZRangeByScore(ctx, key, &redis.ZRangeBy{Min: "-inf", Max: upTo}).Result()
 	for i := 0; i < len(members) && err == nil; i++ {
-		name, it := parsePostponed(userID, members[i])
+		name, it := delivery.ParsePostponed(userID, members[i])
 		it.Lane = p.lane
 		if ch := named(p.f.channels, name); ch != nil { // else it is left to a node of a later release
 			var waits bool // false: the turn that has put it aside is not over, so it is left to the next alarm
@@ -154,14 +145,6 @@ func (p *postponed) release(ctx context.Context, userID, upTo string) (left bool
 	}
 	n, err := p.f.rdb.Exists(ctx, key).Result()
 	return n == 1, err
-}
-
-func parsePostponed(userID, member string) (channel string, it delivery.Item) {
-	fields := append(strings.SplitN(member, " ", 4), "", "", "")
-	rank, _ := strconv.Atoi(fields[1])
-	it.UserID, it.Rank, it.Text = userID, delivery.Rank(rank), fields[3]
-	it.Added, _ = strconv.ParseInt(fields[2], 10, 64)
-	return fields[0], it
 }
 
 // changes are the users whose quiet hours have changed.

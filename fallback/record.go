@@ -14,6 +14,7 @@ import (
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -27,70 +28,98 @@ type outcome struct {
 	receivers         []string // that it is about; see message
 
 	attempts []delivery.Outcome
-	late     time.Duration // with attempts: see lateness
+	failing  time.Duration // with attempts: see channel.failingTime
 	began    time.Time     // with attempts
 	report   *inbox.Record // what a channel has learned after its Send had returned
 }
 
 // The outcomes of receipts beside those of package inbox. Mutes and switches appear under their reasons.
 const (
-	deliveryQuiet     inbox.DeliveryOutcome = "quiet"     // it was postponed; the attempts have their own records
-	deliveryCancelled inbox.DeliveryOutcome = "cancelled" // it was waiting, and is not needed any more
+	deliveryQuiet     inbox.DeliveryOutcome = "quiet"           // it was postponed; the attempts have their own records
+	deliveryCancelled inbox.DeliveryOutcome = verdict.Cancelled // it was waiting, and is not needed any more
 )
 
-// record writes an outcome to the receipts, the user's journal and the counters. The items are those of one message,
+// record writes an outcome to the receipts, the user's journal and the counters. The verdicts are those of one message,
 // or of one notification. It waits for Redis, so that no message leaves its queue without a record.
-func (f *Fallback) record(ctx context.Context, items []*item, o outcome) {
-	if len(items) == 0 || items[0].id == 0 {
+func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o outcome) {
+	if len(verdicts) == 0 || verdicts[0].ID == 0 {
 		return
 	}
-	defer f.count(items[0].ch, o) // last, so that whatever is counted has its receipt
 
-	ended := f.advanceResend(ctx, items[0], o)
+	first := verdicts[0].Item
+	defer f.count(f.channelOf(first), o) // last, so that whatever is counted has its receipt
+
+	ended := f.advanceResend(ctx, first, o)
 	if ended {
-		defer f.removeResend(ctx, items[0])
+		defer f.removeResend(ctx, first)
 	}
 
 	mayCompact := sync.OnceValue(func() bool { return f.allUpdated != nil && f.allUpdated(ctx) == nil })
 
-	if o.Action != delivery.Wait { // the group itself tells which events wait
-		items = withAlong(items)
+	var items []*verdict.Item
+	for _, v := range verdicts {
+		f.noteAlsoShown(v, o)
+
+		switch {
+		case o.Action != delivery.Wait:
+			items = append(items, v.Items()...)
+		case !v.OnlyShown() || v.Channel.Queued: // the group itself tells which events wait
+			items = append(items, v.Item)
+		}
 	}
 
 	var noted []string // channels, which share a line of the journal
 	for i, it := range items {
-		list := o.deliveries(it)
+		list := o.deliveries(f.channelOf(it), it)
 		for j, d := range list {
 			// Release 0.6.0 skips a compact line, and needs those of pushes and resends to explain others.
-			plain := d.Outcome == inbox.DeliverySent && d.Detail == "" && d.Subscription == "" && it.resend == 0
+			plain := d.Outcome == inbox.DeliverySent && d.Detail == "" && d.Subscription == "" && it.Resend == 0
 			list[j].Compact = plain && mayCompact()
 		}
 
 		f.journal(it, o, list)
-		if len(list) > 0 && !it.replaced() {
-			f.warnUnrecorded(followup.UntilStored(ctx, func() error { return f.boxes.Reached(ctx, it.facts.UserID, it.id, list...) }))
+		if len(list) > 0 && !it.Replaced() {
+			f.warnUnrecorded(followup.UntilStored(ctx, func() error { return f.boxes.Reached(ctx, it.UserID, it.ID, list...) }))
 		}
-		if o.needsNote(list) && !slices.ContainsFunc(o.receivers, it.hasEnded) {
-			noted = append(noted, it.ch.Name)
+
+		over := slices.ContainsFunc(o.receivers, func(receiver string) bool { return hasEnded(it, receiver) })
+		if o.needsNote(list) && !over && !it.OnlyShown() {
+			noted = append(noted, it.Channel.Name)
 		}
-		if len(noted) > 0 && (i == len(items)-1 || items[i+1].id != it.id) {
+		if len(noted) > 0 && (i == len(items)-1 || items[i+1].ID != it.ID) {
 			f.past.Add(history.Event{
-				At: it.now(), What: history.Channel, UserID: it.facts.UserID, ID: it.id, Ref: strings.Join(noted, "+"), Why: o.Reason, Detail: string(o.By),
+				At: recordTime(it), What: history.Channel, UserID: it.UserID, ID: it.ID, Ref: strings.Join(noted, "+"), Why: o.Reason, Detail: string(o.By),
 			})
 			noted = nil
 		}
 	}
 }
 
-// recordSkipped records why each of some items is not needed.
-func (f *Fallback) recordSkipped(ctx context.Context, items []*item, receivers []string) {
-	for len(items) > 0 {
-		d, n := items[0].decide(), 1
-		for n < len(items) && items[n].decide() == d {
+func (f *Fallback) channelOf(it *verdict.Item) *channel { return named(f.channels, it.Channel.Name) }
+
+// noteAlsoShown lets a group's other events share what is reported later about a message that a channel has accepted.
+func (f *Fallback) noteAlsoShown(v *verdict.Verdict, o outcome) {
+	accepted := slices.ContainsFunc(o.attempts, func(a delivery.Outcome) bool { return a.Result == delivery.Sent })
+	if !accepted || f.past == nil || f.past.Keep == nil {
+		return
+	}
+
+	if line, ok := v.AlsoShownLine(time.UnixMilli(max(o.began.UnixMilli(), v.Resend+1))); ok {
+		line.NoHurry = !v.Channel.Queued // the lines that say "sent" follow
+		f.past.Keep(line)
+	}
+}
+
+// recordSkipped records the reason of each of some verdicts.
+func (f *Fallback) recordSkipped(ctx context.Context, skipped []*verdict.Verdict, receivers []string) {
+	for len(skipped) > 0 {
+		n := 1
+		for n < len(skipped) && skipped[n].Decision == skipped[0].Decision {
 			n++
 		}
-		f.record(ctx, items[:n], outcome{Decision: d, receivers: receivers})
-		items = items[n:]
+
+		f.record(ctx, skipped[:n], outcome{Decision: skipped[0].Decision, receivers: receivers})
+		skipped = skipped[n:]
 	}
 }
 
@@ -123,26 +152,29 @@ func deliveryOf(a delivery.Outcome) inbox.Delivery {
 }
 
 // deliveries returns what the outcome changes in an item's receipt.
-func (o outcome) deliveries(it *item) (list []inbox.Delivery) {
+func (o outcome) deliveries(ch *channel, it *verdict.Item) (list []inbox.Delivery) {
 	switch {
 	case o.report != nil:
 		list = append(list, o.report.Delivery)
 	case o.Action != delivery.Send:
 		for _, receiver := range o.receivers {
-			if d := o.unsent(it, receiver); d.Outcome != "" {
+			if d := o.unsent(ch, it, receiver); d.Outcome != "" {
 				list = append(list, d)
 			}
 		}
 	}
 
 	for _, a := range o.attempts {
-		if it.ch.Queued && a.Result == delivery.Sent { // a stored message is still waiting
+		if it.Channel.Queued && a.Result == delivery.Sent { // a stored message is still waiting
 			continue
 		}
 		d := deliveryOf(a)
+		if a.Result == delivery.Sent && it.OnlyCounted(a.Listing) {
+			d.Detail = delivery.OnlyCounted
+		}
 		d.Paused = a.Result == delivery.Pause || a.Blameless
 		if !d.Paused {
-			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: o.late})
+			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: o.failing})
 			d.RetryAt = time.Now().Add(delay).UnixMilli()
 		}
 		list = append(list, d)
@@ -150,37 +182,37 @@ func (o outcome) deliveries(it *item) (list []inbox.Delivery) {
 
 	for i := range list {
 		d := &list[i]
-		d.At = it.now().UnixMilli()
-		if d.Outcome == inbox.DeliverySent && it.ch.Name == recipients.Email && !o.began.IsZero() {
-			d.At = max(o.began.UnixMilli(), it.resend+1) // so a bounce is newer, even if it overtakes the server's reply
+		d.At = recordTime(it).UnixMilli()
+		if d.Outcome == inbox.DeliverySent && it.Channel.Name == recipients.Email && !o.began.IsZero() {
+			d.At = max(o.began.UnixMilli(), it.Resend+1) // so a bounce is newer, even if it overtakes the server's reply
 		}
-		if via.Newer(it.ch.Name) {
-			d.Channel = it.ch.Name
+		if via.Newer(it.Channel.Name) {
+			d.Channel = it.Channel.Name
 		}
 		if d.Outcome != inbox.DeliveryWaiting {
 			d.RetryAt, d.Paused = 0, false
 		}
 		if o.Action != delivery.Send || !d.Attempted() {
-			d.YieldsFrom = it.yieldsFrom(d.Subscription)
+			d.YieldsFrom = yieldsFrom(it, d.Subscription)
 		}
 	}
 	return list
 }
 
 // hasEnded reports whether the attempts for a receiver are over. A repeated timer or entry then has nothing to record.
-func (it *item) hasEnded(receiver string) bool {
-	return it.resend == 0 && slices.ContainsFunc(it.receipt.Deliveries, func(d inbox.Delivery) bool {
-		return d.Via() == it.ch.Name && d.Attempted() && (receiver == "" || d.Subscription == receiver)
+func hasEnded(it *verdict.Item, receiver string) bool {
+	return it.Resend == 0 && slices.ContainsFunc(it.Receipt.Deliveries, func(d inbox.Delivery) bool {
+		return d.Via() == it.Channel.Name && d.Attempted() && (receiver == "" || d.Subscription == receiver)
 	})
 }
 
 // yieldsFrom covers an outcome that another timer or entry records after the item's receipt was read. Only a resend
 // reopens a message that has ended, and a skip is reopened only by a decision that has seen it.
-func (it *item) yieldsFrom(receiver string) int64 {
-	from := max(it.resend, 1)
-	for _, d := range it.receipt.Deliveries {
+func yieldsFrom(it *verdict.Item, receiver string) int64 {
+	from := max(it.Resend, 1)
+	for _, d := range it.Receipt.Deliveries {
 		skipped := !d.Attempted() && d.Outcome != inbox.DeliveryWaiting && d.Outcome != deliveryQuiet
-		if skipped && d.Via() == it.ch.Name && d.Subscription == receiver {
+		if skipped && d.Via() == it.Channel.Name && d.Subscription == receiver {
 			from = max(from, d.At+1)
 		}
 	}
@@ -189,33 +221,37 @@ func (it *item) yieldsFrom(receiver string) int64 {
 }
 
 // unsent returns a receiver's record after a decision to wait or skip. It has no outcome if nothing changes.
-func (o outcome) unsent(it *item, receiver string) inbox.Delivery {
-	ch := it.ch
-	d, known := recordOf(it.receipt, ch.Name, receiver)
+func (o outcome) unsent(ch *channel, it *verdict.Item, receiver string) inbox.Delivery {
+	d, known := recordOf(it.Receipt, ch.Name, receiver)
 	waiting := known && d.Outcome == inbox.DeliveryWaiting
 	withheld := o.Reason == delivery.TurnedOff || o.Reason == delivery.Muted && o.By != delivery.Backend
 	switch {
-	case it.hasEnded(receiver), it.resend != 0 && o.preserves(d):
+	case hasEnded(it, receiver), it.Resend != 0 && o.preserves(d):
 		return inbox.Delivery{}
 	case o.Reason == delivery.Queued && ch.here && !ch.Several:
 		return inbox.Delivery{Outcome: inbox.DeliveryWaiting}
-	case o.Reason == delivery.QuietHours && receiver == "" && !slices.ContainsFunc(it.receipt.Deliveries, ch.postponed):
+	case o.Reason == delivery.QuietHours && receiver == "" && !slices.ContainsFunc(it.Receipt.Deliveries, ch.postponed):
 		return ch.forAll(deliveryQuiet)
 	case o.Action == delivery.Wait:
 		return inbox.Delivery{}
-	case o.Reason == delivery.NoReceiver && (known || ch.Queued):
+	case o.Reason == delivery.NoReceiver && (known || ch.Queued) && !it.OnlyShown():
 		return inbox.Delivery{Subscription: d.Subscription, Host: d.Host, Outcome: inbox.DeliveryExpired}
 	case o.Reason == delivery.GivenUp && (known || ch.Queued):
 		d.Outcome = inbox.DeliveryGivenUp
 	case withheld && waiting:
 		d.Outcome = inbox.DeliveryOutcome(o.Reason)
-	case withheld:
+	case withheld && !it.OnlyShown():
 		return ch.forAll(inbox.DeliveryOutcome(o.Reason))
 	case waiting:
 		d.Outcome = deliveryCancelled
 	default:
 		return inbox.Delivery{}
 	}
+
+	if it.OnlyShown() && !d.Attempted() {
+		d.Detail = verdict.ForOthers
+	}
+
 	return d
 }
 
@@ -252,7 +288,7 @@ func (o outcome) needsNote(list []inbox.Delivery) bool {
 }
 
 // journal keeps the ends of attempts for longer than the receipt lasts.
-func (f *Fallback) journal(it *item, o outcome, list []inbox.Delivery) {
+func (f *Fallback) journal(it *verdict.Item, o outcome, list []inbox.Delivery) {
 	for _, d := range list {
 		if !d.Attempted() {
 			continue
@@ -264,7 +300,7 @@ func (f *Fallback) journal(it *item, o outcome, list []inbox.Delivery) {
 		}
 		r.Delivery = d
 		if d.Outcome != inbox.DeliverySent {
-			r.Labels = it.labels
+			r.Labels = it.Labels
 		}
 		if o.report != nil {
 			r.Address = o.report.Address
@@ -279,8 +315,8 @@ func (f *Fallback) journal(it *item, o outcome, list []inbox.Delivery) {
 		}
 
 		f.past.Add(history.Event{
-			At: time.UnixMilli(d.At), What: history.Outcome, UserID: it.facts.UserID, ID: it.id, Ref: it.ch.Name, Why: string(d.Outcome), Detail: string(text),
-			NoHurry: d.Outcome == inbox.DeliverySent && !it.replaced() && it.ch.queue.HasBacklog(), // the receipt has it, and more will follow
+			At: time.UnixMilli(d.At), What: history.Outcome, UserID: it.UserID, ID: it.ID, Ref: it.Channel.Name, Why: string(d.Outcome), Detail: string(text),
+			NoHurry: d.Outcome == inbox.DeliverySent && !it.Replaced() && f.channelOf(it).queue.HasBacklog(), // the receipt has it, and more will follow
 		})
 	}
 }
@@ -292,12 +328,12 @@ func (f *Fallback) warnUnrecorded(err error) {
 }
 
 // countUnsent counts a fallback that ends without a message on any channel.
-func (f *Fallback) countUnsent(items []*item) {
-	switch {
-	case len(items) == 0 || items[0].id == 0:
-	case slices.ContainsFunc(items, func(it *item) bool { return it.facts.Met != "" || !it.needed() && !it.facts.Unserved }):
+func (f *Fallback) countUnsent(verdicts []*verdict.Verdict) {
+	excused := func(v *verdict.Verdict) bool { return v.Met != "" || (v.Action == delivery.Skip && !v.Unserved) }
+
+	if len(verdicts) == 0 || slices.ContainsFunc(verdicts, excused) {
 		f.counts[needless].Add(1)
-	default:
+	} else {
 		f.counts[unreached].Add(1)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -34,8 +35,8 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		return m, false, err
 	}
 	for _, it := range s.skipped {
-		if isDigest && it.facts.Gone {
-			f.dropped.Set(droppedKey(name, userID, it.id), true)
+		if isDigest && it.Gone {
+			f.dropped.Set(droppedKey(name, userID, it.ID), true)
 		}
 	}
 	if f.recordSkipped(ctx, s.skipped, everyReceiver); len(s.items) == 0 {
@@ -54,35 +55,27 @@ func droppedKey(channel, userID string, id notify.ID) string {
 
 // gatherOne is gather for a single notification, or for the events of a group that its message was about.
 func (s *summary) gatherOne(ctx context.Context, id notify.ID, resend int64, frame string) error {
-	f, userID := s.f, s.entry.UserID
-	c := check{Fallback: notify.Fallback{Unless: notify.FallbackRead}, id: id, resend: resend, channels: []*channel{s.ch}}
+	scope := verdict.Scope{Trigger: verdict.OutboxRetry, UserID: s.entry.UserID, ID: id}
+	scope.Entry.Unless = notify.FallbackRead
+	scope.Entry.Resend = resend
 
-	if inGroup(frame) && resend == 0 {
-		g, err := f.groupOf(ctx, userID, id, frame)
+	var group *inbox.Group
+	if verdict.InGroup(frame) && resend == 0 {
+		g, err := s.f.groupOf(ctx, scope.UserID, id, frame)
 		if err != nil {
 			return err
 		}
-
 		if g.ID != 0 {
-			items, err := f.judgeGroup(ctx, userID, c, g, claimOfStored(g, id, s.ch.Name))
-			s.add(items)
-
-			return err
+			group = g
 		}
 	}
 
-	items, err := f.receipt(ctx, userID, c)
+	cases, err := s.f.sources.EntryCases(ctx, scope, group, s.ch.Spec)
 	if err != nil {
 		return err
 	}
-	if resend == 0 {
-		return s.judge(ctx, items)
-	}
 
-	items, err = f.judgeResend(ctx, userID, c, items[0])
-	s.add(items)
-
-	return err
+	return s.add(ctx, cases)
 }
 
 // groupOf returns the group that has had an event, also if it has forgotten or recalled that one.
@@ -100,21 +93,4 @@ func (f *Fallback) groupOf(ctx context.Context, userID string, id notify.ID, fra
 		}
 		id = newest // it too may be replaced before it is read
 	}
-}
-
-// claimOfStored returns the claim of a message that has shown the event with an id. If the group has forgotten that one,
-// the later events stand for it.
-func claimOfStored(g *inbox.Group, id notify.ID, channel string) claim {
-	since := id
-	if planner, upTo := g.Plans.LastSent(channel); upTo == id && planner != 0 {
-		since = min(id, planner)
-	}
-	forgotten := g.Forgotten > 0 && g.Event(id) == nil
-
-	has := func(e *inbox.GroupEvent, _ string) bool { return e.ReceiptID >= since && (e.ID <= id || forgotten) }
-
-	// A later event with a fallback has a message of its own, which would say the same.
-	omits := func(e *inbox.GroupEvent) bool { return e.ID > id && e.Planner != 0 && !forgotten }
-
-	return claim{has: has, omits: omits, since: notify.MaxID, repeats: true}
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -43,9 +43,6 @@ func (f *Fallback) resendsKey(userID string) string { return resendsFamily.Of(f.
 
 // resendLife is as long as a queue keeps an item.
 const resendLife = 3 * delivery.LongestWait
-
-// resendMark separates an entry's code from the number of its resend.
-const resendMark = "@"
 
 //go:embed resend.lua
 var luaFiles embed.FS
@@ -74,12 +71,12 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 		n = event.Notification
 	}
 
-	c := check{Fallback: notify.Fallback{Unless: notify.FallbackRead}, id: id, resend: time.Now().UnixMilli()}
+	number := time.Now().UnixMilli()
 	for _, d := range n.Deliveries { // another node's clock may be ahead
-		c.resend = max(c.resend, d.At+1)
+		number = max(number, d.At+1)
 	}
 
-	c.channels, err = f.servedChannels(ctx, channels)
+	served, err := f.servedChannels(ctx, channels)
 	if err != nil {
 		return true, err
 	}
@@ -90,8 +87,11 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 		}
 	}
 
-	for _, it := range c.items(userID, n, true) {
-		if err := f.queueResend(ctx, c, it); err != nil {
+	for _, ch := range served {
+		it := knownItem(ch, userID, id, number)
+		it.Urgency = notify.UrgencyOf(n.JSON)
+
+		if err := f.queueResend(ctx, it); err != nil {
 			return true, err
 		}
 	}
@@ -119,8 +119,8 @@ func (f *Fallback) servedChannels(ctx context.Context, names []string) (list []*
 	return list, nil
 }
 
-func (f *Fallback) queueResend(ctx context.Context, c check, it *item) error {
-	userID := it.facts.UserID
+func (f *Fallback) queueResend(ctx context.Context, it *verdict.Item) error {
+	userID := it.UserID
 
 	marker, err := f.beginResend(ctx, it)
 	if err != nil || len(marker) == 0 {
@@ -131,21 +131,21 @@ func (f *Fallback) queueResend(ctx context.Context, c check, it *item) error {
 		return err
 	}
 
-	it.resend = marker[0]
+	it.Resend = marker[0]
 	f.past.Add(history.Event{
-		At: time.UnixMilli(it.resend), What: history.Channel, UserID: userID, ID: it.id, Ref: it.ch.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
+		At: time.UnixMilli(it.Resend), What: history.Channel, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
 	})
 	f.past.Add(history.Event{
-		At: time.UnixMilli(it.resend), What: history.Repaired, UserID: userID, ID: it.id, Ref: it.ch.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
+		At: time.UnixMilli(it.Resend), What: history.Repaired, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
 	})
 
 	entry := delayed.Entry{UserID: userID, Added: marker[1]}
-	c.Via = []string{it.ch.Name}
-	c.resend = it.resend
-	c.reference = broker.KnownReference(entry, it.id)
-	entry.Text = c.String()
+	entry.Text = verdict.Entry{
+		Fallback: notify.Fallback{Unless: notify.FallbackRead, Via: []string{it.Channel.Name}},
+		Urgency:  it.Urgency, Resend: it.Resend, Reference: broker.KnownReference(entry, it.ID),
+	}.Text()
 
-	err = it.ch.queue.Add(ctx, delivery.Item{Entry: entry, Rank: delivery.RankOf(c.urgency, false), Lane: delivery.ResendLane})
+	err = f.channelOf(it).queue.Add(ctx, delivery.Item{Entry: entry, Rank: delivery.RankOf(it.Urgency, false), Lane: delivery.ResendLane})
 	if err != nil {
 		return err
 	}
@@ -157,18 +157,18 @@ func (f *Fallback) queueResend(ctx context.Context, c check, it *item) error {
 
 // handleResend is handleOn for an item of delivery.ResendLane.
 func (f *Fallback) handleResend(ctx context.Context, e delayed.Entry, ch *channel) []delayed.Next {
-	c, _ := parse(e.Text)
-	id, _ := f.d.Inbox.FallbackID(ctx, e, c.reference) // a known reference needs no lookup
+	c, _ := verdict.ParseEntry(e.Text)
+	id, _ := f.d.Inbox.FallbackID(ctx, e, c.Reference) // a known reference needs no lookup
 
 	limited, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
-	marker, err := f.rdb.HGet(limited, f.resendsKey(e.UserID), resendField(ch, id)).Result()
+	marker, err := f.rdb.HGet(limited, f.resendsKey(e.UserID), resendField(ch.Name, id)).Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
 		f.warnDelayed(err)
 		return []delayed.Next{{Text: e.Text, After: retryPause}}
 	}
-	if !strings.HasPrefix(marker, fmt.Sprint(c.resend, " ")) {
+	if !strings.HasPrefix(marker, fmt.Sprint(c.Resend, " ")) {
 		return nil
 	}
 
@@ -177,10 +177,10 @@ func (f *Fallback) handleResend(ctx context.Context, e delayed.Entry, ch *channe
 
 // advanceResend stores which receivers are pending after an outcome, and reports whether a resend has ended. It
 // precedes the record, so that whoever sees a failure can resend at once.
-func (f *Fallback) advanceResend(ctx context.Context, it *item, o outcome) (ended bool) {
-	stored := it.ch.Queued && len(o.attempts) > 0
+func (f *Fallback) advanceResend(ctx context.Context, it *verdict.Item, o outcome) (ended bool) {
+	stored := it.Channel.Queued && len(o.attempts) > 0
 	retried := o.report != nil && !o.report.Attempted()
-	if it.resend == 0 || o.Action == delivery.Wait || stored || retried {
+	if it.Resend == 0 || o.Action == delivery.Wait || stored || retried {
 		return false
 	}
 
@@ -204,17 +204,17 @@ func (f *Fallback) advanceResend(ctx context.Context, it *item, o outcome) (ende
 }
 
 // removeResend follows the record, so that another node repeats a resend whose outcome a crash has lost.
-func (f *Fallback) removeResend(ctx context.Context, it *item) {
+func (f *Fallback) removeResend(ctx context.Context, it *verdict.Item) {
 	_, _ = f.markResend(ctx, "remove", it) // an ended marker blocks nothing, and expires
 }
 
 // markResend runs a step of resend.lua.
-func (f *Fallback) markResend(ctx context.Context, step string, it *item, receivers ...any) ([]int64, error) {
+func (f *Fallback) markResend(ctx context.Context, step string, it *verdict.Item, receivers ...any) ([]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
-	args := append([]any{step, resendField(it.ch, it.id), it.resend}, receivers...)
-	reply, err := resendScript.Run(ctx, f.rdb, []string{f.resendsKey(it.facts.UserID)}, args...).Int64Slice()
+	args := append([]any{step, resendField(it.Channel.Name, it.ID), it.Resend}, receivers...)
+	reply, err := resendScript.Run(ctx, f.rdb, []string{f.resendsKey(it.UserID)}, args...).Int64Slice()
 	if err != nil {
 		return nil, redisx.Unavailable(step+" a resend", err)
 	}
@@ -222,17 +222,11 @@ func (f *Fallback) markResend(ctx context.Context, step string, it *item, receiv
 	return reply, nil
 }
 
-func resendField(ch *channel, id notify.ID) string { return fmt.Sprint(ch.Name, " ", int64(id)) }
+func resendField(channel string, id notify.ID) string { return fmt.Sprint(channel, " ", int64(id)) }
 
-func cutResend(text string) (code string, resend int64) {
-	code, number, _ := strings.Cut(text, resendMark)
-	resend, _ = strconv.ParseInt(number, 10, 64)
-	return code, resend
-}
-
-// now returns the time for a record. That of a resend follows the request, whatever the nodes' clocks say.
-func (it *item) now() time.Time {
-	return time.UnixMilli(max(time.Now().UnixMilli(), it.resend+1))
+// recordTime returns the time for a record. That of a resend follows the request, whatever the nodes' clocks say.
+func recordTime(it *verdict.Item) time.Time {
+	return time.UnixMilli(max(time.Now().UnixMilli(), it.Resend+1))
 }
 
 // preserves reports whether a resend that waits or is skipped leaves the record of an earlier message as it is.

@@ -10,30 +10,10 @@ import (
 	"herald/internal/store/recipients"
 )
 
-// A reader's schedule replaces the digest of a fallback's e-mail. A daily or weekly digest is a window whose lane has
-// an hour on the reader's own clock. If the reader changes the time zone, the window moves.
+// The window of a daily or weekly digest has an hour on the reader's own clock. If she changes the time zone, it moves.
 
 // scheduledQueue has the timers of those windows. Very many are due at once, and must not delay other fallbacks.
 const scheduledQueue = "digests1"
-
-// planEmail applies the user's schedule to an e-mail that has come due.
-func (f *Fallback) planEmail(it *item, choice *recipients.Choice, contact recipients.Contact) {
-	retention := f.boxes.Retention()
-	schedule := choice.ScheduleFor(it.labels, it.facts.Urgency, retention)
-	if schedule == "" {
-		return
-	}
-
-	it.collected = schedule != recipients.Immediate
-	if !it.collected {
-		return
-	}
-
-	ends := recipients.EndOf(it.id, it.receipt.TTL, retention, choice.Now())
-	zone := choice.Document.DigestZone(contact)
-	it.lane.Hour = choice.NextDigest(schedule, zone, ends)
-	it.lane.Closes = recipients.InZone(it.lane.Hour, zone).UnixMilli()
-}
 
 // readersClock returns the time in the zone of a user's digests.
 func (f *Fallback) readersClock(ctx context.Context, userID string) (time.Time, error) {

@@ -8,17 +8,16 @@ import (
 	"herald/internal/queue/delayed"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
 // boxes is the part of inbox.Boxes that fallbacks use.
 type boxes interface {
-	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
+	verdict.Inbox
 	Reached(ctx context.Context, userID string, id notify.ID, deliveries ...inbox.Delivery) error
 	Remains(ctx context.Context, userID string, id notify.ID, end time.Time) (n inbox.Notification, unsure bool, err error)
-	Retention() time.Duration
 
-	Group(ctx context.Context, userID string, id notify.ID) (*inbox.Group, error)
 	FollowGroup(ctx context.Context, userID string, planner notify.ID) (*inbox.Group, error)
 	Plans(ctx context.Context, userID string, item notify.ID) (inbox.Plans, error)
 	LockGroup(ctx context.Context, m inbox.GroupMessage, upTo notify.ID) (inbox.Lock, error)
@@ -26,11 +25,6 @@ type boxes interface {
 	EndEvents(ctx context.Context, m inbox.GroupMessage, e inbox.Ending) error
 	SkipEvents(ctx context.Context, m inbox.GroupMessage, events []notify.ID) error
 	GroupWaits(ctx context.Context, m inbox.GroupMessage, code string) error
-}
-
-// preferences is the part of recipients.Store that fallbacks use.
-type preferences interface {
-	ReadUser(ctx context.Context, userID string, withContact bool, labels ...notify.Labels) (recipients.Choice, recipients.Contact, error)
 }
 
 // The optional methods of an Inbox. A broker.Broker has them all.
@@ -120,6 +114,8 @@ func (noGroups) FollowGroup(context.Context, string, notify.ID) (inbox.Newest, e
 
 // noPreferences has users who want everything, at once.
 type noPreferences struct{}
+
+func (noPreferences) Catalogue() *recipients.Catalogue { return nil }
 
 func (noPreferences) ReadUser(context.Context, string, bool, ...notify.Labels) (recipients.Choice, recipients.Contact, error) {
 	return recipients.Choice{}, recipients.Contact{}, nil

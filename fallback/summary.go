@@ -10,7 +10,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/digests"
-	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -22,13 +22,12 @@ import (
 type summary struct {
 	message
 	repeats bool // the message has been sent before, or stored by its channel
-	judged  map[notify.ID]bool
-	skipped []*item
+	skipped []*verdict.Verdict
 }
 
 func (f *Fallback) newSummary(timer delayed.Entry, ch *channel, window notify.ID) *summary {
-	m := message{f: f, ch: ch, entry: timer, late: lateness(timer.Age, ch), window: window, receivers: everyReceiver}
-	return &summary{message: m, judged: map[notify.ID]bool{}}
+	m := message{f: f, ch: ch, entry: timer, overdue: timer.Age, window: window, receivers: everyReceiver}
+	return &summary{message: m}
 }
 
 func (s *summary) stored() digests.Window {
@@ -43,97 +42,23 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 		return err
 	}
 
-	for _, m := range followed {
-		if m.Origin() != 0 { // its item may have been replaced, and is then no member any more
-			members = append(members, m)
-		}
+	ofGroup := func(v *verdict.Verdict) bool { return v.Group != nil }
+	s.items = slices.DeleteFunc(s.items, ofGroup)
+	s.skipped = slices.DeleteFunc(s.skipped, ofGroup)
+
+	judged := map[notify.ID]bool{}
+	for _, v := range slices.Concat(s.items, s.skipped) {
+		judged[v.ID] = true
+	}
+	members = slices.DeleteFunc(members, func(m digests.Member) bool { return judged[m.ID] })
+
+	scope := verdict.Scope{UserID: s.entry.UserID, Channel: s.ch.Spec, Window: s.window, Repeated: s.repeats}
+	cases, err := s.f.sources.WindowCases(ctx, scope, members, followed)
+	if err != nil {
+		return err
 	}
 
-	ofGroup := func(it *item) bool { return it.event != nil }
-	s.items, s.skipped = slices.DeleteFunc(s.items, ofGroup), slices.DeleteFunc(s.skipped, ofGroup)
-
-	var singles []*item
-	groups := map[notify.ID]*joinedGroup{} // by origin
-	for _, m := range members {
-		c, ok := parse(m.Code)
-		if !ok || s.judged[m.ID] || groups[m.Origin()] != nil {
-			continue
-		}
-		c.id, c.channels = m.ID, []*channel{s.ch}
-
-		single, g, err := s.read(ctx, c, m.Origin())
-		switch {
-		case err != nil:
-			return err
-		case single != nil:
-			s.judged[m.ID] = true
-			singles = append(singles, single)
-		case g.ID != 0:
-			groups[g.Plans.Origin] = &joinedGroup{Group: g, check: c, whole: m.Origin() == 0}
-		}
-	}
-
-	for _, g := range groups {
-		items, err := s.f.judgeGroup(ctx, s.entry.UserID, g.check, g.Group, s.claimOn(g))
-		if err != nil {
-			return err
-		}
-		s.add(items)
-	}
-
-	return s.judge(ctx, singles)
-}
-
-// joinedGroup is a group in a window.
-type joinedGroup struct {
-	*inbox.Group
-	check check
-	whole bool // release 0.7.0 has added it, without noting which events have joined
-}
-
-// read returns a member's item, or else its group.
-func (s *summary) read(ctx context.Context, c check, origin notify.ID) (*item, *inbox.Group, error) {
-	if origin != 0 {
-		g, err := s.f.boxes.Group(ctx, s.entry.UserID, origin)
-		return nil, g, err
-	}
-
-	items, err := s.f.receipt(ctx, s.entry.UserID, c)
-	if err != nil || !inGroup(items[0].facts.Frame) {
-		return items[0], nil, err
-	}
-
-	g, err := s.f.boxes.Group(ctx, s.entry.UserID, c.id)
-	if err == nil && g.Plans.Origin == 0 {
-		return items[0], nil, nil
-	}
-
-	return nil, g, err
-}
-
-// claimOn returns the window's claim on the events of a group.
-func (s *summary) claimOn(g *joinedGroup) claim {
-	has := func(e *inbox.GroupEvent, channel string) bool {
-		joined := e.Window(channel) == s.window
-		if !e.Noted || (g.whole && !joined) {
-			return g.Owes(e, channel) || (s.repeats && g.Plans.Sent(0, channel))
-		}
-
-		return joined && (g.Owes(e, channel) || (s.repeats && e.Listed(channel)))
-	}
-
-	// Once the digest has been sent or stored, a later event with a fallback has a message of its own.
-	var listedUpTo notify.ID
-	for _, e := range g.Events {
-		if s.repeats && e.Window(s.ch.Name) == s.window && e.Listed(s.ch.Name) {
-			listedUpTo = e.ID
-		}
-	}
-	omits := func(e *inbox.GroupEvent) bool {
-		return listedUpTo != 0 && e.ID > listedUpTo && e.Planner != 0 && !has(e, s.ch.Name)
-	}
-
-	return claim{has: has, omits: omits, since: s.window}
+	return s.add(ctx, cases)
 }
 
 // gatherNewest is gather with the newest item of each of the window's groups. An event can replace that item
@@ -149,28 +74,22 @@ func (s *summary) gatherNewest(ctx context.Context, state digests.State) error {
 			return err
 		}
 		for _, it := range s.items {
-			content, _ := delivery.Message{Frame: it.facts.Frame}.Content()
+			content, _ := delivery.Message{Frame: it.Frame}.Content()
 			delete(state.Groups, content.CollapseKey)
 		}
 	}
 }
 
-// judge completes the facts of some items that are not of groups, and adds them.
-func (s *summary) judge(ctx context.Context, items []*item) error {
-	f := s.f
-	if err := learn(ctx, s.entry.UserID, items, f.learnAudience, f.learnFetched, f.learnStored); err != nil {
-		return err
-	}
-	s.add(items)
+// add adds the verdicts on some cases to items or skipped.
+func (s *summary) add(ctx context.Context, cases []*verdict.Case) error {
+	verdicts, err := s.f.sources.Decide(ctx, cases...)
+	needed, skipped := verdict.Split(verdicts)
 
-	return nil
-}
+	s.items = append(s.items, needed...)
+	s.skipped = append(s.skipped, skipped...)
+	slices.SortFunc(s.items, func(a, b *verdict.Verdict) int { return cmp.Compare(b.ID, a.ID) })
 
-// add adds each item to items or skipped.
-func (s *summary) add(items []*item) {
-	needed, skipped := split(items)
-	s.items, s.skipped = append(s.items, needed...), append(s.skipped, skipped...)
-	slices.SortFunc(s.items, func(a, b *item) int { return cmp.Compare(b.id, a.id) })
+	return err
 }
 
 // sendToEach makes an attempt for each receiver. It returns those that need another, and the longest pause that one
@@ -184,7 +103,7 @@ func (s *summary) sendToEach(ctx context.Context, first bool) (waiting []string,
 			r.later = []retry{{s.ch.Name, receiver, retryPause}}
 		}
 		for _, later := range r.later {
-			waiting, again = append(waiting, later.only), max(again, later.after)
+			waiting, again = append(waiting, later.receiver), max(again, later.after)
 		}
 		if first && !r.reached && len(r.later) == 0 {
 			s.f.counts[unreached].Add(1)

@@ -3,10 +3,12 @@ package fallback
 import (
 	"context"
 	"slices"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
+	"herald/internal/store/digests"
 )
 
 // A fallback that is due is checked, and then sent at once on each channel that is free. On any other channel
@@ -25,6 +27,32 @@ type channel struct {
 func (ch *channel) inLine() bool { return ch.Queued && ch.queue.Free() }
 
 func anyInLine(list []*channel) bool { return slices.ContainsFunc(list, (*channel).inLine) }
+
+// Only a channel's queue knows for how long the attempts at a message have failed, as opposed to the time in which no
+// node ran. So whatever is overdue goes there, and is given up there.
+const (
+	maxFailingTime = digests.MaxFailingTime
+	maxDirectDelay = 10 * time.Minute
+)
+
+// takes reports whether a message can be sent now, without going into the queue.
+func (ch *channel) takes(overdue time.Duration) bool {
+	return ch.turn != nil || (ch.queue.Free() && (ch.Queued || overdue < maxDirectDelay))
+}
+
+// givesUp reports whether it is too late for a message.
+func (ch *channel) givesUp(overdue time.Duration) bool {
+	return overdue >= delivery.LongestWait || (ch.turn != nil && ch.turn.Failing > maxFailingTime)
+}
+
+// failingTime returns the time with which the delay between a message's attempts grows.
+func (ch *channel) failingTime(overdue time.Duration) time.Duration {
+	if ch.turn != nil {
+		return ch.turn.Failing
+	}
+
+	return overdue
+}
 
 func (ch *channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
 	if ch.turn != nil {

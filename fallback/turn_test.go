@@ -204,7 +204,7 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 	f := o.run(o.node(Deps{Mark: mark, QuietUntil: until}, o.pager))
 	await.True(t, "all to be put aside, with one alarm for each user", func() bool {
 		var alarms []string
-		for _, key := range o.rdb.Keys(t.Context(), postponedNames[delivery.MainLane]+":*").Val() {
+		for _, key := range o.rdb.Keys(t.Context(), delivery.MainLane.PostponedName()+":*").Val() {
 			alarms = append(alarms, o.rdb.ZRange(t.Context(), key, 0, -1).Val()...)
 		}
 		return !slices.ContainsFunc(users, func(user string) bool {
@@ -231,7 +231,7 @@ func TestARepeatedTimerDoesNotGiveUpADigestThatWaits(t *testing.T) {
 	id := o.join("x")
 	timer := o.timer()
 	o.fire(timer, 0)
-	timer.Age = 2 * patience
+	timer.Age = 2 * maxFailingTime
 	o.fire(timer, 0)
 	o.expectReceipt(id, ":waiting")
 	o.run(o.f)

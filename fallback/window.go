@@ -4,35 +4,20 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/digests"
-	"herald/notify"
+	"herald/internal/verdict"
 )
 
 // A fallback with a digest sends nothing when it is due. It joins the user's window on each channel
 // (internal/store/digests), adds the window's timer to the queue, and only then ends. Both steps can be repeated,
 // and every member adds the same timer, so a window that has something to list always has one.
 //
-// A timer is the entry "digest <channel> <window>", dated with the time at which the window closes. Its text
-// never changes, because a member that added it again would start a second one.
-
-const timerMark = "digest "
-
-func parseTimer(e delayed.Entry) (w digests.Window, ok bool) {
-	rest, ok := strings.CutPrefix(e.Text, timerMark)
-	if !ok {
-		return w, false
-	}
-	name, number, _ := strings.Cut(rest, " ")
-	id, err := notify.ParseID(number)
-	return digests.Window{UserID: e.UserID, Channel: name, ID: id}, err == nil
-}
+// A timer (verdict.TimerText) is dated with the time at which the window closes.
 
 func (f *Fallback) addTimer(ctx context.Context, t digests.Timer) error {
 	if t.Closes == 0 {
@@ -43,58 +28,42 @@ func (f *Fallback) addTimer(ctx context.Context, t digests.Timer) error {
 	if !t.Scheduled {
 		queue = f.queues[slices.Index(via.Lanes, via.LaneOf([]string{t.Channel}, true))]
 	}
-	text := timerMark + t.Channel + " " + strconv.FormatInt(int64(t.ID), 10)
 
-	return queue.AddDated(ctx, delayed.Dated{UserID: t.UserID, Added: t.Closes, Due: t.Closes, Text: text})
+	return queue.AddDated(ctx, delayed.Dated{UserID: t.UserID, Added: t.Closes, Due: t.Closes, Text: verdict.TimerText(t.Window)})
 }
 
 func timerOf(w digests.Window, state digests.State) digests.Timer {
 	return digests.Timer{Window: w, Closes: state.Closes, Scheduled: !state.Hour.IsZero()}
 }
 
-// collect puts a notification into the windows of the channels that the user needs. A channel that fails
-// does not hold back the others.
-func (f *Fallback) collect(ctx context.Context, e delayed.Entry, c check, items []*item) (failed error) {
-	needed, skipped := split(items)
-	if f.recordSkipped(ctx, skipped, everyReceiver); len(needed) == 0 {
-		f.countUnsent(items)
-		return nil
-	}
-	var group digests.Group
-	if c.group {
-		content, _ := delivery.Message{Frame: c.frame}.Content() // without it the group is not followed
-		group = digests.Group{Key: content.CollapseKey, Origin: c.plans.Origin}
-	}
-
-	registered, err := f.workspaces.Get(ctx, needed[0].labels.Workspace)
-	if err != nil {
-		return err
-	}
-
-	for _, it := range needed {
-		if registered.Name != "" {
-			it.lane.Workspace = it.labels.Workspace
+// joinWindows carries out the verdicts that wait for a digest. A channel that fails does not hold back the others.
+func (f *Fallback) joinWindows(ctx context.Context, t *task, verdicts []*verdict.Verdict) (failed error) {
+	for _, v := range verdicts {
+		if v.Reason != verdict.InDigest {
+			continue
 		}
 
-		member := digests.Member{ID: c.id, Code: string(c.AppendCode(nil, it.facts.Urgency))}
-		timer, err := f.windows.JoinEvents(ctx, e.UserID, it.ch.Name, member, group, it.lane, it.claimed)
+		var group digests.Group
+		if v.Group != nil {
+			content, _ := delivery.Message{Frame: v.Group.JSON}.Content() // without it the group is not followed
+			group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
+		}
+
+		member := digests.Member{ID: t.item, Code: string(t.AppendCode(nil, v.Urgency))}
+		timer, err := f.windows.JoinEvents(ctx, v.UserID, v.Channel.Name, member, group, v.Lane, verdict.EventIDs(v.Due))
 		failed = errors.Join(failed, err, f.addTimer(ctx, timer))
 	}
+
 	return failed
 }
 
 // handleTimer is handle for the timer of a window.
 func (f *Fallback) handleTimer(ctx context.Context, e delayed.Entry, w digests.Window, ch *channel) []delayed.Next {
 	e.Leave()
-	again, late := unknownPause, e.Age // for a node of a later release
+	again := unknownPause // for a node of a later release
 	var err error
 	if ch != nil {
-		s := f.newSummary(e, ch, w.ID)
-		if ch.turn == nil && !ch.queue.Free() && e.Age < delivery.LongestWait { // it may repeat a timer that is in the queue
-			s.late = 0
-		}
-		late = s.late
-		again, err = f.closeWindow(ctx, s)
+		again, err = f.closeWindow(ctx, f.newSummary(e, ch, w.ID))
 	}
 	if err != nil {
 		f.warnDelayed(err)
@@ -103,7 +72,7 @@ func (f *Fallback) handleTimer(ctx context.Context, e delayed.Entry, w digests.W
 	if again == 0 {
 		return nil
 	}
-	if late > 2*patience { // no node knows the channel, or not even giving up has worked
+	if e.Age > delivery.LongestWait+maxFailingTime { // no node knows the channel, or not even giving up has worked
 		f.countGivenUp(1, "user", e.UserID)
 		return nil
 	}
@@ -141,11 +110,11 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	if err != nil {
 		return 0, err
 	}
-	overdue := s.late > patience
-	if !overdue && s.mustWait() { // the window stays open, so that one message follows the quiet hours
+	tooLate := s.ch.givesUp(s.overdue)
+	if !tooLate && verdict.MustWait(s.items) { // the window stays open, so that one message follows the quiet hours
 		return s.postpone(ctx)
 	}
-	if !overdue && !s.ready() {
+	if !tooLate && !s.ready() {
 		if queued, err := s.queue(ctx); queued || err != nil {
 			return 0, err
 		}
@@ -165,10 +134,10 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	var waiting []string
 	switch {
 	case len(s.items) == 0:
-	case overdue:
+	case tooLate:
 		f.countGivenUp(1, "user", w.UserID)
 		s.record(ctx, givenUpOn)
-	case s.mustWait():
+	case verdict.MustWait(s.items):
 		return s.postpone(ctx)
 	case !s.ready():
 		return retryPause, nil

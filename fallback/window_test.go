@@ -316,7 +316,7 @@ func TestOnlyABusyReceiverGetsADigestAgain(t *testing.T) {
 			o.Errorf("the retry is for %q", m.Receiver)
 		}
 		o.expectReceipt(a, "belt:sent desk:waiting")
-		timer.Age = patience + time.Second
+		timer.Age = delivery.LongestWait + time.Second
 		o.fire(timer, 0)
 		o.expectReceipt(a, "belt:sent desk:given_up")
 		o.expectReceipt(b, "belt:sent desk:given_up")
@@ -348,7 +348,7 @@ func TestADigestsStateIsBoundedAndErased(t *testing.T) {
 	for range 300 {
 		o.due(hourlyCode, o.publish("alice", "progress", `"collapseKey":"k",`+hourly))
 	}
-	if n := o.rdb.ZCard(ctx, keys[1]).Val(); n > 70 || o.rdb.PTTL(ctx, keys[0]).Val() < patience || o.rdb.PTTL(ctx, keys[1]).Val() < patience {
+	if n := o.rdb.ZCard(ctx, keys[1]).Val(); n > 70 || o.rdb.PTTL(ctx, keys[0]).Val() < maxFailingTime || o.rdb.PTTL(ctx, keys[1]).Val() < maxFailingTime {
 		t.Errorf("%d members for two notifications, or the keys do not expire as they should", n)
 	}
 	o.fire(o.timer(), 0, "progress oldest")

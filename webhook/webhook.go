@@ -85,6 +85,8 @@ type Attempt struct {
 	Status     int    // of the receiver's answer, by HTTP; 0 without one
 	Sent       bool   // the receiver has the event
 	GivenUp    bool   // there is no further attempt
+
+	Listing *delivery.Listing // set if a digest has only counted some notifications
 }
 
 // idPrefix begins each webhook-id.
@@ -261,7 +263,8 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 		return outbox.Retry(err, 0)
 	}
 	s.observe(it, err, answer)
-	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: strings.TrimPrefix(it.ID, idPrefix), Status: answer.Status, Sent: err == nil})
+	id := strings.TrimPrefix(it.ID, idPrefix)
+	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: id, Status: answer.Status, Sent: err == nil, Listing: listingOf(id, it.Body)})
 	if err != nil {
 		return afterFailure(err, answer, s.limitedFor())
 	}

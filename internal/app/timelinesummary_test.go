@@ -190,7 +190,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 
 			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "mixed@")
 			v.fallsBack(email, "")
-			v.heads("turned_off", "the kind tips by default", "The last e-mail failed")
+			v.heads("failed", "The last e-mail failed")
 		},
 		"switch": func(v visitor) {
 			v.do("PATCH", "/users/$/preferences", `{"channels":{"news":{"email":false}}}`)

@@ -99,7 +99,7 @@ var ErrNoContact = errors.New("the contact has been removed")
 // Groups has what the frames of a message do not tell about their groups.
 type Groups struct {
 	// Event is the id of the event whose message Frame has. A group's item may get several messages, if they are about
-	// different events. It is 0 in a digest.
+	// different events.
 	Event notify.ID
 	// Earlier has the events to list below a frame, newest first, by its index in Digest.Frames or else at 0.
 	Earlier map[int][]GroupEvent

@@ -26,7 +26,7 @@ func (c *Channel) trackedAttempt(ctx context.Context, m delivery.Message, to Con
 
 	now := time.Now()
 	messageID := c.MessageID(m)
-	err := c.o.Tracker.Sending(ctx, m.UserID, to.Email, messageID, m.ID, now)
+	err := c.o.Tracker.Sending(ctx, m.UserID, to.Email, messageID, m.About(), now)
 	if errors.Is(err, delivery.ErrNoContact) {
 		return interrupted // its next check ends it
 	}
@@ -34,7 +34,7 @@ func (c *Channel) trackedAttempt(ctx context.Context, m delivery.Message, to Con
 
 	o := c.attempt(ctx, m, to, known)
 	if o.Result != delivery.Sent {
-		err = c.o.Tracker.NotSent(ctx, m.UserID, to.Email, messageID, m.ID, now)
+		err = c.o.Tracker.NotSent(ctx, m.UserID, to.Email, messageID, m.About(), now)
 		c.warnUntracked(ctx, err)
 	}
 

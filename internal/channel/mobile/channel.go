@@ -193,7 +193,7 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, d Device, p P
 	o.Result, o.Status, o.Detail, o.RetryAfter = results[r.verdict], r.status, r.detail, r.retryAfter
 	switch {
 	case r.ticket != "" && !p.OnlyBadge: // a badge has no message to record a receipt for
-		c.awaitReceipt(ctx, userID, ticket{d.App, d.ID(), r.ticket, p.ID}, sent)
+		c.awaitReceipt(ctx, userID, ticket{d.App, d.ID(), r.ticket, p.event}, sent)
 	case r.verdict == gone && !r.goneAt.IsZero() && d.At > r.goneAt.UnixMilli():
 		o.Result = delivery.Refused // the app has registered the token again since
 	case r.verdict == gone:

@@ -27,8 +27,9 @@ type Push struct {
 	Series               bool
 	pushoptions.Options
 
-	Android bool // the device is known to be no iPhone
-	urlOnce bool // there is no room for the URL in bodyData
+	Android bool      // the device is known to be no iPhone
+	event   notify.ID // see delivery.Message.About
+	urlOnce bool      // there is no room for the URL in bodyData
 
 	// fitLines chooses the Text of a digest of several, and notes the choice for the outcome.
 	fitLines func(fits func(text string) bool) string
@@ -56,7 +57,7 @@ func (o object) compact() object {
 // pushOf returns the parts of a push that are the same for all devices, except the badge. A digest has those of its
 // newest item, which a tap opens.
 func pushOf(m delivery.Message, c delivery.Content) Push {
-	p := Push{ID: m.ID, Kind: c.Kind, Workspace: c.Workspace, Group: pushtext.ParseGroup(c.Group), TTL: m.TTL, Urgency: m.Urgency}
+	p := Push{ID: m.ID, event: m.About(), Kind: c.Kind, Workspace: c.Workspace, Group: pushtext.ParseGroup(c.Group), TTL: m.TTL, Urgency: m.Urgency}
 	p.About = notify.LabelsOf(m.Frame).About
 	p.Tag, p.Series = tagOf(m, c)
 	if p.Options, _ = pushoptions.Of(c.Message); m.Digest == nil {

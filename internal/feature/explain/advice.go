@@ -11,6 +11,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/feature/broadcast"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -124,6 +125,10 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		return e.clearing(ctx, f, a, channel, s)
 	}
 
+	if s.foreseen == delivery.GivenUp {
+		return "Shorten the user's quiet hours."
+	}
+
 	w, email := wordingOf(channel), channel == recipients.Email
 	switch cmp.Or(s.foreseen, s.Reason) {
 	case "sent":
@@ -138,6 +143,10 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 			return "Wait for the digest. The user chooses when e-mail comes in the preferences, and a change applies to later notifications."
 		}
 		return "Wait until the fallback is due."
+	case verdict.Expired:
+		if s.State == Pending {
+			return "Publish such notifications with a longer ttl, within the retention."
+		}
 	case "paused":
 		return "Fix the channel " + channel + ": the dashboard shows its last error, and gateway doctor checks it. Kept messages are then sent."
 	case "retrying":

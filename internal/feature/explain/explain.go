@@ -104,7 +104,7 @@ type Answer struct {
 	ReadAt      *int64 `json:"readAt"`          // null if it is unread, or if the time is not known
 	Channels    *Steps `json:"channels"`        // those of its fallback; a pointer keeps Answer comparable
 
-	unreadInGroup bool // it is replaced, but is the newest event of its kind in an unread group
+	resendAs notify.ID // see trail.resendAs
 
 	stored  bool           // the log has it
 	planned bool           // At is when it is or was to be published

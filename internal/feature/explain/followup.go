@@ -51,8 +51,8 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 			journals[failure.UserID] = journal
 		}
 
-		t := trail{Notification: n}
-		t.sort(journal, failure.Notification)
+		t := trail{Notification: n, id: failure.Notification}
+		t.sort(t.ownJournal(journal), failure.Notification)
 		list[i] = t.followUp(failure, stored)
 
 		fr := parseFrame(n.JSON)
@@ -92,7 +92,7 @@ func (t *trail) followUp(f Failure, stored bool) FollowUp {
 
 	note := t.notes[f.Channel]
 	if at := note.At.UnixMilli(); at >= latest.StateAt && at > f.At {
-		s := t.noted(f.Channel, note, func() channelFacts { return channelFacts{} })
+		s := t.noted(f.Channel, note, channelFacts{})
 		if note.Why == delivery.QuietHours {
 			s.Detail = "It was postponed by the user's quiet hours."
 		}

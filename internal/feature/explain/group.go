@@ -1,18 +1,15 @@
 package explain
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/message/via"
-	"herald/internal/store/digests"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -25,37 +22,96 @@ func (t *trail) event() *inbox.GroupEvent {
 	return t.group.Event(t.id)
 }
 
-// waitedForOthers reports whether a replaced event has only led the message of other events on a channel, while it was the
-// group's item. Its receipt then still says that it waits. A queued channel reports the end to the event that has led.
-func (t *trail) waitedForOthers(channel string) bool {
+// resendAs returns the id whose resend would send the notification, or 0 if none would. In a group, the newest event of
+// a kind stands for the others.
+func (t *trail) resendAs() notify.ID {
+	if t.gone != "" || t.Read || t.Archived {
+		return 0
+	}
+
+	if event := t.event(); event != nil {
+		for _, newest := range slices.Backward(t.group.Events) {
+			if newest.Kind == event.Kind && !newest.Gone {
+				return newest.ReceiptID
+			}
+		}
+	}
+
+	return t.id
+}
+
+// onlyHeaded reports whether a step is left from the time when an event headed the message of others, which has not
+// shown it in the end. A queued channel reports the end to that event in any case.
+func (t *trail) onlyHeaded(channel string, s Step) bool {
 	event := t.event()
-	if event == nil || !event.Noted || event.ReceiptID == t.group.ID {
+	if event == nil || !event.Noted || t.group.Owes(event, channel) {
 		return false
 	}
 
 	_, resent := t.resends[channel]
+	_, forecast := t.forecasts[channel]
 
-	return !resent && !specOf(channel).Queued && !t.group.Owes(event, channel)
+	return s.State == Pending && !resent && !forecast && !specOf(channel).Queued
 }
 
-// ownJournal returns the journal with the lines about the trail's event under the trail's id. After the recall of a group's
-// newest event its item shows the one before, which then has both ids.
+// ownJournal returns the lines of a journal that are about the trail's notification, newest first and under its id.
+// Those include what became of a group's messages that have shown it (verdict.AlsoShown).
 func (t *trail) ownJournal(journal []history.Event) []history.Event {
-	event := t.event()
-	if event == nil || event.ID == event.ReceiptID {
-		return journal
+	// After the recall of a group's newest event its item shows the one before, which then has both ids.
+	ids := []notify.ID{t.id}
+	if event := t.event(); event != nil && event.ID != event.ReceiptID {
+		ids = []notify.ID{event.ID, event.ReceiptID}
 	}
 
-	var own []history.Event
+	var own, shared []history.Event
 	for _, line := range journal {
-		ofRecalled := line.ID == event.ReceiptID && line.What == history.Channel && line.Why == delivery.Removed
-		if (line.ID == event.ID || line.ID == event.ReceiptID) && !ofRecalled {
-			line.ID = t.id
+		ofRecalled := len(ids) > 1 && line.ID == ids[1] && line.What == history.Channel && line.Why == delivery.Removed
+		if slices.Contains(ids, line.ID) && !ofRecalled {
 			own = append(own, line)
 		}
 	}
 
+	for _, line := range journal {
+		if line.What == verdict.AlsoShown && verdict.Shows(line, ids[0]) {
+			shared = append(shared, sharedLines(journal, own, line)...)
+		}
+	}
+
+	own = append(own, shared...)
+	for i := range own {
+		own[i].ID = t.id
+	}
+
 	return own
+}
+
+// sharedLines returns the outcomes of the message that a line of verdict.AlsoShown is about. They end when the event is
+// excused, or when the one that has headed the message gets another.
+func sharedLines(journal, own []history.Event, shown history.Event) (lines []history.Event) {
+	onChannel := func(line history.Event) bool { return slices.Contains(strings.Split(line.Ref, "+"), shown.Ref) }
+
+	if specOf(shown.Ref).Queued {
+		lines = append(lines, history.Event{At: shown.At, What: history.Channel, Ref: shown.Ref, Why: delivery.Queued})
+	} else if !slices.ContainsFunc(own, onChannel) { // a resend has only quoted it
+		return nil
+	}
+
+	endsBefore := func(at time.Time, list []history.Event, ends func(history.Event) bool) bool {
+		return slices.ContainsFunc(list, func(line history.Event) bool {
+			return ends(line) && line.At.After(shown.At) && !line.At.After(at) && onChannel(line)
+		})
+	}
+	resent := func(line history.Event) bool { return line.ID == shown.ID && line.Detail == delivery.ResendRequested }
+	decided := func(line history.Event) bool { return line.What == history.Channel }
+
+	for _, line := range journal {
+		ofMessage := line.What == history.Outcome && line.ID == shown.ID && line.Ref == shown.Ref && !line.At.Before(shown.At)
+		if ofMessage && !endsBefore(line.At, journal, resent) && !endsBefore(line.At, own, decided) {
+			lines = append(lines, line)
+		}
+	}
+
+	return lines
 }
 
 // wasRecalledFromGroup reports whether an event is missing from a group that holds all that it counts. by has replaced it.
@@ -93,86 +149,4 @@ func (e *Explainer) groupAfter(ctx context.Context, f *facts, id notify.ID, look
 	f.groups[id] = g
 
 	return g, nil
-}
-
-// planOf returns the plan of a notification. For an event of a group, each channel has the fallback that sends it first.
-func (f *facts) planOf(id notify.ID, group *inbox.Group) plan {
-	event := group.Event(id)
-	if event == nil || len(group.Plans.Planners) == 0 {
-		return f.plans[id]
-	}
-
-	first := map[string]plan{}
-	consider := func(planner notify.ID, p plan) {
-		for _, name := range p.Via {
-			old, known := first[name]
-			sooner := !known || p.due.Add(p.Digest).Before(old.due.Add(old.Digest))
-			if sooner && sends(group, planner, event, name) {
-				own := p
-				own.Unless = cmp.Or(event.Unless, p.Unless)
-				own.urgency = group.Plans.Urgency(p.urgency, planner, name)
-				first[name] = own
-			}
-		}
-	}
-
-	for _, planner := range group.Plans.Planners {
-		consider(planner, f.plans[planner])
-	}
-
-	for name, w := range group.Plans.Waiting {
-		fallback, urgency, ok := notify.ParseFallbackCode(strings.TrimSuffix(w.Code, via.GroupMark))
-		if ok && slices.Contains(fallback.Via, name) {
-			consider(w.Planner, plan{Fallback: fallback, urgency: urgency, due: time.UnixMilli(int64(w.Planner)).Add(fallback.After)})
-		}
-	}
-
-	return plan{Fallback: notify.Fallback{Via: slices.Sorted(maps.Keys(first))}, group: true, byChannel: first}
-}
-
-// sends reports whether a planner's message on a channel is still to come, and stands for an event. That of another kind
-// does not count, because it may be excused.
-func sends(group *inbox.Group, planner notify.ID, event *inbox.GroupEvent, channel string) bool {
-	onlyShown := event.ReceiptID == group.ID && event.Planner == 0 // an item without a fallback of its own
-	if !group.Owes(event, channel) && !onlyShown {
-		return false
-	}
-
-	return slices.ContainsFunc(group.Events, func(other *inbox.GroupEvent) bool {
-		return other.PlannedBy(planner) && group.Owes(other, channel) && other.Kind == event.Kind
-	})
-}
-
-// addEventProgress adds the windows and queues in which an event of a group waits. Those know only the group's item.
-func (e *Explainer) addEventProgress(ctx context.Context, f *facts, t *trail) error {
-	event := t.event()
-	if event == nil || event.Planner == 0 {
-		return nil
-	}
-
-	t.digests = map[string]digests.State{}
-	for _, name := range via.Names() {
-		if !t.group.Owes(event, name) {
-			continue
-		}
-
-		if window := event.Window(name); window != 0 && e.Digests != nil {
-			state, err := e.Digests.State(ctx, digests.Window{UserID: f.userID, Channel: name, ID: window})
-			if err != nil {
-				return err
-			}
-			if state.Closes != 0 {
-				t.digests[name] = state
-			}
-		}
-
-		if _, noted := t.notes[name]; !noted && t.group.Plans.Waiting[name].Planner == event.Planner {
-			t.notes[name] = history.Event{Why: delivery.Queued}
-			if !e.channelFacts(ctx, f, name).quietUntil.IsZero() {
-				t.notes[name] = history.Event{Why: delivery.QuietHours}
-			}
-		}
-	}
-
-	return nil
 }

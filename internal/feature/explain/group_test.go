@@ -22,26 +22,24 @@ func TestEachChannelOfAGroupShowsItsEarliestFallback(t *testing.T) {
 	}
 	first, second := publish(24*time.Hour, "webpush", "webhook"), publish(time.Hour, "webpush")
 	item := publish(48*time.Hour, "webpush")
-	group, err := e.Broker.Boxes().Group(t.Context(), "42", item)
-	if err != nil {
-		t.Fatal(err)
-	}
+
 	f := e.ask(t.Context(), "42")
-	f.searchTime = -time.Minute // for a busy machine
-	if err := e.findPlans(t.Context(), f, planners(item, frame{}, group.Plans)); err != nil {
+	f.searchTime = -time.Minute                                        // for a busy machine
+	f.channels = map[string]channelFacts{"webpush": {}, "webhook": {}} // some node has them
+	if err := e.load(t.Context(), f); err != nil {
 		t.Fatal(err)
 	}
 	for channel, want := range map[string]time.Time{
 		"webhook": time.UnixMilli(int64(first)).Add(24 * time.Hour), "webpush": time.UnixMilli(int64(second)).Add(time.Hour),
 	} {
 		event := map[string]notify.ID{"webhook": first, "webpush": item}[channel]
-		if got := f.planOf(event, group).on(channel).due; got.Sub(want).Abs() > time.Second { // an id may be ahead of its time
+		if got := f.forecasts[event][channel].Due; got.Sub(want).Abs() > time.Second { // an id may be ahead of its time
 			t.Errorf("%s is due at %v, want %v", channel, got, want)
 		}
 	}
 
-	if via := f.planOf(item, group).Via; len(via) != 1 {
-		t.Errorf("the newest event names only webpush, and its row has %q", via)
+	if via := f.forecasts[item]; len(via) != 1 {
+		t.Errorf("the newest event names only webpush, and its row has %v", via)
 	}
 }
 
@@ -50,7 +48,7 @@ func TestAReadPositionExplainsNothingThatWasRecalledBefore(t *testing.T) {
 	recalled := trail{gone: Recalled, goneAt: recalledAt}
 
 	for want, at := range map[string]time.Time{"recalled": recalledAt.Add(time.Minute), "seen": recalledAt.Add(-time.Minute)} {
-		if s := recalled.noted("email", history.Event{Why: "seen", At: at}, nil); s.Reason != want {
+		if s := recalled.noted("email", history.Event{Why: "seen", At: at}, channelFacts{}); s.Reason != want {
 			t.Errorf("the reason is %q, want %q", s.Reason, want)
 		}
 	}

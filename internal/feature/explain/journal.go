@@ -20,6 +20,7 @@ import (
 	"herald/internal/redis/redisx"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -376,7 +377,8 @@ func ofMessage(line any) bool {
 	fields := strings.SplitN(line.(string), "\t", 7)
 	what := history.What(fields[2])
 
-	return len(fields) == sentLineFields || what == history.Channel || what == history.Outcome || what == complained || what == wasRecalled
+	return len(fields) == sentLineFields || what == history.Channel || what == history.Outcome || what == complained || what == wasRecalled ||
+		what == verdict.AlsoShown
 }
 
 // withdraw removes the lines about messages that have outlasted their user's erasure; see delayed.While.

@@ -32,6 +32,8 @@ type MissedEmail struct {
 
 	Suppressed bool `json:"suppressed"`
 	NoAddress  bool `json:"noAddress"`
+
+	considered map[notify.ID]bool // by Answer.resendAs
 }
 
 // MissedEmail includes titles if private is set. It leaves out what has a pending resend, so that resending its result
@@ -44,6 +46,7 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool
 	}
 
 	m := MissedEmail{Missed: []Missed{}, WithDeclined: []Missed{}, Suppressed: f.contact.Bounce() != nil, NoAddress: f.contact.Email == ""}
+	m.considered = map[notify.ID]bool{}
 	before := notify.MaxID
 
 	for range searchedMissed / missedPage {
@@ -78,12 +81,12 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool
 }
 
 func (m *MissedEmail) consider(f *facts, a Answer) {
-	unread := a.unreadInGroup || (a.stored && a.Cause != Read && a.Cause != Archived)
-	if !unread || a.Channels == nil {
+	if a.resendAs == 0 || a.email().State == "" || m.considered[a.resendAs] {
 		return
 	}
+	m.considered[a.resendAs] = true
 
-	s := (*a.Channels)[recipients.Email]
+	s := a.email()
 	declined := s.State == Skipped && s.Reason == delivery.TurnedOff && s.by != delivery.Catalogue
 	noAddress := s.State == Skipped && (s.Reason == delivery.NoReceiver || s.Reason == delivery.Suppressed)
 	if s.State != Failed && !noAddress && !declined {
@@ -96,7 +99,7 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 		return
 	}
 
-	missed := Missed{ID: a.ID, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
+	missed := Missed{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
 	if !declined {
 		m.Missed = append(m.Missed, missed)
 	}

@@ -75,7 +75,9 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 		return Answer{}, err
 	}
 	if fromGroup {
-		t.gone, t.plan = Recalled, plan{}
+		t.gone = Recalled
+		t.forecasts = nil
+
 		return a.because(Recalled, "A backend recalled it from its group."), nil
 	}
 
@@ -89,9 +91,10 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 		deliveries := t.Deliveries
 		t.Notification, t.gone, t.pruned = event.Notification, "", false
 		t.Deliveries = deliveries
-		a.unreadInGroup = !event.Read && !event.Archived && event.ReceiptID == a.ID && t.group.NewestOfKind(event)
-	} else if t.plan.group { // it is about later events now
-		t.plan = plan{}
+	} else if event != nil && !event.Withdrawn {
+		t.gone = Expired
+	} else if a.Group != 0 { // its entry is about later events now
+		t.forecasts = nil
 	}
 
 	if a.labels() == (notify.Labels{}) {

@@ -3,7 +3,6 @@ package explain
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -74,14 +73,21 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	if err != nil {
 		return Answer{}, err
 	}
-	unsearched := planners(id, fr, group.Plans)
-	if maps.DeleteFunc(unsearched, func(planner notify.ID, _ int64) bool { return f.searched[planner] }); len(unsearched) > 0 {
+	unsearched := map[notify.ID]int64{}
+	f.addPlanners(unsearched, id, fr.TS, group)
+	if len(unsearched) > 0 {
 		if err := e.findPlans(ctx, f, unsearched); err != nil {
 			return Answer{}, err
 		}
 		return e.notification(ctx, f, id) // see findPlans
 	}
-	a, t := Answer{UserID: f.userID, ID: id, stored: found}, trail{Notification: n, id: id, plan: f.planOf(id, group), group: group}
+
+	a := Answer{UserID: f.userID, ID: id, stored: found}
+	t := trail{Notification: n, id: id, forecasts: f.forecasts[id], group: group}
+	if event := t.event(); event != nil {
+		t.forecasts = f.forecasts[event.ID]
+	}
+
 	if found {
 		a = f.received(f.describe(a, fr), n)
 		if fr.Group != nil {
@@ -90,11 +96,13 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	} else if a, err = e.missing(ctx, f, a, &t); err != nil {
 		return Answer{}, err
 	}
+	a.resendAs = t.resendAs()
+
 	if err := e.readChoice(ctx, f, a.labels()); err != nil {
 		return Answer{}, err
 	}
 	var forgotten []string
-	if a.Channels, forgotten, err = e.channels(ctx, f, id, t); err != nil {
+	if a.Channels, forgotten, err = e.channels(ctx, f, &t); err != nil {
 		return Answer{}, err
 	}
 	if len(forgotten) > 0 {
@@ -138,7 +146,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	if t.pruned && len(*a.Channels) == 0 && !a.At.After(f.journalSince) && !a.fallbackForgotten {
 		a = a.forgettingFallback("Whether a fallback was sent is no longer known.")
 	}
-	if t.pruned && len(*a.Channels) > 0 && len(t.Deliveries)+len(t.plan.Via) == 0 && !slices.ContainsFunc(f.journal, isOutcomeOf(id)) { // 0.4.0 kept only skips in the journal
+	if t.pruned && len(*a.Channels) > 0 && len(t.Deliveries)+len(t.forecasts) == 0 && !slices.ContainsFunc(f.journal, isOutcomeOf(id)) { // 0.4.0 kept only skips in the journal
 		a = a.noting("Whether another channel sent it is no longer known.")
 	}
 	if f.incomplete && len(*a.Channels) == 0 {

@@ -41,7 +41,7 @@ func (e *Explainer) clearing(ctx context.Context, f *facts, a Answer, channel st
 	switch {
 	case f.choiceFor(l).Suppressed(f.contact, l.Kind, channel):
 		receiver = "Correct the address with PUT /users/<id>/contact, and resend it with " + resendRoute + "." + resendEndsSuppression
-	case reason == delivery.NoReceiver || e.channelFacts(ctx, f, channel).NoReceiver:
+	case reason == delivery.NoReceiver || e.channelFacts(ctx, f, channel).noReceiver:
 		receiver = e.registering(ctx, f, channel, s)
 	case reason == delivery.Suppressed && f.contact.Bounce() == nil:
 		receiver = "The suppression has ended, so resend it with " + resendRoute + " if the user still needs it."

@@ -144,7 +144,7 @@ func attempted(d inbox.Delivery) Step {
 		if d.Subscription == "" {
 			return step(Sent, at, "sent", "At %s %s%s.", clock(at), specOf(d.Via()).Sent.Text, sentRemark(d))
 		}
-		return step(Sent, at, "sent", "At %s %s accepted it.", clock(at), w.service)
+		return step(Sent, at, "sent", "At %s %s accepted it%s.", clock(at), w.service, sentRemark(d))
 	case inbox.DeliveryRefused:
 		return step(Failed, at, "rejected", "It was rejected permanently at %s%s.", clock(at), response)
 	case inbox.DeliveryExpired:
@@ -183,7 +183,7 @@ func specOf(channel string) via.Spec {
 			return s
 		}
 	}
-	return via.Spec{Sent: via.Report{Text: "it was sent"}} // by a node of a later release
+	return via.Spec{Name: channel, Sent: via.Report{Text: "it was sent"}} // by a node of a later release
 }
 
 // combine returns the step of a channel from those of its receivers. Its state is the best that any has reached, and

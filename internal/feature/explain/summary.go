@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -49,7 +48,9 @@ type mailbox struct {
 	recent  []Answer // the newest first
 	mails   []Answer // those of recent that were to be e-mailed
 
-	optOuts    []recipients.Unsubscribe
+	retention   time.Duration
+	nextPublish time.Time // of a scheduled notification; zero without one
+
 	optOut     recipients.Unsubscribe // see mainOptOut
 	optOutName string                 // of its workspace
 }
@@ -97,15 +98,20 @@ func (e *Explainer) readMailbox(ctx context.Context, f *facts) (*mailbox, error)
 		rows = append(rows, e.rowOf(ctx, f, f.journal[i].ID, 0))
 	}
 
-	m := &mailbox{facts: f, channel: e.channelFacts(ctx, f, recipients.Email)}
+	m := &mailbox{facts: f, channel: e.channelFacts(ctx, f, recipients.Email), retention: e.Broker.Boxes().Retention()}
 	if m.recent, err = e.answers(ctx, f, rows); err != nil {
 		return nil, err
 	}
 	m.mails = filter(m.recent, func(a Answer) bool { return a.email().State != "" })
 
-	if m.optOuts, err = e.Broker.Preferences().Unsubscribes(ctx, f.userID); err != nil {
+	later, _, err := e.Schedule.List(ctx, f.userID, "", 1)
+	if err != nil {
 		return nil, err
 	}
+	if len(later) > 0 {
+		m.nextPublish = later[0].At
+	}
+
 	m.optOut = m.mainOptOut()
 	m.optOutName, err = e.readName(ctx, f, m.optOut.Workspace)
 
@@ -197,7 +203,7 @@ func (m *mailbox) paused() Finding {
 	found := Finding{Reason: reasonPaused, Advice: "Tell whoever operates Herald. What is waiting is sent afterwards."}
 
 	switch {
-	case m.channel.Unserved:
+	case m.channel.unserved:
 		found.Text = "No gateway has a mail server configured, so no e-mail is sent to anybody."
 		found.Advice = "Tell whoever operates Herald."
 	case m.sending.allPaused():
@@ -239,48 +245,11 @@ func (m *mailbox) failed() Finding {
 		return Finding{Reason: reasonFailed, Text: text + ".", Advice: plain(last.remedy)}
 	}
 
-	if slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == "retrying" }) {
+	if slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == "retrying" && a.email().foreseen == "" }) {
 		return Finding{Reason: reasonFailed, Text: "An attempt to send an e-mail has failed, and will be retried.", Advice: "Wait for the retry."}
 	}
 
 	return Finding{}
-}
-
-// scheduled applies if an e-mail waits for a time, or the next ones will.
-func (m *mailbox) scheduled() Finding {
-	found := Finding{Reason: reasonScheduled, Text: m.scheduleText()}
-	if found.Text != "" {
-		found.Advice = "The user chooses how often e-mail comes in the notification settings."
-	}
-
-	waiting := filter(m.mails, func(a Answer) bool { return a.email().State == Pending && a.email().At != nil })
-	if len(waiting) == 0 {
-		if found.Text == "" {
-			return Finding{}
-		}
-
-		found.Text += " Nothing is waiting for the next one."
-		found.partial = true
-
-		return found
-	}
-
-	next := slices.MinFunc(waiting, func(a, b Answer) int { return cmp.Compare(*a.email().At, *b.email().At) }).email()
-	when := "is due on " + dayAndTime(next.time())
-	if next.Reason == delivery.QuietHours || (!next.scheduled && m.channel.quietUntil.After(next.time())) {
-		when = "is held by the user's quiet hours, which end on " + dayAndTime(m.channel.quietUntil)
-	}
-
-	count := "1 notification is waiting."
-	if len(waiting) > 1 {
-		count = fmt.Sprint(len(waiting), " notifications are waiting.")
-	}
-	if len(waiting) >= listed {
-		count = "At least " + count
-	}
-	found.Text = sentences(found.Text, "The next e-mail "+when+".", count)
-
-	return found
 }
 
 // scheduleText describes the user's daily or weekly schedule, or is "" without one.
@@ -293,7 +262,7 @@ func (m *mailbox) scheduleText() string {
 	often := map[string]string{recipients.Daily: "once a day", recipients.Weekly: "once a week"}
 	chosen := map[string]bool{}
 	for _, l := range all {
-		chosen[often[m.choiceFor(l).ScheduleFor(l, notify.UrgencyNormal, m.channel.retention)]] = true
+		chosen[often[m.choiceFor(l).ScheduleFor(l, notify.UrgencyNormal, m.retention)]] = true
 	}
 
 	which := "e-mail "
@@ -332,7 +301,7 @@ func (m *mailbox) seenInApp() Finding {
 	for _, a := range m.mails {
 		if slices.Contains(met, a.email().Reason) {
 			seen = append(seen, a)
-		} else if a.Cause != Replaced && a.Cause != Recalled {
+		} else if a.Cause != Replaced && a.Cause != Recalled && !m.offByDefault(a) {
 			break
 		}
 	}
@@ -374,8 +343,13 @@ func (m *mailbox) ok() Finding {
 	if m.latest(Sent).State != "" {
 		found.Advice = "If an e-mail is missing, ask the user to check the spam folder."
 	}
-	if m.latest(Pending).State != "" {
+	if len(m.pending(delivery.Send)) > 0 {
 		found.Text += " An e-mail is on its way."
+	}
+	found.Text = sentences(found.Text, m.doomedText())
+
+	if optIn := filter(m.mails, m.offByDefault); len(optIn) > 0 {
+		found.Text += " Recently, " + were(len(optIn)) + " of a kind that is e-mailed only if the user turns that on."
 	}
 	if len(m.recent) == 0 {
 		found.Text += " There are no recent notifications."
@@ -386,7 +360,12 @@ func (m *mailbox) ok() Finding {
 		found.Text += " Recently, " + were(len(inApp)) + " published without an e-mail fallback, for the app only."
 	}
 
-	missed := filter(m.mails, func(a Answer) bool { return a.email().State == Failed || slices.Contains(obstacles, a.email().Reason) })
+	missed := filter(m.mails, func(a Answer) bool {
+		unsent := a.email().State == Failed || slices.Contains(obstacles, a.email().Reason)
+		onlyCounted := a.Cause == Replaced && a.resendAs == 0 // no resend can change its row
+
+		return unsent && !onlyCounted && !m.offByDefault(a)
+	})
 	if len(missed) > 0 {
 		found.Text += " Of the recent notifications, " + were(len(missed)) + " not e-mailed earlier."
 		found.Advice = "Resend what was missed, if the user still needs it."

@@ -8,6 +8,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/store/recipients"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -30,6 +31,14 @@ func (m *mailbox) turnedOff() Finding {
 	found.partial = true
 
 	stopped := filter(m.recent, func(a Answer) bool { return a.withheld() && m.stops(a).Reason != "" })
+
+	// The user's own choices come first, and a default is the cause only if it explains everything.
+	chosen := filter(stopped, func(a Answer) bool { return m.stops(a).By != delivery.Catalogue })
+	unexplained := func(a Answer) bool { return a.email().State != "" && !m.offByDefault(a) }
+	if len(chosen) > 0 || slices.ContainsFunc(m.recent[:min(len(m.recent), listed)], unexplained) {
+		stopped = chosen
+	}
+
 	if len(stopped) == 0 {
 		if some && len(m.recent) == 0 {
 			found.Text = "E-mail is turned off for some kinds in the user's preferences."
@@ -63,12 +72,15 @@ func (a Answer) withheld() bool {
 
 // stops returns what preferences decide now about the e-mail of such a notification. It is zero if they allow it.
 func (m *mailbox) stops(a Answer) delivery.Decision {
-	f := delivery.Facts{Stored: m.wishes(a.labels(), recipients.Email)}
-	if m.channel.fetched != nil {
-		f.Fetched = m.channel.fetched.Wishes(a.Kind, notify.UrgencyHigh, m.choice.Now())
-	}
+	return verdict.Reader{Choice: m.choiceFor(a.labels()), Fetched: m.fetched()}.Withholds(a.labels(), recipients.Email)
+}
 
-	return delivery.Decide(f)
+// offByDefault reports whether only the catalogue has kept a notification from being e-mailed, and still would.
+func (m *mailbox) offByDefault(a Answer) bool {
+	byDefault := a.email().State == Skipped && a.email().by == delivery.Catalogue
+	unlabelled := !a.stored && a.Kind == ""
+
+	return (a.withheld() && m.stops(a).By == delivery.Catalogue) || (byDefault && unlabelled)
 }
 
 func switchText(d delivery.Decision, a Answer) string {

@@ -5,6 +5,7 @@ import (
 
 	"herald/internal/redis/family"
 	"herald/internal/store/history"
+	"herald/internal/verdict"
 )
 
 // This file says what a user's export shows of the keys in families.go.
@@ -31,6 +32,8 @@ func showEvent(line family.Entry) (any, error) {
 		item["by"] = e.Detail
 	case history.Skipped, history.Due, history.Cancelled:
 		item = family.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef, "scheduledId": e.Ref}
+	case verdict.AlsoShown:
+		item["channel"] = e.Ref
 	case history.Repaired:
 		item["channel"] = e.Ref
 		item["by"] = e.Kind

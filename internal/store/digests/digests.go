@@ -23,15 +23,15 @@ import (
 	"herald/notify"
 )
 
-// Patience is how long the message of a window may be tried after it was due.
-const Patience = 24 * time.Hour
+// MaxFailingTime is how long the message of a window may be tried after it was due.
+const MaxFailingTime = 24 * time.Hour
 
 const (
 	// longestWait is how long a window may wait in the queue of its channel (delivery.LongestWait).
 	longestWait = 7 * 24 * time.Hour
 	// staleAfter is how long an overdue window takes members, as it does in quiet hours. One that joined
 	// later would be given up too soon.
-	staleAfter = Patience - 4*time.Hour
+	staleAfter = MaxFailingTime - 4*time.Hour
 	// mostFields limits the groups that a user's windows follow. A later event of any other group is left to
 	// its own fallback.
 	mostFields = 1000
@@ -137,7 +137,7 @@ func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane 
 	if !lane.Hour.IsZero() {
 		f.Digest = longestSchedule
 	}
-	keep := f.Digest + f.After + longestWait + Patience + time.Hour
+	keep := f.Digest + f.After + longestWait + MaxFailingTime + time.Hour
 	only := ""
 	if w.ID != 0 {
 		only = decimal(w.ID)
@@ -267,22 +267,11 @@ func (s *Store) Members(ctx context.Context, w Window) (list []Member, _ error) 
 
 // Pending returns by channel when the windows close that have a notification and have not been tried, in Unix ms.
 func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[string]int64, error) {
-	states, err := s.PendingStates(ctx, userID, id)
-	closes := map[string]int64{}
-	for channel, state := range states {
-		closes[channel] = state.Closes
-	}
-
-	return closes, err
-}
-
-// PendingStates is Store.Pending with the windows' states.
-func (s *Store) PendingStates(ctx context.Context, userID string, id notify.ID) (map[string]State, error) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	score := strconv.FormatInt(int64(id), 10)
 	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: score, Max: score}).Result()
-	states := map[string]State{}
+	closes := map[string]int64{}
 	for _, member := range members {
 		channel, rest, _ := strings.Cut(member, " ")
 		state, err := s.State(ctx, Window{userID, channel, parseMember(rest).ID})
@@ -290,23 +279,33 @@ func (s *Store) PendingStates(ctx context.Context, userID string, id notify.ID) 
 			return nil, err
 		}
 		if state.Closes != 0 && state.Waiting == nil {
-			states[channel] = state
+			closes[channel] = state.Closes
 		}
 	}
-	return states, failure("read a digest", err)
+	return closes, failure("read a digest", err)
 }
 
 // Companions returns the members of the window that has a notification on a channel; none if no window has it.
 func (s *Store) Companions(ctx context.Context, userID, channel string, id notify.ID) ([]Member, error) {
+	window, err := s.WindowOf(ctx, userID, channel, id)
+	if window == 0 {
+		return nil, err
+	}
+
+	return s.Members(ctx, Window{userID, channel, window})
+}
+
+// WindowOf returns the window that has a notification on a channel, or 0.
+func (s *Store) WindowOf(ctx context.Context, userID, channel string, id notify.ID) (notify.ID, error) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: decimal(id), Max: decimal(id)}).Result()
 	for _, member := range members {
 		if rest, ok := strings.CutPrefix(member, channel+" "); ok {
-			return s.Members(ctx, Window{userID, channel, parseMember(rest).ID})
+			return parseMember(rest).ID, nil
 		}
 	}
-	return nil, failure("read a digest", err)
+	return 0, failure("read a digest", err)
 }
 
 // Seal fixes the members of a window.

@@ -1,0 +1,83 @@
+package app_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"herald/internal/testing/apptest"
+	"herald/internal/testing/mailtest"
+)
+
+func TestTimelineSaysWhatAFullDigestOnlyCounted(t *testing.T) {
+	t.Parallel()
+
+	kinds := t.TempDir() + "/kinds.json"
+	if err := os.WriteFile(kinds, []byte(`[{"kind":"security","locked":true,"lockedChannels":["email"]}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	backend := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(backend.Close)
+
+	server := mailtest.Start(t, mailtest.Plain)
+	g := apptest.Start(t, mailSettings(server.URL, "HERALD_KINDS_FILE="+kinds, "HERALD_WEBHOOK_URL="+backend.URL,
+		"HERALD_WEBHOOK_SECRET=whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=")...)
+	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+
+	publish := func(fields, digest string) (id string) {
+		body := fmt.Sprintf(`{"userId":"ana",%s,"fallback":{"after":1,"via":["email","webhook"],"digest":%q}}`, fields, digest)
+
+		return regexp.MustCompile(`\d{13,}`).FindString(succeed(t, g, "POST", "/notify", body).Body)
+	}
+
+	counted := map[string]bool{}
+	counted[publish(`"kind":"job","message":"Oldest"`, "1h")] = true
+	counted[publish(`"kind":"job","message":"Old group","group":{"key":"old"}`, "1h")] = true
+	counted[publish(`"kind":"security","message":"Locked"`, "1h")] = false
+	counted[publish(`"kind":"job","message":"Urgent","urgency":"high"`, "1h")] = false
+	publish(`"kind":"mention","message":"Mentioned","group":{"key":"thread"}`, "1h")
+	counted[publish(`"kind":"job","message":"Reply","group":{"key":"thread"}`, "1h")] = false
+
+	for i := range 55 {
+		publish(fmt.Sprintf(`"kind":"job","message":"Job %d"`, i), "1h")
+	}
+
+	publish(`"kind":"job","message":"Closes the window"`, "3s")
+
+	text := server.Read(server.Await(1)[0]).Text
+	if !regexp.MustCompile(`(?s)Urgent.*Locked.*Mentioned.*Job 54.*and 11 more`).MatchString(text) {
+		t.Error(text)
+	}
+
+	for id, want := range counted {
+		for _, channel := range []string{"email", "webhook"} {
+			detail := awaitSentDetail(t, g, id, channel)
+			if strings.Contains(detail, "only counted") != want {
+				t.Errorf("%s by %s: %s", id, channel, detail)
+			}
+		}
+	}
+}
+
+func awaitSentDetail(t *testing.T, g *apptest.Gateway, id, channel string) string {
+	t.Helper()
+
+	for range 600 {
+		steps := *timelineOf(t, g, "ana", "?notification="+id).Notifications[0].Channels
+		if steps[channel].Reason == "sent" {
+			return steps[channel].Detail
+		}
+
+		time.Sleep(50 * time.Millisecond)
+	}
+
+	t.Fatalf("%s was not sent by %s", id, channel)
+
+	return ""
+}

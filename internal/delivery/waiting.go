@@ -1,0 +1,92 @@
+package delivery
+
+import (
+	"context"
+	"crypto/sha1"
+	"encoding/hex"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/message/via"
+	"herald/internal/queue/delayed"
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+)
+
+// PostponedLife is the lifetime of Lane.PostponedKey.
+const PostponedLife = LongestWait + family.Day
+
+var (
+	_ = family.Declare(family.Family{
+		Name: "user:{id}:postponed", Type: family.ZSet, Ends: family.AfterTime, Life: PostponedLife, Pending: family.Fallbacks,
+		Doc:   "fallbacks that wait for the end of quiet hours",
+		Shows: family.Each("postponedMessages", showPostponed),
+	})
+	_ = family.Declare(family.Family{
+		Name: "user:{id}:postponed2", Type: family.ZSet, Ends: family.AfterTime, Life: PostponedLife, Pending: family.Fallbacks,
+		Doc:   "resends that wait for the end of quiet hours",
+		Shows: family.Each("postponedMessages", showPostponed),
+	})
+)
+
+func showPostponed(e family.Entry) (any, error) {
+	channel, it := ParsePostponed("", e.Name)
+
+	return family.Item{"channel": channel, "queuedAt": family.Time(it.Added), "givenUpAt": family.Time(int64(e.Score))}, nil
+}
+
+// PostponedName names the lane's queue of alarms for the end of quiet hours.
+func (l Lane) PostponedName() string { return [Lanes]string{"postponed", "postponed2"}[l] }
+
+// PostponedKey returns the key of a user's items that wait for the end of quiet hours: a zset;
+// "<channel> <rank> <added, Unix ms> <entry's text>" → when it is given up, Unix ms. It exists while the user has such
+// items, at most for a day beyond the last of those times.
+func (l Lane) PostponedKey(keys redisx.Keyspace, userID string) string {
+	return family.WithSuffix(l.PostponedName()).Of(keys, userID)
+}
+
+// ParsePostponed reads a member of Lane.PostponedKey.
+func ParsePostponed(userID, member string) (channel string, it Item) {
+	fields := append(strings.SplitN(member, " ", 4), "", "", "")
+	rank, _ := strconv.Atoi(fields[1])
+	added, _ := strconv.ParseInt(fields[2], 10, 64)
+
+	return fields[0], Item{Entry: delayed.Entry{UserID: userID, Added: added, Text: fields[3]}, Rank: Rank(rank)}
+}
+
+// Waiting returns a user's entries that wait for their turn, a retry or the end of quiet hours. It reads the queues'
+// indexes, so it may lack an entry that was added during a slot's migration. It fails with redisx.ErrUnavailable.
+func Waiting(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, userID string) ([]delayed.Entry, error) {
+	sum := sha1.Sum([]byte(redisx.Escape(userID))) // as in index.lua
+	user := hex.EncodeToString(sum[:8])
+	own := &redis.ZRangeBy{Min: "[" + user + " ", Max: "(" + user + "!"}
+
+	var entries []delayed.Entry
+	for lane := range Lanes {
+		for _, channel := range via.Names() {
+			members, err := rdb.ZRevRangeByLex(ctx, lane.key(keys, channel, "index"), own).Result()
+			if err != nil {
+				return nil, redisx.Unavailable("find queued messages", err)
+			}
+
+			for _, member := range members {
+				t := new(Queue).decode(member, "", 0)
+				entries = append(entries, delayed.Entry{UserID: userID, Added: t.Added, Text: t.Text})
+			}
+		}
+
+		members, err := rdb.ZRange(ctx, lane.PostponedKey(keys, userID), 0, -1).Result()
+		if err != nil {
+			return nil, redisx.Unavailable("find postponed messages", err)
+		}
+
+		for _, member := range members {
+			_, it := ParsePostponed(userID, member)
+			entries = append(entries, it.Entry)
+		}
+	}
+
+	return entries, nil
+}

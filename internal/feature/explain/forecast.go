@@ -1,0 +1,116 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/history"
+	"herald/internal/store/recipients"
+	"herald/internal/verdict"
+)
+
+// This file puts a forecast into words.
+
+// awaited says what a message waits for next.
+func awaited(channel string, fc verdict.Forecast, c channelFacts) Step {
+	switch {
+	case fc.Retry.Outcome != "":
+		return attempted(fc.Retry)
+	case !fc.Due.IsZero():
+		return planned(fc, c)
+	case !fc.QuietUntil.IsZero() && !fc.Closes.After(c.now):
+		return postponed(fc.QuietUntil)
+	case fc.Scheduled:
+		s := step(Pending, fc.Closes, verdict.InDigest, "It waits for %s", digestWords(fc, c.zone))
+		s.scheduled = true
+
+		return s
+	case !fc.Closes.IsZero():
+		return step(Pending, fc.Closes, verdict.InDigest, "It is in a digest via %s, which is due at %s.", channel, clock(fc.Closes))
+	}
+
+	return step(Pending, time.Time{}, delivery.Queued, "It is waiting for its turn in the channel's queue.")
+}
+
+func planned(fc verdict.Forecast, c channelFacts) Step {
+	s := step(Pending, fc.Due, "planned", "The fallback is due at %s, unless the notification is %s by then.", clock(fc.Due), fc.Unless)
+
+	if fc.Scheduled {
+		s.Detail += " It then waits for " + digestWords(fc, c.zone)
+		s.At = millis(fc.Closes)
+		s.scheduled = true
+	} else if !fc.Closes.IsZero() {
+		s.Detail += " It then waits for a digest, for up to " + fc.Digest.String() + "."
+	}
+
+	return s
+}
+
+func postponed(end time.Time) Step {
+	return step(Pending, end, delivery.QuietHours, "It is postponed by the user's quiet hours, until at least %s.", clock(end))
+}
+
+func digestWords(fc verdict.Forecast, zone *time.Location) string {
+	local := fc.Closes.In(zone)
+	schedule := cmp.Or(fc.Schedule, "daily or weekly")
+
+	words := fmt.Sprintf("the user's %s digest, which is due at %s (%s in %s).", schedule, clock(fc.Closes), local.Format("Monday 15:04"), zone)
+	if schedule == recipients.Weekly && local.Weekday() != time.Monday {
+		words += " That is before Monday, because the notification would be gone by then."
+	}
+
+	return words
+}
+
+// foresee adds to a pending step how it will end.
+func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFacts) Step {
+	if s.State != Pending {
+		return s
+	}
+	if fc.Final {
+		return t.noted(channel, history.Event{Why: fc.Reason, Detail: string(fc.By)}, c)
+	}
+
+	// The record may be outdated: quiet hours begin, and an urgent event passes them.
+	inLine := s.Reason == delivery.Queued || s.Reason == delivery.QuietHours
+	if inLine && fc.Action == delivery.Send && !fc.QuietUntil.IsZero() && !fc.Due.After(c.now.Add(time.Second)) {
+		s = postponed(fc.QuietUntil)
+	} else if s.Reason == delivery.QuietHours && fc.Action == delivery.Send && fc.QuietUntil.IsZero() {
+		s = awaited(channel, fc, c)
+	}
+
+	if c.pause != "" && s.Reason == delivery.Queued {
+		s.Reason = "paused"
+		s.Detail += " The channel is paused: " + strings.TrimSuffix(c.pause, ".") + "."
+	}
+
+	switch {
+	case fc.Reason == delivery.NoReceiver:
+		s.Detail += " " + wordingOf(channel).none + ", so nothing can be sent unless that changes."
+	case fc.Action == delivery.Skip:
+		s.Detail += " Unless something changes, it will be skipped, because " + whySkipped(fc) + "."
+	case !fc.QuietUntil.IsZero() && s.Reason != delivery.QuietHours:
+		s.Detail += " It then waits for the end of the user's quiet hours, at " + clock(fc.QuietUntil) + "."
+		s.At = millis(fc.QuietUntil)
+	}
+
+	s.foreseen = fc.Reason
+	s.by = fc.By
+
+	return s
+}
+
+// whySkipped completes "It will be skipped, because …".
+func whySkipped(fc verdict.Forecast) string {
+	switch fc.Reason {
+	case verdict.Expired:
+		return "it expires first, at " + clock(fc.Ends)
+	case delivery.GivenUp:
+		return "the user's quiet hours last all day"
+	}
+
+	return fc.Decision.Forecast()
+}

@@ -1,0 +1,248 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"herald/broker"
+	"herald/internal/delivery"
+	"herald/internal/message/via"
+	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
+	"herald/internal/verdict"
+	"herald/notify"
+)
+
+// This file finds a user's pending messages, and has package verdict forecast them. A fallback moves from its first
+// queue to a window, a channel's queue, the receipt and the journal, so they are read in that order.
+
+// searchedNewest is how many of a user's notifications every request searches for fallbacks that are not due yet.
+const searchedNewest = 200
+
+// findNewest is findPlans for the newest notifications, whose fallbacks can change those that a request asks about.
+func (e *Explainer) findNewest(ctx context.Context, f *facts) error {
+	log, err := e.Broker.Boxes().Before(ctx, f.userID, notify.MaxID, searchedNewest, listed*pageBytes)
+	if err != nil {
+		return err
+	}
+
+	f.searchedAll = !log.Full
+	published := map[notify.ID]int64{}
+
+	for _, m := range log.Entries {
+		if time.Since(time.UnixMilli(int64(m.ID))) > notify.MaxFallback {
+			f.searchedAll = true
+			break
+		}
+
+		group := &inbox.Group{}
+		if verdict.InGroup(m.JSON) {
+			group, err = e.Broker.Boxes().Group(ctx, f.userID, m.ID)
+		}
+		if err != nil {
+			return err
+		}
+
+		at, _ := notify.PublishedAt(m.JSON)
+		f.addPlanners(published, m.ID, at, group)
+	}
+
+	return e.findPlans(ctx, f, published)
+}
+
+// addPlanners adds the notifications whose fallbacks are about the one with an id, with the times of their publishes,
+// unless they have been searched for. at is that of its own, or 0.
+func (f *facts) addPlanners(published map[notify.ID]int64, id notify.ID, at int64, group *inbox.Group) {
+	for _, planner := range group.Plans.Planners {
+		f.origins[planner] = group.Plans.Origin
+	}
+
+	for _, planner := range append([]notify.ID{id}, group.Plans.Planners...) {
+		if !f.searched[planner] {
+			published[planner] = min(int64(planner), cmp.Or(at, int64(id)))
+		}
+	}
+}
+
+// findPlans looks for the fallbacks of notifications, given the times of their publishes, and updates the forecasts.
+func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notify.ID]int64) error {
+	before := time.Second // an id may be ahead of its time
+	after := time.Duration(0)
+	if redisx.Clustered(e.Redis) { // the entry is added first, perhaps by another server's clock
+		before = inbox.PublishTime
+		after = time.Second
+	}
+
+	var spans []delayed.Span
+	for id, at := range published {
+		if !f.searched[id] {
+			f.searched[id] = true
+			spans = append(spans, delayed.Span{From: at - before.Milliseconds(), To: at + after.Milliseconds()})
+		}
+	}
+	if len(spans) == 0 && f.forecasts != nil {
+		return nil
+	}
+
+	known := len(f.planned)
+	e.searchQueues(ctx, f, spans)
+
+	if len(f.planned) > known || f.forecasts == nil {
+		if err := e.forecast(ctx, f); err != nil {
+			return err
+		}
+	}
+
+	return e.readJournal(ctx, f)
+}
+
+func (e *Explainer) searchQueues(ctx context.Context, f *facts, spans []delayed.Span) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, search-f.searchTime)
+	defer cancel()
+
+	keys := broker.Fallbacks(e.Keys)
+	for _, lane := range via.Lanes {
+		entries, err := keys.In(lane).Find(ctx, e.Redis, f.userID, spans)
+		f.incomplete = f.incomplete || err != nil
+
+		for _, entry := range entries {
+			same := func(other delayed.Entry) bool { return other.Added == entry.Added && other.Text == entry.Text }
+			if !slices.ContainsFunc(f.planned, same) {
+				f.planned = append(f.planned, entry)
+			}
+		}
+	}
+
+	f.searchTime += time.Since(began)
+}
+
+// forecast sets f.forecasts. Of a message that is found in two places, the later place comes first and so counts.
+func (e *Explainer) forecast(ctx context.Context, f *facts) error {
+	planned, err := e.pendingEntries(ctx, f, f.planned, verdict.EntryDue)
+	if err != nil {
+		return err
+	}
+
+	windows, err := e.pendingWindows(ctx, f)
+	if err != nil {
+		return err
+	}
+
+	entries, err := delivery.Waiting(ctx, e.Redis, e.Keys, f.userID)
+	if err != nil {
+		return err
+	}
+
+	waiting, err := e.pendingEntries(ctx, f, entries, verdict.EntryTurn)
+	if err != nil {
+		return err
+	}
+
+	f.forecasts, err = e.sources(f).Forecast(ctx, f.choice.Now(), slices.Concat(waiting, windows, planned)...)
+
+	return err
+}
+
+func (e *Explainer) pendingEntries(ctx context.Context, f *facts, entries []delayed.Entry, trigger verdict.Trigger) ([]*verdict.Pending, error) {
+	var pending []*verdict.Pending
+
+	for _, stored := range entries {
+		entry, ok := verdict.ParseEntry(stored.Text)
+		if !ok { // the timer of a digest, or what follows an urgent event
+			continue
+		}
+
+		id, err := e.Broker.FallbackID(ctx, stored, entry.Reference)
+		if id == 0 {
+			f.incomplete = f.incomplete || (err != nil && !errors.Is(err, broker.ErrNotYet))
+			continue
+		}
+
+		cases, err := e.entryCases(ctx, f, verdict.Scope{Trigger: trigger, UserID: f.userID, Entry: entry, ID: id})
+		if err != nil {
+			return nil, err
+		}
+
+		for _, c := range cases {
+			m := &verdict.Pending{Cases: []*verdict.Case{c}}
+			if trigger == verdict.EntryDue {
+				m.Due = time.UnixMilli(stored.Added).Add(entry.After)
+			}
+			pending = append(pending, m)
+		}
+	}
+
+	return pending, nil
+}
+
+func (e *Explainer) entryCases(ctx context.Context, f *facts, scope verdict.Scope) (_ []*verdict.Case, err error) {
+	var group *inbox.Group
+	if scope.Entry.Grouped {
+		group, err = e.Broker.Boxes().Group(ctx, f.userID, cmp.Or(f.origins[scope.ID], scope.ID))
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	var channels []via.Spec
+	for _, name := range scope.Entry.Via {
+		channels = append(channels, specOf(name))
+	}
+
+	return e.sources(f).EntryCases(ctx, scope, group, channels...)
+}
+
+func (e *Explainer) pendingWindows(ctx context.Context, f *facts) (pending []*verdict.Pending, _ error) {
+	if e.Digests == nil {
+		return nil, nil
+	}
+
+	windows, err := e.Digests.Live(ctx, f.userID)
+	for _, w := range windows {
+		members, err := e.Digests.Members(ctx, w.Window)
+		if err != nil {
+			return nil, err
+		}
+
+		cases, err := e.sources(f).WindowCases(ctx, verdict.Scope{UserID: f.userID, Channel: specOf(w.Channel), Window: w.ID}, members, w.Groups)
+		if err != nil {
+			return nil, err
+		}
+
+		pending = append(pending, &verdict.Pending{Cases: cases, Window: w})
+	}
+
+	return pending, err
+}
+
+// forecastStored is for a message that is recorded as waiting, and in none of those places, such as a webhook in its outbox.
+func (e *Explainer) forecastStored(ctx context.Context, f *facts, t *trail, channel string) (verdict.Forecast, error) {
+	scope := verdict.Scope{Trigger: verdict.EntryTurn, UserID: f.userID, Channel: specOf(channel), ID: t.id}
+	scope.Entry.Unless = notify.FallbackRead // reading meets every condition
+	scope.Entry.Urgency = notify.UrgencyOf(t.JSON)
+
+	m := &verdict.Pending{Cases: []*verdict.Case{scope.Single(t.Notification, t.gone == "")}}
+	forecasts, err := e.sources(f).Forecast(ctx, f.choice.Now(), m)
+
+	return forecasts[t.id][channel], err
+}
+
+func (e *Explainer) sources(f *facts) *verdict.Sources {
+	s := &verdict.Sources{
+		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched,
+		Served: func(ctx context.Context, name string) (bool, error) {
+			return !e.channelFacts(ctx, f, name).unserved, nil
+		},
+		NoReceiver: func(ctx context.Context, name string) bool { return e.channelFacts(ctx, f, name).noReceiver },
+	}
+	if e.Broadcasts != nil {
+		s.InAudience = e.Broadcasts.Reaches
+	}
+
+	return s
+}

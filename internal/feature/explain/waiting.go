@@ -1,0 +1,98 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"herald/internal/delivery"
+	"herald/internal/store/recipients"
+	"herald/internal/verdict"
+)
+
+// This file has what the summary says about pending e-mail.
+
+// pending returns the forecasts of the e-mails that will be sent, or of those that will be skipped, the soonest first.
+func (m *mailbox) pending(action delivery.Action) []verdict.Forecast {
+	var list []verdict.Forecast
+
+	for _, id := range slices.Sorted(maps.Keys(m.forecasts)) {
+		fc, ok := m.forecasts[id][recipients.Email]
+		row, explained := m.answers[id] // it was read later, and may have the outcome already
+		ended := explained && row.email().State != Pending && !fc.At.After(m.channel.now)
+
+		if ok && fc.Action == action && !fc.Final && !fc.OnlyShown && !ended {
+			list = append(list, fc)
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b verdict.Forecast) int { return a.At.Compare(b.At) })
+
+	return list
+}
+
+// scheduled applies if an e-mail waits for a time, or the next ones will.
+func (m *mailbox) scheduled() Finding {
+	found := Finding{Reason: reasonScheduled, Text: m.scheduleText()}
+	if found.Text != "" {
+		found.Advice = "The user chooses how often e-mail comes in the notification settings."
+	}
+
+	waiting := m.pending(delivery.Send)
+	timed := slices.ContainsFunc(waiting, func(fc verdict.Forecast) bool { return fc.At.After(m.channel.now) })
+	if !timed && found.Text == "" {
+		return Finding{}
+	}
+
+	complete := m.searchedAll && !m.incomplete
+	if len(waiting) == 0 {
+		if complete && m.nextPublish.IsZero() {
+			found.Text += " Nothing is waiting for the next one."
+		}
+
+		found.Text = sentences(found.Text, m.doomedText())
+		found.partial = true
+
+		return found
+	}
+
+	count := "1 notification is waiting."
+	if len(waiting) > 1 {
+		count = fmt.Sprint(len(waiting), " notifications are waiting.")
+	}
+	if !complete {
+		count = "At least " + count
+	}
+
+	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.doomedText())
+
+	return found
+}
+
+func (m *mailbox) nextText(next verdict.Forecast, complete bool) string {
+	which := "The next e-mail"
+	if !complete || cmp.Or(m.nextPublish, next.At).Before(next.At) {
+		which = "An e-mail"
+	}
+
+	switch {
+	case !next.QuietUntil.IsZero():
+		return which + " is held by the user's quiet hours, which end on " + dayAndTime(next.At) + "."
+	case next.At.After(m.channel.now):
+		return which + " is due on " + dayAndTime(next.At) + "."
+	}
+
+	return "An e-mail is on its way."
+}
+
+// doomedText names the first pending e-mail that will be skipped for a reason that has no finding of its own.
+func (m *mailbox) doomedText() string {
+	for _, fc := range m.pending(delivery.Skip) {
+		if !slices.Contains(obstacles, fc.Reason) {
+			return "A pending notification will be skipped, because " + whySkipped(fc) + "."
+		}
+	}
+
+	return ""
+}

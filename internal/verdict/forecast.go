@@ -1,0 +1,286 @@
+package verdict
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/digests"
+	"herald/internal/store/inbox"
+	"herald/notify"
+)
+
+// A forecast plays a user's pending messages in the order in which they come due, because one can change another: a
+// group's message ends other events, a shorter digest closes a window early, and an urgent member passes quiet hours.
+
+// Expired is the reason to skip in the forecast of a notification that leaves the inbox first.
+const Expired = "expired"
+
+// Forecast is what becomes of a notification on a channel if nothing changes. It allows no time for queues and pauses.
+type Forecast struct {
+	delivery.Decision           // to send or to skip
+	At                time.Time // when
+	Ends              time.Time // when the notification leaves the inbox; zero if it is excused now
+	Final             bool      // it is as good as skipped: the user has it, it is gone, or no node has the channel
+	OnlyShown         bool      // see Item.OnlyShown
+
+	// What it waits for until then, in this order. Each is zero if it does not.
+	Due        time.Time      // its fallback's delay
+	Closes     time.Time      // a window
+	Retry      inbox.Delivery // the retry of this attempt
+	QuietUntil time.Time      // the end of quiet hours
+
+	Unless    string        // with Due
+	Digest    time.Duration // with Due and Closes: its fallback's
+	Scheduled bool          // the window is a daily or weekly one
+	Schedule  string        // which of the two; "" if the reader has changed it since
+}
+
+// Forecasts are by notification or event, and then by channel.
+type Forecasts map[notify.ID]map[string]Forecast
+
+// Pending is a message that has not been sent: an entry's on one channel, or a window's.
+type Pending struct {
+	Cases  []*Case
+	Due    time.Time           // of an entry that has not left its first queue
+	Window *digests.LiveWindow // nil for an entry
+
+	next       time.Time // of its next decision
+	quietUntil time.Time
+}
+
+// Forecast loads the facts of one user's pending messages, and plays them from now on.
+func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pending) (Forecasts, error) {
+	p := player{now: now, pending: slices.Clone(pending), due: map[*Case]time.Time{}, forecasts: Forecasts{}}
+
+	var cases []*Case
+	for _, m := range pending {
+		m.next = latest(now, m.Due, m.closes())
+		for _, c := range m.Cases {
+			p.due[c] = m.Due
+			cases = append(cases, c)
+		}
+	}
+
+	if err := s.Load(ctx, cases...); err != nil {
+		return nil, err
+	}
+
+	for len(p.pending) > 0 {
+		m := slices.MinFunc(p.pending, func(a, b *Pending) int { return a.next.Compare(b.next) })
+		if p.play(m) {
+			p.pending = slices.DeleteFunc(p.pending, func(other *Pending) bool { return other == m })
+		}
+	}
+
+	return p.forecasts, nil
+}
+
+func (m *Pending) closes() time.Time {
+	if m.Window == nil {
+		return time.Time{}
+	}
+
+	return time.UnixMilli(m.Window.Closes)
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+
+// player has the state of a forecast.
+type player struct {
+	now       time.Time
+	pending   []*Pending
+	due       map[*Case]time.Time // see Pending.Due
+	forecasts Forecasts
+}
+
+// play does with a message what the sender will, and reports whether the message has ended.
+func (p *player) play(m *Pending) (ended bool) {
+	var all []*Verdict
+	caseOf := map[*Verdict]*Case{}
+
+	for _, c := range m.Cases {
+		for _, v := range p.advance(c, m.next).Decide() {
+			all = append(all, v)
+			caseOf[v] = c
+		}
+
+		if c.Trigger == EntryDue {
+			c.Trigger = EntryTurn
+		}
+	}
+
+	needed, skipped := Split(all)
+	for _, v := range skipped {
+		p.conclude(m, caseOf[v], v)
+	}
+
+	if len(needed) == 0 {
+		return true
+	}
+
+	first := needed[0]
+	retry := time.UnixMilli(caseOf[first].failedAttempt().RetryAt)
+	waits := MustWait(needed)
+
+	switch {
+	case first.Reason == InDigest:
+		p.join(m, first)
+		return true
+
+	case retry.After(m.next):
+		m.next = retry
+		return false
+
+	case waits && first.Until.After(m.next) && m.next.Sub(p.now) < 2*delivery.LongestWait:
+		m.next = first.Until
+		m.quietUntil = first.Until
+		return false
+	}
+
+	for _, v := range needed {
+		v.Decision = delivery.Decision{Action: delivery.Send}
+		if waits { // the quiet hours last all day
+			v.Decision = delivery.Decision{Action: delivery.Skip, Reason: delivery.GivenUp}
+		}
+
+		p.conclude(m, caseOf[v], v)
+	}
+
+	return true
+}
+
+// advance returns a case as it will be at a time.
+func (p *player) advance(c *Case, at time.Time) *Case {
+	later := *c
+	later.items = nil
+
+	var ended []notify.ID
+	for _, it := range c.items {
+		it = it.at(at)
+		later.items = append(later.items, it)
+
+		if _, known := p.forecasts[it.key()][c.Channel.Name]; known && it.Event != nil {
+			it.due = false
+			it.owed = false
+			it.Urgency = notify.UrgencyLow
+			ended = append(ended, it.Event.ID)
+		}
+		if it.Reader != nil {
+			it.obey(it.Reader)
+		}
+	}
+
+	if c.group != nil {
+		later.group = new(*c.group)
+		later.group.Plans = c.group.Plans.Without(ended)
+	}
+
+	return &later
+}
+
+// at returns a copy of the item whose reader's clock shows a later time.
+func (it *Item) at(at time.Time) *Item {
+	later := *it
+	if it.Reader != nil {
+		later.Reader = new(*it.Reader)
+		later.Reader.Choice = it.Reader.Choice.At(at)
+		later.Gone = it.ends.After(it.Reader.Choice.Now()) && !at.Before(it.ends)
+	}
+
+	return &later
+}
+
+// key returns the item's id in Forecasts.
+func (it *Item) key() notify.ID {
+	if it.Event != nil {
+		return it.Event.ID
+	}
+
+	return it.ID
+}
+
+// failedAttempt returns the record of an attempt that will be retried, or the zero value.
+func (c *Case) failedAttempt() inbox.Delivery {
+	if len(c.items) == 0 {
+		return inbox.Delivery{}
+	}
+
+	d, _ := waitingRecord(c.items[len(c.items)-1].Receipt, c.Channel.Name)
+	if d.RetryAt == 0 && !d.Paused {
+		return inbox.Delivery{}
+	}
+
+	return d
+}
+
+// join moves an entry's case into the open window of its lane, as digests/join.lua does.
+func (p *player) join(m *Pending, v *Verdict) {
+	c := m.Cases[0]
+	closes := m.next.Add(c.Entry.Digest).UnixMilli()
+	if v.Lane.Closes != 0 {
+		closes = v.Lane.Closes
+	}
+
+	i := slices.IndexFunc(p.pending, func(other *Pending) bool {
+		return other.Window != nil && other.Window.Accepts(c.Channel.Name, v.Lane, m.next)
+	})
+	if i < 0 {
+		i = len(p.pending)
+		p.pending = append(p.pending, &Pending{Window: digests.Opened(c.Channel.Name, v.Lane, closes)})
+	}
+
+	window := p.pending[i]
+	window.Cases = append(window.Cases, c)
+	window.Window.Closes = min(window.Window.Closes, closes)
+	window.next = latest(m.next, window.closes())
+	window.quietUntil = time.Time{}
+}
+
+// conclude gives a verdict's notifications their forecast, unless an earlier message has.
+func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
+	for _, it := range v.Items() {
+		_, known := p.forecasts[it.key()][c.Channel.Name]
+		if known || (!it.owed && (v.Action != delivery.Send || it.Event.Planner != 0)) {
+			continue
+		}
+
+		f := Forecast{
+			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.owed,
+			Due: p.due[c], Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
+		}
+		if f.Reason == delivery.Removed && !it.ends.IsZero() {
+			f.Reason = Expired
+		}
+		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Unserved)
+
+		if !latest(f.Due, f.Closes).After(p.now) {
+			f.Retry = c.failedAttempt()
+		}
+		if m.Window != nil && !m.Window.Hour.IsZero() {
+			f.Scheduled = true
+			f.Schedule = c.scheduleOf(m.Window, latest(p.now, f.Due))
+		}
+
+		if p.forecasts[it.key()] == nil {
+			p.forecasts[it.key()] = map[string]Forecast{}
+		}
+		p.forecasts[it.key()][c.Channel.Name] = f
+	}
+}
+
+// scheduleOf returns the reader's schedule if that leads the case to a window at a time. A window does not record it.
+func (c *Case) scheduleOf(w *digests.LiveWindow, at time.Time) string {
+	for _, it := range c.items {
+		if !it.due || it.scheduleRank() < 0 {
+			continue
+		}
+
+		if w.Closes <= at.UnixMilli() || it.at(at).nextDigest(it.Schedule()).Equal(w.Hour) {
+			return it.Schedule()
+		}
+	}
+
+	return ""
+}

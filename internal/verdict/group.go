@@ -1,0 +1,162 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"herald/internal/delivery"
+	"herald/internal/store/inbox"
+	"herald/notify"
+)
+
+// A group's events are judged one by one. If a due event is needed, one message goes out. It shows all events that are
+// not excused, and so ends their fallbacks too, except for later ones that wait for the reader's daily or weekly digest.
+// TestGroupRules is the specification.
+
+func (c *Case) decideGroup() []*Verdict {
+	var needed, excused []*Item
+	for _, it := range c.items {
+		if it.due && it.needed() {
+			needed = append(needed, it)
+		} else if it.due {
+			excused = append(excused, it)
+		}
+	}
+
+	var verdicts []*Verdict
+	if len(needed) > 0 {
+		verdicts = append(verdicts, c.message(needed))
+	}
+
+	if c.Trigger == Resent { // it has one outcome, which is that of the resent event
+		resent := slices.IndexFunc(excused, func(it *Item) bool { return it.ID == c.ID })
+		if resent < 0 {
+			return verdicts
+		}
+
+		return []*Verdict{{Decision: excused[resent].decide(), Item: excused[resent], Group: c.group}}
+	}
+
+	for _, it := range slices.Backward(excused) {
+		i := slices.IndexFunc(verdicts, func(v *Verdict) bool { return v.Decision == it.decide() })
+		if i < 0 {
+			i = len(verdicts)
+			verdicts = append(verdicts, &Verdict{Decision: it.decide(), Item: it, Group: c.group, Planner: c.planner()})
+		}
+
+		verdicts[i].Due = append(verdicts[i].Due, it)
+		verdicts[i].Ended = verdicts[i].Due
+	}
+
+	if it := c.abandoned(); it != nil {
+		v := &Verdict{Decision: it.decide(), Item: it, Group: c.group, Planner: c.planner()}
+		if it.needed() {
+			v.Decision = delivery.Decision{Action: delivery.Skip, Reason: Cancelled}
+		}
+
+		verdicts = append(verdicts, v)
+	}
+
+	return verdicts
+}
+
+// message returns the verdict on the message for some due events, which are needed.
+func (c *Case) message(due []*Item) *Verdict {
+	soonest := slices.MinFunc(due, func(a, b *Item) int { return a.scheduleRank() - b.scheduleRank() })
+	v := &Verdict{Group: c.group, Planner: c.planner(), Due: due, Unsent: c.group.Owes(soonest.Event, c.Channel.Name)}
+
+	var events []*inbox.GroupEvent
+	for _, it := range c.items {
+		waitsLonger := it.owed && !it.due && it.Event.ID > soonest.Event.ID && it.scheduleRank() > soonest.scheduleRank()
+		if it.hidden || waitsLonger || !it.needed() {
+			v.LeftOut = append(v.LeftOut, it)
+			continue
+		}
+
+		v.Shown = append(v.Shown, it)
+		events = append(events, it.Event)
+		if it.owed {
+			v.Ended = append(v.Ended, it)
+		}
+	}
+
+	v.Item = new(*v.Shown[len(v.Shown)-1])
+	v.Frame = c.group.FrameOf(events)
+	v.Earlier = c.earlierLines(v.Shown)
+	v.Urgency = c.urgency(v)
+	if v.Urgency == notify.UrgencyHigh {
+		v.Stored.Quiet = false
+		v.Fetched.Quiet = false
+	}
+
+	v.Decision = v.decide()
+	c.applyDigest(v, soonest) // by the schedule of the event that is due, whichever heads the message
+
+	return v
+}
+
+// urgency returns the highest among the new events that a message shows.
+func (c *Case) urgency(v *Verdict) notify.Urgency {
+	urgency := notify.UrgencyLow
+	for _, it := range v.Shown {
+		isNew := it.owed || c.Trigger == Resent
+		if isNew && (urgency == notify.UrgencyLow || it.Urgency == notify.UrgencyHigh) {
+			urgency = it.Urgency
+		}
+	}
+
+	// The plans also know forgotten events, and those without a fallback.
+	since := cmp.Or(c.Window, c.planner(), notify.MaxID)
+
+	return c.group.Plans.Without(EventIDs(v.LeftOut)).Urgency(urgency, since, c.Channel.Name)
+}
+
+// earlierLines returns the events that an e-mail lists below the newest, newest first. Those before the last six are
+// listed only if they are owed or resent, and would vanish among unlike ones, as a mention would among comments.
+func (c *Case) earlierLines(shown []*Item) []delivery.GroupEvent {
+	newest := shown[len(shown)-1]
+	mixed := slices.ContainsFunc(shown, func(it *Item) bool { return it.Kind != newest.Kind })
+
+	var lines []delivery.GroupEvent
+	for _, it := range slices.Backward(shown[:len(shown)-1]) {
+		standsOut := mixed || !newest.Event.Recent || (it.Important() && !newest.Important())
+		if it.Event.Recent || (standsOut && (it.owed || c.Trigger == Resent)) {
+			lines = append(lines, delivery.GroupEvent{Frame: it.Event.JSON, HasActor: it.Event.HasActor, Important: it.Important()})
+		}
+	}
+
+	return lines
+}
+
+// abandoned returns the group's last event, if its receipt says that it waits only because it has headed the message of
+// other events, and that message will not show it any more.
+func (c *Case) abandoned() *Item {
+	if len(c.items) == 0 {
+		return nil
+	}
+
+	last := c.items[len(c.items)-1]
+	_, sentUpTo := c.group.Plans.LastSent(c.Channel.Name)
+	_, waits := waitingRecord(last.Receipt, c.Channel.Name)
+	if !waits || last.owed || sentUpTo >= last.ID {
+		return nil
+	}
+
+	pending := func(it *Item) bool { return it.owed && (!it.due || it.needed()) }
+	if last.needed() && slices.ContainsFunc(c.items, pending) {
+		return nil
+	}
+
+	return last
+}
+
+// waitingRecord returns a receipt's record of a message that waits for an attempt.
+func waitingRecord(n inbox.Notification, channel string) (_ inbox.Delivery, ok bool) {
+	for _, d := range n.Deliveries {
+		if d.Via() == channel && d.Outcome == inbox.DeliveryWaiting {
+			return d, true
+		}
+	}
+
+	return inbox.Delivery{}, false
+}

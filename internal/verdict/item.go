@@ -1,0 +1,98 @@
+package verdict
+
+import (
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+// Item has the facts about one notification, or one event of a group, on one channel.
+type Item struct {
+	delivery.Facts
+	ID      notify.ID // that has its receipt; 0 if it was never published
+	InboxID notify.ID // of what the inbox lists: ID, or the item of its group
+	Receipt inbox.Notification
+	Labels  notify.Labels
+	Resend  int64 // see delivery.Message.Resend
+
+	Event *inbox.GroupEvent // nil without a group
+
+	// Set by Sources.Load if the item is needed.
+	Broadcast string // of which it is a copy
+	Reader    *Reader
+
+	unless string
+	ends   time.Time // when it leaves the inbox; set with Reader
+	locked bool      // set with Reader
+	due    bool      // the entry or window is about it
+	owed   bool      // it is due, or another entry or window will be about it
+	hidden bool      // this message must not show it
+}
+
+func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }
+
+func (it *Item) needed() bool { return it.decide().Action != delivery.Skip }
+
+// IsEmail reports whether the item's channel is e-mail.
+func (it *Item) IsEmail() bool { return it.Channel.Name == recipients.Email }
+
+// OnlyShown reports whether the item is an event that is not owed itself, although the message of others may show it.
+func (it *Item) OnlyShown() bool { return it.Event != nil && !it.owed }
+
+// Replaced reports whether the item is an event that a later one has replaced, so that its receipt no longer changes.
+func (it *Item) Replaced() bool { return it.Event != nil && it.ID != it.InboxID }
+
+// Important returns delivery.DigestItem.Important.
+func (it *Item) Important() bool { return it.locked || it.Urgency == notify.UrgencyHigh }
+
+// OnlyCounted reports whether a message had no room to list the item.
+func (it *Item) OnlyCounted(l *delivery.Listing) bool {
+	return l.OmitsItem(it.InboxID) || (it.Event != nil && l.OmitsEvent(it.Event.JSON))
+}
+
+// obey sets the facts that follow from what a reader wants.
+func (it *Item) obey(r *Reader) {
+	it.Reader = r
+	it.Stored = r.Choice.WishesFor(it.Labels, it.Channel.Name, it.Urgency)
+	it.Suppressed = r.Choice.Suppressed(r.Contact, it.Kind, it.Channel.Name)
+
+	if r.Fetched != nil {
+		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.Choice.Now())
+	}
+}
+
+// EventIDs returns the ids that the publishes of some events have returned.
+func EventIDs(items []*Item) []notify.ID {
+	var ids []notify.ID
+	for _, it := range items {
+		ids = append(ids, it.Event.ID)
+	}
+
+	return ids
+}
+
+// Reader is what a user wants at one moment.
+type Reader struct {
+	Choice    *recipients.Choice
+	Contact   recipients.Contact
+	Fetched   *recipients.Preferences // optional; see Sources
+	Retention time.Duration
+}
+
+// Withholds returns why the preferences stop such a notification on a channel, or the zero value if they allow it.
+func (r Reader) Withholds(l notify.Labels, channel string) delivery.Decision {
+	it := Item{Labels: l}
+	it.Kind = l.Kind
+	it.Channel.Name = channel
+
+	r.Contact = recipients.Contact{}
+	it.obey(&r)
+
+	return it.decide()
+}
+
+// Zone returns the time zone of the reader's digests.
+func (r Reader) Zone() *time.Location { return r.Choice.Document.DigestZone(r.Contact) }

@@ -1,0 +1,221 @@
+package verdict
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
+	"herald/internal/store/workspaces"
+	"herald/notify"
+)
+
+// Inbox is the part of inbox.Boxes that a decision reads.
+type Inbox interface {
+	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
+	Group(ctx context.Context, userID string, id notify.ID) (*inbox.Group, error)
+	Retention() time.Duration
+}
+
+// Preferences is the part of recipients.Store that a decision reads.
+type Preferences interface {
+	Catalogue() *recipients.Catalogue
+	ReadUser(ctx context.Context, userID string, withContact bool, labels ...notify.Labels) (recipients.Choice, recipients.Contact, error)
+}
+
+// Sources have the facts. Their errors are returned as they are.
+type Sources struct {
+	Inbox       Inbox
+	Preferences Preferences
+	Served      func(ctx context.Context, channel string) (bool, error)
+
+	// The others are optional.
+	Workspaces *workspaces.Store
+	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
+	NoReceiver func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
+
+	// These are two ways to the backend's preferences. Mark applies them now, and a forecast needs them whole.
+	Mark    func(ctx context.Context, drafts []notify.Draft)
+	Fetched func() *recipients.Preferences
+}
+
+// Decide loads the facts of some cases, and returns their verdicts.
+func (s *Sources) Decide(ctx context.Context, cases ...*Case) ([]*Verdict, error) {
+	if err := s.Load(ctx, cases...); err != nil {
+		return nil, err
+	}
+
+	var verdicts []*Verdict
+	for _, c := range cases {
+		verdicts = append(verdicts, c.Decide()...)
+	}
+
+	return verdicts, nil
+}
+
+// Load completes the facts of one user's cases. It asks each source only about what is still needed.
+func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
+	for _, c := range cases {
+		if err := s.loadServed(ctx, c); err != nil {
+			return err
+		}
+	}
+
+	for _, load := range []func(context.Context, []*Item) error{s.loadAudience, s.loadMarks, s.loadReader} {
+		items := neededItems(cases...)
+		if len(items) == 0 {
+			return nil
+		}
+
+		if err := load(ctx, items); err != nil {
+			return err
+		}
+	}
+
+	return s.loadWorkspaces(ctx, cases)
+}
+
+// neededItems returns those that nothing excuses so far, of the cases that need a message.
+func neededItems(cases ...*Case) []*Item {
+	var items []*Item
+	for _, c := range cases {
+		if !slices.ContainsFunc(c.items, func(it *Item) bool { return it.due && it.needed() }) {
+			continue
+		}
+
+		for _, it := range c.items {
+			if it.needed() {
+				items = append(items, it)
+			}
+		}
+	}
+
+	return items
+}
+
+// loadServed leaves out what a channel has already accepted, or collected in a window.
+func (s *Sources) loadServed(ctx context.Context, c *Case) error {
+	items := neededItems(c)
+	if len(items) == 0 || c.Trigger == WindowCloses || c.Trigger == OutboxRetry {
+		return nil
+	}
+
+	served, err := s.Served(ctx, c.Channel.Name)
+	for _, it := range items {
+		it.Unserved = !served
+	}
+
+	return err
+}
+
+func (s *Sources) loadAudience(ctx context.Context, items []*Item) (err error) {
+	reaches := map[string]bool{"": true}
+
+	for _, it := range items {
+		if strings.Contains(it.Frame, `"broadcast":`) {
+			content, _ := delivery.Message{Frame: it.Frame}.Content() // a channel reports a damaged frame
+			it.Broadcast = content.Broadcast
+		}
+		if s.InAudience == nil {
+			continue
+		}
+
+		if _, known := reaches[it.Broadcast]; !known {
+			reaches[it.Broadcast], err = s.InAudience(ctx, it.UserID, it.Broadcast)
+		}
+		if err != nil {
+			return err
+		}
+
+		it.LeftTopic = !reaches[it.Broadcast]
+	}
+
+	return nil
+}
+
+func (s *Sources) loadMarks(ctx context.Context, items []*Item) error {
+	if s.Mark == nil {
+		return nil
+	}
+
+	var drafts []notify.Draft
+	draftOf := func(it *Item) int {
+		return slices.IndexFunc(drafts, func(d notify.Draft) bool { return d.Kind == it.Kind && d.Urgency == it.Urgency })
+	}
+
+	places := make([]int, len(items))
+	for i, it := range items {
+		if draftOf(it) < 0 {
+			drafts = append(drafts, notify.Draft{UserID: it.UserID, Kind: it.Kind, Urgency: it.Urgency})
+		}
+		places[i] = draftOf(it)
+	}
+
+	s.Mark(ctx, drafts)
+
+	for i, it := range items {
+		it.Fetched.Quiet = drafts[places[i]].Quiet
+		if drafts[places[i]].Skip != 0 {
+			it.Fetched.Muted = delivery.Backend
+		}
+	}
+
+	return ctx.Err() // Mark leaves the drafts as they are if ctx ends
+}
+
+func (s *Sources) loadReader(ctx context.Context, items []*Item) error {
+	labels := make([]notify.Labels, len(items))
+	for i, it := range items {
+		labels[i] = it.Labels
+	}
+
+	choice, contact, err := s.Preferences.ReadUser(ctx, items[0].UserID, slices.ContainsFunc(items, (*Item).IsEmail), labels...)
+	if err != nil {
+		return err
+	}
+
+	reader := &Reader{Choice: &choice, Contact: contact, Retention: s.Inbox.Retention()}
+	if s.Fetched != nil {
+		reader.Fetched = s.Fetched()
+	}
+
+	kinds := s.Preferences.Catalogue()
+	for _, it := range items {
+		it.obey(reader)
+		it.locked = kinds.Locks(it.Kind, it.Channel.Name) || kinds.Locks(it.Kind, recipients.Inbox)
+		it.ends = recipients.EndOf(it.ID, it.Receipt.TTL, reader.Retention, choice.Now())
+		it.NoReceiver = s.NoReceiver != nil && s.NoReceiver(ctx, it.Channel.Name)
+	}
+
+	return nil
+}
+
+// loadWorkspaces is only for the cases that may join a window. A group's events share their workspace.
+func (s *Sources) loadWorkspaces(ctx context.Context, cases []*Case) error {
+	names := map[string]string{"": ""}
+
+	for _, c := range cases {
+		i := slices.IndexFunc(c.items, func(it *Item) bool { return it.Reader != nil && (c.Entry.Digest > 0 || it.scheduleRank() >= 0) })
+		if i < 0 || c.Trigger != EntryDue || s.Workspaces == nil {
+			continue
+		}
+
+		id := c.items[i].Labels.Workspace
+		if _, known := names[id]; !known {
+			registered, err := s.Workspaces.Get(ctx, id)
+			if err != nil {
+				return err
+			}
+			names[id] = registered.Name
+		}
+
+		if names[id] != "" {
+			c.workspace = id
+		}
+	}
+
+	return nil
+}

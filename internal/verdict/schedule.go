@@ -1,0 +1,55 @@
+package verdict
+
+import (
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+// A reader's schedule replaces the digest of a fallback's e-mail. A daily or weekly digest is a window whose lane has
+// an hour on the reader's own clock.
+
+// applyDigest makes a message that has just come due wait in a window, if the fallback or the reader wants that.
+func (c *Case) applyDigest(v *Verdict, due *Item) {
+	if c.Trigger != EntryDue {
+		return
+	}
+
+	schedule := due.scheduleWith(v.Urgency)
+	if schedule == recipients.Immediate || (schedule == "" && c.Entry.Digest == 0) {
+		return
+	}
+
+	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
+	v.Lane.Workspace = c.workspace
+
+	if schedule != "" {
+		v.Lane.Hour = due.nextDigest(schedule)
+		v.Until = recipients.InZone(v.Lane.Hour, due.Reader.Zone())
+		v.Lane.Closes = v.Until.UnixMilli()
+	}
+}
+
+// nextDigest returns a digests.Lane.Hour.
+func (it *Item) nextDigest(schedule string) time.Time {
+	return it.Reader.Choice.NextDigest(schedule, it.Reader.Zone(), it.ends)
+}
+
+// Schedule returns when the reader wants the item's e-mail, or "" for as it was published.
+func (it *Item) Schedule() string { return it.scheduleWith(it.Urgency) }
+
+func (it *Item) scheduleWith(urgency notify.Urgency) string {
+	if !it.IsEmail() || it.Reader == nil {
+		return ""
+	}
+
+	return it.Reader.Choice.ScheduleFor(it.Labels, urgency, it.Reader.Retention)
+}
+
+// scheduleRank is the higher the longer the reader wants an item to wait, and -1 for no time.
+func (it *Item) scheduleRank() int {
+	return slices.Index([]string{recipients.Daily, recipients.Weekly}, it.Schedule())
+}

@@ -1,0 +1,203 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"herald/internal/delivery"
+	"herald/internal/message/via"
+	"herald/internal/store/inbox"
+	"herald/notify"
+)
+
+// Trigger is the occasion of a decision.
+type Trigger int
+
+// The triggers.
+const (
+	EntryDue     Trigger = iota // an entry's delay has passed, so it may join a window
+	EntryTurn                   // an entry has waited for its channel
+	WindowCloses                // a digest is due
+	Resent                      // a resend was requested
+	OutboxRetry                 // a queued channel checks a single message that it has stored
+)
+
+// Scope says what a decision is about.
+type Scope struct {
+	Trigger Trigger
+	UserID  string
+	Channel via.Spec
+	Entry   Entry
+	ID      notify.ID // of the entry's notification, or of the window's member
+
+	// With WindowCloses.
+	Window   notify.ID
+	Repeated bool // the digest has been sent before, or stored by its channel
+	whole    bool // release 0.7.0 has added the group, without noting which events have joined
+}
+
+// InGroup reports whether a frame is that of a group's item.
+func InGroup(frame string) bool {
+	envelope, _, _ := strings.Cut(frame, `,"message":`)
+
+	return strings.Contains(envelope, `"group":{`)
+}
+
+// Single returns the case of a notification.
+func (s Scope) Single(n inbox.Notification, found bool) *Case {
+	it := s.item(n, s.Entry.Unless)
+	it.Gone = !found
+	it.due = true
+	it.owed = true
+
+	return &Case{Scope: s, items: []*Item{it}}
+}
+
+// Grouped returns the case of a group's events.
+func (s Scope) Grouped(g *inbox.Group) *Case {
+	if g.ID == 0 {
+		return s.Single(inbox.Notification{}, false)
+	}
+
+	c := &Case{Scope: s, group: g}
+	for _, e := range g.Events {
+		c.items = append(c.items, s.eventItem(g, e))
+	}
+
+	return c
+}
+
+func (s Scope) item(n inbox.Notification, unless string) *Item {
+	it := &Item{ID: s.ID, InboxID: s.ID, Receipt: n, Labels: notify.LabelsOf(n.JSON), Resend: s.Entry.Resend, unless: unless}
+	it.Facts = delivery.Facts{Channel: s.Channel, UserID: s.UserID, Frame: n.JSON, Kind: it.Labels.Kind, Urgency: s.Entry.Urgency}
+	it.Met, it.Visibly = n.Meets(unless)
+
+	return it
+}
+
+func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
+	due, hidden := s.role(g, e)
+	repeated := s.Trigger == Resent || s.Trigger == OutboxRetry // its options replace those of the due events
+
+	unless := e.Unless
+	if e.Planner == 0 || (repeated && due) {
+		unless = s.Entry.Unless
+	}
+
+	it := s.item(e.Notification, unless)
+	it.ID = e.ReceiptID
+	it.Event = e
+	it.Gone = e.Gone
+	it.InboxID = g.ID
+	it.due = due
+	it.owed = due || g.Owes(e, s.Channel.Name)
+	it.hidden = hidden
+
+	switch {
+	case s.Trigger == Resent:
+		it.Urgency = cmp.Or(e.Urgency, notify.UrgencyOf(e.JSON)) // an older release has only noted it
+	case repeated || !e.Noted:
+	case it.owed:
+		it.Urgency = e.Urgency
+	default:
+		it.Urgency = notify.UrgencyLow
+	}
+
+	// A page that shows the item shows an earlier event only if that is of the same kind.
+	last := g.Events[len(g.Events)-1]
+	met, visibly := last.Meets(unless)
+	if met != "" && !it.Visibly && e.Kind == last.Kind {
+		it.Met = met
+		it.Visibly = visibly
+	}
+
+	return it
+}
+
+// role says whether the decision is about an event, and whether its message must leave the event out. A message that
+// some receiver has already got leaves out later events with a fallback, because those get their own.
+func (s Scope) role(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {
+	switch s.Trigger {
+	case WindowCloses:
+		return s.roleInWindow(g, e)
+
+	case OutboxRetry:
+		return s.roleInOutbox(g, e)
+
+	case Resent: // it stands for the earlier events of its kind too
+		resent := g.Event(s.ID)
+		return e.ID <= resent.ID && e.Kind == resent.Kind, e.ID > resent.ID
+
+	default:
+		return s.roleForEntry(g, e)
+	}
+}
+
+func (s Scope) roleForEntry(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {
+	channel := s.Channel.Name
+	_, sentUpTo := g.Plans.LastSent(channel)
+
+	if s.Entry.Receiver != "" && g.Plans.Sent(s.ID, channel) { // the other receivers have the message
+		return e.PlannedBy(s.ID), e.ID > sentUpTo && e.Planner != 0 && e.Planner != s.ID
+	}
+
+	// Release 0.4.0 noted a message only in the item's receipt.
+	sent := slices.ContainsFunc(g.Deliveries, func(d inbox.Delivery) bool { return d.Via() == channel && d.Outcome == inbox.DeliverySent })
+	if sent && sentUpTo == 0 && s.Entry.Receiver == "" && g.Plans.Superseded(s.ID) {
+		return false, false
+	}
+
+	return e.PlannedBy(s.ID) && g.Owes(e, channel), false
+}
+
+func (s Scope) roleInWindow(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {
+	channel := s.Channel.Name
+	joined := e.Window(channel) == s.Window
+
+	due = joined && (g.Owes(e, channel) || (s.Repeated && e.Listed(channel)))
+	if !e.Noted || (s.whole && !joined) {
+		due = g.Owes(e, channel) || (s.Repeated && g.Plans.Sent(0, channel))
+	}
+	if due || !s.Repeated || e.Planner == 0 {
+		return due, false
+	}
+
+	listed := NewestListed(g, channel, s.Window)
+
+	return false, listed != nil && e.ID > listed.ID
+}
+
+// NewestListed returns the newest owed event with which a window's digest has been sent, or nil.
+func NewestListed(g *inbox.Group, channel string, window notify.ID) *inbox.GroupEvent {
+	for _, e := range slices.Backward(g.Events) {
+		if e.Window(channel) == window && e.Listed(channel) {
+			return e
+		}
+	}
+
+	return nil
+}
+
+// roleInOutbox is for a message that has shown the event s.ID. If the group has forgotten it, the later events stand for it.
+func (s Scope) roleInOutbox(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {
+	since := s.ID
+	planner, sentUpTo := g.Plans.LastSent(s.Channel.Name)
+	if sentUpTo == s.ID && planner != 0 {
+		since = min(s.ID, planner)
+	}
+
+	forgotten := g.Forgotten > 0 && g.Event(s.ID) == nil
+	later := e.ID > s.ID && !forgotten
+
+	return e.ReceiptID >= since && !later, later && e.Planner != 0
+}
+
+// planner returns the event whose entry the decision is about, or 0.
+func (s Scope) planner() notify.ID {
+	if s.Trigger == EntryDue || s.Trigger == EntryTurn {
+		return s.ID
+	}
+
+	return 0
+}
