@@ -1,6 +1,7 @@
 package owed
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"path"
@@ -10,18 +11,18 @@ import (
 
 // An app serves the preferences that the gateway fetches.
 type app struct {
-	url   string
-	muted sync.Map // the patterns of each user
+	url    string
+	bodies sync.Map // by user
 }
 
 func startApp(t testing.TB) *app {
 	a := &app{}
 
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		muted, _ := a.muted.Load(path.Base(r.URL.Path))
+		body, _ := a.bodies.LoadOrStore(path.Base(r.URL.Path), "{}")
 
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(encode(object{"muted": muted}))
+		_, _ = fmt.Fprint(w, body)
 	}))
 	t.Cleanup(server.Close)
 

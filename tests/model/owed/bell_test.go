@@ -10,14 +10,17 @@ func (j *judge) judgeBells(r *rest) {
 			continue
 		}
 
-		at := clock(r.Looked.to)
+		at := clock(r.Looked.To)
 		present := n.inBell(r.Looked)
 		shown := 0
 
 		for _, i := range bell {
-			found := i.traces()
+			found := i.Traces
 
-			if found.names(n.id) && present == no {
+			// Without only=event, a recall hides an earlier event, but leaves it in the count.
+			counted := !found.shows(n.id) && n.was(r.Looked, "withdrawn") != no
+
+			if found.names(n.id) && present == no && !counted {
 				j.blame("bell has too much", n, "is in the bell at %s, but was not stored or is gone", at)
 			}
 
@@ -31,26 +34,31 @@ func (j *judge) judgeBells(r *rest) {
 			j.blame("bell repeats", n, "is in the bell %d times at %s", shown, at)
 		}
 
-		covered := slices.ContainsFunc(n.followers(r.Looked.to), func(o *notice) bool { return o.inBell(r.Looked) != no })
-		if present == yes && shown == 0 && !covered && !n.buried(r.Looked.to) {
+		covered := slices.ContainsFunc(n.followers(r.Looked.To), func(o *notice) bool { return o.inBell(r.Looked) != no })
+		if present == yes && shown == 0 && !covered && !n.buried(r.Looked.To) {
 			j.blame("bell lacks", n, "is not in the bell at %s", at)
 		}
 
 		if n.Group != "" && n.stored != no {
 			j.judgeCount(n, bell, r.Looked)
+			j.judgeJoins(n, bell, r.Looked)
 		}
 	}
 }
 
 func (j *judge) judgeItem(n *notice, i item, s span) {
-	for _, version := range i.traces()[n.id] {
+	for _, version := range i.Traces[n.id] {
 		if n.outdated(version, s) {
-			j.blame("bell is outdated", n, "has the text %s at %s", textOf(n.id, version), clock(s.to))
+			j.blame("bell is outdated", n, "has the text %s at %s", textOf(n.id, version), clock(s.To))
 		}
 	}
 
+	if i.hasButtons() != n.Buttons || (n.Group == "" && !n.was(s, "answered").allows(i.Action != "")) {
+		j.blame("bell's buttons", n, "has buttons: %t, and the action %q at %s", i.hasButtons(), i.Action, clock(s.To))
+	}
+
 	if !n.was(s, "read").allows(i.read()) || !n.was(s, "archived").allows(i.Archived) {
-		j.blame("bell's marks", n, "is read: %t, archived: %t at %s", i.read(), i.Archived, clock(s.to))
+		j.blame("bell's marks", n, "is read: %t, archived: %t at %s", i.read(), i.Archived, clock(s.To))
 	}
 }
 
@@ -59,7 +67,7 @@ func (j *judge) judgeCount(n *notice, bell []item, s span) {
 	least := 0
 	most := 0
 
-	for _, o := range append([]*notice{n}, n.peers...) {
+	for _, o := range append([]*notice{n}, n.namesakes...) {
 		if o.id < n.id && o.stored != no {
 			return // the group's first event speaks for it
 		}
@@ -68,7 +76,7 @@ func (j *judge) judgeCount(n *notice, bell []item, s span) {
 			least++
 		}
 
-		if o.inBell(s) != no {
+		if o.inBell(s) != no || o.was(s, "withdrawn") != no {
 			most++
 		}
 	}
@@ -81,6 +89,18 @@ func (j *judge) judgeCount(n *notice, bell []item, s span) {
 	}
 
 	if count < least || count > most {
-		j.blame("bell's count", n, "is in a group that counts %d events at %s, not %d to %d", count, clock(s.to), least, most)
+		j.blame("bell's count", n, "is in a group that counts %d events at %s, not %d to %d", count, clock(s.To), least, most)
+	}
+}
+
+// judgeJoins checks that the events of a key are in one item exactly if they had to join.
+func (j *judge) judgeJoins(n *notice, bell []item, s span) {
+	own := itemNaming(bell, n)
+
+	for _, o := range n.namesakes {
+		other := itemNaming(bell, o)
+		if own >= 0 && other >= 0 && n.id < o.id && !n.sharesItem(o).allows(own == other) {
+			j.blame("bell's groups", n, "is in one item with note-%d: %t, at %s", o.id, own == other, clock(s.To))
+		}
 	}
 }

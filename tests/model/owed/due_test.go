@@ -4,11 +4,13 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"herald/tests/model/site"
 )
 
 const (
 	// maxBackoff is how long after an outage a message may wait for its next attempt.
-	maxBackoff = 2 * time.Hour
+	maxBackoff = site.RetryWithin + 5*time.Minute
 
 	// A message is given up after a day of failures, or after a week in all.
 	giveUpFailing = 23 * time.Hour
@@ -20,17 +22,72 @@ const (
 
 // due returns when n's `after` ends.
 func (n *notice) due() span {
-	return span{n.born.from.Add(n.plan.After - earlySlack), n.born.to.Add(n.plan.After + lateSlack)}
+	return span{n.born.From.Add(n.plan.After - earlySlack), n.born.To.Add(n.plan.After + lateSlack)}
 }
 
 // firstCheck returns the earliest time at which the reader's settings can decide about n. A group's
 // event may be considered for the message of another.
 func (n *notice) firstCheck() time.Time {
-	if len(n.peers) > 0 {
-		return n.born.from
+	first := n.due().From
+
+	for _, o := range n.peers {
+		if o.plan.After > 0 {
+			first = earlier(first, later(n.born.From, o.due().From))
+		}
 	}
 
-	return n.due().from
+	return first
+}
+
+// checks returns the parts of s in which an excuse may have ended n: when it came due, while it could
+// be sent, and when its item had another message. An excuse that comes and goes in between,
+// as in a digest's window, ends nothing. Nor has one after which the timeline still said "pending".
+func (j *judge) checks(n *notice, channel string, s span) []span {
+	for _, r := range j.Rests {
+		i := slices.IndexFunc(r.Timelines[n.user], n.describedBy)
+		if i < 0 || !r.To.Before(s.To) || n.isResend() || len(n.resendsOn(channel, r.Looked)) > 0 {
+			continue
+		}
+
+		o := r.Timelines[n.user][i].Channels[channel]
+		if o.State == "pending" && len(o.Receivers) < 2 {
+			s.From = later(s.From, r.From)
+		}
+	}
+
+	all := []span{{j.clockEnds(n), j.doneBy(n.due().To)}, {j.earliest(n, channel), s.To}}
+
+	for _, m := range j.Messages {
+		named := func(o *notice) bool { return m.Traces.names(o.id) }
+		if m.User == n.user && m.Channel == channel && slices.ContainsFunc(n.peers, named) {
+			all = append(all, j.onItsWay(m, n.born.From))
+		}
+	}
+
+	var found []span
+
+	for _, check := range all {
+		if check.overlaps(s) {
+			found = append(found, span{later(check.From, s.From), earlier(check.To, s.To)})
+		}
+	}
+
+	return found
+}
+
+// clockEnds returns the earliest time at which n is due. Events of a group with the same kind,
+// fallback and urgency share the first one's clock (docs/publishing.md).
+func (j *judge) clockEnds(n *notice) time.Time {
+	due := n.due().From
+
+	for _, o := range n.peers {
+		alike := o.Kind == n.Kind && o.Urgency == n.Urgency && reflect.DeepEqual(o.plan, n.plan)
+		if alike && o.joinedBy(n) != no && j.doneBy(o.due().To).After(n.born.From) {
+			due = earlier(due, o.due().From)
+		}
+	}
+
+	return due
 }
 
 // urgent says whether n passes quiet hours and schedules. Another event may raise its group's urgency.
@@ -45,13 +102,17 @@ func (n *notice) urgent() verdict {
 }
 
 // delays returns the ways in which n may wait once it is due: immediate, digest, daily or weekly.
-func (h *history) delays(n *notice, channel string) []string {
+func (j *judge) delays(n *notice, channel string) []string {
+	return remember(j.delayLists, debt{n, channel}, j.findDelays)
+}
+
+func (h *history) findDelays(n *notice, channel string) []string {
 	own := "immediate"
 	if n.plan.Digest > 0 {
 		own = "digest"
 	}
 
-	if channel != "email" || n.original != nil {
+	if channel != "email" || n.isResend() {
 		return []string{own}
 	}
 
@@ -63,7 +124,7 @@ func (h *history) delays(n *notice, channel string) []string {
 		found = append(found, "immediate")
 	}
 
-	for _, p := range h.settings(n.user, span{n.firstCheck(), h.doneBy(n.due().to)}) {
+	for _, p := range h.settings(n.user, span{n.firstCheck(), h.doneBy(n.due().To)}) {
 		schedule := p.schedule(n.event)
 
 		if schedule == "" {
@@ -90,8 +151,8 @@ func (h *history) delays(n *notice, channel string) []string {
 	return slices.Compact(found)
 }
 
-// closes returns when a delay ends that began at t. If she changes her hour, an open window may
-// follow the old one or the new one. In a new zone it keeps its date and hour (docs/preferences.md).
+// closes returns when a delay ends that began at t.
+// In a new zone a window keeps its date and hour (docs/preferences.md).
 func (h *history) closes(n *notice, delay string, t time.Time) span {
 	switch delay {
 	case "immediate":
@@ -102,23 +163,17 @@ func (h *history) closes(n *notice, delay string, t time.Time) span {
 
 	end := span{never, t}
 
-	settings := h.settings(n.user, span{h.firstPublish(), never})
+	longest := map[string]time.Duration{"daily": 2 * day, "weekly": 8 * day}[delay]
 
-	for i, p := range settings {
-		for _, since := range settings[i:] {
+	for _, p := range h.settings(n.user, span{earlier(t, n.firstCheck()), h.doneBy(t)}) {
+		for _, since := range h.settings(n.user, span{n.firstCheck(), t.Add(longest)}) {
 			next := since.onOwnClock(p.nextDigest(delay, t))
-			end.from = earlier(end.from, later(t, next).Add(-earlySlack))
-			end.to = later(end.to, next)
+			end.From = earlier(end.From, later(t, next).Add(-earlySlack))
+			end.To = later(end.To, next)
 		}
 	}
 
 	return end
-}
-
-func (h *history) firstPublish() time.Time {
-	i := slices.IndexFunc(h.Entries, func(e entry) bool { return e.Do == publish })
-
-	return h.Entries[i].from
 }
 
 // window names the digest windows of n: a registered workspace has its own.
@@ -143,8 +198,8 @@ func (j *judge) companions(n *notice, channel, delay string) []*notice {
 			continue
 		}
 
-		closed, _ := j.deadline(o, channel)
-		if closed != nil && closed.to.Before(n.due().from) {
+		closed := j.deadline(o, channel)
+		if closed != nil && closed.To.Before(n.due().From) {
 			continue
 		}
 
@@ -158,22 +213,18 @@ func (j *judge) companions(n *notice, channel, delay string) []*notice {
 
 // earliest returns the time before which no message may go out for n's sake.
 func (j *judge) earliest(n *notice, channel string) time.Time {
-	due := n.due().from
+	return remember(j.earliests, debt{n, channel}, j.findEarliest)
+}
+
+func (j *judge) findEarliest(n *notice, channel string) time.Time {
+	due := j.clockEnds(n)
 	first := never
 
-	// Events of a group with the same kind, fallback and urgency share the first one's clock (docs/publishing.md).
-	for _, o := range n.peers {
-		alike := o.Kind == n.Kind && o.Urgency == n.Urgency && reflect.DeepEqual(o.plan, n.plan)
-		if alike && o.joinedBy(n) != no && j.doneBy(o.due().to).After(n.born.from) {
-			due = earlier(due, o.due().from)
-		}
-	}
-
 	for _, delay := range j.delays(n, channel) {
-		first = earlier(first, j.closes(n, delay, due).from)
+		first = earlier(first, j.closes(n, delay, due).From)
 
 		for _, o := range j.companions(n, channel, delay) {
-			first = earlier(first, later(due, j.closes(o, delay, o.due().from).from))
+			first = earlier(first, later(due, j.closes(o, delay, o.due().From).From))
 		}
 	}
 
@@ -188,63 +239,114 @@ func (j *judge) passesQuietHours(n *notice, channel string, t time.Time) bool {
 
 	return slices.ContainsFunc(j.delays(n, channel), func(delay string) bool {
 		return slices.ContainsFunc(j.companions(n, channel, delay), func(o *notice) bool {
-			return o.urgent() != no && o.due().from.Before(t)
+			return o.urgent() != no && o.due().From.Before(t)
 		})
 	})
 }
 
-// deadline returns the rest by whose end n must have arrived, unless it is excused. If the history
-// has no such rest yet, it returns the time that is worth waiting for.
-func (h *history) deadline(n *notice, channel string) (*rest, time.Time) {
-	r := h.restAfter(n.due().to)
+// ready returns by when n's own delays have ended. If the history cannot tell yet, it returns the
+// time that is worth waiting for.
+func (j *judge) ready(n *notice, channel string) time.Time {
+	r := j.restAfter(n.due().To)
 	if r == nil {
-		return nil, earlier(n.due().to, n.wakes())
+		return earlier(n.due().To, n.wakes())
 	}
 
 	// A window opens when the gateway finds the fallback due, which after a jump is later than it was.
-	ready := r.from
-	for _, delay := range h.delays(n, channel) {
+	ready := r.From
+	for _, delay := range j.delays(n, channel) {
 		if delay != "immediate" {
-			ready = later(ready, h.closes(n, delay, r.to).to.Add(lateSlack))
+			ready = later(ready, j.closes(n, delay, r.To).To.Add(lateSlack))
 		}
 	}
 
-	for r = h.restAfter(ready); r != nil; r = h.restAfter(r.from.Add(1)) {
-		waits := channel != "webhook" && n.urgent() != yes
-		quiet := waits && h.quiet(n.user, span{r.from.Add(-quietEnd), r.to}) != no
+	return ready
+}
 
-		if !quiet && !h.down(channel, span{r.from.Add(-maxBackoff), r.to}) {
-			return r, ready
+// deadline returns the rest by whose end n must have arrived, unless it is excused. It is nil if
+// the history has no such rest yet.
+func (j *judge) deadline(n *notice, channel string) *rest {
+	return remember(j.deadlines, debt{n, channel}, j.findDeadline)
+}
+
+func (j *judge) findDeadline(n *notice, channel string) *rest {
+	ready := later(n.due().To, j.ready(n, channel))
+
+	for r := j.restAfter(ready); r != nil; r = j.restAfter(r.From.Add(1)) {
+		if !j.hushed(n, channel, r.span) && !j.delayed(channel, r.span) {
+			return r
 		}
 	}
 
-	return nil, ready
+	return nil
+}
+
+// hushed reports whether quiet hours may have held n during s.
+func (j *judge) hushed(n *notice, channel string, s span) bool {
+	return channel != "webhook" && n.urgent() != yes && j.quiet(n.user, span{s.From.Add(-quietEnd), s.To}) != no
+}
+
+// nextDue returns the next time at which something may be sent or stored, or never.
+func nextDue(h *history, now time.Time) time.Time {
+	j := newJudge(h)
+	next := never
+
+	for _, n := range j.notices {
+		if n.stored != no {
+			next = earlier(next, n.wakes())
+		}
+	}
+
+	j.eachDebt(func(n *notice, channel string) {
+		arrived := len(n.resends) == 0 && j.arrival(n, channel, "").Before(never)
+		if arrived || j.deadline(n, channel) != nil {
+			return
+		}
+
+		at := j.ready(n, channel)
+		if at.Before(now) {
+			at = now.Add(time.Minute)
+
+			for at.Sub(now) < day && j.hushed(n, channel, span{at, at}) {
+				at = at.Truncate(time.Hour).Add(time.Hour + 2*quietEnd)
+			}
+
+			if j.delayed(channel, span{now, now}) {
+				at = later(at, now.Add(maxBackoff))
+			}
+		}
+
+		next = earlier(next, at)
+	})
+
+	return later(next, now)
 }
 
 // wakes returns when n is to be stored, if the history does not know yet that it has been.
 func (n *notice) wakes() time.Time {
-	if n.born.to.Before(never) {
+	if n.born.To.Before(never) {
 		return never
 	}
 
-	return n.accepted.to.Add(n.Delay)
+	return n.accepted.To.Add(n.Delay)
 }
 
 // givenUp reports whether n may have failed or waited for too long by t.
 func (j *judge) givenUp(n *notice, channel string, t time.Time) bool {
 	tried := span{j.earliest(n, channel), t}
 	if len(n.peers) > 0 {
-		tried.from = n.born.from
+		tried.From = n.born.From
 	}
 
 	for _, e := range j.Entries {
-		failing := e.Do == outage && e.Channel == channel && j.down(channel, tried)
-		if failing && t.Sub(later(e.from, tried.from)) > giveUpFailing {
+		// A mail server that takes nothing pauses the channel, which counts against no message.
+		pauses := channel == "email" && e.How != "busy"
+
+		failing := e.Do == outage && e.Channel == channel && !pauses && j.down(channel, tried)
+		if failing && j.uptime(span{later(e.From, tried.From), t}) > giveUpFailing {
 			return true
 		}
 	}
 
-	_, ready := j.deadline(n, channel)
-
-	return t.Sub(ready) > giveUpWaiting
+	return t.Sub(j.earliest(n, channel)) > giveUpWaiting
 }

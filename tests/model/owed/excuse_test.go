@@ -1,6 +1,7 @@
 package owed
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -31,6 +32,8 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found[what] = n.was(s, what)
 	}
 
+	found["expired"] = n.was(s, "expired", "ttl ended")
+
 	if n.asksFor(channel) && n.plan.Unless != "read" {
 		found["seen"] = n.was(s, "seen")
 	}
@@ -48,8 +51,10 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	}
 
 	if n.Topics != nil {
+		n = cmp.Or(n.original, n)
+
 		// If she has left and come back, the fallback may have ended or not.
-		stayed := h.member(n, span{n.born.from, s.to}, true)
+		stayed := h.member(n, span{n.born.From, s.To}, true)
 		found["left_topic"] = max(yes-h.member(n, s, true), min(maybe, yes-stayed))
 	}
 
@@ -62,13 +67,13 @@ func (h *history) acked(n *notice, channel string, s span) verdict {
 	}
 
 	// An ack does not cancel a webhook that is being retried (docs/openapi.yaml).
-	due := n.due().from
+	due := n.due().From
 	if n.Group != "" {
-		due = n.born.from
+		due = n.born.From
 	}
 
-	if h.down(channel, span{due, s.to}) {
-		s.from = earlier(s.from, due)
+	if h.down(channel, span{due, s.To}) {
+		s.From = earlier(s.From, due)
 	}
 
 	return n.was(s, "acked", "received")

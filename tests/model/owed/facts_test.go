@@ -10,7 +10,7 @@ import (
 func learnFacts(h *history, all []*notice) {
 	for _, n := range all {
 		for _, e := range h.Entries {
-			if e.from.After(n.accepted.to) && cmp.Or(e.User, n.user) == n.user {
+			if e.From.After(n.accepted.To) && cmp.Or(e.User, n.user) == n.user {
 				n.learnRecall(h, e)
 				n.learnEdit(h, e)
 			}
@@ -25,18 +25,15 @@ func learnFacts(h *history, all []*notice) {
 		}
 	}
 
-	for _, n := range all {
-		n.learnExpiry()
-	}
-
-	for _, e := range h.Entries {
-		learnMark(e, all)
-	}
+	learnItems(h, all)
 
 	for _, n := range all {
 		n.learnCollapse(all)
 		n.learnAcks(h)
-		n.learnResend(h)
+	}
+
+	for _, n := range all {
+		n.learnResends(h)
 	}
 }
 
@@ -55,7 +52,7 @@ func (e entry) selects(n *notice) bool {
 
 func (n *notice) learnRecall(h *history, e entry) {
 	// A scheduled broadcast reaches whoever is a member then.
-	if (e.Do == erase || e.Do == remove) && n.Topics != nil && n.born.from.After(e.to) {
+	if (e.Do == erase || e.Do == remove) && n.Topics != nil && n.born.From.After(e.To) {
 		return
 	}
 
@@ -68,11 +65,11 @@ func (n *notice) learnRecall(h *history, e entry) {
 
 	case e.Do == remove && e.How == "recall" && slices.Contains(n.Topics, e.Topic):
 		// She keeps what another of her topics got too. Whether a deleted one is still hers is open.
-		if h.member(n, span{e.to, e.to}, true) == yes && !h.did(deleteTopic, span{n.accepted.from, e.to}) {
+		if h.member(n, span{e.To, e.To}, true) == yes && !h.did(deleteTopic, span{n.accepted.From, e.To}) {
 			return
 		}
 
-		done := span{e.from, h.doneBy(e.to)}
+		done := span{e.From, h.doneBy(e.To)}
 		n.learnUsersLoss(h, "recalled", done, len(n.Topics) == 1)
 
 	case e.Do == recall && e.How != "item" && e.selects(n):
@@ -80,8 +77,12 @@ func (n *notice) learnRecall(h *history, e entry) {
 		oneEvent := e.Target != 0 || e.Kind != ""
 
 		// A recall that cannot reach an event says so.
-		missed := oneEvent && n.buried(done.to) && e.Warned
+		missed := oneEvent && len(n.namesakes) >= heldEvents && e.Warned
 		sure := !missed && !e.Unsure
+
+		if e.How == "whole" {
+			n.learn("withdrawn", done, sure)
+		}
 
 		if e.User == "" {
 			n.learn("recalled", done, sure)
@@ -94,8 +95,8 @@ func (n *notice) learnRecall(h *history, e entry) {
 // learnUsersLoss is for a request about one user. It leaves a broadcast running, so her copy may
 // still follow while she is a member.
 func (n *notice) learnUsersLoss(h *history, what string, s span, sure bool) {
-	if n.Topics != nil && n.born.to.After(s.from) {
-		sure = sure && h.member(n, span{earlier(s.to, n.born.to), n.born.to}, false) == no
+	if n.Topics != nil && n.born.To.After(s.From) {
+		sure = sure && h.member(n, span{earlier(s.To, n.born.To), n.born.To}, false) == no
 	}
 
 	n.learn(what, s, sure)
@@ -103,8 +104,8 @@ func (n *notice) learnUsersLoss(h *history, what string, s span, sure bool) {
 
 // reachedBy returns when a recall or edit took effect on n.
 func (n *notice) reachedBy(h *history, e entry) span {
-	if n.Topics != nil && e.User == "" {
-		return span{e.from, h.doneBy(e.to)}
+	if n.Topics != nil && e.User == "" && !e.Finished {
+		return span{e.From, h.doneBy(e.To)}
 	}
 
 	return e.span
@@ -118,30 +119,6 @@ func (n *notice) learnEdit(h *history, e entry) {
 	n.edits = append(n.edits, revision{fact{span: n.reachedBy(h, e), sure: !e.Unsure, undone: never}, e.ID})
 }
 
-// learnExpiry lets a group's event end with its item, which has the newest event's ttl.
-func (n *notice) learnExpiry() {
-	lifetime := func(o *notice) span {
-		if o.TTL == 0 {
-			return span{never, never}
-		}
-		return span{o.born.from.Add(o.TTL - earlySlack), o.born.to.Add(o.TTL + lateSlack)}
-	}
-
-	peers := slices.Clone(n.peers)
-	slices.SortFunc(peers, func(a, b *notice) int { return a.born.from.Compare(b.born.from) })
-
-	end := lifetime(n)
-
-	for _, o := range peers {
-		if o.stored != no && n.before(o) != no && o.born.from.Before(end.to) {
-			end.from = earlier(end.from, lifetime(o).from)
-			end.to = later(end.to, lifetime(o).to)
-		}
-	}
-
-	n.learn("expired", end, true)
-}
-
 var markedAs = map[string]string{"readUpTo": "read", "readFilter": "read", "item": "item recalled"}
 
 // learnMark applies a mark, or the recall of a whole item, to all events that the item counts.
@@ -153,7 +130,7 @@ func learnMark(e entry, all []*notice) {
 	// All are decided before any is changed, because a mark closes a group.
 	covered := map[*notice]verdict{}
 	for _, n := range all {
-		if n.user == e.User && n.stored != no && !n.born.from.After(e.to) {
+		if n.user == e.User && n.stored != no && !n.born.From.After(e.To) {
 			covered[n] = n.coveredBy(e)
 		}
 	}
@@ -164,7 +141,13 @@ func learnMark(e entry, all []*notice) {
 		switch {
 		case v == no:
 		case what == "unread":
-			n.undo("read", e)
+			n.undo("read", e, v == yes)
+		case e.How == "readUpTo":
+			n.learn(what, e.span, v == yes)
+			n.learn("seen", e.span, false) // which would outlast marking it as unread
+		case what == "answered":
+			n.learn(what, e.span, v == yes)
+			n.learn("read", e.span, v == yes)
 		case what == "item recalled":
 			n.learn(what, e.span, v == yes)
 			n.learn("recalled", e.span, v == yes)
@@ -174,12 +157,19 @@ func learnMark(e entry, all []*notice) {
 	}
 }
 
-func (n *notice) undo(what string, e entry) {
+func (n *notice) undo(what string, e entry, sure bool) {
 	for i, f := range n.facts {
-		if f.what == what {
-			n.facts[i].undone = earlier(f.undone, e.from)
+		if f.what != what {
+			continue
+		}
+
+		n.facts[i].undone = earlier(f.undone, e.From)
+		if sure && f.over.IsZero() {
+			n.facts[i].over = e.To
 		}
 	}
+
+	n.learn("unread", e.span, sure)
 }
 
 func (n *notice) coveredBy(e entry) verdict {
@@ -202,7 +192,7 @@ func (n *notice) coveredBy(e entry) verdict {
 			continue
 		}
 
-		listed := slices.ContainsFunc(e.Items, func(i item) bool { return i.traces().names(o.id) })
+		listed := slices.ContainsFunc(e.Items, func(i item) bool { return i.Traces.names(o.id) })
 		if !listed && (v != no || (e.How == "readFilter" && e.filters(o.Kind, o.Workspace, o.About))) {
 			return maybe
 		}
@@ -229,7 +219,7 @@ func (s step) filters(kind, workspace, about string) bool {
 }
 
 func (n *notice) countedIn(i item) verdict {
-	found := i.traces()
+	found := i.Traces
 	if found.names(n.id) {
 		return yes
 	}
@@ -238,7 +228,7 @@ func (n *notice) countedIn(i item) verdict {
 		return no
 	}
 
-	for _, o := range n.peers {
+	for _, o := range n.namesakes {
 		if found.shows(o.id) {
 			// An item shows an older event than n only if n was recalled, or is no longer held.
 			return max(n.joinedBy(o), min(o.joinedBy(n), maybe))
@@ -281,13 +271,13 @@ func (n *notice) learnAcks(h *history) {
 			}
 		}
 
-		open := span{opened.from, closed.to}
-		acked := span{later(n.born.from, opened.from), h.doneBy(n.born.to)}
+		open := span{opened.From, closed.To}
+		acked := span{later(n.born.From, opened.From), h.doneBy(n.born.To)}
 
 		// After a restart, a page reconnects when it likes.
-		connected := span{opened.from, acked.to}
-		sure := opened.to.Before(n.born.from) && acked.to.Before(closed.from) &&
-			!h.did(restart, connected) && !h.did(kill, connected) && h.quiet(n.user, n.born) == no
+		connected := span{opened.From, acked.To}
+		dropped := h.did(restart, connected) || h.did(kill, connected) || h.did(stall, connected)
+		sure := opened.To.Before(n.born.From) && acked.To.Before(closed.From) && !dropped && h.quiet(n.user, n.born) == no
 
 		learn := func(s span, sure bool) {
 			n.learn("received", s, sure)
@@ -301,9 +291,9 @@ func (n *notice) learnAcks(h *history) {
 			learn(acked, sure)
 		}
 
-		for _, o := range n.followers(closed.to) {
+		for _, o := range n.followers(closed.To) {
 			if o.Kind == n.Kind && o.born.overlaps(open) {
-				learn(span{later(o.born.from, opened.from), never}, false)
+				learn(span{later(o.born.From, opened.From), never}, false)
 			}
 		}
 	}

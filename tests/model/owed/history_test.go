@@ -2,6 +2,8 @@ package owed
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -17,11 +19,11 @@ const (
 var never = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // A span is the time within which something happened.
-type span struct{ from, to time.Time }
+type span struct{ From, To time.Time }
 
-func (s span) overlaps(o span) bool { return !s.from.After(o.to) && !o.from.After(s.to) }
+func (s span) overlaps(o span) bool { return !s.From.After(o.To) && !o.From.After(s.To) }
 
-func (s span) add(d time.Duration) span { return span{s.from.Add(d), s.to.Add(d)} }
+func (s span) add(d time.Duration) span { return span{s.From.Add(d), s.To.Add(d)} }
 
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
@@ -73,6 +75,7 @@ type history struct {
 	People   map[string][]change
 	Rests    []rest
 	Messages []message
+	Script   []string // what was done and received, for a person to read
 }
 
 // An entry is a step that took effect.
@@ -84,6 +87,8 @@ type entry struct {
 	Broadcast string
 	Items     []item // what a mark or an item's recall was aimed at, as the bell listed it just before
 	Warned    bool
+	Finished  bool // the response to a broadcast's edit or recall says that all copies have followed
+	Refused   bool // a resend got 404
 	Unsure    bool // a first attempt got 503, so the response may not tell what happened
 }
 
@@ -98,6 +103,7 @@ type receipt struct {
 type change struct {
 	span
 	person
+	Step step
 }
 
 // A rest is a wait until the gateway had done all that was due, and what everybody saw afterwards.
@@ -106,6 +112,7 @@ type rest struct {
 	Looked    span
 	Bells     map[string][]item
 	Timelines map[string][]row
+	Summaries map[string]summary
 }
 
 type message struct {
@@ -125,6 +132,8 @@ type item struct {
 	Read      *bool // only if it was marked by itself
 	Archived  bool
 	Message   json.RawMessage
+	Action    string
+	Traces    traces
 	Group     struct {
 		Key    string
 		Count  int
@@ -134,7 +143,7 @@ type item struct {
 
 func (i item) read() bool { return i.Read != nil && *i.Read }
 
-func (i item) traces() traces { return tracesIn(string(i.Message) + string(i.Group.Actors)) }
+func (i item) hasButtons() bool { return strings.Contains(string(i.Message), `"actions"`) }
 
 // A row is an entry of the timeline.
 type row struct {
@@ -146,11 +155,25 @@ type row struct {
 	Channels  map[string]outcome
 }
 
-type outcome struct{ State, Reason string }
+func (r row) shows(event int) bool {
+	return strings.HasPrefix(r.Title, "note-"+strconv.Itoa(event)+".")
+}
+
+type outcome struct {
+	State     string
+	Reason    string
+	Detail    string
+	At        int64 // Unix ms, or 0
+	Receivers map[string]struct{}
+}
+
+// A summary is the timeline's finding about a user's e-mail.
+type summary struct{ Reason, Text string }
 
 // did reports whether such a step was taken within s.
 func (h *history) did(do action, s span) bool {
-	for _, e := range h.Entries {
+	for i := range h.Entries {
+		e := &h.Entries[i]
 		if e.Do == do && e.overlaps(s) {
 			return true
 		}
@@ -161,16 +184,39 @@ func (h *history) did(do action, s span) bool {
 
 // calm reports whether no work of a node that has ended can have been left over after r.
 func (h *history) calm(r *rest) bool {
-	recently := span{r.from.Add(-takeover), r.to}
+	recently := span{r.From.Add(-takeover), r.To}
 
 	return !h.did(kill, recently) && !h.did(restart, recently)
+}
+
+// throttled reports whether a pause or a low rate held the channel's queue at some time in s.
+func (h *history) throttled(channel string, s span) bool {
+	return h.unrepaired(s, func(e *entry) bool { return e.Do == throttle && (e.How == "pause" || channel == "email") })
+}
+
+// delayed reports whether a message may have had to wait in its channel's queue beyond the end of s.
+func (h *history) delayed(channel string, s span) bool {
+	return h.throttled(channel, s) || h.down(channel, span{s.From.Add(-maxBackoff), s.To})
+}
+
+// uptime returns for how much of s a node ran.
+func (h *history) uptime(s span) time.Duration {
+	up := s.To.Sub(s.From)
+
+	for _, e := range h.Entries {
+		if e.Do == restart && e.overlaps(s) {
+			up -= earlier(e.To, s.To).Sub(later(e.From, s.From))
+		}
+	}
+
+	return up
 }
 
 // restAfter returns the first rest by whose end all that was due at t had been done, or nil.
 func (h *history) restAfter(t time.Time) *rest {
 	for i := range h.Rests {
 		r := &h.Rests[i]
-		if !r.from.Before(t) && h.calm(r) {
+		if !r.From.Before(t) && h.calm(r) {
 			return r
 		}
 	}
@@ -185,15 +231,15 @@ func (h *history) doneBy(t time.Time) time.Time {
 		return never
 	}
 
-	return r.to
+	return r.To
 }
 
 // reached returns when the clock first said t or more: it skips the times within a jump, except
 // for the first seconds, which the site may spend on coming to rest.
 func (h *history) reached(t time.Time) time.Time {
 	for _, e := range h.Entries {
-		if e.Do == wait && t.After(e.to.Add(30*time.Second-e.Wait)) && t.Before(e.from.Add(e.Wait)) {
-			return e.from.Add(e.Wait)
+		if e.Do == wait && t.After(e.To.Add(30*time.Second-e.Wait)) && t.Before(e.From.Add(e.Wait)) {
+			return e.From.Add(e.Wait)
 		}
 	}
 
@@ -204,8 +250,8 @@ func (h *history) reached(t time.Time) time.Time {
 // on its way across a rest, because a message that waits is checked again when its turn comes.
 func (h *history) onItsWay(m message, t time.Time) span {
 	for _, r := range h.Rests {
-		if r.to.Before(m.At) {
-			t = later(t, r.from)
+		if r.To.Before(m.At) {
+			t = later(t, r.From)
 		}
 	}
 
@@ -219,18 +265,25 @@ func (h *history) mayRepeat(t time.Time) bool {
 
 // down reports whether the channel's service was unavailable at some time in s.
 func (h *history) down(channel string, s span) bool {
-	down := false
+	return h.unrepaired(s, func(e *entry) bool { return e.Do == outage && e.Channel == channel })
+}
 
-	for _, e := range h.Entries {
+// unrepaired reports whether a trouble had begun, and was not yet repaired, at some time in s.
+func (h *history) unrepaired(s span, trouble func(*entry) bool) bool {
+	found := false
+
+	for i := range h.Entries {
+		e := &h.Entries[i]
+
 		switch {
-		case e.Do == outage && e.Channel == channel && !e.from.After(s.to):
-			down = true
-		case e.Do == repair && e.to.Before(s.from):
-			down = false
+		case trouble(e) && !e.From.After(s.To):
+			found = true
+		case e.Do == repair && e.To.Before(s.From):
+			found = false
 		}
 	}
 
-	return down
+	return found
 }
 
 // settings returns all settings that the user may have had at some time in s.
@@ -239,9 +292,9 @@ func (h *history) settings(user string, s span) []person {
 
 	for _, c := range h.People[user] {
 		switch {
-		case !c.to.After(s.from):
+		case !c.To.After(s.From):
 			found = append(found[:0], c.person)
-		case !c.from.After(s.to):
+		case !c.From.After(s.To):
 			found = append(found, c.person)
 		}
 	}
@@ -262,8 +315,51 @@ func (h *history) held(user string, s span, condition func(person) bool) verdict
 func (h *history) quiet(user string, s span) verdict {
 	var verdicts []verdict
 	for _, p := range h.settings(user, s) {
-		verdicts = append(verdicts, p.General.QuietHours.during(s))
+		verdicts = append(verdicts, max(p.General.QuietHours.during(s), p.App.QuietHours.during(s)))
 	}
 
 	return agreed(verdicts)
 }
+
+// publishOf returns the entry of an event, or the zero value.
+func (h *history) publishOf(event int) entry {
+	for i := range h.Entries {
+		if h.Entries[i].Do == publish && h.Entries[i].ID == event {
+			return h.Entries[i]
+		}
+	}
+
+	return entry{}
+}
+
+// idOf returns the id of a user's copy of an event, or 0 if no receipt, bell or timeline has told it.
+func (h *history) idOf(event int, user string) int64 {
+	e := h.publishOf(event)
+	if id := e.Receipts[user].ID; id != 0 {
+		return id
+	}
+
+	for _, r := range h.Rests {
+		// After a recall, an item has the id of one event and the title of another.
+		if r.To.Before(e.From) || (e.Event.Group != "" && h.recalledWithin(span{e.From, r.To})) {
+			continue
+		}
+
+		for _, i := range r.Bells[user] {
+			if i.Traces.shows(event) {
+				return i.ID
+			}
+		}
+
+		for _, row := range r.Timelines[user] {
+			ofBroadcast := e.Broadcast != "" && row.Broadcast == e.Broadcast
+			if row.ID != 0 && (ofBroadcast || row.shows(event)) {
+				return row.ID
+			}
+		}
+	}
+
+	return 0
+}
+
+func (h *history) recalledWithin(s span) bool { return h.did(recall, s) || h.did(remove, s) }

@@ -2,7 +2,6 @@ package owed
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,21 +17,71 @@ type fault struct {
 
 func (f fault) String() string { return f.rule + ": " + f.detail }
 
+func (f fault) sameAs(o fault) bool {
+	return f.rule == o.rule && f.user == o.user && f.event == o.event
+}
+
 // A judge holds a history against the five sentences of docs/concepts.md. It predicts no message:
 // where a race or the manual leaves something open, it allows both outcomes.
 type judge struct {
 	*history
 	notices []*notice
 	faults  []fault
+
+	items  [][][]*notice      // by message; see itemsOf
+	causes map[line][]*notice // the fallbacks and resends for whose sake a message may have had an event's item
+
+	// Of the debts, some must arrive and some must not. The others are open, and either is accepted.
+	debts int
+	open  []string // why each is
+
+	delayLists map[debt][]string
+	earliests  map[debt]time.Time
+	deadlines  map[debt]*rest
 }
 
-func newJudge(h *history) *judge { return &judge{history: h, notices: noticesOf(h)} }
+// A debt is a fallback or resend on one channel.
+type debt struct {
+	*notice
+	channel string
+}
 
-func faultsOf(h *history) []fault {
+// A line is an event in the message with an index.
+type line struct{ message, event int }
+
+func remember[T any](known map[debt]T, d debt, find func(*notice, string) T) T {
+	if _, ok := known[d]; !ok {
+		known[d] = find(d.notice, d.channel)
+	}
+
+	return known[d]
+}
+
+func newJudge(h *history) *judge {
+	j := &judge{
+		history:    h,
+		notices:    noticesOf(h),
+		causes:     map[line][]*notice{},
+		delayLists: map[debt][]string{},
+		earliests:  map[debt]time.Time{},
+		deadlines:  map[debt]*rest{},
+	}
+
+	for _, m := range h.Messages {
+		j.items = append(j.items, j.itemsOf(m))
+	}
+
+	return j
+}
+
+func faultsOf(h *history) []fault { return judged(h).faults }
+
+func judged(h *history) *judge {
 	j := newJudge(h)
 
 	j.judgeReceipts()
-	j.judgeUnsubscribes()
+	j.judgeResponses()
+	j.judgeChoices()
 
 	for i := range h.Rests {
 		j.judgeBells(&h.Rests[i])
@@ -43,12 +92,13 @@ func faultsOf(h *history) []fault {
 	}
 
 	j.eachDebt(j.judgeDebt)
+	j.judgeThrottles()
 
 	for i := range h.Rests {
 		j.judgeTimelines(&h.Rests[i])
 	}
 
-	return j.faults
+	return j
 }
 
 // blame reports a fault, once for each rule and notice.
@@ -74,27 +124,29 @@ func (j *judge) eachDebt(do func(n *notice, channel string)) {
 			do(n, channel)
 		}
 
-		if n.resent != nil {
-			do(n.resent, n.resent.plan.Via[0])
+		for _, again := range n.resends {
+			do(again, again.plan.Via[0])
 		}
 	}
 }
 
 // judgeDebt checks sentences 1 and 4: what nothing can have excused has arrived by its deadline.
 func (j *judge) judgeDebt(n *notice, channel string) {
-	r, _ := j.deadline(n, channel)
-	if r == nil || n.stored != yes {
+	j.debts++
+
+	r := j.deadline(n, channel)
+	if r == nil {
+		j.leaveOpen(n, channel, never, "no deadline")
 		return
 	}
 
-	pending := span{n.firstCheck(), r.to}
-	if len(j.excuses(n, channel, pending).atLeast(maybe)) > 0 || j.givenUp(n, channel, r.to) {
+	pending := span{n.firstCheck(), r.To}
+	if doubt := j.doubt(n, channel, pending); doubt != "" {
+		j.leaveOpen(n, channel, r.To, doubt)
 		return
 	}
 
-	if n.onlyCounted(r.to) {
-		return
-	}
+	j.judgeCounted(n, channel)
 
 	// An e-mail may go to any address that she had meanwhile. A push goes to each device that she kept.
 	receivers := []string{""}
@@ -107,9 +159,50 @@ func (j *judge) judgeDebt(n *notice, channel string) {
 
 		switch {
 		case at.Equal(never):
-			j.blame("lost", n, "was owed by %s at %s, and never came %s", channel, clock(r.to), to)
-		case at.After(r.Looked.to):
-			j.blame("late", n, "was owed by %s at %s, and came at %s", channel, clock(r.to), clock(at))
+			j.blame("lost", n, "was owed by %s at %s, and never came %s", channel, clock(r.To), to)
+		case at.After(r.Looked.To):
+			j.blame("late", n, "was owed by %s at %s, and came at %s", channel, clock(r.To), clock(at))
+		}
+	}
+}
+
+// doubt returns why n may not have been owed throughout s, or "".
+func (j *judge) doubt(n *notice, channel string, s span) string {
+	var excused []string
+	for _, check := range j.checks(n, channel, s) {
+		excused = append(excused, j.excuses(n, channel, check).atLeast(maybe)...)
+	}
+
+	switch {
+	case n.stored != yes:
+		return "perhaps not stored"
+	case len(excused) > 0:
+		return excused[0]
+	case j.givenUp(n, channel, s.To):
+		return "given up"
+	case n.onlyCounted(s.To):
+		return "only counted"
+	default:
+		return ""
+	}
+}
+
+// leaveOpen counts a debt that need not arrive by the end, unless any message for it would be a fault too.
+func (j *judge) leaveOpen(n *notice, channel string, end time.Time, why string) {
+	from := j.earliest(n, channel)
+
+	for _, r := range j.Rests {
+		if r.To.Before(from) || r.To.After(end) {
+			continue
+		}
+
+		s := span{j.reached(from), r.To}
+		from = later(from, r.From)
+
+		held := j.quiet(n.user, s) == yes && !j.passesQuietHours(n, channel, s.To)
+		if !held && !j.blocked(channel, s) && len(j.excuses(n, channel, s).atLeast(yes)) == 0 {
+			j.open = append(j.open, why)
+			return
 		}
 	}
 }
@@ -124,19 +217,37 @@ func (j *judge) keptReceivers(user, channel string, s span) []string {
 
 // arrival returns when the first message that stands for n reached the receiver, or any if it is "".
 func (j *judge) arrival(n *notice, channel, to string) time.Time {
-	for _, m := range j.Messages {
-		if m.User == n.user && m.Channel == channel && (to == "" || m.To == to) && j.carries(m, n) {
+	counted := never
+
+	for i, m := range j.Messages {
+		if m.User != n.user || m.Channel != channel || (to != "" && m.To != to) {
+			continue
+		}
+
+		if j.carries(i, n) && j.pays(i, n) {
 			return m.At
+		}
+
+		if j.mayCount(i, n) {
+			counted = earlier(counted, m.At)
 		}
 	}
 
-	return never
+	return counted
 }
 
-// carries reports whether m shows n, or may count it in its group. Only an e-mail about one group
+// pays reports whether a message may be n's: a resend and a fallback do not stand in for each other.
+func (j *judge) pays(index int, n *notice) bool {
+	causes := j.causes[line{index, n.id}]
+
+	return len(causes) == 0 || slices.ContainsFunc(causes, func(o *notice) bool { return o.isResend() == n.isResend() })
+}
+
+// carries reports whether a message shows n, or may count it in its group. Only an e-mail about one group
 // lists that group's earlier events.
-func (j *judge) carries(m message, n *notice) bool {
-	if m.At.Before(n.born.from) {
+func (j *judge) carries(index int, n *notice) bool {
+	m := j.Messages[index]
+	if m.At.Before(n.born.From) {
 		return false
 	}
 
@@ -145,7 +256,7 @@ func (j *judge) carries(m message, n *notice) bool {
 	}
 
 	shown := func(o *notice) bool { return m.Traces.shows(o.id) }
-	listsEvents := m.Channel == "email" && len(j.itemsOf(m)) == 1
+	listsEvents := m.Channel == "email" && len(j.items[index]) == 1
 
 	if n.buried(m.At) {
 		return slices.ContainsFunc(n.peers, func(o *notice) bool { return shown(o) && (!listsEvents || o.Kind == n.Kind) })
@@ -177,7 +288,7 @@ func (j *judge) itemsOf(m message) [][]*notice {
 // judgeMessage checks sentence 3, and that each item of a message was owed, due, and not sent before.
 func (j *judge) judgeMessage(index int) {
 	m := j.Messages[index]
-	items := j.itemsOf(m)
+	items := j.items[index]
 
 	if len(items) == 0 {
 		detail := fmt.Sprintf("%s got a message by %s at %s that shows no event", m.To, m.Channel, clock(m.At))
@@ -191,8 +302,9 @@ func (j *judge) judgeMessage(index int) {
 		}
 
 		for _, n := range item {
-			if n.resentOn(m.Channel, span{m.At, m.At}) {
-				n = n.resent // less excuses a resend than a fallback
+			resent := func(o *notice) bool { return o.isResend() && o.Kind == n.Kind }
+			if slices.ContainsFunc(j.causes[line{index, n.id}], resent) {
+				n = n.asResend(m.Channel, n.born) // less excuses a resend than a fallback
 			}
 
 			j.judgeLine(m, n, j.onItsWay(m, since))
@@ -214,18 +326,23 @@ func (j *judge) judgeCause(index int, item []*notice) (time.Time, bool) {
 	var objections []string
 
 	candidates := append([]*notice{newest}, newest.peers...)
-	if newest.resent != nil {
-		candidates = append(candidates, newest.resent)
+	for _, n := range item {
+		candidates = append(candidates, n.resends...)
 	}
 
 	for _, n := range candidates {
-		if n != newest && (!n.asksFor(m.Channel) || n.born.from.After(m.At)) {
+		if n != newest && (!n.asksFor(m.Channel) || n.born.From.After(m.At)) {
 			continue
 		}
 
 		broken, objection := j.objection(index, n)
 		if broken == "" {
 			since = earlier(since, j.earliest(n, m.Channel))
+
+			for _, o := range item {
+				j.causes[line{index, o.id}] = append(j.causes[line{index, o.id}], n)
+			}
+
 			continue
 		}
 
@@ -270,29 +387,46 @@ func (j *judge) objection(index int, n *notice) (rule, detail string) {
 		return "quiet hours", "had to wait for the end of quiet hours"
 	}
 
-	spare := n.mayComeTwice(m)
-
-	for _, first := range j.Messages[:index] {
-		same := first.User == m.User && first.Channel == m.Channel && (first.To == m.To || m.Channel == "email")
-		if !same || !first.Traces.names(n.id) || j.mayRepeat(first.At) {
-			continue
-		}
-
-		if !spare {
-			return "repeated", "had come at " + clock(first.At)
-		}
-
-		spare = false
+	if at := j.paidBefore(index, n); at.Before(never) {
+		return "repeated", "had come at " + clock(at)
 	}
 
 	return "", ""
+}
+
+// paidBefore returns when an earlier message must have been n's, because resends cannot explain them all, or never.
+func (j *judge) paidBefore(index int, n *notice) time.Time {
+	m := j.Messages[index]
+	others := map[*notice]bool{}
+	count := 0
+
+	for i, first := range j.Messages[:index] {
+		same := first.User == m.User && first.Channel == m.Channel && (first.To == m.To || m.Channel == "email")
+		if !same || !first.Traces.names(n.id) || first.At.Before(n.born.From) || j.mayRepeat(first.At) {
+			continue
+		}
+
+		count++
+
+		for _, o := range j.causes[line{i, n.id}] {
+			if o != n && (o.isResend() || n.isResend()) {
+				others[o] = true
+			}
+		}
+
+		if count > len(others) {
+			return first.At
+		}
+	}
+
+	return never
 }
 
 // judgeLine checks one event that a message names, which in a group need not be due itself.
 func (j *judge) judgeLine(m message, n *notice, decided span) {
 	came := fmt.Sprintf("came by %s at %s", m.Channel, clock(m.At))
 
-	if n.stored == no || m.At.Before(n.born.from) {
+	if n.stored == no || m.At.Before(n.born.From) {
 		j.blame("not hers", n, "%s, but was not to be stored for her by then", came)
 		return
 	}
@@ -320,56 +454,4 @@ func (j *judge) judgeReceipts() {
 			j.blame("receipt", n, "got the receipt %+v, which her settings contradict", n.receipt)
 		}
 	}
-}
-
-// judgeUnsubscribes checks the stored preferences, which the other rules take as they are: an
-// unsubscribe stops the e-mail that it names and no other, until a step is meant to end it.
-func (j *judge) judgeUnsubscribes() {
-	for _, user := range slices.Sorted(maps.Keys(j.People)) {
-		var before person
-
-		for _, c := range j.People[user] {
-			for _, kind := range kinds {
-				for _, workspace := range append([]string{""}, workspaces...) {
-					wanted := c.wants(j.setup, kind, workspace, "email")
-					stopped := slices.ContainsFunc(c.Unsubscribes, func(s scope) bool { return s.covers(kind, workspace) })
-					added := len(c.Unsubscribes) > len(before.Unsubscribes)
-
-					ignored := stopped && wanted && !j.locked(kind, "email")
-					spilled := added && !stopped && wanted != before.wants(j.setup, kind, workspace, "email")
-
-					if ignored || spilled {
-						detail := fmt.Sprintf("at %s, %s's e-mail of %s in %q is on: %t, with the unsubscribes %+v",
-							clock(c.to), user, kind, workspace, wanted, c.Unsubscribes)
-						j.faults = append(j.faults, fault{rule: "unsubscribe", user: user, detail: detail})
-
-						return
-					}
-				}
-			}
-
-			before = c.person
-		}
-	}
-}
-
-// nextDue returns the next time at which something may be sent or stored, or never.
-func nextDue(h *history) time.Time {
-	j := newJudge(h)
-	next := never
-
-	for _, n := range j.notices {
-		if n.stored != no {
-			next = earlier(next, n.wakes())
-		}
-	}
-
-	j.eachDebt(func(n *notice, channel string) {
-		r, ready := j.deadline(n, channel)
-		if r == nil && j.arrival(n, channel, "").Equal(never) {
-			next = earlier(next, ready)
-		}
-	})
-
-	return next
 }

@@ -3,24 +3,31 @@
 //
 // A seed gives a list of steps (generate), which are played through the public API without waiting
 // for the gateway (play) and leave a history. From it alone the judge works out what is known of each
-// user's copy of each event (notice, member, facts), when it is due (due) and what excuses it
+// user's copy of each event (notice, member, facts, group), when it is due (due) and what excuses it
 // (excuse), and holds the messages, the bell and the timeline against that. A life with a fault is
 // shrunk, and printed as requests.
 //
 // The judge follows the manual, never the gateway's code. If they disagree, fix the gateway. Only a
 // rule that the manual states on purpose may become an exception here.
 //
-//	go test ./tests/model/owed -run Lives -owed.seeds=17
-//	go test ./tests/model/owed -run Lives -owed.seeds=1-40 -owed.release=0.7.0 -owed.shrink=0
+//	go test ./tests/model/owed -run TestLives -owed.seeds=17
+//	go test ./tests/model/owed -run TestLives -owed.seeds=1-40 -owed.release=0.7.0 -owed.shrink=0
+//	go test ./tests/model/owed -run TestLives -owed.seeds=1-60 -owed.program=/tmp/gateway -owed.env=PLANT=3 -owed.first
+//
+// To work on the judge, keep the histories with -owed.save=DIR, and judge them again with -owed.load=DIR.
 package owed
 
 import (
 	"cmp"
+	"encoding/json"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"herald/internal/testing/gatewaytest"
@@ -28,68 +35,152 @@ import (
 )
 
 var (
-	seedsFlag   = flag.String("owed.seeds", "1-10", "the seeds, such as 7 or 1-200,305")
-	stepsFlag   = flag.Int("owed.steps", 60, "the steps of a life")
+	seedsFlag   = flag.String("owed.seeds", "1-5", "the seeds, such as 7 or 1-200,305")
+	stepsFlag   = flag.Int("owed.steps", 60, "the steps after which a life begins no further scene")
 	clusterFlag = flag.Int("owed.cluster", 0, "run every nth seed on a Redis Cluster")
 	killsFlag   = flag.Int("owed.kills", 0, "kill nodes in every nth seed, one after those on a Cluster")
 	releaseFlag = flag.String("owed.release", "", "run this release instead of the checkout")
 	programFlag = flag.String("owed.program", "", "run this gateway, built with the movable clock")
+	envFlag     = flag.String("owed.env", "", "more variables for the gateway, such as 'A=1 B=2'")
+	coverFlag   = flag.String("owed.cover", "", "the directory for the counters of a program that was built with -cover")
+	firstFlag   = flag.Bool("owed.first", false, "begin no seed after one has failed, and shrink nothing")
 	shrinkFlag  = flag.Int("owed.shrink", 60, "how many plays may be spent on shrinking a life; 0 prints it whole")
-	ruleFlag    = flag.String("owed.rule", "", "shrink the first fault whose description contains this")
+	ruleFlag    = flag.String("owed.rule", "", "report only the faults whose description contains this")
+	saveFlag    = flag.String("owed.save", "", "write each seed's history to this directory")
+	loadFlag    = flag.String("owed.load", "", "judge the histories in this directory instead of playing")
 )
 
 func TestMain(m *testing.M) { gatewaytest.Main(m) }
 
-func TestLivesGetWhatTheyAreOwed(t *testing.T) {
+func TestLivesGetWhatTheyAreOwed(t *testing.T) { simulateSeeds(t, *seedsFlag) }
+
+func TestIntegrationMoreLivesGetWhatTheyAreOwed(t *testing.T) { simulateSeeds(t, "6-60") }
+
+func simulateSeeds(t *testing.T, list string) {
 	if testing.Short() {
 		t.Skip("starts gateways")
 	}
 
-	for _, seed := range parseSeeds(t, *seedsFlag) {
+	var total tally
+	t.Cleanup(func() { t.Log(&total) })
+
+	anyFailed := t.Failed
+
+	for _, seed := range parseSeeds(t, list) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 
+			if *firstFlag && anyFailed() {
+				t.Skip("another seed has failed")
+			}
+
 			cluster := *clusterFlag > 0 && seed%*clusterFlag == 0
 			kills := *killsFlag > 0 && (seed-1)%*killsFlag == 0
+			l := generate(uint64(seed), *stepsFlag, cluster, kills)
 
-			simulate(t, generate(uint64(seed), *stepsFlag, cluster, kills))
+			j := judged(historyOf(t, seed, l))
+			t.Logf("%d steps, %d rests, %d messages", len(l.Steps), len(j.Rests), len(j.Messages))
+			total.add(j)
+
+			report(t, l, j)
 		})
 	}
 }
 
-func simulate(t *testing.T, l life) {
-	options := site.Options{Release: *releaseFlag, Program: *programFlag}
+func siteOptions() site.Options {
+	return site.Options{Release: *releaseFlag, Program: *programFlag, CoverDir: *coverFlag, Env: strings.Fields(*envFlag)}
+}
 
-	h, script := play(t, l, options)
-	t.Logf("%d steps, %d rests, %d messages", len(l.Steps), len(h.Rests), len(h.Messages))
+func historyOf(t *testing.T, seed int, l life) *history {
+	name := fmt.Sprint(seed, ".json")
 
-	faults := faultsOf(h)
+	if *loadFlag != "" {
+		text, err := os.ReadFile(filepath.Join(*loadFlag, name))
+		must(t, err)
+
+		var h history
+		must(t, json.Unmarshal(text, &h))
+
+		return &h
+	}
+
+	h := play(t, l, siteOptions())
+
+	if *saveFlag != "" {
+		text, err := json.Marshal(h)
+		must(t, err)
+		must(t, os.MkdirAll(*saveFlag, 0o750))
+		must(t, os.WriteFile(filepath.Join(*saveFlag, name), text, 0o600))
+	}
+
+	return h
+}
+
+// report fails the test for each fault, and prints the shortest life that it finds for the first.
+func report(t *testing.T, l life, j *judge) {
+	faults := slices.DeleteFunc(j.faults, func(f fault) bool { return !strings.Contains(f.String(), *ruleFlag) })
+	if len(faults) == 0 {
+		return
+	}
+
 	for _, f := range faults {
 		t.Error(f)
 	}
 
-	at := slices.IndexFunc(faults, func(f fault) bool { return strings.Contains(f.String(), *ruleFlag) })
-	if at < 0 {
-		return
+	budget := *shrinkFlag
+	if *firstFlag || *loadFlag != "" {
+		budget = 0
 	}
 
-	found := faults[at]
+	found := faults[0]
 
-	l = shrink(l, found, *shrinkFlag, func(candidate life) bool {
-		h, played := play(t, candidate, options)
+	shrink(l, found, budget, func(candidate life) bool {
+		again := judged(play(t, candidate, siteOptions()))
 
-		for _, f := range faultsOf(h) {
-			if f.rule == found.rule && f.user == found.user && f.event == found.event {
-				found = f
-				script = played
-				return true
-			}
+		i := slices.IndexFunc(again.faults, found.sameAs)
+		if i >= 0 {
+			found = again.faults[i]
+			j = again
 		}
 
-		return false
+		return i >= 0
 	})
 
-	t.Errorf("%s\nwith %+v:\n%s", found, l.setup, strings.Join(script, "\n"))
+	t.Errorf("%s\nwith %+v:\n%s", found, j.setup, strings.Join(j.Script, "\n"))
+}
+
+// A tally says how much of several lives the judge has left open.
+type tally struct {
+	mu    sync.Mutex
+	debts int
+	open  []string
+}
+
+func (t *tally) add(j *judge) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.debts += j.debts
+	t.open = append(t.open, j.open...)
+}
+
+func (t *tally) String() string {
+	reasons := map[string]int{}
+	for _, why := range t.open {
+		reasons[why]++
+	}
+
+	share := 100 * float64(len(t.open)) / float64(max(1, t.debts))
+
+	return fmt.Sprintf("of %d fallbacks and resends, by reader and channel, %.1f%% may arrive or not: %v", t.debts, share, reasons)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func parseSeeds(t *testing.T, list string) []int {

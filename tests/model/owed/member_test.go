@@ -21,7 +21,7 @@ func (h *history) memberOf(topic string, n *notice, s span, forFallback bool) ve
 	deleted := no // since the broadcast began
 
 	for _, e := range h.Entries {
-		if e.from.After(s.to) {
+		if e.From.After(s.To) {
 			break
 		}
 
@@ -55,7 +55,7 @@ func (h *history) memberOf(topic string, n *notice, s span, forFallback bool) ve
 			continue
 		}
 
-		if !e.to.After(s.from) {
+		if !e.To.After(s.From) {
 			states = nil
 		}
 

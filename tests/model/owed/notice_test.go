@@ -23,11 +23,16 @@ type notice struct {
 	stored   verdict
 	sighted  bool
 
-	peers []*notice // the user's other events with the same group key, thing and workspace
+	serial int64 // its id in the inbox, or 0 if that is not known
+
+	namesakes []*notice           // the user's other events with the same group key, thing and workspace
+	peers     []*notice           // those that may share its item
+	joins     map[*notice]verdict // see joinedBy
+
 	facts []fact
 	edits []revision
 
-	resent   *notice // its resend
+	resends  []*notice
 	original *notice // of a resend
 }
 
@@ -36,7 +41,8 @@ type fact struct {
 	span
 	what   string
 	sure   bool
-	undone time.Time
+	undone time.Time // when it may first have been undone
+	over   time.Time // when it had certainly been undone; zero if it was not
 }
 
 type revision struct {
@@ -55,9 +61,9 @@ func (n *notice) learn(what string, s span, sure bool) {
 
 func (f fact) during(s span) verdict {
 	switch {
-	case f.from.After(s.to):
+	case f.From.After(s.To), !f.over.IsZero() && f.over.Before(s.From):
 		return no
-	case f.sure && !f.to.After(s.from) && f.undone.After(s.to):
+	case f.sure && !f.To.After(s.From) && f.undone.After(s.To):
 		return yes
 	default:
 		return maybe
@@ -93,27 +99,25 @@ func (n *notice) before(o *notice) verdict {
 
 	switch {
 	case sharesTopic && n.Delay == 0 && o.Delay == 0:
-		return verdictOf(n.accepted.from.Before(o.accepted.from))
+		return verdictOf(n.accepted.From.Before(o.accepted.From))
+	case n.serial != 0 && o.serial != 0:
+		return verdictOf(n.serial < o.serial)
 	case n.born.overlaps(o.born):
 		return maybe
 	default:
-		return verdictOf(n.born.to.Before(o.born.from))
+		return verdictOf(n.born.To.Before(o.born.From))
 	}
 }
 
-// joinedBy says whether the peer o was counted in the same item as n, after it.
-func (n *notice) joinedBy(o *notice) verdict {
-	open := yes - n.was(o.born, "read", "archived", "item recalled", "expired", "erased")
-
-	return min(n.before(o), o.stored, open)
-}
+// joinedBy says whether o was counted in the same item as n, after it.
+func (n *notice) joinedBy(o *notice) verdict { return n.joins[o] }
 
 // followers returns the peers that may have joined n's item by t.
 func (n *notice) followers(t time.Time) []*notice {
 	var found []*notice
 
 	for _, o := range n.peers {
-		if !o.born.from.After(t) && n.joinedBy(o) != no {
+		if !o.born.From.After(t) && n.joinedBy(o) != no {
 			found = append(found, o)
 		}
 	}
@@ -172,7 +176,7 @@ func noticesOf(h *history) []*notice {
 		for _, o := range all {
 			same := n.user == o.user && n.Group == o.Group && n.About == o.About && n.Workspace == o.Workspace
 			if same && n != o && n.Group != "" && o.stored != no {
-				n.peers = append(n.peers, o)
+				n.namesakes = append(n.namesakes, o)
 			}
 		}
 	}
@@ -192,14 +196,16 @@ func newNotice(h *history, e entry, user string) *notice {
 		plan:      h.fallbackOf(e.Event),
 		accepted:  e.span,
 		born:      e.span,
+		serial:    h.idOf(e.ID, user),
+		joins:     map[*notice]verdict{},
 	}
 
 	switch {
 	case n.Delay > 0:
 		due := e.add(n.Delay)
-		n.born = span{h.reached(due.from.Add(-earlySlack)), h.doneBy(due.to.Add(lateSlack))}
+		n.born = span{h.reached(due.From.Add(-earlySlack)), h.doneBy(due.To.Add(lateSlack))}
 	case n.Topics != nil:
-		n.born.to = h.doneBy(e.to)
+		n.born.To = h.doneBy(e.To)
 	}
 
 	n.sight(h)
@@ -219,9 +225,9 @@ func newNotice(h *history, e entry, user string) *notice {
 func (n *notice) sight(h *history) {
 	look := func(items []item, at time.Time) {
 		for _, i := range items {
-			if at.After(n.born.from) && i.traces().names(n.id) {
+			if at.After(n.born.From) && i.Traces.names(n.id) {
 				n.sighted = true
-				n.born.to = earlier(n.born.to, at)
+				n.born.To = earlier(n.born.To, at)
 			}
 		}
 	}
@@ -230,15 +236,21 @@ func (n *notice) sight(h *history) {
 		return
 	}
 
+	// An id is at least the time at which it was given.
+	if stored := time.UnixMilli(n.serial + 1); stored.After(n.born.From) {
+		n.sighted = true
+		n.born.To = earlier(n.born.To, stored)
+	}
+
 	for _, r := range h.Rests {
 		if !n.sighted {
-			look(r.Bells[n.user], r.Looked.to)
+			look(r.Bells[n.user], r.Looked.To)
 		}
 	}
 
 	for _, e := range h.Entries {
 		if e.User == n.user {
-			look(e.Items, e.to)
+			look(e.Items, e.To)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package owed
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -64,8 +65,8 @@ var zones = map[string]*time.Location{
 type person struct {
 	General    preferences
 	Workspaces map[string]preferences
-	AppMuted   []string
-	Mutes      map[thing]bool
+	App        preferences
+	Mutes      map[string]bool // by thingOf
 
 	// Unsubscribes are those that no later step was meant to end.
 	Unsubscribes []scope
@@ -78,13 +79,13 @@ type person struct {
 	Ended      bool              // a push service has dropped one of her devices
 }
 
-type thing struct{ workspace, about string }
+func thingOf(workspace, about string) string { return workspace + " " + about }
 
 // A scope selects e-mail. An empty field selects all.
-type scope struct{ kind, workspace string }
+type scope struct{ Kind, Workspace string }
 
 func (s scope) covers(kind, workspace string) bool {
-	return cmp.Or(s.kind, kind) == kind && cmp.Or(s.workspace, workspace) == workspace
+	return cmp.Or(s.Kind, kind) == kind && cmp.Or(s.Workspace, workspace) == workspace
 }
 
 type preferences struct {
@@ -93,6 +94,13 @@ type preferences struct {
 	EmailSchedule map[string]string
 	DigestAt      string
 	QuietHours    quietHours
+}
+
+func preferencesIn(body string) preferences {
+	var p preferences
+	_ = json.Unmarshal([]byte(body), &p) // the generator has encoded it
+
+	return p
 }
 
 type quietHours struct{ From, To, Timezone string }
@@ -132,11 +140,11 @@ func (p person) wants(s setup, kind, workspace, channel string) bool {
 }
 
 func (p person) muted(s setup, e event) bool {
-	if p.Mutes[thing{e.Workspace, e.About}] && !s.ignoresMutes(e.Kind) {
+	if p.Mutes[thingOf(e.Workspace, e.About)] && !s.ignoresMutes(e.Kind) {
 		return true
 	}
 
-	return matchesAny(p.AppMuted, e.Kind) || !p.wants(s, e.Kind, e.Workspace, "inbox")
+	return matchesAny(p.App.Muted, e.Kind) || !p.wants(s, e.Kind, e.Workspace, "inbox")
 }
 
 // schedule returns immediate, daily, weekly, or "" if she has chosen none.
@@ -197,10 +205,10 @@ func (q quietHours) during(s span) verdict {
 		return no
 	}
 
-	begins := nextTime(q.From, zones[q.Timezone], s.from.Add(-earlySlack))
-	ends := nextTime(q.To, zones[q.Timezone], s.from.Add(-earlySlack))
+	begins := nextTime(q.From, zones[q.Timezone], s.From.Add(-earlySlack))
+	ends := nextTime(q.To, zones[q.Timezone], s.From.Add(-earlySlack))
 
-	if earlier(begins, ends).Before(s.to.Add(earlySlack)) {
+	if earlier(begins, ends).Before(s.To.Add(earlySlack)) {
 		return maybe
 	}
 

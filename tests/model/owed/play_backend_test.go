@@ -50,8 +50,13 @@ func refOf(event int) string {
 	return fmt.Sprint("ref", event)
 }
 
-func messageOf(event, version int) object {
-	return object{"title": textOf(event, version), "text": textOf(event, version)}
+func messageOf(id, version int, e event) object {
+	message := object{"title": textOf(id, version), "text": textOf(id, version)}
+	if e.Buttons {
+		message["actions"] = []object{{"id": "accept", "label": "Accept"}}
+	}
+
+	return message
 }
 
 // requestOf returns the body of a publish at the time now.
@@ -64,7 +69,7 @@ func requestOf(id int, e event, now time.Time) json.RawMessage {
 		"collapseKey": e.Collapse,
 		"urgency":     e.Urgency,
 		"ttl":         e.TTL.String(),
-		"message":     messageOf(id, 0),
+		"message":     messageOf(id, 0, e),
 		"fallback": encode(object{
 			"after":  e.Fallback.After.String(),
 			"digest": e.Fallback.Digest.String(),
@@ -114,7 +119,7 @@ type published struct {
 
 func (p *player) publish(e *entry) bool {
 	path := "/notify"
-	body := string(requestOf(e.ID, e.Event, e.from))
+	body := string(requestOf(e.ID, e.Event, e.From))
 
 	batch := e.Event.Batch && e.Event.Topics == nil
 	if batch {
@@ -151,16 +156,15 @@ func (p *player) publish(e *entry) bool {
 
 // pathOf returns the path of the step's target by the id that its publish returned, or "".
 func (p *player) pathOf(e *entry) string {
-	i := slices.IndexFunc(p.Entries, func(o entry) bool { return o.Do == publish && o.ID == e.Target })
-	if i < 0 || p.Entries[i].Event.Ephemeral {
+	target := p.publishOf(e.Target)
+	if target.Event.Ephemeral {
 		return ""
 	}
 
-	target := p.Entries[i]
 	receipt := target.Receipts[e.User]
 
 	only := ""
-	if e.Do == recall && target.Event.Group != "" {
+	if e.Do == recall && e.How == "id" && target.Event.Group != "" {
 		only = "?only=event"
 	}
 
@@ -191,7 +195,9 @@ func (p *player) edit(e *entry) bool {
 		path = "/notifications" + e.thingQuery()
 	}
 
-	return p.revise(e, "PATCH", path, string(encode(object{"message": messageOf(e.Target, e.ID)})))
+	message := messageOf(e.Target, e.ID, p.publishOf(e.Target).Event)
+
+	return p.revise(e, "PATCH", path, string(encode(object{"message": message})))
 }
 
 func (p *player) recall(e *entry) bool {
@@ -199,6 +205,8 @@ func (p *player) recall(e *entry) bool {
 
 	switch {
 	case e.How == "id":
+		path = p.pathOf(e)
+	case e.How == "whole" && p.publishOf(e.Target).Broadcast != "":
 		path = p.pathOf(e)
 	case e.How == "workspace":
 		path = "/users/" + e.User + "/inbox" + query("workspace", e.Workspace)
@@ -223,9 +231,14 @@ func (p *player) revise(e *entry, method, path, body string) bool {
 		return p.unsure
 	}
 
-	var result struct{ Warnings []string }
+	var result struct {
+		Warnings []string
+		State    string
+		Changing any
+	}
 	p.decode(response, &result)
 	e.Warned = len(result.Warnings) > 0
+	e.Finished = (result.State == "done" || result.State == "recalled") && result.Changing == nil
 
 	return true
 }
@@ -236,12 +249,60 @@ func (p *player) changeTopic(e *entry) bool {
 	switch {
 	case e.Do == deleteTopic:
 		p.backend("DELETE", path+query("pending", e.How), "")
+	case e.Do == crowd:
+		p.backend("POST", path+"/members", string(encode(object{e.How: bystanders()})))
 	case e.Do == join:
 		p.backend("POST", path+"/members", fmt.Sprintf(`{"add":[%q]}`, e.User))
 	case e.How == "recall":
 		p.backend("POST", path+"/members", fmt.Sprintf(`{"remove":[%q],"recall":true}`, e.User))
 	default:
 		p.backend("POST", path+"/members", fmt.Sprintf(`{"remove":[%q]}`, e.User))
+	}
+
+	return true
+}
+
+// bystander begins the names of members who only make a topic large. They sort between the readers.
+const bystander = "b-"
+
+// bystanders are more than a broadcast reaches in one step.
+func bystanders() []string {
+	names := make([]string, 1000)
+	for i := range names {
+		names[i] = fmt.Sprint(bystander, i)
+	}
+
+	return names
+}
+
+// resend asks for a notification again, by the id of its item or else by its own.
+func (p *player) resend(e *entry) bool {
+	id := p.idOf(e.Target, e.User)
+
+	for _, i := range p.bell(e.User) {
+		if i.Traces.shows(e.Target) {
+			id = i.ID
+			break
+		}
+
+		if i.ID == id {
+			return false // it was recalled, and has left its id to another event
+		}
+	}
+
+	if id == 0 {
+		return false
+	}
+
+	p.say("%s's note-%d has the id %d", e.User, e.Target, id)
+
+	path := fmt.Sprintf("/users/%s/notifications/%d/resend", e.User, id)
+	e.Refused = p.backend("POST", path, fmt.Sprintf(`{"via":[%q]}`, e.Channel)).Status == http.StatusNotFound
+
+	if e.Channel == "email" && !e.Refused {
+		next := p.people[e.User].clone()
+		next.Suppressed = false
+		p.record(e, span{e.From, p.site.Now()}, next)
 	}
 
 	return true

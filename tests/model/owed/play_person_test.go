@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"herald/tests/model/site"
 )
@@ -36,23 +37,23 @@ func (p *player) changePerson(e *entry) bool {
 		return false
 	}
 
-	done := span{e.from, p.site.Now()}
+	done := span{e.From, p.site.Now()}
 
-	if slices.Contains([]action{prefer, unsubscribe, undo, complain, leave}, e.Do) {
+	if slices.Contains([]action{prefer, unsubscribe, resubscribe, undo, complain, leave}, e.Do) {
 		p.readPreferences(e.User, &next)
 	}
 
-	p.record(e.User, done, next)
+	p.record(e, done, next)
 
 	return true
 }
 
-func (p *player) record(user string, s span, next person) {
-	p.people[user] = next
-	p.People[user] = append(p.People[user], change{s, next})
+func (p *player) record(e *entry, s span, next person) {
+	p.people[e.User] = next
+	p.People[e.User] = append(p.People[e.User], change{s, next, e.step})
 }
 
-// readPreferences takes the stored documents as they are. How writes merge belongs to tests/model.
+// readPreferences takes the stored documents as they are. judgeChoices checks them.
 func (p *player) readPreferences(user string, into *person) {
 	path := "/users/" + user + "/preferences"
 
@@ -81,14 +82,21 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 			next.Unsubscribes = nil
 		}
 
+	case resubscribe:
+		only := scope{e.Kind, e.Workspace}
+		body := encode(object{"userAsked": true, "kind": e.Kind, "workspace": e.Workspace})
+
+		p.backend("POST", "/users/"+e.User+"/resubscribe", string(body))
+		next.Unsubscribes = slices.DeleteFunc(next.Unsubscribes, func(s scope) bool { return only == scope{} || only == s })
+
 	case preferInApp:
 		if p.app == nil {
 			return false
 		}
 
-		next.AppMuted = strings.Fields(e.Kind)
-		p.say("the app now says that %s has muted %v", e.User, next.AppMuted)
-		p.app.muted.Store(e.User, next.AppMuted)
+		next.App = preferencesIn(e.Body)
+		p.say("the app now has for %s: %s", e.User, e.Body)
+		p.app.bodies.Store(e.User, e.Body)
 		p.backend("DELETE", "/users/"+e.User+"/preferences/cache", "")
 
 	case mute, unmute:
@@ -97,8 +105,14 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 		}
 
 		method := map[action]string{mute: "PUT", unmute: "DELETE"}[e.Do]
-		p.forUser(e, method, "/inbox/mutes/"+e.About+query("workspace", e.Workspace), "")
-		next.Mutes[thing{e.Workspace, e.About}] = e.Do == mute
+
+		path := "/inbox/mutes/" + e.About + query("workspace", e.Workspace)
+		if e.How == "query" {
+			path = "/inbox/mutes" + query("about", e.About, "workspace", e.Workspace)
+		}
+
+		p.forUser(e, method, path, "")
+		next.Mutes[thingOf(e.Workspace, e.About)] = e.Do == mute
 
 	case leave:
 		path := "/users/" + e.User + "/workspaces/" + e.Workspace
@@ -107,12 +121,12 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 		}
 
 		p.backend("DELETE", path, "")
-		maps.DeleteFunc(next.Mutes, func(t thing, _ bool) bool { return t.workspace == e.Workspace })
+		maps.DeleteFunc(next.Mutes, func(thing string, _ bool) bool { return strings.HasPrefix(thing, thingOf(e.Workspace, "")) })
 
 	case erase:
 		p.take(step{Do: closePages, User: e.User})
 		p.backend("DELETE", "/users/"+e.User, "")
-		*next = person{AppMuted: next.AppMuted}
+		*next = person{App: next.App}
 		delete(p.mailbox, e.User)
 	}
 
@@ -158,12 +172,16 @@ func (p *player) changeAddress(e *entry, next *person) bool {
 // report is the provider's event about the last e-mail to her address, which is matched for a week.
 func (p *player) report(e *entry, next *person) bool {
 	last := p.mailbox[e.User]
-	if last.To != next.Address || e.from.Sub(last.At) > 6*day || p.mayRepeat(last.At) {
+	if last.To != next.Address || e.From.Sub(last.At) > 6*day || p.mayRepeat(last.At) {
 		return false
 	}
 
-	p.rest() // a provider reports an e-mail only after the gateway has finished sending it
-	e.from = p.site.Now()
+	// A second complaint about one e-mail is a repetition, which must not undo a resubscribe.
+	if e.Do == complain && p.did(complain, span{last.At, e.From}) {
+		return false
+	}
+
+	p.restBefore(e) // a provider reports an e-mail only after the gateway has finished sending it
 	p.say("the provider reports: %s, %s", next.Address, e.Do)
 
 	if e.Do == bounce {
@@ -253,6 +271,7 @@ func (p *player) unsubscribe(e *entry, next *person) bool {
 	for _, o := range p.Entries {
 		if o.Do == publish && shown.shows(o.ID) {
 			p.stop(e.How, o.Event, next)
+			e.Event = o.Event
 		}
 	}
 
@@ -262,12 +281,13 @@ func (p *player) unsubscribe(e *entry, next *person) bool {
 // stop notes what an unsubscribe from an e-mail with this event stops.
 func (p *player) stop(choice string, e event, next *person) {
 	switch {
+	case choice == "daily":
 	case choice == "about":
-		next.Mutes[thing{e.Workspace, e.About}] = true
+		next.Mutes[thingOf(e.Workspace, e.About)] = true
 	case choice == "kind":
-		next.Unsubscribes = append(next.Unsubscribes, scope{kind: e.Kind})
+		next.Unsubscribes = append(next.Unsubscribes, scope{Kind: e.Kind})
 	case choice == "workspace", choice == "click" && slices.Contains(p.Registered, e.Workspace):
-		next.Unsubscribes = append(next.Unsubscribes, scope{workspace: e.Workspace})
+		next.Unsubscribes = append(next.Unsubscribes, scope{Workspace: e.Workspace})
 	default:
 		next.Unsubscribes = append(next.Unsubscribes, scope{})
 	}
@@ -297,7 +317,7 @@ func (p *player) undo(e *entry, next *person) bool {
 	clear(next.Mutes)
 
 	for _, m := range list.Mutes {
-		next.Mutes[thing{m.Workspace, m.About}] = true
+		next.Mutes[thingOf(m.Workspace, m.About)] = true
 	}
 
 	return true
@@ -318,4 +338,14 @@ func (p *player) post(link string, form url.Values) ([]byte, bool) {
 	})
 
 	return response.Body, accepted
+}
+
+var relativeHour = regexp.MustCompile(`now([+-]\d+h)`)
+
+// withHours turns a time such as "now+2h" into the full hour on the clock of the body's quiet hours.
+func withHours(body string, now time.Time) string {
+	return relativeHour.ReplaceAllStringFunc(body, func(relative string) string {
+		offset, _ := time.ParseDuration(strings.TrimPrefix(relative, "now"))
+		return now.In(zones[preferencesIn(body).QuietHours.Timezone]).Add(offset).Format("15:00")
+	})
 }

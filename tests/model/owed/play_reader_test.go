@@ -2,6 +2,7 @@ package owed
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 
 	"herald/tests/model/site"
@@ -16,7 +17,7 @@ func (p *player) aim(e *entry) bool {
 		return e.Kind+e.Workspace+e.About != ""
 	}
 
-	at := slices.IndexFunc(bell, func(i item) bool { return i.traces().names(e.Target) })
+	at := slices.IndexFunc(bell, func(i item) bool { return i.Traces.names(e.Target) })
 	if at < 0 {
 		return false
 	}
@@ -28,11 +29,15 @@ func (p *player) aim(e *entry) bool {
 		e.Items = append(e.Items, slices.DeleteFunc(bell, func(i item) bool { return i.ID >= target.ID })...)
 	}
 
-	// An item that becomes unread beside a newer one of its group belongs to tests/model.
-	return e.How != "unread" || target.Group.Key == ""
+	return e.How != "answered" || (target.hasButtons() && target.Action == "")
 }
 
 func (p *player) mark(e *entry) bool {
+	// A reader marks what she has seen, so a broadcast must have reached her.
+	if p.publishOf(e.Target).Broadcast != "" && !p.aim(e) {
+		p.restBefore(e)
+	}
+
 	if !p.aim(e) {
 		return false
 	}
@@ -49,7 +54,7 @@ func (p *player) mark(e *entry) bool {
 	}
 
 	id := e.Items[0].ID
-	p.say("%s's item %d is %s", e.User, id, e.Items[0].traces())
+	p.say("%s's item %d is %s", e.User, id, e.Items[0].Traces)
 
 	switch e.How {
 	case "read", "unread":
@@ -58,6 +63,9 @@ func (p *player) mark(e *entry) bool {
 		p.forUser(e, "POST", "/inbox/state", fmt.Sprintf(`{"ids":[%d],"archived":true}`, id))
 	case "readUpTo":
 		p.forUser(e, "POST", "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, id))
+	case "answered":
+		e.Backend = false
+		return p.forUser(e, "POST", "/inbox/action", fmt.Sprintf(`{"id":%d,"action":"accept"}`, id)).Status == http.StatusOK
 	case "seen":
 		e.Backend = false
 		p.forUser(e, "POST", "/inbox/seen", fmt.Sprintf(`{"upTo":%d}`, id))

@@ -21,28 +21,19 @@ type player struct {
 	app  *app
 	history
 
-	script  []string // what was done and received, for a person to read
-	people  map[string]person
-	owners  map[string]string // the user of each address and device
-	pages   map[string][]*site.Page
-	mailbox map[string]site.Message // each user's last e-mail
-	undos   map[string]undoForm
-	unsure  bool // the current step got a 503
+	people   map[string]person
+	owners   map[string]string // the user of each address and device
+	pages    map[string][]*site.Page
+	mailbox  map[string]site.Message // each user's last e-mail
+	undos    map[string]undoForm
+	received int  // how many of the site's messages were collected
+	ending   bool // the next rest is the last
+	unsure   bool // the current step got a 503
 }
 
 // play runs a life on a new site, and then lets time pass until nothing is pending.
-func play(t testing.TB, l life, options site.Options) (*history, []string) {
-	p := &player{
-		t:       t,
-		history: history{setup: l.setup, People: map[string][]change{}},
-		people:  map[string]person{},
-		owners:  map[string]string{},
-		pages:   map[string][]*site.Page{},
-		mailbox: map[string]site.Message{},
-		undos:   map[string]undoForm{},
-	}
-
-	p.start(options)
+func play(t testing.TB, l life, options site.Options) *history {
+	p := newPlayer(t, l.setup, options)
 	defer p.site.Close()
 
 	for _, s := range l.Steps {
@@ -51,14 +42,30 @@ func play(t testing.TB, l life, options site.Options) (*history, []string) {
 
 	p.finish()
 
-	return &p.history, p.script
+	return &p.history
+}
+
+func newPlayer(t testing.TB, s setup, options site.Options) *player {
+	p := &player{
+		t:       t,
+		history: history{setup: s, People: map[string][]change{}},
+		people:  map[string]person{},
+		owners:  map[string]string{},
+		pages:   map[string][]*site.Page{},
+		mailbox: map[string]site.Message{},
+		undos:   map[string]undoForm{},
+	}
+
+	p.start(options)
+
+	return p
 }
 
 func (p *player) start(options site.Options) {
 	options.Start = p.Start
 	options.Nodes = p.Nodes
 	options.Cluster = p.Cluster
-	options.Env = []string{"HERALD_LOG_RETENTION=90d"}
+	options.Env = append(slices.Clip(options.Env), "HERALD_LOG_RETENTION=90d")
 
 	if p.Catalogue {
 		options.Catalogue = catalogue
@@ -74,8 +81,11 @@ func (p *player) start(options site.Options) {
 	}
 
 	p.site = site.Start(p.t, options)
+	p.register(p.Registered)
+}
 
-	for _, workspace := range p.Registered {
+func (p *player) register(names []string) {
+	for _, workspace := range names {
 		p.backend("PUT", "/workspaces/"+workspace, fmt.Sprintf(`{"name":%q}`, workspace))
 	}
 }
@@ -83,11 +93,12 @@ func (p *player) start(options site.Options) {
 // take performs a step, and records it if it did something.
 func (p *player) take(s step) {
 	e := entry{step: s}
-	e.from = p.site.Now()
+	e.From = p.site.Now()
+	e.Body = withHours(s.Body, e.From)
 	p.unsure = false
 
 	if p.perform(&e) {
-		e.to = p.site.Now()
+		e.To = p.site.Now()
 		e.Unsure = p.unsure
 		p.Entries = append(p.Entries, e)
 	}
@@ -107,11 +118,11 @@ func (p *player) perform(e *entry) bool {
 		return p.resend(e)
 	case mark:
 		return p.mark(e)
-	case join, remove, deleteTopic:
+	case join, crowd, remove, deleteTopic:
 		return p.changeTopic(e)
 	case openPage, closePages:
 		return p.browse(e)
-	case outage, repair, restart, kill:
+	case outage, throttle, repair, restart, stall, kill:
 		return p.disturb(e)
 	case checkpoint:
 		p.rest()
@@ -124,43 +135,17 @@ func (p *player) perform(e *entry) bool {
 	}
 }
 
-func (p *player) disturb(e *entry) bool {
-	switch e.Do {
-	case outage:
-		p.say("the service for %s goes down", e.Channel)
-		p.site.Outage(e.Channel, true)
-
-	case repair:
-		repaired := false
-
-		for _, channel := range channels {
-			if p.down(channel, span{e.from, e.from}) {
-				p.say("the service for %s is back", channel)
-				p.site.Outage(channel, false)
-				repaired = true
-			}
-		}
-
-		return repaired
-
-	case restart:
-		p.say("the nodes restart")
-		p.site.Restart()
-
-	case kill:
-		p.say("the nodes are killed, and start again")
-		p.site.Kill()
-	}
-
-	return true
-}
-
 // wait moves the clock. In a race, the next steps meet the work that has become due.
 func (p *player) wait(s step) {
 	p.rest()
 
 	if s.How == "due" {
-		s.Wait = min(s.Wait*10, p.untilDue())
+		due := p.untilDue()
+		if due == 0 {
+			return
+		}
+
+		s.Wait = min(s.Wait, due)
 	}
 
 	p.jump(s.Wait)
@@ -170,31 +155,26 @@ func (p *player) wait(s step) {
 	}
 }
 
+// untilDue returns how long to wait for the next message, or 0 if none is pending.
 func (p *player) untilDue() time.Duration {
-	next := nextDue(&p.history)
 	now := p.site.Now()
 
-	// What is past its time waits for quiet hours, an outage or a killed node's work.
-	if next.Before(now.Add(-time.Minute)) {
-		return 130 * time.Minute
+	next := nextDue(&p.history, now)
+	if !next.Before(never) {
+		return 0
 	}
 
 	return (earlier(next, now.Add(8*day)).Sub(now) + 70*time.Second).Truncate(time.Second)
 }
 
 func (p *player) jump(d time.Duration) {
-	if d >= day {
-		p.take(step{Do: repair}) // or all that is pending would be given up
-		p.rest()
-	}
-
 	p.collect()
 	p.say("%s pass", d)
 
 	e := entry{step: step{Do: wait, Wait: d}}
-	e.from = p.site.Now()
+	e.From = p.site.Now()
 	p.site.Advance(d)
-	e.to = p.site.Now()
+	e.To = p.site.Now()
 
 	p.Entries = append(p.Entries, e)
 }
@@ -206,56 +186,63 @@ func (p *player) finish() {
 
 	// The waits grow, because each costs a rest.
 	began := p.site.Now()
-	for nextDue(&p.history).Before(never) && p.site.Now().Sub(began) < 10*day {
+	for due := p.untilDue(); due > 0 && p.site.Now().Sub(began) < 10*day; due = p.untilDue() {
 		least := min(p.site.Now().Sub(began), 5*time.Hour).Truncate(time.Second)
 
-		p.jump(max(least, p.untilDue()))
+		p.jump(max(least, due))
 		p.rest()
 	}
 
 	p.jump(day + time.Hour)
+	p.ending = true
 	p.rest()
 }
 
-// rest lets the gateway do all that is due, and looks at everybody's bell and timeline.
+// rest lets the gateway do all that is due, and looks at the bells and timelines.
 func (p *player) rest() {
 	if p.rested() {
 		return
 	}
 
-	r := rest{Bells: map[string][]item{}, Timelines: map[string][]row{}}
+	r := rest{Bells: map[string][]item{}, Timelines: map[string][]row{}, Summaries: map[string]summary{}}
 
-	r.from = p.site.Now()
+	r.From = p.site.Now()
 	p.site.Settle()
-	r.to = p.site.Now()
+	r.To = p.site.Now()
 
-	for _, user := range users {
-		if !p.mayKnow(user) {
-			continue
+	known := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return !p.mayKnow(user) })
+
+	for i, user := range known {
+		// Timelines are half of a life's cost, so users take turns unless something has changed for them.
+		if i == len(p.Rests)%len(known) || p.acted(user) || p.ending {
+			r.Timelines[user], r.Summaries[user] = p.timeline(user)
 		}
 
-		r.Timelines[user] = p.timeline(user)
 		r.Bells[user] = p.bell(user)
 	}
 
-	r.Looked = span{r.to, p.site.Now()}
+	r.Looked = span{r.To, p.site.Now()}
 	p.Rests = append(p.Rests, r)
 	p.collect()
 }
 
 // timeline asks again if the gateway says that it has run out of time, as it may on a very busy machine.
-func (p *player) timeline(user string) (rows []row) {
+func (p *player) timeline(user string) (rows []row, email summary) {
 	unfinished := func(r row) bool { return strings.Contains(r.Note, "did not finish") }
 
 	await.True(p.t, "a complete timeline", func() bool {
-		var timeline struct{ Notifications []row }
+		var timeline struct {
+			Notifications []row
+			Summary       struct{ Email summary }
+		}
 		p.get("/users/"+user+"/timeline?limit=100", &timeline)
 		rows = timeline.Notifications
+		email = timeline.Summary.Email
 
 		return !slices.ContainsFunc(rows, unfinished)
 	})
 
-	return rows
+	return rows, email
 }
 
 // rested reports whether no step has done anything since the last rest.
@@ -264,7 +251,14 @@ func (p *player) rested() bool {
 		return true
 	}
 
-	return len(p.Rests) > 0 && p.Rests[len(p.Rests)-1].from.After(p.Entries[len(p.Entries)-1].to)
+	return len(p.Rests) > 0 && p.Rests[len(p.Rests)-1].From.After(p.Entries[len(p.Entries)-1].To)
+}
+
+// acted reports whether a step since the last rest has named the user.
+func (p *player) acted(user string) bool {
+	return len(p.Rests) == 0 || slices.ContainsFunc(p.Entries, func(e entry) bool {
+		return e.User == user && e.To.After(p.Rests[len(p.Rests)-1].To)
+	})
 }
 
 // mayKnow reports whether any step has named the user, which saves looking at those of other lives.
@@ -290,6 +284,7 @@ func (p *player) bell(user string) []item {
 	items := append(open.Items, archived.Items...)
 	for i := range items {
 		items[i].Read = cmp.Or(items[i].Read, new(items[i].ID <= open.Read))
+		items[i].Traces = tracesIn(string(items[i].Message) + string(items[i].Group.Actors))
 	}
 
 	return items
@@ -297,10 +292,16 @@ func (p *player) bell(user string) []item {
 
 // collect adds the messages that have arrived since it was last called.
 func (p *player) collect() {
-	for _, got := range p.site.Received()[len(p.Messages):] {
+	for _, got := range p.site.Received()[p.received:] {
+		p.received++
+
 		m := message{At: got.At, Channel: got.Channel, To: got.To, User: p.owners[got.To], Traces: tracesIn(got.Text)}
 		if m.Channel == "webhook" {
 			m.User = m.To
+		}
+
+		if strings.HasPrefix(m.User, bystander) {
+			continue
 		}
 
 		if m.Channel == "email" {
@@ -308,12 +309,12 @@ func (p *player) collect() {
 		}
 
 		p.Messages = append(p.Messages, m)
-		p.script = append(p.script, fmt.Sprintf("%s     => %s to %s: %s", clock(m.At), m.Channel, m.To, m.Traces))
+		p.Script = append(p.Script, fmt.Sprintf("%s     => %s to %s: %s", clock(m.At), m.Channel, m.To, m.Traces))
 	}
 }
 
 func (p *player) say(format string, args ...any) {
-	p.script = append(p.script, clock(p.site.Now())+" "+fmt.Sprintf(format, args...))
+	p.Script = append(p.Script, clock(p.site.Now())+" "+fmt.Sprintf(format, args...))
 }
 
 // request repeats a request that gets 503, as the manual says. It accepts 404, which ends a step.
@@ -327,14 +328,14 @@ func (p *player) request(send func() site.Response) site.Response {
 	}
 
 	if response.Status >= 300 && response.Status != http.StatusNotFound {
-		p.t.Fatalf("the last request got %d %s:\n%s", response.Status, response.Body, strings.Join(p.script, "\n"))
+		p.t.Fatalf("the last request got %d %s:\n%s", response.Status, response.Body, strings.Join(p.Script, "\n"))
 	}
 
 	return response
 }
 
 func (p *player) backend(method, path, body string, header ...string) site.Response {
-	p.say("%s %s %s", method, path, body)
+	p.say("%s %s %.600s", method, path, body)
 
 	return p.noted(p.request(func() site.Response { return p.site.Backend(method, path, body, header...) }))
 }
@@ -352,7 +353,7 @@ func (p *player) forUser(e *entry, method, path, body string) site.Response {
 
 func (p *player) noted(response site.Response) site.Response {
 	if response.Status >= 300 {
-		p.script[len(p.script)-1] += fmt.Sprintf(" (%d)", response.Status)
+		p.Script[len(p.Script)-1] += fmt.Sprintf(" (%d)", response.Status)
 	}
 
 	return response

@@ -1,64 +1,76 @@
 package owed
 
-import (
-	"fmt"
-	"net/http"
-	"slices"
-)
+import "slices"
 
-// resend asks for a notification again, once. Groups and broadcasts are left out: the manual does
-// not say how their events and members count in a resend.
-func (p *player) resend(e *entry) bool {
-	eligible := slices.ContainsFunc(p.Entries, func(o entry) bool {
-		return o.Do == publish && o.ID == e.Target && o.Event.Group == "" && o.Event.Topics == nil
-	})
-	repeated := slices.ContainsFunc(p.Entries, func(o entry) bool { return o.Do == resend && o.Target == e.Target })
-
-	if !eligible || repeated || !p.aim(e) {
-		return false
-	}
-
-	path := fmt.Sprintf("/users/%s/notifications/%d/resend", e.User, e.Items[0].ID)
-	if p.backend("POST", path, fmt.Sprintf(`{"via":[%q]}`, e.Channel)).Status == http.StatusNotFound {
-		return false
-	}
-
-	if e.Channel == "email" {
-		next := p.people[e.User].clone()
-		next.Suppressed = false
-		p.record(e.User, span{e.from, p.site.Now()}, next)
-	}
-
-	return true
-}
-
-// learnResend adds the separate message that a resend owes: at once, of normal urgency, unless read.
-func (n *notice) learnResend(h *history) {
+// learnResends adds the separate message that each resend owes.
+func (n *notice) learnResends(h *history) {
 	for _, e := range h.Entries {
-		if e.Do != resend || e.User != n.user || e.Target != n.id {
+		if e.Do != resend || e.Refused || e.User != n.user || e.Target != n.id {
 			continue
 		}
 
-		again := *n
-		again.original = n
-		again.born = e.span
-		again.Urgency = ""
-		again.plan = fallback{Unless: "read", Via: []string{e.Channel}}
+		again := n.asResend(e.Channel, e.span)
 
-		n.resent = &again
+		// It adds nothing to a pending resend, which may have just reached a receiver.
+		for _, first := range n.resends {
+			pending := h.doneBy(first.born.To).After(e.From) || h.delayed(e.Channel, e.span)
+			if first.asksFor(e.Channel) && pending {
+				again.stored = maybe
+			}
+		}
+
+		n.resends = append(n.resends, again)
 	}
 }
 
-// resentOn reports whether n was resent on the channel before the end of s.
-func (n *notice) resentOn(channel string, s span) bool {
-	return n.resent != nil && n.resent.asksFor(channel) && n.resent.born.from.Before(s.to)
+// asResend returns n as a resend owes it: at once, with its urgency, unless it is read.
+func (n *notice) asResend(channel string, requested span) *notice {
+	again := *n
+	again.original = n
+	again.resends = nil
+	again.born = requested
+	again.plan = fallback{Unless: "read", Via: []string{channel}}
+
+	return &again
 }
 
-// mayComeTwice reports whether m may be the second of a fallback and its resend.
-func (n *notice) mayComeTwice(m message) bool {
-	if n.original != nil {
-		n = n.original
+func (n *notice) isResend() bool { return n.original != nil }
+
+// resendsOn returns the resends until the end of s that stand for n: its own, and those of its item's later events of its kind.
+func (n *notice) resendsOn(channel string, s span) []*notice {
+	var found []*notice
+
+	for _, o := range append(n.followers(s.To), n) {
+		for _, again := range o.resends {
+			if o.Kind == n.Kind && again.asksFor(channel) && again.born.From.Before(s.To) {
+				found = append(found, again)
+			}
+		}
 	}
 
-	return n.asksFor(m.Channel) && n.resentOn(m.Channel, span{m.At, m.At})
+	return found
+}
+
+// judgeResponses checks that the newest event of a kind can be resent, and that a recall warns if it takes other events.
+func (j *judge) judgeResponses() {
+	for _, e := range j.Entries {
+		for _, n := range j.notices {
+			if n.id != e.Target {
+				continue
+			}
+
+			before := span{e.From, e.From}.add(-1)
+			sameKind := func(o *notice) bool { return o.Kind == n.Kind }
+			taken := func(o *notice) bool { return min(o.joinedBy(n), o.inBell(before), n.inBell(before)) == yes }
+
+			newest := !slices.ContainsFunc(n.followers(e.To), sameKind) && !n.buried(e.To)
+			if e.Refused && e.User == n.user && newest && n.inBell(e.span) == yes {
+				j.blame("resend refused", n, "got 404 at %s", clock(e.To))
+			}
+
+			if e.How == "whole" && !e.Warned && len(n.followers(e.To)) == 0 && slices.ContainsFunc(n.peers, taken) {
+				j.blame("no warning", n, "was recalled with its whole group at %s", clock(e.To))
+			}
+		}
+	}
 }

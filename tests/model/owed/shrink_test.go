@@ -80,7 +80,7 @@ func (s *shrinker) guess(f fault) {
 	}
 
 	s.remove(func(o step) bool {
-		personal := !slices.Contains([]action{publish, edit, recall, deleteTopic, wait, checkpoint, outage, repair, restart, kill}, o.Do)
+		personal := o.User != "" && o.Do != edit && o.Do != recall
 		return personal && o.User != f.user
 	})
 }
@@ -113,6 +113,7 @@ var (
 		func(e *event) { e.Group = "" },
 		func(e *event) { e.Collapse = "" },
 		func(e *event) { e.Urgency = "" },
+		func(e *event) { e.Buttons = false },
 		func(e *event) { e.TTL = 0 },
 		func(e *event) { e.Delay = 0 },
 		func(e *event) { e.Fallback = fallback{} },

@@ -41,8 +41,8 @@ type action string
 const (
 	publish       action = "publish"
 	edit          action = "edit"   // How: id, ref
-	recall        action = "recall" // How: id, item, thing, workspace
-	mark          action = "mark"   // How: read, unread, archived, readUpTo, readFilter, seen, acked, received
+	recall        action = "recall" // How: id, whole, item, thing, workspace
+	mark          action = "mark"   // How: read, unread, archived, readUpTo, readFilter, seen, acked, received, answered
 	resend        action = "resend"
 	openPage      action = "open page"
 	closePages    action = "close pages"
@@ -50,9 +50,11 @@ const (
 	preferInApp   action = "prefer in the app"
 	mute          action = "mute"
 	unmute        action = "unmute"
-	unsubscribe   action = "unsubscribe" // How: all, click, kind, workspace, about
+	unsubscribe   action = "unsubscribe" // How: all, click, kind, workspace, about, daily
+	resubscribe   action = "resubscribe"
 	undo          action = "undo"
 	join          action = "join"
+	crowd         action = "crowd"        // How: add, remove
 	remove        action = "remove"       // How: recall
 	deleteTopic   action = "delete topic" // How: send
 	leave         action = "leave"        // How: topics
@@ -64,9 +66,11 @@ const (
 	complain      action = "complain"
 	addDevice     action = "add device"
 	endDevice     action = "end device" // How: logout
-	outage        action = "outage"
+	outage        action = "outage"     // How: busy
+	throttle      action = "throttle"   // How: pause, rate
 	repair        action = "repair"
-	restart       action = "restart"
+	restart       action = "restart" // after Wait
+	stall         action = "stall"
 	kill          action = "kill"
 	checkpoint    action = "checkpoint"
 	wait          action = "wait" // How: due, race
@@ -104,6 +108,7 @@ type event struct {
 	Group     string
 	Collapse  string
 	Urgency   string
+	Buttons   bool
 	Ephemeral bool
 	TTL       time.Duration
 	Delay     time.Duration

@@ -1,6 +1,9 @@
 package owed
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // judgeTimelines checks sentence 5: each row agrees with what was received, and gives a true reason.
 func (j *judge) judgeTimelines(r *rest) {
@@ -8,29 +11,42 @@ func (j *judge) judgeTimelines(r *rest) {
 		return
 	}
 
+	for _, user := range users {
+		j.judgeSummary(user, r)
+	}
+
+	j.judgeSharedOutcomes(r)
+
 	for _, n := range j.notices {
 		rows, ok := r.Timelines[n.user]
-		if !ok || n.stored == no || n.born.to.After(r.Looked.from) {
+		if !ok || n.stored == no || n.born.To.After(r.Looked.From) {
 			continue
 		}
 
 		i := slices.IndexFunc(rows, n.describedBy)
 		if i < 0 {
 			if n.inBell(r.Looked) == yes && n.Group == "" {
-				j.blame("timeline lacks", n, "has no row at %s", clock(r.Looked.to))
+				j.blame("timeline lacks", n, "has no row at %s", clock(r.Looked.To))
 			}
 			continue
 		}
 
 		if !j.causeFits(n, rows[i].Cause, r.Looked) {
-			j.blame("timeline's cause ("+rows[i].Cause+")", n, "has that cause at %s", clock(r.Looked.to))
+			j.blame("timeline's cause ("+rows[i].Cause+")", n, "has that cause at %s", clock(r.Looked.To))
+		}
+
+		if n.lentID(r.Looked) {
+			continue
 		}
 
 		for _, channel := range channels {
 			o := rows[i].Channels[channel]
 			if !j.outcomeFits(n, channel, o, r) {
-				j.blame("timeline ("+o.State+" "+o.Reason+")", n, "has that outcome for %s at %s", channel, clock(r.Looked.to))
+				j.blame("timeline ("+o.State+" "+o.Reason+")", n, "has for %s at %s: %s", channel, clock(r.Looked.To), o.Detail)
+				continue
 			}
+
+			j.judgeForecast(n, channel, o, r)
 		}
 	}
 }
@@ -39,19 +55,19 @@ func (n *notice) describedBy(r row) bool {
 	switch {
 	case r.ID == 0:
 		return false
-	case n.receipt.ID != 0:
-		return r.ID == n.receipt.ID
+	case n.serial != 0:
+		return r.ID == n.serial
 	case n.Group != "" && r.Broadcast == "":
 		return false // after a recall, an item has the id of one event and the title of another
 	case n.broadcast != "":
 		return r.Broadcast == n.broadcast
 	default:
-		return tracesIn(r.Title).shows(n.id)
+		return r.shows(n.id)
 	}
 }
 
 func (j *judge) causeFits(n *notice, cause string, s span) bool {
-	if cause == "replaced" && len(n.followers(s.to)) > 0 {
+	if cause == "replaced" && len(n.followers(s.To)) > 0 {
 		return true
 	}
 
@@ -74,7 +90,7 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 	case "read", "archived":
 		return n.was(s, cause) != no
 	case "delivered":
-		return n.was(s, "acked", "received", "seen", "read") != no && n.was(s, "read", "archived") != yes
+		return n.was(s, "acked", "received", "seen", "read", "unread") != no && n.was(s, "read", "archived") != yes
 	case "offline", "quiet_hours", "opened_later", "unacknowledged", "connection_lost", "gateway_restarted":
 		return n.was(s, "acked", "received", "read", "archived") != yes
 	default:
@@ -82,23 +98,57 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 	}
 }
 
-// outcomeFits allows a group's row to describe the message of any event that shares it.
+// lentID reports whether n's row may describe an earlier event, which its item has shown since n was recalled.
+func (n *notice) lentID(s span) bool {
+	return n.was(s, "recalled") != no && slices.ContainsFunc(n.peers, func(o *notice) bool { return o.joinedBy(n) != no })
+}
+
+// outcomeFits checks that an event has its own outcome, or that of the message that showed it.
 func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool {
-	if n.resentOn(channel, r.Looked) {
-		return j.outcomeIsTrue(n.resent, channel, o, r) || (n.asksFor(channel) && j.outcomeIsTrue(n, channel, o, r))
-	}
-
-	if o.State == "" {
-		return !n.asksFor(channel) || n.inBell(r.Looked) != yes || len(n.followers(r.Looked.to)) > 0
-	}
-
-	// An event "replaces" its group's item, whose newest row then has the message.
-	if o.Reason == "replaced" && len(n.followers(r.Looked.to)) > 0 {
+	// A group keeps no outcomes for the events that it only counts.
+	if n.buried(r.Looked.To) && (o.State == "" || o.Reason == "replaced") {
 		return true
 	}
 
-	for _, member := range append([]*notice{n}, n.peers...) {
-		if member.asksFor(channel) && !member.born.from.After(r.Looked.to) && j.outcomeIsTrue(member, channel, o, r) {
+	resends := n.resendsOn(channel, r.Looked)
+	for _, again := range resends {
+		if o.State != "" && j.outcomeIsTrue(again, channel, o, r) {
+			return true
+		}
+	}
+
+	switch {
+	case o.State == "":
+		return !n.asksFor(channel) || n.inBell(r.Looked) != yes
+	case o.State == "sent":
+		return j.mayBeSent(n, channel, o, r)
+	case o.State == "skipped":
+		resent := func(again *notice) bool { return j.shown(n, channel, span{again.born.From, r.From}) >= 0 }
+		return n.asksFor(channel) && !slices.ContainsFunc(resends, resent) && j.outcomeIsTrue(n, channel, o, r)
+	}
+
+	if o.State == "pending" && n.plan.After > 0 && !n.asksFor(channel) {
+		return false
+	}
+
+	// A message that waits or has failed may be that of any event in the item.
+	members := append([]*notice{n}, n.peers...)
+	for _, follower := range n.followers(r.Looked.To) {
+		members = append(members, follower.resends...)
+	}
+
+	return slices.ContainsFunc(members, func(member *notice) bool {
+		return member.asksFor(channel) && !member.born.From.After(r.Looked.To) && j.outcomeIsTrue(member, channel, o, r)
+	})
+}
+
+func (j *judge) mayBeSent(n *notice, channel string, o outcome, r *rest) bool {
+	for i, m := range j.Messages {
+		if m.User != n.user || m.Channel != channel || m.At.After(r.Looked.To) {
+			continue
+		}
+
+		if j.carries(i, n) || (j.mayCount(i, n) && strings.Contains(o.Detail, "count")) {
 			return true
 		}
 	}
@@ -106,19 +156,55 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 	return false
 }
 
+// shown returns the index of the first message within s that names n, or -1.
+func (j *judge) shown(n *notice, channel string, s span) int {
+	return slices.IndexFunc(j.Messages, func(m message) bool {
+		return m.User == n.user && m.Channel == channel && m.Traces.names(n.id) && s.overlaps(span{m.At, m.At})
+	})
+}
+
+// judgeSharedOutcomes checks that a bounce fails all events of its e-mail, or none.
+func (j *judge) judgeSharedOutcomes(r *rest) {
+	for index, m := range j.Messages {
+		if m.Channel != "email" || m.At.After(r.From) || !j.did(bounce, span{m.At, r.From}) {
+			continue
+		}
+
+		byState := map[string]*notice{}
+
+		for _, n := range slices.Concat(j.items[index]...) {
+			only := j.shown(n, "email", span{j.Start, m.At}) == index && j.shown(n, "email", span{m.At.Add(1), r.Looked.To}) < 0
+
+			i := slices.IndexFunc(r.Timelines[n.user], n.describedBy)
+			if i >= 0 && only && len(n.resendsOn("email", r.Looked)) == 0 && !n.lentID(r.Looked) {
+				byState[r.Timelines[n.user][i].Channels["email"].State] = n
+			}
+		}
+
+		if byState["sent"] != nil && byState["failed"] != nil {
+			j.blame("timeline's bounce", byState["sent"], "is sent at %s, but %s of the same e-mail has failed", clock(r.To), byState["failed"])
+		}
+	}
+}
+
 func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) bool {
-	life := span{n.born.from, r.Looked.to}
+	life := span{n.born.From, r.Looked.To}
 	arrived := j.arrival(n, channel, "")
 
 	if o.State == "sent" {
-		return arrived.Before(life.to)
+		return arrived.Before(life.To)
 	}
 
 	ever := func(condition func(person) bool) bool { return j.held(n.user, life, condition) != no }
 	bounced := channel == "email" && (j.did(bounce, life) || ever(func(p person) bool { return p.Rejected }))
 
 	// What has arrived is sent, unless it bounced, or a kill came before the record.
-	if arrived.Before(r.from) && n.Group == "" && !j.mayRepeat(arrived) {
+	// A later message may quote an event that was skipped, and one of a fallback and its resend may still wait.
+	index := j.shown(n, channel, span{arrived, arrived})
+	quoted := len(n.peers) > 0 && j.doubt(n, channel, span{n.firstCheck(), arrived}) != ""
+	shared := len(j.causes[line{index, n.id}]) > 1 && (n.isResend() || len(n.resends) > 0)
+
+	if arrived.Before(r.From) && index >= 0 && !quoted && !shared && !j.mayRepeat(arrived) {
 		return o.State == "failed" && bounced
 	}
 
@@ -128,16 +214,16 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 
 	case "failed":
 		if o.Reason == "given_up" {
-			return j.givenUp(n, channel, life.to)
+			return j.givenUp(n, channel, life.To)
 		}
-		return bounced || ever(func(p person) bool { return p.Ended })
+		return bounced || j.did(endDevice, life) || ever(func(p person) bool { return p.Ended })
 
 	default:
 		excused := j.excuses(n, channel, life)
 
 		switch o.Reason {
 		case "gone":
-			return n.was(life, gone...) != no
+			return max(n.was(life, gone...), excused["expired"]) != no
 		case "cancelled":
 			return len(excused.atLeast(maybe)) > 0
 		default:
@@ -147,20 +233,20 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 }
 
 func (j *judge) mayBePending(n *notice, channel, reason string, r *rest) bool {
-	deadline, _ := j.deadline(n, channel)
-	if deadline != nil && !deadline.from.After(r.from) {
+	deadline := j.deadline(n, channel)
+	if deadline != nil && !deadline.From.After(r.From) {
 		return false
 	}
 
-	life := span{n.born.from, r.Looked.to}
+	life := span{n.born.From, r.Looked.To}
 
 	switch reason {
 	case "digest":
-		return !slices.Equal(j.delays(n, channel), []string{"immediate"}) || j.changedAfter(n.user, r)
+		return j.collected(n, channel) != no || j.changedAfter(n.user, r)
 	case "quiet_hours":
-		return j.quiet(n.user, span{life.from, later(life.to, n.due().to)}) != no
+		return j.quiet(n.user, span{life.From, later(life.To, j.ready(n, channel))}) != no
 	case "retrying", "paused":
-		return j.down(channel, span{j.Start, life.to})
+		return j.down(channel, span{j.Start, life.To}) || j.throttled(channel, life)
 	default:
 		return true
 	}
@@ -168,5 +254,5 @@ func (j *judge) mayBePending(n *notice, channel, reason string, r *rest) bool {
 
 // changedAfter reports whether the user's settings changed after r, which a forecast could not know.
 func (j *judge) changedAfter(user string, r *rest) bool {
-	return len(j.settings(user, span{r.to, never})) > 1
+	return len(j.settings(user, span{r.To, never})) > 1
 }

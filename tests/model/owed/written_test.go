@@ -37,7 +37,7 @@ func (s *story) do(st step, items ...item) {
 func (s *story) set(apply func(*person)) {
 	s.ana = s.ana.clone()
 	apply(&s.ana)
-	s.People["ana"] = append(s.People["ana"], change{s.moment(), s.ana})
+	s.People["ana"] = append(s.People["ana"], change{span: s.moment(), person: s.ana})
 }
 
 // publish sends Ana an event that is due by e-mail after ten minutes, with some changes.
@@ -59,7 +59,7 @@ func (s *story) pass(d time.Duration, mailed ...int) {
 
 	s.do(step{Do: wait, Wait: d})
 	s.now = s.now.Add(d)
-	s.Entries[len(s.Entries)-1].to = s.now
+	s.Entries[len(s.Entries)-1].To = s.now
 
 	text := ""
 	for _, id := range mailed {
@@ -67,7 +67,7 @@ func (s *story) pass(d time.Duration, mailed ...int) {
 	}
 
 	if text != "" {
-		m := message{At: s.moment().to, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text)}
+		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text)}
 		s.Messages = append(s.Messages, m)
 	}
 
@@ -80,7 +80,7 @@ func (s *story) rest() *rest {
 }
 
 func itemOf(id int) item {
-	return item{ID: int64(id), Message: json.RawMessage(fmt.Sprintf("%q", textOf(id, 0)))}
+	return item{ID: int64(id), Message: json.RawMessage(fmt.Sprintf("%q", textOf(id, 0))), Traces: traces{id: {0}}}
 }
 
 func TestJudgeOfWrittenHistories(t *testing.T) {
@@ -233,7 +233,7 @@ func TestJudgeChecksTheBellAndTheTimeline(t *testing.T) {
 	r := s.rest()
 	r.Bells = map[string][]item{"ana": {itemOf(2)}}
 	r.Timelines = map[string][]row{"ana": {
-		{ID: 1, Cause: "offline", Channels: map[string]outcome{"email": {"skipped", "turned_off"}}},
+		{ID: 1, Cause: "offline", Channels: map[string]outcome{"email": {State: "skipped", Reason: "turned_off"}}},
 		{ID: 2, Cause: "expired"},
 	}}
 

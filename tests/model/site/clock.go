@@ -17,7 +17,7 @@ func (s *Site) offset() time.Duration { return time.Duration(s.ahead.Load()) }
 // that this moves the clocks count towards d, so only a very small d is exceeded.
 //
 // To the gateway a jump is like a paused machine. It handles what was due meanwhile at the end of the jump, with the
-// quiet hours of that time, and gives up what is more than a day late.
+// quiet hours of that time.
 func (s *Site) Advance(d time.Duration) {
 	s.t.Helper()
 	target := s.offset() + d.Truncate(time.Second)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -98,16 +99,28 @@ func (s *Site) readThreads() (runs string, asleep bool) {
 	}
 
 	for _, thread := range threads {
-		stat, _ := os.ReadFile(thread + "/stat") // a thread may end
-		if !strings.Contains(string(stat), ") S ") {
+		if !strings.Contains(readProc(thread+"/stat"), ") S ") {
 			return "", false
 		}
 
-		schedule, _ := os.ReadFile(thread + "/schedstat")
-		runs += string(schedule)
+		runs += readProc(thread + "/schedstat")
 	}
 
 	return runs, true
+}
+
+// readProc returns the beginning of a file, or "" if its thread has ended. os.ReadFile takes three times the system calls.
+func readProc(path string) string {
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return ""
+	}
+	defer syscall.Close(fd)
+
+	var buffer [128]byte
+	n, _ := syscall.Read(fd, buffer[:])
+
+	return string(buffer[:max(n, 0)])
 }
 
 // runningJob returns the stack of a goroutine that works on an entry of a queue, or "". A node can be asleep with such

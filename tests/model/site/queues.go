@@ -52,11 +52,12 @@ func (s *Site) readQueues() (entries []entry) {
 	return entries
 }
 
-// waitsForOutage reports whether an entry is in the queue of a channel whose service is down.
+// waitsForOutage reports whether an entry is in the queue of a channel that cannot send everything.
 func (s *Site) waitsForOutage(e entry) (waits bool) {
 	s.services.locked(func() {
-		for channel, down := range s.services.down {
-			if down && channelQueues[channel].MatchString(e.queue) {
+		for channel, queue := range channelQueues {
+			blocked := s.services.down[channel] || s.services.busy[channel] || s.holds(channel)
+			if blocked && queue.MatchString(e.queue) {
 				waits = true
 			}
 		}
@@ -69,7 +70,7 @@ var channelQueues = map[string]*regexp.Regexp{
 	"email":   regexp.MustCompile(`\{email}`),
 	"webpush": regexp.MustCompile(`\{webpush}`),
 	"mobile":  regexp.MustCompile(`\{mobile}|^badges|^mobile1:tickets`),
-	"webhook": regexp.MustCompile(`^outbox:webhook`),
+	"webhook": regexp.MustCompile(`\{webhook}|^outbox:webhook`),
 }
 
 func dueBy(entries []entry, at time.Time) []entry {

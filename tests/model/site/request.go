@@ -23,6 +23,9 @@ type Client struct {
 	t    testing.TB
 	next func() Gateway // returns the node for a request
 	now  func() time.Time
+
+	// OnResponse, if it is set, is called after each request.
+	OnResponse func(method, path string, status int)
 }
 
 // NewClient returns a client for a gateway that is not part of a Site, and has the machine's clock.
@@ -90,6 +93,10 @@ func (c *Client) token(user string) string {
 func (c *Client) send(method, path, body string, header ...string) Response {
 	c.t.Helper()
 	response := c.next().Do(method, path, body, header...)
+
+	if c.OnResponse != nil {
+		c.OnResponse(method, path, response.Status)
+	}
 
 	return Response{Status: response.Status, Header: response.Header, Body: []byte(response.Body)}
 }

@@ -48,17 +48,21 @@ type services struct {
 
 	mu sync.Mutex // held while a service handles a request
 	// Guarded by mu.
-	received []Message
-	down     map[string]bool              // by channel
-	rejected map[string]bool              // by address, in lower case
-	browsers map[string]*pushtest.Browser // by device
-	phones   int
+	received   []Message
+	down       map[string]bool              // by channel
+	busy       map[string]bool              // by channel
+	second     map[string]bool              // by device: its user had a browser before
+	subscribed map[string]bool              // by user
+	rejected   map[string]bool              // by address, in lower case
+	browsers   map[string]*pushtest.Browser // by device
+	phones     int
 }
 
 func startServices(t testing.TB, now func() time.Time) *services {
 	s := &services{
 		t: t, now: now,
 		mail: mailtest.StartMock(t, mailtest.MockOptions{}), push: pushtest.Start(t), expo: mobiletest.NewExpo(t),
+		busy: map[string]bool{}, second: map[string]bool{}, subscribed: map[string]bool{},
 		down: map[string]bool{}, rejected: map[string]bool{}, browsers: map[string]*pushtest.Browser{},
 	}
 	s.mail.Intercept(s.serveMail)
@@ -99,6 +103,8 @@ func (s *services) serveMail(verb, to string, usual func() string) string {
 		return "421 4.3.2 Service not available"
 	case verb == "RCPT" && s.rejected[strings.ToLower(to)]:
 		return "550 5.1.1 User unknown"
+	case verb == "RCPT" && s.busy["email"]:
+		return "450 4.2.1 Mailbox busy"
 	case verb != ".":
 		return usual()
 	}
@@ -139,6 +145,11 @@ func (s *services) serveWebPush(w http.ResponseWriter, r *http.Request, usual ht
 	for device, browser := range s.browsers {
 		if browser.Endpoint != s.push.URL+r.URL.Path {
 			continue
+		}
+
+		if s.busy["webpush"] && !s.second[device] {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
 		}
 
 		before := len(browser.Messages())
@@ -203,7 +214,11 @@ func (s *Site) AddBrowser(user string) (device string) {
 
 	browser := s.services.push.Subscribe()
 	device = browser.Endpoint
-	s.services.locked(func() { s.services.browsers[device] = browser })
+	s.services.locked(func() {
+		s.services.browsers[device] = browser
+		s.services.second[device] = s.services.subscribed[user]
+		s.services.subscribed[user] = true
+	})
 	s.requireSuccess("subscribe a browser", s.User(user, "POST", "/push/subscriptions", browser.Subscription))
 
 	return device
@@ -259,6 +274,13 @@ func (s *Site) report(event object) {
 func (s *Site) Outage(channel string, down bool) {
 	s.settled = false
 	s.services.locked(func() { s.services.down[channel] = down })
+}
+
+// Busy is Outage for receivers instead of their service: every mailbox for "email", and each user's first browser for
+// "webpush".
+func (s *Site) Busy(channel string, busy bool) {
+	s.settled = false
+	s.services.locked(func() { s.services.busy[channel] = busy })
 }
 
 // RetryWithin is the gateway's longest backoff after a temporary failure.

@@ -32,6 +32,9 @@ type Options struct {
 	//	cp internal/testing/gatewaytest/testdata/clock* cmd/gateway/ && go build -o /tmp/gateway ./cmd/gateway
 	Program string
 
+	// CoverDir is where a Program that was built with -cover writes its counters. A node that is killed writes none.
+	CoverDir string
+
 	Cluster   bool      // a Redis Cluster instead of one server
 	Nodes     int       // default 1; requests go to the nodes in turn
 	Catalogue string    // the content of HERALD_KINDS_FILE
@@ -47,6 +50,7 @@ type Site struct {
 	sources   string // the directory of the gateway's sources
 	program   string
 	settings  []string
+	covered   bool
 	addrs     []string // of the nodes, the same across restarts
 	servers   []*redistest.Server
 	primaries []*redis.Client
@@ -56,6 +60,7 @@ type Site struct {
 	ahead atomic.Int64 // of the machine's clock, as a time.Duration; the services read it
 
 	nodes       []*gatewaytest.Gateway
+	hold        string // the setting of Pause or LimitEmail
 	turns       int
 	browser     *browser  // nil until a page is opened
 	idleEntries []entry   // the queues when the nodes were last idle
@@ -91,6 +96,11 @@ func Start(t testing.TB, o Options) *Site {
 	)
 	s.settings = slices.Concat(s.settings, s.services.settings, s.catalogueSettings(o.Catalogue), o.Env)
 
+	if o.CoverDir != "" {
+		s.covered = true
+		s.settings = append(s.settings, "GOCOVERDIR="+o.CoverDir)
+	}
+
 	for range cmp.Or(o.Nodes, 1) {
 		s.addrs = append(s.addrs, redistest.FreeAddr(s.t))
 	}
@@ -100,7 +110,14 @@ func Start(t testing.TB, o Options) *Site {
 }
 
 // Close ends all processes and removes all files of the site. It may be called again.
-func (s *Site) Close() { s.t.close() }
+func (s *Site) Close() {
+	defer s.t.close()
+
+	if s.covered {
+		s.covered = false
+		s.stopNodes()
+	}
+}
 
 func (s *Site) build(o Options) {
 	s.sources = o.Checkout
@@ -162,7 +179,7 @@ func (s *Site) startNodes() {
 	s.settled = false
 
 	for _, addr := range s.addrs {
-		settings := append(slices.Clip(s.settings), "HERALD_LISTEN="+addr)
+		settings := append(slices.Clip(s.settings), "HERALD_LISTEN="+addr, s.hold)
 		s.nodes = append(s.nodes, gatewaytest.Launch(s.t, s.program, settings...))
 	}
 
@@ -175,6 +192,21 @@ func (s *Site) startNodes() {
 // sent their acks before, and are connected again afterwards.
 func (s *Site) Restart() {
 	s.t.Helper()
+	s.RestartAfter(0)
+}
+
+// RestartAfter is Restart with a time in which no node runs.
+func (s *Site) RestartAfter(d time.Duration) {
+	s.t.Helper()
+
+	s.stopNodes()
+	s.moveClocks(d.Truncate(time.Second))
+	s.startNodes()
+	s.syncPages()
+}
+
+func (s *Site) stopNodes() {
+	s.t.Helper()
 	s.syncPages()
 	s.disconnectPages() // or the drain would spread them over a minute
 
@@ -184,9 +216,6 @@ func (s *Site) Restart() {
 			s.t.Fatalf("exit code %d:\n%s", code, node.Log())
 		}
 	}
-
-	s.startNodes()
-	s.syncPages()
 }
 
 // Kill is Restart with SIGKILL. A message that was on its way may be repeated.
@@ -204,7 +233,31 @@ func (s *Site) Kill() {
 
 	s.startNodes()
 	s.syncPages()
+	s.missHeartbeats()
+}
 
+// Stall freezes the first of several nodes for 16 seconds, in which the others take it for dead.
+func (s *Site) Stall() {
+	s.t.Helper()
+
+	if !s.settled {
+		s.Settle()
+	}
+
+	all := s.nodes
+	all[0].Pause()
+	s.nodes = all[1:]
+	s.missHeartbeats()
+
+	s.nodes = all
+	all[0].Continue()
+	all[0].CloseIdleConnections()
+	s.awaitIdle()
+	all[0].AwaitReady()
+	s.syncPages()
+}
+
+func (s *Site) missHeartbeats() {
 	// A node is dead when it has missed three heartbeats, and two timers of less than 2 s lie between two.
 	for range 8 {
 		s.awaitIdle()

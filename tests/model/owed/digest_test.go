@@ -1,0 +1,58 @@
+package owed
+
+import "slices"
+
+// digestLines is how many items a digest lists. It counts the others.
+const digestLines = 50
+
+// mayCount reports whether a message is a full digest that may have counted n without listing it.
+func (j *judge) mayCount(index int, n *notice) bool {
+	m := j.Messages[index]
+	items := j.items[index]
+
+	if len(items) < digestLines || m.User != n.user || j.window(items[0][0]) != j.window(n) {
+		return false
+	}
+
+	return j.collected(n, m.Channel) != no && !m.At.Before(j.earliest(n, m.Channel))
+}
+
+// collected says whether n waits for a digest.
+func (j *judge) collected(n *notice, channel string) verdict {
+	var verdicts []verdict
+	for _, delay := range j.delays(n, channel) {
+		verdicts = append(verdicts, verdictOf(delay != "immediate"))
+	}
+
+	return agreed(verdicts)
+}
+
+// countedIn returns the index of the digest that has only counted n, or -1.
+func (j *judge) countedIn(n *notice, channel string) int {
+	at := j.arrival(n, channel, "")
+
+	for i, m := range j.Messages {
+		if m.At.Equal(at) && m.Channel == channel && m.User == n.user && !j.carries(i, n) {
+			return i
+		}
+	}
+
+	return -1
+}
+
+// judgeCounted checks that a full digest lists locked and urgent items first, and then some of every kind.
+func (j *judge) judgeCounted(n *notice, channel string) {
+	index := j.countedIn(n, channel)
+	if index < 0 || len(n.peers) > 0 {
+		return
+	}
+
+	listed := slices.Concat(j.items[index]...)
+	ordinary := func(o *notice) bool { return o.urgent() == no && !j.locked(o.Kind, "inbox") && len(o.peers) == 0 }
+	sameKind := func(o *notice) bool { return o.Kind == n.Kind }
+
+	first := n.urgent() == yes || j.locked(n.Kind, channel)
+	if slices.ContainsFunc(listed, ordinary) && (first || !slices.ContainsFunc(listed, sameKind)) {
+		j.blame("crowded out", n, "was only counted by %s at %s", channel, clock(j.Messages[index].At))
+	}
+}

@@ -1,0 +1,175 @@
+package owed
+
+import (
+	"slices"
+	"time"
+)
+
+// untilDue waits for the next time at which something is due.
+var untilDue = step{Do: wait, How: "due", Wait: 8 * day}
+
+// scene publishes some related events, and interferes wherever they wait: in their delay, and then
+// in a digest's window, in quiet hours, in a queue or between retries. It ends with what follows a message.
+func (g *generator) scene() {
+	g.base = g.event()
+	g.pending = nil
+
+	held := g.holdReaders()
+	troubled := g.trouble()
+	g.publishSome()
+
+	if g.base.Delay > 0 {
+		g.interfere(g.IntN(2), whilePending)
+		g.add(untilDue)
+	}
+
+	// Most steps go to the last wait, or little would be left for it.
+	digest := g.fallbackOf(g.base).Digest > 0
+	if digest && (held || troubled) {
+		g.add(untilDue)
+		g.interfere(g.IntN(2), whilePending)
+	}
+
+	if digest || held || troubled {
+		g.interfere(g.IntN(2), whilePending)
+		g.add(untilDue)
+	}
+
+	g.interfere(g.IntN(2), whilePending)
+	g.interfere(1+g.IntN(2), g.theme.moves)
+	g.interfere(1+g.IntN(2), whilePending)
+
+	if g.uses("long outages", 12) {
+		g.add(step{Do: pick(g, restart, restart, wait), Wait: pick(g, 36*time.Hour, 4*day)})
+	}
+
+	if troubled {
+		g.add(pick(g, untilDue, step{Do: checkpoint}), step{Do: repair})
+	}
+
+	if g.uses("races", 15) {
+		g.add(step{Do: wait, How: "race", Wait: 11 * time.Minute})
+		g.interfere(2, whilePending)
+	}
+
+	g.add(slices.Repeat([]step{untilDue}, pick(g, 1, 2, 2, 3))...)
+	g.undo()
+	g.interfere(1+g.IntN(3), afterwards)
+}
+
+func (g *generator) undo() {
+	for _, s := range g.undos {
+		if g.chance(90) {
+			g.add(s)
+		}
+	}
+
+	g.undos = nil
+}
+
+// holdReaders gives some readers quiet hours or a schedule.
+func (g *generator) holdReaders() (held bool) {
+	for _, field := range []string{"quietHours", "emailSchedule"} {
+		if !g.uses(field, 25) {
+			continue
+		}
+
+		held = true
+
+		for _, user := range some(g, g.users, 1) {
+			value := object{g.pattern(g.base.Kind): pick(g, "daily", "daily", "weekly")}
+			if field == "quietHours" {
+				value = g.hours(0)
+			}
+
+			g.patch(step{Do: prefer, User: user}, field, value, g.base)
+		}
+	}
+
+	return held
+}
+
+// trouble keeps messages in a queue, or makes their attempts fail.
+func (g *generator) trouble() bool {
+	if !g.uses("troubles", 35) {
+		return false
+	}
+
+	g.add(pick(g,
+		step{Do: outage, Channel: "email"},
+		step{Do: outage, Channel: pick(g, g.channels...)},
+		step{Do: outage, Channel: g.channels[len(g.channels)-1]},
+		step{Do: outage, Channel: "email", How: "busy"},
+		step{Do: outage, Channel: "webpush", How: "busy"},
+		step{Do: throttle, How: "pause"},
+		step{Do: throttle, How: "rate"},
+	))
+
+	return true
+}
+
+// publishSome begins a scene. In a burst, broadcasts wait for each other, and a group grows beyond what it holds.
+func (g *generator) publishSome() {
+	g.publish(g.variant())
+
+	burst := 0
+
+	switch {
+	case g.base.Group != "" && g.chance(12):
+		burst = heldEvents + g.IntN(3)
+	case g.base.Topics != nil && (g.base.Fallback.After == 0 || g.chance(15)):
+		burst = 3
+		g.base.Delay = pick(g, 0, 2*time.Minute, 2*time.Minute)
+	}
+
+	for range burst {
+		g.publish(g.base)
+	}
+
+	for range 1 + g.IntN(3) {
+		g.publish(g.variant())
+	}
+}
+
+// floodScene gives one digest more items than it lists, after some that it must list.
+func (g *generator) floodScene() {
+	g.undo()
+	g.pending = nil
+
+	g.base = event{Users: g.users[:1], Kind: kinds[0]}
+	g.base.Fallback = fallback{After: 2 * time.Minute, Digest: time.Hour, Unless: "read", Via: []string{"email"}}
+
+	for _, kind := range kinds[:3] {
+		e := g.base
+		e.Kind = kind
+
+		if kind == g.base.Kind {
+			e.Urgency = "high"
+		}
+
+		g.publish(e)
+	}
+
+	for range digestLines + g.IntN(5) {
+		g.publish(g.base)
+	}
+}
+
+// crowdScene broadcasts to a topic whose members do not fit into one page.
+func (g *generator) crowdScene() {
+	g.undo()
+	g.pending = nil
+
+	g.base = event{Topics: topics[:1], Kind: kinds[0], About: "issue:1"}
+	g.base.Fallback = fallback{After: 2 * time.Minute, Via: []string{"email"}}
+
+	g.add(step{Do: crowd, How: "add", Topic: topics[0]})
+	g.publish(g.base)
+	g.interfere(1, []move{
+		{"", 1, edit, []string{"id"}},
+		{"", 1, recall, []string{"id"}},
+		{"", 1, deleteTopic, []string{"send"}},
+		{"", 1, restart, nil},
+	})
+	g.add(step{Do: wait, Wait: 3 * time.Minute}, step{Do: crowd, How: "remove", Topic: topics[0]})
+}

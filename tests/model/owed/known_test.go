@@ -1,0 +1,60 @@
+package owed
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// TestIntegrationShortLives plays the shortest lives of faults that the gateway once had.
+func TestIntegrationShortLives(t *testing.T) {
+	for name, steps := range shortLives() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			g := generator{}
+			g.setup = setup{Start: time.Date(2031, time.June, 2, 12, 10, 0, 0, time.UTC), Nodes: 1}
+			g.add(steps...)
+			g.Steps = slices.Insert(g.Steps, 0, step{Do: setAddress, User: "ana"}, step{Do: join, User: "ana", Topic: topics[0]})
+
+			report(t, g.life, judged(play(t, g.life, siteOptions())))
+		})
+	}
+}
+
+// shortLives are Ana's. A step's Target is the place of a publish in its list, from 1.
+func shortLives() map[string][]step {
+	comment := func(changes ...func(*event)) step {
+		e := event{Users: []string{"ana"}, Kind: "comment.new", About: "issue:1", Group: "thread"}
+		e.Fallback = fallback{After: 2 * time.Minute, Unless: "read", Via: []string{"email"}}
+
+		for _, change := range changes {
+			change(&e)
+		}
+
+		return step{Do: publish, Event: e}
+	}
+
+	digest := func(e *event) { e.Fallback.Digest = time.Hour }
+	brief := func(e *event) { e.TTL = 90 * time.Second }
+	webhook := func(e *event) { e.Fallback.Via = []string{"webhook"} }
+	single := func(e *event) { e.Group = "" }
+	on := func(do action, how string, target int) step {
+		return step{Do: do, How: how, Target: target, User: "ana", Channel: "email"}
+	}
+
+	return map[string][]step{
+		"event joins an unread group below the read position": {
+			comment(), comment(), on(mark, "readUpTo", 2), on(mark, "unread", 2), comment(),
+		},
+		"unread group beside a newer one in a digest": {
+			comment(digest), untilDue, comment(digest), on(mark, "read", 3), comment(digest), untilDue, on(mark, "unread", 3),
+		},
+		"expired event in a living group":          {comment(brief), comment()},
+		"expired event shown again after a recall": {comment(brief), comment(), on(recall, "id", 2)},
+		"webhook for two events":                   {comment(webhook), comment(webhook)},
+		"webhook that fails for over a day": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, single), comment(webhook, single), untilDue, {Do: wait, Wait: 36 * time.Hour},
+		},
+	}
+}
