@@ -239,7 +239,8 @@ func (j *judge) passesQuietHours(n *notice, channel string, t time.Time) bool {
 
 	return slices.ContainsFunc(j.delays(n, channel), func(delay string) bool {
 		return slices.ContainsFunc(j.companions(n, channel, delay), func(o *notice) bool {
-			return o.urgent() != no && o.due().From.Before(t)
+			excused := j.excuses(o, channel, j.onItsWay(message{At: t}, o.born.From)).atLeast(yes)
+			return o.urgent() != no && o.due().From.Before(t) && len(excused) == 0
 		})
 	})
 }

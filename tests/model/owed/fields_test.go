@@ -107,7 +107,7 @@ func usedFields(t *testing.T) map[string]bool {
 	}
 
 	for seed := range uint64(200) {
-		l := generate(seed, 60, false, false)
+		l := generate(seed, 2, false, false)
 
 		for _, s := range l.Steps {
 			switch {

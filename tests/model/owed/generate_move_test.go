@@ -18,16 +18,21 @@ type move struct {
 
 const maxWeight = 12
 
-var whilePending = []move{
-	{"", 12, publish, nil},
+// onEvents change one event or item, so a scene can take many.
+var onEvents = []move{
+	{"", 5, publish, nil},
+	{"", 9, edit, []string{"id", "ref"}},
+	{"recalls", 12, recall, []string{"id", "id", "id", "whole", "whole", "item", "thing", "thing", "thing", "workspace"}},
+	{"reads", 7, mark, []string{"read", "read", "archived", "archived", "readUpTo", "readFilter"}},
+	{"unreads", 4, mark, []string{"unread"}},
+	{"buttons", 12, mark, []string{"answered"}},
+	{"acks", 10, mark, []string{"seen", "acked", "acked", "received"}},
+	{"resends", 5, resend, nil},
+}
+
+// onReaders change a reader or the deployment.
+var onReaders = []move{
 	{"", 1, wait, nil},
-	{"edits", 9, edit, []string{"id", "ref"}},
-	{"recalls", 11, recall, []string{"id", "id", "id", "whole", "whole", "item", "thing", "thing", "thing", "workspace"}},
-	{"reads", 8, mark, []string{"read", "archived", "readUpTo", "readFilter"}},
-	{"unreads", 7, mark, []string{"unread"}},
-	{"buttons", 8, mark, []string{"answered"}},
-	{"acks", 7, mark, []string{"seen", "acked", "acked", "received"}},
-	{"resends", 7, resend, nil},
 	{"pages", 9, openPage, []string{"", "", "hidden"}},
 	{"switches", 10, prefer, []string{"channels", "channels", "channels", "muted", "all"}},
 	{"emailSchedule", 3, prefer, []string{"emailSchedule", "emailSchedule", "digestAt"}},
@@ -110,6 +115,12 @@ func (s step) concerns(e event) bool {
 
 func (g *generator) take(s step, target step) {
 	e := target.Event
+	g.base = g.bases[target.ID]
+
+	// The judge must leave a race with a broadcast open, so there are few.
+	if e.Topics != nil && s.Do != publish && g.chance(85) {
+		g.add(step{Do: awaitCopies})
+	}
 
 	switch s.Do {
 	case publish:
@@ -124,7 +135,7 @@ func (g *generator) take(s step, target step) {
 	case resend:
 		s.Target = target.ID
 		s.Channel = pick(g, "email", pick(g, g.channels...))
-		g.add(s, step{Do: pick(g, checkpoint, checkpoint, resend), User: s.User, Target: s.Target, Channel: pick(g, g.channels...)})
+		g.add(slices.Repeat([]step{s}, pick(g, 1, 1, 1, 2))...)
 
 	case prefer:
 		g.prefer(s, e)
@@ -148,26 +159,7 @@ func (g *generator) take(s step, target step) {
 	}
 }
 
-// awaitCopies usually lets a broadcast finish, since the judge must leave a race open.
-func (g *generator) awaitCopies() {
-	for _, s := range slices.Backward(g.Steps) {
-		if s.Do == wait || s.Do == checkpoint {
-			return
-		}
-
-		if s.Event.Topics != nil && s.Event.Delay == 0 {
-			if g.chance(80) {
-				g.add(step{Do: checkpoint})
-			}
-
-			return
-		}
-	}
-}
-
 func (g *generator) changeTopic(s step, e event) {
-	g.awaitCopies()
-
 	s.Topic = pick(g, e.Topics...)
 	members := []string{s.User}
 
@@ -259,19 +251,19 @@ func (g *generator) mark(s step, target step) {
 
 		g.add(read)
 
-		for range pick(g, 0, 0, 1, 2) {
+		for range pick(g, 0, 0, 0, 1, 2) {
 			g.publish(g.variant())
-		}
 
-		if g.chance(30) {
-			g.add(untilDue)
+			if g.chance(40) {
+				g.add(untilDue)
+			}
 		}
 	}
 
 	g.add(s)
 
-	if target.Event.Group != "" && g.chance(60) {
-		g.publish(g.variant())
+	if target.Event.Group != "" && (s.How == "unread" || g.chance(40)) {
+		g.publish(pick(g, g.base, g.variant()))
 	}
 }
 
@@ -284,9 +276,6 @@ func (g *generator) revise(s step, target step) {
 	case "workspace":
 		s.Target = 0
 		s.Workspace = e.Workspace
-
-	case "whole":
-		g.awaitCopies()
 
 	case "ref":
 		s.User = ""

@@ -8,7 +8,7 @@ import (
 // untilDue waits for the next time at which something is due.
 var untilDue = step{Do: wait, How: "due", Wait: 8 * day}
 
-// scene publishes some related events, and interferes wherever they wait: in their delay, and then
+// scene publishes two threads of related events, and interferes wherever they wait: in their delay, and then
 // in a digest's window, in quiet hours, in a queue or between retries. It ends with what follows a message.
 func (g *generator) scene() {
 	g.base = g.event()
@@ -16,30 +16,35 @@ func (g *generator) scene() {
 
 	held := g.holdReaders()
 	troubled := g.trouble()
-	g.publishSome()
+	g.publishThread()
 
-	if g.base.Delay > 0 {
-		g.interfere(g.IntN(2), whilePending)
-		g.add(untilDue)
+	// The threads come due together, because a wait costs as much as many steps.
+	first := g.base
+	plan := g.fallbackOf(first)
+
+	g.base = g.event()
+	g.base.Delay = first.Delay
+
+	if g.base.Fallback.After > 0 {
+		g.base.Fallback.After = plan.After
+	}
+
+	g.publishThread()
+
+	for _, waits := range []bool{first.Delay > 0, plan.Digest > 0, held || troubled} {
+		if waits {
+			g.interfere(1+g.IntN(2), onEvents)
+			g.interfere(g.IntN(2), onReaders)
+			g.add(untilDue)
+		}
 	}
 
 	// Most steps go to the last wait, or little would be left for it.
-	digest := g.fallbackOf(g.base).Digest > 0
-	if digest && (held || troubled) {
-		g.add(untilDue)
-		g.interfere(g.IntN(2), whilePending)
-	}
+	g.interfere(2+g.IntN(2), g.theme.moves)
+	g.interfere(2+g.IntN(3), onEvents)
+	g.interfere(1+g.IntN(3), onReaders)
 
-	if digest || held || troubled {
-		g.interfere(g.IntN(2), whilePending)
-		g.add(untilDue)
-	}
-
-	g.interfere(g.IntN(2), whilePending)
-	g.interfere(1+g.IntN(2), g.theme.moves)
-	g.interfere(1+g.IntN(2), whilePending)
-
-	if g.uses("long outages", 12) {
+	if g.uses("long outages", 15) {
 		g.add(step{Do: pick(g, restart, restart, wait), Wait: pick(g, 36*time.Hour, 4*day)})
 	}
 
@@ -49,10 +54,10 @@ func (g *generator) scene() {
 
 	if g.uses("races", 15) {
 		g.add(step{Do: wait, How: "race", Wait: 11 * time.Minute})
-		g.interfere(2, whilePending)
+		g.interfere(2, onEvents)
 	}
 
-	g.add(slices.Repeat([]step{untilDue}, pick(g, 1, 2, 2, 3))...)
+	g.add(slices.Repeat([]step{untilDue}, pick(g, 2, 2, 3))...)
 	g.undo()
 	g.interfere(1+g.IntN(3), afterwards)
 }
@@ -108,25 +113,26 @@ func (g *generator) trouble() bool {
 	return true
 }
 
-// publishSome begins a scene. In a burst, broadcasts wait for each other, and a group grows beyond what it holds.
-func (g *generator) publishSome() {
+// publishThread publishes variants of one event. In a burst, broadcasts wait for each other, and a group grows beyond what it holds.
+func (g *generator) publishThread() {
 	g.publish(g.variant())
 
 	burst := 0
+	repeated := g.base
 
 	switch {
 	case g.base.Group != "" && g.chance(12):
 		burst = heldEvents + g.IntN(3)
 	case g.base.Topics != nil && (g.base.Fallback.After == 0 || g.chance(15)):
 		burst = 3
-		g.base.Delay = pick(g, 0, 2*time.Minute, 2*time.Minute)
+		repeated.Delay = pick(g, 0, time.Second, 2*time.Minute)
 	}
 
 	for range burst {
-		g.publish(g.base)
+		g.publish(repeated)
 	}
 
-	for range 1 + g.IntN(3) {
+	for range 1 + g.IntN(2) {
 		g.publish(g.variant())
 	}
 }

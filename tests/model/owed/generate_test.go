@@ -22,19 +22,21 @@ type generator struct {
 	kinds    []string
 	channels []string
 	events   []step
+	bases    map[int]event // what each publish is a variant of
 
 	// Of the current scene.
-	base    event  // what its events have in common
+	base    event  // what the events of its current thread have in common
 	pending []step // its publishes
 	undos   []step // what takes back its changes, so that the next scene has readers
 }
 
 // rareFeatures are in this percentage of lives, because they are slow or excuse much. The others are in most.
-var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 9, "crowd": 6, "two nodes": 20, "ephemeral": 30}
+var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 7, "crowd": 5, "two nodes": 20, "ephemeral": 30}
 
-func generate(seed uint64, steps int, cluster, kills bool) life {
+func generate(seed uint64, scenes int, cluster, kills bool) life {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), theme: themes[seed%uint64(len(themes))]}
 	g.features = map[string]bool{"": true, "kills": kills}
+	g.bases = map[int]event{}
 
 	g.users = users[:pick(g, 2, 2, 3)]
 	g.kinds = slices.Concat(some(g, kinds, 1), kinds[:2], kinds[:1])
@@ -59,10 +61,10 @@ func generate(seed uint64, steps int, cluster, kills bool) life {
 	}
 
 	if g.on("flood") || g.on("crowd") {
-		steps /= 2
+		scenes--
 	}
 
-	for end := len(g.Steps) + steps; len(g.Steps) < end; {
+	for range scenes {
 		g.scene()
 	}
 
@@ -138,6 +140,7 @@ func (g *generator) publish(e event) {
 	}
 
 	g.add(step{Do: publish, Event: e})
+	g.bases[len(g.Steps)] = g.base
 	g.events = append(g.events, g.Steps[len(g.Steps)-1])
 	g.pending = append(g.pending, g.Steps[len(g.Steps)-1])
 }

@@ -44,6 +44,13 @@ func shortLives() map[string][]step {
 	}
 
 	return map[string][]step{
+		"push without a browser":                   {comment(single, func(e *event) { e.Fallback.Via = []string{"webpush"} })},
+		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
+		"expiry of a whole item":                   {comment(), comment(brief)},
+		"event joins after a recall and a message": {comment(), comment(), comment(), on(recall, "id", 3), untilDue, comment()},
+		"group is read while its webhook is retried": {
+			{Do: outage, Channel: "webhook"}, comment(webhook), comment(webhook), untilDue, comment(webhook), untilDue, on(mark, "read", 5),
+		},
 		"event joins an unread group below the read position": {
 			comment(), comment(), on(mark, "readUpTo", 2), on(mark, "unread", 2), comment(),
 		},

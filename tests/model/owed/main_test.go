@@ -36,7 +36,7 @@ import (
 
 var (
 	seedsFlag   = flag.String("owed.seeds", "1-5", "the seeds, such as 7 or 1-200,305")
-	stepsFlag   = flag.Int("owed.steps", 60, "the steps after which a life begins no further scene")
+	scenesFlag  = flag.Int("owed.scenes", 2, "the scenes of a life")
 	clusterFlag = flag.Int("owed.cluster", 0, "run every nth seed on a Redis Cluster")
 	killsFlag   = flag.Int("owed.kills", 0, "kill nodes in every nth seed, one after those on a Cluster")
 	releaseFlag = flag.String("owed.release", "", "run this release instead of the checkout")
@@ -76,7 +76,7 @@ func simulateSeeds(t *testing.T, list string) {
 
 			cluster := *clusterFlag > 0 && seed%*clusterFlag == 0
 			kills := *killsFlag > 0 && (seed-1)%*killsFlag == 0
-			l := generate(uint64(seed), *stepsFlag, cluster, kills)
+			l := generate(uint64(seed), *scenesFlag, cluster, kills)
 
 			j := judged(historyOf(t, seed, l))
 			t.Logf("%d steps, %d rests, %d messages", len(l.Steps), len(j.Rests), len(j.Messages))

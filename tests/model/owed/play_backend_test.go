@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/tests/model/site"
 )
 
@@ -306,4 +307,26 @@ func (p *player) resend(e *entry) bool {
 	}
 
 	return true
+}
+
+// awaitCopies waits for the broadcasts since the last rest, which is much cheaper than another rest.
+func (p *player) awaitCopies() {
+	now := span{p.site.Now(), p.site.Now()}
+	if !p.calm(&rest{span: now}) {
+		p.rest()
+		return
+	}
+
+	for _, e := range p.Entries {
+		if e.Broadcast == "" || e.Event.Delay > 0 || e.Event.Ephemeral || p.restAfter(e.To) != nil {
+			continue
+		}
+
+		await.True(p.t, "the end of a broadcast", func() bool {
+			var status struct{ State string }
+			p.get("/broadcasts/"+e.Broadcast, &status)
+
+			return status.State == "done" || status.State == "recalled"
+		})
+	}
 }

@@ -34,8 +34,9 @@ func (p *player) aim(e *entry) bool {
 
 func (p *player) mark(e *entry) bool {
 	// A reader marks what she has seen, so a broadcast must have reached her.
-	if p.publishOf(e.Target).Broadcast != "" && !p.aim(e) {
-		p.restBefore(e)
+	if p.publishOf(e.Target).Broadcast != "" {
+		p.awaitCopies()
+		e.From = p.site.Now()
 	}
 
 	if !p.aim(e) {

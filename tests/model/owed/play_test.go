@@ -127,6 +127,9 @@ func (p *player) perform(e *entry) bool {
 	case checkpoint:
 		p.rest()
 		return false
+	case awaitCopies:
+		p.awaitCopies()
+		return false
 	case wait:
 		p.wait(e.step)
 		return false

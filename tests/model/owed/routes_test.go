@@ -135,7 +135,7 @@ func requestsOfMoves(t *testing.T) []string {
 // sortsOfSteps returns generated steps that may differ in their routes, as Ana's. Those come last that take away what others need.
 func sortsOfSteps() []step {
 	order := []action{bounce, complain, unsubscribe, "", deleteAddress, erase}
-	withoutRoutes := []action{publish, crowd, openPage, outage, throttle, restart, stall, checkpoint, wait}
+	withoutRoutes := []action{publish, crowd, openPage, outage, throttle, restart, stall, checkpoint, awaitCopies, wait}
 
 	type sort struct {
 		do                           action
@@ -147,7 +147,7 @@ func sortsOfSteps() []step {
 	byAction := map[action][]step{}
 
 	for seed := range uint64(200) {
-		for _, s := range generate(seed, 60, false, false).Steps {
+		for _, s := range generate(seed, 2, false, false).Steps {
 			key := sort{s.Do, s.How, s.Channel, s.Backend, s.User == "", s.Do == prefer && s.Workspace != ""}
 			if seen[key] || slices.Contains(withoutRoutes, s.Do) {
 				continue

@@ -73,6 +73,7 @@ const (
 	stall         action = "stall"
 	kill          action = "kill"
 	checkpoint    action = "checkpoint"
+	awaitCopies   action = "await copies"
 	wait          action = "wait" // How: due, race
 )
 

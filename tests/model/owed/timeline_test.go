@@ -127,10 +127,6 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 		return n.asksFor(channel) && !slices.ContainsFunc(resends, resent) && j.outcomeIsTrue(n, channel, o, r)
 	}
 
-	if o.State == "pending" && n.plan.After > 0 && !n.asksFor(channel) {
-		return false
-	}
-
 	// A message that waits or has failed may be that of any event in the item.
 	members := append([]*notice{n}, n.peers...)
 	for _, follower := range n.followers(r.Looked.To) {
@@ -210,7 +206,10 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 
 	switch o.State {
 	case "pending":
-		return j.mayBePending(n, channel, o.Reason, r)
+		// Once it is excused, an urgent event no longer takes its digest or group past quiet hours.
+		waitsWithOthers := o.foreseesSkip() && j.quiet(n.user, r.span) != no
+
+		return waitsWithOthers || j.mayBePending(n, channel, o.Reason, r)
 
 	case "failed":
 		if o.Reason == "given_up" {

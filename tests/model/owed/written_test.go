@@ -244,7 +244,7 @@ func TestJudgeChecksTheBellAndTheTimeline(t *testing.T) {
 }
 
 func TestShrinkingKeepsOnlyWhatTheFaultNeeds(t *testing.T) {
-	l := generate(1, 50, true, true)
+	l := generate(1, 2, true, true)
 
 	needed := []int{7, 31}
 	idsOf := func(l life) []int {
