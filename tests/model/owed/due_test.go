@@ -233,15 +233,29 @@ func (j *judge) findEarliest(n *notice, channel string) time.Time {
 
 // passesQuietHours reports whether n may be sent in quiet hours at t, by itself or in an urgent digest.
 func (j *judge) passesQuietHours(n *notice, channel string, t time.Time) bool {
-	if channel == "webhook" || n.urgent() != no {
+	if channel == "webhook" || j.mayBeUrgent(n, channel, t) {
 		return true
 	}
 
 	return slices.ContainsFunc(j.delays(n, channel), func(delay string) bool {
 		return slices.ContainsFunc(j.companions(n, channel, delay), func(o *notice) bool {
-			excused := j.excuses(o, channel, j.onItsWay(message{At: t}, o.born.From)).atLeast(yes)
-			return o.urgent() != no && o.due().From.Before(t) && len(excused) == 0
+			return j.clockEnds(o).Before(t) && j.mayBeUrgent(o, channel, t)
 		})
+	})
+}
+
+// mayBeUrgent reports whether a message for n at t may show a new urgent event. In a resend, all are new.
+func (j *judge) mayBeUrgent(n *notice, channel string, t time.Time) bool {
+	return slices.ContainsFunc(append([]*notice{n}, n.peers...), func(o *notice) bool {
+		if o.Urgency != "high" || o.born.From.After(t) {
+			return false
+		}
+
+		decided := j.onItsWay(message{At: t}, o.born.From)
+		old := j.shown(o, channel, span{o.born.From, decided.From}) >= 0
+		retried := j.down(channel, span{o.born.From, t}) || j.did(kill, span{o.born.From, t})
+
+		return n.isResend() || ((!old || retried) && len(j.excuses(o, channel, decided).atLeast(yes)) == 0)
 	})
 }
 

@@ -182,6 +182,11 @@ func (n *notice) coveredBy(e entry) verdict {
 		v = min(v, n.ackedWith(e))
 	}
 
+	// She may have seen an event before a later one gave its item a higher id.
+	if e.How == "seen" && len(n.followers(e.To)) > 0 && n.serial <= e.Items[0].ID {
+		v = max(v, maybe)
+	}
+
 	if e.Unsure {
 		v = min(v, maybe)
 	}

@@ -39,11 +39,21 @@ func shortLives() map[string][]step {
 	brief := func(e *event) { e.TTL = 90 * time.Second }
 	webhook := func(e *event) { e.Fallback.Via = []string{"webhook"} }
 	single := func(e *event) { e.Group = "" }
+	mention := func(e *event) { e.Kind = "mention" }
+	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
 	on := func(do action, how string, target int) step {
 		return step{Do: do, How: how, Target: target, User: "ana", Channel: "email"}
 	}
 
 	return map[string][]step{
+		"read position between an event and its item": {comment(), comment(single), comment(), on(mark, "readUpTo", 2)},
+		"another kind joins after an ack":             {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
+		"recall of a later event during a resend": {
+			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
+		},
+		"bounce after a recall": {
+			comment(single, digest), comment(single, digest), untilDue, untilDue, on(recall, "id", 1), on(bounce, "", 0),
+		},
 		"push without a browser":                   {comment(single, func(e *event) { e.Fallback.Via = []string{"webpush"} })},
 		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
 		"expiry of a whole item":                   {comment(), comment(brief)},

@@ -175,6 +175,26 @@ func TestJudgeOfWrittenHistories(t *testing.T) {
 			s.publish(1, grouped, mention)
 			s.publish(2, grouped)
 		}, due, []int{1}, []int{1, 2}, "excused line (turned_off)"},
+		{"another kind does not shorten a life", func(s *story) {
+			s.publish(1, grouped, mention)
+			s.publish(2, grouped, func(e *event) { e.TTL = time.Minute })
+		}, due, []int{1}, nil, "lost"},
+		{"what is unread again is owed", func(s *story) {
+			s.publish(1, grouped)
+			s.do(step{Do: mark, How: "read", User: "ana"}, itemOf(1))
+			s.do(step{Do: mark, How: "unread", User: "ana"}, itemOf(1))
+			s.publish(2, grouped)
+		}, due, []int{1, 2}, []int{2}, "lost"},
+		{"a resend leaves the fallback", func(s *story) {
+			s.publish(1)
+			s.do(step{Do: resend, User: "ana", Target: 1, Channel: "email"})
+			s.pass(time.Minute, 1)
+		}, due, []int{1}, nil, "lost"},
+		{"a resend keeps its urgency", func(s *story) {
+			s.set(quiet)
+			s.publish(1, func(e *event) { e.Urgency = "high" })
+			s.do(step{Do: resend, User: "ana", Target: 1, Channel: "email"})
+		}, time.Minute, []int{1}, nil, "lost"},
 		{"a deleted topic may keep its fallbacks", func(s *story) {
 			s.do(step{Do: join, User: "ana", Topic: "watchers"})
 			s.publish(1, toTopic)
@@ -240,6 +260,32 @@ func TestJudgeChecksTheBellAndTheTimeline(t *testing.T) {
 	want := []string{"bell lacks", "bell has too much", "timeline (skipped turned_off)", "timeline's cause (expired)"}
 	if got := rulesBroken(s); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestJudgeHoldsAForecastToItsOutcome(t *testing.T) {
+	for _, test := range []struct {
+		in     time.Duration
+		detail string
+		want   []string
+	}{
+		{10 * time.Minute, "", nil},
+		{time.Minute, "", []string{"forecast (did not come)"}},
+		{time.Hour, "", []string{"forecast (came earlier)"}},
+		{10 * time.Minute, "It will be skipped.", []string{"forecast (not skipped)"}},
+	} {
+		s := newStory()
+		s.publish(1)
+
+		forecast := outcome{State: "pending", At: s.now.Add(test.in).UnixMilli(), Detail: test.detail}
+		s.rest().Timelines = map[string][]row{"ana": {{ID: 1, Cause: "offline", Channels: map[string]outcome{"email": forecast}}}}
+
+		s.pass(5 * time.Minute)
+		s.pass(6*time.Minute, 1)
+
+		if got := rulesBroken(s); !slices.Equal(got, test.want) {
+			t.Errorf("%+v: got %q", test, got)
+		}
 	}
 }
 
