@@ -22,6 +22,10 @@ const (
 
 // due returns when n's `after` ends.
 func (n *notice) due() span {
+	if n.isResend() {
+		return span{n.born.From, n.born.To.Add(lateSlack)}
+	}
+
 	return span{n.born.From.Add(n.plan.After - earlySlack), n.born.To.Add(n.plan.After + lateSlack)}
 }
 

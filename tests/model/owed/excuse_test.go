@@ -47,7 +47,12 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	}
 
 	if channel == "email" && !h.locked(n.Kind, "email") {
-		found["suppressed"] = max(found["rejected"], held(func(p person) bool { return p.Suppressed }))
+		since := s
+		if n.isResend() { // which ends a suppression first
+			since = span{later(s.From, n.born.To), later(s.To, n.born.To)}
+		}
+
+		found["suppressed"] = max(found["rejected"], h.held(n.user, since, func(p person) bool { return p.Suppressed }))
 	}
 
 	if n.Topics != nil {

@@ -41,6 +41,10 @@ func shortLives() map[string][]step {
 	single := func(e *event) { e.Group = "" }
 	mention := func(e *event) { e.Kind = "mention" }
 	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
+	toTopic := func(e *event) {
+		e.Users = nil
+		e.Topics = topics[:1]
+	}
 	on := func(do action, how string, target int) step {
 		return step{Do: do, How: how, Target: target, User: "ana", Channel: "email"}
 	}
@@ -52,7 +56,7 @@ func shortLives() map[string][]step {
 			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
 		},
 		"bounce after a recall": {
-			comment(single, digest), comment(single, digest), untilDue, untilDue, on(recall, "id", 1), on(bounce, "", 0),
+			comment(single, digest, toTopic), comment(single, digest), untilDue, untilDue, on(recall, "id", 1), on(bounce, "", 0),
 		},
 		"push without a browser":                   {comment(single, func(e *event) { e.Fallback.Via = []string{"webpush"} })},
 		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
