@@ -42,6 +42,9 @@ local function replaceOlder(n, id, known, keepsOlder)
   if not old then -- collapse forgets the keys that the log's length has ended
     redis.pcall('ZREMRANGEBYSCORE', n.changes, span(COLLAPSE, 0, now - RETENTION - 1))
   end
+  if old and keepsOlder then -- for WasSplit in digests/follow.go; it is forgotten as the older one's key would be
+    redis.call('ZADD', n.changes, digits(COLLAPSE * WIDTH + old), 'k' .. n.collapseKey .. ' split')
+  end
   if not old or old == id or keepsOlder then
     return
   end

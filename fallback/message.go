@@ -76,6 +76,27 @@ func (m *message) content() delivery.Message {
 	return c
 }
 
+// setOrigin keeps a group's push from replacing that of another group with its key. The push of a key that was never
+// split keeps the tag that older releases give it.
+func (m *message) setOrigin(ctx context.Context, c delivery.Message) error {
+	v := m.items[0]
+	if v.Event == nil || m.window != 0 || m.empty || m.ch.Queued || v.IsEmail() {
+		return nil
+	}
+
+	content, err := c.Content()
+	if err != nil {
+		return err
+	}
+
+	split, err := m.f.windows.WasSplit(ctx, c.UserID, content.CollapseKey)
+	if split {
+		c.Groups.Origin = v.Group.Plans.Origin
+	}
+
+	return err
+}
+
 // hasContact reports whether the message is an e-mail whose address has been read already.
 func (m *message) hasContact() bool {
 	newest := m.items[0]
@@ -194,6 +215,9 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 
 	content := m.content()
 	content.Receiver = receiver
+	if err := m.setOrigin(ctx, content); err != nil {
+		return r, err
+	}
 
 	o := outcome{receivers: []string{receiver}, failing: m.ch.failingTime(m.overdue), began: time.Now()}
 	if !m.empty {

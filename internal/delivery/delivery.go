@@ -101,6 +101,8 @@ type Groups struct {
 	// Event is the id of the event whose message Frame has. A group's item may get several messages, if they are about
 	// different events.
 	Event notify.ID
+	// Origin is the id of the group's first event. It is set for a push whose collapse key other groups may have too.
+	Origin notify.ID
 	// Earlier has the events to list below a frame, newest first, by its index in Digest.Frames or else at 0.
 	Earlier map[int][]GroupEvent
 	// NoActor says, by the same index, that a frame's own event has no actor. Its first actor is then an earlier event's.
@@ -113,6 +115,15 @@ type GroupEvent struct {
 	HasActor bool   // the frame's first actor is the event's
 
 	Important bool // see DigestItem
+}
+
+// PushKey returns what a push shares with the earlier ones that it replaces, given its frame's collapse key.
+func (m Message) PushKey(collapseKey string) string {
+	if m.Groups == nil || m.Groups.Origin == 0 {
+		return collapseKey
+	}
+
+	return collapseKey + " " + strconv.FormatInt(int64(m.Groups.Origin), 10)
 }
 
 // About returns the id that tells a single message from the user's others: that of its event, or else ID.

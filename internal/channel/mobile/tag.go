@@ -17,7 +17,7 @@ func tagOf(m delivery.Message, c delivery.Content) (tag string, series bool) {
 	case m.Digest != nil:
 		return hashed(fmt.Sprint(m.UserID, "\x00digest ", m.Digest.Window)), true
 	case c.Group != nil: // the frame's collapse key stands for the group's key and workspace
-		return hashed(m.UserID + "\x00group " + c.CollapseKey), true
+		return hashed(m.UserID + "\x00group " + m.PushKey(c.CollapseKey)), true
 	case c.CollapseKey == "":
 		return hashed(fmt.Sprint(m.UserID, "\x00item ", m.ID)), false
 	case appleCollapseID.MatchString(c.CollapseKey):

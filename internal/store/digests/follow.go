@@ -24,6 +24,16 @@ func (s *Store) itemOf(ctx context.Context, userID, key string, m Member) (notif
 	return inbox.CollapsedID(score), failure("follow a group", err)
 }
 
+// WasSplit reports whether a user may have several unread groups with one collapse key (broker/split.lua).
+func (s *Store) WasSplit(ctx context.Context, userID, key string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	err := s.rdb.ZScore(ctx, s.keys.Changes(userID), inbox.CollapseMember(key)+" split").Err()
+
+	return err == nil, failure("look up a group's split", err)
+}
+
 // earlierItem is Newest for a group whose key has passed to a later one, which has the item successor.
 func (s *Store) earlierItem(ctx context.Context, userID, key string, member, successor notify.ID) (notify.ID, error) {
 	if member >= successor {
