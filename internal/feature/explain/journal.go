@@ -322,7 +322,7 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 
 	lengths := map[string]int64{} // of the journals that may need trimming
 	for i, cmd := range pushed {
-		if cmd.Val() > 1 {
+		if j.mayNeedTrim(cmd.Val(), lines[users[i]]) {
 			lengths[users[i]] = cmd.Val()
 		}
 
@@ -340,6 +340,22 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 	j.trim(ctx, lengths)
 
 	return anyWritten, err
+}
+
+// mayNeedTrim saves the lookup of the oldest line if that is among those just added.
+func (j *Journal) mayNeedTrim(length int64, added []any) bool {
+	if length <= 1 {
+		return false
+	}
+
+	return length > int64(min(len(added), journalLength)) || j.isStale(added[0].(string))
+}
+
+func (j *Journal) isStale(line string) bool {
+	var at int64
+	_, err := fmt.Sscanf(line, "1\t%d", &at)
+
+	return err == nil && time.Since(time.UnixMilli(at)) > j.life()
 }
 
 // trim trims the journals that are too long or whose oldest line is too old, since writing keeps them from expiring.
@@ -360,9 +376,7 @@ func (j *Journal) trim(ctx context.Context, lengths map[string]int64) {
 
 	var stale []string
 	for i, line := range oldest {
-		var at int64
-		_, err := fmt.Sscanf(line.Val(), "1\t%d", &at)
-		if err == nil && time.Since(time.UnixMilli(at)) > j.life() {
+		if j.isStale(line.Val()) {
 			stale = append(stale, users[i])
 		}
 	}
