@@ -61,6 +61,8 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 		f.noteAlsoShown(v, o)
 
 		switch {
+		case o.Reason == delivery.NoReceiver: // there may be one when the group's other events are due
+			items = append(items, slices.DeleteFunc(v.Items(), (*verdict.Item).DueLater)...)
 		case o.Action != delivery.Wait:
 			items = append(items, v.Items()...)
 		case !v.OnlyShown() || v.Channel.Queued: // the group itself tells which events wait
@@ -83,7 +85,8 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 		}
 
 		over := slices.ContainsFunc(o.receivers, func(receiver string) bool { return hasEnded(it, receiver) })
-		if o.needsNote(list) && !over && !it.OnlyShown() {
+		untraced := it.Replaced() && it.Channel.Queued && o.Reason == delivery.Queued // it has no receipt, and its entry ends
+		if (o.needsNote(list) || untraced) && !over && !it.OnlyShown() {
 			noted = append(noted, it.Channel.Name)
 		}
 		if len(noted) > 0 && (i == len(items)-1 || items[i+1].ID != it.ID) {

@@ -39,6 +39,9 @@ func (it *Item) needed() bool { return it.decide().Action != delivery.Skip }
 // IsEmail reports whether the item's channel is e-mail.
 func (it *Item) IsEmail() bool { return it.Channel.Name == recipients.Email }
 
+// DueLater reports whether the item is an owed event that the message of others would bring forward.
+func (it *Item) DueLater() bool { return it.owed && !it.due }
+
 // OnlyShown reports whether the item is an event that is not owed itself, although the message of others may show it.
 func (it *Item) OnlyShown() bool { return it.Event != nil && !it.owed }
 
