@@ -147,7 +147,7 @@ type Fallback struct {
 	urge        func(ctx context.Context, e delayed.Entry, name string) []delayed.Next
 
 	changed  changes
-	dropped  recent.Map[string, bool] // by droppedKey: the members that Refresh has just left out of a digest because they are gone
+	dropped  recent.Map[string, bool] // by droppedKey: the members that Refresh has just left out of a digest
 	failures redisx.Throttle          // of log lines
 }
 

@@ -35,7 +35,7 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		return m, false, err
 	}
 	for _, it := range s.skipped {
-		if isDigest && it.Gone {
+		if isDigest {
 			f.dropped.Set(droppedKey(name, userID, it.ID), true)
 		}
 	}

@@ -2,12 +2,14 @@ package fallback
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
 	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -40,9 +42,9 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	if id, ok := delivery.ParseEventID(a.ID); ok {
 		f.report(ctx, channel, a.UserID, id, delivery.ResendOf(a.ID), d)
 	} else if id, ok := delivery.ParseDigestID(a.ID); ok {
-		for member, isItem := range f.membersOf(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d, inbox.DeliveryWaiting) {
+		for member, n := range f.membersOf(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d, inbox.DeliveryWaiting) {
 			own := d
-			if a.Sent && isItem && a.Listing.OmitsItem(member) { // a replaced one is listed under another id
+			if a.Sent && n.isItem && a.Listing.OmitsItem(member) { // a replaced one is listed under another id
 				own.Detail = delivery.OnlyCounted
 			}
 
@@ -55,8 +57,8 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 // notification, and the others are corrected too. While Redis is down it waits, until ctx ends.
 func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id notify.ID, o delivery.Outcome) {
 	d := inbox.Record{Delivery: deliveryOf(o), Address: o.Address}
-	f.report(ctx, channel, userID, id, 0, d)
 
+	var sent inbox.Delivery
 	w := digests.Window{UserID: userID, Channel: channel}
 	f.warnUnrecorded(followup.UntilStored(ctx, func() error {
 		g, err := f.boxes.Group(ctx, userID, id)
@@ -64,7 +66,12 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 			return err
 		}
 
-		if event := g.Event(id); event != nil && event.Listed(channel) { // the window may know only the group's item
+		event := g.Event(id)
+		if event != nil {
+			sent, _ = recordOf(event.Notification, channel, d.Subscription)
+		}
+
+		if event != nil && event.Listed(channel) { // the window may know only the group's item
 			w.ID = event.Window(channel)
 			return nil
 		}
@@ -73,14 +80,28 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 		return err
 	}))
 
+	f.report(ctx, channel, userID, id, 0, d)
 	if w.ID == 0 {
 		return
 	}
 
-	for member := range f.membersOf(ctx, w, d, inbox.DeliverySent) {
-		if member != id {
-			f.report(ctx, channel, userID, member, 0, d)
+	// All that an e-mail lists have the time of its attempt, so another time is that of a resend.
+	dated := channel == recipients.Email && sent.Outcome == inbox.DeliverySent
+	members := f.membersOf(ctx, w, d, inbox.DeliverySent)
+
+	for member, n := range members {
+		switch {
+		case !dated || n.at == 0:
+		case n.at < sent.At:
+			return
+		case n.at > sent.At:
+			delete(members, member)
 		}
+	}
+
+	delete(members, id)
+	for member := range members {
+		f.report(ctx, channel, userID, member, 0, d)
 	}
 }
 
@@ -104,10 +125,15 @@ func (f *Fallback) report(ctx context.Context, channel, userID string, id notify
 	f.record(ctx, []*verdict.Verdict{{Item: it}}, outcome{report: &d})
 }
 
-// membersOf returns the notifications with which a digest was sent, and whether each is still an item of the inbox.
-// before is the outcome that they have until d is recorded.
-func (f *Fallback) membersOf(ctx context.Context, w digests.Window, d inbox.Record, before inbox.DeliveryOutcome) map[notify.ID]bool {
-	ids := map[notify.ID]bool{}
+// listed is a notification with which a digest was sent. It is zero for a group's replaced event.
+type listed struct {
+	isItem bool  // of the inbox, still
+	at     int64 // of its record
+}
+
+// membersOf returns what a digest has listed. before is the outcome that those have until d is recorded.
+func (f *Fallback) membersOf(ctx context.Context, w digests.Window, d inbox.Record, before inbox.DeliveryOutcome) map[notify.ID]listed {
+	ids := map[notify.ID]listed{}
 
 	f.warnUnrecorded(followup.UntilStored(ctx, func() error {
 		members, err := f.windows.Members(ctx, w)
@@ -118,12 +144,18 @@ func (f *Fallback) membersOf(ctx context.Context, w digests.Window, d inbox.Reco
 		return err
 	}))
 
+	// The receipt of what is gone or replaced no longer changes, so it does not show that Refresh has left it out.
+	maps.DeleteFunc(ids, func(id notify.ID, n listed) bool {
+		_, dropped := f.dropped.Get(droppedKey(w.Channel, w.UserID, id))
+		return dropped && !n.isItem
+	})
+
 	return ids
 }
 
 // addListed adds a member if its receipt shows that the digest has listed it. A replaced event has no receipt, so its
 // group tells.
-func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]bool, w digests.Window, m digests.Member, d inbox.Record, before inbox.DeliveryOutcome) error {
+func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]listed, w digests.Window, m digests.Member, d inbox.Record, before inbox.DeliveryOutcome) error {
 	if m.Origin() != 0 {
 		g, err := f.boxes.Group(ctx, w.UserID, m.Origin())
 		if err != nil {
@@ -131,27 +163,17 @@ func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]bool, w dige
 		}
 
 		if event := verdict.NewestListed(g, w.Channel, w.ID); event != nil && event.ReceiptID != g.ID {
-			ids[event.ReceiptID] = false
+			ids[event.ReceiptID] = listed{}
 		}
 	}
 
 	n, found, err := f.boxes.Notification(ctx, w.UserID, m.ID)
 	if err == nil && !found && d.Outcome != inbox.DeliveryGivenUp {
-		n, err = f.remains(ctx, w.Channel, w.UserID, m.ID)
+		n, _, err = f.boxes.Remains(ctx, w.UserID, m.ID, time.Now())
 	}
 	if r, ok := recordOf(n, w.Channel, d.Subscription); ok && r.Outcome == before {
-		ids[m.ID] = found
+		ids[m.ID] = listed{found, r.At}
 	}
 
 	return err
-}
-
-// remains returns the receipt of a member that is gone. That receipt no longer changes, so it still shows the member as
-// listed after Refresh has left it out; remains returns nothing then.
-func (f *Fallback) remains(ctx context.Context, channel, userID string, id notify.ID) (n inbox.Notification, err error) {
-	_, dropped := f.dropped.Get(droppedKey(channel, userID, id))
-	if !dropped {
-		n, _, err = f.boxes.Remains(ctx, userID, id, time.Now())
-	}
-	return n, err
 }

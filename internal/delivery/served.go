@@ -27,6 +27,14 @@ func Served(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, chan
 	return n == 1, err
 }
 
+// Orphaned reports whether the nodes that had a channel have been gone for some minutes, while its messages are still
+// kept for them. Release 0.8.0 renews the key only to an hour.
+func Orphaned(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, channel string) bool {
+	left := rdb.PTTL(ctx, servedKey(keys, channel)).Val()
+
+	return left > 2*time.Hour && left < servedFor-3*tendEvery
+}
+
 const (
 	servedFor = LongestWait
 	tendEvery = time.Minute

@@ -56,19 +56,23 @@ func ParsePostponed(userID, member string) (channel string, it Item) {
 	return fields[0], Item{Entry: delayed.Entry{UserID: userID, Added: added, Text: fields[3]}, Rank: Rank(rank)}
 }
 
-// Waiting returns a user's entries that wait for their turn, a retry or the end of quiet hours. It reads the queues'
-// indexes, so it may lack an entry that was added during a slot's migration. It fails with redisx.ErrUnavailable.
+// MaxWaiting is how many entries Waiting takes from each place.
+const MaxWaiting = 250
+
+// Waiting returns a user's newest entries that wait for their turn, a retry or the end of quiet hours. It reads the
+// queues' indexes, so it may lack an entry that was added during a slot's migration. After an error, which is
+// redisx.ErrUnavailable, it returns what it has found so far.
 func Waiting(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, userID string) ([]delayed.Entry, error) {
 	sum := sha1.Sum([]byte(redisx.Escape(userID))) // as in index.lua
 	user := hex.EncodeToString(sum[:8])
-	own := &redis.ZRangeBy{Min: "[" + user + " ", Max: "(" + user + "!"}
+	own := &redis.ZRangeBy{Min: "[" + user + " ", Max: "(" + user + "!", Count: MaxWaiting}
 
 	var entries []delayed.Entry
 	for lane := range Lanes {
 		for _, channel := range via.Names() {
 			members, err := rdb.ZRevRangeByLex(ctx, lane.key(keys, channel, "index"), own).Result()
 			if err != nil {
-				return nil, redisx.Unavailable("find queued messages", err)
+				return entries, redisx.Unavailable("find queued messages", err)
 			}
 
 			for _, member := range members {
@@ -77,9 +81,9 @@ func Waiting(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, use
 			}
 		}
 
-		members, err := rdb.ZRange(ctx, lane.PostponedKey(keys, userID), 0, -1).Result()
+		members, err := rdb.ZRange(ctx, lane.PostponedKey(keys, userID), -MaxWaiting, -1).Result()
 		if err != nil {
-			return nil, redisx.Unavailable("find postponed messages", err)
+			return entries, redisx.Unavailable("find postponed messages", err)
 		}
 
 		for _, member := range members {

@@ -52,13 +52,13 @@ type Pending struct {
 
 // Forecast loads the facts of one user's pending messages, and plays them from now on.
 func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pending) (Forecasts, error) {
-	p := player{now: now, pending: slices.Clone(pending), due: map[*Case]time.Time{}, forecasts: Forecasts{}}
+	p := player{now: now, pending: slices.Clone(pending), forecasts: Forecasts{}}
 
 	var cases []*Case
 	for _, m := range pending {
-		m.next = latest(now, m.Due, m.closes())
+		m.next = m.first(now)
 		for _, c := range m.Cases {
-			p.due[c] = m.Due
+			c.dueAt = m.Due
 			cases = append(cases, c)
 		}
 	}
@@ -85,13 +85,15 @@ func (m *Pending) closes() time.Time {
 	return time.UnixMilli(m.Window.Closes)
 }
 
+// first returns the time of the first decision that is still to come.
+func (m *Pending) first(now time.Time) time.Time { return latest(now, m.Due, m.closes()) }
+
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 // player has the state of a forecast.
 type player struct {
 	now       time.Time
 	pending   []*Pending
-	due       map[*Case]time.Time // see Pending.Due
 	forecasts Forecasts
 }
 
@@ -101,7 +103,7 @@ func (p *player) play(m *Pending) (ended bool) {
 	caseOf := map[*Verdict]*Case{}
 
 	for _, c := range m.Cases {
-		for _, v := range p.advance(c, m.next).Decide() {
+		for _, v := range p.advance(m, c).Decide() {
 			all = append(all, v)
 			caseOf[v] = c
 		}
@@ -129,11 +131,11 @@ func (p *player) play(m *Pending) (ended bool) {
 		p.join(m, first)
 		return true
 
-	case retry.After(m.next):
+	case retry.After(m.next) && m.first(p.now).Equal(p.now):
 		m.next = retry
 		return false
 
-	case waits && first.Until.After(m.next) && m.next.Sub(p.now) < 2*delivery.LongestWait:
+	case waits && first.Until.After(m.next) && m.next.Sub(m.first(p.now)) < delivery.LongestWait:
 		m.next = first.Until
 		m.quietUntil = first.Until
 		return false
@@ -151,21 +153,23 @@ func (p *player) play(m *Pending) (ended bool) {
 	return true
 }
 
-// advance returns a case as it will be at a time.
-func (p *player) advance(c *Case, at time.Time) *Case {
+// advance returns a case as it will be at its message's next decision.
+func (p *player) advance(m *Pending, c *Case) *Case {
 	later := *c
 	later.items = nil
 
-	var ended []notify.ID
+	var notUrgent []notify.ID
 	for _, it := range c.items {
-		it = it.at(at)
+		it = it.at(m.next)
 		later.items = append(later.items, it)
 
-		if _, known := p.forecasts[it.key()][c.Channel.Name]; known && it.Event != nil {
+		// A message that is already postponed is woken only by an urgent event that is owed.
+		_, concluded := p.forecasts[it.key()][c.Channel.Name]
+		if it.Event != nil && (concluded || (!it.owed && m.first(p.now).Equal(p.now))) {
 			it.due = false
 			it.owed = false
 			it.Urgency = notify.UrgencyLow
-			ended = append(ended, it.Event.ID)
+			notUrgent = append(notUrgent, it.Event.ID)
 		}
 		if it.Reader != nil {
 			it.obey(it.Reader)
@@ -174,7 +178,7 @@ func (p *player) advance(c *Case, at time.Time) *Case {
 
 	if c.group != nil {
 		later.group = new(*c.group)
-		later.group.Plans = c.group.Plans.Without(ended)
+		later.group.Plans = c.group.Plans.Without(notUrgent)
 	}
 
 	return &later
@@ -248,7 +252,7 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 
 		f := Forecast{
 			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.owed,
-			Due: p.due[c], Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
+			Due: c.dueAt, Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
 		}
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired

@@ -93,6 +93,10 @@ func (s *Sources) WindowCases(ctx context.Context, scope Scope, members []digest
 		case c.group != nil && !origins[c.group.Plans.Origin]:
 			origins[cmp.Or(c.group.Plans.Origin, m.Origin())] = true
 			cases = append(cases, c)
+
+		case c.whole: // it stands for more events than the member before it
+			cases = slices.DeleteFunc(cases, func(other *Case) bool { return other.group != nil && other.group.ID == c.group.ID })
+			cases = append(cases, c)
 		}
 	}
 

@@ -13,6 +13,7 @@ package verdict
 
 import (
 	"slices"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/store/digests"
@@ -65,7 +66,8 @@ type Case struct {
 	group *inbox.Group // nil for a single notification
 	items []*Item      // the notification, or the group's events, oldest first
 
-	workspace string // that has its own windows; set by Sources.Load
+	workspace string    // that has its own windows; set by Sources.Load
+	dueAt     time.Time // see Pending.Due; set by Sources.Forecast
 }
 
 // Decide returns the verdict on a notification. For a group it returns that on its message, if it needs one, and a

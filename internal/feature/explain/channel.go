@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -215,12 +216,15 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 		defer cancel()
 		served, err := delivery.Served(within, e.Redis, e.Keys, name)
 		c.unserved = !served && err == nil
+		if served && delivery.Orphaned(within, e.Redis, e.Keys, name) {
+			c.pause = "no running gateway has the channel configured"
+		}
 	} else if addressed, ok := e.Channels[i].(delivery.Addressed); ok {
 		has, err := addressed.HasReceiver(ctx, f.userID)
 		c.noReceiver = !has && err == nil
 	}
 	if e.Paused != nil {
-		c.pause = e.Paused(ctx, name)
+		c.pause = cmp.Or(c.pause, e.Paused(ctx, name))
 	}
 	c.quietUntil = f.choice.QuietUntil(f.choice.Now())
 	if fetched := f.fetched(); fetched != nil && fetched.QuietUntil(f.choice.Now()).After(c.quietUntil) {

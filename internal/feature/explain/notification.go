@@ -79,7 +79,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		if err := e.findPlans(ctx, f, unsearched); err != nil {
 			return Answer{}, err
 		}
-		return e.notification(ctx, f, id) // see findPlans
+		return e.notification(ctx, f, id) // its receipt must be read after the queues
 	}
 
 	a := Answer{UserID: f.userID, ID: id, stored: found}

@@ -51,7 +51,10 @@ func (e *Explainer) findNewest(ctx context.Context, f *facts) error {
 		f.addPlanners(published, m.ID, at, group)
 	}
 
-	return e.findPlans(ctx, f, published)
+	err = e.findPlans(ctx, f, published)
+	f.searchTime = min(f.searchTime, search/2) // an older notification may be asked for
+
+	return err
 }
 
 // addPlanners adds the notifications whose fallbacks are about the one with an id, with the times of their publishes,
@@ -133,10 +136,11 @@ func (e *Explainer) forecast(ctx context.Context, f *facts) error {
 		return err
 	}
 
-	entries, err := delivery.Waiting(ctx, e.Redis, e.Keys, f.userID)
-	if err != nil {
-		return err
-	}
+	within, cancel := context.WithTimeout(ctx, search) // the queues may be on a shard that is down
+	defer cancel()
+
+	entries, err := delivery.Waiting(within, e.Redis, e.Keys, f.userID)
+	f.incomplete = f.incomplete || err != nil || len(entries) >= delivery.MaxWaiting
 
 	waiting, err := e.pendingEntries(ctx, f, entries, verdict.EntryTurn)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"herald/notify"
 )
 
-// MaxFailingTime is how long the message of a window may be tried after it was due.
+// MaxFailingTime is for how long the attempts at a message may fail.
 const MaxFailingTime = 24 * time.Hour
 
 const (
@@ -266,6 +266,8 @@ func (s *Store) Members(ctx context.Context, w Window) (list []Member, _ error) 
 }
 
 // Pending returns by channel when the windows close that have a notification and have not been tried, in Unix ms.
+//
+// Deprecated: use Live.
 func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[string]int64, error) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
@@ -286,6 +288,8 @@ func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[s
 }
 
 // Companions returns the members of the window that has a notification on a channel; none if no window has it.
+//
+// Deprecated: use WindowOf and Members.
 func (s *Store) Companions(ctx context.Context, userID, channel string, id notify.ID) ([]Member, error) {
 	window, err := s.WindowOf(ctx, userID, channel, id)
 	if window == 0 {
