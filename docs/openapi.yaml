@@ -5871,12 +5871,14 @@ components:
     RetryAt: { type: integer, description: 'While waiting: Unix ms before which there is no attempt.' }
     Paused: { const: true, description: 'While waiting: the service took no message at all.' }
     TimelineFinding:
-      description: Why a user gets no e-mail, judged by their settings, the newest 20 notifications and the newest e-mail.
+      description: Why a user gets no e-mail, judged by their settings, their pending e-mail, the newest 20 notifications and the newest e-mail.
       type: object
       required: [reason, text]
       properties:
         reason:
-          description: The first of these that applies.
+          description: |
+            The first of these that applies. A catalogue's default gives `turned_off` only if it
+            explains every recent notification that named e-mail.
           enum: [no_receiver, suppressed, turned_off, paused, failed, scheduled, no_fallback, seen_in_app, ok]
         text: { type: string }
         advice: { type: string }
@@ -5938,7 +5940,7 @@ components:
 
             - `pending`: `planned`, `digest`, `quiet_hours`, `queued`, `retrying`, `paused`. An e-mail
               that waits for the user's daily or weekly digest is `planned` or `digest`, and `at` is
-              when that digest is due.
+              when that digest is due. If quiet hours will then hold a message, `at` is their end.
             - `sent`, to at least one receiver: `sent`
             - `skipped`, or will be as things stand: `acked`, `seen`, `read`, `archived`, `muted`,
               `turned_off`, `no_receiver`, `suppressed`, `not_configured`, `left_topic`, `expired`,
