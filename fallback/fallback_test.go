@@ -277,14 +277,16 @@ func TestEachBusyPushServiceGetsAnotherAttempt(t *testing.T) {
 		f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: next.Text, Age: next.After})
 	}
 
-	// A late retry goes through the channel's queue.
+	// A late retry goes through the channel's queue, and the other does not overtake it.
 	queued, err := delivery.Waiting(t.Context(), f.rdb, f.keys, "alice")
-	if err != nil || len(queued) != 1 {
-		t.Fatalf("queued: %v, %v", queued, err)
+	if err != nil {
+		t.Fatal(err)
 	}
-	f.handle(t.Context(), queued[0])
+	for _, e := range slices.Backward(queued) {
+		unstarted(t, d).handle(t.Context(), e)
+	}
 
-	if !slices.Equal(got, []string{"phone", "laptop"}) {
+	if !slices.Equal(got, []string{"laptop", "phone"}) {
 		t.Errorf("sent to %q", got)
 	}
 }

@@ -94,10 +94,16 @@ func (m *message) unlockGroups(ctx context.Context, items []*verdict.Verdict, re
 		if !hasPlans(v) {
 			continue
 		}
+
+		window := m.window
+		if window == 0 && m.ch.Queued {
+			window = verdict.OutboxMark(v.Group, v.ID)
+		}
+
 		m.f.warnUnrecorded(followup.UntilStored(ctx, func() error {
 			switch groups, message := m.f.boxes, groupMessage(v, m.entry); {
 			case reached:
-				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: v.ID, Window: m.window, Ended: verdict.EventIDs(v.Ended), Passed: verdict.EventIDs(v.LeftOut)})
+				return groups.EndEvents(ctx, message, inbox.Ending{UpTo: v.ID, Window: window, Ended: verdict.EventIDs(v.Ended), Passed: verdict.EventIDs(v.LeftOut)})
 			case retried:
 				return groups.UnlockGroup(ctx, message)
 			default:

@@ -76,7 +76,7 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 			return nil
 		}
 
-		w.ID, err = f.windows.WindowOf(ctx, userID, channel, id)
+		w.ID, _, err = f.windows.WindowOf(ctx, userID, channel, id)
 		return err
 	}))
 

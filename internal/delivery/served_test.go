@@ -23,7 +23,15 @@ func TestChannelAndItsQueueOutlastALongOutage(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	if Orphaned(t.Context(), rdb, redisx.Keyspace{}, p.Spec().Name) {
+		t.Error("the channel is orphaned while its node runs")
+	}
+
 	server.FastForward(6 * 24 * time.Hour)
+
+	if !Orphaned(t.Context(), rdb, redisx.Keyspace{}, p.Spec().Name) {
+		t.Error("the channel is not orphaned after its node has gone")
+	}
 
 	withoutChannel := NewQueue(rdb, p.Spec(), nil, nil, QueueOptions{Budget: time.Minute})
 	served, err := withoutChannel.Served(t.Context())

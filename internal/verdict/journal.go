@@ -23,8 +23,8 @@ const AlsoShown history.What = "also_shown"
 func (v *Verdict) AlsoShownLine(at time.Time) (_ history.Event, ok bool) {
 	var ids []string
 	for _, it := range v.Shown {
-		if it.Event != v.Event && (it.owed || v.Resend != 0) {
-			ids = append(ids, strconv.FormatInt(int64(it.ID), 10))
+		if it.Event.ID != v.ID && (it.owed || v.Resend != 0) {
+			ids = append(ids, strconv.FormatInt(int64(it.Event.ID), 10))
 		}
 	}
 

@@ -190,8 +190,14 @@ func (s Scope) roleInOutbox(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 	forgotten := g.Forgotten > 0 && g.Event(s.ID) == nil
 	later := e.ID > s.ID && !forgotten
 
-	return e.ReceiptID >= since && !later, later && e.Planner != 0
+	ended := e.Window(s.Channel.Name) == OutboxMark(g, s.ID) // it may have been brought forward
+
+	return ended || (e.ReceiptID >= since && !later), later && e.Planner != 0
 }
+
+// OutboxMark takes the place of a window in the notes of the events that a queued channel's single message has ended.
+// head is the event that has headed it. No window has such a low id.
+func OutboxMark(g *inbox.Group, head notify.ID) notify.ID { return head - g.Plans.Origin + 1 }
 
 // planner returns the event whose entry the decision is about, or 0.
 func (s Scope) planner() notify.ID {

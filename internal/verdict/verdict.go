@@ -57,6 +57,13 @@ func (v *Verdict) Items() []*Item {
 		}
 	}
 
+	// After a recall an event has its receipt under the recalled one's id, but only until the next event comes.
+	if v.Event != nil && v.Event.ID != v.ID {
+		again := *v.Item
+		again.ID = v.Event.ID
+		items = append(items, &again)
+	}
+
 	return items
 }
 

@@ -20,15 +20,16 @@ import (
 // trail is what Redis has about the fallback of one notification.
 type trail struct {
 	inbox.Notification
-	id        notify.ID
-	gone      Cause                              // why the notification is gone; "": it is there
-	goneAt    time.Time                          // zero if that is not known
-	pruned    bool                               // its receipt may have been removed, because the log has nothing older
-	forecasts map[string]verdict.Forecast        // by channel, if a queue or a window has it
-	notes     map[string]history.Event           // by channel, the newest decision for all of its receivers
-	records   map[string]map[string]inbox.Record // by channel and receiver, the newest
-	group     *inbox.Group                       // that holds it, if any; may be nil
-	resends   map[string]resend                  // by channel
+	id         notify.ID
+	gone       Cause                              // why the notification is gone; "": it is there
+	goneAt     time.Time                          // zero if that is not known
+	lastGoneAt time.Time                          // with Replaced: when the last of its replacements has gone; zero if it has not
+	pruned     bool                               // its receipt may have been removed, because the log has nothing older
+	forecasts  map[string]verdict.Forecast        // by channel, if a queue or a window has it
+	notes      map[string]history.Event           // by channel, the newest decision for all of its receivers
+	records    map[string]map[string]inbox.Record // by channel and receiver, the newest
+	group      *inbox.Group                       // that holds it, if any; may be nil
+	resends    map[string]resend                  // by channel
 }
 
 // channels returns what became of a notification's fallback, and the channels for which that is no longer known.
@@ -187,7 +188,8 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 		}
 		return step(Pending, time.Time{}, delivery.Queued, "It was postponed by the user's quiet hours. They have ended as far as is known, so it waits for its turn.")
 	case delivery.Removed:
-		if skips[string(t.gone)] != "" {
+		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() && !cmp.Or(note.At, t.lastGoneAt).Before(t.lastGoneAt) // perhaps
+		if skips[string(t.gone)] != "" && !withItsGroup {
 			return skipped(name, note.At, string(t.gone), "")
 		}
 	}
@@ -222,6 +224,10 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 	} else if addressed, ok := e.Channels[i].(delivery.Addressed); ok {
 		has, err := addressed.HasReceiver(ctx, f.userID)
 		c.noReceiver = !has && err == nil
+	}
+	if name == notify.ViaWebPush && e.Browsers != nil { // its channel finds out only by sending
+		browsers, err := e.Browsers(ctx, f.userID)
+		c.noReceiver = browsers == 0 && err == nil
 	}
 	if e.Paused != nil {
 		c.pause = cmp.Or(c.pause, e.Paused(ctx, name))

@@ -45,6 +45,7 @@ type facts struct {
 	registered  map[string]registered               // by channel
 	fetched     func() *recipients.Preferences      // see fetchedPreferences
 	groups      map[notify.ID]*inbox.Group          // see groupAfter
+	lastGoneAt  map[notify.ID]time.Time             // likewise; see trail
 	groupThings map[notify.ID]notify.Thing          // see groupThing
 	answers     map[notify.ID]Answer                // see rowOf
 	names       map[string]string                   // see readName

@@ -139,8 +139,11 @@ func (e *Explainer) groupAfter(ctx context.Context, f *facts, id notify.ID, look
 
 	if g.ID == 0 && lookups > 0 {
 		absent, err := e.Broker.Boxes().Absence(ctx, f.userID, id)
+		f.lastGoneAt[id] = absent.At
+
 		if err == nil && absent.Why == inbox.Replaced {
 			g, err = e.groupAfter(ctx, f, absent.By, lookups-1)
+			f.lastGoneAt[id] = f.lastGoneAt[absent.By]
 		}
 		if err != nil {
 			return nil, err

@@ -86,6 +86,8 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	}
 
 	t.gone = Replaced
+	t.lastGoneAt = f.lastGoneAt[absent.By]
+
 	if event := t.event(); event != nil && !event.Gone { // its group holds it, and judges it by itself
 		a = f.describe(a, parseFrame(event.JSON))
 		deliveries := t.Deliveries

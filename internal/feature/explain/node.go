@@ -75,6 +75,7 @@ func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 	f := &facts{userID: userID, searched: map[notify.ID]bool{}, origins: map[notify.ID]notify.ID{}, channels: map[string]channelFacts{}, registered: map[string]registered{}}
 	f.choices = map[notify.Thing]*recipients.Choice{}
 	f.groupThings, f.groups = map[notify.ID]notify.Thing{}, map[notify.ID]*inbox.Group{}
+	f.lastGoneAt = map[notify.ID]time.Time{}
 	f.answers, f.names = map[notify.ID]Answer{}, map[string]string{}
 	f.fetched = sync.OnceValue(func() *recipients.Preferences { return e.fetchedPreferences(ctx, userID) })
 	for _, a := range e.Ask(ctx, Question, []byte(userID)) {

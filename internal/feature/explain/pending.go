@@ -226,14 +226,38 @@ func (e *Explainer) pendingWindows(ctx context.Context, f *facts) (pending []*ve
 
 // forecastStored is for a message that is recorded as waiting, and in none of those places, such as a webhook in its outbox.
 func (e *Explainer) forecastStored(ctx context.Context, f *facts, t *trail, channel string) (verdict.Forecast, error) {
+	unless, err := e.storedUnless(ctx, f, t, channel)
+	if err != nil {
+		return verdict.Forecast{}, err
+	}
+
 	scope := verdict.Scope{Trigger: verdict.EntryTurn, UserID: f.userID, Channel: specOf(channel), ID: t.id}
-	scope.Entry.Unless = notify.FallbackRead // reading meets every condition
+	scope.Entry.Unless = unless
 	scope.Entry.Urgency = notify.UrgencyOf(t.JSON)
 
 	m := &verdict.Pending{Cases: []*verdict.Case{scope.Single(t.Notification, t.gone == "")}}
 	forecasts, err := e.sources(f).Forecast(ctx, f.choice.Now(), m)
 
 	return forecasts[t.id][channel], err
+}
+
+// storedUnless returns the condition that still cancels such a message. Only a digest remembers its members' own.
+func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channel string) (string, error) {
+	_, resent := t.resends[channel]
+	if resent || e.Digests == nil {
+		return notify.FallbackRead, nil
+	}
+	if event := t.event(); event != nil && event.Window(channel) >= firstID { // see verdict.OutboxMark
+		return event.Unless, nil
+	}
+
+	_, member, err := e.Digests.WindowOf(ctx, f.userID, channel, t.id)
+	entry, _ := verdict.ParseEntry(member.Code)
+	if member.Origin() != 0 {
+		return notify.FallbackRead, err
+	}
+
+	return cmp.Or(entry.Unless, notify.FallbackRead), err
 }
 
 func (e *Explainer) sources(f *facts) *verdict.Sources {

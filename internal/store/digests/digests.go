@@ -291,7 +291,7 @@ func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[s
 //
 // Deprecated: use WindowOf and Members.
 func (s *Store) Companions(ctx context.Context, userID, channel string, id notify.ID) ([]Member, error) {
-	window, err := s.WindowOf(ctx, userID, channel, id)
+	window, _, err := s.WindowOf(ctx, userID, channel, id)
 	if window == 0 {
 		return nil, err
 	}
@@ -299,17 +299,18 @@ func (s *Store) Companions(ctx context.Context, userID, channel string, id notif
 	return s.Members(ctx, Window{userID, channel, window})
 }
 
-// WindowOf returns the window that has a notification on a channel, or 0.
-func (s *Store) WindowOf(ctx context.Context, userID, channel string, id notify.ID) (notify.ID, error) {
+// WindowOf returns the window that has a notification on a channel, or 0, and the notification as its member.
+func (s *Store) WindowOf(ctx context.Context, userID, channel string, id notify.ID) (notify.ID, Member, error) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: decimal(id), Max: decimal(id)}).Result()
 	for _, member := range members {
 		if rest, ok := strings.CutPrefix(member, channel+" "); ok {
-			return parseMember(rest).ID, nil
+			window := parseMember(rest)
+			return window.ID, parseMember(window.Code), nil
 		}
 	}
-	return 0, failure("read a digest", err)
+	return 0, Member{}, failure("read a digest", err)
 }
 
 // Seal fixes the members of a window.
