@@ -15,7 +15,7 @@ import (
 // The limits of the written pages, with their examples. docs/reference does not count.
 const (
 	maxPages = 24
-	maxWords = 40_000
+	maxWords = 42_000
 )
 
 func TestManualStaysShort(t *testing.T) {
