@@ -283,6 +283,7 @@ func TestEachBusyPushServiceGetsAnotherAttempt(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range slices.Backward(queued) {
+		clear(w.gone) // a broker drops no known reference
 		unstarted(t, d).handle(t.Context(), e)
 	}
 

@@ -49,8 +49,7 @@ func (s *Sources) resentGroup(ctx context.Context, scope Scope) (*inbox.Group, e
 		return nil, err
 	}
 
-	event := g.Event(scope.ID)
-	if event == nil || event.ReceiptID != scope.ID {
+	if g.Event(scope.ID) == nil {
 		return &inbox.Group{}, nil
 	}
 

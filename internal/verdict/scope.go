@@ -94,6 +94,10 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 	it.owed = due || g.Owes(e, s.Channel.Name)
 	it.hidden = hidden
 
+	if s.Trigger == Resent && e.ID == s.ID { // a recall may have given it another receipt since the request
+		it.ID = s.ID
+	}
+
 	switch {
 	case s.Trigger == Resent:
 		it.Urgency = cmp.Or(e.Urgency, notify.UrgencyOf(e.JSON)) // an older release has only noted it
@@ -104,12 +108,13 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 		it.Urgency = notify.UrgencyLow
 	}
 
-	// A page that shows the item shows an earlier event only if that is of the same kind.
-	last := g.Events[len(g.Events)-1]
-	met, visibly := last.Meets(unless)
-	if met != "" && !it.Visibly && e.Kind == last.Kind {
-		it.Met = met
-		it.Visibly = visibly
+	// A page that has shown an event has shown the earlier ones only if they are of the same kind.
+	for _, later := range g.Events {
+		met, visibly := later.Meets(unless)
+		if met != "" && !it.Visibly && later.ID > e.ID && later.Kind == e.Kind {
+			it.Met = met
+			it.Visibly = visibly
+		}
 	}
 
 	return it

@@ -172,14 +172,6 @@ func parseGroup(reply []string, asked notify.ID) *Group {
 	g.FirstAcked = len(Notification{Devices: devicesOf(asked)}.Acknowledged()) > 0
 
 	matches := eventPattern.FindAllStringSubmatch(g.readHistory(members), -1)
-
-	// The read position may also be from before the item was marked as unread and got more events. It counts for an
-	// earlier event only if it was set after those had come.
-	firstUnread := g.ID
-	if i := slices.IndexFunc(matches, func(match []string) bool { return idIn(match[2]) > at.read }); i >= 0 {
-		firstUnread = idIn(matches[i][2])
-	}
-
 	for i, match := range matches {
 		e := parseEvent(match)
 		e.Recent = i >= len(matches)-1-recallable
@@ -193,7 +185,7 @@ func parseGroup(reply []string, asked notify.ID) *Group {
 
 		if e.ID != g.ID { // the item's acks are those of a later event, even if that was recalled
 			e.Devices = devicesOf(e.ID)
-			e.Read = g.Read || (e.ID <= at.read && at.read < g.ID && readAfter(e.ID, firstUnread, last, details))
+			e.Read = g.Read // whatever the read position says, because a mark is for the whole item
 			e.Seen = g.Seen || e.ID <= max(at.read, at.seen)
 		}
 		g.Events = append(g.Events, &e)
@@ -204,15 +196,6 @@ func parseGroup(reply []string, asked notify.ID) *Group {
 	g.Forgotten = max(0, whole.tally.Count-len(g.Events))
 
 	return g
-}
-
-// readAfter reports whether a notification is known to have been read after another was published. last and details are
-// as for addDetails.
-func readAfter(id, other, last notify.ID, details []string) bool {
-	n := Notification{Read: true}
-	n.addDetails(id, last, details)
-
-	return slices.ContainsFunc(n.Devices, func(h Holder) bool { return h.Read && h.ReadAt.UnixMilli() > int64(other) })
 }
 
 var headerPattern = regexp.MustCompile(`^h\d+ (\S+) (\d+)`)
