@@ -32,7 +32,11 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found[what] = n.was(s, what)
 	}
 
-	found["expired"] = n.was(s, "expired", "ttl ended")
+	// An item that shows an earlier event again after a recall keeps its own lifetime (docs/openapi.yaml).
+	hides := func(o *notice) bool { return n.joinedBy(o) == yes && o.inBell(s) == yes }
+	if slices.ContainsFunc(n.peers, hides) {
+		found["expired"] = n.was(s, "expired", "ttl ended")
+	}
 
 	if n.asksFor(channel) && n.plan.Unless != "read" {
 		found["seen"] = n.was(s, "seen")

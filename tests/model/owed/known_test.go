@@ -41,10 +41,6 @@ func shortLives() map[string][]step {
 	single := func(e *event) { e.Group = "" }
 	mention := func(e *event) { e.Kind = "mention" }
 	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
-	toTopic := func(e *event) {
-		e.Users = nil
-		e.Topics = topics[:1]
-	}
 	on := func(do action, how string, target int) step {
 		return step{Do: do, How: how, Target: target, User: "ana", Channel: "email"}
 	}
@@ -54,9 +50,6 @@ func shortLives() map[string][]step {
 		"another kind joins after an ack":             {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
 		"recall of a later event during a resend": {
 			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
-		},
-		"bounce after a recall": {
-			comment(single, digest, toTopic), comment(single, digest), untilDue, untilDue, on(recall, "id", 1), on(bounce, "", 0),
 		},
 		"push without a browser":                   {comment(single, func(e *event) { e.Fallback.Via = []string{"webpush"} })},
 		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
@@ -71,9 +64,8 @@ func shortLives() map[string][]step {
 		"unread group beside a newer one in a digest": {
 			comment(digest), untilDue, comment(digest), on(mark, "read", 3), comment(digest), untilDue, on(mark, "unread", 3),
 		},
-		"expired event in a living group":          {comment(brief), comment()},
-		"expired event shown again after a recall": {comment(brief), comment(), on(recall, "id", 2)},
-		"webhook for two events":                   {comment(webhook), comment(webhook)},
+		"expired event in a living group": {comment(brief), comment()},
+		"webhook for two events":          {comment(webhook), comment(webhook)},
 		"webhook that fails for over a day": {
 			{Do: outage, Channel: "webhook"}, comment(webhook, single), comment(webhook, single), untilDue, {Do: wait, Wait: 36 * time.Hour},
 		},

@@ -159,7 +159,8 @@ func (j *judge) shown(n *notice, channel string, s span) int {
 	})
 }
 
-// judgeSharedOutcomes checks that a bounce fails all events of its e-mail, or none.
+// judgeSharedOutcomes checks that a bounce fails all events of its e-mail, or none. A receipt ends with
+// its notification (docs/publishing.md), so one that is gone keeps its outcome.
 func (j *judge) judgeSharedOutcomes(r *rest) {
 	for index, m := range j.Messages {
 		if m.Channel != "email" || m.At.After(r.From) || !j.did(bounce, span{m.At, r.From}) {
@@ -172,7 +173,7 @@ func (j *judge) judgeSharedOutcomes(r *rest) {
 			only := j.shown(n, "email", span{j.Start, m.At}) == index && j.shown(n, "email", span{m.At.Add(1), r.Looked.To}) < 0
 
 			i := slices.IndexFunc(r.Timelines[n.user], n.describedBy)
-			if i >= 0 && only && len(n.resendsOn("email", r.Looked)) == 0 && !n.lentID(r.Looked) {
+			if i >= 0 && only && len(n.resendsOn("email", r.Looked)) == 0 && n.inBell(r.Looked) == yes {
 				byState[r.Timelines[n.user][i].Channels["email"].State] = n
 			}
 		}
@@ -222,7 +223,7 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 
 		switch o.Reason {
 		case "gone":
-			return max(n.was(life, gone...), excused["expired"]) != no
+			return n.was(life, gone...) != no
 		case "cancelled":
 			return len(excused.atLeast(maybe)) > 0
 		default:
