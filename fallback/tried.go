@@ -2,7 +2,10 @@ package fallback
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"herald/internal/delivery"
@@ -23,7 +26,7 @@ type Attempt struct {
 	Sent       bool   // the receiver has the message
 	GivenUp    bool   // there is no further attempt
 
-	Listing *delivery.Listing // set if a digest has only counted some notifications
+	Listed string // if a digest has only counted some notifications: the ids of the others, with spaces between them
 }
 
 // Tried records an attempt of a queued channel in the notification's receipt. It ignores attempts
@@ -44,7 +47,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	} else if id, ok := delivery.ParseDigestID(a.ID); ok {
 		for member, n := range f.membersOf(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d, inbox.DeliveryWaiting) {
 			own := d
-			if a.Sent && n.isItem && a.Listing.OmitsItem(member) { // a replaced one is listed under another id
+			if a.Sent && n.isItem && a.Listed != "" && !slices.Contains(strings.Fields(a.Listed), fmt.Sprint(int64(member))) { // a replaced one is listed under another id
 				own.Detail = delivery.OnlyCounted
 			}
 

@@ -2,21 +2,22 @@ package webhook
 
 import (
 	"encoding/json"
+	"strings"
 
 	"herald/internal/delivery"
 )
 
-// listingOf returns what the body of an event lists, if it is a digest that had no room for everything.
-func listingOf(eventID string, body []byte) *delivery.Listing {
+// listedIn returns Attempt.Listed for the body of an event.
+func listedIn(eventID string, body []byte) string {
 	if _, isDigest := delivery.ParseDigestID(eventID); !isDigest {
-		return nil
+		return ""
 	}
 
 	var event struct {
 		Data struct {
 			Digest struct {
 				Count         int
-				Notifications []json.RawMessage
+				Notifications []struct{ ID json.Number }
 			}
 		}
 	}
@@ -24,13 +25,13 @@ func listingOf(eventID string, body []byte) *delivery.Listing {
 
 	digest := event.Data.Digest
 	if len(digest.Notifications) == digest.Count {
-		return nil
+		return ""
 	}
 
-	var frames []string
-	for _, frame := range digest.Notifications {
-		frames = append(frames, string(frame))
+	var ids []string
+	for _, n := range digest.Notifications {
+		ids = append(ids, n.ID.String())
 	}
 
-	return delivery.NewListing(frames, nil)
+	return strings.Join(ids, " ")
 }

@@ -86,7 +86,7 @@ type Attempt struct {
 	Sent       bool   // the receiver has the event
 	GivenUp    bool   // there is no further attempt
 
-	Listing *delivery.Listing // set if a digest has only counted some notifications
+	Listed string // if a digest has only counted some notifications: the ids of the others, with spaces between them
 }
 
 // idPrefix begins each webhook-id.
@@ -264,7 +264,7 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	}
 	s.observe(it, err, answer)
 	id := strings.TrimPrefix(it.ID, idPrefix)
-	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: id, Status: answer.Status, Sent: err == nil, Listing: listingOf(id, it.Body)})
+	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: id, Status: answer.Status, Sent: err == nil, Listed: listedIn(id, it.Body)})
 	if err != nil {
 		return afterFailure(err, answer, s.limitedFor())
 	}
