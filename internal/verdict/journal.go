@@ -19,16 +19,24 @@ const ForOthers = "the message was for earlier events of the group"
 // the timeline applies it to the others. Release 0.8.0 ignores such lines.
 const AlsoShown history.What = "also_shown"
 
+// Instead is the Kind of such a line if the event ID has been recalled, and the item with its id shows the one before.
+const Instead = "instead"
+
 // AlsoShownLine returns the line for a message that was handed over at a time. ok is false if it needs none.
 func (v *Verdict) AlsoShownLine(at time.Time) (_ history.Event, ok bool) {
 	var ids []string
 	for _, it := range v.Shown {
-		if it.Event.ID != v.ID && (it.owed || v.Resend != 0) {
+		if it.Event.ID != v.ID && (it.owed || v.Resend != 0 || it.Event == v.Event) {
 			ids = append(ids, strconv.FormatInt(int64(it.Event.ID), 10))
 		}
 	}
 
-	return history.Event{At: at, What: AlsoShown, UserID: v.UserID, ID: v.ID, Ref: v.Channel.Name, Why: strings.Join(ids, " ")}, len(ids) > 0
+	line := history.Event{At: at, What: AlsoShown, UserID: v.UserID, ID: v.ID, Ref: v.Channel.Name, Why: strings.Join(ids, " ")}
+	if v.Event != nil && v.Event.ID != v.ID {
+		line.Kind = Instead
+	}
+
+	return line, len(ids) > 0
 }
 
 // Shows reports whether a line of AlsoShown has an event among the others.

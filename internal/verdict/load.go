@@ -182,11 +182,16 @@ func (s *Sources) loadReader(ctx context.Context, items []*Item) error {
 		reader.Fetched = s.Fetched()
 	}
 
+	now := choice.Now()
+	if time.Since(now).Abs() < 2*time.Second { // it has only whole seconds
+		now = time.Now()
+	}
+
 	kinds := s.Preferences.Catalogue()
 	for _, it := range items {
 		it.obey(reader)
 		it.locked = kinds.Locks(it.Kind, it.Channel.Name) || kinds.Locks(it.Kind, recipients.Inbox)
-		it.ends = recipients.EndOf(it.ID, it.Receipt.TTL, reader.Retention, choice.Now())
+		it.ends = recipients.EndOf(it.ID, it.Receipt.TTL, reader.Retention, now)
 		it.NoReceiver = s.NoReceiver != nil && s.NoReceiver(ctx, it.Channel.Name)
 	}
 

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"herald/internal/testing/gatewaytest"
 )
 
 // sendMixedGroups gives four users a mention and a comment in one group, and returns the states of their rows, with "?"
@@ -148,4 +150,54 @@ func TestResendKeepsItsUrgency(t *testing.T) {
 
 	s.awaitStates("normal", "email", "pending/quiet_hours")
 	s.mailedNow("copy: a", "group: a b", "single: a")
+}
+
+func TestRecalledBroadcastHasNotTheOutcomeOfItsGroup(t *testing.T) {
+	s := startChannelSite(t)
+	s.addUsers("ana")
+	s.call("POST", "/topics/watchers/members", `{"add":["ana"]}`)
+	s.send("ana", "good", "comment", inOneGroup+inAnHour)
+
+	var bad struct{ Broadcast string }
+	gatewaytest.Answer{Body: s.publish("note_bad", `"topics":["watchers"],"kind":"comment"`+inOneGroup+inAnHour)}.Decode(t, &bad)
+	s.awaitStates("ana", "email", "pending/planned pending/planned")
+
+	s.call("DELETE", "/broadcasts/"+bad.Broadcast+"?only=event", "")
+	s.mailedNow()
+	s.mailedBy(s.now().Add(time.Hour), "ana: good")
+
+	timeline := s.call("GET", "/users/ana/timeline?notification="+bad.Broadcast, "")
+	if !strings.Contains(timeline, "recalled it from its group") || strings.Contains(timeline, `"state":"sent"`) {
+		t.Error(timeline)
+	}
+}
+
+func TestAdviceNamesTheEventWhoseResendWorks(t *testing.T) {
+	s := startChannelSite(t)
+	s.send("ana", "a", "comment", inOneGroup+inAnHour)
+	s.addUsers("ana")
+	s.mailedBy(s.now().Add(time.Hour), "ana: a")
+	s.call("POST", "/email/events", `{"email":"ana@example.com","type":"bounce","detail":"550 5.1.1 no such user"}`)
+	s.send("ana", "b", "comment", inOneGroup+inAnHour)
+
+	_, advice, _ := strings.Cut(s.call("GET", "/users/ana/timeline", ""), "the notification to resend is ")
+	id, _, _ := strings.Cut(advice, ".")
+	s.call("POST", "/users/ana/notifications/"+id+"/resend", `{"via":["email"]}`)
+
+	s.awaitStates("ana", "email", "sent sent")
+}
+
+func TestBounceOfAResendLeavesItsDigestAlone(t *testing.T) {
+	s := startChannelSite(t)
+	s.addUsers("ana")
+	s.send("ana", "a", "comment", fallbackField("1s", "10m", "email"))
+	s.send("ana", "b", "comment", fallbackField("1s", "10m", "email"))
+	s.mailedNow()
+	s.mailedBy(s.now().Add(10*time.Minute), "ana: a b")
+
+	s.resendNewest("ana")
+	s.awaitStates("ana", "email", "sent sent")
+	s.call("POST", "/email/events", `{"email":"ana@example.com","type":"bounce","detail":"550 5.1.1 no such user"}`)
+
+	s.awaitStates("ana", "email", "sent failed/rejected")
 }

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -38,6 +39,9 @@ func (e *Explainer) elaborate(ctx context.Context, f *facts, a Answer) {
 		}
 
 		s.remedy = strings.ReplaceAll(e.remedy(ctx, f, a, name, s), channelPlaceholder, name)
+		if a.resendAs != 0 && a.resendAs != a.ID && strings.Contains(s.remedy, "/resend") {
+			s.remedy += fmt.Sprintf(" In its group, the notification to resend is %d.", a.resendAs)
+		}
 		if name == recipients.Email {
 			s = f.withComplaint(a, s)
 		}
@@ -69,6 +73,9 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 		case s.Reason == "paused" || s.Reason == "retrying":
 			a.Text += " Its fallback via " + name + " is held up by a failure."
 		}
+		if s.foreseen == verdict.Expired && a.Cause == QuietHours {
+			a.Advice = "Publish with urgency high what cannot wait for the end of the quiet hours."
+		}
 		if s.remedy != "" && !slices.Contains(remedies, s.remedy) {
 			remedies = append(remedies, s.remedy)
 		}
@@ -90,7 +97,8 @@ func (a Answer) withObstacles() Answer {
 
 	for _, name := range slices.Sorted(maps.Keys(*a.Channels)) {
 		s := (*a.Channels)[name]
-		if slices.Contains(obstacles, cmp.Or(s.foreseen, s.Reason)) && !slices.Contains(remedies, s.remedy) {
+		unseen := a.Cause == Replaced && a.resendAs != 0 && s.State == Failed
+		if (unseen || slices.Contains(obstacles, cmp.Or(s.foreseen, s.Reason))) && !slices.Contains(remedies, s.remedy) {
 			remedies = append(remedies, s.remedy)
 		}
 	}

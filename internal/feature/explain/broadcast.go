@@ -20,7 +20,13 @@ func (e *Explainer) broadcast(ctx context.Context, f *facts, id string) (Answer,
 	a.planned = fate.State == broadcast.Scheduled || fate.Recalled && a.At.After(time.Now())
 	switch {
 	case fate.Copy != 0:
-		if a, err = e.notification(ctx, f, fate.Copy); fate.Recalled && a.Cause != Recalled {
+		own := a
+		a, err = e.notification(ctx, f, fate.Copy)
+
+		if a.stored && a.Group != 0 && a.Broadcast != id { // the item with the copy's id shows the event before it
+			a = own.because(Recalled, "A backend recalled it from its group.")
+			a.Channels, _, err = e.channels(ctx, f, &trail{id: fate.Copy, gone: Recalled})
+		} else if fate.Recalled && a.Cause != Recalled {
 			a = recalledCopy(a, fate)
 		}
 	case fate.Recalled:

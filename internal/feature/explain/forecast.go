@@ -107,6 +107,10 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 func whySkipped(fc verdict.Forecast) string {
 	switch fc.Reason {
 	case verdict.Expired:
+		if !fc.QuietUntil.IsZero() {
+			return "it expires at " + clock(fc.Ends) + ", before the user's quiet hours end"
+		}
+
 		return "it expires first, at " + clock(fc.Ends)
 	case delivery.GivenUp:
 		return "the user's quiet hours last all day"

@@ -77,6 +77,14 @@ func (t *trail) ownJournal(journal []history.Event) []history.Event {
 		}
 	}
 
+	// What was sent under a recalled event's id was about the event before it.
+	for _, line := range journal {
+		if t.gone == Recalled && line.ID == t.id && line.What == verdict.AlsoShown && line.Kind == verdict.Instead {
+			own = slices.DeleteFunc(own, func(later history.Event) bool { return !later.At.Before(line.At) })
+			t.Deliveries = slices.DeleteFunc(t.Deliveries, func(d inbox.Delivery) bool { return d.At >= line.At.UnixMilli() })
+		}
+	}
+
 	own = append(own, shared...)
 	for i := range own {
 		own[i].ID = t.id

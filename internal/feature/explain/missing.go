@@ -107,8 +107,17 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 		a.Workspace, a.About = thing.Workspace, thing.About
 	}
 
+	if item := f.groups[absent.By].ID; a.Group != 0 && item != absent.By {
+		a = a.because(Replaced, "The newer notification %d of the same group replaced it at %s. The group's item is now %d.", absent.By, clock(absent.At), item)
+		a.Advice = ownGroupKey
+
+		return a, nil
+	}
+
 	return e.replaced(ctx, a, absent)
 }
+
+const ownGroupKey = "Use another group key for events that need an item of their own."
 
 func expired(a Answer, at time.Time, announcement bool) Answer {
 	switch {
@@ -144,7 +153,7 @@ func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence
 		a.Advice = "Explain the user without an id to see the newest notifications."
 	case frame.Group != nil:
 		a = a.because(Replaced, "The newer notification %d of the same group replaced it at %s, and counts it among its %d events.", absent.By, clock(absent.At), frame.Group.Count)
-		a.Advice = "Use another group key for events that need an item of their own."
+		a.Advice = ownGroupKey
 	default:
 		a = a.because(Replaced, "The newer notification %d with the same collapse key replaced it at %s.", absent.By, clock(absent.At))
 	}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -339,14 +340,18 @@ func (m *mailbox) lastSentText() string {
 }
 
 func (m *mailbox) ok() Finding {
-	found := Finding{Reason: reasonOK, Text: sentences("Nothing stops e-mail to this user.", m.lastSentText())}
+	text := "Nothing stops e-mail to this user."
+	if lost := m.lostText(); lost != "" {
+		text = lost + " Nothing else stops e-mail to this user."
+	}
+
+	found := Finding{Reason: reasonOK, Text: sentences(text, m.lastSentText())}
 	if m.latest(Sent).State != "" {
 		found.Advice = "If an e-mail is missing, ask the user to check the spam folder."
 	}
 	if len(m.pending(delivery.Send)) > 0 {
 		found.Text += " An e-mail is on its way."
 	}
-	found.Text = sentences(found.Text, m.doomedText())
 
 	if optIn := filter(m.mails, m.offByDefault); len(optIn) > 0 {
 		found.Text += " Recently, " + were(len(optIn)) + " of a kind that is e-mailed only if the user turns that on."
@@ -362,17 +367,25 @@ func (m *mailbox) ok() Finding {
 
 	missed := filter(m.mails, func(a Answer) bool {
 		unsent := a.email().State == Failed || slices.Contains(obstacles, a.email().Reason)
-		onlyCounted := a.Cause == Replaced && a.resendAs == 0 // no resend can change its row
+		sentInstead := func(later Answer) bool {
+			return later.Group == a.Group && later.Kind == cmp.Or(a.Kind, later.Kind) && later.ID > a.ID && later.email().State == Sent
+		}
 
-		return unsent && !onlyCounted && !m.offByDefault(a)
+		return unsent && !m.offByDefault(a) && (!a.onlyCounted() || !slices.ContainsFunc(m.mails, sentInstead))
 	})
 	if len(missed) > 0 {
 		found.Text += " Of the recent notifications, " + were(len(missed)) + " not e-mailed earlier."
 		found.Advice = "Resend what was missed, if the user still needs it."
 	}
+	if len(missed) > 0 && len(filter(missed, Answer.onlyCounted)) == len(missed) {
+		found.Advice = "Newer notifications have replaced what was missed, so it can only be published again."
+	}
 
 	return found
 }
+
+// onlyCounted reports whether a notification is replaced, and no resend can change its row.
+func (a Answer) onlyCounted() bool { return a.Cause == Replaced && a.resendAs == 0 }
 
 // day returns a date in UTC, with the year if it is another one.
 func day(t time.Time) string {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/store/recipients"
@@ -51,7 +53,7 @@ func (m *mailbox) scheduled() Finding {
 			found.Text += " Nothing is waiting for the next one."
 		}
 
-		found.Text = sentences(found.Text, m.doomedText())
+		found.Text = sentences(found.Text, m.lostText())
 		found.partial = true
 
 		return found
@@ -65,7 +67,7 @@ func (m *mailbox) scheduled() Finding {
 		count = "At least " + count
 	}
 
-	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.doomedText())
+	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.lostText())
 
 	return found
 }
@@ -86,12 +88,17 @@ func (m *mailbox) nextText(next verdict.Forecast, complete bool) string {
 	return "An e-mail is on its way."
 }
 
-// doomedText names the first pending e-mail that will be skipped for a reason that has no finding of its own.
-func (m *mailbox) doomedText() string {
+// lostText names the next e-mail that will be skipped, or else the last if it was, for a reason that has no finding.
+func (m *mailbox) lostText() string {
 	for _, fc := range m.pending(delivery.Skip) {
 		if !slices.Contains(obstacles, fc.Reason) {
 			return "A pending notification will be skipped, because " + whySkipped(fc) + "."
 		}
+	}
+
+	if len(m.mails) > 0 && slices.Contains([]string{verdict.Expired, delivery.LeftTopic}, m.mails[0].email().Reason) {
+		last := skipped(recipients.Email, time.Time{}, m.mails[0].email().Reason, "")
+		return strings.Replace(last.Detail, "Not sent", "The last notification was not e-mailed", 1)
 	}
 
 	return ""
