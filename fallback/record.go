@@ -85,7 +85,7 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 		}
 
 		over := slices.ContainsFunc(o.receivers, func(receiver string) bool { return hasEnded(it, receiver) })
-		untraced := it.Replaced() && it.Channel.Queued && o.Reason == delivery.Queued // it has no receipt, and its entry ends
+		untraced := it.Event != nil && it.Channel.Queued && o.Reason == delivery.Queued // its entry ends, and its receipt with the next event
 		if (o.needsNote(list) || untraced) && !over && !it.OnlyShown() {
 			noted = append(noted, it.Channel.Name)
 		}

@@ -35,6 +35,7 @@ type trail struct {
 // channels returns what became of a notification's fallback, and the channels for which that is no longer known.
 func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps, forgotten []string, err error) {
 	t.sort(t.ownJournal(f.journal), t.id)
+	t.dropInheritedSkips()
 
 	names := slices.Concat(slices.Collect(maps.Keys(t.forecasts)), slices.Collect(maps.Keys(t.notes)), slices.Collect(maps.Keys(t.records)))
 	slices.Sort(names)
@@ -175,6 +176,10 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 	met := slices.Contains([]string{notify.FallbackRead, notify.FallbackSeen, notify.FallbackAcked}, note.Why)
 	if met && t.gone != "" && !t.goneAt.IsZero() && !t.Read && note.At.After(t.goneAt) {
 		note.Why, note.Detail = delivery.Removed, ""
+
+		if note.At.Before(t.lastGoneAt) { // unless a group still held it, which is no longer known
+			note.Why = verdict.Cancelled
+		}
 	}
 
 	switch note.Why {
@@ -188,7 +193,7 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 		}
 		return step(Pending, time.Time{}, delivery.Queued, "It was postponed by the user's quiet hours. They have ended as far as is known, so it waits for its turn.")
 	case delivery.Removed:
-		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() && !cmp.Or(note.At, t.lastGoneAt).Before(t.lastGoneAt) // perhaps
+		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() // perhaps
 		if skips[string(t.gone)] != "" && !withItsGroup {
 			return skipped(name, note.At, string(t.gone), "")
 		}

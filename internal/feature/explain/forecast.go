@@ -74,6 +74,12 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 		return t.noted(channel, history.Event{Why: fc.Reason, Detail: string(fc.By)}, c)
 	}
 
+	// An event keeps the record of a message that it has headed, also if that has ended and its own is still to come.
+	notDue := fc.Closes.After(c.now) || fc.Due.After(c.now.Add(time.Second))
+	if _, resent := t.resends[channel]; t.event() != nil && notDue && !resent {
+		s = awaited(channel, fc, c)
+	}
+
 	// The record may be outdated: quiet hours begin, and an urgent event passes them.
 	inLine := s.Reason == delivery.Queued || s.Reason == delivery.QuietHours
 	if inLine && fc.Action == delivery.Send && !fc.QuietUntil.IsZero() && !fc.Due.After(c.now.Add(time.Second)) {

@@ -54,6 +54,24 @@ func (t *trail) onlyHeaded(channel string, s Step) bool {
 	return s.State == Pending && !resent && !forecast && !specOf(channel).Queued
 }
 
+// dropInheritedSkips is for an event that has the id of a recalled one. If it had no fallback or is still owed, a skip
+// under that id was the recalled event's.
+func (t *trail) dropInheritedSkips() {
+	event := t.event()
+	if event == nil || !event.Noted || event.ID == event.ReceiptID {
+		return
+	}
+
+	for channel, note := range t.notes {
+		_, resent := t.resends[channel]
+		waits := note.Why == delivery.Queued || note.Why == delivery.QuietHours
+
+		if !resent && !waits && (event.Planner == 0 || t.group.Owes(event, channel)) {
+			delete(t.notes, channel)
+		}
+	}
+}
+
 // ownJournal returns the lines of a journal that are about the trail's notification, newest first and under its id.
 // Those include what became of a group's messages that have shown it (verdict.AlsoShown).
 func (t *trail) ownJournal(journal []history.Event) []history.Event {

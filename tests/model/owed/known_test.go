@@ -46,6 +46,16 @@ func shortLives() map[string][]step {
 	}
 
 	return map[string][]step{
+		"group expires after an event was seen": {
+			comment(unlessAcked), on(mark, "seen", 1), comment(func(e *event) { e.TTL = time.Hour }),
+		},
+		"skipped event is recalled": {
+			comment(func(e *event) { e.Fallback = fallback{} }), comment(unlessAcked), on(mark, "acked", 2), untilDue, on(recall, "id", 2),
+		},
+		"retried message ends before the digest of its head": {
+			{Do: outage, How: "busy", Channel: "email"}, comment(mention), comment(digest), untilDue,
+			on(recall, "id", 2), untilDue, {Do: repair}, {Do: wait, Wait: 21 * time.Minute}, {Do: wait, Wait: time.Minute},
+		},
 		"read position between an event and its item": {comment(), comment(single), comment(), on(mark, "readUpTo", 2)},
 		"another kind joins after an ack":             {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
 		"recall of a later event during a resend": {
