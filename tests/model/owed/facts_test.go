@@ -138,13 +138,15 @@ func learnMark(e entry, all []*notice) {
 	what := cmp.Or(markedAs[e.How], e.How)
 
 	for n, v := range covered {
+		// She may have seen what is below a position, also if its item now has a higher id or becomes unread.
+		if (e.How == "seen" || e.How == "readUpTo") && n.serial <= e.Items[0].ID {
+			n.learn("seen", e.span, false)
+		}
+
 		switch {
 		case v == no:
 		case what == "unread":
 			n.undo("read", e, v == yes)
-		case e.How == "readUpTo":
-			n.learn(what, e.span, v == yes)
-			n.learn("seen", e.span, false) // which would outlast marking it as unread
 		case what == "answered":
 			n.learn(what, e.span, v == yes)
 			n.learn("read", e.span, v == yes)
@@ -180,11 +182,6 @@ func (n *notice) coveredBy(e entry) verdict {
 
 	if e.How == "acked" || e.How == "received" {
 		v = min(v, n.ackedWith(e))
-	}
-
-	// She may have seen an event before a later one gave its item a higher id.
-	if e.How == "seen" && len(n.followers(e.To)) > 0 && n.serial <= e.Items[0].ID {
-		v = max(v, maybe)
 	}
 
 	if e.Unsure {
