@@ -62,7 +62,7 @@ func TestWhatTheReaderOfAnEmailSees(t *testing.T) {
 	} {
 		r := mustRender(t, Letter{Frames: []string{`{"message":{` + c.message + `}}`}, Locale: c.locale, AppURL: app})
 		if r.Subject != c.subject || !strings.Contains(r.Text, c.text) || !strings.Contains(r.HTML, c.html) {
-			t.Errorf("want %+q\ngot %+q", c, r)
+			t.Errorf("want %+q\ngot %#v", c, r)
 		}
 	}
 	if html, err := UnsubscribePage(UnsubscribeView{Step: Ask, Locale: "zh-HK"}); !strings.Contains(html, "取消訂閱") {
