@@ -85,13 +85,16 @@ func (j *judge) clockEnds(n *notice) time.Time {
 	due := n.due().From
 
 	for _, o := range n.peers {
-		alike := o.Kind == n.Kind && o.Urgency == n.Urgency && reflect.DeepEqual(o.plan, n.plan)
-		if alike && o.joinedBy(n) != no && j.doneBy(o.due().To).After(n.born.From) {
+		if o.resembles(n) && o.joinedBy(n) != no && j.doneBy(o.due().To).After(n.born.From) {
 			due = earlier(due, o.due().From)
 		}
 	}
 
 	return due
+}
+
+func (n *notice) resembles(o *notice) bool {
+	return n.Kind == o.Kind && n.Urgency == o.Urgency && reflect.DeepEqual(n.plan, o.plan)
 }
 
 // urgent says whether n passes quiet hours and schedules. Another event may raise its group's urgency.
