@@ -147,7 +147,7 @@ type Fallback struct {
 	urge        func(ctx context.Context, e delayed.Entry, name string) []delayed.Next
 
 	changed  changes
-	dropped  recent.Map[string, bool] // by droppedKey: the members that Refresh has just left out of a digest
+	dropped  recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
 	failures redisx.Throttle          // of log lines
 }
 

@@ -110,6 +110,12 @@ func (m *message) unlockGroups(ctx context.Context, items []*verdict.Verdict, re
 				return groups.EndEvents(ctx, message, inbox.Ending{Ended: verdict.EventIDs(v.Due)})
 			}
 		}))
+
+		if reached && window != m.window && len(v.Ended) < len(v.Group.Events) {
+			marked := groupMessage(v, m.entry)
+			marked.Channel = verdict.Marked(marked.Channel)
+			m.f.warnUnrecorded(m.f.boxes.EndEvents(ctx, marked, inbox.Ending{UpTo: v.ID}))
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package fallback
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"herald/internal/delivery"
@@ -42,6 +43,12 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 	if f.recordSkipped(ctx, s.skipped, everyReceiver); len(s.items) == 0 {
 		return m, false, nil
 	}
+
+	if id, single := delivery.ParseEventID(eventID); single && s.items[0].Group != nil {
+		isHead := func(it *verdict.Item) bool { return it.ID == id }
+		f.dropped.Set(headKey(name, userID, eventID), slices.ContainsFunc(s.items[0].LeftOut, isHead))
+	}
+
 	return s.content(), true, nil
 }
 
@@ -51,6 +58,11 @@ const droppedFor = 10 * time.Minute
 // droppedKey does not contain the user's id, which must not outlast an erasure.
 func droppedKey(channel, userID string, id notify.ID) string {
 	return delivery.Fingerprint(userID, fmt.Sprint(channel, " ", id))
+}
+
+// headKey is droppedKey for the event whose id a group's single message has.
+func headKey(channel, userID, eventID string) string {
+	return delivery.Fingerprint(userID, channel+" head "+eventID)
 }
 
 // gatherOne is gather for a single notification, or for the events of a group that its message was about.

@@ -42,6 +42,10 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 		d.Detail = "no response"
 	}
 
+	if leftOut, _ := f.dropped.Get(headKey(channel, a.UserID, a.ID)); leftOut {
+		d.Detail = verdict.ForOthers
+	}
+
 	if id, ok := delivery.ParseEventID(a.ID); ok {
 		f.report(ctx, channel, a.UserID, id, delivery.ResendOf(a.ID), d)
 	} else if id, ok := delivery.ParseDigestID(a.ID); ok {

@@ -62,6 +62,12 @@ func (c *Case) decideGroup() []*Verdict {
 
 // message returns the verdict on the message for some due events, which are needed.
 func (c *Case) message(due []*Item) *Verdict {
+	// Quoted events may stand for forgotten ones.
+	justifies := func(it *Item) bool { return c.group.Forgotten > 0 || !c.onlyQuotes(c.group, it.Event) }
+	if !slices.ContainsFunc(due, justifies) {
+		return &Verdict{Decision: delivery.Decision{Action: delivery.Skip, Reason: Cancelled}, Item: due[len(due)-1], Group: c.group}
+	}
+
 	soonest := slices.MinFunc(due, func(a, b *Item) int { return a.scheduleRank() - b.scheduleRank() })
 	v := &Verdict{Group: c.group, Planner: c.planner(), Due: due, Unsent: c.group.Owes(soonest.Event, c.Channel.Name)}
 

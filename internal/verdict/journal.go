@@ -11,7 +11,7 @@ import (
 )
 
 // ForOthers is the detail in the receipt of a group's item if a message that was not sent was owed only to its earlier
-// events. The timeline gives the item no row for it.
+// events, or if a retry has left the item out. The timeline gives the item no row for it.
 const ForOthers = "the message was for earlier events of the group"
 
 // AlsoShown is the line of a journal that says which other events a group's message has shown. ID is the event that has
@@ -36,7 +36,7 @@ func (v *Verdict) AlsoShownLine(at time.Time) (_ history.Event, ok bool) {
 		line.Kind = Instead
 	}
 
-	return line, len(ids) > 0
+	return line, len(ids)+len(v.LeftOut) > 0
 }
 
 // Shows reports whether a line of AlsoShown has an event among the others.

@@ -94,6 +94,10 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 	it.owed = due || g.Owes(e, s.Channel.Name)
 	it.hidden = hidden
 
+	if s.onlyQuotes(g, e) && e != g.Event(s.ID) { // the head has a record that it waits, which needs an end
+		it.owed = false
+	}
+
 	if s.Trigger == Resent && e.ID == s.ID { // a recall may have given it another receipt since the request
 		it.ID = s.ID
 	}
@@ -186,6 +190,10 @@ func NewestListed(g *inbox.Group, channel string, window notify.ID) *inbox.Group
 
 // roleInOutbox is for a message that has shown the event s.ID. If the group has forgotten it, the later events stand for it.
 func (s Scope) roleInOutbox(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {
+	if s.onlyQuotes(g, e) && g.Owes(e, s.Channel.Name) { // it was left out, and gets its own message
+		return false, true
+	}
+
 	since := s.ID
 	planner, sentUpTo := g.Plans.LastSent(s.Channel.Name)
 	if sentUpTo == s.ID && planner != 0 {
@@ -195,10 +203,30 @@ func (s Scope) roleInOutbox(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 	forgotten := g.Forgotten > 0 && g.Event(s.ID) == nil
 	later := e.ID > s.ID && !forgotten
 
-	ended := e.Window(s.Channel.Name) == OutboxMark(g, s.ID) // it may have been brought forward
-
-	return ended || (e.ReceiptID >= since && !later), later && e.Planner != 0
+	return s.hasEnded(g, e) || (e.ReceiptID >= since && !later), later && e.Planner != 0
 }
+
+// hasEnded reports whether a message in an outbox has ended an event's fallback, perhaps by bringing it forward.
+func (s Scope) hasEnded(g *inbox.Group, e *inbox.GroupEvent) bool {
+	return e.Window(s.Channel.Name) == OutboxMark(g, s.ID)
+}
+
+// onlyQuotes reports whether a message in an outbox is known not to be owed to an event that came before it. Release
+// 0.8.0 marks no events.
+func (s Scope) onlyQuotes(g *inbox.Group, e *inbox.GroupEvent) bool {
+	if s.Trigger != OutboxRetry || !e.Noted || e.ID > s.ID || s.hasEnded(g, e) {
+		return false
+	}
+
+	_, lastMarked := g.Plans.LastSent(Marked(s.Channel.Name))
+	hasMark := func(other *inbox.GroupEvent) bool { return s.hasEnded(g, other) }
+
+	return e.Planner == 0 || lastMarked == s.ID || slices.ContainsFunc(g.Events, hasMark)
+}
+
+// Marked returns the name under which a group's plans have a queued channel's last message that has set an OutboxMark on
+// some events and not on others. That record outlasts the recall of the former.
+func Marked(channel string) string { return channel + "/marked" }
 
 // OutboxMark takes the place of a window in the notes of the events that a queued channel's single message has ended.
 // head is the event that has headed it. No window has such a low id.

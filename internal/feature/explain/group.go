@@ -83,8 +83,8 @@ func (t *trail) ownJournal(journal []history.Event) []history.Event {
 
 	var own, shared []history.Event
 	for _, line := range journal {
-		ofRecalled := len(ids) > 1 && line.ID == ids[1] && line.What == history.Channel && line.Why == delivery.Removed
-		if slices.Contains(ids, line.ID) && !ofRecalled {
+		ofRecalled := len(ids) > 1 && line.ID == ids[1] && t.isOfRecalled(journal, line)
+		if slices.Contains(ids, line.ID) && !ofRecalled && !isForOthers(line) {
 			own = append(own, line)
 		}
 	}
@@ -111,6 +111,42 @@ func (t *trail) ownJournal(journal []history.Event) []history.Event {
 	return own
 }
 
+// isOfRecalled reports whether a line under the id that an event has taken over says nothing about that event. Its own id
+// has its skips, and shares the outcomes that have a line of verdict.AlsoShown.
+func (t *trail) isOfRecalled(journal []history.Event, line history.Event) bool {
+	removed := line.What == history.Channel && line.Why == delivery.Removed
+	if removed || t.id == line.ID {
+		return removed
+	}
+
+	var before, after bool // a message that the recalled event has headed came last before the line, or comes after it
+	for _, shown := range slices.Backward(journal) {
+		if shown.What != verdict.AlsoShown || shown.ID != line.ID || shown.Ref != line.Ref {
+			continue
+		}
+
+		headed := shown.Kind != verdict.Instead
+		after = after || (headed && !shown.At.Before(line.At))
+
+		if !shown.At.After(line.At) {
+			before = headed
+		}
+	}
+
+	if line.What != history.Channel {
+		return before
+	}
+
+	waits := line.Why == delivery.Queued || line.Why == delivery.QuietHours
+	_, resent := resendsOf(journal, line.ID)[line.Ref]
+
+	return after || (!waits && !resent)
+}
+
+func isForOthers(line history.Event) bool {
+	return line.What == history.Outcome && recordOf(line).Detail == verdict.ForOthers
+}
+
 // sharedLines returns the outcomes of the message that a line of verdict.AlsoShown is about. They end when the event is
 // excused, or when the one that has headed the message gets another.
 func sharedLines(journal, own []history.Event, shown history.Event) (lines []history.Event) {
@@ -133,6 +169,7 @@ func sharedLines(journal, own []history.Event, shown history.Event) (lines []his
 	for _, line := range journal {
 		ofMessage := line.What == history.Outcome && line.ID == shown.ID && line.Ref == shown.Ref && !line.At.Before(shown.At)
 		if ofMessage && !endsBefore(line.At, journal, resent) && !endsBefore(line.At, own, decided) {
+			line.Detail = strings.Replace(line.Detail, verdict.ForOthers, "", 1) // this event is one of them
 			lines = append(lines, line)
 		}
 	}

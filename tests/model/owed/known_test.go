@@ -41,11 +41,39 @@ func shortLives() map[string][]step {
 	single := func(e *event) { e.Group = "" }
 	mention := func(e *event) { e.Kind = "mention" }
 	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
+	muting := func(kind string) step {
+		return step{Do: prefer, How: "PATCH", User: "ana", Body: `{"muted":["` + kind + `"]}`}
+	}
 	on := func(do action, how string, target int) step {
 		return step{Do: do, How: how, Target: target, User: "ana", Channel: "email"}
 	}
 
 	return map[string][]step{
+		"event that a webhook has quoted is shown again": {comment(), comment(webhook), untilDue, on(recall, "id", 2)},
+		"event that a resend has left out is shown again": {
+			comment(mention), comment(), muting("mention"), untilDue, on(resend, "", 2), {Do: checkpoint}, on(recall, "id", 2),
+		},
+		"retried webhook is left with what it has quoted": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), untilDue, on(recall, "id", 2), {Do: checkpoint},
+		},
+		"event is shown again after a skipped webhook": {
+			{Do: outage, Channel: "webhook"}, comment(), comment(webhook), untilDue, on(recall, "id", 3), {Do: checkpoint},
+		},
+		"event that was left out is shown again": {
+			comment(unlessAcked), on(mark, "seen", 1), comment(), untilDue, on(recall, "id", 3),
+		},
+		"event on another channel is shown again": {
+			comment(webhook), comment(unlessAcked), on(mark, "acked", 2), untilDue, on(recall, "id", 2),
+		},
+		"retried webhook leaves out its head": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(webhook), untilDue, muting("comment.new"), {Do: checkpoint},
+		},
+		"retried webhook leaves out what it only showed": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), comment(), untilDue, muting("comment.new"), {Do: checkpoint},
+		},
+		"retried webhook is owed to nothing that it shows": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), comment(), untilDue, muting("mention"), {Do: checkpoint},
+		},
 		"group expires after an event was seen": {
 			comment(unlessAcked), on(mark, "seen", 1), comment(func(e *event) { e.TTL = time.Hour }),
 		},
