@@ -48,7 +48,7 @@ func (n *notice) firstCheck() time.Time {
 // as in a digest's window, ends nothing. Nor has one after which the timeline still said "pending".
 func (j *judge) checks(n *notice, channel string, s span) []span {
 	for _, r := range j.Rests {
-		i := slices.IndexFunc(r.Timelines[n.user], n.describedBy)
+		i := n.rowIn(r.Timelines[n.user])
 		if i < 0 || !r.To.Before(s.To) || n.isResend() || len(n.resendsOn(channel, r.Looked)) > 0 {
 			continue
 		}

@@ -70,6 +70,25 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	return found
 }
 
+// endedBy returns an excuse that held when n came due, or "". What was skipped then is not revived when the excuse ends.
+// Settings count for a digest only when it closes, and receivers only at an attempt.
+func (j *judge) endedBy(n *notice, channel string) string {
+	final := []string{"read", "archived", "seen", "left_topic"}
+	if j.collected(n, channel) == no {
+		final = append(final, "muted", "turned_off", "suppressed")
+	}
+
+	excused := j.excuses(n, channel, span{j.reached(j.clockEnds(n)), j.doneBy(n.due().To)})
+
+	for _, excuse := range final {
+		if excused[excuse] == yes && !n.isResend() {
+			return excuse
+		}
+	}
+
+	return ""
+}
+
 func (h *history) acked(n *notice, channel string, s span) verdict {
 	if channel != "webhook" {
 		return n.was(s, "acked")

@@ -189,6 +189,10 @@ func (j *judge) doubt(n *notice, channel string, s span) string {
 
 // leaveOpen counts a debt that need not arrive by the end, unless any message for it would be a fault too.
 func (j *judge) leaveOpen(n *notice, channel string, end time.Time, why string) {
+	if j.endedBy(n, channel) != "" {
+		return
+	}
+
 	from := j.earliest(n, channel)
 
 	for _, r := range j.Rests {
@@ -381,6 +385,10 @@ func (j *judge) objection(index int, n *notice) (rule, detail string) {
 
 	if excused := j.excuses(n, m.Channel, decided).atLeast(yes); len(excused) > 0 {
 		return "excused (" + excused[0] + ")", "was excused: " + strings.Join(excused, ", ")
+	}
+
+	if excuse := j.endedBy(n, m.Channel); excuse != "" {
+		return "revived (" + excuse + ")", "was excused when it came due: " + excuse
 	}
 
 	if j.quiet(n.user, decided) == yes && !j.passesQuietHours(n, m.Channel, m.At) {

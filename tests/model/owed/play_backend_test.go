@@ -196,9 +196,40 @@ func (p *player) edit(e *entry) bool {
 		path = "/notifications" + e.thingQuery()
 	}
 
+	if e.How == "id" && !p.followItem(e) {
+		return false
+	}
+
 	message := messageOf(e.Target, e.ID, p.publishOf(e.Target).Event)
 
 	return p.revise(e, "PATCH", path, string(encode(object{"message": message})))
+}
+
+// followItem aims an edit by id at the event that the item with this id shows, and reports false if it shows none. An
+// item keeps its id when its newest event is recalled (docs/openapi.yaml).
+func (p *player) followItem(e *entry) bool {
+	target := p.publishOf(e.Target)
+	id := target.Receipts[e.User].ID
+
+	if id == 0 || target.Event.Group == "" || !p.recalledWithin(span{target.To, e.From}) {
+		return true
+	}
+
+	bell := p.bell(e.User)
+
+	i := slices.IndexFunc(bell, func(i item) bool { return i.ID == id })
+	if i < 0 {
+		return true
+	}
+
+	for event := range bell[i].Traces {
+		if bell[i].Traces.shows(event) {
+			e.Target = event
+			return true
+		}
+	}
+
+	return false
 }
 
 func (p *player) recall(e *entry) bool {

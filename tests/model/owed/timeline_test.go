@@ -23,7 +23,7 @@ func (j *judge) judgeTimelines(r *rest) {
 			continue
 		}
 
-		i := slices.IndexFunc(rows, n.describedBy)
+		i := n.rowIn(rows)
 		if i < 0 {
 			if n.inBell(r.Looked) == yes && n.Group == "" {
 				j.blame("timeline lacks", n, "has no row at %s", clock(r.Looked.To))
@@ -49,6 +49,19 @@ func (j *judge) judgeTimelines(r *rest) {
 			j.judgeForecast(n, channel, o, r)
 		}
 	}
+}
+
+// rowIn returns the index of n's row, or -1. A newer row may show n too, under the id of an event that was recalled.
+func (n *notice) rowIn(rows []row) int {
+	found := -1
+
+	for i, r := range rows {
+		if n.describedBy(r) && (found < 0 || r.ID < rows[found].ID) {
+			found = i
+		}
+	}
+
+	return found
 }
 
 func (n *notice) describedBy(r row) bool {
@@ -122,6 +135,8 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 		return !n.asksFor(channel) || n.inBell(r.Looked) != yes
 	case o.State == "sent":
 		return j.mayBeSent(n, channel, o, r)
+	case o.State == "skipped" && j.headedWebhook(n, channel, r):
+		return o.Reason == "cancelled" || j.outcomeIsTrue(n, channel, o, r)
 	case o.State == "skipped":
 		resent := func(again *notice) bool { return j.shown(n, channel, span{again.born.From, r.From}) >= 0 }
 		return n.asksFor(channel) && !slices.ContainsFunc(resends, resent) && j.outcomeIsTrue(n, channel, o, r)
@@ -135,6 +150,24 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 
 	return slices.ContainsFunc(members, func(member *notice) bool {
 		return member.asksFor(channel) && !member.born.From.After(r.Looked.To) && j.outcomeIsTrue(member, channel, o, r)
+	})
+}
+
+// headedWebhook reports whether n, without being owed, may have headed the webhook of earlier events while that had to
+// wait. Its row was pending then, so it needs an end.
+func (j *judge) headedWebhook(n *notice, channel string, r *rest) bool {
+	life := span{n.born.From, r.To}
+	if channel != "webhook" || n.asksFor(channel) || !j.delayed(channel, life) {
+		return false
+	}
+
+	return slices.ContainsFunc(n.peers, func(o *notice) bool {
+		due := j.earliest(o, channel)
+		covers := func(p *notice) bool {
+			return p.born.To.Before(due) && j.doubt(p, channel, span{due, r.To}) == ""
+		}
+
+		return o.asksFor(channel) && due.Before(r.To) && !slices.ContainsFunc(n.followers(due), covers)
 	})
 }
 
@@ -172,7 +205,7 @@ func (j *judge) judgeSharedOutcomes(r *rest) {
 		for _, n := range slices.Concat(j.items[index]...) {
 			only := j.shown(n, "email", span{j.Start, m.At}) == index && j.shown(n, "email", span{m.At.Add(1), r.Looked.To}) < 0
 
-			i := slices.IndexFunc(r.Timelines[n.user], n.describedBy)
+			i := n.rowIn(r.Timelines[n.user])
 			if i >= 0 && only && len(n.resendsOn("email", r.Looked)) == 0 && n.inBell(r.Looked) == yes {
 				byState[r.Timelines[n.user][i].Channels["email"].State] = n
 			}
