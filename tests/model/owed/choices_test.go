@@ -22,7 +22,7 @@ func (j *judge) judgeChoices() {
 				subscribed = new(before)
 			}
 
-			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), wrongWrite(before, c)} {
+			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), j.wrongAdvice(c), wrongWrite(before, c)} {
 				if problem != "" {
 					detail := fmt.Sprintf("after %s's step %q at %s, %s", user, c.Step.Do, clock(c.To), problem)
 					j.faults = append(j.faults, fault{rule: "choices", user: user, detail: detail})

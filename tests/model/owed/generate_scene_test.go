@@ -1,6 +1,7 @@
 package owed
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -135,6 +136,43 @@ func (g *generator) publishThread() {
 	for range 1 + g.IntN(2) {
 		g.publish(g.variant())
 	}
+}
+
+// contrastScene has pairs that differ in one respect, and little else that would excuse them: a workspace whose
+// preferences contradict the general ones, and two kinds in a group of which a mark covers only the second.
+func (g *generator) contrastScene() {
+	g.undo()
+	g.pending = nil
+
+	g.base = event{Users: g.users[:2], Kind: kinds[0], About: "issue:4"}
+	g.base.Fallback = fallback{After: 2 * time.Minute, Unless: pick(g, "acked", "acked", "seen"), Via: []string{"email"}}
+
+	layers := pick(g,
+		[]string{`{"emailSchedule":{%q:"daily"}}`, `{"emailSchedule":{%q:"immediate"}}`},
+		[]string{`{"channels":{%q:{"email":true}}}`, `{"channels":{%q:{"email":false}}}`},
+	)
+	if g.chance(30) {
+		slices.Reverse(layers)
+	}
+
+	for i, workspace := range []string{"", workspaces[0]} {
+		g.add(step{Do: prefer, How: "PATCH", User: g.users[0], Workspace: workspace, Body: fmt.Sprintf(layers[i], g.pattern(kinds[0]))})
+
+		e := g.base
+		e.Workspace = workspace
+		g.publish(e)
+	}
+
+	for _, kind := range kinds[:2] {
+		e := g.base
+		e.Users = g.users[1:2]
+		e.Kind = kind
+		e.Group = "thread"
+		g.publish(e)
+	}
+
+	g.add(step{Do: mark, How: pick(g, "acked", "acked", "received"), User: g.users[1], Target: len(g.Steps)})
+	g.add(step{Do: wait, Wait: 3 * time.Minute}, step{Do: followAdvice, User: g.users[0]})
 }
 
 // floodScene gives one digest more items than it lists, after some that it must list.

@@ -31,7 +31,7 @@ type generator struct {
 }
 
 // rareFeatures are in this percentage of lives, because they are slow or excuse much. The others are in most.
-var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 7, "crowd": 5, "two nodes": 20, "ephemeral": 30}
+var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 7, "crowd": 5, "two nodes": 20, "ephemeral": 30, "contrast": 35}
 
 func generate(seed uint64, scenes int, cluster, kills bool) life {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), theme: themes[seed%uint64(len(themes))]}
@@ -74,6 +74,8 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 
 	if g.on("flood") {
 		g.floodScene()
+	} else if g.on("contrast") {
+		g.contrastScene()
 	}
 
 	return g.life

@@ -152,6 +152,9 @@ type row struct {
 	Title     string
 	Cause     string
 	Note      string
+	Kind      string
+	Workspace string
+	Advice    string
 	Channels  map[string]outcome
 }
 

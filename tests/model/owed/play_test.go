@@ -124,6 +124,8 @@ func (p *player) perform(e *entry) bool {
 		return p.browse(e)
 	case outage, throttle, repair, restart, stall, kill:
 		return p.disturb(e)
+	case followAdvice:
+		return p.followAdvice(e)
 	case checkpoint:
 		p.rest()
 		return false

@@ -52,6 +52,7 @@ const (
 	unmute        action = "unmute"
 	unsubscribe   action = "unsubscribe" // How: all, click, kind, workspace, about, daily
 	resubscribe   action = "resubscribe"
+	followAdvice  action = "follow advice"
 	undo          action = "undo"
 	join          action = "join"
 	crowd         action = "crowd"        // How: add, remove
