@@ -221,7 +221,7 @@ func (s Scope) onlyQuotes(g *inbox.Group, e *inbox.GroupEvent) bool {
 	_, lastMarked := g.Plans.LastSent(Marked(s.Channel.Name))
 	hasMark := func(other *inbox.GroupEvent) bool { return s.hasEnded(g, other) }
 
-	return e.Planner == 0 || lastMarked == s.ID || slices.ContainsFunc(g.Events, hasMark)
+	return lastMarked == s.ID || slices.ContainsFunc(g.Events, hasMark)
 }
 
 // Marked returns the name under which a group's plans have a queued channel's last message that has set an OutboxMark on

@@ -49,6 +49,9 @@ func shortLives() map[string][]step {
 	}
 
 	return map[string][]step{
+		"recall of the resent event": {
+			comment(mention), comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 2), on(recall, "id", 2), {Do: checkpoint},
+		},
 		"event that a webhook has quoted is shown again": {comment(), comment(webhook), untilDue, on(recall, "id", 2)},
 		"event that a resend has left out is shown again": {
 			comment(mention), comment(), muting("mention"), untilDue, on(resend, "", 2), {Do: checkpoint}, on(recall, "id", 2),

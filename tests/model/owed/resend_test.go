@@ -5,7 +5,12 @@ import "slices"
 // learnResends adds the separate message that each resend owes.
 func (n *notice) learnResends(h *history) {
 	for _, e := range h.Entries {
-		if e.Do != resend || e.Refused || e.User != n.user || e.Target != n.id {
+		if e.Do != resend || e.Refused || e.User != n.user {
+			continue
+		}
+
+		if e.Target != n.id {
+			n.inheritResend(h, e)
 			continue
 		}
 
@@ -20,6 +25,33 @@ func (n *notice) learnResends(h *history) {
 		}
 
 		n.resends = append(n.resends, again)
+	}
+}
+
+// inheritResend allows for the resend of an item whose later events are recalled while it waits. The item keeps its id,
+// shows n again, and "goes out as it is now" (docs/fallbacks.md).
+func (n *notice) inheritResend(h *history, e entry) {
+	waiting := span{e.From, h.doneBy(e.To)}
+	if h.delayed(e.Channel, waiting) || h.quiet(n.user, waiting) != no {
+		waiting.To = never
+	}
+
+	followers := n.followers(e.To)
+	resent := slices.IndexFunc(followers, func(o *notice) bool { return o.id == e.Target })
+	hides := func(o *notice) bool { return n.joinedBy(o) == yes && o.was(waiting, "recalled") == no }
+
+	if resent < 0 || slices.ContainsFunc(followers, hides) {
+		return
+	}
+
+	for _, f := range followers[resent].facts {
+		if f.what == "recalled" && f.overlaps(waiting) {
+			again := n.asResend(e.Channel, f.span)
+			again.stored = maybe
+			n.resends = append(n.resends, again)
+
+			return
+		}
 	}
 }
 
