@@ -95,18 +95,24 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 	// All that an e-mail lists have the time of its attempt, so another time is that of a resend.
 	dated := channel == recipients.Email && sent.Outcome == inbox.DeliverySent
 	members := f.membersOf(ctx, w, d, inbox.DeliverySent)
+	delete(members, id)
 
+	var anyEarlier, anySame bool
 	for member, n := range members {
 		switch {
 		case !dated || n.at == 0:
-		case n.at < sent.At:
-			return
-		case n.at > sent.At:
+		case n.at == sent.At:
+			anySame = true
+		default:
+			anyEarlier = anyEarlier || n.at < sent.At
 			delete(members, member)
 		}
 	}
 
-	delete(members, id)
+	if anyEarlier && !anySame { // what has failed is a resend that followed the digest
+		return
+	}
+
 	for member := range members {
 		f.report(ctx, channel, userID, member, 0, d)
 	}
@@ -169,8 +175,15 @@ func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]listed, w di
 			return err
 		}
 
-		if event := verdict.NewestListed(g, w.Channel, w.ID); event != nil && event.ReceiptID != g.ID {
+		event := verdict.NewestListed(g, w.Channel, w.ID)
+		r, _ := recordOf(g.Notification, w.Channel, d.Subscription)
+
+		switch {
+		case event == nil:
+		case event.ReceiptID != g.ID:
 			ids[event.ReceiptID] = listed{}
+		case r.Outcome == before: // it is no member if it came while the window closed
+			ids[g.ID] = listed{true, r.At}
 		}
 	}
 

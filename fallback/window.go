@@ -137,6 +137,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	case tooLate:
 		f.countGivenUp(1, "user", w.UserID)
 		s.record(ctx, givenUpOn)
+		f.endSkipped(ctx, s.entry, s.items)
 	case verdict.MustWait(s.items):
 		return s.postpone(ctx)
 	case !s.ready():

@@ -67,6 +67,10 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		return nil, err
 	}
 
+	if items := neededItems(cases...); len(items) > 0 {
+		p.reader = items[0].Reader
+	}
+
 	for len(p.pending) > 0 {
 		m := slices.MinFunc(p.pending, func(a, b *Pending) int { return a.next.Compare(b.next) })
 		if p.play(m) {
@@ -95,6 +99,7 @@ type player struct {
 	now       time.Time
 	pending   []*Pending
 	forecasts Forecasts
+	reader    *Reader // nil if no message is needed
 }
 
 // play does with a message what the sender will, and reports whether the message has ended.
@@ -119,7 +124,7 @@ func (p *player) play(m *Pending) (ended bool) {
 	}
 
 	if len(needed) == 0 {
-		return true
+		return !p.keepPostponed(m)
 	}
 
 	first := needed[0]
@@ -151,6 +156,18 @@ func (p *player) play(m *Pending) (ended bool) {
 	}
 
 	return true
+}
+
+// keepPostponed reports whether quiet hours have put a window aside. It then stays open for new members until they end,
+// even if it has nothing left to list. With preferences from the backend, the sender checks it again soon instead.
+func (p *player) keepPostponed(m *Pending) bool {
+	if m.Window == nil || !m.closes().Before(p.now) || m.next.After(p.now) || p.reader == nil || p.reader.Fetched != nil {
+		return false
+	}
+
+	m.next = p.reader.Choice.QuietUntil(p.now)
+
+	return m.next.After(p.now)
 }
 
 // advance returns a case as it will be at its message's next decision.

@@ -91,7 +91,7 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 	it.Gone = e.Gone
 	it.InboxID = g.ID
 	it.due = due
-	it.owed = due || g.Owes(e, s.Channel.Name)
+	it.owed = (due && !s.standsIn(g, e)) || g.Owes(e, s.Channel.Name)
 	it.hidden = hidden
 
 	if s.onlyQuotes(g, e) && e != g.Event(s.ID) { // the head has a record that it waits, which needs an end
@@ -148,7 +148,7 @@ func (s Scope) roleForEntry(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 	_, sentUpTo := g.Plans.LastSent(channel)
 
 	if s.Entry.Receiver != "" && g.Plans.Sent(s.ID, channel) { // the other receivers have the message
-		return e.PlannedBy(s.ID), e.ID > sentUpTo && e.Planner != 0 && e.Planner != s.ID
+		return e.PlannedBy(s.ID) || s.standsIn(g, e), e.ID > sentUpTo && e.Planner != 0 && e.Planner != s.ID
 	}
 
 	// Release 0.4.0 noted a message only in the item's receipt.
@@ -158,6 +158,20 @@ func (s Scope) roleForEntry(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 	}
 
 	return e.PlannedBy(s.ID) && g.Owes(e, channel), false
+}
+
+// standsIn reports whether an event keeps the retry for one receiver alive. The entry's own events stopped being owed
+// when another receiver got the message, so the group may have forgotten them.
+func (s Scope) standsIn(g *inbox.Group, e *inbox.GroupEvent) bool {
+	_, sentUpTo := g.Plans.LastSent(s.Channel.Name)
+	if s.planner() == 0 || s.Entry.Receiver == "" || g.Forgotten == 0 || e.ID > sentUpTo || g.Owes(e, s.Channel.Name) {
+		return false
+	}
+
+	// If a recent event is older than the planner, that one was recalled instead.
+	return !slices.ContainsFunc(g.Events, func(other *inbox.GroupEvent) bool {
+		return other.PlannedBy(s.ID) || (other.Recent && other.ID < s.ID)
+	})
 }
 
 func (s Scope) roleInWindow(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bool) {

@@ -50,6 +50,10 @@ func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps,
 		c := e.channelFacts(ctx, f, name)
 		receivers := t.progress(name, c)
 		if t.onlyHeaded(name, combine(name, receivers)) {
+			if own := t.noted(name, t.notes[name], c); t.notes[name].Why != "" && own.State != Pending {
+				steps[name] = own
+			}
+
 			continue
 		}
 

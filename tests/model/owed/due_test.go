@@ -224,6 +224,27 @@ func (j *judge) earliest(n *notice, channel string) time.Time {
 }
 
 func (j *judge) findEarliest(n *notice, channel string) time.Time {
+	first := j.ownEarliest(n, channel)
+	if channel != "webhook" || n.isResend() {
+		return first
+	}
+
+	// A group's webhook that has brought n forward may wait, and lose its other events meanwhile.
+	for _, o := range n.peers {
+		if !o.asksFor(channel) {
+			continue
+		}
+
+		stored := span{j.ownEarliest(o, channel), j.doneBy(j.ready(o, channel))}
+		if n.born.From.Before(stored.To) && j.delayed(channel, stored) {
+			first = earlier(first, later(stored.From, n.born.From))
+		}
+	}
+
+	return first
+}
+
+func (j *judge) ownEarliest(n *notice, channel string) time.Time {
 	due := j.clockEnds(n)
 	first := never
 
@@ -259,7 +280,8 @@ func (j *judge) mayBeUrgent(n *notice, channel string, t time.Time) bool {
 		}
 
 		decided := j.onItsWay(message{At: t}, o.born.From)
-		old := j.shown(o, channel, span{o.born.From, decided.From}) >= 0
+		resent := func(p *notice) bool { return len(p.resendsOn(channel, decided)) > 0 } // which leaves it new
+		old := j.shown(o, channel, span{o.born.From, decided.From}) >= 0 && !slices.ContainsFunc(append(o.followers(t), o), resent)
 		retried := j.down(channel, span{o.born.From, t}) || j.did(kill, span{o.born.From, t})
 
 		return n.isResend() || ((!old || retried) && len(j.excuses(o, channel, decided).atLeast(yes)) == 0)

@@ -34,7 +34,7 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 
 	// An item that shows an earlier event again after a recall keeps its own lifetime (docs/openapi.yaml).
 	hides := func(o *notice) bool { return n.joinedBy(o) == yes && o.inBell(s) == yes }
-	if slices.ContainsFunc(n.peers, hides) {
+	if slices.ContainsFunc(n.peers, hides) && !slices.ContainsFunc(n.followers(s.To), n.shownAgainBefore) {
 		found["expired"] = n.was(s, "expired", "ttl ended")
 	}
 
@@ -68,6 +68,16 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	}
 
 	return found
+}
+
+// shownAgainBefore reports whether recalls may have made n its item's newest event again by the time that o joined.
+func (n *notice) shownAgainBefore(o *notice) bool {
+	between := slices.DeleteFunc(n.followers(o.born.To), func(p *notice) bool { return p == o || p.before(o) == no })
+
+	recalled := func(p *notice) bool { return p.was(o.born, "recalled") != no }
+	stays := func(p *notice) bool { return min(n.joinedBy(p), p.before(o)) == yes && !recalled(p) }
+
+	return slices.ContainsFunc(between, recalled) && !slices.ContainsFunc(between, stays)
 }
 
 // endedBy returns an excuse that held when n came due, or "". What was skipped then is not revived when the excuse ends.

@@ -38,6 +38,8 @@ func shortLives() map[string][]step {
 	digest := func(e *event) { e.Fallback.Digest = time.Hour }
 	brief := func(e *event) { e.TTL = 90 * time.Second }
 	webhook := func(e *event) { e.Fallback.Via = []string{"webhook"} }
+	push := func(e *event) { e.Fallback.Via = []string{"webpush"} }
+	browser := step{Do: addDevice, User: "ana", Channel: "webpush"}
 	single := func(e *event) { e.Group = "" }
 	mention := func(e *event) { e.Kind = "mention" }
 	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
@@ -49,6 +51,22 @@ func shortLives() map[string][]step {
 	}
 
 	return map[string][]step{
+		"urgent event joins a postponed window that is empty": {
+			{Do: prefer, How: "PATCH", User: "ana", Body: `{"quietHours":{"from":"12:00","to":"20:00","timezone":"UTC"}}`},
+			comment(single, digest), untilDue, untilDue, on(mark, "read", 2), comment(single, digest, func(e *event) { e.Urgency = "high" }),
+		},
+		"group forgets the event of a retried push": {
+			browser, browser, {Do: outage, How: "busy", Channel: "webpush"}, comment(), comment(push), comment(), untilDue,
+			comment(), comment(), comment(), comment(), comment(), {Do: repair}, {Do: wait, Wait: 21 * time.Minute},
+		},
+		"skipped event heads a retried message": {
+			{Do: deleteAddress, User: "ana"}, comment(func(e *event) { e.Fallback.After = time.Hour }), comment(), untilDue,
+			{Do: setAddress, User: "ana"}, {Do: outage, How: "busy", Channel: "email"}, untilDue,
+		},
+		"digest bounces after an event was resent": {
+			comment(single), comment(digest), untilDue, on(resend, "", 2), {Do: checkpoint}, comment(digest, mention),
+			comment(digest, single), untilDue, {Do: wait, Wait: 2 * time.Hour}, on(bounce, "", 0),
+		},
 		"recall of the resent event": {
 			comment(mention), comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 2), on(recall, "id", 2), {Do: checkpoint},
 		},
@@ -92,7 +110,7 @@ func shortLives() map[string][]step {
 		"recall of a later event during a resend": {
 			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
 		},
-		"push without a browser":                   {comment(single, func(e *event) { e.Fallback.Via = []string{"webpush"} })},
+		"push without a browser":                   {comment(single, push)},
 		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
 		"expiry of a whole item":                   {comment(), comment(brief)},
 		"event joins after a recall and a message": {comment(), comment(), comment(), on(recall, "id", 3), untilDue, comment()},

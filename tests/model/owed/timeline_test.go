@@ -128,6 +128,11 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 		if o.State != "" && j.outcomeIsTrue(again, channel, o, r) {
 			return true
 		}
+
+		// The resend of a later event may leave n out.
+		if o.State == "skipped" && j.outcomeIsTrue(n.asResend(channel, again.born), channel, o, r) {
+			return true
+		}
 	}
 
 	switch {
