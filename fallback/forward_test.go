@@ -153,6 +153,7 @@ var groupScenes = map[string]func(o *office){
 			}
 		}
 		o.must(o.b.Reached(o.Context(), "alice", second.id, inbox.Delivery{Channel: "pager", Outcome: inbox.DeliverySent}))
+		o.dropNotes() // that release wrote none
 		o.sends(first.entry)
 	},
 	"no digest": func(o *office) {

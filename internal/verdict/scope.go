@@ -151,9 +151,9 @@ func (s Scope) roleForEntry(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 		return e.PlannedBy(s.ID) || s.standsIn(g, e), e.ID > sentUpTo && e.Planner != 0 && e.Planner != s.ID
 	}
 
-	// Release 0.4.0 noted a message only in the item's receipt.
+	// Release 0.4.0 noted a message only in the item's receipt. With a noted event, such a record is a resend's.
 	sent := slices.ContainsFunc(g.Deliveries, func(d inbox.Delivery) bool { return d.Via() == channel && d.Outcome == inbox.DeliverySent })
-	if sent && sentUpTo == 0 && s.Entry.Receiver == "" && g.Plans.Superseded(s.ID) {
+	if sent && !e.Noted && sentUpTo == 0 && s.Entry.Receiver == "" && g.Plans.Superseded(s.ID) {
 		return false, false
 	}
 

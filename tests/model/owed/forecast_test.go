@@ -66,7 +66,8 @@ func (j *judge) judgeForecast(n *notice, channel string, o outcome, r *rest) {
 }
 
 func (j *judge) brokenSkip(n *notice, channel string, _ outcome, r *rest) string {
-	mayExpire := n.was(span{never, never}.add(-day), "expired") != no
+	brief := func(o *notice) bool { return o.TTL != 0 && o.Kind == n.Kind } // a later event may prolong the item again
+	mayExpire := n.was(span{never, never}.add(-day), "expired") != no || slices.ContainsFunc(n.followers(r.Looked.To), brief)
 	excused := j.excuses(n, channel, span{n.born.From, r.Looked.To}).atLeast(maybe)
 
 	switch {

@@ -51,6 +51,9 @@ func shortLives() map[string][]step {
 	}
 
 	return map[string][]step{
+		"resend before an earlier fallback is due": {
+			comment(mention, webhook), comment(), {Do: resend, Target: 2, User: "ana", Channel: "webhook"},
+		},
 		"urgent event joins a postponed window that is empty": {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"quietHours":{"from":"12:00","to":"20:00","timezone":"UTC"}}`},
 			comment(single, digest), untilDue, untilDue, on(mark, "read", 2), comment(single, digest, func(e *event) { e.Urgency = "high" }),
