@@ -159,13 +159,13 @@ func (p *player) play(m *Pending) (ended bool) {
 }
 
 // keepPostponed reports whether quiet hours have put a window aside. It then stays open for new members until they end,
-// even if it has nothing left to list. With preferences from the backend, the sender checks it again soon instead.
+// even if it has nothing left to list.
 func (p *player) keepPostponed(m *Pending) bool {
-	if m.Window == nil || !m.closes().Before(p.now) || m.next.After(p.now) || p.reader == nil || p.reader.Fetched != nil {
+	if m.Window == nil || !m.closes().Before(p.now) || m.next.After(p.now) || p.reader == nil {
 		return false
 	}
 
-	m.next = p.reader.Choice.QuietUntil(p.now)
+	m.next = p.reader.QuietUntil()
 
 	return m.next.After(p.now)
 }

@@ -97,5 +97,15 @@ func (r Reader) Withholds(l notify.Labels, channel string) delivery.Decision {
 	return it.decide()
 }
 
+// QuietUntil returns when the reader's stored and fetched quiet hours have both ended, or zero if they have.
+func (r Reader) QuietUntil() time.Time {
+	end := r.Choice.QuietUntil(r.Choice.Now())
+	if r.Fetched == nil {
+		return end
+	}
+
+	return latest(end, r.Fetched.QuietUntil(r.Choice.Now()))
+}
+
 // Zone returns the time zone of the reader's digests.
 func (r Reader) Zone() *time.Location { return r.Choice.Document.DigestZone(r.Contact) }

@@ -241,10 +241,7 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 	if e.Paused != nil {
 		c.pause = cmp.Or(c.pause, e.Paused(ctx, name))
 	}
-	c.quietUntil = f.choice.QuietUntil(f.choice.Now())
-	if fetched := f.fetched(); fetched != nil && fetched.QuietUntil(f.choice.Now()).After(c.quietUntil) {
-		c.quietUntil = fetched.QuietUntil(f.choice.Now())
-	}
+	c.quietUntil = verdict.Reader{Choice: &f.choice, Fetched: f.fetched()}.QuietUntil()
 	f.channels[name] = c
 	return c
 }
