@@ -141,7 +141,8 @@ func TestExplainGroupsAndStoredPreferences(t *testing.T) {
 		}
 		const event = `"userId":"ana","group":{"key":"post:9","actor":{"id":"bo"}}`
 		first, second, third := publish(event), publish(event), publish(event)
-		n.explains("ana", first, explain.Replaced, fmt.Sprint(second, " with the same group or collapse key"))
+		n.explains("ana", first, explain.Replaced, fmt.Sprint(second, " of the same group"))
+		n.explains("ana", first, explain.Replaced, fmt.Sprint("item is now ", third))
 		n.explains("ana", second, explain.Replaced, fmt.Sprint(third, " of the same group"))
 		n.explains("ana", second, explain.Replaced, "its 3 events")
 
