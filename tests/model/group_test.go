@@ -34,6 +34,18 @@ type event struct {
 // group is what an item knows besides the event that it shows.
 type group struct {
 	earlier []event // oldest first
+	closed  bool    // an event has started a new group beside it
+}
+
+// wouldLoseTo reports whether an event of another kind would lose its buttons or a part of its life if d joined.
+func (it *item) wouldLoseTo(d draft) bool {
+	if it.kind != d.kind && it.action == "" && len(offered(it.message)) > 0 {
+		return true
+	}
+
+	outlives := func(e *event) bool { return d.ttl != 0 && (e.ttl == 0 || e.ttl > d.ttl) }
+
+	return outlives(&it.event) && slices.ContainsFunc(it.held(), func(e *event) bool { return e.kind != d.kind && !e.withdrawn && outlives(e) })
 }
 
 // with returns the group after an event has stopped being the newest.
@@ -85,6 +97,7 @@ func (it *item) recallEvents(selects func(draft) bool) (recalled []event, empty 
 	// The item keeps its lifetime.
 	shown := kept[len(kept)-1]
 	shown.expires = it.expires
+	shown.ttl = it.ttl
 	it.event = shown
 	it.earlier = kept[:len(kept)-1]
 

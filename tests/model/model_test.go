@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // catalogue is the operator's; wants has the same rules.
@@ -36,7 +37,8 @@ type user struct {
 type draft struct {
 	message, kind, workspace, collapseKey, groupKey, actor string
 	about, ref                                             string
-	number                                                 int // grows with each draft
+	number                                                 int           // grows with each draft
+	ttl                                                    time.Duration // of a group's event; 0 without one
 	urgent, expires                                        bool
 }
 
@@ -110,7 +112,8 @@ func (u *user) receive(d draft, of *broadcast) bool {
 	u.items = slices.DeleteFunc(u.items, func(old *item) bool {
 		sameKey := d.collapseKey != "" && old.collapseKey == d.collapseKey
 		sameGroup := d.groupKey != "" && old.groupKey == d.groupKey && old.thing() == d.thing()
-		replaced := !old.read && (sameKey || sameGroup)
+		old.closed = old.closed || (sameGroup && old.wouldLoseTo(d))
+		replaced := !old.read && !old.closed && (sameKey || sameGroup)
 		if replaced {
 			old.end = "replaced"
 			if sameGroup {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 )
 
 var (
@@ -111,6 +112,7 @@ func (w *walker) newDraftAbout(t thing, groupKey string) (draft, object) {
 	}
 	if d.expires = w.r.IntN(4) == 0; d.expires {
 		body["ttl"] = lasting
+		d.ttl, _ = time.ParseDuration(lasting)
 	}
 	if w.r.IntN(3) == 0 {
 		body["fallback"] = object{"after": lasting, "unless": "read", "via": []string{"webpush"}}
@@ -221,6 +223,13 @@ func (w *walker) announce() {
 	}
 	d, body := w.newDraftAbout(thing{}, "")
 	delete(body, "fallback")
+
+	// A copy ends with its announcement, and the model has no clock to compare that with an equal ttl.
+	if d.groupKey != "" {
+		d.ttl = 2*time.Hour + time.Duration(len(w.announcements))*time.Minute
+		body["ttl"] = d.ttl.String()
+	}
+
 	d.expires, body["everyone"] = true, true // with or without a ttl
 	b := w.broadcast(d, body, names[4:])     // the others stay erasable
 	b.everyone, w.announcements = true, append(w.announcements, b)

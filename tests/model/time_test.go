@@ -43,6 +43,7 @@ func (w *walker) expire() {
 		w.compareItems(name, filter{}) // the requests below are contacts too
 		d, body := w.newDraft()
 		body["userId"], body["ttl"] = name, "1s"
+		d.ttl = time.Second
 		id, u := w.publish(body).ID, w.user(name)
 		if !u.receive(d, nil) {
 			continue

@@ -1,6 +1,8 @@
 package inbox_test
 
 import (
+	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -18,10 +20,20 @@ type groups struct {
 
 	earlier   map[notify.ID][]notify.ID // the ids of the first event and the five before each item
 	withdrawn map[notify.ID]bool
+
+	lives  map[notify.ID][]life // of each item's events
+	splits map[string]int       // by workspace and key
+}
+
+// life is that of an event.
+type life struct {
+	id   notify.ID
+	kind string
+	ends time.Time
 }
 
 func newGroups() groups {
-	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID][]notify.ID{}, map[notify.ID]bool{}}
+	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID][]notify.ID{}, map[notify.ID]bool{}, map[notify.ID][]life{}, map[string]int{}}
 }
 
 // withdraw recalls the message of an earlier event, and reports whether a group still had it.
@@ -41,17 +53,48 @@ func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
 	return []string{"", "", "", "acme"}[rng.IntN(4)], g
 }
 
+// shortens reports whether an event would shorten the life of one of another kind in an item. One that the group had
+// forgotten before the batch, which begins with the id batch, counts as living as long as the item.
+func (m *model) shortens(event life, item, batch notify.ID) bool {
+	lives := m.lives[item]
+	if !lives[len(lives)-1].ends.After(event.ends) {
+		return false
+	}
+
+	stored := len(slices.DeleteFunc(slices.Clone(lives), func(l life) bool { return l.id >= batch }))
+	for i, l := range lives {
+		forgotten := i > 0 && i < stored-6
+		if l.kind != event.kind && (forgotten || (l.ends.After(event.ends) && !m.withdrawn[l.id])) {
+			return true
+		}
+	}
+
+	return false
+}
+
 // addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
-func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time) string {
+func (m *model) addEvent(d *notify.Draft, id, batch notify.ID, now time.Time, retention time.Duration) string {
 	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
-	var before []notify.Group
-	if old := m.Find(m.newest[key], now); old != nil && !old.Read && !old.Archived {
-		before = m.events[old.ID]
+	own := life{id, d.Kind, now.Add(min(cmp.Or(d.TTL, retention), retention))}
+	old := m.Find(m.newest[key], now)
+
+	switch {
+	case old == nil || old.Read || old.Archived:
+	case m.shortens(own, old.ID, batch):
+		m.splits[key]++
+	default:
+		m.events[id] = m.events[old.ID]
+		m.lives[id] = m.lives[old.ID]
+
 		ids := append(slices.Clone(m.earlier[old.ID]), old.ID)
 		m.earlier[id] = slices.Delete(ids, 1, max(1, len(ids)-5))
 	}
-	m.newest[key], m.events[id] = id, append(before, *d.Group)
-	return key
+
+	m.newest[key] = id
+	m.events[id] = append(m.events[id], *d.Group)
+	m.lives[id] = append(m.lives[id], own)
+
+	return fmt.Sprint(key, " ", m.splits[key])
 }
 
 // checkGroups compares the group of each item with what its events add up to.

@@ -225,7 +225,8 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 				d.Workspace, d.Group = someGroup(rng)
 			}
 		}
-		for i, r := range publish(t, b, batch...) {
+		receipts := publish(t, b, batch...)
+		for i, r := range receipts {
 			d, now, expires := batch[i], pass(0), time.Time{}
 			if d.TTL > 0 {
 				expires = now.Add(d.TTL)
@@ -236,7 +237,7 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			m.ids[r.ID] = true
 			key := d.CollapseKey
 			if d.Group != nil {
-				key = m.addEvent(&d, r.ID, now)
+				key = m.addEvent(&d, r.ID, receipts[0].ID, now, b.o.LogRetention)
 			}
 			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Expires: expires}, key, now)
 		}
