@@ -18,7 +18,7 @@ const pendingFor = 10 * time.Second
 // are pending: they are listed and can be cancelled, but are not delivered. If Confirm is
 // never called, the worker of any node resolves them after ten seconds: an entry whose
 // commit key exists is delivered when it is due, any other is removed. The commit key must
-// outlive the time for which no node runs.
+// live for Options.RecordLife; an entry that is older by then is delivered.
 func (s *Scheduler) AddPending(ctx context.Context, items []Item, f Fence, commit string) ([]Placed, error) {
 	return s.add(ctx, items, f, commit)
 }

@@ -103,7 +103,7 @@ func (s *Scheduler) resolve(ctx context.Context, b *batch, e Entry, text string)
 	if !ok {
 		return "", errEntry
 	}
-	fate, err := s.fate(ctx, e.ID, p)
+	fate, err := s.fate(ctx, e.ID, p, b.now)
 	if err != nil {
 		return "", err
 	}
@@ -142,7 +142,12 @@ const (
 	dropped
 )
 
-func (s *Scheduler) fate(ctx context.Context, id string, p pending) (fate, error) {
+func (s *Scheduler) fate(ctx context.Context, id string, p pending, now int64) (fate, error) {
+	// After such a long outage the keys that would tell have expired. Delivering is the lesser harm.
+	if now-acceptedAt(id) >= s.o.RecordLife.Milliseconds() {
+		return committed, nil
+	}
+
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
 	var token string

@@ -3,6 +3,7 @@ package schedule
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,6 +107,37 @@ func TestPendingEntriesOfTheNewerLane(t *testing.T) {
 	m.SetTime(now.Add(time.Minute))
 	run(t, s)
 	await.True(t, "the worker to move the second entry to its time", func() bool { return atItsTime(1) })
+}
+
+func TestPendingEntrySurvivesAnOutageThatOutlastsItsCommitKey(t *testing.T) {
+	t.Parallel()
+	m := miniredis.RunT(t)
+	now := time.Now()
+	m.SetTime(now)
+
+	rdb := client(t, m.Addr())
+	s := New(rdb, "n", toList(rdb), Options{Budget: patience})
+	rdb.Set(t.Context(), "commit", 1, 24*time.Hour)
+
+	placed, err := s.AddPending(t.Context(), []Item{item("a", `1`, 72*time.Hour)}, Fence{}, "commit")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	m.FastForward(36 * time.Hour)
+	m.SetTime(now.Add(36 * time.Hour))
+	run(t, s)
+
+	var stored string
+	await.True(t, "the worker to resolve the entry", func() bool {
+		stored = rdb.HGet(t.Context(), s.userKey("a"), placed[0].ID).Val()
+
+		return !strings.HasPrefix(stored, pendingMark)
+	})
+
+	if stored == "" {
+		t.Error("the entry was removed")
+	}
 }
 
 func TestIDsDifferBetweenLanesWhileTheClockStands(t *testing.T) {
