@@ -34,34 +34,43 @@ func (m *message) record(ctx context.Context, d delivery.Decision) {
 	m.f.record(ctx, m.items, outcome{Decision: d, receivers: m.receivers})
 }
 
-// content is as urgent as the most urgent notification, and lasts as long as the one that lasts longest.
+// content returns what the channel gets.
 func (m *message) content() delivery.Message {
 	newest := m.items[0]
 	c := delivery.Message{UserID: m.entry.UserID, ID: newest.InboxID, Frame: newest.Frame, Urgency: newest.Urgency, TTL: newest.Receipt.TTL}
-
-	lines := make([]delivery.DigestItem, len(m.items))
-	for i, v := range m.items {
-		lines[i] = delivery.DigestItem{Frame: v.Frame, Important: v.Important(), Earlier: v.Earlier, NoActor: v.Event != nil && !v.Event.HasActor}
-	}
-
-	if newest.Event != nil || m.window != 0 {
-		c.Digest, c.Groups = delivery.NewDigest(lines)
-		c.Groups.Event = newest.ID
-	}
 
 	if m.hasContact() {
 		c.Contact = new(newest.Reader.Contact.ForDelivery(newest.Reader.Zone()))
 	}
 
-	if m.window == 0 {
-		c.Digest = nil
-		c.Resend = newest.Resend
-		return c
+	if m.window != 0 {
+		return m.withDigest(c)
 	}
 
+	c.Resend = newest.Resend
+	if newest.Event != nil {
+		c.Groups = delivery.GroupsOf(digestItem(newest))
+		c.Groups.Event = newest.ID
+	}
+
+	return c
+}
+
+// withDigest lists all items. A digest is as urgent as the most urgent one, and lasts as long as the one that lasts longest.
+func (m *message) withDigest(c delivery.Message) delivery.Message {
+	newest := m.items[0]
+
+	lines := make([]delivery.DigestItem, len(m.items))
+	for i, v := range m.items {
+		lines[i] = digestItem(v)
+	}
+
+	c.Digest, c.Groups = delivery.NewDigest(lines)
+	c.Groups.Event = newest.ID
 	c.Digest.Window = m.window
 	c.Digest.Schedule = m.schedule()
 	c.Digest.OneThing = newest.Labels.About != ""
+
 	for _, it := range m.items {
 		if it.Labels.Thing() != newest.Labels.Thing() {
 			c.Digest.OneThing = false
@@ -73,7 +82,12 @@ func (m *message) content() delivery.Message {
 			c.TTL = ttl
 		}
 	}
+
 	return c
+}
+
+func digestItem(v *verdict.Verdict) delivery.DigestItem {
+	return delivery.DigestItem{Frame: v.Frame, Important: v.Important(), Earlier: v.Earlier, NoActor: v.Event != nil && !v.Event.HasActor}
 }
 
 // setOrigin keeps a group's push from replacing that of another group with its key. The push of a key that was never

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"herald/internal/testing/apptest"
+	"herald/internal/testing/await"
 	"herald/internal/testing/mailtest"
 )
 
@@ -68,16 +68,13 @@ func TestTimelineSaysWhatAFullDigestOnlyCounted(t *testing.T) {
 func awaitSentDetail(t *testing.T, g *apptest.Gateway, id, channel string) string {
 	t.Helper()
 
-	for range 600 {
+	var detail string
+	await.True(t, id+" by "+channel, func() bool {
 		steps := *timelineOf(t, g, "ana", "?notification="+id).Notifications[0].Channels
-		if steps[channel].Reason == "sent" {
-			return steps[channel].Detail
-		}
+		detail = steps[channel].Detail
 
-		time.Sleep(50 * time.Millisecond)
-	}
+		return steps[channel].Reason == "sent"
+	})
 
-	t.Fatalf("%s was not sent by %s", id, channel)
-
-	return ""
+	return detail
 }

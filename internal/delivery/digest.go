@@ -25,16 +25,25 @@ func NewDigest(items []DigestItem) (*Digest, *Groups) {
 		items = Prioritize(items)
 	}
 
-	digest := &Digest{Items: items, Count: len(items)}
-	groups := &Groups{Earlier: map[int][]GroupEvent{}, NoActor: map[int]bool{}}
+	listed := items[:min(len(items), MaxDigest)]
 
-	for i, it := range items[:min(len(items), MaxDigest)] {
+	digest := &Digest{Items: items, Count: len(items)}
+	for _, it := range listed {
 		digest.Frames = append(digest.Frames, it.Frame)
+	}
+
+	return digest, GroupsOf(listed...)
+}
+
+// GroupsOf returns the Message.Groups of a message that lists items.
+func GroupsOf(items ...DigestItem) *Groups {
+	groups := &Groups{Earlier: map[int][]GroupEvent{}, NoActor: map[int]bool{}}
+	for i, it := range items {
 		groups.Earlier[i] = it.Earlier
 		groups.NoActor[i] = it.NoActor
 	}
 
-	return digest, groups
+	return groups
 }
 
 // Listed returns the item of each of Frames.

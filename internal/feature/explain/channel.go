@@ -34,8 +34,7 @@ type trail struct {
 
 // channels returns what became of a notification's fallback, and the channels for which that is no longer known.
 func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps, forgotten []string, err error) {
-	t.sort(t.ownJournal(f.journal), t.id)
-	t.dropInheritedSkips()
+	t.readJournal(f.journal)
 
 	names := slices.Concat(slices.Collect(maps.Keys(t.forecasts)), slices.Collect(maps.Keys(t.notes)), slices.Collect(maps.Keys(t.records)))
 	slices.Sort(names)
@@ -197,7 +196,7 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 		}
 		return step(Pending, time.Time{}, delivery.Queued, "It was postponed by the user's quiet hours. They have ended as far as is known, so it waits for its turn.")
 	case delivery.Removed:
-		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() // perhaps
+		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() && !note.At.Before(t.lastGoneAt) // perhaps
 		if skips[string(t.gone)] != "" && !withItsGroup {
 			return skipped(name, note.At, string(t.gone), "")
 		}

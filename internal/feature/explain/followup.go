@@ -52,7 +52,7 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 		}
 
 		t := trail{Notification: n, id: failure.Notification}
-		t.sort(t.ownJournal(journal), failure.Notification)
+		t.readJournal(journal)
 		list[i] = t.followUp(failure, stored)
 
 		fr := parseFrame(n.JSON)

@@ -72,43 +72,73 @@ func (t *trail) dropInheritedSkips() {
 	}
 }
 
-// ownJournal returns the lines of a journal that are about the trail's notification, newest first and under its id.
-// Those include what became of a group's messages that have shown it (verdict.AlsoShown).
-func (t *trail) ownJournal(journal []history.Event) []history.Event {
-	// After the recall of a group's newest event its item shows the one before, which then has both ids.
-	ids := []notify.ID{t.id}
-	if event := t.event(); event != nil && event.ID != event.ReceiptID {
-		ids = []notify.ID{event.ID, event.ReceiptID}
-	}
+// readJournal sets notes and records from the receipt and a user's journal, which is newest first. They include what
+// became of a group's messages that have shown the notification.
+func (t *trail) readJournal(journal []history.Event) {
+	own, shownIn := t.selectLines(journal)
 
-	var own, shared []history.Event
-	for _, line := range journal {
-		ofRecalled := len(ids) > 1 && line.ID == ids[1] && t.isOfRecalled(journal, line)
-		if slices.Contains(ids, line.ID) && !ofRecalled && !isForOthers(line) {
-			own = append(own, line)
-		}
-	}
-
-	for _, line := range journal {
-		if line.What == verdict.AlsoShown && verdict.Shows(line, ids[0]) {
-			shared = append(shared, sharedLines(journal, own, line)...)
-		}
+	var shared []history.Event
+	for _, line := range shownIn {
+		shared = append(shared, sharedLines(journal, own, line)...)
 	}
 
 	// What was sent under a recalled event's id was about the event before it.
+	if lent, ok := lentSince(own, t.id); ok && t.gone == Recalled {
+		own = slices.DeleteFunc(own, func(line history.Event) bool { return !line.At.Before(lent) })
+		t.Deliveries = slices.DeleteFunc(t.Deliveries, func(d inbox.Delivery) bool { return d.At >= lent.UnixMilli() })
+	}
+
+	// A queued channel's later attempts have left a recalled event out.
+	if t.gone == Recalled && !t.goneAt.IsZero() {
+		shared = slices.DeleteFunc(shared, func(line history.Event) bool {
+			return line.What == history.Outcome && specOf(line.Ref).Queued && line.At.Sub(t.goneAt) > time.Second
+		})
+	}
+
+	lines := append(own, shared...)
+	for i := range lines {
+		lines[i].ID = t.id
+	}
+
+	t.sort(lines, t.id)
+	t.dropInheritedSkips()
+}
+
+// selectLines returns the lines about the trail's notification, and the lines of verdict.AlsoShown that name it.
+func (t *trail) selectLines(journal []history.Event) (own, shownIn []history.Event) {
+	// After the recall of a group's newest event its item shows the one before, which then has both ids.
+	eventID := t.id
+	itemID := t.id
+	if event := t.event(); event != nil {
+		eventID = event.ID
+		itemID = event.ReceiptID
+	}
+
 	for _, line := range journal {
-		if t.gone == Recalled && line.ID == t.id && line.What == verdict.AlsoShown && line.Kind == verdict.Instead {
-			own = slices.DeleteFunc(own, func(later history.Event) bool { return !later.At.Before(line.At) })
-			t.Deliveries = slices.DeleteFunc(t.Deliveries, func(d inbox.Delivery) bool { return d.At >= line.At.UnixMilli() })
+		isOwn := line.ID == eventID || (line.ID == itemID && !t.isOfRecalled(journal, line))
+		if isOwn && !isForOthers(line) {
+			own = append(own, line)
+		}
+
+		if line.What == verdict.AlsoShown && verdict.Shows(line, eventID) {
+			shownIn = append(shownIn, line)
 		}
 	}
 
-	own = append(own, shared...)
-	for i := range own {
-		own[i].ID = t.id
+	return own, shownIn
+}
+
+// lentSince returns when a message under an id first showed another event.
+func lentSince(lines []history.Event, id notify.ID) (first time.Time, ok bool) {
+	for _, line := range lines {
+		isLent := line.ID == id && line.What == verdict.AlsoShown && line.Kind == verdict.Instead
+		if isLent && (!ok || line.At.Before(first)) {
+			first = line.At
+			ok = true
+		}
 	}
 
-	return own
+	return first, ok
 }
 
 // isOfRecalled reports whether a line under the id that an event has taken over says nothing about that event. Its own id
