@@ -61,7 +61,7 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 		f.noteAlsoShown(v, o)
 
 		switch {
-		case o.Reason == delivery.NoReceiver: // there may be one when the group's other events are due
+		case o.Reason == delivery.NoReceiver, o.Reason == delivery.GivenUp: // the group's other events get their own attempt
 			items = append(items, slices.DeleteFunc(v.Items(), (*verdict.Item).DueLater)...)
 		case o.Action != delivery.Wait:
 			items = append(items, v.Items()...)
@@ -193,7 +193,9 @@ func (o outcome) deliveries(ch *channel, it *verdict.Item) (list []inbox.Deliver
 			d.Channel = it.Channel.Name
 		}
 		if d.Outcome != inbox.DeliveryWaiting {
-			d.RetryAt, d.Paused = 0, false
+			d.RetryAt = 0
+			d.Paused = false
+			d.UnlessSeen = false
 		}
 		if o.Action != delivery.Send || !d.Attempted() {
 			d.YieldsFrom = yieldsFrom(it, d.Subscription)
@@ -232,7 +234,7 @@ func (o outcome) unsent(ch *channel, it *verdict.Item, receiver string) inbox.De
 	case hasEnded(it, receiver), it.Resend != 0 && o.preserves(d):
 		return inbox.Delivery{}
 	case o.Reason == delivery.Queued && ch.here && !ch.Several:
-		return inbox.Delivery{Outcome: inbox.DeliveryWaiting}
+		return inbox.Delivery{Outcome: inbox.DeliveryWaiting, UnlessSeen: ch.Queued && it.UnlessSeen()}
 	case o.Reason == delivery.QuietHours && receiver == "" && !slices.ContainsFunc(it.Receipt.Deliveries, ch.postponed):
 		return ch.forAll(deliveryQuiet)
 	case o.Action == delivery.Wait:

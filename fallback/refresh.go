@@ -16,8 +16,7 @@ import (
 // Refresh checks a message again that a queued channel has stored, and returns it as it is now. ok is false
 // if it must not be sent any more. eventID is the message's EventID, and frame its Frame.
 //
-// A single message no longer knows its fallback's Unless, so acks do not cancel it. After an error the
-// channel must try again later.
+// An ack alone no longer cancels a single message. After an error the channel must try again later.
 func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame string) (m delivery.Message, ok bool, err error) {
 	ch := named(f.channels, name)
 	if ch == nil {
@@ -45,8 +44,11 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 	}
 
 	if id, single := delivery.ParseEventID(eventID); single && s.items[0].Group != nil {
+		v := s.items[0]
 		isHead := func(it *verdict.Item) bool { return it.ID == id }
-		f.dropped.Set(headKey(name, userID, eventID), slices.ContainsFunc(s.items[0].LeftOut, isHead))
+		recalled := v.Group.Forgotten == 0 && v.Group.Event(id) == nil
+
+		f.dropped.Set(headKey(name, userID, eventID), recalled || slices.ContainsFunc(v.LeftOut, isHead))
 	}
 
 	return s.content(), true, nil

@@ -130,9 +130,10 @@ func (f *Fallback) report(ctx context.Context, channel, userID string, id notify
 	}
 
 	it := knownItem(ch, userID, id, resend)
-	if d.Attempted() && d.Outcome != inbox.DeliverySent {
-		n, _, _ := f.boxes.Notification(ctx, userID, id) // the failure is recorded even without labels
+	if d.Outcome != inbox.DeliverySent {
+		n, _, _ := f.boxes.Notification(ctx, userID, id) // the failure is recorded even without it
 		it.Labels = notify.LabelsOf(n.JSON)
+		d.UnlessSeen = verdict.StoredUnless(n, channel) == notify.FallbackSeen
 	}
 
 	f.record(ctx, []*verdict.Verdict{{Item: it}}, outcome{report: &d})

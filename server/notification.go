@@ -91,6 +91,8 @@ func newReceipt(n inbox.Notification) deliveryReceipt {
 		})
 	}
 	for _, d := range n.Deliveries {
+		d.UnlessSeen = false // it is for the sender
+
 		switch name := d.Via(); name {
 		case notify.ViaWebhook:
 			r.Webhook = &d

@@ -89,22 +89,27 @@ func (c *Case) message(due []*Item) *Verdict {
 	v.Item = new(*v.Shown[len(v.Shown)-1])
 	v.Frame = c.group.FrameOf(events)
 	v.Earlier = c.earlierLines(v.Shown)
-	v.Urgency = c.urgency(v)
+	v.Urgency = c.urgency(v.Shown, v.LeftOut)
 	if v.Urgency == notify.UrgencyHigh {
 		v.Stored.Quiet = false
 		v.Fetched.Quiet = false
 	}
 
 	v.Decision = v.decide()
-	c.applyDigest(v, soonest) // by the schedule of the event that is due, whichever heads the message
+
+	// The schedule is that of the event that is due, whichever heads the message. An urgent event with a fallback of
+	// its own does not lift it, or the result would depend on which of the two comes first.
+	present := slices.DeleteFunc(slices.Clone(v.Shown), (*Item).DueLater)
+	absent := slices.DeleteFunc(slices.Clone(c.items), func(it *Item) bool { return slices.Contains(present, it) })
+	c.applyDigest(v, soonest, c.urgency(present, absent))
 
 	return v
 }
 
 // urgency returns the highest among the new events that a message shows.
-func (c *Case) urgency(v *Verdict) notify.Urgency {
+func (c *Case) urgency(shown, leftOut []*Item) notify.Urgency {
 	urgency := notify.UrgencyLow
-	for _, it := range v.Shown {
+	for _, it := range shown {
 		isNew := it.owed || c.Trigger == Resent
 		if isNew && (urgency == notify.UrgencyLow || it.Urgency == notify.UrgencyHigh) {
 			urgency = it.Urgency
@@ -114,7 +119,7 @@ func (c *Case) urgency(v *Verdict) notify.Urgency {
 	// The plans also know forgotten events, and those without a fallback.
 	since := cmp.Or(c.Window, c.planner(), notify.MaxID)
 
-	return c.group.Plans.Without(EventIDs(v.LeftOut)).Urgency(urgency, since, c.Channel.Name)
+	return c.group.Plans.Without(EventIDs(leftOut)).Urgency(urgency, since, c.Channel.Name)
 }
 
 // earlierLines returns the events that an e-mail lists below the newest, newest first. Those before the last six are

@@ -109,6 +109,7 @@ func TestGroupRules(t *testing.T) {
 		{"so does the reader's schedule", due, "daily due, mention", "lists [2 1] ends [1] after digest"},
 		{"but not once it is queued", turn, "daily due", "lists [1] ends [1]"},
 		{"or if it is urgent", hourly, "daily due urgent", "lists [1] ends [1] urgently"},
+		{"an urgent event with its own fallback ends no schedule", due, "daily owed urgent, daily due", "lists [2 1] ends [1 2] urgently after digest"},
 		{"a later event keeps its schedule", due, "mention due, daily owed", "lists [1] ends [1]"},
 		{"an earlier one comes forward", due, "daily owed, mention due", "lists [2 1] ends [1 2]"},
 

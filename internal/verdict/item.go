@@ -36,6 +36,9 @@ func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }
 
 func (it *Item) needed() bool { return it.decide().Action != delivery.Skip }
 
+// UnlessSeen reports whether the user's seeing the item excuses it.
+func (it *Item) UnlessSeen() bool { return WithoutAcks(it.unless) == notify.FallbackSeen }
+
 // IsEmail reports whether the item's channel is e-mail.
 func (it *Item) IsEmail() bool { return it.Channel.Name == recipients.Email }
 

@@ -13,12 +13,12 @@ import (
 // an hour on the reader's own clock.
 
 // applyDigest makes a message that has just come due wait in a window, if the fallback or the reader wants that.
-func (c *Case) applyDigest(v *Verdict, due *Item) {
+func (c *Case) applyDigest(v *Verdict, due *Item, urgency notify.Urgency) {
 	if c.Trigger != EntryDue {
 		return
 	}
 
-	schedule := due.scheduleWith(v.Urgency)
+	schedule := due.scheduleWith(urgency)
 	if schedule == recipients.Immediate || (schedule == "" && c.Entry.Digest == 0) {
 		return
 	}

@@ -46,12 +46,35 @@ func InGroup(frame string) bool {
 
 // Single returns the case of a notification.
 func (s Scope) Single(n inbox.Notification, found bool) *Case {
-	it := s.item(n, s.Entry.Unless)
+	unless := s.Entry.Unless
+	if s.Trigger == OutboxRetry {
+		unless = StoredUnless(n, s.Channel.Name)
+	}
+
+	it := s.item(n, unless)
 	it.Gone = !found
 	it.due = true
 	it.owed = true
 
 	return &Case{Scope: s, items: []*Item{it}}
+}
+
+// WithoutAcks returns what is left of a fallback's condition once a queued channel has stored its single message.
+func WithoutAcks(unless string) string {
+	if unless == notify.FallbackAcked {
+		return notify.FallbackSeen
+	}
+
+	return unless
+}
+
+// StoredUnless returns that condition for a notification without a group.
+func StoredUnless(n inbox.Notification, channel string) string {
+	if d, _ := waitingRecord(n, channel); d.UnlessSeen {
+		return notify.FallbackSeen
+	}
+
+	return notify.FallbackRead
 }
 
 // Grouped returns the case of a group's events.
@@ -78,11 +101,13 @@ func (s Scope) item(n inbox.Notification, unless string) *Item {
 
 func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 	due, hidden := s.role(g, e)
-	repeated := s.Trigger == Resent || s.Trigger == OutboxRetry // its options replace those of the due events
+	repeated := s.Trigger == Resent || s.Trigger == OutboxRetry // it has one urgency for all events
 
 	unless := e.Unless
-	if e.Planner == 0 || (repeated && due) {
+	if e.Planner == 0 || (s.Trigger == Resent && due) {
 		unless = s.Entry.Unless
+	} else if s.Trigger == OutboxRetry && due {
+		unless = WithoutAcks(unless)
 	}
 
 	it := s.item(e.Notification, unless)
@@ -237,6 +262,9 @@ func (s Scope) onlyQuotes(g *inbox.Group, e *inbox.GroupEvent) bool {
 
 	return lastMarked == s.ID || slices.ContainsFunc(g.Events, hasMark)
 }
+
+// Limit: That record is kept only for a group's last message. If an earlier one is still in the outbox when all events
+// that it is owed to are recalled, it goes out with those that it only quotes.
 
 // Marked returns the name under which a group's plans have a queued channel's last message that has set an OutboxMark on
 // some events and not on others. That record outlasts the recall of the former.

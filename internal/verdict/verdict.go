@@ -94,7 +94,7 @@ func (c *Case) Decide() []*Verdict {
 	facts.NoReceiver = false
 
 	if delivery.Decide(facts).Action != delivery.Skip {
-		c.applyDigest(v, it)
+		c.applyDigest(v, it, it.Urgency)
 	}
 
 	return []*Verdict{v}

@@ -241,14 +241,19 @@ func (e *Explainer) forecastStored(ctx context.Context, f *facts, t *trail, chan
 	return forecasts[t.id][channel], err
 }
 
-// storedUnless returns the condition that still cancels such a message. Only a digest remembers its members' own.
+// storedUnless returns the condition that still cancels such a message.
 func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channel string) (string, error) {
 	_, resent := t.resends[channel]
 	if resent || e.Digests == nil {
 		return notify.FallbackRead, nil
 	}
-	if event := t.event(); event != nil && event.Window(channel) >= firstID { // see verdict.OutboxMark
+
+	event := t.event()
+	switch {
+	case event != nil && event.Window(channel) >= firstID: // see verdict.OutboxMark
 		return event.Unless, nil
+	case event != nil && event.Planner != 0:
+		return verdict.WithoutAcks(event.Unless), nil
 	}
 
 	_, member, err := e.Digests.WindowOf(ctx, f.userID, channel, t.id)
@@ -257,7 +262,7 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 		return notify.FallbackRead, err
 	}
 
-	return cmp.Or(entry.Unless, notify.FallbackRead), err
+	return cmp.Or(entry.Unless, verdict.StoredUnless(t.Notification, channel)), err
 }
 
 func (e *Explainer) sources(f *facts) *verdict.Sources {

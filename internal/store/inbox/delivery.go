@@ -15,12 +15,13 @@ type Delivery struct {
 	Subscription string          `json:"subscription,omitempty"` // id of the browser's subscription to Web Push; "" for the backend
 	Host         string          `json:"host,omitempty"`         // of the browser's push service
 	Outcome      DeliveryOutcome `json:"outcome"`
-	Status       int             `json:"status,omitempty"`  // of the last answer, by HTTP; 0 without one
-	At           int64           `json:"at"`                // Unix ms of the outcome
-	Detail       string          `json:"detail,omitempty"`  // the service's words, without addresses or secrets
-	RetryAt      int64           `json:"retryAt,omitempty"` // while waiting: Unix ms before which there is no attempt; 0: not known
-	Paused       bool            `json:"paused,omitempty"`  // while waiting: the service took no message at all
-	Channel      string          `json:"-"`                 // "" for the channels of 0.2.0; see Via
+	Status       int             `json:"status,omitempty"`     // of the last answer, by HTTP; 0 without one
+	At           int64           `json:"at"`                   // Unix ms of the outcome
+	Detail       string          `json:"detail,omitempty"`     // the service's words, without addresses or secrets
+	RetryAt      int64           `json:"retryAt,omitempty"`    // while waiting: Unix ms before which there is no attempt; 0: not known
+	Paused       bool            `json:"paused,omitempty"`     // while waiting: the service took no message at all
+	UnlessSeen   bool            `json:"unlessSeen,omitempty"` // while waiting in a queued channel: seeing the notification ends it
+	Channel      string          `json:"-"`                    // "" for the channels of 0.2.0; see Via
 
 	// YieldsFrom is for Boxes.Reached, and is not stored. Unless it is 0, the delivery does not replace a final outcome
 	// from this time on (Unix ms).

@@ -118,31 +118,12 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 		return ""
 	}
 
-	waits := strings.Contains(o.Detail, "waits for a digest") || j.hushed(n, channel, then.span) || j.lostUrgency(n, channel, at)
+	waits := strings.Contains(o.Detail, "waits for a digest") || j.hushed(n, channel, then.span)
 	if !waits && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
 		return "did not come"
 	}
 
 	return ""
-}
-
-// lostUrgency reports whether n, which was to pass the reader's schedule at t with an urgent event of its group, has
-// lost a race: another of the group's fallbacks came due in the same jump, and its message showed that event first.
-func (j *judge) lostUrgency(n *notice, channel string, t time.Time) bool {
-	delays := j.delays(n, channel)
-	if !slices.Contains(delays, "daily") && !slices.Contains(delays, "weekly") {
-		return false
-	}
-
-	race := span{j.reached(t.Add(-earlySlack)), j.doneBy(t)}
-
-	taken := func(o *notice) bool { return o.Urgency == "high" && j.shown(o, channel, race) >= 0 }
-	rival := func(o *notice) bool {
-		due := span{j.reached(j.earliest(o, channel)), j.ready(o, channel)}
-		return o.asksFor(channel) && !o.resembles(n) && o.before(n) != no && due.overlaps(race)
-	}
-
-	return slices.ContainsFunc(n.peers, taken) && slices.ContainsFunc(n.peers, rival)
 }
 
 // mayBeBroughtForward reports whether n may go out with another event of its group or digest.

@@ -126,6 +126,18 @@ func shortLives() map[string][]step {
 		"unread group beside a newer one in a digest": {
 			comment(digest), untilDue, comment(digest), on(mark, "read", 3), comment(digest), untilDue, on(mark, "unread", 3),
 		},
+		"seen while its webhook is retried": {
+			{Do: outage, Channel: "webhook"}, comment(webhook, unlessAcked, single), comment(webhook, unlessAcked), untilDue,
+			on(mark, "seen", 3), {Do: checkpoint}, {Do: repair}, {Do: wait, Wait: 21 * time.Minute},
+		},
+		"urgent event is due with one that has a schedule": {
+			{Do: prefer, How: "PATCH", User: "ana", Body: `{"emailSchedule":{"comment.new":"daily"}}`},
+			comment(func(e *event) { e.Urgency = "high" }), comment(), {Do: checkpoint}, untilDue,
+		},
+		"retried webhook leaves out recalled events": {
+			{Do: outage, Channel: "webhook"}, comment(webhook), comment(webhook), comment(webhook), untilDue,
+			on(recall, "id", 3), on(recall, "id", 4), comment(), {Do: checkpoint}, {Do: repair}, {Do: wait, Wait: 21 * time.Minute},
+		},
 		"expired event in a living group": {comment(brief), comment()},
 		"webhook for two events":          {comment(webhook), comment(webhook)},
 		"webhook that fails for over a day": {
