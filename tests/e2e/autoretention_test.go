@@ -165,7 +165,9 @@ func TestIntegrationAutoTrimsOnlyTheShortPrimary(t *testing.T) {
 
 	g := gatewaytest.Start(t, gatewaytest.Settings(cluster.URL(), patientWithRedis, autoRetention)...)
 	short := cluster.Primaries[1].Client()
-	setMaxMemory(t, short, memoryInUse(t, short)*100/110)
+
+	// Up to a tenth is buffers of the gateway's start. The primary must stay full when they shrink, or auto waits ten minutes.
+	setMaxMemory(t, short, memoryInUse(t, short)*100/120)
 	await.True(t, "the cleanup", func() bool { return keptDays(g) < 90 })
 
 	for i := range users {
