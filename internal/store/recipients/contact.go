@@ -151,15 +151,15 @@ func (s *Store) PutContacts(ctx context.Context, userIDs []string, contacts []Co
 
 	s.addresses.Apply(ctx, writes)
 
-	ctx, cancel := context.WithTimeout(ctx, s.budget)
-	defer cancel()
+	var moved []string
+	defer func() { s.tellZoneChanges(ctx, moved...) }()
 
 	for _, w := range writes {
 		if err := w.Command.Err(); err != nil {
 			return redisx.Unavailable("store a contact", err)
 		}
 		if w.Command.Val() == int64(2) {
-			s.TellQuietChange(ctx, w.UserID)
+			moved = append(moved, w.UserID)
 		}
 	}
 
@@ -173,6 +173,9 @@ func (s *Store) EraseContact(ctx context.Context, userID string) error {
 
 	if err := unlink.Err(); err != nil {
 		return redisx.Unavailable("erase a contact", err)
+	}
+	if unlink.Val() == int64(1) {
+		s.tellZoneChanges(ctx, userID)
 	}
 
 	return nil

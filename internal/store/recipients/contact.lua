@@ -3,7 +3,7 @@
 -- KEYS  1 the contact
 -- ARGV  1 the address  2 the locale  3 the link key, '' to keep the one that is there  4 the link key if there is none
 --       5 the time zone, or ''
--- Returns 1, or 2 if it has changed the time zone of a stored contact.
+-- Returns 1, or 2 if it has changed the time zone.
 
 --#settings BOUNCE_FIELD
 
@@ -21,4 +21,4 @@ end
 if before and string.lower(before) ~= string.lower(ARGV[1]) then
   redis.call('HDEL', KEYS[1], BOUNCE_FIELD)
 end
-return before and (zone or '') ~= ARGV[5] and 2 or 1
+return (zone or '') ~= ARGV[5] and 2 or 1

@@ -4,6 +4,10 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
 )
 
 // Limit: Quiet hours can be off after a country changes its time zone rules. Update the host's time zone database,
@@ -79,4 +83,24 @@ func (s *Store) TellQuietChange(ctx context.Context, userID string) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	s.rdb.Publish(ctx, s.Keys.QuietChanges(), userID)
+}
+
+// tellZoneChanges is TellQuietChange for those of the users who have a pending digest, so that an import wakes no node.
+func (s *Store) tellZoneChanges(ctx context.Context, userIDs ...string) {
+	within, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	keys := make([]string, len(userIDs))
+	for i, userID := range userIDs {
+		keys[i] = s.Keys.UserKey(userID, "windows") // of package digests
+	}
+
+	found := make([]*redis.IntCmd, len(userIDs))
+	redisx.PipelineEach(within, s.rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(within, keys[i]) })
+
+	for i, userID := range userIDs {
+		if found[i].Val() == 1 { // after an error, a digest's timer still corrects it if it is early
+			s.TellQuietChange(ctx, userID)
+		}
+	}
 }

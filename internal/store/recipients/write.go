@@ -159,11 +159,12 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 // replaced does what is due after a write.
 func (s *Store) replaced(ctx context.Context, userID string, before, after *Document) {
 	was, is := before.QuietHours, after.QuietHours
-	changed := was != nil && (is == nil || *is != *was)
-	movesDigests := was == nil && is != nil && len(after.EmailSchedule) > 0 // see DigestZone
 
-	if changed || movesDigests {
+	switch {
+	case was != nil && (is == nil || *is != *was):
 		s.TellQuietChange(ctx, userID)
+	case was == nil && is != nil: // see DigestZone
+		s.tellZoneChanges(ctx, userID)
 	}
 }
 

@@ -138,6 +138,10 @@ func shortLives() map[string][]step {
 			{Do: outage, Channel: "webhook"}, comment(webhook), comment(webhook), comment(webhook), untilDue,
 			on(recall, "id", 3), on(recall, "id", 4), comment(), {Do: checkpoint}, {Do: repair}, {Do: wait, Wait: 21 * time.Minute},
 		},
+		"new contact moves a daily digest": {
+			{Do: prefer, How: "PATCH", User: "ana", Body: `{"emailSchedule":{"*":"daily"}}`}, comment(single), untilDue,
+			{Do: deleteAddress, User: "ana"}, {Do: setAddress, User: "ana", Body: "-05:00"}, {Do: checkpoint}, {Do: wait, Wait: 21 * time.Hour},
+		},
 		"expired event in a living group": {comment(brief), comment()},
 		"webhook for two events":          {comment(webhook), comment(webhook)},
 		"webhook that fails for over a day": {
