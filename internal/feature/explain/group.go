@@ -88,13 +88,6 @@ func (t *trail) readJournal(journal []history.Event) {
 		t.Deliveries = slices.DeleteFunc(t.Deliveries, func(d inbox.Delivery) bool { return d.At >= lent.UnixMilli() })
 	}
 
-	// A queued channel's later attempts have left a recalled event out.
-	if t.gone == Recalled && !t.goneAt.IsZero() {
-		shared = slices.DeleteFunc(shared, func(line history.Event) bool {
-			return line.What == history.Outcome && specOf(line.Ref).Queued && line.At.Sub(t.goneAt) > time.Second
-		})
-	}
-
 	lines := append(own, shared...)
 	for i := range lines {
 		lines[i].ID = t.id
@@ -176,6 +169,9 @@ func (t *trail) isOfRecalled(journal []history.Event, line history.Event) bool {
 func isForOthers(line history.Event) bool {
 	return line.What == history.Outcome && recordOf(line).Detail == verdict.ForOthers
 }
+
+// Limit: A group does not store when an event was recalled. One that is recalled between two attempts of a webhook,
+// and has not headed it, shares its result, although the retry has left it out.
 
 // sharedLines returns the outcomes of the message that a line of verdict.AlsoShown is about. They end when the event is
 // excused, or when the one that has headed the message gets another.
