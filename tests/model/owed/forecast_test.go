@@ -217,7 +217,15 @@ func (j *judge) brokenSummary(user, text string, r *rest) string {
 		return ""
 	}
 
-	if slices.ContainsFunc(j.notices, expired) {
+	// Or it has passed both that time and the one at which a fallback was to join the window, which then closed first.
+	missedWindow := func(n *notice) bool {
+		due := n.due().To
+		joins := n.user == user && n.stored != no && n.asksFor("email") && j.collected(n, "email") != no
+
+		return joins && due.After(r.From) && due.Before(at) && j.reached(due).After(at)
+	}
+
+	if slices.ContainsFunc(j.notices, expired) || slices.ContainsFunc(j.notices, missedWindow) {
 		return ""
 	}
 
