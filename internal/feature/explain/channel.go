@@ -196,8 +196,7 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 		}
 		return step(Pending, time.Time{}, delivery.Queued, "It was postponed by the user's quiet hours. They have ended as far as is known, so it waits for its turn.")
 	case delivery.Removed:
-		skippedEarlier := !note.At.IsZero() && note.At.Before(t.lastGoneAt)             // a forecast has no time
-		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() && !skippedEarlier // perhaps
+		withItsGroup := t.gone == Replaced && !t.lastGoneAt.IsZero() // perhaps
 		if skips[string(t.gone)] != "" && !withItsGroup {
 			return skipped(name, note.At, string(t.gone), "")
 		}
