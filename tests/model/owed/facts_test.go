@@ -3,6 +3,7 @@ package owed
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // learnFacts works out what each step did to each notice. The order matters: what ended a notice
@@ -153,6 +154,8 @@ func learnMark(e entry, all []*notice) {
 		case what == "item recalled":
 			n.learn(what, e.span, v == yes)
 			n.learn("recalled", e.span, v == yes)
+		case what == "acked" || what == "received":
+			n.facts = append(n.facts, fact{span: e.span, what: what, sure: v == yes, undone: n.ackLapses(e)})
 		default:
 			n.learn(what, e.span, v == yes)
 		}
@@ -211,6 +214,21 @@ func (n *notice) ackedWith(e entry) verdict {
 	}
 
 	return verdictOf(n.Kind == e.Items[0].Kind)
+}
+
+// ackLapses returns when an ack may stop counting for n, because the later event that it was for is recalled.
+func (n *notice) ackLapses(e entry) time.Time {
+	lapses := never
+
+	for _, o := range n.peers {
+		for _, f := range o.facts {
+			if f.what == "recalled" && e.Items[0].Traces.shows(o.id) {
+				lapses = earlier(lapses, f.From)
+			}
+		}
+	}
+
+	return lapses
 }
 
 // filters reports whether the filter of POST /inbox/read selects an item.
