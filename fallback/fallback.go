@@ -22,8 +22,8 @@
 //
 // A notification's receipt has the outcome of its digest. A retried digest keeps its webhook-id, Message-ID or
 // push tag. After an unsubscribe, an e-mail digest lists only locked kinds, and one with only those has no
-// unsubscribe link. In a backlog, single users' messages and broadcasts' copies are each ordered by urgency and
-// then by age, and a digest has the place of its most urgent notification. A push may replace only the earlier
+// unsubscribe link. In a backlog a digest has the rank of its most urgent
+// notification. A push may replace only the earlier
 // pushes of its own notification, collapseKey, group or digest.
 //
 // Plain fallbacks via webpush and webhook are in the queue fallback. Those with e-mail, a digest or a group are in

@@ -39,6 +39,8 @@ func (m *message) content() delivery.Message {
 	newest := m.items[0]
 	c := delivery.Message{UserID: m.entry.UserID, ID: newest.InboxID, Frame: newest.Frame, Urgency: newest.Urgency, TTL: newest.Receipt.TTL}
 
+	c.Source = m.flow().String() + newest.Broadcast
+
 	if m.hasContact() {
 		c.Contact = new(newest.Reader.Contact.ForDelivery(newest.Reader.Zone()))
 	}
@@ -140,12 +142,26 @@ func (m *message) ranked(ctx context.Context) delivery.Item {
 		rank = min(rank, m.rankOf(ctx, it))
 	}
 
-	queued := delivery.Item{Entry: m.entry, Rank: rank}
+	queued := delivery.Item{Entry: m.entry, Rank: rank, Flow: new(m.flow())}
 	if m.ch.turn != nil {
 		queued.Lane = m.ch.turn.Lane
 	}
 
 	return queued
+}
+
+// flow returns the message's. A digest about several workspaces counts as having none.
+func (m *message) flow() delivery.Flow {
+	flow := m.items[0].Flow()
+	if m.window == 0 {
+		return flow
+	}
+
+	if slices.ContainsFunc(m.items, func(v *verdict.Verdict) bool { return v.Labels.Workspace != flow.Workspace }) {
+		return delivery.Flow{Digest: true}
+	}
+
+	return delivery.Flow{Workspace: flow.Workspace, Digest: true}
 }
 
 func (m *message) rankOf(ctx context.Context, it *verdict.Verdict) delivery.Rank {

@@ -134,6 +134,8 @@ func (p *postponed) release(ctx context.Context, userID, upTo string) (left bool
 		name, it := delivery.ParsePostponed(userID, members[i])
 		it.Lane = p.lane
 		if ch := named(p.f.channels, name); ch != nil { // else it is left to a node of a later release
+			it.Flow = p.f.flowOf(ctx, it.Entry)
+
 			var waits bool // false: the turn that has put it aside is not over, so it is left to the next alarm
 			if waits, err = ch.queue.Offer(ctx, it); waits {
 				err = p.f.rdb.ZRem(ctx, key, members[i]).Err()

@@ -90,6 +90,7 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 	for _, ch := range served {
 		it := knownItem(ch, userID, id, number)
 		it.Urgency = notify.UrgencyOf(n.JSON)
+		it.Labels = notify.LabelsOf(n.JSON)
 
 		if err := f.queueResend(ctx, it); err != nil {
 			return true, err
@@ -145,7 +146,8 @@ func (f *Fallback) queueResend(ctx context.Context, it *verdict.Item) error {
 		Urgency:  it.Urgency, Resend: it.Resend, Reference: broker.KnownReference(entry, it.ID),
 	}.Text()
 
-	err = f.channelOf(it).queue.Add(ctx, delivery.Item{Entry: entry, Rank: delivery.RankOf(it.Urgency, false), Lane: delivery.ResendLane})
+	flow := delivery.FlowOf(it.Labels)
+	err = f.channelOf(it).queue.Add(ctx, delivery.Item{Entry: entry, Rank: delivery.RankOf(it.Urgency, false), Lane: delivery.ResendLane, Flow: &flow})
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
 -- Adds items that wait for their turn. One that is already waiting gets the better of the two ranks.
 --
--- KEYS  1 items   2 index
--- ARGV  a member and its score, …
+-- KEYS  1 items   2 index   3 the flows' names, which is optional
+-- ARGV  a member, its score, and its bucket with its flow's name or '', …
 -- Returns {the number of items, a member that is claimed or postponed and so was not added, …}.
 
 --#include index.lua redisx/lifetime.lua
@@ -9,9 +9,14 @@
 
 local WAITING = 8 -- scores below this are ranks
 
-local members, scores = {}, {}
-for i = 1, #ARGV, 2 do
-  local member, score = ARGV[i], ARGV[i + 1]
+local flows = KEYS[3]
+local members, scores, names = {}, {}, {}
+for i = 1, #ARGV, 3 do
+  local member, score, name = ARGV[i], ARGV[i + 1], ARGV[i + 2]
+  if name ~= '' then
+    names[#names + 1] = string.sub(name, 1, 6)
+    names[#names + 1] = string.sub(name, 7)
+  end
   if not scores[member] then
     members[#members + 1] = member
   end
@@ -46,7 +51,10 @@ if added[1] then
   redis.call('ZADD', items, unpack(added))
 end
 if indexed and first then
-  redis.call('UNLINK', index)
+  redis.call('UNLINK', index, flows or index)
+end
+if flows and names[1] and redis.call('HSET', flows, unpack(names)) > 0 then
+  redis.call('PEXPIRE', flows, INDEXED_LIFE)
 end
 
 -- An entry that is there without its item stands for the unindexed ones that have replaced it.

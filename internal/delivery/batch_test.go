@@ -27,7 +27,7 @@ func TestItemsThatAreAddedTogetherKeepTheirOwnResults(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		reply, err := p.run(t.Context(), MainLane, addScript, twice, "1.1", claimed, "0.1", waiting, "0.1", twice, "4.1").StringSlice()
+		reply, err := p.run(t.Context(), MainLane, addScript, twice, "1.1", "", claimed, "0.1", "", waiting, "0.1", "", twice, "4.1", "").StringSlice()
 		if !slices.Equal(reply, []string{"3", claimed}) {
 			t.Errorf("the reply is %q, %v", reply, err)
 		}

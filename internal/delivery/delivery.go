@@ -6,7 +6,7 @@
 // tests of internal/testing/channeltest.
 //
 // Only nodes that have a channel claim from its queue, and no more than its rate admits. The queue is
-// a single key, so that its order is global and its scripts work during a slot migration; an index beside
+// a single key, so that its scripts work during a slot migration; an index beside
 // it finds a user's items. Resends have a second such key (Lane).
 // The items of one claim are checked together, just before they are sent, and share their writes (redisx.Batch).
 // A pause is per node, because its cause may be that node's settings.
@@ -40,7 +40,7 @@ type Channel interface {
 }
 
 // Limited is a Channel that can take only so much. Its queue does all the waiting, so Send makes one
-// attempt at once.
+// attempt at once; but see Message.AwaitRate.
 type Limited interface {
 	Limits() Limits
 }
@@ -84,6 +84,22 @@ type Message struct {
 
 	// Contact is the one with which an e-mail has just been checked. If it is nil, the channel looks it up.
 	Contact *Contact
+
+	// Source is the same for the messages of one flow and broadcast, which a service may all reject for their content.
+	// Optional.
+	Source string
+
+	awaitRate func(context.Context) error // set by a Queue
+}
+
+// AwaitRate must precede each further submission of a message within one call of Send. It returns when the channel's
+// rate has admitted it, and fails only if ctx ends.
+func (m Message) AwaitRate(ctx context.Context) error {
+	if m.awaitRate == nil {
+		return nil
+	}
+
+	return m.awaitRate(ctx)
 }
 
 // Contact says how e-mail reaches a user, who has none if Email is empty.
@@ -205,7 +221,8 @@ type Outcome struct {
 
 	Listing *Listing // with Sent: set if the message has only counted some notifications
 
-	doubted bool // a Gate has not accepted a refusal as final
+	source  string // Message.Source
+	doubted bool   // a Gate has not accepted a refusal as final
 }
 
 // Fingerprint tells whether a user's address has changed, without keeping the address.

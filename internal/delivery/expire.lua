@@ -1,16 +1,23 @@
--- Removes up to 1,000 waiting items that are too old.
+-- Removes the waiting items that are too old from a page of the queue. Scores do not sort by age, so calls page through it.
 --
 -- KEYS  items
--- ARGV  1 the age, ms   2 the last rank
--- Returns how many.
-local items, age, lastRank = KEYS[1], ARGV[1], tonumber(ARGV[2])
-local before, old = string.format('%.0f', redis.call('TIME')[1] * 1000 - age), {}
-for rank = 0, lastRank do
-  for _, member in ipairs(redis.call('ZRANGEBYSCORE', items, rank, rank .. '.' .. before, 'LIMIT', 0, 1000 - #old)) do
-    old[#old + 1] = member
-  end
-  if #old == 1000 then
-    break
+-- ARGV  1 the age, ms   2 the index at which the page begins
+-- Returns {how many, the index of the next page or 0}.
+
+--#include flow.lua
+
+local PAGE = 1000
+local items, age, start = KEYS[1], tonumber(ARGV[1]), tonumber(ARGV[2])
+local before = redis.call('TIME')[1] * 1000 - age
+
+local page = redis.call('ZRANGE', items, start, start + PAGE - 1, 'WITHSCORES')
+local old = {}
+for i = 1, #page, 2 do
+  local added = tonumber(string.match(page[i], '^%S+ (%d+)') or '0')
+  if added <= before and tonumber(page[i + 1]) < WAITING then
+    old[#old + 1] = page[i]
   end
 end
-return #old > 0 and redis.call('ZREM', items, unpack(old)) or 0
+
+local removed = #old > 0 and redis.call('ZREM', items, unpack(old)) or 0
+return { removed, #page == 2 * PAGE and start + PAGE - removed or 0 }

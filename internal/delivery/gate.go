@@ -110,7 +110,7 @@ func (g *Gate) Observe(userID, messageID string, o Outcome) Outcome {
 	defer g.mu.Unlock()
 
 	now := g.o.Now()
-	key := keyOf(userID, messageID)
+	key := keyOf(userID, messageID).from(o.source)
 	kind := classify(o)
 	g.breaker.endProbe()
 

@@ -38,8 +38,16 @@ const (
 	culprit               // another message has been sent since it first failed: the service is not at fault
 )
 
-// attemptKey holds hashes of an attempt's user, and of its user and message.
-type attemptKey struct{ user, message uint64 }
+// attemptKey holds hashes of an attempt's user, of its user and message, and of its Message.Source or else 0.
+type attemptKey struct{ user, message, source uint64 }
+
+func (k attemptKey) from(source string) attemptKey {
+	if source != "" {
+		k.source = maphash.String(keySeed, "\n"+source) // no user's id begins so
+	}
+
+	return k
+}
 
 var keySeed = maphash.MakeSeed()
 
@@ -55,7 +63,7 @@ func keyOf(userID, messageID string) attemptKey {
 type history struct {
 	successes     uint64
 	run           map[uint64]bool   // by user; at most LongRun
-	suspects      map[uint64]uint64 // by user or message: the value of successes when it was first suspected
+	suspects      map[uint64]uint64 // by user, message or source: the value of successes when it was first suspected
 	unclearErrors int               // counted by weighUnclearError since the gate was last reset
 }
 
@@ -63,12 +71,13 @@ func newHistory() history {
 	return history{run: map[uint64]bool{}, suspects: map[uint64]uint64{}}
 }
 
-// recordSuccess ends the run, and clears this message and user. All other suspects become culprits.
+// recordSuccess ends the run, and clears this message, user and source. All other suspects become culprits.
 func (h *history) recordSuccess(key attemptKey) {
 	h.successes++
 	clear(h.run)
 	delete(h.suspects, key.user)
 	delete(h.suspects, key.message)
+	delete(h.suspects, key.source)
 }
 
 // recordFailure adds the user to the run, and returns what the failure calls for. The run is compared with shortRun
@@ -98,13 +107,15 @@ func (h *history) recordFailure(key attemptKey, kind failureKind, state breakerS
 	}
 }
 
-// weighProbableOutage lets each message cause one pause, and each user lengthen the backoff once.
+// weighProbableOutage lets each message cause one pause, and each user lengthen the backoff once. A source that fails
+// while another's message was accepted causes none, until a long run shows that the service may have stopped after all.
 func (h *history) weighProbableOutage(key attemptKey) verdict {
 	message := h.suspect(key.message)
 	user := h.suspect(key.user)
+	badSource := key.source != 0 && h.suspect(key.source) == culprit
 
 	switch {
-	case message != unsuspected, user == culprit:
+	case message != unsuspected, user == culprit, badSource && !h.inLongRun():
 		return noPause
 	case user == suspected:
 		return pauseBriefly

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 // Lane is a part of a Queue with separate keys. All lanes share the channel's rate, concurrency and gate.
@@ -37,6 +36,6 @@ func (q *Queue) urgentWaiting(ctx context.Context) int {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
 
-	below := fmt.Sprint("(", RankOf(notify.UrgencyNormal, false))
+	below := fmt.Sprint("(", firstOrdinaryRank)
 	return int(q.rdb.ZCount(ctx, q.itemsKey(MainLane), "-inf", below).Val())
 }

@@ -27,18 +27,21 @@ const (
 	pendingLook       = time.Second // between two checks of a queue that has entries
 )
 
-// Rank orders the messages of a queue, from 0 to doubtedRank. Within a rank the oldest goes first.
+// Rank orders the messages of a queue, from 0 to doubtedRank. Within a rank the flows take turns (take.lua).
 type Rank int
 
 const (
+	firstOrdinaryRank Rank = 2 // those before it are urgent
+
 	lastRank = 5
 	// doubtedRank is for a message whose refusal is doubted, so that all others are tried first.
 	doubtedRank = lastRank + 1
 )
 
-// RankOf puts urgent messages first, then direct ones, then the copies of broadcasts.
+// RankOf puts urgent messages first, then direct ones, then the copies of broadcasts. Scheduled digests count as such
+// copies.
 func RankOf(u notify.Urgency, broadcast bool) Rank {
-	direct, copied := Rank(2), Rank(4)
+	direct, copied := firstOrdinaryRank, Rank(4)
 	switch u {
 	case notify.UrgencyHigh:
 		direct, copied = 0, 1
@@ -51,14 +54,10 @@ func RankOf(u notify.Urgency, broadcast bool) Rank {
 	return direct
 }
 
-// RankOfFew is RankOf for a broadcast to few users, such as a comment to its watchers. Unless its urgency is low, it
-// precedes scheduled digests and large broadcasts.
+// RankOfFew is RankOf for a broadcast to few users, such as a comment to its watchers. With normal urgency it is as
+// good as a direct message.
 func RankOfFew(u notify.Urgency) Rank {
-	if u == notify.UrgencyLow {
-		return lastRank
-	}
-
-	return RankOf(u, false) + 1
+	return RankOf(u, u == notify.UrgencyHigh || u == notify.UrgencyLow)
 }
 
 // Item is an entry of a queue. Its text only refers to a message, which is made when its turn has come.
@@ -66,6 +65,7 @@ type Item struct {
 	delayed.Entry
 	Rank Rank
 	Lane Lane
+	Flow *Flow // for Add; nil if it is not known
 }
 
 // Handle checks whether an item is still needed, and sends it with Turn.Send. What it returns replaces
@@ -81,11 +81,12 @@ type QueueOptions struct {
 	Changed func()        // see GateOptions
 	While   delayed.While // optional
 	Paused  bool          // this node advertises the channel and queues its messages, but sends none
+	Held    func() bool   // reports that this is so for now; optional
 	// Expired is called with the number of items that were removed because their turn never came; optional.
 	Expired func(n int)
 }
 
-// Queue holds the messages of one channel that cannot be sent at once, in the order of their ranks. Any
+// Queue holds the messages of one channel that cannot be sent at once, until their turns come. Any
 // node adds to it, and only nodes that have the channel take from it, as fast as its Limits and pauses
 // allow. It is safe for concurrent use.
 type Queue struct {
@@ -107,6 +108,9 @@ type Queue struct {
 	uncounted atomic.Int64       // turns that the rate does not know of yet
 	ours      sync.Map           // the members that this node has claimed
 	elsewhere elsewhere
+	rotations [Lanes]rotation
+
+	expiredUpTo [Lanes]int64 // owned by tend
 }
 
 // NewQueue returns the queue of a channel. ch is nil if this node has not configured it. Call Run to send.
@@ -127,7 +131,7 @@ func NewQueue(rdb redisx.Commands, spec via.Spec, ch Channel, handle Handle, o Q
 	q.runner = due.New(rdb, func(lane int) string { return q.itemsKey(Lane(lane)) }, q.claim, due.Options{
 		Shards: int(Lanes), Concurrent: concurrent, Limit: func() int { return q.gate.concurrency(concurrent) },
 		Lease: q.lease, OutagePause: 20 * time.Millisecond, Budget: o.Budget, Pending: pendingLook,
-		Paused: o.Paused, Log: o.Log, Late: "messages via " + spec.Name + " are delayed",
+		Paused: o.Paused, Held: o.Held, Log: o.Log, Late: "messages via " + spec.Name + " are delayed",
 		Batch: redisx.NewBatch(rdb, o.Budget),
 	})
 	return q
@@ -156,7 +160,7 @@ func (q *Queue) Len() int64 { return q.runner.Pending() }
 // Free reports whether a message may bypass the queue with Send, because it would overtake none and
 // exceed no limit.
 func (q *Queue) Free() bool {
-	if q.channel == nil || q.o.Paused {
+	if q.channel == nil || q.paused() {
 		return false
 	}
 	if q.spec.Queued {
@@ -164,6 +168,9 @@ func (q *Queue) Free() bool {
 	}
 	return !q.limited && !q.HasBacklog() && q.gate.state() == closed && q.sending.Load() < mostDirect
 }
+
+// paused reports whether the operator has stopped the sending.
+func (q *Queue) paused() bool { return q.o.Paused || (q.o.Held != nil && q.o.Held()) }
 
 // HasReceiver reports false if the channel knows that a user has no receiver (Addressed).
 func (q *Queue) HasReceiver(ctx context.Context, userID string) (bool, error) {
@@ -184,7 +191,7 @@ func (q *Queue) Send(ctx context.Context, m Message) ([]Outcome, error) {
 
 // send calls counted as soon as the rate has decided.
 func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome, error) {
-	if q.o.Paused || q.gate.Admit() > 0 {
+	if q.paused() || q.gate.Admit() > 0 {
 		return nil, ErrNotNow
 	}
 	defer q.gate.Abandon() // if there is no outcome
@@ -197,11 +204,14 @@ func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome,
 
 	q.sending.Add(1)
 	defer q.sending.Add(-1)
+
+	m.awaitRate = q.awaitRate
 	outcomes, err := q.channel.Send(ctx, m)
 
 	before := q.gate.state()
 	id := m.EventID()
 	for i, o := range outcomes {
+		o.source = m.Source
 		outcomes[i] = q.gate.Observe(m.UserID, id+o.Receiver, o)
 
 		if s, ok := q.channel.(Suppressor); ok && outcomes[i].DeadAddress {
@@ -213,6 +223,23 @@ func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome,
 	}
 
 	return outcomes, err
+}
+
+// awaitRate returns when the rate has admitted one more attempt. It fails only if ctx ends.
+func (q *Queue) awaitRate(ctx context.Context) error {
+	q.uncounted.Add(1) // so that this node claims no other item for it
+	defer q.uncounted.Add(-1)
+
+	for {
+		decision := q.rate.Allow(ctx, rateSubject, 1)
+		if decision.Allowed {
+			return nil
+		}
+
+		if !redisx.Sleep(ctx, decision.RetryAfter) {
+			return ctx.Err()
+		}
+	}
 }
 
 // rateSubject is the only one of a channel's limiter. It is part of a key that all nodes share.

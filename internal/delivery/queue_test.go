@@ -43,7 +43,7 @@ func newPost(t *testing.T, rdb redisx.Commands, limits Limits) *post {
 		if p.turns.Add(1); turn.Text == "skip" {
 			return nil
 		}
-		if outcomes, err := turn.Send(ctx, Message{Frame: turn.Text}); err != nil || outcomes[0].Result != Sent {
+		if outcomes, err := turn.Send(ctx, Message{UserID: turn.UserID, Frame: turn.Text, Source: strings.TrimRight(turn.Text, "0123456789")}); err != nil || outcomes[0].Result != Sent {
 			return []delayed.Next{{Text: turn.Text, After: 10 * time.Millisecond}}
 		}
 		return nil

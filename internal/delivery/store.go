@@ -22,6 +22,7 @@ var luaFiles embed.FS
 var (
 	lua = &redisx.Lua{Name: "delivery", Files: luaFiles, Defaults: redisx.Settings{
 		"LIFE": longestLife.Milliseconds(), "INDEXED_LIFE": (longestLife + LongestWait).Milliseconds(),
+		"FIRST_ORDINARY": int(firstOrdinaryRank), "DOUBTED": doubtedRank,
 	}}
 
 	addScript    = lua.Script("delayed", "add.lua").Variadic()
@@ -29,13 +30,17 @@ var (
 	settleScript = lua.Script("delayed", "settle.lua")
 	removeScript = lua.Script("delayed", "remove.lua").Variadic()
 	expireScript = lua.Script("delayed", "expire.lua")
+	surveyScript = lua.Script("delayed", "survey.lua")
 	forgetScript = lua.Script("delayed", "forget.lua")
 )
 
 // itemsKey: zset; "<escaped user> <added, Unix ms> <failing, ms> <pauses> <text>" → a score of two kinds:
 //
-//	<rank>.<added>            it waits for its turn. These sort first, and in the order in which they are sent
+//	<rank>.<place>            it waits for its turn. These sort first; see flow.go
 //	<Unix ms> + <rank> / 8    it is claimed or postponed until then
+//
+// After a failed attempt, "/<bucket>" follows the pauses, so that the item returns to its flow. Any other member must
+// stay as every release writes it, or adding it again would make two.
 //
 // Exists while it has items, at most for longestLife after the last one was added,
 // and for LongestWait more if all are in the index.
@@ -50,17 +55,29 @@ func InLine(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, chan
 // an item, it is not used until the queue has been empty. Lives as long as the items.
 func (q *Queue) indexKey(lane Lane) string { return lane.key(q.o.Keys, q.spec.Name, "index") }
 
-// run runs a script on the items and their index. While their slot migrates, Redis runs no script on two keys
-// unless both are in one place, so then the index is left out.
+// flowsKey: hash; bucket → Flow.String, for the main lane. Only Survey reads it. It is emptied with the first item of a
+// queue, and expires when no flow has been new for as long as an item lasts.
+func (q *Queue) flowsKey() string { return MainLane.key(q.o.Keys, q.spec.Name, "flows") }
+
+// run runs a script on the items and their index. While their slot migrates, Redis runs no script on several keys
+// unless all are in one place, so then it gets only the items.
 func (q *Queue) run(ctx context.Context, lane Lane, script *redisx.Script, args ...any) *redis.Cmd {
+	keys := []string{q.itemsKey(lane), q.indexKey(lane)}
+	if script == addScript && lane == MainLane {
+		keys = append(keys, q.flowsKey())
+	}
+
 	within, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
-	if reply := script.Run(within, q.rdb, []string{q.itemsKey(lane), q.indexKey(lane)}, args...); !redisx.Moving(reply.Err()) {
+
+	if reply := script.Run(within, q.rdb, keys, args...); !redisx.Moving(reply.Err()) {
 		return reply
 	}
+
 	within, cancel = context.WithTimeout(context.WithoutCancel(ctx), q.o.Budget) // waiting for the slot has used up the time
 	defer cancel()
-	return script.Run(within, q.rdb, []string{q.itemsKey(lane)}, args...)
+
+	return script.Run(within, q.rdb, keys[:1], args...)
 }
 
 // longestLife is the age at which an item is removed unseen: the longest delay of a fallback and of its
@@ -68,12 +85,17 @@ func (q *Queue) run(ctx context.Context, lane Lane, script *redisx.Script, args 
 const longestLife = 14*24*time.Hour + LongestWait
 
 func (t *Turn) encode() string {
-	return fmt.Sprintf("%s %d %d %d %s", redisx.Escape(t.UserID), t.Added, t.Failing.Milliseconds(), t.excused, t.Text)
+	pauses := strconv.Itoa(t.excused)
+	if t.bucket != 0 && (t.Failing > 0 || t.excused > 0) {
+		pauses += "/" + strconv.Itoa(t.bucket)
+	}
+
+	return fmt.Sprintf("%s %d %d %s %s", redisx.Escape(t.UserID), t.Added, t.Failing.Milliseconds(), pauses, t.Text)
 }
 
 // decode reads a member. now is Redis's time, Unix ms. A damaged one has no text.
-func (q *Queue) decode(member, rank string, now int64) *Turn {
-	t := &Turn{q: q, member: member}
+func (q *Queue) decode(member, score string, now int64) *Turn {
+	t := &Turn{q: q, member: member, place: score}
 	fields := strings.SplitN(member, " ", 5)
 	if len(fields) < 5 {
 		return t
@@ -87,12 +109,17 @@ func (q *Queue) decode(member, rank string, now int64) *Turn {
 	t.UserID, _ = redisx.Unescape(fields[0])
 	t.Added = number(fields[1])
 	t.Failing = time.Duration(number(fields[2])) * time.Millisecond
-	t.excused = int(number(fields[3]))
 	t.Text = fields[4]
-
 	t.Age = time.Duration(now-t.Added) * time.Millisecond
-	t.Rank = Rank(number(rank))
+
+	t.Rank, t.bucket = parseScore(score)
 	t.nextRank = t.Rank
+
+	pauses, bucket, failed := strings.Cut(fields[3], "/")
+	t.excused = int(number(pauses))
+	if failed {
+		t.bucket = int(number(bucket))
+	}
 
 	return t
 }
@@ -107,7 +134,7 @@ func (q *Queue) Add(ctx context.Context, it Item) error {
 func (q *Queue) Offer(ctx context.Context, it Item) (waits bool, _ error) {
 	t := &Turn{Item: it}
 	t.member = t.encode()
-	reply, err := q.run(ctx, it.Lane, addScript, t.member, fmt.Sprintf("%d.%013d", it.Rank, it.Added)).StringSlice()
+	reply, err := q.run(ctx, it.Lane, addScript, t.member, it.score(), it.name()).StringSlice()
 	if err != nil {
 		return false, redisx.Unavailable("queue a message", err)
 	}
@@ -133,11 +160,17 @@ func (q *Queue) withdraw(ctx context.Context, t *Turn) error {
 	return nil
 }
 
-// take claims the first items.
+// take claims the items whose turn it is.
 func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, more bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
-	v, err := takeScript.Run(ctx, q.rdb, []string{q.itemsKey(lane)}, q.lease.Milliseconds(), most).StringSlice()
+
+	rotation, suspect := q.rotations[lane].get()
+	if q.gate.state() != halfOpen {
+		suspect = ""
+	}
+
+	v, err := takeScript.Run(ctx, q.rdb, []string{q.itemsKey(lane)}, q.lease.Milliseconds(), most, rotation, suspect).StringSlice()
 	if err != nil {
 		return nil, false, fmt.Errorf("claim: %w", err)
 	}
@@ -145,7 +178,9 @@ func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, 
 	if err != nil {
 		return nil, false, fmt.Errorf("claim: %w", err)
 	}
-	for i := 2; i+1 < len(v); i += 2 {
+	q.rotations[lane].setState(v[2])
+
+	for i := 3; i+1 < len(v); i += 2 {
 		if _, again := q.ours.LoadOrStore(v[i], true); !again { // else this node could not extend the lease in time
 			turn := q.decode(v[i], v[i+1], now)
 			turn.Lane = lane
@@ -170,15 +205,25 @@ func (q *Queue) settle(ctx context.Context, t *Turn, next []any) error {
 	return q.run(ctx, t.Lane, settleScript, append([]any{t.member, int(t.Rank)}, next...)...).Err()
 }
 
-// expire removes the items whose turn has not come in longestLife, because others kept overtaking them.
+// expire removes some of the items whose turn has not come in longestLife. Each call goes on where the last has ended.
 func (q *Queue) expire(ctx context.Context, lane Lane) error {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
-	n, err := expireScript.Run(ctx, q.rdb, []string{q.itemsKey(lane)}, longestLife.Milliseconds(), doubtedRank).Int()
-	if q.GiveUp(n); n > 0 && q.o.Expired != nil {
-		q.o.Expired(n)
+
+	reply, err := expireScript.Run(ctx, q.rdb, []string{q.itemsKey(lane)}, longestLife.Milliseconds(), q.expiredUpTo[lane]).Int64Slice()
+	if err != nil {
+		return err
 	}
-	return err
+
+	removed := int(reply[0])
+	q.expiredUpTo[lane] = reply[1]
+
+	q.GiveUp(removed)
+	if removed > 0 && q.o.Expired != nil {
+		q.o.Expired(removed)
+	}
+
+	return nil
 }
 
 // Forget removes the items of a user. It fails with redisx.ErrUnavailable.

@@ -1,32 +1,111 @@
--- Puts postponed items whose time has come back in line, and claims the first items for a lease.
+-- Puts postponed items whose time has come back in line, and claims items for a lease. The best rank goes first, and
+-- its flows take turns. Below the urgent ranks, every tenth turn goes to the flows of the lower ones.
 --
 -- KEYS  items
--- ARGV  1 lease, ms   2 maximum items
--- Returns {time in ms, time at which the next item is due or '', member, rank, …}.
-local call, items, lease, most = redis.call, KEYS[1], ARGV[1], ARGV[2]
-local WAITING = 8 -- scores below this are ranks
+-- ARGV  1 lease, ms   2 maximum items   3 the rotation that the last call has returned, or ''
+--       4 for a probe: the score of an item that it should differ from, else ''
+-- Returns {time in ms, time at which the next item is due or '', rotation, member, score, …}.
+
+--#include flow.lua
+--#settings FIRST_ORDINARY DOUBTED
+
+local call, items, lease, most, suspect = redis.call, KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[4]
 local t = call('TIME')
 local now = t[1] * 1000 + math.floor(t[2] / 1000)
-local answer = { string.format('%.0f', now), '' }
+local answer = { string.format('%.0f', now), '', '' }
 
 call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
 local back = call('ZRANGEBYSCORE', items, WAITING, string.format('(%.0f', now + 1), 'WITHSCORES', 'LIMIT', 0, 256)
 for i = 1, #back, 2 do
-  local rank, added = math.floor(tonumber(back[i + 1]) % 1 * 8 + 0.5), string.match(back[i], '^%S+ (%d+)') or '0'
-  call('ZADD', items, string.format('%d.%s%s', rank, string.rep('0', 13 - #added), added), back[i])
+  local rank = math.floor(tonumber(back[i + 1]) % 1 * 8 + 0.5)
+  local added = string.match(back[i], '^%S+ (%d+)') or '0'
+  local bucket = string.match(back[i], '^%S+ %d+ %d+ %d+/(%d+) ')
+
+  local place = string.rep('0', 13 - #added) .. added
+  if bucket then
+    place = bucket .. string.sub(place, -9)
+  end
+  call('ZADD', items, string.format('%d.%s', rank, place), back[i])
 end
 
-local first = call('ZRANGEBYSCORE', items, '-inf', '(' .. WAITING, 'WITHSCORES', 'LIMIT', 0, most)
-local leases = {}
-for i = 1, #first, 2 do
-  local rank = math.floor(tonumber(first[i + 1]))
-  leases[i] = string.format('%.3f', now + lease + rank / 8)
-  leases[i + 1] = first[i]
-  answer[i + 2] = first[i]
-  answer[i + 3] = string.format('%d', rank)
+-- The rotation is the number of turns, and for each rank and for 'lower' the end of the flow that was served last.
+local turns = tonumber(string.match(ARGV[3], '^%d+') or '0')
+local served = {}
+for ranks, score in string.gmatch(ARGV[3], ' (%w+)=(%S+)') do
+  served[ranks] = score
 end
-if leases[1] then
-  call('ZADD', items, unpack(leases))
+
+local function serve(ranks, member, score)
+  local _, highest = boundsOf(score)
+  served[ranks] = highest
+  return member, score
 end
-answer[2] = call('ZRANGE', items, 0, 0, 'WITHSCORES')[2] or ''
+
+local function nextBelow(rank)
+  local member, score
+  if served.lower and tonumber(served.lower) >= rank + 1 then
+    member, score = firstIn(items, '(' .. served.lower, '(' .. DOUBTED)
+  end
+  if not member then
+    member, score = firstIn(items, rank + 1, '(' .. DOUBTED)
+  end
+  if member then
+    return serve('lower', member, score)
+  end
+end
+
+-- Returns the item whose turn it is, given the first in line.
+local function nextInTurn(head, headScore)
+  local rank = math.floor(tonumber(headScore))
+  local member, score
+
+  if rank >= FIRST_ORDINARY then
+    turns = (turns + 1) % 10
+    if turns == 0 then
+      member, score = nextBelow(rank)
+    end
+  end
+  if member then
+    return member, score
+  end
+
+  local own = string.format('%d', rank)
+  if served[own] then
+    member, score = firstIn(items, '(' .. served[own], '(' .. (rank + 1))
+  end
+  return serve(own, member or head, score or headScore)
+end
+
+-- Returns an item of another flow, or else the suspect's newest, which is the likeliest to be of another broadcast.
+local function nextProbe(head, headScore)
+  local lowest, highest = boundsOf(suspect)
+  if tonumber(headScore) < tonumber(lowest) then
+    return head, headScore
+  end
+
+  local member, score = firstIn(items, '(' .. highest, '(' .. DOUBTED)
+  if not member then
+    member, score = lastIn(items, lowest, highest)
+  end
+  return member or head, score or headScore
+end
+
+for taken = 0, most do
+  local head = call('ZRANGE', items, 0, 0, 'WITHSCORES')
+  answer[2] = head[2] or ''
+  if taken == most or not head[1] or tonumber(head[2]) >= WAITING then
+    break
+  end
+
+  local choose = suspect == '' and nextInTurn or nextProbe
+  local member, score = choose(head[1], head[2])
+  call('ZADD', items, string.format('%.3f', now + lease + math.floor(tonumber(score)) / 8), member)
+  answer[#answer + 1] = member
+  answer[#answer + 1] = digitsOf(score)
+end
+
+answer[3] = string.format('%d', turns)
+for ranks, score in pairs(served) do
+  answer[3] = answer[3] .. ' ' .. ranks .. '=' .. score
+end
 return answer

@@ -19,6 +19,8 @@ type Turn struct {
 
 	q       *Queue
 	member  string // as it is in Redis
+	place   string // its score while it waited
+	bucket  int    // of its flow; 0 without one
 	excused int    // how many of the item's earlier turns were paused or blameless
 
 	result   turnResult
@@ -44,6 +46,14 @@ func (t *Turn) Send(ctx context.Context, m Message) ([]Outcome, error) {
 
 	if slices.ContainsFunc(outcomes, func(o Outcome) bool { return o.doubted }) {
 		t.nextRank = doubtedRank
+	}
+
+	for _, o := range outcomes {
+		if o.Result == Pause && o.Blame == ProbablyTheService {
+			t.q.rotations[t.Lane].setSuspect(t.place)
+		} else if o.Result == Pause {
+			t.q.rotations[t.Lane].setSuspect("")
+		}
 	}
 
 	return outcomes, err
@@ -72,7 +82,7 @@ func (t *Turn) count() {
 
 // successor returns the member that follows the turn's, and when it is due.
 func (t *Turn) successor(n delayed.Next) (member string, after time.Duration) {
-	next := Turn{Item: t.Item, Failing: t.Failing, excused: t.excused}
+	next := Turn{Item: t.Item, Failing: t.Failing, bucket: t.bucket, excused: t.excused}
 	next.Text = n.Text
 
 	switch t.result {

@@ -67,6 +67,16 @@ func (v *Verdict) Items() []*Item {
 	return items
 }
 
+// Flow returns that of a single message. A group's has the kind that is due, whichever event heads it.
+func (v *Verdict) Flow() delivery.Flow {
+	it := v.Item
+	if len(v.Due) > 0 {
+		it = v.Due[0]
+	}
+
+	return delivery.FlowOf(it.Labels)
+}
+
 // Case is a notification or a group on one channel.
 type Case struct {
 	Scope

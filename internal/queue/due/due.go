@@ -23,12 +23,13 @@
 //     that they read anyway, and report a lower count, which brings the entry forward.
 //     internal/channel/mobile/badges writes out the races with messages. A badge waits behind queued messages, and
 //     is sent again if it overlaps with one. A message waits up to 5 s for a badge of 0 that is being sent.
-//   - Delivery (one per channel). Messages wait here for the channel's rate or the end of its pause, ordered by
-//     urgency and then by age. An entry only refers to its message, which is checked and built when its turn comes.
+//   - Delivery (one per channel). Messages wait here for the channel's rate or the end of its pause, by urgency
+//     and in turns. An entry only refers to its message, which is checked and built when its turn comes.
 //   - Broadcast jobs. A node leases a job and runs it in steps.
 //
 // With HERALD_SENDING=paused, the runners of the outbox, the badges and delivery claim nothing
-// (Options.Paused), and no message bypasses its queue.
+// (Options.Paused), and no message bypasses its queue. POST /sending/pause does the same, except for webhooks
+// (Options.Held).
 package due
 
 import (
@@ -77,7 +78,10 @@ type Options struct {
 
 	// Paused makes the runner claim nothing, so that all jobs are left to other nodes. It still counts them.
 	Paused bool
-	// WhilePaused is then called instead of Claim for a shard that has due jobs; optional.
+	// Held reports that the runner must claim nothing for now. It is asked again every second. Optional, and only with
+	// Concurrent.
+	Held func() bool
+	// WhilePaused is, with Paused, called instead of Claim for a shard that has due jobs; optional.
 	WhilePaused func(ctx context.Context, shard int) error
 
 	// Concurrent is the number of jobs that run at the same time. With 0, the jobs of one Redis server

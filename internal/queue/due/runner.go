@@ -185,6 +185,11 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for n := 0; n < r.o.Concurrent; {
+		if r.o.Held != nil && r.o.Held() {
+			r.Visit(shard, time.Now().Add(retryPause))
+			return nil
+		}
+
 		if r.o.Limit()-len(r.slots) < MaxClaims { // jobs that are about to end make room for a larger claim
 			r.o.Batch.AwaitIdle(ctx)
 		}

@@ -1,0 +1,61 @@
+package delivery
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisx"
+)
+
+// Run is the items of one flow and rank that wait for their turn.
+type Run struct {
+	Flow           *Flow // nil if it is not known, as for what release 0.8.0 has queued
+	Waiting        int64
+	Oldest, Newest delayed.Entry
+}
+
+// Survey returns the runs of the main lane, at a bounded cost. Beyond 50 it may lack those with under 1% of the waiting
+// items. It fails with redisx.ErrUnavailable.
+func (q *Queue) Survey(ctx context.Context) ([]Run, error) {
+	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
+	defer cancel()
+
+	reply, err := surveyScript.Run(ctx, q.rdb, []string{q.itemsKey(MainLane)}).StringSlice()
+	if err != nil {
+		return nil, redisx.Unavailable("survey a queue", err)
+	}
+
+	now, _ := strconv.ParseInt(reply[0], 10, 64) // survey.lua has written the numbers
+
+	var runs []Run
+	var fields []string
+
+	for row := range slices.Chunk(reply[1:], 4) {
+		oldest := q.decode(row[2], row[0], now)
+		newest := q.decode(row[3], row[0], now)
+		waiting, _ := strconv.ParseInt(row[1], 10, 64)
+
+		runs = append(runs, Run{Waiting: waiting, Oldest: oldest.Entry, Newest: newest.Entry})
+		fields = append(fields, strconv.Itoa(oldest.bucket))
+	}
+
+	if len(runs) == 0 {
+		return nil, nil
+	}
+
+	names, err := q.rdb.HMGet(ctx, q.flowsKey(), fields...).Result()
+	if err != nil {
+		return nil, redisx.Unavailable("name a queue's flows", err)
+	}
+
+	for i, name := range names {
+		if text, ok := name.(string); ok {
+			_ = json.Unmarshal([]byte(text), &runs[i].Flow) // a damaged name is not known
+		}
+	}
+
+	return runs, nil
+}
