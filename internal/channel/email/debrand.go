@@ -47,6 +47,8 @@ func brandedIDs(workspaces map[string]Workspace) []string {
 
 var (
 	quotaSigns  = regexp.MustCompile(`quota|throttl|\brate\b|daily|monthly|sending limit|mailbox (is )?full`)
+	sizeSigns   = regexp.MustCompile(`\b5\.(3\.4|2\.3)\b|too (large|big|long)|\bsize\b`)
+	spamSigns   = regexp.MustCompile(`spam|content|block|policy`)
 	headerSigns = regexp.MustCompile(`\b4\.1\.[78]\b|\bheaders?\b|reply.?to\b|display name|\bfrom\W+(field|address|name)|invalid\W+(from|sender)`)
 )
 
@@ -60,6 +62,8 @@ func (f *Failure) mayBeBranding() bool {
 		return false
 	case headerSigns.MatchString(reply):
 		return true
+	case sizeSigns.MatchString(reply), f.Status == statusTooLarge && !spamSigns.MatchString(reply):
+		return false
 	case f.quotesRecipient && f.cause == bounce.Address: // any other bad address may be that of Reply-To
 		return false
 	default:
@@ -73,6 +77,10 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 	var rejection *Failure // of the attempt before
 	for b := fullBranding; ; b++ {
 		if ctx.Err() != nil {
+			return interrupted
+		}
+
+		if rejection != nil && m.AwaitRate(ctx) != nil {
 			return interrupted
 		}
 

@@ -67,6 +67,8 @@ func TestFailureThatIsNotTheWorkspacesKeepsItsResult(t *testing.T) {
 		{"MAIL", "501 5.1.7 Bad sender address syntax", delivery.Pause, 1},
 		{"RCPT", "550 Sender verify failed", delivery.Pause, 1},
 		{".", "550 5.4.5 Daily user sending limit exceeded", delivery.Pause, 1},
+		{".", "552 5.3.4 Message size exceeds fixed maximum message size", delivery.Refused, 1},
+		{".", "554 Message too large", delivery.Refused, 1},
 		{".", "451 Temporary service failure", delivery.Retry, 1},
 		{".", "550 5.1.1 <{to}>: User unknown", delivery.Refused, 1},
 	} {

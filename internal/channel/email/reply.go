@@ -149,7 +149,7 @@ func refine(about subject, cause bounce.Blame, text string, e envelope) subject 
 
 var (
 	// names matches addresses and links, whose words say nothing about the reply.
-	names = regexp.MustCompile(`\S*@\S+|https?://\S+`)
+	names = regexp.MustCompile(`https?://\S+|[^\s(:]*@[\pL\pN._-]+`)
 	// recipientSigns matches the words, and the codes of RFC 3463 and RFC 7505, that only a destination gets.
 	recipientSigns = regexp.MustCompile(`recipient|destination|tried to reach|^#?5\.1\.(1|2|3|6|10)\b`)
 	// enhanced matches a status code of RFC 3463, and captures its subject and detail.

@@ -75,7 +75,7 @@ var rejectionRules = map[string][]rejectionRule{
 }
 
 // namesInResponse matches addresses and links, whose words say nothing about the cause.
-var namesInResponse = regexp.MustCompile(`\S*@\S+|https?://\S+|\b\d+(\.\d+){3}\b`)
+var namesInResponse = regexp.MustCompile(`https?://\S+|[^\s(:]*@[\pL\pN._-]+|\b\d+(\.\d+){3}\b`)
 
 // ruleFor returns the rule for whatever a service's response blames, if that is known.
 func ruleFor(channel, response string) (_ rejectionRule, known bool) {

@@ -119,6 +119,13 @@ var replies = map[string]Blame{
 	"smtp; 554 4.4.7 Message expired: unable to deliver in 840 minutes.<421 4.4.0 Unable to lookup DNS for b.example>": DNS,
 	"recipient(s) that have been marked as inactive: a hard bounce, a spam complaint, or a manual suppression":         Address,
 
+	// A word that touches a name.
+	"550 permanent failure for one or more recipients (ana@example.com:blocked)":                Other,
+	"550 permanent failure for one or more recipients (ana@example.com:550 5.1.1 User unknown)": Address,
+	"550 rejected (blocked:ana@example.com)":                                                    Other,
+	"550 rejected (ana@example.com/spam)":                                                       Other,
+	"550 rejected by mx.example.com:blocked":                                                    Other,
+
 	// No cause, or one that is only in a name.
 	"550 5.2.1":              Nothing,
 	"550 5.0.0 Rejected":     Nothing,

@@ -19,7 +19,7 @@ func normalize(code int, status, text string) string {
 	var words, codes []string
 	text = strings.ReplaceAll(strings.ToLower(status+" "+text), "'", "")
 
-	for field := range strings.FieldsFuncSeq(text, endsName) {
+	for _, field := range splitNames(text) {
 		if isName(field) && !isBlocklist(field) {
 			continue
 		}
@@ -44,6 +44,31 @@ func normalize(code int, status, text string) string {
 
 	return boilerplate.Replace(" "+strings.Join(words, " ")+" ") + strings.Join(codes, " ") + " "
 }
+
+// splitNames splits a text so that each address, link and host is a field of its own. Filters write words right beside
+// them, as in "(ana@example.com:blocked)".
+func splitNames(text string) (fields []string) {
+	for field := range strings.FieldsFuncSeq(text, endsName) {
+		if strings.Contains(field, "://") {
+			fields = append(fields, field)
+			continue
+		}
+
+		for part := range strings.SplitSeq(field, ":") {
+			local, domain, isAddress := strings.Cut(part, "@")
+			if end := strings.IndexFunc(domain, endsDomain); isAddress && end > 0 {
+				fields = append(fields, local+"@"+domain[:end])
+				part = domain[end:]
+			}
+
+			fields = append(fields, part)
+		}
+	}
+
+	return fields
+}
+
+func endsDomain(r rune) bool { return endsToken(r) && r != '-' && r != '_' }
 
 func endsName(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`<>()[],;"`, r) }
 
