@@ -1,9 +1,6 @@
 package auth
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // scopeClaims are where issuers put scopes and roles.
 var scopeClaims = []string{"scope", "scp", "scopes", "roles", "permissions", "realm_access.roles", "cognito:groups", "groups"}
@@ -23,7 +20,10 @@ func (e *explanation) scopes() {
 		}
 	}
 
-	if slices.Contains(e.claims.scopeList(e.v.o.ScopeClaim), ScopeSupport.String()) {
-		e.ok("scopes", "none: in a token, the scope support is spelled "+supportInToken)
+	for _, name := range e.claims.scopeList(e.v.o.ScopeClaim) {
+		if scopeNamed(name)&prefixedScopes != 0 {
+			e.ok("scopes", "none: in a token, the scope "+name+" is spelled "+scopePrefix+name)
+			return
+		}
 	}
 }

@@ -15,6 +15,7 @@ const (
 	ScopeBroadcast                    // manage topics, and publish to topics and to everyone
 	ScopeTimeline                     // read any user's timeline, with titles and addresses
 	ScopeSupport                      // resend, resubscribe and export; whatever admits ScopeTimeline admits it too
+	ScopeSending                      // pause, resume and discard e-mail and pushes
 
 	ScopesAll = ScopePublish | ScopeSessions | ScopePresence
 )
@@ -31,6 +32,7 @@ var scopeNames = []struct {
 	{ScopeBroadcast, "broadcast"},
 	{ScopeTimeline, "timeline"},
 	{ScopeSupport, "support"},
+	{ScopeSending, "sending"},
 }
 
 // String returns the names of the scopes, separated by spaces (RFC 6749, section 3.3).
@@ -54,19 +56,29 @@ func scopeNamed(name string) Scopes {
 	return 0
 }
 
-// supportInToken is the name of ScopeSupport in a JWT. Existing tokens may have a role called "support".
-const supportInToken = "herald:support"
+// prefixedScopes begin with scopePrefix in a JWT, because existing tokens may have roles with their plain names.
+const (
+	prefixedScopes = ScopeSupport | ScopeSending
+	scopePrefix    = "herald:"
+)
 
 // scopeInToken is scopeNamed for a name in a JWT.
 func scopeInToken(name string) Scopes {
-	if name == supportInToken {
-		return ScopeSupport
+	if plain, ok := strings.CutPrefix(name, scopePrefix); ok {
+		return scopeNamed(plain) & prefixedScopes
 	}
 
-	return scopeNamed(name) &^ ScopeSupport
+	return scopeNamed(name) &^ prefixedScopes
 }
 
 // inToken is String with the names that a JWT needs.
 func (s Scopes) inToken() string {
-	return strings.Replace(s.String(), ScopeSupport.String(), supportInToken, 1)
+	names := strings.Fields(s.String())
+	for i, name := range names {
+		if scopeNamed(name)&prefixedScopes != 0 {
+			names[i] = scopePrefix + name
+		}
+	}
+
+	return strings.Join(names, " ")
 }

@@ -8,6 +8,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisx"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -73,6 +74,37 @@ func (s FlowSurvey) with(run delivery.Run) FlowSurvey {
 	}
 
 	return s
+}
+
+// ageInterval is between two surveys of a queue that has messages.
+const ageInterval = 5 * time.Second
+
+// watchAges keeps the result of Oldest current until ctx ends.
+func (f *Fallback) watchAges(ctx context.Context) {
+	for redisx.Sleep(ctx, ageInterval) {
+		for _, ch := range f.channels {
+			if ch.queue.Len() == 0 || !ch.Personal {
+				ch.oldest.Store(0)
+				continue
+			}
+
+			if survey, err := f.Survey(ctx, ch.Name); err == nil { // the queue reports a Redis that fails
+				ch.oldest.Store(int64(survey.Oldest))
+			}
+		}
+	}
+}
+
+// Oldest returns Survey.Oldest of this node's channels for e-mail and pushes, as it was a few seconds ago.
+func (f *Fallback) Oldest() map[string]time.Duration {
+	ages := map[string]time.Duration{}
+	for _, ch := range f.channels {
+		if ch.here && ch.Personal {
+			ages[ch.Name] = time.Duration(ch.oldest.Load())
+		}
+	}
+
+	return ages
 }
 
 // flowOf looks up the flow of a message that quiet hours have put aside, where no release stores it. A digest gets

@@ -56,6 +56,7 @@ import (
 	"herald/internal/store/digests"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/store/sending"
 	"herald/internal/store/workspaces"
 	"herald/internal/verdict"
 	"herald/notify"
@@ -117,6 +118,8 @@ type Options struct {
 
 	// Paused makes this node put all messages into their channels' queues, and take none out.
 	Paused bool
+	// Sending has the pause and the discards that all nodes share. Optional.
+	Sending *sending.Store
 
 	// AllUpdated fails while a node of an older release runs. When it succeeds, sent messages are recorded compactly,
 	// and such a node would lack their host, status and address. nil: they never are.
@@ -195,11 +198,17 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 		configured[ch.Spec().Name] = ch
 	}
 	for _, s := range via.All() {
-		ch := &channel{Spec: s, here: configured[s.Name] != nil}
+		ch := &channel{Spec: s, here: configured[s.Name] != nil, oldest: new(atomic.Int64)}
 		handle := func(ctx context.Context, t *delivery.Turn) []delayed.Next { return f.handleTurn(ctx, *ch, t) }
+
+		var held func() bool
+		if o.Sending != nil && s.Personal {
+			held = o.Sending.Holds
+		}
+
 		ch.queue = delivery.NewQueue(rdb, s, configured[s.Name], handle, delivery.QueueOptions{
 			Keys: o.Keys, Budget: f.budget, Log: o.Log, Added: o.Queue.Added, Changed: o.Troubled, While: f.while, Paused: o.Paused,
-			Expired: func(n int) { f.countGivenUp(n, "channel", s.Name) },
+			Held: held, Expired: func(n int) { f.countGivenUp(n, "channel", s.Name) },
 		})
 		f.channels, f.counts[s.Sent.Label] = append(f.channels, ch), new(atomic.Uint64)
 	}
@@ -215,7 +224,8 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	f.sources = verdict.Sources{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
-		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
+		Sending: o.Sending,
+		Served:  func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
 
 	return f
@@ -233,6 +243,7 @@ func (f *Fallback) Run(ctx context.Context) {
 	for _, p := range f.postponed {
 		running.Go(func() { p.alarms.Run(ctx) })
 	}
+	running.Go(func() { f.watchAges(ctx) })
 	f.FollowChanges(ctx)
 	running.Wait()
 }

@@ -3,6 +3,7 @@ package fallback
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"herald/internal/delivery"
@@ -18,9 +19,10 @@ import (
 // channel is a registered channel, whether or not this node has it.
 type channel struct {
 	via.Spec
-	queue *delivery.Queue
-	here  bool           // this node has configured it
-	turn  *delivery.Turn // set in the copy that handles an item of the queue
+	queue  *delivery.Queue
+	here   bool           // this node has configured it
+	oldest *atomic.Int64  // Survey.Oldest at the last check, a time.Duration
+	turn   *delivery.Turn // set in the copy that handles an item of the queue
 }
 
 // inLine reports whether the channel gets a user's messages in order (delayed.Entry.Await).

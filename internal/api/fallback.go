@@ -9,6 +9,8 @@ var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notificati
 
 var metricBacklog = module.NewMetric("delivery_queued", "Messages in the queue of a channel at the last check of this node.", "channel")
 
+var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "For how long the oldest e-mail or push that waits for its turn has been due, at the last check of this node.", "channel")
+
 // Fallback reaches users who do not get a notification in time. f may be nil.
 func Fallback(f *fallback.Fallback) module.Module {
 	if f == nil {
@@ -17,8 +19,17 @@ func Fallback(f *fallback.Fallback) module.Module {
 	return module.Module{
 		Send: f.Run, Run: f.FollowChanges, Wake: f.Look, DataLost: f.DataLost, Forget: f.ForgetTraced,
 		Health: func(fields map[string]any) {
+			backlog := f.Backlog()
+			oldest := f.Oldest()
+
 			for channel, r := range f.Reports() {
-				fields[channel] = channelHealth(r)
+				health := channelHealth(r)
+				if backlog[channel] > 0 {
+					health["waiting"] = backlog[channel]
+					health["oldestAgeMs"] = oldest[channel].Milliseconds()
+				}
+
+				fields[channel] = health
 			}
 		},
 		Metrics: func(m module.Metrics) {
@@ -28,6 +39,9 @@ func Fallback(f *fallback.Fallback) module.Module {
 			module.CountEach(m, metricFallback, f.Outcomes())
 			for channel, n := range f.Backlog() {
 				m.Gauge(metricBacklog, float64(n), channel)
+			}
+			for channel, age := range f.Oldest() {
+				m.Gauge(metricOldest, age.Seconds(), channel)
 			}
 		},
 	}

@@ -1,20 +1,175 @@
 package api
 
-import "herald/internal/api/module"
+import (
+	"context"
+	"log/slog"
+	"net/http"
 
-// SendingPaused describes a node with HERALD_SENDING=paused.
-const SendingPaused = "HERALD_SENDING=paused: this node sends no e-mail, push, badge or webhook"
+	"herald/auth"
+	"herald/fallback"
+	"herald/internal/api/module"
+	"herald/internal/message/via"
+	"herald/internal/store/recipients"
+	"herald/internal/store/sending"
+	"herald/notify"
+)
 
-var metricSendingPaused = module.NewMetric("sending_paused", "1 while this node runs with HERALD_SENDING=paused.")
+// The two pauses.
+const (
+	SendingPaused = "HERALD_SENDING=paused: this node sends no e-mail, push, badge or webhook"
+	SharedPause   = "sending is paused: no node sends e-mail, pushes or badges"
+)
 
-// Sending reports whether the operator has paused this node's sending.
-func Sending(paused bool) module.Module {
+var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
+
+// SendingDeps are what the routes of /sending work with.
+type SendingDeps struct {
+	NodePaused bool // this node runs with HERALD_SENDING=paused
+	Store      *sending.Store
+	Fallback   *fallback.Fallback
+	Catalogue  func() *recipients.Catalogue
+	Log        *slog.Logger
+
+	// AllObey reports whether every node knows the shared pause and the discards.
+	AllObey func(context.Context) (bool, error)
+	// Tell has all nodes read a change, and names those with HERALD_SENDING=paused.
+	Tell func(context.Context) (pausedNodes string)
+}
+
+// Sending lets the operator see the queues, pause them and discard a flood.
+func Sending(d SendingDeps) module.Module {
+	change := func(action string, handle module.Handler, rejects module.Filter, narrow string) module.Route {
+		return module.Route{
+			Pattern: "POST /sending/" + action, Admin: "sending/" + action, Guard: module.Backend(auth.ScopeSending), Handle: handle,
+			Audit: action, Confirm: true, Slots: module.AllSlots, Rejects: rejects, Narrow: narrow,
+		}
+	}
+
 	return module.Module{
+		Routes: []module.Route{
+			{Pattern: "GET /sending", Admin: "sending.json", Guard: module.Backend(auth.ScopeSending, auth.ScopeTimeline, auth.ScopeSupport), Handle: d.show},
+			change("pause", d.pause, 0, ""),
+			change("resume", d.resume, 0, ""),
+			change("discard", d.discard, module.DryRun|module.Subset|module.Workspaces, "select with workspace, kind, since and before in the body"),
+		},
 		Health: func(fields map[string]any) {
-			if paused {
+			switch {
+			case d.NodePaused:
 				fields["sending"] = map[string]string{"status": "paused", "detail": SendingPaused}
+			case d.Store.Paused():
+				fields["sending"] = map[string]string{"status": "paused", "detail": SharedPause}
 			}
 		},
-		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(paused)) },
+		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused())) },
 	}
+}
+
+// shownFlows is how many of a channel's flows GET /sending has.
+const shownFlows = 10
+
+type queueView struct {
+	Waiting     int64      `json:"waiting"`
+	OldestAgeMs int64      `json:"oldestAgeMs"`
+	Flows       []flowView `json:"flows"`
+}
+
+type flowView struct {
+	Workspace *string `json:"workspace"`
+	Kind      *string `json:"kind"`
+	Waiting   int64   `json:"waiting"`
+	Digest    bool    `json:"digest,omitempty"`
+	Discarded bool    `json:"discarded,omitempty"`
+	Locked    bool    `json:"locked,omitempty"`
+}
+
+func (d SendingDeps) show(r module.Request) (any, error) {
+	state, err := d.Store.Refresh(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	channels := map[string]queueView{}
+	for _, channel := range via.All() {
+		if !channel.Personal {
+			continue
+		}
+
+		survey, err := d.Fallback.Survey(r.Context(), channel.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Flows: []flowView{}}
+		for _, flow := range survey.Flows[:min(len(survey.Flows), shownFlows)] {
+			view.Flows = append(view.Flows, d.viewOf(flow, channel.Name, state))
+		}
+
+		channels[channel.Name] = view
+	}
+
+	return map[string]any{"paused": state.Paused, "channels": channels}, nil
+}
+
+func (d SendingDeps) viewOf(flow fallback.FlowSurvey, channel string, state *sending.State) flowView {
+	view := flowView{Workspace: orNull(flow.Workspace), Kind: orNull(flow.Kind), Waiting: flow.Waiting, Digest: flow.Digest}
+	if flow.Digest {
+		return view
+	}
+
+	view.Locked = channel == recipients.Email && d.Catalogue().Locks(flow.Kind, channel)
+	view.Discarded = state.Discards(notify.Labels{Workspace: flow.Workspace, Kind: flow.Kind}, flow.Newest.UnixMilli(), view.Locked)
+
+	return view
+}
+
+func orNull(name string) *string {
+	if name == "" {
+		return nil
+	}
+
+	return &name
+}
+
+type pauseView struct {
+	Paused bool `json:"paused"`
+	warned
+}
+
+func (d SendingDeps) pause(r module.Request) (any, error) {
+	if err := d.requireAllNodes(r.Context(), "restart every node with HERALD_SENDING=paused"); err != nil {
+		return nil, err
+	}
+
+	if err := d.Store.SetPaused(r.Context(), true); err != nil {
+		return nil, err
+	}
+
+	d.Tell(r.Context())
+
+	return pauseView{Paused: true}, nil
+}
+
+func (d SendingDeps) resume(r module.Request) (any, error) {
+	if err := d.Store.SetPaused(r.Context(), false); err != nil {
+		return nil, err
+	}
+
+	var view pauseView
+	if nodes := d.Tell(r.Context()); nodes != "" {
+		view.Warnings = []string{"these nodes send nothing until you restart them without HERALD_SENDING=paused: " + nodes}
+	}
+
+	return view, nil
+}
+
+// requireAllNodes fails while a node runs that would ignore the request. oldWay completes "Until then, …".
+func (d SendingDeps) requireAllNodes(ctx context.Context, oldWay string) error {
+	all, err := d.AllObey(ctx)
+	if err != nil || all {
+		return err
+	}
+
+	detail := "a node of an older release is running and would ignore this, so nothing was changed; until all are updated, " + oldWay
+
+	return &module.Problem{Status: http.StatusConflict, Code: "outdated_node", Detail: detail}
 }

@@ -41,6 +41,7 @@ func explainer(g *Gateway) module.Module {
 		},
 	}
 	d.Channels = g.channels()
+	d.Sending = g.sending
 	d.Bounces, d.Workspaces = g.bounces, g.workspaces
 	if g.directory != nil {
 		d.Preferences = g.directory.Preferences

@@ -33,6 +33,7 @@ func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
+		Sending:    g.sending,
 		AllUpdated: func(context.Context) error { return nil }, // the last release reads compact records
 		Queue:      delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})

@@ -24,6 +24,7 @@ func (c *Config) list(more []Feature) []Feature {
 		settler{},
 		&c.lockSettings,
 		FeatureFunc(nodes),
+		FeatureFunc(sendingState),
 		&c.limitSettings,
 		new(webhookSettings),
 		&c.logSettings,

@@ -43,6 +43,7 @@ import (
 	"herald/internal/store/recipients"
 	"herald/internal/store/retention"
 	"herald/internal/store/schedule"
+	"herald/internal/store/sending"
 	"herald/internal/store/things"
 	"herald/internal/store/topics"
 	"herald/internal/store/workspaces"
@@ -101,6 +102,7 @@ type Gateway struct {
 	webhooks      *webhook.Sender // nil without HERALD_WEBHOOK_URL
 	broker        *broker.Broker
 	workspaces    *workspaces.Store
+	sending       *sending.Store
 	topics        *topics.Store
 	things        *things.Store
 	hub           *hub.Hub

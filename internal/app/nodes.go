@@ -36,6 +36,7 @@ func nodes(g *Gateway) module.Module {
 func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
+		sendingAbility,
 
 		// Only release 0.8.0 asks for these.
 		"topic-snapshots1", // removes users from the snapshots of deleted topics

@@ -15,6 +15,7 @@ import (
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/sending"
 )
 
 // sendingSettings pause every way out. Each of those takes its work from a queue, whose runner gets
@@ -33,9 +34,56 @@ const (
 var queueLifetimes = fmt.Sprintf("the queues keep e-mails, pushes and webhooks for %.0f days, and retry failed ones for %.0f hours",
 	delivery.LongestWait.Hours()/24, outbox.DefaultMaxAge.Hours())
 
+const (
+	// sendingAbility is that of a node which obeys the shared pause and the discards.
+	sendingAbility = "sending1"
+	// sendingQuestion makes a node read them.
+	sendingQuestion = "sending"
+)
+
+// sendingState keeps this node's copy of the shared pause and the discards.
+func sendingState(g *Gateway) module.Module {
+	g.sending = sending.New(g.commands, g.keys, g.budget, func(paused bool) {
+		if paused {
+			g.log.Warn(api.SharedPause + "; " + resumeAdvice)
+		} else {
+			g.log.Info("sending has resumed")
+		}
+	})
+
+	g.members.Answer(sendingQuestion, func(ctx context.Context, _ []byte) ([]byte, error) {
+		_, err := g.sending.Refresh(ctx)
+		g.notify(func(m module.Module) func() { return m.Wake })
+
+		return nil, err
+	})
+
+	return module.Module{Run: g.sending.Run}
+}
+
+const resumeAdvice = "to resume, run gateway sending resume, or use the dashboard"
+
+// tellSendingChanged is api.SendingDeps.Tell. A node that does not respond reads the change by itself before it sends.
+func (g *Gateway) tellSendingChanged(ctx context.Context) (pausedNodes string) {
+	var nodes []membership.About
+	for _, answer := range g.members.Ask(ctx, sendingQuestion, nil) {
+		nodes = append(nodes, answer.About)
+	}
+
+	if paused, _ := splitBySending(nodes); paused != noNodes {
+		return paused
+	}
+
+	return ""
+}
+
 // Module implements Feature.
 func (s *sendingSettings) Module(g *Gateway) (module.Module, error) {
-	m := api.Sending(s.sendingPaused())
+	m := api.Sending(api.SendingDeps{
+		NodePaused: s.sendingPaused(), Store: g.sending, Fallback: g.fallback, Catalogue: g.broker.Preferences().Catalogue, Log: g.log,
+		AllObey: func(ctx context.Context) (bool, error) { return g.members.CheckAllHave(ctx, sendingAbility) },
+		Tell:    g.tellSendingChanged,
+	})
 	if s.sendingPaused() {
 		g.log.Warn(api.SendingPaused + "; " + queueLifetimes)
 		m.Run = g.logSenders
@@ -94,8 +142,20 @@ func (s *sendingSettings) findings() []redisinfo.Finding {
 	}}
 }
 
-// storedFindings implements storedFinder. It finds paused nodes whatever the doctor's own setting is.
+// storedFindings implements storedFinder.
 func (s *sendingSettings) storedFindings(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration) []redisinfo.Finding {
+	findings := s.pausedNodes(rdb, keys, timeout)
+
+	state, err := sending.New(rdb, keys, timeout, nil).Refresh(context.Background())
+	if err == nil && state.Paused { // other findings report a Redis that fails
+		findings = append(findings, redisinfo.Finding{Name: "sending", Level: redisinfo.Warn, Text: api.SharedPause, Advice: resumeAdvice})
+	}
+
+	return findings
+}
+
+// pausedNodes finds them whatever the doctor's own setting is.
+func (s *sendingSettings) pausedNodes(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration) []redisinfo.Finding {
 	members := membership.New(rdb, "doctor", membership.Options{Keys: keys, Budget: timeout})
 
 	// Running takes seconds, so Registered first tells whether there can be anything to report.

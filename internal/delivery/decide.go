@@ -27,6 +27,7 @@ type Facts struct {
 	Visibly bool   // with Met: on a page that the user could see
 
 	Unserved   bool // no node has the channel
+	Discarded  bool // the operator has discarded its e-mail and pushes
 	LeftTopic  bool // it is the copy of a broadcast whose topics the user has left
 	NoReceiver bool // the user has no address, browser or phone
 	Suppressed bool // the user's address has bounced, and the kind is not locked
@@ -50,7 +51,7 @@ const (
 	User        Party = "user"
 	Catalogue   Party = "catalogue" // a default in HERALD_KINDS_FILE
 	Backend     Party = "backend"   // through the API or HERALD_RECIPIENTS_URL
-	Operator    Party = "operator"  // by the gateways' settings
+	Operator    Party = "operator"  // by the gateways' settings, or a discard
 	ThingMute   Party = "thing"     // the user, by muting what the notification is about
 	InWorkspace Party = "workspace" // the user, in the preferences for its workspace
 )
@@ -77,6 +78,7 @@ type Decision struct {
 const (
 	Removed    = "gone"
 	Unserved   = "not_configured"
+	Discarded  = "discarded"
 	LeftTopic  = "left_topic"
 	Muted      = "muted"
 	TurnedOff  = "turned_off"
@@ -99,6 +101,8 @@ func Decide(f Facts) Decision {
 		return skip(f.Met, User)
 	case f.Gone:
 		return skip(Removed, "")
+	case f.Discarded:
+		return skip(Discarded, Operator)
 	case f.Unserved:
 		return skip(Unserved, Operator)
 	case f.LeftTopic:
@@ -130,6 +134,7 @@ var because = map[string]string{
 	"archived":                  "it was archived in time",
 	Removed:                     "the notification was removed first",
 	Unserved:                    "no gateway had this channel configured",
+	Discarded:                   "the operator {had|has} discarded the e-mails and pushes of such notifications",
 	LeftTopic:                   "the user was removed from the topic",
 	Muted:                       "preferences or a default {had|have} its kind muted",
 	Muted + " by user":          "the user's preferences {had|have} its kind muted",

@@ -22,7 +22,7 @@ type Forecast struct {
 	delivery.Decision           // to send or to skip
 	At                time.Time // when
 	Ends              time.Time // when the notification leaves the inbox; zero if it is excused now
-	Final             bool      // it is as good as skipped: the user has it, it is gone, or no node has the channel
+	Final             bool      // it is as good as skipped: the user has it, it is gone or discarded, or no node has the channel
 	OnlyShown         bool      // see Item.OnlyShown
 
 	// What it waits for until then, in this order. Each is zero if it does not.
@@ -274,7 +274,7 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired
 		}
-		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Unserved)
+		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Unserved)
 
 		if !latest(f.Due, f.Closes).After(p.now) {
 			f.Retry = c.failedAttempt()

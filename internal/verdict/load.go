@@ -1,7 +1,9 @@
 package verdict
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
+	"herald/internal/store/sending"
 	"herald/internal/store/workspaces"
 	"herald/notify"
 )
@@ -34,6 +37,7 @@ type Sources struct {
 
 	// The others are optional.
 	Workspaces *workspaces.Store
+	Sending    *sending.Store
 	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
 	NoReceiver func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
 
@@ -64,7 +68,7 @@ func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 		}
 	}
 
-	for _, load := range []func(context.Context, []*Item) error{s.loadAudience, s.loadMarks, s.loadReader} {
+	for _, load := range []func(context.Context, []*Item) error{s.loadDiscards, s.loadAudience, s.loadMarks, s.loadReader} {
 		items := neededItems(cases...)
 		if len(items) == 0 {
 			return nil
@@ -109,6 +113,42 @@ func (s *Sources) loadServed(ctx context.Context, c *Case) error {
 	}
 
 	return err
+}
+
+// loadDiscards leaves out webhooks and resends, which no discard covers.
+func (s *Sources) loadDiscards(ctx context.Context, items []*Item) error {
+	if s.Sending == nil {
+		return nil
+	}
+
+	for _, it := range items {
+		if !it.Channel.Personal || it.Resend != 0 {
+			continue
+		}
+
+		state, err := s.Sending.Current(ctx)
+		if err != nil || !state.HasDiscards() {
+			return err
+		}
+
+		it.Discarded = state.Discards(it.Labels, publishedAt(it.Frame), s.isLockedEmail(it))
+	}
+
+	return nil
+}
+
+func (s *Sources) isLockedEmail(it *Item) bool {
+	return it.IsEmail() && s.Preferences.Catalogue().Locks(it.Kind, recipients.Email)
+}
+
+// publishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
+func publishedAt(frame string) int64 {
+	envelope, _, _ := strings.Cut(frame, `,"message":`)
+
+	var times struct{ TS, SentAt int64 }
+	_ = json.Unmarshal([]byte(envelope+"}"), &times) // it is ours
+
+	return cmp.Or(times.SentAt, times.TS)
 }
 
 func (s *Sources) loadAudience(ctx context.Context, items []*Item) (err error) {

@@ -52,6 +52,7 @@ type Options struct {
 	Added    func()        // makes the other nodes call Look, without blocking; optional
 	Troubled func()        // see delivery.GateOptions.Changed
 	Paused   bool          // see badges.Options; messages are held by their delivery.Queue
+	Held     func() bool   // likewise
 	AppURL   *url.URL      // the base of relative pictures; nil leaves them out
 	While    delayed.While // for Expo's tickets; optional
 
@@ -85,7 +86,7 @@ func New(rdb redisx.Commands, browsers *push.Sender, users Users, o Options) *Ch
 	c := &Channel{rdb: rdb, devices: browsers.Registry("mobile1", lifetime), users: users, o: o}
 	c.apps.Store(&appSet{file: new(Apps)})
 	c.tickets = c.newTicketQueue()
-	c.badges = badges.New(rdb, users, c.sendBadge, badges.Options{Keys: o.Keys, Budget: o.Budget, Log: o.Log, Added: o.Added, Paused: o.Paused, Behind: Via.Name})
+	c.badges = badges.New(rdb, users, c.sendBadge, badges.Options{Keys: o.Keys, Budget: o.Budget, Log: o.Log, Added: o.Added, Paused: o.Paused, Held: o.Held, Behind: Via.Name})
 	return c
 }
 

@@ -47,7 +47,7 @@ func (e *Explainer) elaborate(ctx context.Context, f *facts, a Answer) {
 		}
 
 		s = e.withOverdue(s)
-		s = f.sending.explain(s)
+		s = f.sending.explain(name, s)
 		s.Detail += (*a.Channels)[name].resend
 		(*a.Channels)[name] = s
 	}
@@ -68,6 +68,8 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 			a.Text += " Its fallback via " + name + " was skipped."
 		case s.State == Pending && f.sending.allPaused():
 			a.Text += " Its fallback via " + name + " is held by HERALD_SENDING=paused."
+		case s.State == Pending && f.sending.sharedHolds(name):
+			a.Text += " Its fallback via " + name + " is held, because the operator has paused sending."
 		case s.overdue:
 			a.Text += " Its fallback via " + name + " is overdue."
 		case s.Reason == "paused" || s.Reason == "retrying":
@@ -174,6 +176,8 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 			return "The channel " + channel + " is configured now, so later notifications can use it."
 		}
 		return "Configure the channel " + channel + " on a gateway, or give the fallback a via without it."
+	case delivery.Discarded:
+		return "A discard does not cover later notifications. If the user still needs this one, resend it with " + resendRoute + "."
 	case delivery.LeftTopic:
 		return "Check why your backend removed the user from the topic. To delete a topic and still send its fallbacks, add ?pending=send."
 	}

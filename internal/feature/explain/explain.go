@@ -24,6 +24,7 @@ import (
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/internal/store/schedule"
+	"herald/internal/store/sending"
 	"herald/internal/store/topics"
 	"herald/internal/store/workspaces"
 	"herald/notify"
@@ -47,6 +48,7 @@ type Deps struct {
 	Topics     *topics.Store         // optional
 	Bounces    *bounces.Store        // optional
 	Workspaces *workspaces.Store     // optional
+	Sending    *sending.Store        // optional
 	Channels   []delivery.Channel    // those of this node
 	Email      bool                  // this node sends e-mail
 

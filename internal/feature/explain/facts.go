@@ -15,7 +15,7 @@ import (
 
 // facts are what one request has learned about a user. It is owned by that request.
 type facts struct {
-	sending sending
+	sending pauses
 	userID  string
 	private bool // titles and addresses may be shown
 	nodes   []Node

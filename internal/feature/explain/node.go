@@ -91,5 +91,6 @@ func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 		f.nodes = append(f.nodes, n)
 		f.sending.add(a)
 	}
+	f.sending.shared = e.Sending != nil && e.Sending.Paused()
 	return f
 }

@@ -7,39 +7,57 @@ import (
 	"herald/internal/redis/membership"
 )
 
-// sending counts the nodes that have responded, and those of them with HERALD_SENDING=paused.
-type sending struct{ nodes, paused int }
+// pauses counts the nodes that have responded, and those of them with HERALD_SENDING=paused.
+type pauses struct {
+	nodes, paused int
+	shared        bool // POST /sending/pause holds all nodes
+}
 
-func (n *sending) add(a membership.Answer) {
+func (p *pauses) add(a membership.Answer) {
 	if a.Err != nil {
 		return
 	}
 
-	n.nodes++
+	p.nodes++
 	if a.About.SendingPaused {
-		n.paused++
+		p.paused++
 	}
 }
 
-func (n *sending) allPaused() bool { return n.paused > 0 && n.paused == n.nodes }
+func (p *pauses) allPaused() bool { return p.paused > 0 && p.paused == p.nodes }
 
-// explain adds to a pending step what the setting means for it.
-func (n *sending) explain(s Step) Step {
-	if s.State != Pending || n.paused == 0 {
+// sharedHolds reports whether the shared pause holds a channel's messages.
+func (p *pauses) sharedHolds(channel string) bool { return p.shared && specOf(channel).Personal }
+
+// explain adds to a pending step what the pauses mean for it.
+func (p *pauses) explain(channel string, s Step) Step {
+	if s.State != Pending {
 		return s
 	}
 
-	if !n.allPaused() {
-		s.Detail += fmt.Sprintf(" HERALD_SENDING=paused is set on %d of %d gateways, so it needs another one that has this channel.", n.paused, n.nodes)
+	var remedy string
+
+	if p.sharedHolds(channel) {
+		s.Detail += " The operator has paused e-mail and pushes. It is checked again when sending resumes."
+		remedy = "To resume sending, use the dashboard or POST /sending/resume."
+	}
+
+	if p.allPaused() {
+		s.Detail += " Nothing is sent while HERALD_SENDING=paused. It is checked again when sending resumes."
+		remedy = sentences(remedy, "To resume sending, restart the gateways with HERALD_SENDING=on.")
+	} else if p.paused > 0 {
+		s.Detail += fmt.Sprintf(" HERALD_SENDING=paused is set on %d of %d gateways, so it needs another one that has this channel.", p.paused, p.nodes)
+	}
+
+	if remedy == "" {
 		return s
 	}
 
-	s.Detail += " Nothing is sent while HERALD_SENDING=paused. It is checked again when sending resumes."
 	if s.Reason == delivery.Queued {
 		s.Reason = "paused"
 	}
 	if s.foreseen == "" {
-		s.remedy = "To resume sending, restart the gateways with HERALD_SENDING=on."
+		s.remedy = remedy
 	}
 
 	return s

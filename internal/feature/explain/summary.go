@@ -207,7 +207,7 @@ func (m *mailbox) paused() Finding {
 	case m.channel.unserved:
 		found.Text = "No gateway has a mail server configured, so no e-mail is sent to anybody."
 		found.Advice = "Tell whoever operates Herald."
-	case m.sending.allPaused():
+	case m.sending.allPaused(), m.sending.shared:
 		found.Text = "The operator has paused all sending, so no e-mail is sent to anybody."
 	case m.channel.pause != "":
 		found.Text = "E-mail is paused for everybody: " + strings.TrimSuffix(m.channel.pause, ".") + "."
@@ -366,7 +366,7 @@ func (m *mailbox) ok() Finding {
 	}
 
 	missed := filter(m.mails, func(a Answer) bool {
-		unsent := a.email().State == Failed || slices.Contains(obstacles, a.email().Reason)
+		unsent := a.email().State == Failed || a.email().Reason == delivery.Discarded || slices.Contains(obstacles, a.email().Reason)
 		sentInstead := func(later Answer) bool {
 			return later.Group == a.Group && later.Kind == cmp.Or(a.Kind, later.Kind) && later.ID > a.ID && later.email().State == Sent
 		}

@@ -96,7 +96,7 @@ func (m *mailbox) lostText() string {
 		}
 	}
 
-	if len(m.mails) > 0 && slices.Contains([]string{verdict.Expired, delivery.LeftTopic}, m.mails[0].email().Reason) {
+	if len(m.mails) > 0 && slices.Contains([]string{verdict.Expired, delivery.LeftTopic, delivery.Discarded}, m.mails[0].email().Reason) {
 		last := skipped(recipients.Email, time.Time{}, m.mails[0].email().Reason, "")
 		return strings.Replace(last.Detail, "Not sent", "The last notification was not e-mailed", 1)
 	}

@@ -52,6 +52,7 @@ type Options struct {
 	Added  func()        // makes the other nodes call Look, without blocking; optional
 	Behind string        // the channel whose queued messages go first; optional
 	Paused bool          // this node plans checks, but makes none
+	Held   func() bool   // reports that this is so for now; optional
 
 	gather time.Duration // from the first mark of a burst to its check; default 4 s
 	hold   time.Duration // the longest that a message waits for a badge of 0; default 5 s
@@ -81,6 +82,7 @@ func New(rdb redisx.Commands, inboxes Inboxes, send Send, o Options) *Badges {
 	b := &Badges{rdb: rdb, inboxes: inboxes, send: send, o: o, lease: max(2*time.Second, 5*o.Budget)}
 	b.runner = due.New(rdb, b.dueKey, b.claim, due.Options{
 		Concurrent: concurrent, Lease: b.lease, Budget: o.Budget, Pending: 2 * time.Second, Log: o.Log, Late: late, Paused: o.Paused,
+		Held: o.Held,
 	})
 	return b
 }

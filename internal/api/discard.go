@@ -1,0 +1,151 @@
+package api
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"herald/internal/api/module"
+	"herald/internal/store/sending"
+	"herald/notify"
+)
+
+const discardExample = `; a discard is like {"workspace":"acme","kind":"assigned"}`
+
+func (d SendingDeps) discard(r module.Request) (any, error) {
+	body, err := r.CheckedBody()
+	if invalid, ok := errors.AsType[*notify.FieldError](err); ok {
+		return nil, &notify.FieldError{Problem: invalid.Problem + discardExample}
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	discard, err := parseDiscard(body)
+	if err != nil {
+		return nil, err
+	}
+
+	err = d.requireAllNodes(r.Context(), "restart every node with HERALD_SENDING=paused, recall the notifications, and restart without it")
+	if err != nil {
+		return nil, err
+	}
+
+	before, err := d.Store.Discard(r.Context(), discard)
+	switch {
+	case errors.Is(err, sending.ErrEmptyRange):
+		return nil, &notify.FieldError{Field: "since", Problem: "must be earlier than before, and than now"}
+	case errors.Is(err, sending.ErrTooMany):
+		return nil, errTooManyDiscards
+	case err != nil:
+		return nil, err
+	}
+
+	d.Tell(r.Context())
+	d.Log.Warn("e-mails and pushes are discarded", "selection", discard.Selector, "since", discard.Since, "before", before)
+
+	return map[string]int64{"before": before}, nil
+}
+
+var errTooManyDiscards = &module.Problem{
+	Status: http.StatusConflict, Code: "conflict",
+	Detail: fmt.Sprintf("there were %d different discards within %.0f days, and each is still kept; repeat one of those, or recall the notifications",
+		sending.MaxDiscards, sending.MinKept.Hours()/24),
+}
+
+// parseDiscard is strict, because a mistake would discard other messages. An error is a *notify.FieldError.
+func parseDiscard(body []byte) (d sending.Discard, _ error) {
+	given := map[string]bool{}
+
+	err := notify.Members(body, func(name string, value []byte) error {
+		var problem string
+
+		switch name {
+		case "workspace":
+			d.Workspace, problem = parseFlowName(value, notify.MaxAboutBytes)
+		case "kind":
+			d.Kind, problem = parseFlowName(value, notify.MaxKindBytes)
+		case "allWorkspaces":
+			d.AllWorkspaces, problem = parseTrue(value)
+		case "allKinds":
+			d.AllKinds, problem = parseTrue(value)
+		case "since":
+			if string(value) != "0" { // the beginning, in any unit
+				d.Since, problem = parseUnixMilli(value)
+			}
+		case "before":
+			d.Before, problem = parseUnixMilli(value)
+		default:
+			name = strings.ToValidUTF8(name[:min(len(name), 64)], "")
+			problem = "is not a known field: a discard has only workspace or allWorkspaces, kind or allKinds, since and before"
+		}
+
+		if given[name] {
+			problem = "is given twice"
+		}
+		given[name] = true
+
+		if problem != "" {
+			return &notify.FieldError{Field: name, Problem: problem}
+		}
+
+		return nil
+	})
+	if _, named := errors.AsType[*notify.FieldError](err); named {
+		return d, err
+	}
+	if err != nil {
+		return d, &notify.FieldError{Problem: "must be a JSON object" + discardExample}
+	}
+
+	for _, pair := range [][2]string{{"workspace", "allWorkspaces"}, {"kind", "allKinds"}} {
+		one, all := pair[0], pair[1]
+
+		switch {
+		case given[one] && given[all]:
+			return d, &notify.FieldError{Field: one, Problem: "cannot be combined with " + all}
+		case !given[one] && !given[all]:
+			return d, &notify.FieldError{Field: one, Problem: fmt.Sprintf(`is required: a name, or null for notifications without one; or use %q:true`, all)}
+		}
+	}
+
+	return d, nil
+}
+
+// parseFlowName returns "" for null.
+func parseFlowName(value []byte, maxBytes int) (name, problem string) {
+	if string(value) == "null" {
+		return "", ""
+	}
+
+	err := json.Unmarshal(value, &name)
+	if err != nil || name == "" || len(name) > maxBytes || strings.ContainsFunc(name, unicode.IsControl) {
+		return "", fmt.Sprintf("must be a string of 1 to %d bytes without control characters, or null for notifications without one", maxBytes)
+	}
+
+	return name, ""
+}
+
+func parseTrue(value []byte) (_ bool, problem string) {
+	if string(value) != "true" {
+		return false, "must be true, or left out"
+	}
+
+	return true, ""
+}
+
+// minUnixMilli tells milliseconds from seconds.
+const minUnixMilli = 1e12
+
+func parseUnixMilli(value []byte) (_ int64, problem string) {
+	ms, err := strconv.ParseInt(string(value), 10, 64)
+	if err != nil || ms < minUnixMilli {
+		return 0, "must be a time in Unix milliseconds, which has 13 digits"
+	}
+
+	return ms, ""
+}

@@ -1,0 +1,197 @@
+// Package sending stores the operator's pause and discards, which all nodes obey.
+//
+// Every message asks for them, so each node keeps a copy. It compares the copy's version every second, and whoever
+// changes the state has all nodes do so at once. While Redis is down, a node goes by what it last knew. One that has
+// never known sends nothing.
+package sending
+
+import (
+	"context"
+	"crypto/rand"
+	"embed"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
+)
+
+const (
+	// MaxDiscards is how many discards are stored. They do not expire, because no bound on a message's life holds
+	// through every outage.
+	MaxDiscards = 1000
+	// MinKept is the age from which a discard makes room for another.
+	MinKept = 90 * 24 * time.Hour
+
+	pollInterval = time.Second
+	// maxAge is that of a copy on which a node acts without asking Redis. Only a node that was frozen reaches it.
+	maxAge = 1500 * time.Millisecond
+)
+
+// The errors of Store.Discard.
+var (
+	ErrEmptyRange = errors.New("the discard begins after it ends")
+	ErrTooMany    = errors.New("there are too many recent discards")
+)
+
+//go:embed *.lua
+var luaFiles embed.FS
+
+var (
+	lua = &redisx.Lua{Name: "sending", Files: luaFiles, Defaults: redisx.Settings{"MOST": MaxDiscards, "KEPT": MinKept.Milliseconds()}}
+
+	pauseScript   = lua.Script("eval", "pause.lua")
+	discardScript = lua.Script("eval", "discard.lua")
+)
+
+// Store is safe for concurrent use. Its methods fail with redisx.ErrUnavailable.
+type Store struct {
+	// Static after construction.
+	rdb     redisx.Commands
+	budget  time.Duration
+	changed func(paused bool)
+
+	// key: hash; "version" → a random word that each change replaces; "paused" → "1"; Discard.field → Discard.Before.
+	key string
+
+	refreshing sync.Mutex                // held during a refresh, so that an older state replaces no newer one
+	state      atomic.Pointer[State]     // nil until a read has succeeded
+	checked    atomic.Pointer[time.Time] // when a refresh last succeeded
+	failing    atomic.Bool               // the last one has failed, so only Run waits for Redis
+}
+
+// New returns a Store. budget is the timeout of one call to Redis. changed is called when this node learns that a pause
+// has begun or ended. It must not block, and may be nil.
+func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration, changed func(paused bool)) *Store {
+	s := &Store{rdb: rdb, key: stateFamily.Key(keys), budget: budget, changed: changed}
+	s.checked.Store(new(time.Time))
+
+	return s
+}
+
+// Run keeps this node's copy current until ctx ends.
+func (s *Store) Run(ctx context.Context) {
+	for ; ctx.Err() == nil; redisx.Sleep(ctx, pollInterval) {
+		_, _ = s.Refresh(ctx) // the heartbeat reports a Redis that fails
+	}
+}
+
+// Refresh reads the state from Redis, and makes it this node's copy.
+func (s *Store) Refresh(ctx context.Context) (*State, error) {
+	s.refreshing.Lock()
+	defer s.refreshing.Unlock()
+
+	return s.refreshLocked(ctx)
+}
+
+func (s *Store) refreshLocked(ctx context.Context) (*State, error) {
+	state, err := s.read(ctx)
+	s.failing.Store(err != nil && ctx.Err() == nil)
+	if err != nil {
+		return nil, err
+	}
+
+	wasPaused := s.Paused()
+	s.state.Store(state)
+	s.checked.Store(new(time.Now()))
+
+	if state.Paused != wasPaused && s.changed != nil {
+		s.changed(state.Paused)
+	}
+
+	return state, nil
+}
+
+func (s *Store) read(ctx context.Context) (*State, error) {
+	ctx, cancel := context.WithTimeout(redisx.Unbatched(ctx), s.budget)
+	defer cancel()
+
+	version, err := s.rdb.HGet(ctx, s.key, "version").Result()
+	if err != nil && !errors.Is(err, redis.Nil) {
+		return nil, redisx.Unavailable("read the pause", err)
+	}
+
+	known := s.state.Load()
+	if known != nil && known.version == version {
+		return known, nil
+	}
+
+	fields, err := s.rdb.HGetAll(ctx, s.key).Result()
+	if err != nil {
+		return nil, redisx.Unavailable("read the pause", err)
+	}
+
+	return parseState(fields), nil
+}
+
+var errNeverRead = errors.New("no read has succeeded yet")
+
+// Current returns this node's copy. It asks Redis only if Run has not done so lately.
+func (s *Store) Current(ctx context.Context) (*State, error) {
+	if s.isStale() {
+		s.refreshing.Lock()
+		defer s.refreshing.Unlock()
+
+		if s.isStale() {
+			_, _ = s.refreshLocked(ctx)
+		}
+	}
+
+	state := s.state.Load()
+	if state == nil {
+		return nil, redisx.Unavailable("read the pause", errNeverRead)
+	}
+
+	return state, nil
+}
+
+func (s *Store) isStale() bool { return !s.failing.Load() && time.Since(*s.checked.Load()) > maxAge }
+
+// Holds reports whether this node must not send e-mail and pushes now.
+func (s *Store) Holds() bool {
+	state, err := s.Current(context.Background())
+
+	return err != nil || state.Paused
+}
+
+// Paused reports whether this node's copy has a pause. It never waits.
+func (s *Store) Paused() bool {
+	state := s.state.Load()
+
+	return state != nil && state.Paused
+}
+
+// SetPaused begins or ends the pause.
+func (s *Store) SetPaused(ctx context.Context, paused bool) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	if err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), redisx.Flag(paused)).Err(); err != nil {
+		return redisx.Unavailable("store the pause", err)
+	}
+
+	return nil
+}
+
+// Discard stores a discard, and returns its end. That is now if d.Before is 0 or later.
+func (s *Store) Discard(ctx context.Context, d Discard) (before int64, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	before, err := discardScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), d.field(), d.Since, d.Before).Int64()
+	switch {
+	case err != nil:
+		return 0, redisx.Unavailable("store a discard", err)
+	case before == 0:
+		return 0, ErrEmptyRange
+	case before < 0:
+		return 0, ErrTooMany
+	}
+
+	redisx.Sleep(ctx, time.Millisecond) // what the caller publishes next is not covered
+
+	return before, nil
+}

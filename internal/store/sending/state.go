@@ -1,0 +1,76 @@
+package sending
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"herald/notify"
+)
+
+// Selector says which flows a discard is about.
+type Selector struct {
+	Workspace     string `json:"workspace,omitempty"` // "" stands for none
+	Kind          string `json:"kind,omitempty"`      // likewise
+	AllWorkspaces bool   `json:"allWorkspaces,omitempty"`
+	AllKinds      bool   `json:"allKinds,omitempty"`
+}
+
+// Discard excuses the e-mails and pushes of the notifications that were published from Since until just before Before,
+// in Unix ms.
+type Discard struct {
+	Selector
+	Since  int64 `json:"since,omitempty"`
+	Before int64 `json:"-"`
+}
+
+// field returns the name under which Before is stored, so a repeated discard only grows.
+func (d Discard) field() string {
+	text, _ := json.Marshal(d) // strings and numbers cannot fail
+
+	return string(text)
+}
+
+// State is what the operator has decided. It never changes. The zero value holds nothing.
+type State struct {
+	Paused bool
+
+	version  string
+	discards map[Selector][]Discard
+}
+
+func parseState(fields map[string]string) *State {
+	s := &State{Paused: fields["paused"] != "", version: fields["version"], discards: map[Selector][]Discard{}}
+
+	for field, value := range fields {
+		var d Discard
+		if strings.HasPrefix(field, "{") && json.Unmarshal([]byte(field), &d) == nil {
+			d.Before, _ = strconv.ParseInt(value, 10, 64) // a damaged one covers nothing
+			s.discards[d.Selector] = append(s.discards[d.Selector], d)
+		}
+	}
+
+	return s
+}
+
+// HasDiscards reports whether Discards can be true.
+func (s *State) HasDiscards() bool { return len(s.discards) > 0 }
+
+// Discards reports whether a discard covers a notification that was published at a time, Unix ms. A locked message is
+// covered only by one that names its kind.
+func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
+	selectors := []Selector{{Workspace: l.Workspace, Kind: l.Kind}, {AllWorkspaces: true, Kind: l.Kind}}
+	if !locked {
+		selectors = append(selectors, Selector{Workspace: l.Workspace, AllKinds: true}, Selector{AllWorkspaces: true, AllKinds: true})
+	}
+
+	for _, selector := range selectors {
+		for _, d := range s.discards[selector] {
+			if d.Since <= published && published < d.Before {
+				return true
+			}
+		}
+	}
+
+	return false
+}
