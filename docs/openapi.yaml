@@ -94,6 +94,10 @@ tags:
     description: |
       Finding a user, why they did not get a notification, and repairing it. For backends. The scope
       `support` is spelled `herald:support` in a JWT.
+  - name: Sending
+    description: |
+      Seeing a flood of e-mail or pushes, and ending it. For operators. The scope `sending` is spelled
+      `herald:sending` in a JWT.
   - name: Scheduling
     description: Notifications for later. For backends, with the scope `publish`.
   - name: Topics
@@ -2195,6 +2199,148 @@ paths:
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
+  /sending:
+    get:
+      operationId: getSending
+      tags: [Sending]
+      summary: Show the pause, the queues and their largest flows
+      security:
+        - apiKey: [sending]
+        - jwt: ['herald:sending']
+        - apiKey: [timeline]
+        - jwt: [timeline]
+        - apiKey: [support]
+        - jwt: ['herald:support']
+      responses:
+        '200':
+          description: The state of all nodes
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [paused, channels]
+                properties:
+                  paused: { type: boolean, description: "The shared pause, not a node's own `HERALD_SENDING`" }
+                  channels:
+                    description: 'By name: `email`, `webpush` and `mobile`.'
+                    type: object
+                    additionalProperties: { $ref: '#/components/schemas/SendingQueue' }
+              examples:
+                example:
+                  value: { paused: false, channels: { webpush: { waiting: 0, oldestAgeMs: 0, flows: [] } } }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /sending/pause:
+    post:
+      operationId: pauseSending
+      tags: [Sending]
+      summary: Hold e-mail and pushes on all nodes
+      description: |
+        It takes effect within 2 s, outlasts restarts, and works in a full Redis. Publishing, inboxes
+        and webhooks go on.
+      security:
+        - apiKey: [sending]
+        - jwt: ['herald:sending']
+      responses:
+        '200':
+          description: Paused, also if it was before
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/PauseResult' }
+              examples:
+                paused:
+                  value: { paused: true }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/SendingConflict' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /sending/resume:
+    post:
+      operationId: resumeSending
+      tags: [Sending]
+      summary: End the pause
+      description: A node with `HERALD_SENDING=paused` stays paused, and `warnings` says so.
+      security:
+        - apiKey: [sending]
+        - jwt: ['herald:sending']
+      responses:
+        '200':
+          description: Resumed, also if there was no pause
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/PauseResult' }
+              examples:
+                resumed:
+                  value: { paused: false }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /sending/discard:
+    post:
+      operationId: discardMessages
+      tags: [Sending]
+      summary: Discard the e-mails and pushes of a workspace and kind
+      description: |
+        Skips the e-mails and pushes of the matching notifications, wherever they wait, with the reason
+        `discarded`. That includes the later copies of a running broadcast, but not what is scheduled for
+        later. It cannot be undone. Inbox items and webhooks stay, and a resend still works. Locked
+        e-mail goes out unless `kind` names its kind.
+
+        A queued message leaves its queue when its turn comes, so during a pause the queues do not shrink.
+
+        Without `before`, a second request also covers what was published since the first. To retry
+        safely, send `before`.
+      security:
+        - apiKey: [sending]
+        - jwt: ['herald:sending']
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              description: It needs either `workspace` or `allWorkspaces`, and either `kind` or `allKinds`.
+              type: object
+              additionalProperties: false
+              properties:
+                workspace: { type: [string, 'null'], minLength: 1, description: 'Exactly this one; null selects notifications without a workspace' }
+                allWorkspaces: { const: true }
+                kind: { type: [string, 'null'], minLength: 1, description: 'Exactly this one, not a prefix; null selects notifications without a kind' }
+                allKinds: { const: true }
+                since: { type: integer, minimum: 0, description: 'Only what was published at or after this time, in Unix ms' }
+                before: { type: integer, minimum: 1, description: 'Only what was published before this time, in Unix ms. By default, and at the latest, now.' }
+            examples:
+              discarded:
+                value: { workspace: acme, kind: assigned }
+      responses:
+        '200':
+          description: Discarded, also if nothing matches
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [before]
+                properties:
+                  before: { type: integer, description: 'What is published from this time on is sent as usual. Unix ms.' }
+                  warnings: { $ref: '#/components/schemas/Warnings' }
+              examples:
+                discarded:
+                  value: { before: 1764000000000 }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/SendingConflict' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
   /users/{user}/topics:
     parameters:
       - $ref: '#/components/parameters/User'
@@ -4089,7 +4235,7 @@ paths:
                       warnings: { type: integer, description: Their number in `/health/redis` }
                       sickShards: { $ref: '#/components/schemas/SickShards' }
                   sending:
-                    description: Only while this node runs with `HERALD_SENDING=paused`.
+                    description: Only after `POST /sending/pause`, or while this node runs with `HERALD_SENDING=paused`.
                     type: object
                     required: [status, detail]
                     properties:
@@ -4110,6 +4256,8 @@ paths:
                       status: { enum: [ok, failing, paused] }
                       reply: { type: string, description: "A push service's last words, masked" }
                       at: { type: string, format: date-time, description: Of the latest failure }
+                      waiting: { $ref: '#/components/schemas/QueueLength', description: Absent while the queue is empty }
+                      oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
                   webhook:
                     description: If webhooks are configured.
                     type: object
@@ -4120,6 +4268,8 @@ paths:
                       pausedUntil: { type: string, format: date-time, description: As the receiver has asked }
                       reply: { type: string, description: "The last response's status, never its body" }
                       at: { type: string, format: date-time, description: Of the latest failure }
+                      waiting: { $ref: '#/components/schemas/QueueLength', description: Absent while the queue is empty }
+                      oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
                   mobile:
                     description: If mobile apps are configured.
                     type: object
@@ -4128,6 +4278,8 @@ paths:
                       status: { enum: [ok, failing, paused] }
                       reply: { type: string, description: "The service's last words, with the app's name" }
                       at: { type: string, format: date-time, description: Of the latest failure }
+                      waiting: { $ref: '#/components/schemas/QueueLength', description: Absent while the queue is empty }
+                      oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
                       apps: { type: object, additionalProperties: { type: string }, description: Why each paused app is paused }
                   email:
                     description: If e-mail is configured.
@@ -4137,6 +4289,8 @@ paths:
                       status: { enum: [ok, failing, paused] }
                       reply: { type: string, description: "The mail server's words, with addresses masked" }
                       at: { type: string, format: date-time, description: Of the latest failure }
+                      waiting: { $ref: '#/components/schemas/QueueLength', description: Absent while the queue is empty }
+                      oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
               examples:
                 healthy:
                   value:
@@ -5411,6 +5565,13 @@ components:
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
+    SendingConflict:
+      description: |
+        `conflict`: a node of an older release is running, which would ignore this; `detail` names the
+        alternative. A discard also gets it if there are 1,000 discards from the last 90 days.
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
     NeedsConsent:
       description: '`needs_consent`: nothing was changed, because the body lacks the confirmation that `detail` names'
       content:
@@ -5944,7 +6105,7 @@ components:
             - `sent`, to at least one receiver: `sent`
             - `skipped`, or will be as things stand: `acked`, `seen`, `read`, `archived`, `muted`,
               `turned_off`, `no_receiver`, `suppressed`, `not_configured`, `left_topic`, `expired`,
-              `recalled`, `replaced`, `gone`, `cancelled`
+              `recalled`, `replaced`, `gone`, `cancelled`, `discarded`
             - `failed`: `rejected`, `receiver_gone`, `given_up`
         detail:
           type: string
@@ -5958,6 +6119,42 @@ components:
           description: The same four fields for each browser or phone, by its id.
           type: object
           additionalProperties: { $ref: '#/components/schemas/TimelineStep' }
+    SendingQueue:
+      type: object
+      required: [waiting, oldestAgeMs, flows]
+      properties:
+        waiting: { $ref: '#/components/schemas/QueueLength' }
+        oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
+        flows:
+          description: The ten largest, largest first. Their sum may be less than `waiting`.
+          type: array
+          maxItems: 10
+          items: { $ref: '#/components/schemas/Flow' }
+    QueueLength:
+      description: The messages in the channel's queue on all nodes, including retries and resends.
+      type: integer
+      minimum: 0
+    QueueAge:
+      description: How long the oldest message that waits for its turn has been due, in ms.
+      type: integer
+      minimum: 0
+    Flow:
+      description: The queued messages of one workspace and kind.
+      type: object
+      required: [workspace, kind, waiting]
+      properties:
+        workspace: { type: [string, 'null'], description: Null for notifications without one }
+        kind: { type: [string, 'null'], description: 'Null for notifications without one, and for digests' }
+        waiting: { type: integer, description: It may be an estimate }
+        digest: { const: true, description: "These are the workspace's digests, which cannot be discarded as a flow" }
+        discarded: { const: true, description: A discard covers its newest message }
+        locked: { const: true, description: "Its kind's e-mail is locked, so a discard must name the kind" }
+    PauseResult:
+      type: object
+      required: [paused]
+      properties:
+        paused: { type: boolean }
+        warnings: { $ref: '#/components/schemas/Warnings' }
     AnswerStatus:
       description: HTTP status of the last response, if there was one.
       type: integer
@@ -6680,6 +6877,7 @@ components:
             - backlog_full
             - bad_handshake
             - bad_request
+            - conflict
             - draining
             - foreign_sessions
             - header_too_large
