@@ -9,9 +9,9 @@
 // A request is retried after a network error, a timeout, a cut response, 408, 429, 502, 503, 504 and
 // idempotency_in_progress. The pause is Retry-After, plus 0.1 s that double up to 5 s, less up to half at
 // random. The call fails as soon as the next attempt would begin after [Options.RetryFor], which does not
-// end an attempt that has begun. RecallAbout and UpdateAbout add a minute to the timeout. CreateSession
-// and ResendNotification have no idempotency key, so they are retried only after a 429 or if no
-// connection was made.
+// end an attempt that has begun. RecallAbout and UpdateAbout add a minute to the timeout. CreateSession,
+// ResendNotification and a DiscardMessages without Before would have a second effect, so they are
+// retried only after a 429 or if no connection was made.
 //
 // # Large requests
 //

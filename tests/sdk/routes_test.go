@@ -25,6 +25,7 @@ func everyRoute(s *scene) {
 	failureRoutes(s, user+"-missed")
 	supportRoutes(s, user+"-support")
 	userRoutes(s, user)
+	sendingRoutes(s, user+"-flooded")
 	// `type` is another name of `kind`.
 	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
 }

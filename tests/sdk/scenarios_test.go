@@ -33,6 +33,8 @@ var scenarios = []struct {
 	{"lists are paged", paging, false},
 	{"any id fits into a path", oddNames, true},
 	{"an empty name never widens a recall, an edit or a mark", emptyNames, false},
+	{"a discard sends exactly its selection, or nothing", discardSelections, false},
+	{"a discard is retried only if that cannot widen it", discardRetries, false},
 	{"a recall for all users outlasts the timeout, and reports a missing route", slowRecalls, false},
 	{"errors are typed", typedErrors, false},
 	{"bad options are rejected without repeating them", badOptions, true},

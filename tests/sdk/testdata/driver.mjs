@@ -8,7 +8,7 @@ const ms = (seconds) => (seconds === undefined ? undefined : seconds * 1000);
 const functions = {userToken, verifyWebhook};
 const withFilter = [
   'listInbox', 'countInbox', 'getTimeline', 'getFailures', 'recallAbout', 'recallAboutForUser', 'updateAbout', 'mute', 'unmute', 'listMutes',
-  'getPreferenceOptions', 'leaveWorkspace', 'resubscribe', 'getKindStats',
+  'getPreferenceOptions', 'leaveWorkspace', 'resubscribe', 'getKindStats', 'discardMessages',
 ];
 const running = new Map();
 

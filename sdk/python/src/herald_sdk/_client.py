@@ -10,6 +10,7 @@ from urllib.parse import quote, urlencode
 
 from . import schema
 from ._chunks import MAX_MEMBERS, MAX_RECIPIENTS, chunks, distinct, pack, split
+from ._discard import OMITTED, Time, discard_body
 from ._error import HeraldError
 from ._ids import id_text
 from ._json import encode, is_text
@@ -29,9 +30,9 @@ class Herald:
     It keeps no connections, so threads and forked processes can share it.
 
     It retries network errors, timeouts, cut responses, 408, 429, 502, 503, 504 and
-    `idempotency_in_progress`. create_session and resend_notification are retried only after a 429
-    or if no connection was made. Large lists of users are sent in chunks, in order, until one
-    fails.
+    `idempotency_in_progress`. create_session, resend_notification and a discard_messages without
+    `before` are retried only after a 429 or if no connection was made. Large lists of users are
+    sent in chunks, in order, until one fails.
 
     Requests and results are dictionaries with the JSON's field names, typed in `schema`. A
     timedelta is sent as a duration, a datetime with a time zone as a time for deliverAt, an Enum as
@@ -182,6 +183,59 @@ class Herald:
         """
         query = _search({"days": days, "workspace": workspace})
         return cast(schema.KindStats, self._send("GET", _path("stats", "kinds") + query))
+
+    def get_sending(self) -> schema.Sending:
+        """Returns the pause, the queues and their largest flows.
+
+        It needs the scope sending, timeline or support.
+        """
+        return cast(schema.Sending, self._send("GET", "/sending"))
+
+    def pause_sending(self) -> schema.PauseResult:
+        """Holds e-mail and pushes on all nodes until resume_sending. It needs the scope sending."""
+        return cast(schema.PauseResult, self._send("POST", "/sending/pause"))
+
+    def resume_sending(self) -> schema.PauseResult:
+        """Ends the pause, and warns of nodes that their own setting keeps paused.
+
+        It needs the scope sending.
+        """
+        return cast(schema.PauseResult, self._send("POST", "/sending/resume"))
+
+    def discard_messages(
+        self,
+        *,
+        workspace: str | int = OMITTED,
+        no_workspace: bool = False,
+        all_workspaces: bool = False,
+        kind: str = OMITTED,
+        no_kind: bool = False,
+        all_kinds: bool = False,
+        since: Time = OMITTED,
+        before: Time = OMITTED,
+    ) -> schema.DiscardResult:
+        """Discards the unsent e-mails and pushes of the selected notifications, for good.
+
+        Inbox items and webhooks stay. It needs the scope sending, exactly one of the three
+        arguments for the workspace, and one of the three for the kind. None and "" are rejected,
+        so that a missing value cannot select something else.
+
+        Args:
+            no_workspace: Selects the notifications without a workspace.
+            kind: An exact name, not a prefix.
+            no_kind: Selects the notifications without a kind.
+            all_kinds: Selects all kinds, except for locked e-mail.
+            since: Only what was published at or after this time: Unix milliseconds, or a datetime
+                with a time zone.
+            before: Only what was published before this time; by default, and at the latest, now.
+                Without it the call is not retried once the gateway may have received it, because
+                a retry would also discard what was published meanwhile.
+        """
+        body = discard_body(
+            (workspace, no_workspace, all_workspaces), (kind, no_kind, all_kinds), since, before
+        )
+        call = Call("POST", "/sending/discard", encode(body), once="before" not in body)
+        return cast(schema.DiscardResult, self._transport.send(call))
 
     def update_notification(self, user_id: UserId, id: int, message: Any) -> None:
         """Replaces a notification's message."""

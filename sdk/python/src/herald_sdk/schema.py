@@ -620,6 +620,61 @@ class KindStats(_KindStats, total=False):
     workspaces: list[StatsWorkspace]
 
 
+class _Flow(TypedDict):
+    workspace: Optional[str]
+    kind: Optional[str]
+    waiting: int
+    """It may be an estimate."""
+
+
+class Flow(_Flow, total=False):
+    """The queued messages of one workspace and kind."""
+
+    digest: bool
+    """These are the workspace's digests, which cannot be discarded as a flow."""
+    discarded: bool
+    """A discard covers its newest message."""
+    locked: bool
+    """Its kind's e-mail is locked, so a discard must name the kind."""
+
+
+class SendingQueue(TypedDict):
+    """One channel's queue."""
+
+    waiting: int
+    """Includes retries and resends."""
+    oldestAgeMs: int
+    """How long the oldest message has been due."""
+    flows: list[Flow]
+    """The ten largest, largest first."""
+
+
+class Sending(TypedDict):
+    """What all nodes have yet to send."""
+
+    paused: bool
+    """By pause_sending, not by a node's own HERALD_SENDING."""
+    channels: dict[str, SendingQueue]
+    """By name: email, webpush and mobile."""
+
+
+class _PauseResult(TypedDict):
+    paused: bool
+
+
+class PauseResult(_PauseResult, total=False):
+    warnings: list[str]
+
+
+class _DiscardResult(TypedDict):
+    before: int
+    """What is published from this time on is sent as usual. Unix milliseconds."""
+
+
+class DiscardResult(_DiscardResult, total=False):
+    warnings: list[str]
+
+
 class MemberChange(TypedDict, total=False):
     """Adds and removes any number of a topic's members."""
 

@@ -84,6 +84,42 @@ function pack(pieces, chunkSize) {
   return batches;
 }
 
+// src/server/discard.ts
+var WORKSPACE_FIELDS = ["workspace", "noWorkspace", "allWorkspaces"];
+var KIND_FIELDS = ["kind", "noKind", "allKinds"];
+var TIME_FIELDS = ["since", "before"];
+var FIELDS = [...WORKSPACE_FIELDS, ...KIND_FIELDS, ...TIME_FIELDS];
+function discardBody(selection) {
+  if (typeof selection !== "object" || selection === null) throw invalid("the selection must be an object, such as {workspace, kind}");
+  const unknown = Object.keys(selection).find((field) => !FIELDS.includes(field));
+  if (unknown !== void 0) throw invalid(`a discard has no field ${unknown}`);
+  const given = selection;
+  const body = { ...choice(given, WORKSPACE_FIELDS), ...choice(given, KIND_FIELDS) };
+  for (const field of TIME_FIELDS) {
+    if (field in given) body[field] = milliseconds(field, given[field]);
+  }
+  return body;
+}
+function choice(given, [name, none, all]) {
+  const chosen = [name, none, all].filter((field) => field in given && given[field] !== false);
+  if (chosen.length !== 1) throw invalid(`a discard needs exactly one of ${name}, ${none} and ${all}`);
+  if (given[none] === true) return { [name]: null };
+  if (given[all] === true) return { [all]: true };
+  if (chosen[0] !== name) throw invalid(`${chosen[0]} must be true`);
+  const value = given[name];
+  const valid = typeof value === "string" || typeof value === "bigint" || Number.isSafeInteger(value);
+  if (!valid || value === "") throw invalid(`${name} must be a name; for notifications without one, use ${none}`);
+  return { [name]: String(value) };
+}
+function milliseconds(field, value) {
+  const time = value instanceof Date ? value.getTime() : value;
+  if (!Number.isSafeInteger(time)) throw invalid(`${field} must be a valid Date, or Unix milliseconds`);
+  return time;
+}
+function invalid(detail) {
+  return new HeraldError("bad_request", detail);
+}
+
 // src/server/publish.ts
 var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
 function notify(transport, chunkSize, notification, options) {
@@ -360,6 +396,30 @@ var Herald = class {
   /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
   async getKindStats({ days, workspace } = {}, options) {
     return this.#send("GET", `/stats/kinds${search({ days, workspace })}`, options);
+  }
+  /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
+  async getSending(options) {
+    return this.#send("GET", "/sending", options);
+  }
+  /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
+  async pauseSending(options) {
+    return this.#send("POST", "/sending/pause", options);
+  }
+  /** Ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope `sending`. */
+  async resumeSending(options) {
+    return this.#send("POST", "/sending/resume", options);
+  }
+  /**
+   * Discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox items and
+   * webhooks stay. It needs the scope `sending`.
+   *
+   * Without `before` it is not retried once the gateway may have received it, because a retry would also discard
+   * what was published meanwhile.
+   */
+  async discardMessages(selection, options) {
+    const body = discardBody(selection);
+    const once = !("before" in body);
+    return this.#transport.send({ method: "POST", path: "/sending/discard", body: encode(body), once, signal: options?.signal });
   }
   /** Replaces a notification's message. */
   async updateNotification(userId, id, message, options) {
@@ -696,15 +756,15 @@ async function verifyWebhook(secrets, body, headers, { toleranceSeconds = 300 } 
   if (keys.some((key) => key.length < 24)) throw new TypeError("a webhook secret must be whsec_ and the base64 of at least 24 bytes");
   if (typeof body !== "string" && typeof body?.byteLength !== "number") throw new TypeError("body must be the raw string or bytes, not parsed JSON");
   const [id, timestamp, signatures] = ["id", "timestamp", "signature"].map((name) => header(headers, `webhook-${name}`));
-  if (!id || !signatures || !/^\d{1,15}$/.test(timestamp)) throw invalid("webhook-id, webhook-timestamp or webhook-signature is missing or malformed");
-  if (!(Math.abs(Date.now() / 1e3 - Number(timestamp)) <= toleranceSeconds)) throw invalid("webhook-timestamp is too far from now");
+  if (!id || !signatures || !/^\d{1,15}$/.test(timestamp)) throw invalid2("webhook-id, webhook-timestamp or webhook-signature is missing or malformed");
+  if (!(Math.abs(Date.now() / 1e3 - Number(timestamp)) <= toleranceSeconds)) throw invalid2("webhook-timestamp is too far from now");
   const [prefix, bytes] = [utf8(`${id}.${timestamp}.`), typeof body === "string" ? utf8(body) : new Uint8Array(body)];
   const signed = new Uint8Array(prefix.length + bytes.length);
   signed.set(prefix);
   signed.set(bytes, prefix.length);
-  if (!await isSigned(signed, keys, signatures.split(" "))) throw invalid("no signature matches");
+  if (!await isSigned(signed, keys, signatures.split(" "))) throw invalid2("no signature matches");
   const event = parseObject(new TextDecoder().decode(bytes));
-  if (!event) throw invalid("the body is not a JSON object");
+  if (!event) throw invalid2("the body is not a JSON object");
   return { ...event, id };
 }
 async function isSigned(content, keys, signatures) {
@@ -719,7 +779,7 @@ function header(headers, name) {
   const value = typeof headers.get === "function" ? headers.get(name) : Object.entries(headers).find(([key]) => key.toLowerCase() === name)?.[1];
   return [value ?? ""].flat().join(" ");
 }
-var invalid = (detail) => new HeraldError("invalid_webhook", detail);
+var invalid2 = (detail) => new HeraldError("invalid_webhook", detail);
 export {
   Herald,
   HeraldError,

@@ -1,4 +1,6 @@
 import {chunks, distinct, MAX_MEMBERS, MAX_RECIPIENTS} from './chunks.js';
+import {discardBody} from './discard.js';
+import type {DiscardSelection} from './discard.js';
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
 import {notify, notifyBatch} from './publish.js';
@@ -7,7 +9,7 @@ import type {
   Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
   LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions,
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
-  ContactMatches, KindStats, Timeline, Unsubscribe, UserId, Workspace,
+  ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
 import {ALL_USERS_WAIT_MS, checkNames, thingQuery} from './things.js';
 import type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';
@@ -92,8 +94,9 @@ type Query = Record<string, string | number | bigint | boolean | readonly Name[]
  * A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError.
  *
  * It retries network errors, timeouts, cut responses, 408, 429, 502, 503, 504 and
- * `idempotency_in_progress`. `createSession` and `resendNotification` are retried only after a 429
- * or if no connection was made. Large lists of users are sent in chunks, in order, until one fails.
+ * `idempotency_in_progress`. `createSession`, `resendNotification` and a `discardMessages` without
+ * `before` are retried only after a 429 or if no connection was made. Large lists of users are sent
+ * in chunks, in order, until one fails.
  *
  * A BigInt is sent as a string; use one of the two for an id of 2^53 or more. A Set is sent as an
  * array, and a Map as an object.
@@ -154,6 +157,35 @@ export class Herald {
   /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
   async getKindStats({days, workspace}: StatsFilter = {}, options?: CallOptions): Promise<KindStats> {
     return this.#send('GET', `/stats/kinds${search({days, workspace})}`, options);
+  }
+
+  /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
+  async getSending(options?: CallOptions): Promise<Sending> {
+    return this.#send('GET', '/sending', options);
+  }
+
+  /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
+  async pauseSending(options?: CallOptions): Promise<PauseResult> {
+    return this.#send('POST', '/sending/pause', options);
+  }
+
+  /** Ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope `sending`. */
+  async resumeSending(options?: CallOptions): Promise<PauseResult> {
+    return this.#send('POST', '/sending/resume', options);
+  }
+
+  /**
+   * Discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox items and
+   * webhooks stay. It needs the scope `sending`.
+   *
+   * Without `before` it is not retried once the gateway may have received it, because a retry would also discard
+   * what was published meanwhile.
+   */
+  async discardMessages(selection: DiscardSelection, options?: CallOptions): Promise<DiscardResult> {
+    const body = discardBody(selection);
+    const once = !('before' in body);
+
+    return this.#transport.send({method: 'POST', path: '/sending/discard', body: encode(body), once, signal: options?.signal});
   }
 
   /** Replaces a notification's message. */

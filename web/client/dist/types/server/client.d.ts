@@ -1,5 +1,6 @@
+import type { DiscardSelection } from './discard.js';
 import type { NotifyOptions } from './publish.js';
-import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, KindStats, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
+import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
 import type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
 import type { CallOptions, Options } from './transport.js';
 export interface Selection {
@@ -68,8 +69,9 @@ export interface LeaveOptions {
  * A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError.
  *
  * It retries network errors, timeouts, cut responses, 408, 429, 502, 503, 504 and
- * `idempotency_in_progress`. `createSession` and `resendNotification` are retried only after a 429
- * or if no connection was made. Large lists of users are sent in chunks, in order, until one fails.
+ * `idempotency_in_progress`. `createSession`, `resendNotification` and a `discardMessages` without
+ * `before` are retried only after a 429 or if no connection was made. Large lists of users are sent
+ * in chunks, in order, until one fails.
  *
  * A BigInt is sent as a string; use one of the two for an id of 2^53 or more. A Set is sent as an
  * array, and a Map as an object.
@@ -98,6 +100,20 @@ export declare class Herald {
     exportUser(userId: UserId, options?: CallOptions): Promise<Record<string, unknown>>;
     /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
     getKindStats({ days, workspace }?: StatsFilter, options?: CallOptions): Promise<KindStats>;
+    /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
+    getSending(options?: CallOptions): Promise<Sending>;
+    /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
+    pauseSending(options?: CallOptions): Promise<PauseResult>;
+    /** Ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope `sending`. */
+    resumeSending(options?: CallOptions): Promise<PauseResult>;
+    /**
+     * Discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox items and
+     * webhooks stay. It needs the scope `sending`.
+     *
+     * Without `before` it is not retried once the gateway may have received it, because a retry would also discard
+     * what was published meanwhile.
+     */
+    discardMessages(selection: DiscardSelection, options?: CallOptions): Promise<DiscardResult>;
     /** Replaces a notification's message. */
     updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void>;
     /** Sends a notification again. It is not retried once the gateway may have received it. */

@@ -295,6 +295,44 @@ export interface KindStats {
     kinds: KindCounts[];
     workspaces?: StatsWorkspace[];
 }
+/** What all nodes have yet to send. */
+export interface Sending {
+    /** By `pauseSending`, not by a node's own HERALD_SENDING. */
+    paused: boolean;
+    /** By name: `email`, `webpush` and `mobile`. */
+    channels: Record<string, SendingQueue>;
+}
+/** One channel's queue. */
+export interface SendingQueue {
+    /** Includes retries and resends. */
+    waiting: number;
+    /** How long the oldest message has been due. */
+    oldestAgeMs: number;
+    /** The ten largest, largest first. */
+    flows: Flow[];
+}
+/** The queued messages of one workspace and kind. */
+export interface Flow {
+    workspace: string | null;
+    kind: string | null;
+    /** It may be an estimate. */
+    waiting: number;
+    /** These are the workspace's digests, which cannot be discarded as a flow. */
+    digest?: boolean;
+    /** A discard covers its newest message. */
+    discarded?: boolean;
+    /** Its kind's e-mail is locked, so a discard must name the kind. */
+    locked?: boolean;
+}
+export interface PauseResult {
+    paused: boolean;
+    warnings?: string[];
+}
+export interface DiscardResult {
+    /** What is published from this time on is sent as usual. Unix milliseconds. */
+    before: number;
+    warnings?: string[];
+}
 /** A page of the messages that have failed for good, newest first. */
 export interface FailurePage {
     failures: Failure[];
