@@ -21,6 +21,7 @@ type cli struct {
 	Tail        tailCommand        `cmd:"" reads:"api-keys*" help:"Print a user's notifications as they arrive."`
 	Token       tokenCommand       `cmd:"" reads:"jwt-*" shows:"jwt-keys*" help:"Print a JWT for a user."`
 	Explain     explainCommand     `cmd:"" shows:"admin-listen data" help:"Explain why a user did not get a notification."`
+	Sending     sendingCommand     `cmd:"" reads:"api-keys*" help:"Show, pause, resume or discard queued e-mails and pushes."`
 	Doctor      doctorCommand      `cmd:"" shows:"redis-url* data" help:"Check Redis and this machine, or a JWT."`
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
 	Backup      backupCommand      `cmd:"" shows:"data" help:"Write all data of --data to an RDB file."`
@@ -36,9 +37,8 @@ const description = `Flags:
   -h, --help       Show this help, or a command's help.
       --version    Print the version and exit.
 
-Herald is a self-hosted notification gateway that needs only Redis.
-Run "gateway" for a demo, "gateway help" for the basic settings,
-"gateway help serve" for all, and "gateway help <command>" for its arguments.`
+Herald is a self-hosted notification gateway. Run "gateway" for a demo,
+"gateway help" for the basic settings, and "gateway help serve" for all.`
 
 func main() { os.Exit(run(os.Args[1:])) }
 
@@ -56,6 +56,8 @@ func run(args []string) int {
 		return c.Send.run(cfg)
 	case "tail":
 		return c.Tail.run(cfg)
+	case "sending":
+		return c.Sending.run(cfg, standardConsole())
 	case "token":
 		return c.Token.run(cfg)
 	case "script":

@@ -23,7 +23,6 @@ import (
 type remoteFlags struct {
 	URL    string `name:"url" env:"-" placeholder:"URL" help:"The gateway: http://…, https://… or unix:/path (default: from HERALD_LISTEN, or http://127.0.0.1:3000)."`
 	APIKey string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key (default: the first suitable one of HERALD_API_KEYS, which other users cannot see)."`
-	JSON   bool   `name:"json" env:"-" help:"Print JSON, also on a terminal."`
 }
 
 // remote is a gateway that a command calls.

@@ -27,6 +27,7 @@ type sendCommand struct {
 	IdempotencyKey string         `name:"idempotency-key" env:"-" placeholder:"KEY" help:"Send only once, however often the command runs with this key."`
 	Text           bool           `name:"text" env:"-" help:"Send the message as text, even if it looks like JSON."`
 	Remote         remoteFlags    `embed:""`
+	JSON           bool           `name:"json" env:"-" help:"Print JSON, also on a terminal."`
 }
 
 // Help implements kong.HelpProvider.
@@ -60,7 +61,7 @@ func (c sendCommand) run(cfg *app.Config) int {
 	if code != 0 {
 		return code
 	}
-	if c.Remote.JSON || !onTerminal(os.Stdout) {
+	if c.JSON || !onTerminal(os.Stdout) {
 		err = printJSON(os.Stdout, receipt)
 	} else {
 		_, err = fmt.Print(receiptText(n, receipt))
@@ -159,9 +160,5 @@ func receiptText(n sdk.Notification, r sdk.Receipt) string {
 	default:
 		text = fmt.Sprintf("Sent to %s, who is offline and will find it in the inbox (id %d).", n.UserID, r.ID)
 	}
-	text = printable(text) + "\n"
-	for _, w := range r.Warnings {
-		text += "Warning: " + printable(w) + "\n"
-	}
-	return text
+	return withWarnings(text, r.Warnings)
 }

@@ -28,6 +28,7 @@ type tailCommand struct {
 	User   config.Verbatim `arg:"" help:"User id."`
 	Lines  int             `name:"lines" short:"n" env:"-" default:"10" help:"Start with this many recent notifications, from 0 to 100."`
 	Remote remoteFlags     `embed:""`
+	JSON   bool            `name:"json" env:"-" help:"Print JSON, also on a terminal."`
 }
 
 // Help implements kong.HelpProvider.
@@ -59,7 +60,7 @@ func (c tailCommand) run(cfg *app.Config) int {
 	ctx, stop := untilSignal()
 	defer stop()
 	signal.Ignore(syscall.SIGPIPE) // so that a write returns EPIPE
-	t := tail{gateway: gateway, user: c.User.Text, readable: !c.Remote.JSON && onTerminal(os.Stdout)}
+	t := tail{gateway: gateway, user: c.User.Text, readable: !c.JSON && onTerminal(os.Stdout)}
 	if err = t.start(ctx, c.Lines); err == nil {
 		err = t.follow(ctx)
 	}

@@ -59,3 +59,14 @@ type screen struct{ strings.Builder }
 func (s *screen) line(format string, a ...any) {
 	s.WriteString(printable(fmt.Sprintf(format, a...)) + "\n")
 }
+
+// withWarnings returns a line of text, and a line for each warning.
+func withWarnings(text string, warnings []string) string {
+	var s screen
+	s.line("%s", text)
+	for _, warning := range warnings {
+		s.line("Warning: %s", warning)
+	}
+
+	return s.String()
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/sdk"
+)
+
+// discard says what it will do, asks, and returns the exit code.
+func (c sendingCommand) discard(gateway remote, con console) int {
+	selection, err := c.Discard.selection(time.Now())
+	if err != nil {
+		return complain(err, 2)
+	}
+
+	state, err := callWithRetries(gateway, (*sdk.Client).GetSending)
+	if err != nil {
+		return complainOfSending(gateway, err)
+	}
+	fmt.Fprint(con.err, discardPreview(selection, state))
+
+	if !c.Discard.Yes {
+		if !con.interactive {
+			return complain(errors.New("nothing was discarded: add --yes to do it"), 2)
+		}
+		if !con.confirm("Discard them on the gateway at " + gateway.url + "?") {
+			return complain(errors.New("nothing was discarded"), 1)
+		}
+	}
+
+	result, err := gateway.patient.DiscardMessages(context.Background(), selection)
+	if err != nil {
+		code := complainOfSending(gateway, err)
+		if failure(err).Retryable {
+			fmt.Fprintln(con.err, `The discard may have been stored. "gateway sending" marks the flows that it covers.`)
+		}
+		return code
+	}
+
+	text := "Discarded the selected messages that were published before " + stamp(time.UnixMilli(result.Before)) + "."
+	if state.Paused {
+		text += ` They leave the queues after "gateway sending resume".`
+	}
+
+	return c.print(con, result, withWarnings(text, result.Warnings))
+}
+
+// discardPreview says what a discard will do.
+func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
+	workspace := choiceText("workspace", selection.Workspace, selection.NoWorkspace)
+	kind := choiceText("kind", selection.Kind, selection.NoKind)
+
+	var s screen
+	s.line("This discards the unsent e-mails and pushes of these notifications:")
+	s.line("  %s, %s", workspace, kind)
+	s.line("  published %s", periodText(selection))
+	s.line("%s", matchesText(selection, state))
+	s.line("Messages that are not due yet, or in a flow too small to be listed, are discarded too.")
+
+	if selection.AllKinds {
+		s.line("Locked e-mail still goes out, unless --kind names it.")
+	}
+	s.line("Inbox items and webhooks stay. A discard cannot be undone.")
+
+	return s.String()
+}
+
+func choiceText(label, name string, none bool) string {
+	switch {
+	case name != "":
+		return labelText(label, &name)
+	case none:
+		return labelText(label, nil)
+	default:
+		return "all " + label + "s"
+	}
+}
+
+func periodText(selection sdk.DiscardSelection) string {
+	text := "until now"
+	if selection.Before != nil {
+		text = "before " + stamp(time.UnixMilli(*selection.Before))
+	}
+	if selection.Since != nil {
+		text = "since " + stamp(time.UnixMilli(*selection.Since)) + ", " + text
+	}
+
+	return text
+}
+
+// matchesText estimates from the listed flows how many queued messages a discard covers.
+func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
+	var counts []string
+	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {
+		count := 0
+		for _, flow := range state.Channels[channel].Flows {
+			if covers(selection, channel, flow) {
+				count += flow.Waiting
+			}
+		}
+
+		if count > 0 {
+			counts = append(counts, fmt.Sprintf("%d (%s)", count, channel))
+		}
+	}
+
+	switch {
+	case len(counts) == 0:
+		return `No listed flow matches: compare the names with "gateway sending".`
+	case selection.Since != nil || selection.Before != nil:
+		return "Queued now, whenever they were published: about " + strings.Join(counts, ", ") + "."
+	default:
+		return "Queued now: about " + strings.Join(counts, ", ") + "."
+	}
+}
+
+// covers reports whether a discard applies to a flow, regardless of its times.
+func covers(selection sdk.DiscardSelection, channel string, flow sdk.Flow) bool {
+	keptByLock := flow.Locked && channel == "email" && selection.AllKinds
+	if flow.Digest || keptByLock {
+		return false
+	}
+
+	workspaceMatches := selection.AllWorkspaces || hasName(flow.Workspace, selection.Workspace)
+	kindMatches := selection.AllKinds || hasName(flow.Kind, selection.Kind)
+
+	return workspaceMatches && kindMatches
+}
+
+// hasName reports whether a flow's workspace or kind is name, where "" means none.
+func hasName(label *string, name string) bool {
+	if label == nil {
+		return name == ""
+	}
+
+	return *label == name
+}

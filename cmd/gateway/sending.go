@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"herald/internal/app"
+	"herald/sdk"
+)
+
+// sendingCommand is `gateway sending`.
+type sendingCommand struct {
+	Action string `arg:"" optional:"" default:"show" help:"show (the default), pause, resume or discard."`
+
+	Discard discardFlags `embed:""`
+	Remote  remoteFlags  `embed:""`
+	JSON    bool         `name:"json" env:"-" help:"Print JSON."`
+}
+
+// Help implements kong.HelpProvider.
+func (sendingCommand) Help() string {
+	return `Without an action it shows each queue's length and age, and its largest flows. A flow is the messages of one workspace and kind. Showing needs a key with the scope sending, timeline or support, and the other actions need the scope sending.
+
+  gateway sending pause
+  gateway sending discard --workspace acme --kind assigned --since 2h
+  gateway sending resume
+
+A pause holds e-mail and pushes on all nodes, and outlasts restarts. Resuming does not override a node's own HERALD_SENDING=paused.
+
+A discard needs one flag for the workspace and one for the kind. It first says what it will do, and then asks. It cannot be undone, but inbox items and webhooks stay, and a resend still works.`
+}
+
+// run returns the exit code: 1 if the gateway did not confirm the action or the user declined it, 2 for a bad argument.
+func (c sendingCommand) run(cfg *app.Config, con console) int {
+	scopes := []string{"sending"}
+	var act func(remote, console) int
+
+	switch c.Action {
+	case "show":
+		act = c.show
+		scopes = append(scopes, "timeline", "support")
+	case "pause":
+		act = c.pause
+	case "resume":
+		act = c.resume
+	case "discard":
+		act = c.discard
+	default:
+		return complain(fmt.Errorf("sending has no action %q: use show, pause, resume or discard", c.Action), 2)
+	}
+
+	// Otherwise "pause --workspace acme" would pause everybody.
+	if c.Action != "discard" && c.Discard != (discardFlags{}) {
+		return complain(fmt.Errorf("sending %s applies to all messages: only discard takes a workspace, a kind, a time or --yes", c.Action), 2)
+	}
+
+	gateway, err := c.Remote.open(cfg, scopes...)
+	if err != nil {
+		return complain(err, 2)
+	}
+
+	code := act(gateway, con)
+	if code == 0 {
+		fmt.Fprintf(con.err, "Asked the gateway at %s.\n", printable(gateway.url))
+	}
+
+	return code
+}
+
+func (c sendingCommand) show(gateway remote, con console) int {
+	state, err := callWithRetries(gateway, (*sdk.Client).GetSending)
+	if err != nil {
+		return complainOfSending(gateway, err)
+	}
+
+	return c.print(con, state, sendingText(state))
+}
+
+func (c sendingCommand) pause(gateway remote, con console) int {
+	result, err := callWithRetries(gateway, (*sdk.Client).PauseSending)
+	if err != nil {
+		return complainOfSending(gateway, err)
+	}
+
+	return c.print(con, result, withWarnings(pausedText, result.Warnings))
+}
+
+func (c sendingCommand) resume(gateway remote, con console) int {
+	result, err := callWithRetries(gateway, (*sdk.Client).ResumeSending)
+	if err != nil {
+		return complainOfSending(gateway, err)
+	}
+
+	return c.print(con, result, withWarnings("Sending has resumed.", result.Warnings))
+}
+
+// print writes the response or its text, and returns the exit code.
+func (c sendingCommand) print(con console, response any, text string) int {
+	var err error
+	if c.JSON {
+		err = printJSON(con.out, response)
+	} else {
+		_, err = fmt.Fprint(con.out, text)
+	}
+	if err != nil {
+		return complain(fmt.Errorf("sending %s has succeeded, but the result was not printed: %w", c.Action, err), 1)
+	}
+
+	return 0
+}
+
+// callWithRetries makes an idempotent call. It retries only once it has reached a gateway, so that a wrong address
+// fails at once.
+func callWithRetries[T any](gateway remote, call func(*sdk.Client, context.Context) (T, error)) (T, error) {
+	result, err := call(gateway.once, context.Background())
+	if err == nil || !failure(err).Retryable || gateway.unreachable(err) != "" {
+		return result, err
+	}
+
+	note("gateway: %s; retrying", failure(err).Detail)
+
+	return call(gateway.patient, context.Background())
+}
+
+// complainOfSending is remote.complain for routes that an older gateway lacks.
+func complainOfSending(gateway remote, err error) int {
+	if failure(err).Code == "not_found" {
+		text := "the gateway at " + gateway.url + " has no route /sending: check --url, or if it runs 0.8.0 or earlier, restart the nodes with HERALD_SENDING=paused"
+		return complain(errors.New(text), 1)
+	}
+
+	return gateway.complain(err)
+}
