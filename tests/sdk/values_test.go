@@ -43,12 +43,14 @@ func TestValuesOfPython(t *testing.T) {
 	expectRequests(t, `/notify {"userId":"9007199254740993","workspace":7,"message":["Hi","Hi","19.90","2026-01-31","09:30:00","paid",[1,2]]}
 /users/7/inbox/counts?workspace=Hi&kind=Hi
 /users/ana
+/sending/discard {"workspace":"9007199254740993","kind":null,"since":1769851800000}
 /broadcasts/b {"message":1}
 `, python(t), "-B", "testdata/values.py")
 }
 
 const valuesOfJavaScript = `/notify {"userId":"9007199254740993","workspace":7,"message":["1",[1,2],{"a":1}]}
 /users/9007199254740993
+/sending/discard {"workspace":"9007199254740993","kind":null,"since":1769851800000}
 /broadcasts/b {"message":1}
 `
 

@@ -37,7 +37,8 @@ var commandsPreamble = []string{
 	"- Control characters in the text of publishers and servers are printed as escapes, such as `\\x1b`.",
 	"- `send` and `tail` print readable lines on a terminal, and one JSON object per line in a pipe. They fail at once " +
 		"if no gateway is running. They read only the listen address, the API keys and `HERALD_TLS_CERT`, with which they " +
-		"use HTTPS. The certificate is verified, so you usually need `--url` with its name.",
+		"use HTTPS. The certificate is verified, so you usually need `--url` with its name. " +
+		"`sending` finds the gateway and the key in the same way.",
 	"## With a data directory",
 	"`backup`, `export`, `import`, `doctor` and `explain` use the Redis of the gateway that runs on `--data DIR`. " +
 		"If none does, they start a server for as long as they need it, and a gateway that starts meanwhile is refused. " +

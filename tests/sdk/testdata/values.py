@@ -1,13 +1,14 @@
 """Sends values that JSON lacks with the Python SDK."""
 
+import contextlib
 import sys
 import warnings
 from collections import UserString
-from datetime import date, time
+from datetime import date, datetime, time, timezone
 from decimal import Decimal
 from enum import Enum
 
-from herald_sdk import Herald, user_token
+from herald_sdk import Herald, HeraldError, user_token
 
 
 class Promise:
@@ -39,6 +40,10 @@ with warnings.catch_warnings(record=True) as caught:
     herald.erase_user(User())
     user_token("s" * 32, User())
 assert [(w.filename, ".pk" in str(w.message)) for w in caught] == [(__file__, True)] * 2, caught
+since = datetime(2026, 1, 31, 9, 30, tzinfo=timezone.utc)
+herald.discard_messages(workspace=2**53 + 1, no_kind=True, since=since)
+with contextlib.suppress(HeraldError):  # it has no time zone, so nothing is sent
+    herald.discard_messages(workspace=7, no_kind=True, since=since.replace(tzinfo=None))
 said.clear()
 herald.update_broadcast("b", 1)
 assert said == ["doubtful"], said
