@@ -42,6 +42,7 @@ info:
     | recalling or editing by `about` | any selection other than `ref`, `kind` and `workspace` |
     | recalling a notification or a broadcast | a part, such as `channel` or `event` |
     | recalling or editing a broadcast | some recipients, such as `userId`, `topic` or `except` |
+    | discarding | a selection or `workspace`, which belong in the body |
     | resubscribing | a part, such as `channel`; `workspace`, which belongs in the body |
     | these, every other `DELETE`, `inbox/state`, and changing members | `dry_run` |
 
@@ -2256,7 +2257,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
-        '409': { $ref: '#/components/responses/SendingConflict' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -2315,8 +2316,8 @@ paths:
                 allWorkspaces: { const: true }
                 kind: { type: [string, 'null'], minLength: 1, description: 'Exactly this one, not a prefix; null selects notifications without a kind' }
                 allKinds: { const: true }
-                since: { type: integer, minimum: 0, description: 'Only what was published at or after this time, in Unix ms' }
-                before: { type: integer, minimum: 1, description: 'Only what was published before this time, in Unix ms. By default, and at the latest, now.' }
+                since: { type: integer, minimum: 0, description: 'Only what was published at or after this time, in Unix ms. A time in seconds gets 400.' }
+                before: { type: integer, minimum: 1000000000000, description: 'Only what was published before this time, in Unix ms. By default, and at the latest, now.' }
             examples:
               discarded:
                 value: { workspace: acme, kind: assigned }
@@ -2337,7 +2338,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
-        '409': { $ref: '#/components/responses/SendingConflict' }
+        '409': { $ref: '#/components/responses/DiscardConflict' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -5561,14 +5562,14 @@ components:
     OutdatedNode:
       description: |
         `outdated_node`: another running node would ignore this. It occurs only during
-        [some upgrades](../CHANGELOG.md#upgrading-from-060).
+        [some upgrades](../CHANGELOG.md).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
-    SendingConflict:
+    DiscardConflict:
       description: |
-        `conflict`: a node of an older release is running, which would ignore this; `detail` names the
-        alternative. A discard also gets it if there are 1,000 discards from the last 90 days.
+        `outdated_node`: a node of an older release is running and would ignore this; `detail` says what
+        to do instead. `conflict`: there were 1,000 different discards within 90 days.
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }

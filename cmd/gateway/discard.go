@@ -100,7 +100,7 @@ func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {
 		count := 0
 		for _, flow := range state.Channels[channel].Flows {
-			if covers(selection, channel, flow) {
+			if covers(selection, flow) {
 				count += flow.Waiting
 			}
 		}
@@ -121,8 +121,8 @@ func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 }
 
 // covers reports whether a discard applies to a flow, regardless of its times.
-func covers(selection sdk.DiscardSelection, channel string, flow sdk.Flow) bool {
-	keptByLock := flow.Locked && channel == "email" && selection.AllKinds
+func covers(selection sdk.DiscardSelection, flow sdk.Flow) bool {
+	keptByLock := flow.Locked && selection.AllKinds
 	if flow.Digest || keptByLock {
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 const floodedQueues = `{"paused":true,"channels":{
-	"webpush":{"waiting":7,"oldestAgeMs":900,"flows":[{"workspace":"acme","kind":"reset","waiting":7,"locked":true}]},
+	"webpush":{"waiting":7,"oldestAgeMs":900,"flows":[{"workspace":"acme","kind":"reset","waiting":7}]},
 	"mobile":{"waiting":0,"oldestAgeMs":0,"flows":[]},
 	"email":{"waiting":2000,"oldestAgeMs":423400,"flows":[
 		{"workspace":"acme","kind":"assigned","waiting":1500,"discarded":true},
@@ -80,7 +80,7 @@ email: 2000 queued, the oldest due for 7m3s
 mobile: nothing is queued
 
 webpush: 7 queued, the oldest due for 1s
-  ████████████████████  7  workspace "acme", kind "reset" (locked)
+  ████████████████████  7  workspace "acme", kind "reset"
 `
 	if got := new(sendingRun).run(t, "").out.String(); got != want {
 		t.Errorf("it prints\n%s\nwant\n%s", got, want)

@@ -13,7 +13,7 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-var keyScopes = []string{"publish", "sessions", "online", "presence", "broadcast", "timeline", "support"}
+var keyScopes = []string{"publish", "sessions", "online", "presence", "broadcast", "timeline", "support", "sending"}
 
 func secretOfScope(scope string) string { return "0123456789abcdef-" + scope }
 
@@ -89,9 +89,10 @@ func TestSupportReachesOnlyItsRoutes(t *testing.T) {
 	t.Parallel()
 	g := startWithKeyPerScope(t, "off")
 
-	// Each has the other scope that it admits.
+	// Each has the other scopes that it admits.
 	ofSupport := map[string]string{
 		"GET /users/:user/timeline": "timeline", "GET /failures": "timeline", "POST /contacts/search": "timeline", "GET /stats/kinds": "timeline",
+		"GET /sending":                  "timeline sending",
 		"POST /users/:user/resubscribe": "publish", "POST /users/:user/notifications/:id/resend": "publish", "GET /users/:user/export": "",
 	}
 
@@ -111,7 +112,7 @@ func TestSupportReachesOnlyItsRoutes(t *testing.T) {
 			}
 		}
 
-		other, allowed := ofSupport[pattern]
+		others, allowed := ofSupport[pattern]
 		check("the key support", secretOfScope("support"), allowed)
 		check("herald:support", tokenWithScope("herald:support"), allowed)
 		check("a role called support", tokenWithScope("support"), false)
@@ -123,7 +124,7 @@ func TestSupportReachesOnlyItsRoutes(t *testing.T) {
 		check("the user's token", gatewaytest.UserToken("ana"), false)
 		check("a key without scopes", secretOfScope("all"), true)
 		for _, scope := range keyScopes {
-			check("the key "+scope, secretOfScope(scope), scope == other || scope == "support")
+			check("the key "+scope, secretOfScope(scope), slices.Contains(strings.Fields(others), scope) || scope == "support")
 		}
 	}
 }

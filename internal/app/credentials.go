@@ -14,7 +14,7 @@ import (
 )
 
 type keySettings struct {
-	APIKeys config.Entries `name:"api-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"Backends' API keys, comma-separated: name:secret[:scope+scope]. A secret has at least 16 bytes. Scopes: publish, sessions, online, presence (which also reads inboxes), broadcast, timeline, support (timeline, and resending, resubscribing and exporting); default all."`
+	APIKeys config.Entries `name:"api-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"Backends' API keys, comma-separated: name:secret[:scope+scope]. A secret has at least 16 bytes. Scopes: publish, sessions, online, presence (which also reads inboxes), broadcast, timeline, support (timeline, and resending, resubscribing and exporting), sending (pausing and discarding); default all."`
 	JWTKeys config.Entries `name:"jwt-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"JWT verification keys, comma-separated, newest first: kid=ALG:secret or kid=ALG:@file.pem. ALG is HS256, RS256, PS256 or ES256 (also 384 and 512), or EdDSA."`
 
 	apiKeys *auth.APIKeys

@@ -10,49 +10,70 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// TestSendingRoutesAdmitOnlyTheirCredentials sends valid requests, so that one that is wrongly admitted has an effect.
-// TestAdminRoutesAdmitOnlyTheirKeys has the admin listener's keys.
+const (
+	sendingWriters = "key:all key:sending jwt:herald:sending"
+	sendingReaders = sendingWriters + " key:timeline key:support jwt:timeline jwt:herald:support"
+)
+
+// sendingRequests are valid, so that an admitted one gets 200.
+var sendingRequests = []struct{ method, path, adminPath, body, admitted string }{
+	{"GET", "/sending", "/sending.json", "", sendingReaders},
+	{"POST", "/sending/pause", "/sending/pause", "", sendingWriters},
+	{"POST", "/sending/resume", "/sending/resume", "", sendingWriters},
+	{"POST", "/sending/discard", "/sending/discard", `{"workspace":"acme","kind":"assigned"}`, sendingWriters},
+}
+
 func TestSendingRoutesAdmitOnlyTheirCredentials(t *testing.T) {
 	t.Parallel()
 	g := startWithKeyPerScope(t, "off")
-	admin := *g
-	admin.URL = g.AdminURL
 
-	credentials := everyCredential(t, g)
-	const writers = "key:all key:sending jwt:herald:sending"
-	const readers = writers + " key:timeline key:support jwt:timeline jwt:herald:support"
-
-	for _, route := range []struct{ method, path, body, admitted string }{
-		{"GET", "/sending", "", readers},
-		{"POST", "/sending/pause", "", writers},
-		{"POST", "/sending/resume", "", writers},
-		{"POST", "/sending/discard", `{"workspace":"acme","kind":"assigned"}`, writers},
-	} {
-		for name, header := range credentials {
+	for name, header := range everyCredential(t, g) {
+		for _, r := range sendingRequests {
 			want := http.StatusForbidden
-			if slices.Contains(strings.Fields(route.admitted), name) {
+			if slices.Contains(strings.Fields(r.admitted), name) {
 				want = http.StatusOK
 			} else if strings.HasPrefix(name, "invalid:") {
 				want = http.StatusUnauthorized
 			}
 
-			a := g.Do(route.method, route.path, route.body, header, "Origin: "+g.URL)
+			a := g.Do(r.method, r.path, r.body, header, "Origin: "+g.URL)
 			if a.Status != want {
-				t.Errorf("%s with %s: %d %s, want %d", route.path, name, a.Status, a.Body, want)
+				t.Errorf("%s with %s: %d %s, want %d", r.path, name, a.Status, a.Body, want)
 			}
+		}
+	}
+}
 
-			// A proxy may add Authorization to another site's form, and a browser adds cookies.
-			if route.method == "POST" && !strings.HasPrefix(header, "Herald-Key:") {
-				a := admin.Do(route.method, route.path, route.body, header)
-				if a.Status != http.StatusForbidden {
-					t.Errorf("%s on the admin listener with %s: %d %s", route.path, name, a.Status, a.Body)
+// TestAdminRoutesAdmitOnlyTheirKeys adds HERALD_ADMIN_LOGIN=required.
+func TestAdminSendingRoutesAdmitOnlyTheirKeys(t *testing.T) {
+	t.Parallel()
+	g := startWithKeyPerScope(t, "off")
+	admin := *g
+	admin.URL = g.AdminURL
+
+	for name, asBearer := range everyCredential(t, g) {
+		asKey := strings.Replace(asBearer, "Authorization: Bearer ", "Herald-Key: ", 1)
+
+		for _, r := range sendingRequests {
+			isSuitableKey := strings.HasPrefix(name, "key:") && slices.Contains(strings.Fields(r.admitted), name)
+
+			for _, header := range []string{asBearer, asKey} {
+				// A proxy may add Authorization to another site's form, so it does not count in a POST.
+				want := http.StatusForbidden
+				if isSuitableKey && (header == asKey || r.method == "GET") {
+					want = http.StatusOK
+				}
+
+				a := admin.Do(r.method, r.adminPath, r.body, header)
+				if a.Status != want {
+					t.Errorf("%s with %s in %.10s: %d %s, want %d", r.adminPath, name, header, a.Status, a.Body, want)
 				}
 			}
 		}
 	}
 }
 
-// everyCredential returns header lines by name. Those that do not identify a backend's caller begin with "invalid:".
+// everyCredential returns header lines by name. Those that a backend's route does not recognize begin with "invalid:".
 func everyCredential(t *testing.T, g *apptest.Gateway) map[string]string {
 	const bearer = "Authorization: Bearer "
 
@@ -63,14 +84,13 @@ func everyCredential(t *testing.T, g *apptest.Gateway) map[string]string {
 	}
 
 	credentials := map[string]string{
-		"invalid:none":         "Accept: */*",
-		"invalid:unknown":      bearer + secretOfScope("x"),
-		"invalid:cookie":       session.Cookie(),
-		"invalid:admin-header": "Herald-Key: " + secretOfScope("all"),
-		"key:all":              bearer + secretOfScope("all"),
-		"jwt:user":             bearer + gatewaytest.UserToken("ana"),
-		"jwt:herald:sending":   bearer + tokenWithScope("herald:sending"),
-		"jwt:herald:support":   bearer + tokenWithScope("herald:support"),
+		"invalid:none":       "Accept: */*",
+		"invalid:unknown":    bearer + secretOfScope("x"),
+		"invalid:cookie":     session.Cookie(),
+		"key:all":            bearer + secretOfScope("all"),
+		"jwt:user":           bearer + gatewaytest.UserToken("ana"),
+		"jwt:herald:sending": bearer + tokenWithScope("herald:sending"),
+		"jwt:herald:support": bearer + tokenWithScope("herald:support"),
 	}
 	for _, scope := range keyScopes {
 		credentials["key:"+scope] = bearer + secretOfScope(scope)

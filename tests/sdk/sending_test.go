@@ -13,6 +13,8 @@ import (
 	"herald/internal/testing/redistest"
 )
 
+const past = 1_700_000_000_000 // Unix ms
+
 // sendingRoutes moves the scene to a gateway of its own, because a pause would hold the other scenarios' pushes.
 func sendingRoutes(s *scene, user string) {
 	s.use(redistest.Start(s.T).URL(), "HERALD_PUSH_HOSTS=127.0.0.1")
@@ -28,7 +30,6 @@ func sendingRoutes(s *scene, user string) {
 	await.True(s.T, "the push is queued", func() bool { return flows().at("0").v != nil })
 	flows().is(list{obj{"workspace": "acme", "kind": nil, "waiting": 1, "discarded": nil}})
 
-	const past = 1_700_000_000_000
 	s.ok("discardMessages", with{"allWorkspaces": true, "allKinds": true, "since": past - 1, "before": past}).is(obj{"before": past})
 	s.ok("discardMessages", with{"workspace": "acme", "noKind": true})
 	flows().is(list{obj{"workspace": "acme", "discarded": true}})
@@ -49,7 +50,7 @@ func discardSelections(s *scene) {
 		{with{"workspace": "acme", "kind": "assigned"}, obj{"workspace": "acme", "kind": "assigned"}},
 		{with{"workspace": "null", "kind": "*", "allKinds": false}, obj{"workspace": "null", "kind": "*"}},
 		{with{"noWorkspace": true, "allKinds": true}, obj{"workspace": nil, "allKinds": true}},
-		{with{"allWorkspaces": true, "noKind": true, "since": 0, "before": 5}, obj{"allWorkspaces": true, "kind": nil, "since": 0, "before": 5}},
+		{with{"allWorkspaces": true, "noKind": true, "since": 0, "before": past}, obj{"allWorkspaces": true, "kind": nil, "since": 0, "before": past}},
 	} {
 		s.stub(discarded)
 		s.ok("discardMessages", c.selection)
@@ -106,6 +107,6 @@ func discardRetries(s *scene) {
 	s.sent(2)
 
 	s.stub(problem(504, "timeout"), discarded)
-	s.ok("discardMessages", with{"workspace": "acme", "kind": "assigned", "before": 1})
+	s.ok("discardMessages", with{"workspace": "acme", "kind": "assigned", "before": past})
 	s.sent(2)
 }
