@@ -2312,12 +2312,12 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                workspace: { type: [string, 'null'], minLength: 1, description: 'Exactly this one; null selects notifications without a workspace' }
+                workspace: { type: [string, integer, 'null'], minLength: 1, description: 'Exactly this one; null selects notifications without a workspace' }
                 allWorkspaces: { const: true }
                 kind: { type: [string, 'null'], minLength: 1, description: 'Exactly this one, not a prefix; null selects notifications without a kind' }
                 allKinds: { const: true }
                 since: { type: integer, minimum: 0, description: 'Only what was published at or after this time, in Unix ms. A time in seconds gets 400.' }
-                before: { type: integer, minimum: 1000000000000, description: 'Only what was published before this time, in Unix ms. By default, and at the latest, now.' }
+                before: { type: integer, minimum: 1000000000000, exclusiveMaximum: 1000000000000000, description: 'Only what was published before this time, in Unix ms. By default, and at the latest, now.' }
             examples:
               discarded:
                 value: { workspace: acme, kind: assigned }

@@ -1,13 +1,11 @@
 package api
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"herald/internal/api/module"
 	"herald/internal/store/sending"
@@ -48,7 +46,32 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 	d.Tell(r.Context())
 	d.Log.Warn("e-mails and pushes are discarded", "selection", discard.Selector, "since", discard.Since, "before", before)
 
-	return map[string]int64{"before": before}, nil
+	view := discardView{Before: before}
+	view.Warnings = discardWarnings(discard.Selector)
+
+	return view, nil
+}
+
+type discardView struct {
+	Before int64 `json:"before"`
+	warned
+}
+
+// discardWarnings points out names that probably match nothing, because the flood would go on unnoticed.
+func discardWarnings(s sending.Selector) (warnings []string) {
+	check := func(field, allField, name string) {
+		if warning := notify.NameWarning(field, name); warning != "" {
+			warnings = append(warnings, warning)
+		}
+		if strings.HasSuffix(name, "*") {
+			warnings = append(warnings, field+" is an exact name, in which * is no wildcard; discard each one, or use "+allField)
+		}
+	}
+
+	check("workspace", "allWorkspaces", s.Workspace)
+	check("kind", "allKinds", s.Kind)
+
+	return warnings
 }
 
 var errTooManyDiscards = &module.Problem{
@@ -66,7 +89,7 @@ func parseDiscard(body []byte) (d sending.Discard, _ error) {
 
 		switch name {
 		case "workspace":
-			d.Workspace, problem = parseFlowName(value, notify.MaxAboutBytes)
+			d.Workspace, problem = parseFlowName(value, notify.MaxWorkspaceBytes)
 		case "kind":
 			d.Kind, problem = parseFlowName(value, notify.MaxKindBytes)
 		case "allWorkspaces":
@@ -74,7 +97,7 @@ func parseDiscard(body []byte) (d sending.Discard, _ error) {
 		case "allKinds":
 			d.AllKinds, problem = parseTrue(value)
 		case "since":
-			if string(value) != "0" { // the beginning, in any unit
+			if text, _ := notify.ParseUserID(value); text != "0" { // the beginning, in any unit
 				d.Since, problem = parseUnixMilli(value)
 			}
 		case "before":
@@ -116,14 +139,14 @@ func parseDiscard(body []byte) (d sending.Discard, _ error) {
 	return d, nil
 }
 
-// parseFlowName returns "" for null.
+// parseFlowName returns "" for null. An integer means its decimal string, as in a publish's workspace.
 func parseFlowName(value []byte, maxBytes int) (name, problem string) {
 	if string(value) == "null" {
 		return "", ""
 	}
 
-	err := json.Unmarshal(value, &name)
-	if err != nil || name == "" || len(name) > maxBytes || strings.ContainsFunc(name, unicode.IsControl) {
+	name, err := notify.ParseUserID(value)
+	if err != nil || len(name) > maxBytes {
 		return "", fmt.Sprintf("must be a string of 1 to %d bytes without control characters, or null for notifications without one", maxBytes)
 	}
 
@@ -138,12 +161,18 @@ func parseTrue(value []byte) (_ bool, problem string) {
 	return true, ""
 }
 
-// minUnixMilli tells milliseconds from seconds.
-const minUnixMilli = 1e12
+// These tell milliseconds from seconds and from microseconds, either of which would widen a discard.
+const (
+	minUnixMilli = 1e12
+	minUnixMicro = 1e15
+)
 
+// parseUnixMilli also takes a string of digits, and a whole number with a decimal point.
 func parseUnixMilli(value []byte) (_ int64, problem string) {
-	ms, err := strconv.ParseInt(string(value), 10, 64)
-	if err != nil || ms < minUnixMilli {
+	text, _ := notify.ParseUserID(value) // "" if it is invalid
+
+	ms, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || ms < minUnixMilli || ms >= minUnixMicro {
 		return 0, "must be a time in Unix milliseconds, which has 13 digits"
 	}
 
