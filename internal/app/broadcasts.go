@@ -11,7 +11,7 @@ import (
 )
 
 type broadcastSettings struct {
-	BroadcastBacklog int `default:"10000" help:"Maximum number of scheduled broadcasts, and of running ones; further ones get 429."`
+	BroadcastBacklog int `default:"10000" help:"Maximum number of scheduled broadcasts, and of running ones; further ones get 429. A workspace with under 1% of it may go on, up to twice this number in all."`
 }
 
 // Checks implements Checker.

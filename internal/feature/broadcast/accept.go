@@ -32,7 +32,8 @@ const MaxAnnouncements = 100
 const maxRecalled = 10_000
 
 var (
-	// ErrBacklog means that Options.Backlog broadcasts are scheduled, or for an immediate one that as many run.
+	// ErrBacklog means that Options.Backlog broadcasts are scheduled, or for an immediate one that as many run,
+	// and that the workspace's share has no room either (share.go).
 	ErrBacklog = errors.New("too many broadcasts are scheduled or running")
 	// ErrAnnouncements means that MaxAnnouncements broadcasts to everyone have not ended yet.
 	ErrAnnouncements = fmt.Errorf("%d broadcasts to everyone have not reached the end of their ttl: recall some", MaxAnnouncements)
@@ -72,7 +73,7 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		return "", false, err
 	}
 
-	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem}
+	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem, workspace: d.Workspace}
 	if d.About != "" && (!d.Ephemeral || when.Scheduled()) {
 		entry := things.Entry{Thing: d.Labels().Thing(), BroadcastID: req.id, Ref: d.Ref, At: things.Due(when)}
 		if b.broker.Single() {
@@ -86,12 +87,12 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		req.firstPage = b.readSinglePage(ctx, to)
 	}
 
-	verdict, reply, err := b.store(ctx, req)
+	verdict, reply, err := b.storeWithinShare(ctx, req)
 	if verdict == "live" {
 		b.live.changes.Add(1) // nodes are not told of scheduled ones
 		if err = b.refresh(ctx); err == nil {
 			req.exempt = b.exempt(when)
-			verdict, reply, err = b.store(ctx, req)
+			verdict, reply, err = b.storeWithinShare(ctx, req)
 		}
 	}
 	switch {
@@ -124,6 +125,11 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 	return reply[0], replayed, b.broker.AwaitReplicas(ctx, Slot())
 }
 
+// Accepted reports whether Accept would replay the request with this idempotency key.
+func (b *Broadcasts) Accepted(ctx context.Context, idem broker.Idempotency) bool {
+	return b.broker.Recorded(ctx, idem, tag)
+}
+
 // exempt returns how many of the known announcements do not count against a new one.
 func (b *Broadcasts) exempt(when notify.When) int {
 	var recalled, scheduled int
@@ -146,6 +152,11 @@ type acceptance struct {
 	when      notify.When
 	idem      broker.Idempotency
 	exempt    int
+
+	// For a full backlog.
+	workspace string
+	known     []string // ids of the workspace's jobs
+	complete  bool     // known lacks none but the newest
 }
 
 // store runs accept.lua, once more if it came too late: Redis's clock may have stepped.
@@ -171,8 +182,9 @@ func (b *Broadcasts) store(ctx context.Context, req acceptance) (verdict string,
 	for range 2 {
 		deadline := b.now() + b.o.Budget.Milliseconds()
 		args := []any{req.id, deadline, req.idem.Print, due, req.exempt, len(req.firstPage)}
+		share := []any{req.workspace, strings.Join(req.known, " "), req.complete}
 
-		verdict, reply, err = b.eval(ctx, acceptScript, keys, slices.Concat(args, listing, req.fields, req.firstPage)...)
+		verdict, reply, err = b.eval(ctx, acceptScript, keys, slices.Concat(args, listing, share, req.fields, req.firstPage)...)
 		if verdict != "late" {
 			break
 		}

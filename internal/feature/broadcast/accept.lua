@@ -11,17 +11,19 @@
 --       6 how many of the last arguments are the fields and values of a job's first page; they are stored only
 --         with a lease
 --       7 to 9 workspace, member and fraction for the thing (things/lists.lua), or ''
+--       10 to 12 its workspace, the known ids and '1' if they are complete, for share.lua
 --       then the fields and values of its record, beginning with mode, audience, draft, message and topics
--- Returns 'accepted' or 'replay' with the id and when it is due, or else 'late', 'mismatch', 'backlog' or
--- 'live'. A job with a first page that waits for no other is leased to the caller, and the token follows.
+-- Returns 'accepted' or 'replay' with the id and when it is due, or else 'late', 'mismatch', 'backlog',
+-- 'live', or 'full' with the id and place of a job that the caller's census must have.
+-- A job with a first page that waits for no other is leased to the caller, and the token follows.
 
---#include queue.lua things/lists.lua
+--#include queue.lua share.lua things/lists.lua
 --#settings KEEP TOPICS EVERYONE KEY_LIFE BACKLOG MAX_LIVE LEASE
 
 local deadline, fingerprint, when = ARGV[2] + 0, ARGV[3], ARGV[4]
 local pageFields, hasThing = ARGV[6] + 0, ARGV[8] ~= ''
 local record = KEYS[hasThing and 12 or 10]
-local mode, audience, draft, message, topics = ARGV[11], ARGV[13], ARGV[15], ARGV[17], ARGV[19]
+local mode, audience, draft, message, topics = ARGV[14], ARGV[16], ARGV[18], ARGV[20], ARGV[22]
 
 if now > deadline then
   return reply('late')
@@ -35,11 +37,15 @@ local delay = string.match(when, '^%+(%d+)')
 local at = digits(delay and now + delay or when ~= '' and math.max(now, when + 0) or now)
 local stored = when ~= '' or mode == TOPICS or mode == EVERYONE
 local running = when == '' and mode == TOPICS and { topics = topics, place = nextPlace() }
-if when ~= '' and redis.call('ZCOUNT', open, 0, 0) >= BACKLOG then
-  return reply('backlog')
-elseif running and tonumber(running.place, 10) > BACKLOG and redis.call('ZCOUNT', open, 1, '+inf') >= BACKLOG then
-  return reply('backlog')
-elseif mode == EVERYONE and redis.call('ZCOUNT', live, digits(now + 1), '+inf') - ARGV[5] >= MAX_LIVE then
+if when ~= '' or (running and tonumber(running.place, 10) > BACKLOG) then
+  local low, high = running and 1 or 0, running and '+inf' or 0
+  local size = redis.call('ZCOUNT', open, low, high)
+  local rejection = size >= BACKLOG and checkShare(low, high, size, ARGV[10], ARGV[11], ARGV[12] == '1')
+  if rejection then
+    return rejection
+  end
+end
+if mode == EVERYONE and redis.call('ZCOUNT', live, digits(now + 1), '+inf') - ARGV[5] >= MAX_LIVE then
   return reply('live')
 end
 
@@ -52,9 +58,9 @@ if hasThing then
   joinThing(KEYS[10], KEYS[11], ARGV[7], ARGV[8], scoreFor(at + 0), ARGV[9])
 end
 if running then
-  redis.call('HSET', job, 'at', at, 'begun', at, 'place', running.place, unpack(ARGV, 10, lastField))
+  redis.call('HSET', job, 'at', at, 'begun', at, 'place', running.place, unpack(ARGV, 13, lastField))
 elseif stored then
-  redis.call('HSET', job, 'at', at, unpack(ARGV, 10, lastField))
+  redis.call('HSET', job, 'at', at, unpack(ARGV, 13, lastField))
 end
 if stored and string.find(audience, '"except":[', 1, true) then
   list(excepting, at + KEEP)

@@ -59,7 +59,7 @@ type Options struct {
 	Keys    redisx.Keyspace
 	Budget  time.Duration // timeout of one call to Redis; default 400 ms
 	KeyLife time.Duration // of idempotency records; default 24 h
-	Backlog int           // most broadcasts that are scheduled, and most that run; default 10,000
+	Backlog int           // most broadcasts that are scheduled, and most that run, but see share.go; default 10,000
 	Lease   time.Duration // after which another node continues a job; default 5 s
 	Log     *slog.Logger  // default: discarded
 
@@ -96,6 +96,7 @@ type Broadcasts struct {
 	memory     memory
 	live       announcements
 	adoption   adoption
+	censuses   censuses
 	audiences  recent.Map[string, *record] // see readAudience
 	failures   redisx.Throttle             // of log lines
 	counts     counts

@@ -32,7 +32,7 @@ func settings(o Options, retention time.Duration) redisx.Settings {
 	return redisx.Settings{
 		"KEEP": (retention + time.Hour).Milliseconds(), "KEY_LIFE": o.KeyLife.Milliseconds(), "LEASE": o.Lease.Milliseconds(),
 		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "MAX_FINISHED": maxFinished, "CHANNEL": channel(o.Keys),
-		"TOPICS": modeTopics, "EVERYONE": modeEveryone,
+		"TOPICS": modeTopics, "EVERYONE": modeEveryone, "SHARES": shares, "OVERLAP": overlap,
 	}
 }
 
