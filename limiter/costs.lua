@@ -3,7 +3,8 @@
 -- KEYS  1 the window's key
 -- ARGV  1 limit
 --       2 window, µs
---       3 costs in order of arrival, comma-separated: "1", "1,20,1"; a cost of 0 looks without counting
+--       3 costs in order of arrival, comma-separated: "1", "1,20,1"; a cost of 0 looks without counting,
+--         and "-20" gets the wait of 20 without counting
 --       with BLOCKS, to return and reserve permits (ledger.lua):
 --       4 returned blocks, comma-separated: <id>:<permits spent>
 --       5, 6 the id of a new block, and the most permits that it should have
@@ -34,8 +35,10 @@ end
 local waits = {} -- equal needs are looked up once
 local reply, size = { clock }, 1
 local reset = w.oldest and w.oldest + window - w.now
-for text in string.gmatch(costs, '%d+') do
+for text in string.gmatch(costs, '[^,]+') do
   local cost, delay = text == '1' and 1 or text + 0, 0
+  local counted = cost
+  if cost < 0 then cost, counted = -cost, 0 end
   if cost > limit then
     delay = window
   elseif cost > 0 and held + cost > limit then
@@ -43,7 +46,7 @@ for text in string.gmatch(costs, '%d+') do
     waits[need] = waits[need] or wait(key, window, w, need)
     delay = waits[need]
   else
-    held, admitted = held + cost, admitted + cost
+    held, admitted = held + counted, admitted + counted
   end
   reply[size + 1] = delay
   reply[size + 2] = held < limit and limit - held or 0

@@ -22,8 +22,9 @@ type Decision struct {
 	// which only the reset header uses; it decides nothing.
 	Now time.Time
 
-	cause   error // of FailedOpen
-	counted int   // in memory, for Refund
+	cause    error // of FailedOpen
+	counted  int   // in memory, for Refund
+	reserved int   // for Cancel
 }
 
 // RetrySeconds is RetryAfter for a Retry-After header (RFC 9110, 10.2.3): whole

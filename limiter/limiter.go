@@ -171,14 +171,16 @@ func (l *Limiter) CountFailedOpen(d Decision) {
 	}
 }
 
-func (l *Limiter) decide(caller context.Context, key string, n int) Decision {
+// decide asks Redis. A negative cost is only checked.
+func (l *Limiter) decide(caller context.Context, key string, cost int) Decision {
+	n := abs(cost)
 	ctx, cancel := context.WithTimeout(caller, l.budget)
 	defer cancel()
 	outage := l.window.outageOf(ctx, key)
 	if outage.skip() {
 		return l.failOpen(n, errOutage)
 	}
-	r, err := l.ask(ctx, key, n)
+	r, err := l.ask(ctx, key, cost)
 	if caller.Err() == nil {
 		outage.asked(err)
 	}

@@ -56,7 +56,7 @@ func newMemory(limit Limit) *memory {
 	}
 }
 
-// ask decides on a cost of 0 or more as costs.lua does, and counts it if it is admitted.
+// ask decides on a cost as costs.lua does, and counts it if it is admitted. A negative one is only checked.
 func (m *memory) ask(subject string, cost int) verdict {
 	key := maphash.String(m.seed, subject)
 
@@ -72,9 +72,9 @@ func (m *memory) ask(subject string, cost int) verdict {
 	}
 	w.dropUntil(now - m.limit.Per)
 
-	excess := w.held() + cost - m.limit.N
+	excess := w.held() + abs(cost) - m.limit.N
 	switch {
-	case cost > m.limit.N:
+	case abs(cost) > m.limit.N:
 		v.wait = m.limit.Per
 	case excess > 0:
 		v.wait = w.timeOf(excess) + m.limit.Per - now

@@ -16,6 +16,7 @@ var (
 	windowScript = lua.Script("limit", "costs.lua")
 	ledgerScript = windowScript.Variant("blocks", redisx.Settings{"BLOCKS": true, "LIFE": 505_000})
 	eachScript   = lua.Script("limit", "each.lua")
+	cancelScript = lua.Script("limit", "cancel.lua")
 	admitScript  = lua.Script("limit", "admit.lua") // part of another package's script
 )
 

@@ -1,0 +1,75 @@
+package limiter
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// A request that needs room in several windows cannot get it in one step, because on a Cluster they are in different
+// slots. It reserves its cost in each, and cancels the reservations if one is denied. Until then they can deny other
+// requests, so call Check first where a denial is likely.
+
+// Check decides on a cost as Allow does, but counts it neither in the window nor in Stats.
+func (l *Limiter) Check(ctx context.Context, subject string, n int) Decision {
+	return l.decideExactly(ctx, subject, -max(n, 0))
+}
+
+// Reserve is Allow for a cost that Cancel can take back. The decision is not in Stats before Count.
+func (l *Limiter) Reserve(ctx context.Context, subject string, n int) Decision {
+	n = max(n, 0)
+
+	d := l.decideExactly(ctx, subject, n)
+	if d.Allowed && !d.FailedOpen && !l.limit.Off() {
+		d.reserved = n
+	}
+
+	return d
+}
+
+// decideExactly decides without permits. A negative cost is only checked, as in costs.lua.
+func (l *Limiter) decideExactly(ctx context.Context, subject string, cost int) Decision {
+	switch {
+	case l.limit.Off():
+		return Decision{Allowed: true}
+	case l.memory != nil:
+		return l.decision(abs(cost), l.memory.ask(subject, cost))
+	default:
+		return l.decide(ctx, l.Key(subject), cost)
+	}
+}
+
+func abs(n int) int { return max(n, -n) }
+
+// Cancel takes back what Reserve has counted for the subject. Call it at most once for a decision, and soon: the cost
+// stays in a window in Redis that has got 1,000 entries since. It also stays after an error.
+func (l *Limiter) Cancel(ctx context.Context, subject string, d Decision) error {
+	if d.reserved == 0 {
+		return nil
+	}
+
+	if l.memory != nil {
+		l.memory.refund(subject, d.Now, d.reserved)
+		return nil
+	}
+
+	return l.cancelInRedis(ctx, l.Key(subject), d.Now, d.reserved)
+}
+
+func (l *Limiter) cancelInRedis(ctx context.Context, key string, admitted time.Time, cost int) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.budget)
+	defer cancel()
+
+	err := cancelScript.Run(ctx, l.window.rdb, []string{key}, admitted.UnixMicro(), cost).Err()
+	if err != nil {
+		return fmt.Errorf("cancel reservation: %w", err)
+	}
+
+	return nil
+}
+
+// Count adds a decision of Check or Reserve to Stats, and logs one that failed open.
+func (l *Limiter) Count(d Decision) {
+	l.count(d)
+	l.CountFailedOpen(d)
+}
