@@ -74,6 +74,10 @@ info:
     | `POST /inbox/state` | one more per 16 ids |
     | a frame that needs no Redis, such as `ping` | nothing |
 
+    `HERALD_WORKSPACE_LIMIT` counts the same costs for each workspace. If one workspace of a batch is
+    over it, the whole batch gets 429. A retry of a request that has succeeded passes it. The headers
+    describe the key's limit, unless a request is larger than a workspace's whole limit.
+
     A resume over the limit slows down, and waiting `read` frames are merged. A node serves four
     requests per inbox at a time; others wait for up to 2 s and then get 429. `HERALD_CONNECT_RATE`
     allows bursts of a tenth of a second, and spreads the retry times of rejected clients.
@@ -141,7 +145,9 @@ paths:
         them. Only on a Redis Cluster may it fail for some; their results say so.
 
         With `topics` or `everyone` it is a [broadcast](audiences.md#topics), which needs the scope
-        `broadcast` instead. It may also get 429 `backlog_full`.
+        `broadcast` instead. It may also get 429 `backlog_full`. A full `HERALD_BROADCAST_BACKLOG`
+        still accepts from a workspace that has under 1% of it, up to twice the backlog in all.
+        Broadcasts without a workspace count as one more workspace.
 
         A broadcast cannot use `wait=ack`. An empty topic gets a warning, and so does an
         announcement without `ttl` that would last over 30 days. A scheduled job reads the members
@@ -5647,7 +5653,9 @@ components:
                 detail: this Idempotency-Key was already used with a different request
                 error: idempotency_mismatch
     RateLimited:
-      description: '`rate_limited`: over a [limit](protocol.md#rate-limits)'
+      description: |
+        `rate_limited`: over a [limit](protocol.md#rate-limits). `detail` names its setting, and for
+        `HERALD_WORKSPACE_LIMIT` the workspace.
       headers:
         Retry-After:
           description: |

@@ -3,6 +3,7 @@ package publishing
 import (
 	"context"
 
+	"herald/broker"
 	"herald/notify"
 )
 
@@ -36,6 +37,18 @@ func (p *Publisher) advisor() advisor {
 	return defaults{p}
 }
 
+// acceptor is also offered by broadcast.Broadcasts: whether a request is a retry.
+type acceptor interface {
+	Accepted(ctx context.Context, idem broker.Idempotency) bool
+}
+
+func (p *Publisher) acceptor() acceptor {
+	if a, ok := p.Broadcasts.(acceptor); ok {
+		return a
+	}
+	return defaults{p}
+}
+
 // defaults stands in for the optional methods.
 type defaults struct{ p *Publisher }
 
@@ -45,5 +58,6 @@ func (d defaults) Apply(ctx context.Context, drafts []notify.Draft) []bool {
 }
 
 func (defaults) Forget(context.Context, string) error                               { return nil }
+func (defaults) Accepted(context.Context, broker.Idempotency) bool                  { return false }
 func (defaults) Overloaded() bool                                                   { return false }
 func (defaults) Warnings(context.Context, *notify.Draft, *notify.Audience) []string { return nil }

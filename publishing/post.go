@@ -9,9 +9,9 @@ import (
 )
 
 // The fast path for publishes serves a Cluster if the limit is off or high enough for blocks. A request with a key
-// to bind, or a fallback or expiry to plan, goes back to the router. One that finds no local permit, or that Redis
-// redirects, continues on the ordinary path in a goroutine, so neither the event loop nor the rest of its batch
-// waits.
+// to bind, or a fallback or expiry to plan, goes back to the router. One that finds no local permit, needs a
+// workspace's window in Redis, or that Redis redirects, continues on the ordinary path in a goroutine, so neither the
+// event loop nor the rest of its batch waits.
 
 // Postable reports whether a request can be passed to Post. That is a Plain one, or on a Redis Cluster one
 // that usually needs only its user's shard: the limit is off or has Permits, and there is no key to
@@ -32,6 +32,9 @@ func (p *Publisher) Post(client string, r *Request, answered func(out Outcome, e
 
 	var permit broker.Admission
 	ok := !p.needsAllNodes(r) || p.Nodes.Open()
+	if ok && p.needsReservation(r) {
+		ok = p.reserveAtOnce(client, r)
+	}
 	if ok {
 		permit, ok = p.permit(key)
 	}

@@ -1,6 +1,6 @@
 // Package publishing takes a notification from a publisher to its receipt, in the same
-// order for every entrance: the publisher's limit, the recipients' preferences, then the
-// schedule or the broker. It does not depend on HTTP.
+// order for every entrance: the workspaces' limits, the publisher's, the recipients' preferences,
+// then the schedule or the broker. It does not depend on HTTP.
 //
 // A request is accepted as a whole or refused as a whole. After ErrUnavailable
 // nothing of it is delivered, unless Redis's reply was lost or too few replicas
@@ -33,7 +33,7 @@ import (
 )
 
 // ErrDenied means that the publisher's limit refused the request. Outcome.Decision says
-// when to retry.
+// when to retry, unless the error is a *WorkspaceError.
 var ErrDenied = errors.New("publishing: the publisher's rate limit was exceeded")
 
 // Recipients sets Skip and Quiet of drafts as their recipients want. It leaves a draft
@@ -67,8 +67,12 @@ type Publisher struct {
 	Permits     *permits.Pool                             // the pool that is attached to Limit; nil: there is none
 	Nodes       Nodes                                     // nil: all nodes are of this release
 
-	checks []*channelCheck // set by WarnVia
-	direct *atomic.Uint64  // set by Copier; counts the requests that are no broadcasts
+	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.
+	WorkspaceLimit *limiter.Limiter
+
+	denials *denials        // set by LogDenials
+	checks  []*channelCheck // set by WarnVia
+	direct  *atomic.Uint64  // set by Copier; counts the requests that are no broadcasts
 }
 
 // Receipt is the result for one recipient of one notification.
@@ -107,14 +111,22 @@ func (p *Publisher) finish(client string, r *Request, out Outcome, err error) {
 		p.Limit.CountFailedOpen(out.Decision)
 	} else if errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, redisx.ErrOverloaded) {
 		p.Limit.Refund(client, out.Decision)
+	} else if errors.Is(err, ErrDenied) {
+		p.denials.record(client, out, err)
 	}
 
+	p.settleReservations(r, err)
 	p.rememberFailure(client, r, err)
 }
 
 func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Outcome, error) {
 	if p.needsAllNodes(r) {
 		r.Refused = p.Nodes.Check(ctx)
+	}
+	if p.needsReservation(r) {
+		if out, err := p.admitToWorkspaces(ctx, client, r); err != nil {
+			return out, err
+		}
 	}
 	if p.Plain(r) {
 		return p.publishAdmitted(ctx, client, r)

@@ -27,7 +27,8 @@ type Request struct {
 	whens     []notify.When  // of the drafts
 	scheduled int            // drafts that are for later
 
-	job broker.Job // of a plain request
+	job      broker.Job // of a plain request
+	reserved []charge   // in the limits of its workspaces, until it has ended
 }
 
 // Reset makes r a new request with the same Render, and keeps its memory. Nothing of the earlier one

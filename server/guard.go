@@ -11,6 +11,7 @@ import (
 	"herald/internal/base/input"
 	"herald/limiter"
 	"herald/notify"
+	"herald/publishing"
 )
 
 // publisher admits backends whose API key or JWT has one of the scopes.
@@ -45,13 +46,38 @@ func (s *Server) limit(c *fiber.Ctx, l *limiter.Limiter, subject string, cost in
 
 // limited sets a limit's headers. It returns a 429 problem if the limit refuses.
 func (s *Server) limited(c *fiber.Ctx, d limiter.Decision) error {
-	for name, value := range d.Headers() {
-		c.Set(name, value)
-	}
+	setLimitHeaders(c, d)
 	if d.Allowed {
 		return nil
 	}
 
+	return rateLimited(d)
+}
+
+// workspaceLimited returns the 429 problem of a workspace's limit. The headers are those of the key's limit, as in
+// every response to a publish, unless the request can never pass: the SDKs give up if it has more recipients than
+// X-RateLimit-Limit, which a batch for several workspaces may well have.
+func workspaceLimited(c *fiber.Ctx, key limiter.Decision, over *publishing.WorkspaceError) error {
+	if over.Decision.TooCostly {
+		setLimitHeaders(c, over.Decision)
+	} else {
+		setLimitHeaders(c, key)
+	}
+
+	p := rateLimited(over.Decision)
+	p.detail = "workspace " + over.Workspace + ": " + p.detail
+
+	return p
+}
+
+func setLimitHeaders(c *fiber.Ctx, d limiter.Decision) {
+	for name, value := range d.Headers() {
+		c.Set(name, value)
+	}
+}
+
+// rateLimited returns the problem of a denial.
+func rateLimited(d limiter.Decision) *problem {
 	p := &problem{status: 429, code: "rate_limited", detail: "too many requests", retryAfter: d.RetrySeconds()}
 	if d.TooCostly { // only a publish costs more than one
 		p.detail = fmt.Sprintf("this request is larger than the rate limit allows at once: split it into requests of at most %d recipients", d.Limit.N)
@@ -67,6 +93,7 @@ func (s *Server) limited(c *fiber.Ctx, d limiter.Decision) error {
 // limitSettings are the settings of the limits, by their scope.
 var limitSettings = map[string]string{
 	"publish": "HERALD_PUBLISH_LIMIT", "connect": "HERALD_CONNECT_LIMIT", "user-connect": "HERALD_USER_CONNECT_LIMIT",
+	"workspace": "HERALD_WORKSPACE_LIMIT",
 }
 
 // cors lets the pages of allowed sites read the answers (WHATWG Fetch, 3.3). It refuses

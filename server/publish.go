@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"time"
@@ -119,6 +120,12 @@ func (s *Server) publish(c *fiber.Ctx, r *publishing.Request, wait time.Duration
 
 // published sets the headers of the answer to a publish. It returns the error to answer with.
 func (s *Server) published(c *fiber.Ctx, out publishing.Outcome, err error) error {
+	if errors.Is(err, publishing.ErrDenied) {
+		var over *publishing.WorkspaceError
+		if errors.As(err, &over) {
+			return workspaceLimited(c, out.Decision, over)
+		}
+	}
 	if err := s.limited(c, out.Decision); err != nil {
 		return err
 	}

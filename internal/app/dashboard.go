@@ -10,7 +10,7 @@ func dashboard(g *Gateway) module.Module {
 	l := g.limits
 	g.admin = admin.New(admin.Deps{
 		Server: g.server, Hub: g.hub, Broker: g.broker, Members: g.members, Warning: g.warning.Load,
-		Limits: map[string]admin.Limit{"publish": l.publishes, "connect": l.refused, "user-connect": l.connects, "connect-rate": l.rate},
+		Limits: map[string]admin.Limit{"publish": l.publishes, "workspace": l.workspaces, "connect": l.refused, "user-connect": l.connects, "connect-rate": l.rate},
 		Redis:  g.sampler, RedisCalls: g.connector.Calls, Latency: g.latency, Explainer: g.explainer,
 		Broadcasts: g.broadcasts, Fallback: g.fallback, Webhooks: g.webhooks, Modules: g.modules, Auth: g.credentials.auth,
 		Refusals: l.refused, Handle: g.server.HandleAdmin,

@@ -23,6 +23,8 @@ func publisher(g *Gateway) module.Module {
 		return idempotent.New(g.commands, client, idempotent.Options{Lease: idempotencyLease, Keep: g.recordLife(), Budget: g.budget, Prefix: g.keys.Prefix})
 	}}
 	p.Permits = g.limits.permits
+	p.WorkspaceLimit = g.limits.workspaces
+	p.LogDenials(g.log)
 	if g.directory != nil { // never an interface that holds nil
 		p.Recipients = g.directory
 	}

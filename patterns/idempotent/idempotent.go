@@ -180,6 +180,23 @@ func (p *Processor) Result(ctx context.Context, key string) ([]byte, error) {
 	return result, nil
 }
 
+// Claimed reports whether an attempt at the key has begun with this print, whatever became of it. It writes nothing,
+// and fails with ErrUnavailable.
+func (p *Processor) Claimed(ctx context.Context, key, print string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, p.o.Budget)
+	defer cancel()
+
+	stored, err := p.rdb.HGet(ctx, p.recordKey(key), "print").Result()
+	if errors.Is(err, redis.Nil) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("claimed: %w: %w", ErrUnavailable, err)
+	}
+
+	return stored == print, nil
+}
+
 func (p *Processor) claim(ctx context.Context, key, print string) (verdict, value string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.o.Budget)
 	defer cancel()

@@ -58,7 +58,7 @@ var (
 	descFollowed      = desc("subscribed_users", "Users whose channels this node subscribes to; 0 while Redis sends it all messages.")
 	descSharded       = desc("routing_sharded", "1 while this node announces on sharded channels of the Redis Cluster, 0 while it announces to all servers.")
 	descSick          = desc("sick_shards", "Primaries of the Redis Cluster that do not serve their users, or that this node does not hear.")
-	descLimited       = desc("limiter_decisions_total", "Decisions of the rate limiters. connect: refused credentials, by address; user-connect: connects, by user; connect-rate: connects of this node.", "scope", "decision")
+	descLimited       = desc("limiter_decisions_total", "Decisions of the rate limiters. workspace: publishes that name one; connect: refused credentials, by address; user-connect: connects, by user; connect-rate: connects of this node.", "scope", "decision")
 	descRefused       = desc("http_refused_total", "Requests answered with an error, by status.", "status")
 	descTickets       = desc("tickets_total", "Connects with a resume ticket. After refused the client's credentials decide.", "result")
 	descCookies       = desc("session_cookies_refused_total", "Requests whose session cookie proved no user, by reason: signature, malformed, no_user or ended.", "reason")

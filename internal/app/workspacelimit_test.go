@@ -1,0 +1,92 @@
+package app_test
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+
+	"herald/internal/testing/apptest"
+	"herald/internal/testing/redistest"
+)
+
+func TestWorkspaceLimitCoversEveryWayToPublish(t *testing.T) {
+	t.Parallel()
+
+	// W stands for the name of the way, which is its workspace and its first user.
+	ways := map[string]struct {
+		path, body string
+		cost       int
+	}{
+		"single":    {"/notify", `{"userId":"W","workspace":"W","message":1}`, 1},
+		"many":      {"/notify", `{"userIds":["W","b"],"workspace":"W","message":1}`, 2},
+		"scheduled": {"/notify", `{"userIds":["W","b"],"workspace":"W","message":1,"delay":600}`, 2},
+		"broadcast": {"/notify", `{"topics":["t"],"workspace":"W","message":1}`, 1},
+		"batch":     {"/notify/batch", `{"notifications":[{"userId":"W","workspace":"W","message":1},{"userId":"b","workspace":"W","message":1}]}`, 2},
+		"mixed":     {"/notify/batch", `{"notifications":[{"userId":"W","workspace":"W","message":1},{"userId":"b","workspace":"W","message":1,"delay":600}]}`, 2},
+	}
+
+	for name, redisURL := range map[string]func(*testing.T) string{
+		"server":  func(t *testing.T) string { return redistest.Start(t).URL() },
+		"cluster": func(t *testing.T) string { return redistest.StartCluster(t, 3, false).URL() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			settings := []string{"REDIS_URL=" + redisURL(t), "HERALD_WORKSPACE_LIMIT=2/1h", "HERALD_PUBLISH_LIMIT=10000/1h"}
+			first := itemsBackend{t, apptest.Start(t, settings...)}
+			second := itemsBackend{t, apptest.Start(t, settings...)}
+
+			stored := func(user string) int {
+				return strings.Count(first.Backend("GET", "/users/"+user+"/inbox", "").Body, `"message"`)
+			}
+
+			for workspace, way := range ways {
+				body := strings.ReplaceAll(way.body, "W", workspace)
+				key := "Idempotency-Key: " + workspace
+
+				accepted := first.Backend("POST", way.path, body, key)
+				last := accepted
+				if way.cost == 1 {
+					last = first.Backend("POST", way.path, body)
+				}
+				if accepted.Status != 200 || last.Status != 200 {
+					t.Fatalf("%s: %s, %s", workspace, accepted.Body, last.Body)
+				}
+				before := stored(workspace)
+
+				over := second.Backend("POST", way.path, body, key+"-other")
+				wait, _ := strconv.Atoi(over.Header.Get("Retry-After"))
+				if over.Status != 429 || wait < 3000 || !strings.Contains(over.Body, "workspace "+workspace+": too many requests (HERALD_WORKSPACE_LIMIT is 2/1h)") {
+					t.Errorf("%s over the limit: %d %s, Retry-After %d", workspace, over.Status, over.Body, wait)
+				}
+				if got, want := over.Header.Get("X-RateLimit-Remaining"), last.Header.Get("X-RateLimit-Remaining"); got != want {
+					t.Errorf("%s: the key has %s left, want %s", workspace, got, want)
+				}
+
+				retry := second.Backend("POST", way.path, body, key)
+				if retry.Body != accepted.Body || retry.Header.Get("Idempotency-Replay") != "true" {
+					t.Errorf("%s: a retry got %s, want %s", workspace, retry.Body, accepted.Body)
+				}
+				if got := stored(workspace); got != before {
+					t.Errorf("%s: the inbox has %d items, want %d", workspace, got, before)
+				}
+			}
+
+			const item = `{"userIds":["a","b"],"workspace":%q,"message":1}`
+			batch := func(a, b string) string { return fmt.Sprintf(`{"notifications":[`+item+`,`+item+`]}`, a, b) }
+			first.want(429, "workspace many:", "POST", "/notify/batch", batch("beta", "many"))
+			first.want(200, "", "POST", "/notify/batch", batch("beta", "gamma"))
+			first.want(200, "", "POST", "/notify", `{"userIds":["a","b","c"],"message":1}`)
+
+			large := first.Backend("POST", "/notify/batch", batch("delta", "delta"))
+			if large.Header.Get("Retry-After") != "" || large.Header.Get("X-RateLimit-Limit") != "2" || !strings.Contains(large.Body, "workspace delta: this request is larger") {
+				t.Errorf("larger than the limit: %s, %v", large.Body, large.Header)
+			}
+
+			if want := `herald_limiter_decisions_total{decision="denied",scope="workspace"} 6`; !strings.Contains(second.Metrics(), want) {
+				t.Errorf("the metrics lack %s", want)
+			}
+		})
+	}
+}

@@ -1,0 +1,103 @@
+package publishing
+
+import (
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"herald/internal/base/recent"
+)
+
+const (
+	// denialMemory is the least time for which a denial is remembered, and so the least between two lines about one
+	// publisher or workspace.
+	denialMemory = time.Minute
+	maxDenied    = 10_000 // publishers or workspaces that are remembered
+
+	// Of the lines about all publishers together, and likewise about all workspaces.
+	denialLogBurst = 20
+	denialLogEvery = time.Second
+)
+
+// LogDenials makes the log name a publisher or workspace that is over its limit, each at most once a minute. Call it
+// before the first publish.
+func (p *Publisher) LogDenials(log *slog.Logger) {
+	p.denials = &denials{
+		log:        log,
+		denied:     recent.Map[string, struct{}]{Life: denialMemory, Most: maxDenied},
+		publishers: newNameThrottle(),
+		workspaces: newNameThrottle(),
+	}
+}
+
+// denials records who is over a limit. A nil *denials records nothing.
+type denials struct {
+	log        *slog.Logger
+	denied     recent.Map[string, struct{}] // publishers
+	publishers *nameThrottle
+	workspaces *nameThrottle
+}
+
+// record notes a request that has ended with ErrDenied.
+func (d *denials) record(client string, out Outcome, err error) {
+	if d == nil {
+		return
+	}
+
+	var over *WorkspaceError
+	if errors.As(err, &over) {
+		if d.workspaces.allow(over.Workspace) {
+			d.log.Warn("a workspace is over its rate limit", "workspace", over.Workspace, "key", client, "limit", over.Decision.Limit.String())
+		}
+
+		return
+	}
+
+	d.denied.Set(client, struct{}{})
+	if d.publishers.allow(client) {
+		d.log.Warn("a key is over its rate limit", "key", client, "limit", out.Decision.Limit.String())
+	}
+}
+
+// recent reports whether the publisher's own limit has rejected a request lately.
+func (d *denials) recent(client string) bool {
+	if d == nil {
+		return false
+	}
+
+	_, ok := d.denied.Get(client)
+
+	return ok
+}
+
+// nameThrottle bounds log lines for each name and in all. A name that has had its line uses none of the shared rate,
+// so it cannot hide another.
+type nameThrottle struct {
+	mu     sync.Mutex // makes allow one step
+	logged recent.Map[string, struct{}]
+	lines  *rate.Limiter
+}
+
+func newNameThrottle() *nameThrottle {
+	return &nameThrottle{
+		logged: recent.Map[string, struct{}]{Life: denialMemory, Most: maxDenied},
+		lines:  rate.NewLimiter(rate.Every(denialLogEvery), denialLogBurst),
+	}
+}
+
+func (t *nameThrottle) allow(name string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	_, logged := t.logged.Get(name)
+	if logged || !t.lines.Allow() {
+		return false
+	}
+
+	t.logged.Set(name, struct{}{})
+
+	return true
+}
