@@ -10,7 +10,7 @@
 local DEPTH = 1000
 
 local key, admitted, missing = KEYS[1], ARGV[1] + 0, ARGV[2] + 0
-local found = redis.call('ZREVRANGEBYSCORE', key, '+inf', ARGV[1], 'WITHSCORES', 'LIMIT', 0, DEPTH)
+local found = redis.call('ZRANGE', key, '+inf', ARGV[1], 'BYSCORE', 'REV', 'WITHSCORES', 'LIMIT', 0, DEPTH)
 
 -- Entries of one microsecond leave the window together, so it does not matter which of them has had the cost.
 local entries = {}

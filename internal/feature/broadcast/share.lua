@@ -22,12 +22,12 @@ local function checkShare(low, high, size, workspace, known, complete)
   end
 
   if not complete then
-    local edge = redis.call('ZREVRANGEBYSCORE', open, high, low, 'WITHSCORES', 'LIMIT', OVERLAP, 1)
+    local edge = redis.call('ZRANGE', open, high, low, 'BYSCORE', 'REV', 'WITHSCORES', 'LIMIT', OVERLAP, 1)
     return reply('full', edge[1] or '', edge[2] or '0')
   end
 
   local prefix = string.sub(job, 1, -#id - 1)
-  for _, other in ipairs(redis.call('ZREVRANGEBYSCORE', open, high, low, 'LIMIT', 0, 2 * OVERLAP)) do
+  for _, other in ipairs(redis.call('ZRANGE', open, high, low, 'BYSCORE', 'REV', 'LIMIT', 0, 2 * OVERLAP)) do
     if not counted[other] and (redis.pcall('HGET', prefix .. other, 'workspace') or '') == workspace then
       count = count + 1
     end
