@@ -269,6 +269,14 @@ func (n *notice) learnCollapse(all []*notice) {
 		}
 
 		v := min(n.before(o), o.stored, yes-n.was(o.born, "read", "archived"))
+
+		// A key replaces only its previous notification, so one that was read in between stays (docs/publishing.md).
+		for _, p := range all {
+			if p != n && p != o && p.user == n.user && p.Collapse == n.Collapse && min(n.before(p), p.before(o), p.stored) != no {
+				v = min(v, max(maybe, yes-n.was(p.born, "read", "archived")))
+			}
+		}
+
 		if v != no {
 			n.learn("replaced", o.born, v == yes)
 		}

@@ -143,7 +143,11 @@ func (j *judge) outcomeFits(n *notice, channel string, o outcome, r *rest) bool 
 	case o.State == "skipped" && j.headedWebhook(n, channel, r):
 		return o.Reason == "cancelled" || j.outcomeIsTrue(n, channel, o, r)
 	case o.State == "skipped":
-		resent := func(again *notice) bool { return j.shown(n, channel, span{again.born.From, r.From}) >= 0 }
+		resent := func(again *notice) bool { // and not only quoted by another event's message
+			index := j.shown(n, channel, span{again.born.From, r.From})
+			return index >= 0 && again.stored == yes && slices.Contains(j.causes[line{index, n.id}], again)
+		}
+
 		return n.asksFor(channel) && !slices.ContainsFunc(resends, resent) && j.outcomeIsTrue(n, channel, o, r)
 	}
 
