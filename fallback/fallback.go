@@ -120,6 +120,8 @@ type Options struct {
 	Paused bool
 	// Sending has the pause and the discards that all nodes share. Optional.
 	Sending *sending.Store
+	// Flood bounds the e-mails that a reader gets from one flow, and leads the rest to a digest. Optional.
+	Flood *sending.FloodLimit
 
 	// AllUpdated fails while a node of an older release runs. When it succeeds, sent messages are recorded compactly,
 	// and such a node would lack their host, status and address. nil: they never are.
@@ -224,8 +226,8 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	f.sources = verdict.Sources{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
-		Sending: o.Sending,
-		Served:  func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
+		Sending: o.Sending, Flood: o.Flood,
+		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
 
 	return f

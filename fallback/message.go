@@ -249,7 +249,25 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 		return r, err
 	}
 
-	o := outcome{receivers: []string{receiver}, failing: m.ch.failingTime(m.overdue), began: time.Now()}
+	o := outcome{receivers: []string{receiver}, failing: m.ch.failingTime(m.overdue)}
+
+	if email := m.items[0].Counted; email != "" && !m.empty {
+		admitted, err := m.f.sources.Flood.Count(ctx, m.entry.UserID, email)
+		if err != nil {
+			return r, err
+		}
+		if !admitted { // another e-mail has just taken the last place, as the next verdict will know
+			return result{later: []retry{{m.ch.Name, receiver, retryPause}}}, nil
+		}
+
+		defer func() {
+			if !o.accepted() {
+				m.f.sources.Flood.Refund(ctx, m.entry.UserID, email)
+			}
+		}()
+	}
+
+	o.began = time.Now()
 	if !m.empty {
 		if o.attempts, err = m.ch.Send(ctx, content); err != nil {
 			return r, err

@@ -33,6 +33,11 @@ type outcome struct {
 	report   *inbox.Record // what a channel has learned after its Send had returned
 }
 
+// accepted reports whether a receiver has got the message.
+func (o outcome) accepted() bool {
+	return slices.ContainsFunc(o.attempts, func(a delivery.Outcome) bool { return a.Result == delivery.Sent })
+}
+
 // The outcomes of receipts beside those of package inbox. Mutes and switches appear under their reasons.
 const (
 	deliveryQuiet     inbox.DeliveryOutcome = "quiet"           // it was postponed; the attempts have their own records
@@ -102,8 +107,7 @@ func (f *Fallback) channelOf(it *verdict.Item) *channel { return named(f.channel
 
 // noteAlsoShown lets a group's other events share what is reported later about a message that a channel has accepted.
 func (f *Fallback) noteAlsoShown(v *verdict.Verdict, o outcome) {
-	accepted := slices.ContainsFunc(o.attempts, func(a delivery.Outcome) bool { return a.Result == delivery.Sent })
-	if !accepted || f.past == nil || f.past.Keep == nil {
+	if !o.accepted() || f.past == nil || f.past.Keep == nil {
 		return
 	}
 

@@ -10,7 +10,9 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/digests"
+	"herald/internal/store/history"
 	"herald/internal/verdict"
+	"herald/notify"
 )
 
 // A fallback with a digest sends nothing when it is due. It joins the user's window on each channel
@@ -49,12 +51,31 @@ func (f *Fallback) joinWindows(ctx context.Context, t *task, verdicts []*verdict
 			group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
 		}
 
-		member := digests.Member{ID: t.item, Code: string(t.AppendCode(nil, v.Urgency))}
+		plan := t.Fallback
+		plan.Digest = v.Digest
+
+		member := digests.Member{ID: t.item, Code: string(plan.AppendCode(nil, v.Urgency))}
 		timer, err := f.windows.JoinEvents(ctx, v.UserID, v.Channel.Name, member, group, v.Lane, verdict.EventIDs(v.Due))
 		failed = errors.Join(failed, err, f.addTimer(ctx, timer))
+
+		if v.Flooded && err == nil {
+			f.noteFlooded(v)
+		}
 	}
 
 	return failed
+}
+
+// noteFlooded lets the timeline say why a verdict's notification or events are in a window.
+func (f *Fallback) noteFlooded(v *verdict.Verdict) {
+	ids := []notify.ID{v.ID}
+	if v.Group != nil {
+		ids = verdict.EventIDs(v.Due)
+	}
+
+	for _, id := range ids {
+		f.past.Add(history.Event{What: history.Channel, UserID: v.UserID, ID: id, Ref: v.Channel.Name, Why: delivery.Queued, Detail: verdict.FloodNote})
+	}
 }
 
 // handleTimer is handle for the timer of a window.

@@ -42,6 +42,7 @@ func explainer(g *Gateway) module.Module {
 	}
 	d.Channels = g.channels()
 	d.Sending = g.sending
+	d.Flood = g.flood
 	d.Bounces, d.Workspaces = g.bounces, g.workspaces
 	if g.directory != nil {
 		d.Preferences = g.directory.Preferences

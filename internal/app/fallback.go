@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"fmt"
 
 	"herald/fallback"
 	"herald/internal/api"
@@ -9,22 +10,40 @@ import (
 	"herald/internal/app/config"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
+	"herald/internal/store/sending"
+	"herald/limiter"
 	"herald/notify"
 )
 
 type fallbackSettings struct {
-	Fallback string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest], such as order.*=60s:acked:webpush."`
+	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest], such as order.*=60s:acked:webpush."`
+	FloodLimit string `default:"off" help:"E-mails that one reader gets from one workspace and kind in a sliding window, such as 20/1h, or off. The rest join a digest."`
 
+	flood    limiter.Limit
 	fallback []notify.FallbackRule
 }
 
 // Checks implements Checker.
 func (s *fallbackSettings) Checks(*Config) []config.Check {
-	return []config.Check{config.IfSet("HERALD_FALLBACK", s.Fallback, func(v string) (err error) { s.fallback, err = notify.ParseFallbackRules(v); return })}
+	return []config.Check{
+		config.IfSet("HERALD_FALLBACK", s.Fallback, func(v string) (err error) { s.fallback, err = notify.ParseFallbackRules(v); return }),
+		config.That("HERALD_FLOOD_LIMIT", s.parseFloodLimit),
+	}
+}
+
+func (s *fallbackSettings) parseFloodLimit() (err error) {
+	s.flood, err = limiter.ParseLimit(s.FloodLimit)
+	if err == nil && s.flood.N > sending.MaxFloodLimit {
+		return fmt.Errorf("limit %q: must allow at most %d e-mails", s.FloodLimit, sending.MaxFloodLimit)
+	}
+
+	return err
 }
 
 // Module sends fallbacks on the channels of the modules before it.
-func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
+func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
+	g.flood = sending.NewFloodLimit(g.shared, g.keys, g.budget, s.flood)
+
 	d := fallback.Deps{Inbox: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
 	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
@@ -33,7 +52,7 @@ func (*fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
-		Sending:    g.sending,
+		Sending: g.sending, Flood: g.flood,
 		AllUpdated: func(context.Context) error { return nil }, // the last release reads compact records
 		Queue:      delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})

@@ -8,6 +8,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
+	"herald/internal/store/sending"
 	"herald/notify"
 )
 
@@ -32,9 +33,13 @@ type Forecast struct {
 	QuietUntil time.Time      // the end of quiet hours
 
 	Unless    string        // with Due
-	Digest    time.Duration // with Due and Closes: its fallback's
+	Digest    time.Duration // with Due and Closes: the longest that the window stays open for it
+	Flooded   bool          // the flood limit is why it waits for a window
+	MayFlood  bool          // it competes with others for the rest of that limit, so it may be the one that waits
 	Scheduled bool          // the window is a daily or weekly one
 	Schedule  string        // which of the two; "" if the reader has changed it since
+
+	counted sending.Email // see Verdict.Counted
 }
 
 // Forecasts are by notification or event, and then by channel.
@@ -78,6 +83,8 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		}
 	}
 
+	p.markRivals()
+
 	return p.forecasts, nil
 }
 
@@ -99,7 +106,8 @@ type player struct {
 	now       time.Time
 	pending   []*Pending
 	forecasts Forecasts
-	reader    *Reader // nil if no message is needed
+	reader    *Reader    // nil if no message is needed
+	flooded   []Forecast // the At and the e-mail of each that the flood limit has held back
 }
 
 // play does with a message what the sender will, and reports whether the message has ended.
@@ -153,9 +161,28 @@ func (p *player) play(m *Pending) (ended bool) {
 		}
 
 		p.conclude(m, caseOf[v], v)
+
+		if v.Counted != "" && !waits {
+			caseOf[v].recent.Emails[v.Counted] = m.next
+		}
 	}
 
 	return true
+}
+
+// tie is the time within which the sender may take two messages in either order.
+const tie = 2 * time.Second
+
+// markRivals sets Forecast.MayFlood.
+func (p *player) markRivals() {
+	for _, byChannel := range p.forecasts {
+		for channel, f := range byChannel {
+			isRival := func(held Forecast) bool { return f.counted.SharesFlow(held.counted) && held.At.Sub(f.At).Abs() < tie }
+
+			f.MayFlood = f.counted != "" && slices.ContainsFunc(p.flooded, isRival)
+			byChannel[channel] = f
+		}
+	}
 }
 
 // keepPostponed reports whether quiet hours have put a window aside. It then stays open for new members until they end,
@@ -239,7 +266,15 @@ func (c *Case) failedAttempt() inbox.Delivery {
 // join moves an entry's case into the open window of its lane, as digests/join.lua does.
 func (p *player) join(m *Pending, v *Verdict) {
 	c := m.Cases[0]
-	closes := m.next.Add(c.Entry.Digest).UnixMilli()
+	c.Entry.Digest = v.Digest
+	c.recent = nil
+
+	if v.Flooded {
+		c.flooded = true
+		p.flooded = append(p.flooded, Forecast{At: m.next, counted: v.Counted})
+	}
+
+	closes := m.next.Add(v.Digest).UnixMilli()
 	if v.Lane.Closes != 0 {
 		closes = v.Lane.Closes
 	}
@@ -270,6 +305,7 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 		f := Forecast{
 			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.owed,
 			Due: c.dueAt, Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
+			Flooded: c.flooded, counted: v.Counted,
 		}
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired

@@ -24,12 +24,13 @@ type Item struct {
 	Broadcast string // of which it is a copy
 	Reader    *Reader
 
-	unless string
-	ends   time.Time // when it leaves the inbox; set with Reader
-	locked bool      // set with Reader
-	due    bool      // the entry or window is about it
-	owed   bool      // it is due, or another entry or window will be about it
-	hidden bool      // this message must not show it
+	unless      string
+	ends        time.Time // when it leaves the inbox; set with Reader
+	locked      bool      // set with Reader
+	lockedEmail bool      // it is an e-mail that the reader cannot turn off; set by Sources.Load
+	due         bool      // the entry or window is about it
+	owed        bool      // it is due, or another entry or window will be about it
+	hidden      bool      // this message must not show it
 }
 
 func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }

@@ -38,6 +38,7 @@ type Sources struct {
 	// The others are optional.
 	Workspaces *workspaces.Store
 	Sending    *sending.Store
+	Flood      *sending.FloodLimit
 	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
 	NoReceiver func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
 
@@ -66,6 +67,10 @@ func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 		if err := s.loadServed(ctx, c); err != nil {
 			return err
 		}
+
+		for _, it := range c.items {
+			it.lockedEmail = it.IsEmail() && s.Preferences.Catalogue().Locks(it.Kind, recipients.Email)
+		}
 	}
 
 	for _, load := range []func(context.Context, []*Item) error{s.loadDiscards, s.loadAudience, s.loadMarks, s.loadReader} {
@@ -77,6 +82,10 @@ func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 		if err := load(ctx, items); err != nil {
 			return err
 		}
+	}
+
+	if err := s.loadRecent(ctx, cases); err != nil {
+		return err
 	}
 
 	return s.loadWorkspaces(ctx, cases)
@@ -131,14 +140,10 @@ func (s *Sources) loadDiscards(ctx context.Context, items []*Item) error {
 			return err
 		}
 
-		it.Discarded = state.Discards(it.Labels, publishedAt(it.Frame), s.isLockedEmail(it))
+		it.Discarded = state.Discards(it.Labels, publishedAt(it.Frame), it.lockedEmail)
 	}
 
 	return nil
-}
-
-func (s *Sources) isLockedEmail(it *Item) bool {
-	return it.IsEmail() && s.Preferences.Catalogue().Locks(it.Kind, recipients.Email)
 }
 
 // publishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
@@ -243,8 +248,13 @@ func (s *Sources) loadWorkspaces(ctx context.Context, cases []*Case) error {
 	names := map[string]string{"": ""}
 
 	for _, c := range cases {
-		i := slices.IndexFunc(c.items, func(it *Item) bool { return it.Reader != nil && (c.Entry.Digest > 0 || it.scheduleRank() >= 0) })
-		if i < 0 || c.Trigger != EntryDue || s.Workspaces == nil {
+		mayJoin := func(it *Item) bool {
+			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.scheduleRank() >= 0)
+			return it.Reader != nil && (collected || c.mayFlood(len(cases)-1))
+		}
+
+		i := slices.IndexFunc(c.items, mayJoin)
+		if i < 0 || s.Workspaces == nil {
 			continue
 		}
 

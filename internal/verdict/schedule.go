@@ -25,6 +25,7 @@ func (c *Case) applyDigest(v *Verdict, due *Item, urgency notify.Urgency) {
 
 	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 	v.Lane.Workspace = c.workspace
+	v.Digest = c.Entry.Digest
 
 	if schedule != "" {
 		v.Lane.Hour = due.nextDigest(schedule)

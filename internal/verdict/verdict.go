@@ -18,6 +18,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
+	"herald/internal/store/sending"
 	"herald/notify"
 )
 
@@ -35,7 +36,12 @@ type Verdict struct {
 	// Item is the notification, or the newest of the events. In a group's message it has that message's frame and urgency.
 	*Item
 
-	Lane digests.Lane // of the window, with InDigest
+	// With InDigest.
+	Lane    digests.Lane  // of the window
+	Digest  time.Duration // the longest that it may stay open, unless the lane has an hour
+	Flooded bool          // the flood limit is the cause
+
+	Counted sending.Email // the e-mail, if the flood limit applies to it
 
 	// The remaining fields are for a group.
 	Group   *inbox.Group
@@ -83,8 +89,12 @@ type Case struct {
 	group *inbox.Group // nil for a single notification
 	items []*Item      // the notification, or the group's events, oldest first
 
-	workspace string    // that has its own windows; set by Sources.Load
-	dueAt     time.Time // see Pending.Due; set by Sources.Forecast
+	workspace string          // that has its own windows; set by Sources.Load
+	recent    *sending.Recent // nil unless the flood limit applies; likewise
+
+	// Set by Sources.Forecast.
+	dueAt   time.Time // see Pending.Due
+	flooded bool      // the flood limit has led it to a window
 }
 
 // Decide returns the verdict on a notification. For a group it returns that on its message, if it needs one, and a
@@ -105,6 +115,7 @@ func (c *Case) Decide() []*Verdict {
 
 	if delivery.Decide(facts).Action != delivery.Skip {
 		c.applyDigest(v, it, it.Urgency)
+		c.applyFloodLimit(v, it)
 	}
 
 	return []*Verdict{v}

@@ -152,6 +152,9 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		if s.scheduled {
 			return "Wait for the digest. The user chooses when e-mail comes in the preferences, and a change applies to later notifications."
 		}
+		if s.flooded {
+			return "Wait for the digest. Publish with urgency high what must not wait, and check why so many were published."
+		}
 		return "Wait until the fallback is due."
 	case verdict.Expired:
 		if s.State == Pending {

@@ -49,6 +49,7 @@ type Deps struct {
 	Bounces    *bounces.Store        // optional
 	Workspaces *workspaces.Store     // optional
 	Sending    *sending.Store        // optional
+	Flood      *sending.FloodLimit   // optional
 	Channels   []delivery.Channel    // those of this node
 	Email      bool                  // this node sends e-mail
 

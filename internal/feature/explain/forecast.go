@@ -75,8 +75,9 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 	}
 
 	// An event keeps the record of a message that it has headed, also if that has ended and its own is still to come.
+	// And what the flood limit leads to a window keeps the record of its turn.
 	notDue := fc.Closes.After(c.now) || fc.Due.After(c.now.Add(time.Second))
-	if _, resent := t.resends[channel]; t.event() != nil && notDue && !resent {
+	if _, resent := t.resends[channel]; notDue && !resent {
 		s = awaited(channel, fc, c)
 	}
 
@@ -91,6 +92,14 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 	if c.pause != "" && s.Reason == delivery.Queued {
 		s.Reason = "paused"
 		s.Detail += " The channel is paused: " + strings.TrimSuffix(c.pause, ".") + "."
+	}
+
+	noted := t.notes[channel].Detail == verdict.FloodNote && fc.Closes.After(c.now)
+	if fc.Flooded || noted {
+		s.flooded = true
+		s.Detail += " That is because the user has reached the limit for e-mails of this kind and workspace (HERALD_FLOOD_LIMIT)."
+	} else if fc.MayFlood {
+		s.Detail += " It may then wait for a digest, because more such e-mails are due than HERALD_FLOOD_LIMIT allows."
 	}
 
 	switch {

@@ -42,6 +42,7 @@ type Step struct {
 	foreseen  string         // while pending: the reason for which it would be skipped now
 	taken     bool           // another account has registered a receiver that it could have gone to
 	scheduled bool           // it waits for the user's daily or weekly digest
+	flooded   bool           // the flood limit is why it waits
 	overdue   bool           // a full Redis holds it up
 	resend    string         // sentences about a resend, which elaborate appends to Detail
 	remedy    string         // what to do; set by elaborate

@@ -67,9 +67,17 @@ func (m *mailbox) scheduled() Finding {
 		count = "At least " + count
 	}
 
-	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.lostText())
+	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.floodText(), m.lostText())
 
 	return found
+}
+
+func (m *mailbox) floodText() string {
+	if !slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().flooded }) {
+		return ""
+	}
+
+	return "The user has reached the limit for e-mails of one kind, so further ones are collected in a digest."
 }
 
 func (m *mailbox) nextText(next verdict.Forecast, complete bool) string {

@@ -1,8 +1,18 @@
 package sending
 
-import "herald/internal/redis/family"
+import (
+	"herald/internal/redis/family"
+	"herald/limiter"
+)
 
-var stateFamily = family.Declare(family.Family{
-	Name: "sending1", Type: family.Hash, Ends: family.AtErasure, Housekeeping: true,
-	Doc: "the [pause](fallbacks.md#pause-sending), and up to 1,000 discards",
-})
+var (
+	stateFamily = family.Declare(family.Family{
+		Name: "sending1", Type: family.Hash, Ends: family.AtErasure, Housekeeping: true,
+		Doc: "the [pause](fallbacks.md#pause-sending), and up to 1,000 discards",
+	})
+	floodFamily = family.Declare(family.Family{
+		Name: "user:{id}:flood1", Type: family.ZSet, Ends: family.AfterTime, Life: limiter.MaxPer,
+		Doc:   "the e-mails that count for `HERALD_FLOOD_LIMIT`, by time (ms)",
+		Shows: family.Nothing("it only counts recent e-mails, which the export has"),
+	})
+)

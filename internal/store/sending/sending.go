@@ -1,6 +1,7 @@
-// Package sending stores the operator's pause and discards, which all nodes obey.
+// Package sending stores what holds back a flood: the operator's pause and discards, which all nodes obey, and each
+// reader's FloodLimit.
 //
-// Every message asks for them, so each node keeps a copy. It compares the copy's version every second, and whoever
+// Every message asks for the first two, so each node keeps a copy. It compares the copy's version every second, and whoever
 // changes the state has all nodes do so at once. While Redis is down, a node goes by what it last knew. One that has
 // never known sends nothing.
 package sending

@@ -98,7 +98,7 @@ var settingGroups = []struct {
 	{"Limits", []string{"HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_CONNECT_", "HERALD_USER_REQUEST_", "HERALD_TOO_MANY", "HERALD_MAX_", "HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_"}},
 	{"Sessions", []string{"HERALD_SESSION_", "HERALD_AUTH_"}},
 	{"Preferences", []string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"}},
-	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_SENDING", "HERALD_WEBHOOK_"}},
+	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_SENDING", "HERALD_WEBHOOK_"}},
 	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
 	{"Phones", []string{"HERALD_MOBILE_"}},
 	{"E-mail", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},

@@ -1,0 +1,27 @@
+-- Counts an e-mail in its reader's sliding window, unless its flow has reached the limit. It works in a full Redis.
+--
+-- KEYS  the reader's e-mails
+-- ARGV  1 the e-mail's member   2 the limit   3 the window, ms
+-- Returns 1 if the e-mail counts, also if it did before, else 0.
+
+--#include redisx/lifetime.lua
+
+local emails, member, limit, window = KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[3]
+local t = redis.call('TIME')
+local now = t[1] * 1000 + math.floor(t[2] / 1000)
+
+redis.call('ZREMRANGEBYSCORE', emails, '-inf', string.format('%.0f', now - window))
+
+local flow, others = string.match(member, '^%S+ '), 0
+for _, other in ipairs(redis.call('ZRANGE', emails, 0, -1)) do
+  if other ~= member and string.sub(other, 1, #flow) == flow then
+    others = others + 1
+  end
+end
+if others >= limit then
+  return 0
+end
+
+redis.call('ZADD', emails, string.format('%.0f', now), member)
+redis.call('PEXPIRE', emails, longerLife(emails, window))
+return 1

@@ -1,0 +1,117 @@
+package sending
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/redis/redisx"
+	"herald/internal/testing/redistest"
+	"herald/limiter"
+	"herald/notify"
+)
+
+func TestDiscardCoversExactlyItsSelection(t *testing.T) {
+	fields := map[string]string{}
+	for _, d := range []Discard{
+		{Selector: Selector{Workspace: "acme", Kind: "assigned"}, Since: 10},
+		{Selector: Selector{Workspace: "beta", AllKinds: true}},
+		{Selector: Selector{AllWorkspaces: true, Kind: "security"}},
+		{},
+	} {
+		fields[d.field()] = "20"
+	}
+	state := parseState(fields)
+
+	for _, row := range []struct {
+		workspace, kind string
+		published       int64
+		locked, want    bool
+	}{
+		{"acme", "assigned", 10, false, true},
+		{"acme", "assigned", 19, true, true},
+		{"acme", "assigned", 9, false, false},
+		{"acme", "assigned", 20, false, false},
+		{"acme", "assigned.more", 15, false, false},
+		{"acme", "", 15, false, false},
+		{"", "assigned", 15, false, false},
+		{"", "", 15, false, true},
+		{"beta", "mention", 1, false, true},
+		{"beta", "billing", 1, true, false},
+		{"gamma", "security", 1, true, true},
+	} {
+		if got := state.Discards(notify.Labels{Workspace: row.workspace, Kind: row.kind}, row.published, row.locked); got != row.want {
+			t.Errorf("%+v: %t", row, got)
+		}
+	}
+}
+
+func TestOnlyAnOldDiscardMakesRoom(t *testing.T) {
+	t.Parallel()
+	rdb := redistest.Start(t).Client()
+	s := New(rdb, redisx.Keyspace{}, time.Minute, nil)
+
+	of := func(i int) Discard { return Discard{Selector: Selector{Workspace: fmt.Sprint(i)}} }
+
+	fields := map[string]any{of(0).field(): time.Now().Add(-MinKept - time.Hour).UnixMilli()}
+	for i := 1; i < MaxDiscards; i++ {
+		fields[of(i).field()] = time.Now().UnixMilli()
+	}
+	rdb.HSet(t.Context(), s.key, fields)
+
+	for _, row := range []struct {
+		discard Discard
+		want    error
+	}{{of(-1), nil}, {of(-2), ErrTooMany}, {of(5), nil}} {
+		if _, err := s.Discard(t.Context(), row.discard); !errors.Is(err, row.want) {
+			t.Errorf("%+v: %v, want %v", row.discard, err, row.want)
+		}
+	}
+}
+
+func TestANodeThatHasNeverReadThePauseHolds(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	known := New(server.Client(), redisx.Keyspace{}, time.Minute, nil)
+	unknown := New(server.Client(), redisx.Keyspace{}, time.Second, nil)
+
+	if known.Holds() {
+		t.Fatal("nothing is paused")
+	}
+
+	server.Kill()
+	if _, err := known.Refresh(t.Context()); err == nil || known.Holds() || !unknown.Holds() {
+		t.Errorf("without Redis: %v, and they hold: %t and %t", err, known.Holds(), unknown.Holds())
+	}
+}
+
+func TestFloodLimitCountsEachEmailOnce(t *testing.T) {
+	t.Parallel()
+	server, clock := redistest.StartWithClock(t)
+	limit := NewFloodLimit(server.Client(), redisx.Keyspace{}, time.Minute, limiter.Limit{N: 2, Per: time.Hour})
+
+	acme := func(id notify.ID) Email { return EmailOf(delivery.Flow{Workspace: "acme"}, id) }
+	expect := func(when string, e Email, want bool) {
+		t.Helper()
+
+		if got, err := limit.Count(t.Context(), "ana", e); got != want || err != nil {
+			t.Errorf("%s: %t, %v", when, got, err)
+		}
+	}
+
+	expect("the first", acme(1), true)
+	expect("the second", acme(2), true)
+	expect("its retry", acme(2), true)
+	expect("the third", acme(3), false)
+	expect("another flow", EmailOf(delivery.Flow{}, 4), true)
+
+	limit.Refund(t.Context(), "ana", acme(2))
+	expect("after a refund", acme(3), true)
+
+	clock.Set(59 * time.Minute)
+	expect("within the hour", acme(5), false)
+	clock.Set(61 * time.Minute)
+	expect("after it", acme(5), true)
+}

@@ -1,0 +1,75 @@
+package verdict
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/sending"
+	"herald/notify"
+)
+
+// The flood limit is asked when an e-mail could go out, and not when it is published. So it also holds after a pause,
+// a backlog or quiet hours, and counts nothing that was excused meanwhile.
+
+// FloodNote is the detail of the note in a journal that says why a notification has joined a digest. Its reason is
+// delivery.Queued.
+const FloodNote = "flood_limit"
+
+// expiryMargin is the most time that a window leaves for its digest's turn, before an item expires.
+const expiryMargin = time.Minute
+
+// loadRecent gives all cases of single e-mails the same Recent, to which a forecast adds.
+func (s *Sources) loadRecent(ctx context.Context, cases []*Case) (err error) {
+	var recent *sending.Recent
+
+	for _, c := range cases {
+		single := c.Trigger == EntryDue || c.Trigger == EntryTurn
+		if s.Flood == nil || !single || !slices.ContainsFunc(neededItems(c), (*Item).IsEmail) {
+			continue
+		}
+
+		if recent == nil {
+			recent, err = s.Flood.Recent(ctx, c.UserID)
+		}
+		if err != nil {
+			return err
+		}
+
+		c.recent = recent
+	}
+
+	return nil
+}
+
+// mayFlood reports whether a case can be over the limit, if so many others go first.
+func (c *Case) mayFlood(others int) bool {
+	return c.recent != nil && len(c.recent.Emails)+others >= c.recent.Limit.N
+}
+
+// applyFloodLimit makes an e-mail that would go out wait in a window, if the reader has had enough of its flow.
+func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
+	isLocked := func(it *Item) bool { return it.lockedEmail }
+	exempt := v.Urgency == notify.UrgencyHigh || isLocked(due) || slices.ContainsFunc(v.Ended, isLocked)
+	if c.recent == nil || v.Action != delivery.Send || exempt {
+		return
+	}
+
+	email := sending.EmailOf(v.Flow(), v.ID)
+	now := cmp.Or(due.Reader.Choice.Now(), time.Now()) // the zero Choice has no clock
+
+	v.Counted = email
+	if c.recent.Admits(email, now) {
+		return
+	}
+
+	life := due.ends.Sub(now)
+	life -= min(expiryMargin, life/2)
+
+	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
+	v.Flooded = true
+	v.Lane.Workspace = c.workspace
+	v.Digest = max(time.Second, min(c.recent.Limit.Per, life).Truncate(time.Second))
+}
