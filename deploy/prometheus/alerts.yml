@@ -204,7 +204,19 @@ groups:
         annotations:
           summary: A gateway has had sending paused for an hour
           description: >-
-            Restart it without `HERALD_SENDING=paused`. Messages are kept for 7 days.
+            Click Resume sending on the dashboard, or run `gateway sending resume`. If the gateway
+            has `HERALD_SENDING=paused`, restart it without that. Messages are kept for 7 days.
+
+      - alert: HeraldQueueOld
+        # The queues are shared, so every gateway reports the same age.
+        expr: max without (instance, pod) (herald_delivery_oldest_age_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: E-mails or pushes wait for over 5 minutes
+          description: >-
+            The dashboard and `gateway sending` show whose messages wait, and can discard a flood.
+            Otherwise sending is paused, the service is failing, or the channel's rate is too low.
 
       - alert: HeraldChannelFails
         expr: herald_delivery_failing == 1

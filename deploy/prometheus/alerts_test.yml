@@ -30,6 +30,7 @@ tests:
       - {series: 'herald_recipients_total{decision="failed_open"}', values: 5+0x120}
       - {series: 'herald_webhook_disabled', values: 0+0x120}
       - {series: 'herald_sending_paused', values: 0+0x120}
+      - {series: 'herald_delivery_oldest_age_seconds{channel="email"}', values: 290+0x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="retried"}', values: 0+9x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="dropped"}', values: 5+0x120}
       - {series: 'herald_fallback_total{outcome="unreached"}', values: 0+9x120}
@@ -156,6 +157,19 @@ tests:
       - {series: 'herald_email_attempts_total{result="failed"}', values: 0 1+0x59}
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
+
+  - name: the e-mail queue of two gateways stays old, while pushes drain in twelve minutes
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x30}
+      - {series: 'herald_delivery_oldest_age_seconds{channel="email",instance="a"}', values: 0+60x30}
+      - {series: 'herald_delivery_oldest_age_seconds{channel="email",instance="b"}', values: 0+60x30}
+      - {series: 'herald_delivery_oldest_age_seconds{channel="webpush",instance="a"}', values: 0+60x12 0+0x17}
+    promql_expr_test:
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="HeraldQueueOld"}', value: 1}
 
   - name: a job pauses for five minutes
     interval: 1m
