@@ -38,7 +38,10 @@ func wasAdmitted(a gatewaytest.Answer) bool {
 // adminAccess says which keys each route admits with the login off, and with the login required.
 var adminAccess = []struct{ off, required, routes string }{
 	{"anyone", "anyone", "GET /,GET /user,GET /failures,GET /kinds,GET /assets/key.js,GET /key.json,GET /metrics"},
-	{"anyone", "all timeline support", "GET /stats.json,GET /nodes.json,GET /channels.json,GET /broadcasts.json,POST /known.json"},
+	{"anyone", "all timeline support sending", "GET /stats.json,GET /nodes.json,GET /channels.json,GET /broadcasts.json"},
+	{"anyone", "all timeline support", "POST /known.json"},
+	{"all timeline support sending", "all timeline support sending", "GET /sending.json"},
+	{"all sending", "all sending", "POST /sending/pause,POST /sending/resume,POST /sending/discard"},
 	{"anyone", "all", "GET /log-level,PUT /log-level,GET /debug/pprof/,GET /debug/pprof/cmdline,GET /debug/pprof/symbol"},
 	{"none all timeline support", "all timeline support", "GET /explain.json"},
 	{"all timeline support", "all timeline support", "GET /failures.json,POST /search.json,GET /kinds.json"},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -93,4 +94,26 @@ func TestTheDashboardAddsUpTheChannelsOfAllNodes(t *testing.T) {
 	awaitChannel(t, other, "email", "1 sent, 1 waiting, 1 failed, paused true", "daily quota exceeded")
 	mock.Apply(mailtest.Rule{}, "")
 	awaitChannel(t, other, "email", "2 sent, 0 waiting, 1 failed, paused false", "daily quota exceeded")
+}
+
+func TestTheDashboardShowsThePauseAndAQueuesAgeWithoutAKey(t *testing.T) {
+	t.Parallel()
+	g := apptest.Start(t, mailSettings("smtp://"+mailtest.StartMock(t, mailtest.MockOptions{}).Addr)...)
+	admin := *g
+	admin.URL = g.AdminURL
+
+	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+	succeed(t, g, "POST", "/sending/pause", "")
+	succeed(t, g, "POST", "/notify", `{"userId":"ana","workspace":"acme","kind":"salary","message":1,"fallback":{"after":1,"via":["email"]}}`)
+
+	var body string
+	aged := regexp.MustCompile(`"queue":\{"waiting":1,"oldestAgeMs":[1-9]`)
+	await.True(t, "the age of the queue", func() bool {
+		body = admin.Do("GET", "/channels.json", "").Body
+		return aged.MatchString(body)
+	})
+
+	if !strings.Contains(body, `"sendingPaused":true`) || strings.Contains(body, "acme") || strings.Contains(body, "salary") {
+		t.Errorf("want the pause, and no name of a flow: %s", body)
+	}
 }

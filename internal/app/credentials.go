@@ -60,12 +60,12 @@ func (c *Config) requireLoginKey() error {
 		_, rest, _ := strings.Cut(strings.TrimSpace(entry), ":")
 		secret, _, _ := strings.Cut(rest, ":")
 		key, _ := c.apiKeys.Lookup(secret)
-		if key.Has(auth.ScopeTimeline) || key.Has(auth.ScopeSupport) {
+		if key.Has(auth.ScopeTimeline) || key.Has(auth.ScopeSupport) || key.Has(auth.ScopeSending) {
 			return nil
 		}
 	}
 
-	return errors.New("HERALD_ADMIN_LOGIN: no key in HERALD_API_KEYS has the scope timeline or support, so nobody could log in; add one for each person, such as maria:$(openssl rand -hex 16):support")
+	return errors.New("HERALD_ADMIN_LOGIN: no key in HERALD_API_KEYS has the scope timeline, support or sending, so nobody could log in; add one for each person, such as maria:$(openssl rand -hex 16):support")
 }
 
 // credentials prove who a client is.

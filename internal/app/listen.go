@@ -14,7 +14,7 @@ import (
 type listenSettings struct {
 	Listen      string `basic:"" placeholder:"ADDRESSES" help:"Public addresses, comma-separated: host:port, unix:/path[?mode=660], systemd, systemd:name or fd:3. Variables are expanded, as in :$PORT (default :3000, or 127.0.0.1:3000 with the embedded Redis)."`
 	AdminListen string `default:"127.0.0.1:3001" help:"Address of the dashboard, /metrics and pprof, or off. Keep it private: without HERALD_ADMIN_LOGIN most of it needs no key."`
-	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"With required, the admin listener's data needs an API key with the scope timeline or support, and profiles and the log level need a key without scopes. Pages and /metrics stay public."`
+	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"With required, the admin listener's data needs an API key with the scope timeline or support, and profiles and the log level need a key without scopes. The scope sending opens only the dashboard. Pages and /metrics stay public."`
 
 	places []listen.Place // of Listen
 }

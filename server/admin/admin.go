@@ -10,6 +10,7 @@
 //   - sent: messages per device, since each running node started
 //   - failed: entries in the list of failures; below it the running nodes' count, if that is higher
 //   - waiting: queued messages, retries and open digests; not fallbacks before their delay, or in quiet hours
+//   - queued: the part of waiting that is in a channel's queue, so without open digests
 //   - users: connected users, once for each node that they are on
 //   - a broadcast's total: the members of each of its topics, including those in except
 //
@@ -104,6 +105,8 @@ type Deps struct {
 	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
+	SendingPaused func() bool // reports the pause of all nodes; optional
+
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
 	Handle func(module.Route, module.Request) (any, error)
 
@@ -140,7 +143,7 @@ type Options struct {
 	Level   *slog.LevelVar  // Log's; /log-level shows and changes it
 
 	// LoginRequired makes everything but pages, assets and /metrics need a key with the scope timeline or support.
-	// Profiles and the log level then need a key without scopes.
+	// The scope sending opens only the dashboard. Profiles and the log level then need a key without scopes.
 	LoginRequired bool
 }
 
@@ -200,10 +203,10 @@ func (a *Admin) routes() *http.ServeMux {
 	handle(byAnyone, "GET /key.json", a.showKey)
 	handle(byAnyone, "GET /metrics", metricsHandler(a.Deps).ServeHTTP)
 
-	handle(byLogin, "GET /stats.json", a.stats)
-	handle(byLogin, "GET /nodes.json", a.nodes)
-	handle(byLogin, "GET /channels.json", a.channels)
-	handle(byLogin, "GET /broadcasts.json", a.broadcasts)
+	handle(byDashboardKey, "GET /stats.json", a.stats)
+	handle(byDashboardKey, "GET /nodes.json", a.nodes)
+	handle(byDashboardKey, "GET /channels.json", a.channels)
+	handle(byDashboardKey, "GET /broadcasts.json", a.broadcasts)
 	handle(byLogin, "GET /explain.json", a.explain)
 	handle(byLogin, "POST /known.json", a.known)
 	handle(byLogin, "GET /failures.json", a.failures)

@@ -19,6 +19,14 @@ type channelState struct {
 	Listed      *int   `json:"listed"`      // entries of GET /failures; null if they cannot be read
 	Nodes       int    `json:"nodes"`       // that have the channel
 	PausedNodes int    `json:"pausedNodes"` // a pause is per node
+
+	Queue *queueState `json:"queue,omitempty"` // of e-mail or pushes, if a node has the channel or messages wait
+}
+
+// queueState is a queue as in GET /sending, but without the flows, whose names need a key.
+type queueState struct {
+	Waiting     int64 `json:"waiting"`
+	OldestAgeMs int64 `json:"oldestAgeMs"`
 }
 
 // channelList is the body of /channels.json.
@@ -27,7 +35,9 @@ type channelList struct {
 	Nodes      int            `json:"nodes"`             // that are counted
 	Unreported int            `json:"unreported"`        // nodes that did not respond, or whose version has no reports
 	AtLeast    bool           `json:"atLeast,omitempty"` // more messages wait than were counted
-	Problem    string         `json:"problem,omitempty"` // why waiting is null
+	Problem    string         `json:"problem,omitempty"` // why waiting is null, or a queue is missing
+
+	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
 }
 
 // reports returns those of this node's channels, by name.
@@ -56,12 +66,39 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 			list.addNode(f.Channels)
 		}
 	}
-	if err := a.addWaiting(r.Context(), &list); err != nil {
+
+	list.SendingPaused = a.SendingPaused != nil && a.SendingPaused()
+
+	err := a.addWaiting(r.Context(), &list)
+	if err == nil {
+		err = a.addQueues(r.Context(), &list)
+	}
+	if err != nil {
 		list.Problem = problem(err)
 	} else {
 		a.addListed(r.Context(), &list)
 	}
+
 	a.answerJSON(w, r, list)
+}
+
+func (a *Admin) addQueues(ctx context.Context, l *channelList) error {
+	for i, channel := range via.All() { // in the order of l.Channels
+		if !channel.Personal || a.Fallback == nil {
+			continue
+		}
+
+		survey, err := a.Fallback.Survey(ctx, channel.Name)
+		if err != nil {
+			return err
+		}
+
+		if l.Channels[i].Nodes > 0 || survey.Waiting > 0 {
+			l.Channels[i].Queue = &queueState{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds()}
+		}
+	}
+
+	return nil
 }
 
 func (a *Admin) addListed(ctx context.Context, l *channelList) {

@@ -20,13 +20,21 @@ const keyHeader = "Herald-Key"
 type access int
 
 const (
-	byLogin       access = iota // a key with one of readerScopes
-	byUnscopedKey               // a key without scopes
+	byLogin        access = iota // a key with one of readerScopes
+	byDashboardKey               // a key with one of dashboardScopes
+	byUnscopedKey                // a key without scopes
 	byAnyone
 )
 
 // readerScopes are the scopes that log in, and that reveal titles and addresses.
 var readerScopes = []auth.Scopes{auth.ScopeTimeline, auth.ScopeSupport}
+
+// dashboardScopes open the dashboard's figures. The scope sending is among them, so that its holder can find a flood,
+// but it reveals nothing about a user.
+var dashboardScopes = []auth.Scopes{auth.ScopeTimeline, auth.ScopeSupport, auth.ScopeSending}
+
+// loginScopes has the scopes that pass the login, for each access that a scope can grant.
+var loginScopes = map[access][]auth.Scopes{byLogin: readerScopes, byDashboardKey: dashboardScopes}
 
 // guard checks the key before mux sees a request, so that no route can forget to.
 func (a *Admin) guard(mux *http.ServeMux) http.Handler {
@@ -56,8 +64,8 @@ func (a *Admin) guard(mux *http.ServeMux) http.Handler {
 func (a *Admin) checkLogin(r *http.Request, needs access) *module.Problem {
 	const setting = "this listener requires a login (HERALD_ADMIN_LOGIN): "
 
-	if needs == byLogin {
-		_, p := a.requireKey(r, readerScopes...)
+	if scopes, ok := loginScopes[needs]; ok {
+		_, p := a.requireKey(r, scopes...)
 		if p != nil {
 			p.Detail = setting + p.Detail
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,6 +37,10 @@ func (a *Admin) mountModules(mux *http.ServeMux) {
 			method, _, _ := strings.Cut(route.Pattern, " ")
 			pattern := method + " /" + route.Admin
 			a.fromModule[pattern] = true
+			if slices.Contains(route.Guard.Scopes, auth.ScopeSending) {
+				a.access[pattern] = byDashboardKey
+			}
+
 			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { a.serveRoute(w, r, route) })
 		}
 	}
