@@ -2,11 +2,13 @@
 import { $, channelName, channelOrder, element, fill, moment } from './format.js';
 import { watch } from './load.js';
 import { pausedBySetting, report } from './nodes.js';
+import { showQueues } from './queues.js';
 
 /**
  * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null, paused: boolean, failing: boolean,
- *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean}}} Channel
- * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, problem?: string}} List
+ *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
+ *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
+ * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, problem?: string}} List
  */
 
 /** @type {Record<string, string>} */
@@ -19,10 +21,11 @@ const pausedOn = (paused, nodes) => (paused < nodes ? `paused on ${paused} of ${
  * state returns a channel's label and its level.
  * @param {Channel} channel @param {number} [unreported]
  */
-function state({ name, nodes, pausedNodes, failing, trouble }, unreported) {
+function state({ name, nodes, pausedNodes, failing, trouble, held }, unreported) {
   if (!nodes) return [unreported ? 'unknown' : 'off', 'none'];
   if (pausedNodes) return [pausedOn(pausedNodes, nodes), 'bad'];
   if (trouble?.run) return ['failing', 'bad'];
+  if (held) return ['paused', 'wait'];
   if (pausedBySetting(name)) return [pausedOn(pausedBySetting(name), nodes), 'wait'];
   return failing ? ['retrying', 'wait'] : ['on', 'ok'];
 }
@@ -98,15 +101,29 @@ function update(table, ...parts) {
   if (focused) $(focused.id)?.focus({ preventScroll: true });
 }
 
+/**
+ * sendingOf returns what a list says about the queues, in the form of /sending.json.
+ * @param {List} list
+ */
+function sendingOf({ channels = [], sendingPaused, problem }) {
+  if (problem) return { paused: sendingPaused, problem };
+
+  const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));
+  return { paused: Boolean(sendingPaused), channels: Object.fromEntries(queues) };
+}
+
 /** @param {List} list */
 function show(list) {
   const channels = (list.channels ?? []).sort((a, b) => channelOrder(a.name, b.name));
+  for (const c of channels) c.held = list.sendingPaused && c.name !== 'webhook';
+
   const head = ['Channel', 'State', 'Sent', 'Waiting', 'Failed', 'Details'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
   update($('channels'), element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...channels.map((c) => row(c, list)));
   $('channels').hidden = !channels.length;
   $('channels-note').textContent = note(list);
   $('channels-note').hidden = !note(list);
   report('channels', channels.filter((c) => c.paused || c.trouble?.run).map((c) => [`${channelName(c.name)}:`, problemOf(c)]));
+  showQueues(sendingOf(list));
 }
 
 watch('channels.json', 2000, show);

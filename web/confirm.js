@@ -6,11 +6,13 @@ const dialog = /** @type {HTMLDialogElement} */ ($('confirm'));
 /**
  * confirm reports whether the reader agrees. Cancel has the focus, so that a stray Enter does nothing.
  * @param {string} question @param {string} action the button's label @param {Node[]} content
+ * @param {string} [refusal] the label of Cancel
  * @returns {Promise<boolean>}
  */
-export function confirm(question, action, content) {
+export function confirm(question, action, content, refusal = 'Cancel') {
   $('question').textContent = question;
   $('proceed').textContent = action;
+  $('cancel').textContent = refusal;
   $('plan').replaceChildren(...content);
   dialog.showModal();
   $('cancel').focus({ preventScroll: true });
@@ -32,3 +34,8 @@ export function progress(level, text) {
 }
 
 $('cancel').onclick = dismiss;
+
+// The dialog may open under the pointer, so the second click of a double click must not agree.
+$('proceed').onclick = (event) => {
+  if (event.detail > 1) event.preventDefault();
+};

@@ -57,7 +57,7 @@ const content = /** @type {HTMLElement} */ (document.querySelector('main'));
 const header = /** @type {HTMLElement} */ (document.querySelector('header'));
 const login = element('main', { id: 'login', hidden: true },
   element('h2', {}, 'Enter your key'),
-  element('p', {}, 'These pages need your personal key. If you have none, ask whoever runs Herald for a key with the scope support.'),
+  element('p', {}, 'These pages need your personal key. If you have none, ask whoever runs Herald for a key with the scope support, or sending to stop a flood.'),
   element('p', { className: 'soft' }, 'This tab keeps the key until you close it or choose “Forget the key”.'));
 
 function render() {
@@ -95,8 +95,8 @@ async function identify(key) {
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
 
   const found = await response.json();
-  if (allows(['support', 'timeline'], found)) return found;
-  return { loginRequired: found.loginRequired, rejection: 'The key was rejected: it has neither the scope support nor timeline.' };
+  if (allows(['support', 'timeline', 'sending'], found)) return found;
+  return { loginRequired: found.loginRequired, rejection: 'The key was rejected: it has none of the scopes support, timeline and sending.' };
 }
 
 /** checkKey asks whether the key is still valid, and whether one is required. */

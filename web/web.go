@@ -22,7 +22,7 @@ import (
 //go:embed index.html demo.css demo.js cards.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
-//go:embed kinds.html kinds.css kinds.js
+//go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js
 //go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
 
@@ -50,7 +50,7 @@ func ClientAssets() (names []string) {
 var dashboardAssets = load("dashboard.css", "dashboard.js", "format.js", "nodes.js", "channels.js", "jobs.js", "key.js", "load.js", "storage.js",
 	"confirm.js", "repairs.js", "search.js",
 	"user.css", "user.js", "timeline.js", "profile.js", "failures.css", "failures.js", "failurerows.js", "favicon.svg",
-	"kinds.css", "kinds.js",
+	"kinds.css", "kinds.js", "queues.css", "queues.js", "flows.js", "sending.js",
 	"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css")
 
 var dashboard, user, failures = mustRead("dashboard.html"), mustRead("user.html"), mustRead("failures.html")

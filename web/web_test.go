@@ -102,7 +102,7 @@ func TestPageKeepsItsHooks(t *testing.T) {
 func TestDashboardAndScriptAgreeOnIDs(t *testing.T) {
 	for name, page := range map[string][]byte{
 		"dashboard.js": Dashboard(), "nodes.js": Dashboard(), "channels.js": Dashboard(), "jobs.js": Dashboard(), "user.js": User(), "profile.js": User(),
-		"failures.js": Failures(), "repairs.js": User(), "confirm.js": Failures(), "kinds.js": Kinds(),
+		"failures.js": Failures(), "repairs.js": User(), "confirm.js": Failures(), "kinds.js": Kinds(), "queues.js": Dashboard(),
 	} {
 		script, _, _, _ := DashboardAsset(name)
 		asked := regexp.MustCompile(`(?:\$|rows|list)\('([\w-]+)'|'([\w-]+-charts)': \[`).FindAllSubmatch(script, -1)

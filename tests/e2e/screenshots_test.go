@@ -154,28 +154,26 @@ func TestIntegrationScreenshotsOfBroadcasts(t *testing.T) {
 	p.screenshotOf("broadcast", 1000, ".audiences")
 }
 
-func TestIntegrationScreenshotsOfPausedSending(t *testing.T) {
-	s := newSampleApp(t, "HERALD_SENDING=paused")
-	for range 12 {
-		s.notify("ana", sampleMention(s.g)+","+emailFallback)
+func TestIntegrationScreenshotsOfAFlood(t *testing.T) {
+	s := newSampleApp(t)
+	responds(t, s.g.Backend("POST", "/sending/pause", ""), 200, "")
+
+	for labels, n := range map[string]int{
+		`"workspace":"acme","kind":"assigned"`: 640,
+		`"workspace":"beta","kind":"comment"`:  31,
+		`"workspace":"acme","kind":"mention"`:  8,
+		`"kind":"billing"`:                     2,
+	} {
+		for range n {
+			s.notify("ana", labels+`,"message":"Hello",`+emailFallback)
+		}
 	}
 
-	takeBackup(t, s.env)
-
 	p := s.openDashboard()
-	p.awaitRow("verdict", "HERALD_SENDING=paused")
-	p.awaitRow("channels", "E-mail", "paused", "12")
-
-	// The banner names the host, which does not belong in the manual.
-	p.run(`{
-		const verdict = document.getElementById("verdict");
-		const copy = verdict.cloneNode(true);
-		copy.removeAttribute("id");
-		copy.innerHTML = copy.innerHTML.replace(/=paused on \S+/, "=paused on notify-1.");
-		verdict.after(copy);
-		verdict.style.display = "none";
-	}`)
-	p.screenshotOf("dashboard-paused", 1100, ".verdict, #channels")
+	p.submit("key", gatewaytest.Key)
+	p.awaitFlows("workspace “acme”, kind “assigned”: 640", "workspace “beta”, kind “comment”: 31",
+		"workspace “acme”, kind “mention”: 8", "no workspace, kind “billing”: 2")
+	p.screenshotOf("dashboard-paused", 1100, "#verdict, #queues-section")
 }
 
 func TestIntegrationScreenshotsOfNearlyFullMemory(t *testing.T) {

@@ -1,0 +1,114 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
+	"herald/internal/testing/redistest"
+)
+
+// flowRow is a JavaScript expression for the row of a flow on the dashboard.
+func flowRow(name string) string {
+	return `[...document.querySelectorAll("#flows li")].find((row) => row.querySelector(".flow").textContent === ` + jsonText(name) + `)`
+}
+
+// awaitFlows waits until the dashboard lists exactly these flows, each with its number of e-mails.
+func (p *tab) awaitFlows(rows ...string) {
+	p.t.Helper()
+	p.await(jsonText(rows), `JSON.stringify([...document.querySelectorAll("#flows li")].map((row) =>
+		row.querySelector(".flow").textContent + ": " + row.querySelector(".bars b").textContent)) === JSON.stringify(`+jsonText(rows)+`)`)
+}
+
+// fakeNextPost gives the page's next POST a response that would otherwise need a second gateway.
+func (p *tab) fakeNextPost(status int, body string) {
+	p.t.Helper()
+	p.run(fmt.Sprintf(`{
+		const original = fetch;
+		window.fetch = async (url, options) => {
+			if (options.method !== "POST") return original(url, options);
+			window.fetch = original;
+			return Response.json(%s, {status: %d});
+		};
+	}; void 0`, body, status))
+}
+
+// TestDashboardEndsAFlood has only a browser and a key with the scope sending, behind a login proxy.
+func TestDashboardEndsAFlood(t *testing.T) {
+	t.Parallel()
+	const (
+		sendingKey = "0123456789abcdef-sending"
+		flood      = "workspace “<img/src=x>&”, no kind"
+		neighbor   = "workspace “<img/src=x>&”, kind “<b>null</b>”"
+		unlabeled  = "no workspace, no kind"
+	)
+
+	mock := mailtest.StartMock(t, mailtest.MockOptions{})
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), patientWithRedis, "HERALD_ADMIN_LOGIN=required",
+		supportKeys+",sam:"+sendingKey+":sending", "HERALD_SMTP_URL=smtp://"+mock.Addr,
+		"HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com")...)
+	responds(t, g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`), 200, "")
+
+	publish := func(n int, fields string) {
+		for range n {
+			g.PublishBody(fmt.Sprintf(`{"userId":"ana",%s,%s}`, fields, emailFallback))
+		}
+	}
+
+	p := startBrowser(t, g).openFocused(behindLoginProxy(t, g) + "/")
+	p.submit("key", timelineKey)
+	p.awaitShown("key-name", "tom")
+	p.press("pause")
+	p.awaitShown("progress", "lacks the scope sending")
+
+	p.forgetKey()
+	p.submit("key", sendingKey)
+	p.awaitShown("key-name", "sam")
+	p.fakeNextPost(409, `{"detail":"a node of an older release is running"}`)
+	p.press("pause")
+	p.awaitShown("progress", "was rejected: a node of an older release is running")
+
+	p.press("pause")
+	p.awaitShown("verdict", "Sending is paused")
+	p.awaitRow("channels", "E-mail", "paused")
+
+	publish(3, `"workspace":"<img/src=x>&","message":"unwanted"`)
+	publish(2, `"workspace":"<img/src=x>&","kind":"<b>null</b>","message":"wanted"`)
+	p.awaitFlows(flood+": 3", neighbor+": 2")
+
+	// A larger flow does not take the place of the row under the pointer.
+	p.do(chromedp.Click(chromedp.CSS("#flows li:first-child .bars")))
+	publish(4, `"message":"wanted"`)
+	p.awaitFlows(flood+": 3", neighbor+": 2", unlabeled+": 4")
+
+	p.run(flowRow(flood) + `.querySelector("button").click()`)
+	p.awaitShown("question", "Discard about 3 messages?")
+	p.awaitShown("plan", flood)
+	p.await("no markup", `!document.querySelector("main img, .flow b")`)
+	p.press("proceed")
+
+	p.awaitShown("question", "Resume sending now?")
+	p.await("only the other flows", `!`+textOf("plan")+`.includes(`+jsonText(flood)+`) && `+textOf("plan")+`.includes(`+jsonText(neighbor)+`)`)
+	p.press("cancel")
+	p.awaitShown("progress", "still paused")
+	p.await("the discarded row", flowRow(flood)+`.textContent.includes("discarded")`)
+	p.lookAtAdmin("queues", "dark", 360)
+
+	p.fakeNextPost(200, `{"paused":false,"warnings":["these nodes send nothing"]}`)
+	p.press("resume")
+	p.awaitShown("progress", "with a warning: these nodes send nothing")
+
+	p.press("resume")
+	p.awaitShown("progress", "Sending has resumed")
+	p.awaitRow("queues", "E-mail0 queued")
+	p.await("the end of the pause", `!`+textOf("verdict")+`.includes("paused")`)
+
+	messages := mock.Messages()
+	if len(messages) != 6 || strings.Contains(strings.Join(messages, ""), "unwanted") {
+		t.Errorf("sent %d e-mails, want the 6 of the other flows:\n%s", len(messages), messages)
+	}
+}

@@ -1,0 +1,149 @@
+// The dashboard's section about the queues of e-mails and pushes. Their ages and the pause need no key. The flows name
+// workspaces and kinds, so they do.
+import { progress } from './confirm.js';
+import { flowsOf, showFlows } from './flows.js';
+import { $, channelName, channelOrder, element, fill, span } from './format.js';
+import { hasKey, may, onKey } from './key.js';
+import { load } from './load.js';
+import { report } from './nodes.js';
+import { discard, offerResume, pause, resume } from './sending.js';
+
+/**
+ * @typedef {import('./flows.js').Queue} Queue
+ * @typedef {{paused?: boolean, channels?: Record<string, Omit<Queue, 'name'>>, problem?: string}} Sending
+ */
+
+const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
+
+/** @type {Sending | undefined} from /channels.json */
+let withoutFlows;
+/** @type {Queue[]} */
+let queues = [];
+let paused = false; // as last known
+let requests = 0;
+let shownRequest = 0;
+
+const maySeeFlows = () => may('sending', 'timeline', 'support');
+const isBusy = () => $('queues-section').ariaBusy === 'true';
+
+/** @param {Queue} queue */
+const isOld = (queue) => queue.oldestAgeMs > oldAgeMs;
+
+/**
+ * isInUse is false for the empty queue of a channel that no node has, which only /sending.json lists.
+ * @param {Queue} queue
+ */
+const isInUse = (queue) => queue.waiting > 0 || Boolean(withoutFlows?.channels?.[queue.name]);
+
+/** @param {Queue} queue */
+function summary(queue) {
+  const { name, waiting, oldestAgeMs } = queue;
+  const age = oldestAgeMs ? `oldest ${span(oldestAgeMs / 1000)}` : 'none is due';
+
+  return element('div', { data: { queue: name } },
+    element('h3', { className: 'soft' }, channelName(name)),
+    element('p', {}, element('b', {}, waiting.toLocaleString()), ' queued ',
+      waiting ? element('span', { className: 'level', data: { level: isOld(queue) ? 'wait' : 'none' } }, age) : ''));
+}
+
+/** @param {string} [problem] */
+function note(problem) {
+  if (problem) return `The queues cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}`;
+  if (!queues.some((queue) => queue.waiting)) return '';
+  if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
+  if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by flow.';
+  return 'Each queue’s ten largest flows. A flow is the messages of one workspace and kind, and flows take turns.';
+}
+
+function problems() {
+  const found = queues.filter(isOld).map(({ name, oldestAgeMs }) =>
+    [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood under Queues.`, 'warn']);
+  if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an e-mail or a push until you click “Resume sending” under Queues.', 'warn']);
+
+  return found;
+}
+
+/**
+ * show keeps what could not be read, because a gateway may be slow just when there is a flood to discard.
+ * @param {Sending} sending
+ */
+function show({ paused: isPaused = paused, channels, problem }) {
+  if (isPaused !== paused && !isBusy()) progress('none', ''); // somebody else has acted, so the last result is outdated
+  paused = isPaused;
+  if (channels) queues = Object.entries(channels).map(([name, queue]) => ({ name, ...queue })).filter(isInUse);
+  queues.sort((a, b) => channelOrder(a.name, b.name));
+
+  $('pause').toggleAttribute('disabled', paused);
+  $('resume').hidden = !paused;
+  fill($('queues'), ...queues.map(summary));
+  showFlows(queues, (flow) => act(() => discardAndOfferResume(flow)));
+  $('queues-note').textContent = note(problem);
+  report('queues', problems());
+}
+
+/** @returns {Promise<Sending | undefined>} */
+async function read() {
+  if (!maySeeFlows()) return withoutFlows;
+
+  try {
+    return await load('sending.json');
+  } catch (error) {
+    const channels = flowsOf(queues).length ? undefined : withoutFlows?.channels;
+    return { paused: withoutFlows?.paused, channels, problem: /** @type {Error} */ (error).message };
+  }
+}
+
+async function refresh() {
+  const request = ++requests;
+  const sending = await read();
+  if (!sending || request < shownRequest) return;
+
+  shownRequest = request;
+  show(sending);
+}
+
+/** @param {import('./flows.js').Flow} flow */
+async function discardAndOfferResume(flow) {
+  if (!await discard(flow)) return;
+
+  await refresh();
+  if (paused) await offerResume(flow, flowsOf(queues));
+}
+
+/**
+ * act runs a button's action, one at a time.
+ * @param {() => Promise<void>} action
+ */
+async function act(action) {
+  if (isBusy()) return;
+
+  const previous = $('progress').textContent;
+  if (may('sending')) {
+    $('queues-section').ariaBusy = 'true';
+    await action();
+    await refresh();
+    $('queues-section').ariaBusy = 'false';
+  } else if (hasKey()) {
+    progress('wait', 'Your key lacks the scope sending. Ask whoever runs Herald for one that has it.');
+  } else {
+    progress('wait', 'This needs a key with the scope sending. Enter yours at the top of the page.');
+  }
+
+  if ($('progress').textContent !== previous) $('progress').focus(); // the button may be gone
+}
+
+/**
+ * showQueues is called at each poll of /channels.json.
+ * @param {Sending} sending what is known without a key
+ */
+export function showQueues(sending) {
+  withoutFlows = sending;
+  refresh();
+}
+
+$('pause').onclick = () => act(pause);
+$('resume').onclick = () => act(resume);
+onKey(() => {
+  progress('none', '');
+  refresh();
+});
