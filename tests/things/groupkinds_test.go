@@ -56,7 +56,7 @@ func TestRunbookForABadBroadcastLeavesTheGoodComments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, runbook, _ := strings.Cut(string(manual), "### Stop a bad broadcast")
+	_, runbook, _ := strings.Cut(string(manual), "## Stop a flood")
 	path := regexp.MustCompile("Recall it with `DELETE (\\S+)`").FindStringSubmatch(runbook)[1]
 
 	const fields = inOneGroup + `,"fallback":{"after":"1h","unless":"read","via":["email"]}`
