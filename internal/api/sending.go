@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 
@@ -38,19 +39,19 @@ type SendingDeps struct {
 
 // Sending lets the operator see the queues, pause them and discard a flood.
 func Sending(d SendingDeps) module.Module {
-	change := func(action string, handle module.Handler, rejects module.Filter, narrow string) module.Route {
+	change := func(action string, handle module.Handler, narrow string) module.Route {
 		return module.Route{
 			Pattern: "POST /sending/" + action, Admin: "sending/" + action, Guard: module.Backend(auth.ScopeSending), Handle: handle,
-			Audit: action, Confirm: true, Slots: module.AllSlots, Rejects: rejects, Narrow: narrow,
+			Audit: action, Confirm: true, Slots: module.AllSlots, Rejects: module.DryRun | module.Subset | module.Workspaces, Narrow: narrow,
 		}
 	}
 
 	return module.Module{
 		Routes: []module.Route{
 			{Pattern: "GET /sending", Admin: "sending.json", Guard: module.Backend(auth.ScopeSending, auth.ScopeTimeline, auth.ScopeSupport), Handle: d.show},
-			change("pause", d.pause, 0, ""),
-			change("resume", d.resume, 0, ""),
-			change("discard", d.discard, module.DryRun|module.Subset|module.Workspaces, "select with workspace, kind, since and before in the body"),
+			withoutBody(change("pause", d.pause, pauseIsForAll)),
+			withoutBody(change("resume", d.resume, pauseIsForAll)),
+			change("discard", d.discard, "select with workspace, kind, since and before in the body"),
 		},
 		Health: func(fields map[string]any) {
 			switch {
@@ -62,6 +63,31 @@ func Sending(d SendingDeps) module.Module {
 		},
 		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused())) },
 	}
+}
+
+const pauseIsForAll = "a pause holds all workspaces and kinds; to end the messages of one, use POST /sending/discard"
+
+// withoutBody rejects a body that has fields, which would be meant to select.
+func withoutBody(route module.Route) module.Route {
+	handle := route.Handle
+
+	route.RawBody = true
+	route.Handle = func(r module.Request) (any, error) {
+		body, err := r.Body()
+		if err != nil {
+			return nil, err
+		}
+
+		var fields map[string]any
+		_ = json.Unmarshal(body, &fields) // anything but an object selects nothing
+		if len(fields) > 0 {
+			return nil, &notify.FieldError{Problem: "must have no fields, and nothing was changed: " + pauseIsForAll}
+		}
+
+		return handle(r)
+	}
+
+	return route
 }
 
 // shownFlows is how many of a channel's flows GET /sending has.

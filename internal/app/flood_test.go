@@ -187,7 +187,11 @@ func TestPauseOutlastsARestart(t *testing.T) {
 	t.Parallel()
 	m := newMailroom(t, "REDIS_URL="+redistest.Start(t).URL())
 
-	succeed(t, m.g, "POST", "/sending/pause", "")
+	if narrow := m.g.Backend("POST", "/sending/pause", `{"workspace":"acme"}`); narrow.Status != 400 {
+		t.Errorf("a pause for one workspace: %d %s", narrow.Status, narrow.Body)
+	}
+
+	succeed(t, m.g, "POST", "/sending/pause", "{}")
 	m.g.Stop()
 	m.g = apptest.Start(t, m.settings...)
 	apptest.Start(t, append(m.settings, "HERALD_SENDING=paused")...)

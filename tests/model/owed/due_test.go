@@ -153,6 +153,10 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		}
 	}
 
+	if slices.Contains(found, "immediate") && h.mayFlood(n) {
+		found = append(found, "digest")
+	}
+
 	slices.Sort(found)
 
 	return slices.Compact(found)
@@ -165,6 +169,10 @@ func (h *history) closes(n *notice, delay string, t time.Time) span {
 	case "immediate":
 		return span{t, t}
 	case "digest":
+		if h.mayFlood(n) && h.mayBeSingle(n) {
+			return span{t, t.Add(max(n.plan.Digest, floodPeriod))}
+		}
+
 		return span{t, t}.add(n.plan.Digest)
 	}
 
@@ -314,8 +322,19 @@ func (j *judge) deadline(n *notice, channel string) *rest {
 }
 
 func (j *judge) findDeadline(n *notice, channel string) *rest {
-	ready := later(n.due().To, j.ready(n, channel))
+	r := j.firstChance(n, channel, later(n.due().To, j.ready(n, channel)))
+	if r == nil || channel != "email" || !j.mayFlood(n) {
+		return r
+	}
 
+	// The flood limit is asked only when an e-mail could go out.
+	turn := j.firstChance(n, channel, n.due().To)
+
+	return j.firstChance(n, channel, later(r.From, turn.To.Add(floodPeriod+lateSlack)))
+}
+
+// firstChance returns the first rest after a time at which nothing may hold n back, or nil.
+func (j *judge) firstChance(n *notice, channel string, ready time.Time) *rest {
 	for r := j.restAfter(ready); r != nil; r = j.restAfter(r.From.Add(1)) {
 		if !j.hushed(n, channel, r.span) && !j.delayed(channel, r.span) {
 			return r

@@ -59,6 +59,10 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["suppressed"] = max(found["rejected"], h.held(n.user, since, func(p person) bool { return p.Suppressed }))
 	}
 
+	if channel != "webhook" && !n.isResend() {
+		found["discarded"] = h.discarded(n, channel, s)
+	}
+
 	if n.Topics != nil {
 		n = cmp.Or(n.original, n)
 

@@ -14,6 +14,7 @@ func learnFacts(h *history, all []*notice) {
 			if e.From.After(n.accepted.To) && cmp.Or(e.User, n.user) == n.user {
 				n.learnRecall(h, e)
 				n.learnEdit(h, e)
+				n.learnDiscard(e)
 			}
 		}
 

@@ -118,7 +118,7 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 		return ""
 	}
 
-	waits := strings.Contains(o.Detail, "waits for a digest") || j.hushed(n, channel, then.span)
+	waits := strings.Contains(o.Detail, "waits for a digest") || strings.Contains(o.Detail, "may then wait") || j.hushed(n, channel, then.span)
 	if !waits && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
 		return "did not come"
 	}

@@ -78,6 +78,8 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 		g.contrastScene()
 	}
 
+	g.shareFairly(seed)
+
 	return g.life
 }
 

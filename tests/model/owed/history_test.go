@@ -85,7 +85,8 @@ type entry struct {
 
 	Receipts  map[string]receipt // of a publish to users
 	Broadcast string
-	Items     []item // what a mark or an item's recall was aimed at, as the bell listed it just before
+	Since     time.Time // of a discard; zero without one
+	Items     []item    // what a mark or an item's recall was aimed at, as the bell listed it just before
 	Warned    bool
 	Finished  bool // the response to a broadcast's edit or recall says that all copies have followed
 	Refused   bool // a resend got 404
@@ -194,7 +195,12 @@ func (h *history) calm(r *rest) bool {
 
 // throttled reports whether a pause or a low rate held the channel's queue at some time in s.
 func (h *history) throttled(channel string, s span) bool {
-	return h.unrepaired(s, func(e *entry) bool { return e.Do == throttle && (e.How == "pause" || channel == "email") })
+	return h.unrepaired(s, func(e *entry) bool { return e.Do == throttle && e.throttles(channel) })
+}
+
+// throttles reports whether a throttle applies to a channel.
+func (s step) throttles(channel string) bool {
+	return s.How == "pause" || channel == "email" || (s.How == "hold" && channel != "webhook")
 }
 
 // delayed reports whether a message may have had to wait in its channel's queue beyond the end of s.

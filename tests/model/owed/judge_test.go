@@ -93,6 +93,7 @@ func judged(h *history) *judge {
 
 	j.eachDebt(j.judgeDebt)
 	j.judgeThrottles()
+	j.judgeFloodLimit()
 
 	for i := range h.Rests {
 		j.judgeTimelines(&h.Rests[i])

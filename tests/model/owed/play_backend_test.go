@@ -130,8 +130,13 @@ func (p *player) publish(e *entry) bool {
 
 	key := []string{"Idempotency-Key", fmt.Sprint("step-", e.ID)}
 
+	accepted, limited := p.publishWithinLimit(e, path, body, key)
+	if limited {
+		return true
+	}
+
 	var response published
-	p.decode(p.backend("POST", path, body, key...), &response)
+	p.decode(accepted, &response)
 
 	if e.Event.Twice {
 		p.say("the same again, with its Idempotency-Key")

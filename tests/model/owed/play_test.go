@@ -75,6 +75,10 @@ func (p *player) start(options site.Options) {
 		options.Env = append(options.Env, "HERALD_FALLBACK="+fallbackRules)
 	}
 
+	if p.Limits {
+		options.Env = append(options.Env, limitSettings...)
+	}
+
 	if p.App {
 		p.app = startApp(p.t)
 		options.Env = append(options.Env, p.app.settings()...)
@@ -122,7 +126,7 @@ func (p *player) perform(e *entry) bool {
 		return p.changeTopic(e)
 	case openPage, closePages:
 		return p.browse(e)
-	case outage, throttle, repair, restart, stall, kill:
+	case outage, throttle, discard, repair, restart, stall, kill:
 		return p.disturb(e)
 	case followAdvice:
 		return p.followAdvice(e)

@@ -32,6 +32,9 @@ func (p *player) disturb(e *entry) bool {
 		p.say("the nodes stop, and start after %s", e.Wait)
 		p.site.RestartAfter(e.Wait)
 
+	case discard:
+		p.discard(e)
+
 	case stall:
 		if p.Nodes < 2 {
 			return false
@@ -65,6 +68,9 @@ func (p *player) throttle(e *entry) bool {
 	if e.How == "pause" {
 		p.say("the nodes restart with sending paused")
 		p.site.Pause()
+	} else if e.How == "hold" {
+		p.say("POST /sending/pause")
+		p.site.Hold()
 	} else {
 		rate := fmt.Sprintf("%d/%.0fm", lowRate, lowRatePeriod.Minutes())
 		p.say("the nodes restart with the e-mail rate %s", rate)
@@ -78,7 +84,13 @@ func (p *player) repair(e *entry) bool {
 	now := span{e.From, e.From}
 
 	repaired := p.throttled("email", now)
-	if repaired {
+	held := p.unrepaired(now, func(e *entry) bool { return e.Do == throttle && e.How == "hold" })
+
+	if held {
+		p.restBefore(e)
+		p.say("POST /sending/resume")
+		p.site.Release()
+	} else if repaired {
 		p.restBefore(e)
 		p.say("the nodes restart, and send freely")
 		p.site.Resume()

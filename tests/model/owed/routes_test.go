@@ -108,6 +108,9 @@ func requestsOfMoves(t *testing.T) []string {
 
 	id := 1
 
+	p.take(step{Do: throttle, How: "hold"})
+	p.take(step{Do: repair})
+
 	for _, s := range sortsOfSteps() {
 		targets := []event{direct}
 		if s.How == "id" {

@@ -33,6 +33,7 @@ type setup struct {
 	Catalogue  bool     // the kinds have the locks and defaults of catalogue
 	Rules      bool     // HERALD_FALLBACK is fallbackRules
 	App        bool     // preferences are also fetched from the app
+	Limits     bool     // readers and workspaces have the limits of limits_test.go
 	Registered []string // workspaces
 }
 
@@ -68,7 +69,8 @@ const (
 	addDevice     action = "add device"
 	endDevice     action = "end device" // How: logout
 	outage        action = "outage"     // How: busy
-	throttle      action = "throttle"   // How: pause, rate
+	throttle      action = "throttle"   // How: pause, hold, rate
+	discard       action = "discard"    // How: allKinds, allWorkspaces, since
 	repair        action = "repair"
 	restart       action = "restart" // after Wait
 	stall         action = "stall"

@@ -20,7 +20,9 @@ func (h *history) lasts(trouble entry) span {
 func (h *history) blocked(channel string, s span) bool {
 	return slices.ContainsFunc(h.Entries, func(e entry) bool {
 		down := e.Do == outage && e.Channel == channel && (e.How == "" || channel == "email")
-		return (down || e.How == "pause") && e.To.Before(s.From) && h.lasts(e).To.After(s.To)
+		paused := e.Do == throttle && e.How != "rate" && e.throttles(channel)
+
+		return (down || paused) && e.To.Before(s.From) && h.lasts(e).To.After(s.To)
 	})
 }
 
@@ -41,7 +43,7 @@ func (j *judge) judgeThrottles() {
 			n := j.items[i][0][0]
 
 			switch {
-			case e.How == "pause":
+			case e.How != "rate" && e.throttles(m.Channel):
 				j.blame("pause", n, "came by %s at %s, while sending was paused", m.Channel, clock(m.At))
 
 			case m.Channel == "email":

@@ -1,5 +1,11 @@
 package site
 
+import (
+	"net/http"
+
+	"herald/internal/testing/await"
+)
+
 const pauseSetting = "HERALD_SENDING=paused"
 
 // Pause restarts the nodes with sending paused. Until Resume, Settle does not wait for the channels' queues.
@@ -7,6 +13,19 @@ func (s *Site) Pause() { s.restartWith(pauseSetting) }
 
 // LimitEmail restarts the nodes with a rate such as "2/10m". Until Resume, Settle does not wait for queued e-mail.
 func (s *Site) LimitEmail(rate string) { s.restartWith("HERALD_EMAIL_RATE=" + rate) }
+
+// Hold pauses e-mail and pushes with a request. Until Release, Settle does not wait for their queues.
+func (s *Site) Hold() { s.setHeld("/sending/pause", true) }
+
+// Release ends Hold.
+func (s *Site) Release() { s.setHeld("/sending/resume", false) }
+
+func (s *Site) setHeld(path string, held bool) {
+	s.t.Helper()
+
+	await.True(s.t, path, func() bool { return s.Backend("POST", path, "").Status == http.StatusOK })
+	s.held = held
+}
 
 // Resume restarts the nodes without the setting of Pause or LimitEmail.
 func (s *Site) Resume() { s.restartWith("") }
@@ -16,7 +35,7 @@ func (s *Site) restartWith(setting string) {
 	s.Restart()
 }
 
-// holds reports whether a setting keeps the channel's messages in its queue.
+// holds reports whether a setting or Hold keeps the channel's messages in its queue.
 func (s *Site) holds(channel string) bool {
-	return s.hold == pauseSetting || (s.hold != "" && channel == "email")
+	return s.hold == pauseSetting || (s.hold != "" && channel == "email") || (s.held && channel != "webhook")
 }

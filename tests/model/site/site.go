@@ -61,6 +61,7 @@ type Site struct {
 
 	nodes       []*gatewaytest.Gateway
 	hold        string // the setting of Pause or LimitEmail
+	held        bool   // see Hold
 	turns       int
 	browser     *browser  // nil until a page is opened
 	idleEntries []entry   // the queues when the nodes were last idle
