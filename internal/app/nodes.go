@@ -67,8 +67,8 @@ var (
 		"user-connect-limit", "user-request-limit", "recipients-url", "webhook-url", "webhook-events", "vapid-key",
 		"workspace-limit",
 	}
-	sharedPresence = []string{"kinds-file"}                             // a path, which may differ
-	sharedToMail   = []string{"email-rate", "email-from", "public-url"} // among the nodes that send e-mail
+	sharedPresence = []string{"kinds-file"}                                            // a path, which may differ
+	sharedToMail   = []string{"email-rate", "email-from", "public-url", "flood-limit"} // among the nodes that send e-mail
 )
 
 // SharedSettings returns what the nodes compare, for one that shows policy.

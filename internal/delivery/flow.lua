@@ -26,6 +26,6 @@ end
 
 -- The same for the last item.
 local function lastIn(key, min, max)
-  local found = redis.call('ZREVRANGEBYSCORE', key, max, min, 'WITHSCORES', 'LIMIT', 0, 1)
+  local found = redis.call('ZRANGE', key, max, min, 'BYSCORE', 'REV', 'LIMIT', 0, 1, 'WITHSCORES')
   return found[1], found[2]
 end

@@ -81,7 +81,7 @@ var advice = map[Cause]string{
 	Delivered: "If the user saw nothing, look at the page, which has acknowledged it. One ack can cover many notifications, including those that the page never got.",
 	Read:      "The user's other devices show it as read, and make no sound for it.",
 
-	RateLimited:    "Publish it again after the Retry-After of the response, in parts if it has more recipients than the limit. Or raise HERALD_PUBLISH_LIMIT.",
+	RateLimited:    "Publish it again after the Retry-After of the response, in parts if it has more recipients than the limit. Or raise the limit that the response names: HERALD_PUBLISH_LIMIT, or HERALD_WORKSPACE_LIMIT for a workspace.",
 	Refused:        "Publish it again. gateway doctor says what is wrong with Redis.",
 	Scheduled:      "Wait, or cancel it and publish it now.",
 	OtherUser:      "Compare the user id that your backend publishes to with the one that the page connects as.",

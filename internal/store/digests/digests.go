@@ -66,7 +66,10 @@ func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Store
 // "<channel> <window>" → when it closes, Unix ms;
 // "<channel> <window> g<collapse key>" → the id and code of a group's member; "<channel> <window> r" → the
 // receivers that wait for another attempt. A window's fields exist until it ends.
-func (s *Store) windowsKey(userID string) string { return windowsFamily.Of(s.keys.Keyspace, userID) }
+func (s *Store) windowsKey(userID string) string { return WindowsKey(s.keys.Keyspace, userID) }
+
+// WindowsKey returns the key that exists while a user has a pending digest.
+func WindowsKey(keys redisx.Keyspace, userID string) string { return windowsFamily.Of(keys, userID) }
 
 // membersKey: zset; "<channel> <window> <id> <the fallback's code>" → id. Both keys expire when no entry of
 // the queue and no attempt of a queued channel can refer to them any more: After, Digest and 193 hours

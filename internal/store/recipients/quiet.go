@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redis/redisx"
+	"herald/internal/store/digests"
 )
 
 // Limit: Quiet hours can be off after a country changes its time zone rules. Update the host's time zone database,
@@ -92,7 +93,7 @@ func (s *Store) tellZoneChanges(ctx context.Context, userIDs ...string) {
 
 	keys := make([]string, len(userIDs))
 	for i, userID := range userIDs {
-		keys[i] = s.Keys.UserKey(userID, "windows") // of package digests
+		keys[i] = digests.WindowsKey(s.Keys.Keyspace, userID)
 	}
 
 	found := make([]*redis.IntCmd, len(userIDs))
