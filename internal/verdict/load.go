@@ -124,14 +124,14 @@ func (s *Sources) loadServed(ctx context.Context, c *Case) error {
 	return err
 }
 
-// loadDiscards leaves out webhooks and resends, which no discard covers.
+// loadDiscards leaves out webhooks and what is resent, which no discard covers. A resend quotes no other discarded event.
 func (s *Sources) loadDiscards(ctx context.Context, items []*Item) error {
 	if s.Sending == nil {
 		return nil
 	}
 
 	for _, it := range items {
-		if !it.Channel.Personal || it.Resend != 0 {
+		if !it.Channel.Personal || (it.Resend != 0 && it.due) {
 			continue
 		}
 

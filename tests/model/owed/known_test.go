@@ -142,6 +142,9 @@ func shortLives() map[string][]step {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"emailSchedule":{"*":"daily"}}`}, comment(single), untilDue,
 			{Do: deleteAddress, User: "ana"}, {Do: setAddress, User: "ana", Body: "-05:00"}, {Do: checkpoint}, {Do: wait, Wait: 21 * time.Hour},
 		},
+		"resend quotes no discarded event of another kind": {
+			comment(mention), comment(), {Do: discard, Kind: "mention"}, untilDue, on(resend, "", 2), {Do: checkpoint},
+		},
 		"expired event in a living group": {comment(brief), comment()},
 		"webhook for two events":          {comment(webhook), comment(webhook)},
 		"webhook that fails for over a day": {
