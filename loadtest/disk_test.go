@@ -16,10 +16,12 @@ func TestDataLoadsCountSyncsAndCommands(t *testing.T) {
 
 	// Every request is synced, and each of the five members needs a command.
 	for name, least := range map[string]struct{ syncs, commands float64 }{
-		"data-comment": {1, 5},
-		"slow-topic":   {1, 5},
-		"data-email":   {0.2, 1},
-		"data-recall":  {0.2, 1},
+		"data-comment":   {1, 5},
+		"slow-topic":     {1, 5},
+		"data-email":     {0.2, 1},
+		"data-workspace": {0.2, 1},
+		"data-flows":     {0.2, 1},
+		"data-recall":    {0.2, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := resultsOf(t, "load", name, "--program="+program, "--members=5", "--publishers=1", "--duration=50ms")[0]

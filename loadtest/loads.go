@@ -80,6 +80,16 @@ func withData(run func(context.Context, *scenario.Env, scenario.Options) (*measu
 	return spec{run: run, setup: setup, defaults: defaults, runs: 1}
 }
 
+// floodOnCluster returns the spec of a flood on two gateways and three shards.
+func floodOnCluster() spec {
+	s := withData(scenario.Flood, flooding, defaultEmailRate)
+	s.setup.Data = false
+	s.setup.Nodes = 2
+	s.setup.Shards = cluster.Shards
+
+	return s
+}
+
 const defaultEmailRate = "--email-rate=50/s"
 
 var (
@@ -92,6 +102,8 @@ var (
 	watchers  = scenario.Options{Members: 5, Publishers: 16}
 	mailing   = scenario.Options{Members: 2000, WarmUp: 20 * time.Second, Duration: 10 * time.Second} // the warm-up outlasts queueing
 	bulkMail  = scenario.Options{Members: 20_000, Rate: 10, WarmUp: 2 * time.Second, Duration: 15 * time.Second}
+	flooding  = scenario.Options{Members: 20_000, Duration: 10 * time.Second}
+	backlog   = scenario.Options{Members: 10_000}
 )
 
 // loads begins with the headline.
@@ -125,11 +137,16 @@ var loads = []load{
 	{"embedded-normal", "normal use on the embedded Redis, one gateway", publishing(scenario.NormalUse, target.Setup{Embedded: true})},
 	{"data-comment", "syncs and commands with --data for a lone comment to a topic of 5 --members; needs cc", withData(scenario.LoneComments, watchers)},
 	{"data-email", "the same for each e-mail of a broadcast to 2,000 --members, with the rate off", withData(scenario.Emails, mailing)},
+	{"data-workspace", "the same for 1,000 --members, in a registered workspace", withData(scenario.WorkspaceEmails, scenario.Options{Members: 1000})},
+	{"data-flow", "the same for a backlog of direct e-mails to 10,000 --members, in one workspace", withData(scenario.OneFlow, backlog)},
+	{"data-flows", "the same with a workspace for each e-mail", withData(scenario.ManyFlows, backlog)},
 	{"data-recall", "the same for each of 10,000 --members whose comment is recalled", withData(scenario.RecallComment, scenario.Options{Members: 10_000})},
 	{"slow-topic", "--data at 20 ms a sync: comments from 16 --publishers to a topic of 5, until all are stored", withData(scenario.CommentsByTopic, watchers)},
 	{"slow-userids", "the same by userIds", withData(scenario.CommentsByUserIDs, watchers)},
 	{"slow-email", "e-mails a second on that disk, at the default rate", withData(scenario.EmailRate, mailing, defaultEmailRate)},
 	{"slow-bystander", "how long a direct publish waits on that disk while 20,000 e-mails go out", withData(scenario.EmailBystander, bulkMail, defaultEmailRate)},
+	{"flood", "how many e-mails overtake others' while one workspace mails 20,000 --members, with --data", withData(scenario.Flood, flooding, defaultEmailRate)},
+	{"flood-cluster", "the same on two gateways and three shards", floodOnCluster()},
 	{"count-normal", "Redis's instructions in normal use, one publish at a time, under callgrind", instructions(scenario.NormalUse.Instructions, 32, 1, target.Setup{Nodes: 2})},
 	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 32, 1, target.Setup{})},
 	{"count-things", "count-keyed about things that have five watchers and five events", instructions(scenario.Traffic{Keyed: true, Things: true}.Instructions, 30, 1, target.Setup{})},

@@ -61,6 +61,19 @@
 // A comment has a kind, about and ref, and its readers are offline. data-email counts from the publish to the last
 // e-mail. slow-email and slow-bystander slow the disk only once e-mails are going out, and measure for --duration.
 //
+// data-flow and data-flows count from the first publish to the last e-mail. Their mail server is slow until all
+// e-mails are queued, so that the flows are in the queue together.
+//
+// # A flood
+//
+// In the loads flood and flood-cluster, the workspace Acme has a direct e-mail due for each of --members, at the default
+// rate. Each figure counts the e-mails that the mail server gets between another e-mail's due time and its arrival,
+// and stops at 500. The due time counts from before the publish request.
+//
+// One mention follows the flood's last request at once, while the gateway is still queueing. Once all is queued, the
+// rate is measured for --duration. For as long again, mentions and comments follow every 1.2 s, and the worst of each
+// counts. The daily digest is due at the next full minute, so a small flood goes without it.
+//
 // # Other measurements
 //
 //   - make bench-release, loadtest pair OLD NEW: two gateways in alternating rounds

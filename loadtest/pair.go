@@ -99,7 +99,7 @@ func failed(r measure.Result) bool { return max(r.Most(scenario.Errors), r.Most(
 // compared reports whether the table shows a metric.
 func compared(metric string) bool {
 	return slices.Contains([]string{scenario.Rate, scenario.LargeAlone, scenario.AllReached, scenario.PeakRSS, scenario.RedisInstructions, scenario.RedisIdle, scenario.RedisScripts, scenario.Syncs, scenario.Commands}, metric) || strings.Contains(metric, "cpu per ") ||
-		strings.HasPrefix(metric, "redis memory") || strings.HasPrefix(metric, "bystander")
+		strings.HasPrefix(metric, "redis memory") || strings.HasPrefix(metric, "bystander") || strings.HasPrefix(metric, scenario.Overtaken)
 }
 
 // printPairs writes the medians and their ratios as a Markdown table, and the notes below it.
@@ -109,7 +109,7 @@ func printPairs(w io.Writer, all []paired) {
 	for _, p := range all {
 		row := func(name string, unit measure.Unit, value func(side int) float64) {
 			ratio := ""
-			if value(0) > 0 {
+			if value(0) > 0 && unit != measure.Capped {
 				ratio = measure.Times.Format(value(1) / value(0))
 			}
 			fmt.Fprintf(w, "| %s | %s | %s | %s | %s |\n", p.name, name, unit.Format(value(0)), unit.Format(value(1)), ratio)

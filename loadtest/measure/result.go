@@ -21,7 +21,11 @@ const (
 	Cores     Unit = "cores" // CPU seconds per second
 	Times     Unit = "×"
 	Plain     Unit = ""
+	Capped    Unit = "capped" // a count that is not followed beyond Cap
 )
+
+// Cap is the highest exact value of the unit Capped.
+const Cap = 500
 
 // Format formats a value for people.
 func (u Unit) Format(v float64) string {
@@ -41,6 +45,10 @@ func (u Unit) Format(v float64) string {
 			return digits(v) + "×"
 		}
 		return fmt.Sprintf("%.2f×", v)
+	case Capped:
+		if v > Cap {
+			return "over " + digits(Cap)
+		}
 	}
 	return digits(v)
 }

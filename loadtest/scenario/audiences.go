@@ -56,6 +56,11 @@ func (st *Env) send(ctx context.Context, connections int, requests [][]byte, ans
 	return cmp.Or(a.Err, ctx.Err())
 }
 
+// sendEach sends requests one after the other, and fails unless all succeed.
+func (st *Env) sendEach(ctx context.Context, requests ...[]byte) error {
+	return st.send(ctx, 1, requests, func(wire.Response) {})
+}
+
 // join makes the users 0 to n-1 members of the topic.
 func (st *Env) join(ctx context.Context, n int) error {
 	if !st.Server.IsGateway() {

@@ -61,15 +61,20 @@ func (st *Env) countDisk(ctx context.Context, syncTime time.Duration, work func(
 
 // awaitMetric waits until one of the gateway's counters reaches n, which costs Redis nothing.
 func (st *Env) awaitMetric(ctx context.Context, series string, n int) error {
+	return awaitTotal(ctx, series, n, func() int64 { return st.Server.Metric(ctx, series) })
+}
+
+// awaitTotal waits until total returns n or more. It fails if that has stopped rising.
+func awaitTotal(ctx context.Context, name string, n int, total func() int64) error {
 	var count int64
 	read := func() int64 {
-		count = max(count, st.Server.Metric(ctx, series))
+		count = max(count, total())
 		return count
 	}
 
 	await(ctx, read, int64(n), 20*time.Millisecond, stalled)
 	if count < int64(n) {
-		return cmp.Or(ctx.Err(), fmt.Errorf("%s stalled at %d of %d", series, count, n))
+		return cmp.Or(ctx.Err(), fmt.Errorf("%s stalled at %d of %d", name, count, n))
 	}
 
 	return nil

@@ -19,12 +19,26 @@ const (
 )
 
 const (
+	fallbackDelay = time.Second // of emailFallback
 	emailFallback = `"fallback":{"after":"1s","unless":"read","via":["email"]},`
 	emailedSeries = `herald_fallback_total{outcome="emailed"}`
 )
 
 // Emails counts the cost of one e-mail of a broadcast to Options.Members, from the publish to the last record.
 func Emails(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	return st.countEmails(ctx, o, "")
+}
+
+// WorkspaceEmails is Emails in a registered workspace.
+func WorkspaceEmails(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if err := st.sendEach(ctx, st.Server.RegisterWorkspace("acme")); err != nil {
+		return nil, err
+	}
+
+	return st.countEmails(ctx, o, `"workspace":"acme",`)
+}
+
+func (st *Env) countEmails(ctx context.Context, o Options, fields string) (*measure.Run, error) {
 	if err := st.createReaders(ctx, o.Members); err != nil {
 		return nil, err
 	}
@@ -32,7 +46,7 @@ func Emails(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 	st.phase("sending e-mails", time.Duration(o.Members)*2*time.Millisecond)
 
 	return st.countDisk(ctx, 0, func() (int64, error) {
-		if err := st.broadcastEmail(ctx, o); err != nil {
+		if err := st.broadcastEmail(ctx, o, fields); err != nil {
 			return 0, err
 		}
 
@@ -101,9 +115,9 @@ func (st *Env) createReaders(ctx context.Context, n int) error {
 	return st.join(ctx, n)
 }
 
-// broadcastEmail publishes a comment with an e-mail to the topic, and waits until the copies are stored.
-func (st *Env) broadcastEmail(ctx context.Context, o Options) error {
-	if _, err := st.broadcast(ctx, toTopic+commentFields(0)+emailFallback, o.Message, 0); err != nil {
+// broadcastEmail publishes a comment with an e-mail and further fields to the topic, and waits until the copies are stored.
+func (st *Env) broadcastEmail(ctx context.Context, o Options, fields string) error {
+	if _, err := st.broadcast(ctx, toTopic+commentFields(0)+emailFallback+fields, o.Message, 0); err != nil {
 		return err
 	}
 
@@ -118,7 +132,7 @@ func (st *Env) startEmails(ctx context.Context, o Options) error {
 		return err
 	}
 
-	if err := st.broadcastEmail(ctx, o); err != nil {
+	if err := st.broadcastEmail(ctx, o, ""); err != nil {
 		return err
 	}
 

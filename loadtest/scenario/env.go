@@ -26,7 +26,7 @@ import (
 // does not use.
 type Options struct {
 	Users       int           `group:"Load" placeholder:"N" help:"Users to publish to, with one socket each."`
-	Members     int           `group:"Load" placeholder:"N" help:"Members of the topic, online or not (topic, everyone, ephemeral, data-*, slow-*)."`
+	Members     int           `group:"Load" placeholder:"N" help:"Members of the topic, online or not (topic, everyone, ephemeral, data-*, slow-*), or readers of a flood."`
 	Connections int           `group:"Load" placeholder:"N" help:"Sockets (idle, connect, fanout, storm)."`
 	Publishers  int           `group:"Load" placeholder:"N" help:"HTTP connections that publish."`
 	Message     int           `group:"Load" placeholder:"BYTES" help:"Size of a message (default 200)."`

@@ -90,10 +90,20 @@ func (s *Server) post(path, body string) []byte {
 	return wire.Post(s.Addr, path, []byte(body), jsonType, s.Dialect.(*herald).authorization())
 }
 
+func (s *Server) put(path, body string) []byte {
+	post := s.post(path, body)
+
+	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
+}
+
 // SetPreferences returns a template of a request that changes a user's stored preferences.
 func (s *Server) SetPreferences(document string) []byte {
-	post := s.post("/users/"+wire.AnyUser+"/preferences", document)
-	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
+	return s.put("/users/"+wire.AnyUser+"/preferences", document)
+}
+
+// RegisterWorkspace returns a request that registers a workspace, whose id is also its name.
+func (s *Server) RegisterWorkspace(id string) []byte {
+	return s.put("/workspaces/"+id, `{"name":"`+id+`"}`)
 }
 
 // MarkKindRead returns a template of a backend's request that marks a user's notifications of a kind as read.

@@ -4,28 +4,28 @@ package target
 
 import (
 	"context"
-	"io"
 	"net"
-	"net/http"
 	"net/textproto"
 	"sync"
 
 	"herald/loadtest/wire"
 )
 
-// startMailServer starts an SMTP server that discards every message, and returns the flags with which a gateway uses it.
+// startMailServer sets s.Mailbox, and returns the flags with which a gateway uses it.
 func (s *Server) startMailServer() (flags []string, _ error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 
+	s.Mailbox = &Mailbox{}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			context.AfterFunc(ctx, func() { _ = conn.Close() })
-			serving.Go(func() { discardMail(textproto.NewConn(conn)) })
+			serving.Go(func() { s.Mailbox.serve(textproto.NewConn(conn)) })
 		}
 	})
 	s.stop = append(s.stop, func() {
@@ -39,30 +39,17 @@ func (s *Server) startMailServer() (flags []string, _ error) {
 	}, nil
 }
 
-// discardMail accepts every command, until the client quits or the connection fails.
-func discardMail(c *textproto.Conn) {
-	defer func() { _ = c.Close() }()
+// SetContact returns a template of a request that gives a user the e-mail address that all users share.
+func (s *Server) SetContact() []byte { return s.setContact("reader") }
 
-	for reply := "220 loadtest"; c.PrintfLine("%s", reply) == nil; reply = "250 ok" {
-		line, err := c.ReadLine()
-		if err != nil {
-			return
-		}
+// SetOwnContact is SetContact with an address for each user, which Mailbox.Overtaken needs.
+func (s *Server) SetOwnContact() []byte { return s.setContact(wire.AnyUser) }
 
-		switch line {
-		case "QUIT":
-			_ = c.PrintfLine("221 bye")
-			return
-		case "DATA":
-			_ = c.PrintfLine("354 go on") // if either fails, so does the next reply
-			_, _ = io.Copy(io.Discard, c.DotReader())
-		}
-	}
+func (s *Server) setContact(localPart string) []byte {
+	return s.put("/users/"+wire.AnyUser+"/contact", `{"email":"`+localPart+mailDomain+`"}`)
 }
 
-// SetContact returns a template of a request that gives a user an e-mail address.
-func (s *Server) SetContact() []byte {
-	post := s.post("/users/"+wire.AnyUser+"/contact", `{"email":"reader@example.com"}`)
-
-	return append([]byte(http.MethodPut), post[len(http.MethodPost):]...)
+// QueuedEmails returns the length of the shared e-mail queue, as the first gateway saw it up to a second ago.
+func (s *Server) QueuedEmails(ctx context.Context) int64 {
+	return s.metric(ctx, `herald_delivery_queued{channel="email"}`)
 }

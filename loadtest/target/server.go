@@ -28,6 +28,7 @@ type Server struct {
 	Nodes        []string    // host:port of all nodes that share the load, Addr first; nil: only Addr
 	TLS          *tls.Config // of clients; nil: no TLS
 	Disk         *Disk       // nil without Setup.Data
+	Mailbox      *Mailbox    // nil without Setup.Mail
 
 	others []*Server // the other nodes that share the load
 	shards []string  // host:port of the primaries of a Redis Cluster

@@ -1,0 +1,251 @@
+//go:build linux
+
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/loadtest/measure"
+	"herald/loadtest/target"
+	"herald/loadtest/wire"
+)
+
+// Metrics of Flood, besides Rate. Each counts the e-mails between one e-mail's due time and its arrival.
+const (
+	Overtaken    = "e-mails before " // the prefix of all
+	OtherMention = Overtaken + "Beta's mention"
+	OtherComment = Overtaken + "Beta's comment"
+	OwnMention   = Overtaken + "Acme's mention"
+	OtherDigest  = Overtaken + "Beta's daily digest"
+	EarlyMention = Overtaken + "Beta's mention during queueing"
+)
+
+const (
+	// probeGap is no whole number of seconds, so that probes meet each phase of the rate's window and of the polls.
+	probeGap = 1200 * time.Millisecond
+
+	// digestLead lets a notification join its digest before that is due.
+	digestLead = 5 * time.Second
+
+	// digestFlood is the smallest flood that outlasts the wait for a digest at the default rate.
+	digestFlood = 5000
+)
+
+var errFloodEnded = errors.New("the flood ran out during the measurement: raise --members or lower --duration")
+
+// probe is an e-mail that competes with the flood. Each has a separate reader.
+type probe struct {
+	metric string
+	reader int
+	due    time.Time
+}
+
+// flood is the state of one run of Flood.
+type flood struct {
+	env     *Env
+	size    int // the flood's readers are the users 0 to size-1
+	message []byte
+	run     *measure.Run
+	probes  []probe
+}
+
+// Flood has a direct e-mail of the workspace Acme come due for each of Options.Members. It measures their rate, and how
+// many of them overtake other e-mails. It does not wait for the flood to end.
+func Flood(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	f := &flood{env: st, size: o.Members, message: wire.Message(o.Message), run: &measure.Run{}}
+
+	if err := f.start(ctx); err != nil {
+		return nil, err
+	}
+
+	if err := f.scheduleDigest(ctx); err != nil {
+		return nil, err
+	}
+
+	if err := f.measureRate(ctx, o.Duration); err != nil {
+		return nil, err
+	}
+
+	if err := f.sendProbes(ctx, o.Duration); err != nil {
+		return nil, err
+	}
+
+	if err := f.collect(ctx); err != nil {
+		return nil, err
+	}
+
+	return f.run, nil
+}
+
+// start publishes the flood, with a mention right after it, and waits until it is queued.
+func (f *flood) start(ctx context.Context) error {
+	server := f.env.Server
+	if err := f.env.sendEach(ctx, server.RegisterWorkspace("acme"), server.RegisterWorkspace("beta")); err != nil {
+		return err
+	}
+
+	if _, err := f.env.toEach(ctx, server.SetOwnContact(), 0, f.size, 1); err != nil {
+		return err
+	}
+
+	var requests [][]byte
+	for some := range slices.Chunk(users(f.size), 1000) {
+		requests = append(requests, server.NotifyAllWith(some, flowFields("acme", "assigned"), f.message))
+	}
+
+	if err := f.env.sendEach(ctx, requests...); err != nil {
+		return err
+	}
+
+	if err := f.mention(ctx, EarlyMention, "beta"); err != nil {
+		return err
+	}
+
+	return f.env.awaitQueued(ctx, f.size)
+}
+
+// nextReader returns the reader of the next probe.
+func (f *flood) nextReader() int { return f.size + len(f.probes) }
+
+// forNextReader fills in a template.
+func (f *flood) forNextReader(template []byte) []byte {
+	return wire.NewTemplate(template).Append(nil, f.nextReader(), wire.Stamp{})
+}
+
+// publish gives the next reader an address, sends the requests that prepare the probe, and then publishes it.
+// A zero due time means when its fallback is due.
+func (f *flood) publish(ctx context.Context, p probe, request []byte, prepare ...[]byte) error {
+	prepare = append(prepare, f.forNextReader(f.env.Server.SetOwnContact()))
+	if err := f.env.sendEach(ctx, prepare...); err != nil {
+		return err
+	}
+
+	p.reader = f.nextReader()
+	if p.due.IsZero() {
+		p.due = time.Now().Add(fallbackDelay)
+	}
+	f.probes = append(f.probes, p)
+
+	return f.env.sendEach(ctx, request)
+}
+
+// direct returns a publish to the next reader.
+func (f *flood) direct(workspace, kind string) []byte {
+	return f.forNextReader(f.env.Server.NotifyWith(f.message, flowFields(workspace, kind), false))
+}
+
+func (f *flood) mention(ctx context.Context, metric, workspace string) error {
+	return f.publish(ctx, probe{metric: metric}, f.direct(workspace, "mention"))
+}
+
+// comment publishes to a new topic, whose only member is the next reader.
+func (f *flood) comment(ctx context.Context) error {
+	name := fmt.Sprint("watchers-", f.nextReader())
+	join := f.env.Server.AddMembers(name, []int{f.nextReader()})
+	request := f.env.Server.Broadcast(`"topics":["`+name+`"],`+flowFields("beta", "comment.new"), f.message)
+
+	return f.publish(ctx, probe{metric: OtherComment}, request, join)
+}
+
+// scheduleDigest publishes to a reader whose daily digest is due at the next full minute.
+func (f *flood) scheduleDigest(ctx context.Context) error {
+	if f.size < digestFlood {
+		f.run.Note("A daily digest needs a flood of at least %d --members.", digestFlood)
+		return nil
+	}
+
+	due := time.Now().UTC().Add(digestLead + time.Minute).Truncate(time.Minute)
+	document := fmt.Sprintf(`{"emailSchedule":{"*":"daily"},"digestAt":%q}`, due.Format("15:04"))
+	schedule := f.forNextReader(f.env.Server.SetPreferences(document))
+
+	return f.publish(ctx, probe{metric: OtherDigest, due: due}, f.direct("beta", "report"), schedule)
+}
+
+func (f *flood) measureRate(ctx context.Context, duration time.Duration) error {
+	f.env.phase("measuring the flood's rate", duration)
+
+	mailbox := f.env.Server.Mailbox
+	before := mailbox.Received()
+	began := time.Now()
+	if err := target.Sleep(ctx, duration); err != nil {
+		return err
+	}
+
+	sent := mailbox.Received() - before
+	f.run.Add(Rate, measure.PerSecond, float64(sent)/time.Since(began).Seconds())
+
+	return nil
+}
+
+// sendProbes publishes rounds of two mentions and a comment, at least one.
+func (f *flood) sendProbes(ctx context.Context, duration time.Duration) error {
+	f.env.phase("publishing mentions and comments", duration)
+
+	for range max(1, duration/probeGap) {
+		err := errors.Join(f.mention(ctx, OtherMention, "beta"), f.comment(ctx), f.mention(ctx, OwnMention, "acme"))
+		if err != nil {
+			return err
+		}
+
+		if err := target.Sleep(ctx, probeGap); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// collect reports the worst probe of each metric.
+func (f *flood) collect(ctx context.Context) error {
+	f.env.phase("waiting for the e-mails", 0)
+
+	worst := map[string]int{}
+	for _, p := range f.probes {
+		n, err := f.awaitProbe(ctx, p)
+		if err != nil {
+			return err
+		}
+
+		worst[p.metric] = max(worst[p.metric], n)
+	}
+
+	if f.env.Server.Mailbox.Received() >= int64(f.size) {
+		return errFloodEnded
+	}
+
+	for _, metric := range []string{OtherMention, OtherComment, OwnMention, OtherDigest, EarlyMention} {
+		if n, ok := worst[metric]; ok {
+			f.run.Add(metric, measure.Capped, float64(n))
+		}
+	}
+	f.run.Add(Errors, measure.Plain, 0)
+
+	return nil
+}
+
+// awaitProbe returns how many e-mails have overtaken a probe, or measure.Cap+1 as soon as there are more than that.
+func (f *flood) awaitProbe(ctx context.Context, p probe) (int, error) {
+	if err := target.Sleep(ctx, time.Until(p.due)); err != nil {
+		return 0, err
+	}
+
+	const tooMany = measure.Cap + 1
+	mailbox := f.env.Server.Mailbox
+
+	err := awaitTotal(ctx, p.metric, tooMany, func() int64 {
+		n, arrived := mailbox.Overtaken(p.reader, p.due)
+		if arrived {
+			return tooMany // ends the wait
+		}
+
+		return int64(n)
+	})
+
+	n, _ := mailbox.Overtaken(p.reader, p.due)
+
+	return min(n, tooMany), err
+}
