@@ -57,13 +57,17 @@ func TestIntegrationTheExpiryOfAnOldNodeKeepsFreshEmail(t *testing.T) {
 			expiryAge = 21 * duration.Day // the release's arguments of expire.lua
 			lastRank  = 6
 		)
+		old := r.Build(t, "cmd/gateway")
 		today := gatewaytest.Build(t)
 		q := startMailQueue(t)
 
-		g := q.launch(today, sendingPaused)
-		q.publish(g, "head", `"workspace":"acme","kind":"assigned"`)
-		q.awaitQueued()
-		q.stop(g)
+		heads := []string{old, today}
+		for i, program := range heads {
+			g := q.launch(program, sendingPaused)
+			q.publish(g, fmt.Sprint("head-", i), `"workspace":"acme","kind":"assigned"`)
+			q.awaitQueued()
+			q.stop(g)
+		}
 
 		q.clock.Set(expiryAge - time.Hour)
 		q.addFlows(today)
@@ -73,11 +77,11 @@ func TestIntegrationTheExpiryOfAnOldNodeKeepsFreshEmail(t *testing.T) {
 		script := readFile(t, r.Dir(t), "internal/delivery/expire.lua")
 		expired, err := q.redis.Eval(t.Context(), script, []string{emailQueue}, expiryAge.Milliseconds(), lastRank).Int()
 		if err != nil || expired != 1 {
-			t.Fatalf("the release has expired %d messages, want only the head: %v", expired, err)
+			t.Fatalf("the release has expired %d messages, want only the head that it has queued: %v", expired, err)
 		}
 
-		q.owed = q.owed[1:]
-		q.drain(r.Build(t, "cmd/gateway"))
+		q.owed = q.owed[len(heads):] // today's head is given up when its turn comes
+		q.drain(old)
 	})
 }
 
