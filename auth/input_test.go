@@ -59,6 +59,7 @@ func TestTheScopeClaim(t *testing.T) {
 	}{
 		{"scp", `"scp":"publish broadcast"`, ScopePublish | ScopeBroadcast},
 		{"scp", `"scp":"herald:support"`, ScopeSupport},
+		{"scp", `"scp":"herald:sending herald:publish"`, ScopeSending},
 		{"scp", `"scp":["support","timeline"]`, ScopeTimeline},
 		{"scp", `"scp":"publish online"`, ScopePublish | ScopeOnline},
 		{"roles", `"roles":["admin","sessions"],"scope":"publish"`, ScopeSessions},

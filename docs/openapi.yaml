@@ -2314,7 +2314,7 @@ paths:
         content:
           application/json:
             schema:
-              description: It needs either `workspace` or `allWorkspaces`, and either `kind` or `allKinds`.
+              description: It needs either `workspace` or `allWorkspaces`, and either `kind` or `allKinds`, but not both flags.
               type: object
               additionalProperties: false
               properties:
@@ -6156,7 +6156,7 @@ components:
         kind: { type: [string, 'null'], description: 'Null for notifications without one, and for digests' }
         waiting: { type: integer, description: It may be an estimate }
         digest: { const: true, description: "These are the workspace's digests, which cannot be discarded as a flow" }
-        discarded: { const: true, description: A discard covers its newest message }
+        discarded: { const: true, description: A discard covers its oldest and newest message }
         locked: { const: true, description: "Its kind's e-mail is locked, so a discard must name the kind" }
     PauseResult:
       type: object

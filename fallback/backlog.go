@@ -25,7 +25,7 @@ type FlowSurvey struct {
 	Workspace, Kind string // "" for none
 	Digest          bool   // they are the workspace's digests
 	Waiting         int64
-	Newest          time.Time // when the last of them was stored
+	Oldest, Newest  time.Time // when the first and the last of them were stored
 }
 
 // Survey describes a channel's queue. It fails with ErrUnavailable, and panics for an unknown channel.
@@ -69,6 +69,9 @@ func (s FlowSurvey) with(run delivery.Run) FlowSurvey {
 	s.Digest = run.Flow.Digest
 	s.Waiting += run.Waiting
 
+	if added := time.UnixMilli(run.Oldest.Added); s.Oldest.IsZero() || added.Before(s.Oldest) {
+		s.Oldest = added
+	}
 	if added := time.UnixMilli(run.Newest.Added); added.After(s.Newest) {
 		s.Newest = added
 	}

@@ -261,7 +261,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 		}
 
 		defer func() {
-			if !o.accepted() {
+			if !o.accepted() || m.f.while.Erased(ctx, m.f.rdb, m.entry.UserID, m.f.budget) {
 				m.f.sources.Flood.Refund(ctx, m.entry.UserID, email)
 			}
 		}()

@@ -10,6 +10,7 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/digests"
+	"herald/internal/verdict"
 )
 
 // A fallback that is due is checked, and then sent at once on each channel that is free. On any other channel
@@ -66,6 +67,8 @@ func (ch *channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Out
 // handleTurn is the delivery.Handle of a channel.
 func (f *Fallback) handleTurn(ctx context.Context, ch channel, t *delivery.Turn) []delayed.Next {
 	ch.turn = t
+	_, t.MayRecur = verdict.ParseTimer(t.Entry) // each new member of an open window adds its timer
+
 	if t.Lane == delivery.ResendLane {
 		return f.handleResend(ctx, t.Entry, &ch)
 	}

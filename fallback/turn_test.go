@@ -103,7 +103,9 @@ func TestABacklogHoldsUpNeitherUrgentMessagesNorOtherChannels(t *testing.T) {
 	o.handOver(23, o.hook)
 	o.hook.await(t, 2)
 	o.run(o.node(Deps{}, narrow{o.pager, delivery.Limits{Concurrent: 1, Rate: limiter.Limit{N: 4, Per: time.Hour}}}))
-	if got := o.pager.await(t, 4); !slices.Equal(got, []string{"urgent", "direct", "digest", "member"}) {
+	got := slices.Clone(o.pager.await(t, 4))
+	slices.Sort(got[1:3]) // two flows of one rank, of which either may have the first turn
+	if !slices.Equal(got, []string{"urgent", "digest", "direct", "member"}) {
 		t.Errorf("sent to %q", got)
 	}
 }

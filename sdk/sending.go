@@ -24,7 +24,7 @@ type Flow struct {
 	Kind      *string `json:"kind"`               // nil for notifications without one, and for digests
 	Waiting   int     `json:"waiting"`            // it may be an estimate
 	Digest    bool    `json:"digest,omitzero"`    // these are the workspace's digests, which cannot be discarded as a flow
-	Discarded bool    `json:"discarded,omitzero"` // a discard covers its newest message
+	Discarded bool    `json:"discarded,omitzero"` // a discard covers its oldest and newest message
 	Locked    bool    `json:"locked,omitzero"`    // its kind's e-mail is locked, so a discard must name the kind
 }
 

@@ -48,7 +48,12 @@ func (c sendingCommand) discard(gateway remote, con console) int {
 		text += ` They leave the queues after "gateway sending resume".`
 	}
 
-	return c.print(con, result, withWarnings(text, result.Warnings))
+	warnings := slices.Clone(result.Warnings)
+	if matchesText(selection, state) == noMatch { // a typo must not look like the end of the flood
+		warnings = append(warnings, noMatch)
+	}
+
+	return c.print(con, result, withWarnings(text, warnings))
 }
 
 // discardPreview says what a discard will do.
@@ -94,6 +99,8 @@ func periodText(selection sdk.DiscardSelection) string {
 	return text
 }
 
+const noMatch = `No listed flow matches: compare the names with "gateway sending". It does not list what is not due yet, or waits for a digest.`
+
 // matchesText estimates from the listed flows how many queued messages a discard covers.
 func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 	var counts []string
@@ -112,7 +119,7 @@ func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 
 	switch {
 	case len(counts) == 0:
-		return `No listed flow matches: compare the names with "gateway sending".`
+		return noMatch
 	case selection.Since != nil || selection.Before != nil:
 		return "Queued now, whenever they were published: about " + strings.Join(counts, ", ") + "."
 	default:

@@ -60,6 +60,9 @@ func (f discardFlags) selection(now time.Time) (sdk.DiscardSelection, error) {
 	if !exactlyOne(s.Kind != "", s.NoKind, s.AllKinds) {
 		return s, errors.New("sending discard needs exactly one of --kind, --no-kind and --all-kinds")
 	}
+	if s.AllWorkspaces && s.AllKinds {
+		return s, errors.New("sending discard needs a workspace or a kind; to hold everything, run gateway sending pause")
+	}
 
 	var err error
 	s.Since, err = pastTime(f.Since.text, now)

@@ -112,7 +112,12 @@ func TestDiscardSaysWhatMatchesAndSendsThatSelection(t *testing.T) {
 		if r.code != 0 || !strings.Contains(r.err.String(), c.preview) || !slices.Equal(r.posts, []string{"/sending/discard" + c.body}) {
 			t.Errorf("%q: exit code %d after %q\n%s", c.flags, r.code, r.posts, &r.err)
 		}
-		if !strings.HasSuffix(r.out.String(), `before 2026-01-31 09:30:00 UTC. They leave the queues after "gateway sending resume".`+"\nWarning: a\\x1b\n") {
+
+		want := `before 2026-01-31 09:30:00 UTC. They leave the queues after "gateway sending resume".` + "\nWarning: a\\x1b\n"
+		if strings.Contains(r.err.String(), "No listed flow matches") {
+			want += "Warning: " + noMatch + "\n"
+		}
+		if !strings.HasSuffix(r.out.String(), want) {
 			t.Errorf("%q: it prints %q", c.flags, &r.out)
 		}
 	}
@@ -147,7 +152,7 @@ func TestSendingRetriesOnlyWhatIsIdempotent(t *testing.T) {
 func TestSendingRejectsUnclearArguments(t *testing.T) {
 	for _, args := range []string{
 		"stop", "pause --workspace acme", "resume --all-kinds", "--kind assigned",
-		"discard --yes", "discard --yes --workspace acme", "discard --yes --kind assigned",
+		"discard --yes --all-workspaces --all-kinds", "discard --yes", "discard --yes --workspace acme", "discard --yes --kind assigned",
 		"discard --yes --workspace acme --all-workspaces --no-kind", "discard --yes --no-workspace --no-kind --all-kinds",
 		"discard --yes --no-workspace --no-kind --since 1h --before 2h", "discard --yes --no-workspace --no-kind --before soon",
 	} {

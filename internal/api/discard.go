@@ -136,6 +136,10 @@ func parseDiscard(body []byte) (d sending.Discard, _ error) {
 		}
 	}
 
+	if d.AllWorkspaces && d.AllKinds {
+		return d, &notify.FieldError{Field: "allKinds", Problem: "cannot be combined with allWorkspaces: name a workspace or a kind, or pause sending to hold everything"}
+	}
+
 	return d, nil
 }
 

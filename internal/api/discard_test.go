@@ -35,6 +35,7 @@ var unclearDiscards = map[string]string{
 	`{"workspace":"a","kind":"a\n"}`:                         "kind must be",
 	`{"workspace":"a","workspace":null,"kind":"a"}`:          "workspace is given twice",
 	`{"workspace":"a","allWorkspaces":true,"kind":"a"}`:      "workspace cannot be combined",
+	`{"allWorkspaces":true,"allKinds":true}`:                 "allKinds cannot be combined",
 	`{"workspace":"a","allKinds":false}`:                     "allKinds must be true",
 	`{"workspace":"a","kind":"a","until":1700000600000}`:     "until is not a known field",
 	`{"workspace":"a","kind":"a","since":null}`:              "since must be a time",
@@ -54,12 +55,12 @@ func TestUnclearDiscardNamesItsMistake(t *testing.T) {
 
 func TestDiscardWarnsOfNamesThatProbablyMatchNothing(t *testing.T) {
 	for selector, want := range map[sending.Selector]string{
-		{Workspace: "acme", Kind: "assigned"}: "",
-		{AllWorkspaces: true, AllKinds: true}: "",
-		{Workspace: "acme "}:                  "workspace begins or ends with a space",
-		{Kind: "assigned,mention"}:            "kind contains a comma",
-		{Kind: "order.*"}:                     "kind is an exact name",
-		{Workspace: "*"}:                      "workspace is an exact name",
+		{Workspace: "acme", Kind: "assigned"}:   "",
+		{AllWorkspaces: true, Kind: "assigned"}: "",
+		{Workspace: "acme "}:                    "workspace begins or ends with a space",
+		{Kind: "assigned,mention"}:              "kind contains a comma",
+		{Kind: "order.*"}:                       "kind is an exact name",
+		{Workspace: "*"}:                        "workspace is an exact name",
 	} {
 		got := strings.Join(discardWarnings(selector), "\n")
 		if !strings.HasPrefix(got, want) || (got == "") != (want == "") {
@@ -71,7 +72,7 @@ func TestDiscardWarnsOfNamesThatProbablyMatchNothing(t *testing.T) {
 // FuzzParseDiscard checks that only an explicit null or true selects none or all.
 func FuzzParseDiscard(f *testing.F) {
 	f.Add(`{"workspace":"acme","kind":null,"since":0,"before":1700000600000}`)
-	f.Add(`{"allWorkspaces":true,"allKinds":true}`)
+	f.Add(`{"allWorkspaces":true,"kind":"a"}`)
 	for body := range unclearDiscards {
 		f.Add(body)
 	}

@@ -143,7 +143,9 @@ func (d SendingDeps) viewOf(flow fallback.FlowSurvey, channel string, state *sen
 	}
 
 	view.Locked = channel == recipients.Email && d.Catalogue().Locks(flow.Kind, channel)
-	view.Discarded = state.Discards(notify.Labels{Workspace: flow.Workspace, Kind: flow.Kind}, flow.Newest.UnixMilli(), view.Locked)
+
+	labels := notify.Labels{Workspace: flow.Workspace, Kind: flow.Kind}
+	view.Discarded = state.Discards(labels, flow.Oldest.UnixMilli(), view.Locked) && state.Discards(labels, flow.Newest.UnixMilli(), view.Locked)
 
 	return view
 }

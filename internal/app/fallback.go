@@ -17,7 +17,7 @@ import (
 
 type fallbackSettings struct {
 	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest], such as order.*=60s:acked:webpush."`
-	FloodLimit string `default:"off" help:"E-mails that one reader gets from one workspace and kind in a sliding window, such as 20/1h, or off. The rest join a digest."`
+	FloodLimit string `default:"off" help:"E-mails that one reader gets from one workspace and kind in a sliding window, such as 20/1h (at most 1000 and 24h), or off. The rest join a digest."`
 
 	flood    limiter.Limit
 	fallback []notify.FallbackRule
@@ -33,11 +33,11 @@ func (s *fallbackSettings) Checks(*Config) []config.Check {
 
 func (s *fallbackSettings) parseFloodLimit() (err error) {
 	s.flood, err = limiter.ParseLimit(s.FloodLimit)
-	if err == nil && s.flood.N > sending.MaxFloodLimit {
-		return fmt.Errorf("limit %q: must allow at most %d e-mails", s.FloodLimit, sending.MaxFloodLimit)
+	if err != nil || s.flood.N > sending.MaxFloodLimit {
+		return fmt.Errorf("limit %q: must be 1 to %d e-mails in 1s to 24h, such as 20/1h, or off", s.FloodLimit, sending.MaxFloodLimit)
 	}
 
-	return err
+	return nil
 }
 
 // Module sends fallbacks on the channels of the modules before it.

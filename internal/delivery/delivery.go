@@ -93,7 +93,7 @@ type Message struct {
 }
 
 // AwaitRate must precede each further submission of a message within one call of Send. It returns when the channel's
-// rate has admitted it, and fails only if ctx ends.
+// rate has admitted it, and fails if ctx ends or sending is paused.
 func (m Message) AwaitRate(ctx context.Context) error {
 	if m.awaitRate == nil {
 		return nil

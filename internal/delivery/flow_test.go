@@ -108,26 +108,28 @@ func TestLowerRanksShareEveryTenthTurn(t *testing.T) {
 	})
 }
 
-func TestARetryReturnsToItsFlow(t *testing.T) {
+func TestAnItemThatIsPutBackReturnsToItsFlow(t *testing.T) {
 	onBoth(t, func(t *testing.T, rdb redisx.Commands) {
 		p := newPost(t, rdb, Limits{})
-		p.addFlow("acme", 3, 2)
+		p.addFlow("acme", 5, 2)
 
-		jobs, _, err := p.take(t.Context(), MainLane, 2)
+		jobs, _, err := p.take(t.Context(), MainLane, 4)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		for _, j := range jobs {
-			j.(*job).result = turnTried
-			j.(*job).finish(t.Context(), []delayed.Next{{Text: j.(*job).Text, After: time.Millisecond}})
+		for i, result := range []turnResult{turnTried, turnHeld, turnUnused} {
+			j := jobs[i].(*job)
+			j.result = result
+			j.finish(t.Context(), []delayed.Next{{Text: j.Text, After: time.Millisecond}})
 		}
+		jobs[3].Release(t.Context())
 
-		await.True(t, "one flow of three", func() bool {
+		await.True(t, "one flow of five", func() bool {
 			_, _, _ = p.take(t.Context(), MainLane, 0)
 			runs, _ := p.Survey(t.Context())
 
-			return len(runs) == 1 && runs[0].Waiting == 3 && runs[0].Flow.Workspace == "acme" && runs[0].Oldest.Text == "acme0"
+			return len(runs) == 1 && runs[0].Waiting == 5 && runs[0].Flow.Workspace == "acme" && runs[0].Oldest.Text == "acme0"
 		})
 	})
 }

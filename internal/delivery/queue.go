@@ -54,10 +54,10 @@ func RankOf(u notify.Urgency, broadcast bool) Rank {
 	return direct
 }
 
-// RankOfFew is RankOf for a broadcast to few users, such as a comment to its watchers. With normal urgency it is as
-// good as a direct message.
+// RankOfFew is RankOf for a broadcast to few users, such as a comment to its watchers. Unless it is urgent, it ranks
+// with the direct messages.
 func RankOfFew(u notify.Urgency) Rank {
-	return RankOf(u, u == notify.UrgencyHigh || u == notify.UrgencyLow)
+	return RankOf(u, u == notify.UrgencyHigh)
 }
 
 // Item is an entry of a queue. Its text only refers to a message, which is made when its turn has come.
@@ -225,21 +225,23 @@ func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome,
 	return outcomes, err
 }
 
-// awaitRate returns when the rate has admitted one more attempt. It fails only if ctx ends.
+// awaitRate returns when the rate has admitted one more attempt. It fails if ctx ends, or the operator pauses.
 func (q *Queue) awaitRate(ctx context.Context) error {
 	q.uncounted.Add(1) // so that this node claims no other item for it
 	defer q.uncounted.Add(-1)
 
-	for {
+	for !q.paused() {
 		decision := q.rate.Allow(ctx, rateSubject, 1)
 		if decision.Allowed {
 			return nil
 		}
 
-		if !redisx.Sleep(ctx, decision.RetryAfter) {
+		if !redisx.Sleep(ctx, min(decision.RetryAfter, pendingLook)) {
 			return ctx.Err()
 		}
 	}
+
+	return ErrNotNow
 }
 
 // rateSubject is the only one of a channel's limiter. It is part of a key that all nodes share.

@@ -39,8 +39,8 @@ var (
 //	<rank>.<place>            it waits for its turn. These sort first; see flow.go
 //	<Unix ms> + <rank> / 8    it is claimed or postponed until then
 //
-// After a failed attempt, "/<bucket>" follows the pauses, so that the item returns to its flow. Any other member must
-// stay as every release writes it, or adding it again would make two.
+// In an item that a turn has postponed, "/<bucket>" follows the pauses, so that it returns to its flow. A new member
+// must be as every release writes it, or adding it again would make two. So an item whose lease ends has no flow.
 //
 // Exists while it has items, at most for longestLife after the last one was added,
 // and for LongestWait more if all are in the index.
@@ -86,7 +86,7 @@ const longestLife = 14*24*time.Hour + LongestWait
 
 func (t *Turn) encode() string {
 	pauses := strconv.Itoa(t.excused)
-	if t.bucket != 0 && (t.Failing > 0 || t.excused > 0) {
+	if t.tagged && t.bucket != 0 {
 		pauses += "/" + strconv.Itoa(t.bucket)
 	}
 
@@ -115,9 +115,10 @@ func (q *Queue) decode(member, score string, now int64) *Turn {
 	t.Rank, t.bucket = parseScore(score)
 	t.nextRank = t.Rank
 
-	pauses, bucket, failed := strings.Cut(fields[3], "/")
+	pauses, bucket, tagged := strings.Cut(fields[3], "/")
 	t.excused = int(number(pauses))
-	if failed {
+	t.tagged = tagged
+	if tagged {
 		t.bucket = int(number(bucket))
 	}
 
@@ -196,7 +197,7 @@ func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, 
 	return jobs, more, nil
 }
 
-// settle replaces a claimed item with others, each given as ms until it is due, and its member.
+// settle replaces a claimed item with others, each given as settle.lua takes it.
 func (q *Queue) settle(ctx context.Context, t *Turn, next []any) error {
 	if len(next) == 0 {
 		return q.run(ctx, t.Lane, removeScript, t.member).Err()

@@ -16,11 +16,15 @@ type Turn struct {
 	// Failing is the sum of the delays that have followed its failed attempts. The time in which it waited
 	// for its turn or for the end of a pause is not part of that.
 	Failing time.Duration
+	// MayRecur is for the handler to set if the item may be added again while it waits. Unless an attempt fails, its
+	// member then stays the same, at the price that a delay takes it out of its flow.
+	MayRecur bool
 
 	q       *Queue
 	member  string // as it is in Redis
 	place   string // its score while it waited
 	bucket  int    // of its flow; 0 without one
+	tagged  bool   // the member has the bucket
 	excused int    // how many of the item's earlier turns were paused or blameless
 
 	result   turnResult
@@ -82,16 +86,19 @@ func (t *Turn) count() {
 
 // successor returns the member that follows the turn's, and when it is due.
 func (t *Turn) successor(n delayed.Next) (member string, after time.Duration) {
-	next := Turn{Item: t.Item, Failing: t.Failing, bucket: t.bucket, excused: t.excused}
+	next := Turn{Item: t.Item, Failing: t.Failing, bucket: t.bucket, tagged: t.tagged, excused: t.excused}
 	next.Text = n.Text
 
 	switch t.result {
 	case turnUnused:
+		next.tagged = t.tagged || (n.After > 0 && !t.MayRecur)
 		return next.encode(), n.After
 	case turnTried:
+		next.tagged = true
 		next.Failing += n.After
 		return next.encode(), n.After
 	case turnBlameless, turnPaused:
+		next.tagged = true
 		next.excused++
 	}
 
@@ -137,8 +144,13 @@ func (j *job) finish(ctx context.Context, next []delayed.Next) {
 	soonest := LongestWait
 	for _, n := range next {
 		member, after := j.successor(n)
-		args = append(args, after.Milliseconds(), member)
 		soonest = min(soonest, after)
+
+		if after == 0 {
+			args = append(args, "="+j.place, member)
+		} else {
+			args = append(args, after.Milliseconds(), member)
+		}
 	}
 
 	err := q.runner.Persist(ctx, func() error { return q.settle(ctx, j.Turn, args) })

@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -58,7 +57,7 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 	}
 
 	email := sending.EmailOf(v.Flow(), v.ID)
-	now := cmp.Or(due.Reader.Choice.Now(), time.Now()) // the zero Choice has no clock
+	now := due.Reader.now()
 
 	v.Counted = email
 	if c.recent.Admits(email, now) {

@@ -87,7 +87,12 @@ type Reader struct {
 	Contact   recipients.Contact
 	Fetched   *recipients.Preferences // optional; see Sources
 	Retention time.Duration
+
+	read time.Time // when it was loaded, more exactly than by the Choice's clock
 }
+
+// now returns the moment at which the reader is judged.
+func (r Reader) now() time.Time { return latest(r.read, r.Choice.Now()) }
 
 // Withholds returns why the preferences stop such a notification on a channel, or the zero value if they allow it.
 func (r Reader) Withholds(l notify.Labels, channel string) delivery.Decision {

@@ -231,6 +231,7 @@ func (s *Sources) loadReader(ctx context.Context, items []*Item) error {
 	if time.Since(now).Abs() < 2*time.Second { // it has only whole seconds
 		now = time.Now()
 	}
+	reader.read = cmp.Or(now, time.Now()) // the zero Choice has no clock
 
 	kinds := s.Preferences.Catalogue()
 	for _, it := range items {

@@ -30,7 +30,8 @@ func sendingRoutes(s *scene, user string) {
 	await.True(s.T, "the push is queued", func() bool { return flows().at("0").v != nil })
 	flows().is(list{obj{"workspace": "acme", "kind": nil, "waiting": 1, "discarded": nil}})
 
-	s.ok("discardMessages", with{"allWorkspaces": true, "allKinds": true, "since": past - 1, "before": past}).is(obj{"before": past})
+	s.ok("discardMessages", with{"allWorkspaces": true, "kind": "old", "since": past - 1, "before": past}).is(obj{"before": past})
+	s.ok("discardMessages", with{"workspace": "old", "allKinds": true, "since": past - 1, "before": past}).is(obj{"before": past})
 	s.ok("discardMessages", with{"workspace": "acme", "noKind": true})
 	flows().is(list{obj{"workspace": "acme", "discarded": true}})
 

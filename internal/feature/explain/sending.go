@@ -39,7 +39,7 @@ func (p *pauses) explain(channel string, s Step) Step {
 
 	if p.sharedHolds(channel) {
 		s.Detail += " The operator has paused e-mail and pushes. It is checked again when sending resumes."
-		remedy = "To resume sending, use the dashboard or POST /sending/resume."
+		remedy = "To resume sending, use the dashboard, or run gateway sending resume."
 	}
 
 	if p.allPaused() {

@@ -8,7 +8,7 @@ import (
 	"herald/notify"
 )
 
-// Selector says which flows a discard is about.
+// Selector says which flows a discard is about. At most one of its two flags is set.
 type Selector struct {
 	Workspace     string `json:"workspace,omitempty"` // "" stands for none
 	Kind          string `json:"kind,omitempty"`      // likewise
@@ -61,7 +61,7 @@ func (s *State) HasDiscards() bool { return len(s.discards) > 0 }
 func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
 	selectors := []Selector{{Workspace: l.Workspace, Kind: l.Kind}, {AllWorkspaces: true, Kind: l.Kind}}
 	if !locked {
-		selectors = append(selectors, Selector{Workspace: l.Workspace, AllKinds: true}, Selector{AllWorkspaces: true, AllKinds: true})
+		selectors = append(selectors, Selector{Workspace: l.Workspace, AllKinds: true})
 	}
 
 	for _, selector := range selectors {

@@ -633,7 +633,7 @@ class Flow(_Flow, total=False):
     digest: bool
     """These are the workspace's digests, which cannot be discarded as a flow."""
     discarded: bool
-    """A discard covers its newest message."""
+    """A discard covers its oldest and newest message."""
     locked: bool
     """Its kind's e-mail is locked, so a discard must name the kind."""
 

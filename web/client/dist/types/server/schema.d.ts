@@ -319,7 +319,7 @@ export interface Flow {
     waiting: number;
     /** These are the workspace's digests, which cannot be discarded as a flow. */
     digest?: boolean;
-    /** A discard covers its newest message. */
+    /** A discard covers its oldest and newest message. */
     discarded?: boolean;
     /** Its kind's e-mail is locked, so a discard must name the kind. */
     locked?: boolean;
