@@ -147,6 +147,10 @@ func (q *Queue) Offer(ctx context.Context, it Item) (waits bool, _ error) {
 	if q.channel == nil || q.runner.Stopped() || n > 1 && q.Len() == 0 { // the others send it, or help with a backlog
 		q.signal()
 	}
+	if q.Len() == 0 && q.paused() { // it stays, so the queue's length and age must be watched
+		q.runner.Look()
+		q.signal()
+	}
 	if q.channel != nil {
 		q.backlog[it.Lane].Store(true)
 		q.runner.Visit(int(it.Lane), time.Now())
