@@ -59,6 +59,7 @@ import (
 	"herald/internal/store/sending"
 	"herald/internal/store/workspaces"
 	"herald/internal/verdict"
+	"herald/limiter"
 	"herald/notify"
 	"herald/push"
 )
@@ -118,10 +119,13 @@ type Options struct {
 
 	// Paused makes this node put all messages into their channels' queues, and take none out.
 	Paused bool
-	// Sending has the pause and the discards that all nodes share. Optional.
-	Sending *sending.Store
-	// Flood bounds the e-mails that a reader gets from one flow, and leads the rest to a digest. Optional.
-	Flood *sending.FloodLimit
+	// Held reports that this is so for now, except for webhooks. It must return within Queue.Budget. Optional.
+	Held func() bool
+	// Discarded reports whether the operator has discarded the e-mail and pushes of the notification with a frame.
+	// locked is set for an e-mail that its reader cannot turn off. Optional.
+	Discarded func(ctx context.Context, frame string, locked bool) (bool, error)
+	// FloodLimit bounds the e-mails that a reader gets of one workspace and kind. The rest join a digest. Default: none.
+	FloodLimit limiter.Limit
 
 	// AllUpdated fails while a node of an older release runs. When it succeeds, sent messages are recorded compactly,
 	// and such a node would lack their host, status and address. nil: they never are.
@@ -204,8 +208,8 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 		handle := func(ctx context.Context, t *delivery.Turn) []delayed.Next { return f.handleTurn(ctx, *ch, t) }
 
 		var held func() bool
-		if o.Sending != nil && s.Personal {
-			held = o.Sending.Holds
+		if s.Personal {
+			held = o.Held
 		}
 
 		ch.queue = delivery.NewQueue(rdb, s, configured[s.Name], handle, delivery.QueueOptions{
@@ -226,7 +230,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	f.sources = verdict.Sources{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
-		Sending: o.Sending, Flood: o.Flood,
+		Discarded: o.Discarded, Flood: sending.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
 

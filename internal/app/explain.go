@@ -9,6 +9,7 @@ import (
 	"herald/internal/channel/email"
 	"herald/internal/feature/explain"
 	"herald/internal/store/digests"
+	"herald/internal/store/sending"
 	"herald/internal/store/topics"
 	"herald/sessions"
 	"herald/stream"
@@ -42,7 +43,7 @@ func explainer(g *Gateway) module.Module {
 	}
 	d.Channels = g.channels()
 	d.Sending = g.sending
-	d.Flood = g.flood
+	d.Flood = sending.NewFloodLimit(g.commands, g.keys, g.budget, g.cfg.flood)
 	d.Bounces, d.Workspaces = g.bounces, g.workspaces
 	if g.directory != nil {
 		d.Preferences = g.directory.Preferences

@@ -42,8 +42,6 @@ func (s *fallbackSettings) parseFloodLimit() (err error) {
 
 // Module sends fallbacks on the channels of the modules before it.
 func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
-	g.flood = sending.NewFloodLimit(g.shared, g.keys, g.budget, s.flood)
-
 	d := fallback.Deps{Inbox: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
 	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
@@ -52,7 +50,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
-		Sending: g.sending, Flood: g.flood,
+		Held: g.sending.Holds, Discarded: g.sending.Discarded, FloodLimit: s.flood,
 		AllUpdated: func(context.Context) error { return nil }, // the last release reads compact records
 		Queue:      delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})

@@ -103,7 +103,6 @@ type Gateway struct {
 	broker        *broker.Broker
 	workspaces    *workspaces.Store
 	sending       *sending.Store
-	flood         *sending.FloodLimit // nil: it is off
 	topics        *topics.Store
 	things        *things.Store
 	hub           *hub.Hub

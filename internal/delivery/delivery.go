@@ -89,17 +89,17 @@ type Message struct {
 	// Optional.
 	Source string
 
-	awaitRate func(context.Context) error // set by a Queue
+	queue *Queue // that is sending it, if any
 }
 
 // AwaitRate must precede each further submission of a message within one call of Send. It returns when the channel's
 // rate has admitted it, and fails if ctx ends or sending is paused.
 func (m Message) AwaitRate(ctx context.Context) error {
-	if m.awaitRate == nil {
+	if m.queue == nil {
 		return nil
 	}
 
-	return m.awaitRate(ctx)
+	return m.queue.awaitRate(ctx)
 }
 
 // Contact says how e-mail reaches a user, who has none if Email is empty.

@@ -205,7 +205,7 @@ func (q *Queue) send(ctx context.Context, m Message, counted func()) ([]Outcome,
 	q.sending.Add(1)
 	defer q.sending.Add(-1)
 
-	m.awaitRate = q.awaitRate
+	m.queue = q
 	outcomes, err := q.channel.Send(ctx, m)
 
 	before := q.gate.state()

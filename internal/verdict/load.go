@@ -3,7 +3,6 @@ package verdict
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +36,7 @@ type Sources struct {
 
 	// The others are optional.
 	Workspaces *workspaces.Store
-	Sending    *sending.Store
+	Discarded  func(ctx context.Context, frame string, locked bool) (bool, error)
 	Flood      *sending.FloodLimit
 	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
 	NoReceiver func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
@@ -125,35 +124,19 @@ func (s *Sources) loadServed(ctx context.Context, c *Case) error {
 }
 
 // loadDiscards leaves out webhooks and what is resent, which no discard covers. A resend quotes no other discarded event.
-func (s *Sources) loadDiscards(ctx context.Context, items []*Item) error {
-	if s.Sending == nil {
-		return nil
-	}
-
+func (s *Sources) loadDiscards(ctx context.Context, items []*Item) (err error) {
 	for _, it := range items {
-		if !it.Channel.Personal || (it.Resend != 0 && it.due) {
+		if s.Discarded == nil || !it.Channel.Personal || (it.Resend != 0 && it.due) {
 			continue
 		}
 
-		state, err := s.Sending.Current(ctx)
-		if err != nil || !state.HasDiscards() {
+		it.Discarded, err = s.Discarded(ctx, it.Frame, it.lockedEmail)
+		if err != nil {
 			return err
 		}
-
-		it.Discarded = state.Discards(it.Labels, publishedAt(it.Frame), it.lockedEmail)
 	}
 
 	return nil
-}
-
-// publishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
-func publishedAt(frame string) int64 {
-	envelope, _, _ := strings.Cut(frame, `,"message":`)
-
-	var times struct{ TS, SentAt int64 }
-	_ = json.Unmarshal([]byte(envelope+"}"), &times) // it is ours
-
-	return cmp.Or(times.SentAt, times.TS)
 }
 
 func (s *Sources) loadAudience(ctx context.Context, items []*Item) (err error) {

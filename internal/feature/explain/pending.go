@@ -267,11 +267,14 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 
 func (e *Explainer) sources(f *facts) *verdict.Sources {
 	s := &verdict.Sources{
-		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched, Sending: e.Sending, Flood: e.Flood,
+		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched, Flood: e.Flood,
 		Served: func(ctx context.Context, name string) (bool, error) {
 			return !e.channelFacts(ctx, f, name).unserved, nil
 		},
 		NoReceiver: func(ctx context.Context, name string) bool { return e.channelFacts(ctx, f, name).noReceiver },
+	}
+	if e.Sending != nil {
+		s.Discarded = e.Sending.Discarded
 	}
 	if e.Broadcasts != nil {
 		s.InAudience = e.Broadcasts.Reaches

@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redis/redisx"
+	"herald/notify"
 )
 
 const (
@@ -130,8 +131,8 @@ func (s *Store) read(ctx context.Context) (*State, error) {
 
 var errNeverRead = errors.New("no read has succeeded yet")
 
-// Current returns this node's copy. It asks Redis only if Run has not done so lately.
-func (s *Store) Current(ctx context.Context) (*State, error) {
+// current returns this node's copy. It asks Redis only if Run has not done so lately.
+func (s *Store) current(ctx context.Context) (*State, error) {
 	if s.isStale() {
 		s.refreshing.Lock()
 		defer s.refreshing.Unlock()
@@ -153,9 +154,19 @@ func (s *Store) isStale() bool { return !s.failing.Load() && time.Since(*s.check
 
 // Holds reports whether this node must not send e-mail and pushes now.
 func (s *Store) Holds() bool {
-	state, err := s.Current(context.Background())
+	state, err := s.current(context.Background())
 
 	return err != nil || state.Paused
+}
+
+// Discarded is State.Discards for a notification's frame, by this node's copy.
+func (s *Store) Discarded(ctx context.Context, frame string, locked bool) (bool, error) {
+	state, err := s.current(ctx)
+	if err != nil || len(state.discards) == 0 {
+		return false, err
+	}
+
+	return state.Discards(notify.LabelsOf(frame), publishedAt(frame), locked), nil
 }
 
 // Paused reports whether this node's copy has a pause. It never waits.

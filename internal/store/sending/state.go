@@ -1,6 +1,7 @@
 package sending
 
 import (
+	"cmp"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -53,9 +54,6 @@ func parseState(fields map[string]string) *State {
 	return s
 }
 
-// HasDiscards reports whether Discards can be true.
-func (s *State) HasDiscards() bool { return len(s.discards) > 0 }
-
 // Discards reports whether a discard covers a notification that was published at a time, Unix ms. A locked message is
 // covered only by one that names its kind.
 func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
@@ -73,4 +71,14 @@ func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
 	}
 
 	return false
+}
+
+// publishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
+func publishedAt(frame string) int64 {
+	envelope, _, _ := strings.Cut(frame, `,"message":`)
+
+	var times struct{ TS, SentAt int64 }
+	_ = json.Unmarshal([]byte(envelope+"}"), &times) // it is ours
+
+	return cmp.Or(times.SentAt, times.TS)
 }
