@@ -54,7 +54,7 @@ if indexed and first then
   redis.call('UNLINK', index, flows or index)
 end
 if flows and names[1] and redis.call('HSET', flows, unpack(names)) > 0 then
-  redis.call('PEXPIRE', flows, INDEXED_LIFE)
+  redis.call('PEXPIRE', flows, first and INDEXED_LIFE or longerLife(flows, INDEXED_LIFE))
 end
 
 -- An entry that is there without its item stands for the unindexed ones that have replaced it.

@@ -238,3 +238,23 @@ func TestAFurtherSubmissionWaitsForTheRate(t *testing.T) {
 		t.Errorf("a third attempt: %v", err)
 	}
 }
+
+func TestNamesOfFlowsEndWithTheQueue(t *testing.T) {
+	onBoth(t, func(t *testing.T, rdb redisx.Commands) {
+		p := newPost(t, rdb, Limits{})
+		p.addFlow("acme", 2, 2)
+
+		jobs, _, err := p.take(t.Context(), MainLane, 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for i, j := range jobs {
+			j.(*job).finish(t.Context(), nil)
+
+			if names := rdb.HLen(t.Context(), p.flowsKey()).Val(); names != int64(1-i) {
+				t.Errorf("after item %d there are %d names", i, names)
+			}
+		}
+	})
+}

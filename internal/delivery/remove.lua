@@ -1,6 +1,6 @@
 -- Removes items that nothing follows. The entry of one that is gone stays in the index (index.lua).
 --
--- KEYS  1 items   2 index
+-- KEYS  1 items   2 index   3 the flows' names, which is optional
 -- ARGV  members
 -- Returns how many were there.
 
@@ -16,5 +16,8 @@ end
 
 if index and entries[1] then
   redis.call('ZREM', index, unpack(entries))
+end
+if KEYS[3] and redis.call('ZCARD', items) <= #entries then
+  redis.call('UNLINK', KEYS[3])
 end
 return redis.call('ZREM', items, unpack(ARGV))

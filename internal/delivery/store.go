@@ -55,15 +55,15 @@ func InLine(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, chan
 // an item, it is not used until the queue has been empty. Lives as long as the items.
 func (q *Queue) indexKey(lane Lane) string { return lane.key(q.o.Keys, q.spec.Name, "index") }
 
-// flowsKey: hash; bucket → Flow.String, for the main lane. Only Survey reads it. It is emptied with the first item of a
-// queue, and expires when no flow has been new for as long as an item lasts.
+// flowsKey: hash; bucket → Flow.String, for the main lane. Only Survey reads it. It ends with the queue's last item.
+// If that goes in another way, it ends with the next first one, or after as long as an item lasts.
 func (q *Queue) flowsKey() string { return MainLane.key(q.o.Keys, q.spec.Name, "flows") }
 
 // run runs a script on the items and their index. While their slot migrates, Redis runs no script on several keys
 // unless all are in one place, so then it gets only the items.
 func (q *Queue) run(ctx context.Context, lane Lane, script *redisx.Script, args ...any) *redis.Cmd {
 	keys := []string{q.itemsKey(lane), q.indexKey(lane)}
-	if script == addScript && lane == MainLane {
+	if (script == addScript || script == removeScript) && lane == MainLane {
 		keys = append(keys, q.flowsKey())
 	}
 
