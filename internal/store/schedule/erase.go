@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -16,7 +15,7 @@ import (
 func (s *Scheduler) IndexRecord(ctx context.Context, record string, userIDs, others []string) error {
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	now, life := time.Now(), cmp.Or(s.o.RecordLife, 24*time.Hour)+time.Hour
+	now, life := time.Now(), s.o.RecordLife+time.Hour
 	args := []any{record, now.UnixMilli(), now.Add(-life).UnixMilli(), life.Milliseconds()}
 	var calls []redisx.Call
 	for _, userID := range slices.Concat(userIDs, others) {

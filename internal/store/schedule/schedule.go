@@ -117,6 +117,9 @@ func New(rdb redisx.Commands, node string, deliver Deliver, o Options) *Schedule
 	if o.WaitTimeout == 0 {
 		o.WaitTimeout = 250 * time.Millisecond
 	}
+	if o.RecordLife == 0 {
+		o.RecordLife = 24 * time.Hour
+	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
