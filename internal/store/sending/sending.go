@@ -1,9 +1,9 @@
 // Package sending stores what holds back a flood: the operator's pause and discards, which all nodes obey, and each
 // reader's FloodLimit.
 //
-// Every message asks for the first two, so each node keeps a copy. It compares the copy's version every second, and whoever
-// changes the state has all nodes do so at once. While Redis is down, a node goes by what it last knew. One that has
-// never known sends nothing.
+// Every message asks for the first two, so each node keeps a copy. It compares the copy's version before it acts on an
+// old one, and whoever changes the state has all nodes do so at once. While Redis is down, a node goes by what it last
+// knew. One that has never known sends nothing.
 package sending
 
 import (
@@ -28,8 +28,11 @@ const (
 	// MinKept is the age from which a discard makes room for another.
 	MinKept = 90 * 24 * time.Hour
 
+	// pollInterval applies during a pause, and while Redis fails.
 	pollInterval = time.Second
-	// maxAge is that of a copy on which a node acts without asking Redis. Only a node that was frozen reaches it.
+	// idleAge is the age from which a copy is compared although no message asks for it.
+	idleAge = 10 * time.Second
+	// maxAge is that of a copy on which a node acts without asking Redis.
 	maxAge = 1500 * time.Millisecond
 )
 
@@ -77,7 +80,9 @@ func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration, change
 // Run keeps this node's copy current until ctx ends.
 func (s *Store) Run(ctx context.Context) {
 	for ; ctx.Err() == nil; redisx.Sleep(ctx, pollInterval) {
-		_, _ = s.Refresh(ctx) // the heartbeat reports a Redis that fails
+		if s.Paused() || s.failing.Load() || time.Since(*s.checked.Load()) > idleAge {
+			_, _ = s.Refresh(ctx) // the heartbeat reports a Redis that fails
+		}
 	}
 }
 
@@ -131,7 +136,7 @@ func (s *Store) read(ctx context.Context) (*State, error) {
 
 var errNeverRead = errors.New("no read has succeeded yet")
 
-// current returns this node's copy. It asks Redis only if Run has not done so lately.
+// current returns this node's copy. It asks Redis only if nobody has done so lately.
 func (s *Store) current(ctx context.Context) (*State, error) {
 	if s.isStale() {
 		s.refreshing.Lock()

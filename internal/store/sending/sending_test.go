@@ -87,6 +87,26 @@ func TestANodeThatHasNeverReadThePauseHolds(t *testing.T) {
 	}
 }
 
+func TestANodeThatWasNotToldObeysThePause(t *testing.T) {
+	t.Parallel()
+	rdb := redistest.Start(t).Client()
+	told := New(rdb, redisx.Keyspace{}, time.Minute, nil)
+	other := New(rdb, redisx.Keyspace{}, time.Minute, nil)
+
+	if other.Holds() {
+		t.Fatal("nothing is paused")
+	}
+
+	if err := told.SetPaused(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+
+	other.checked.Store(new(time.Now().Add(-2 * time.Second)))
+	if !other.Holds() {
+		t.Error("it sends two seconds after the pause")
+	}
+}
+
 func TestFloodLimitCountsEachEmailOnce(t *testing.T) {
 	t.Parallel()
 	server, clock := redistest.StartWithClock(t)
