@@ -90,6 +90,31 @@ func floodOnCluster() spec {
 	return s
 }
 
+// roundTrips returns the spec that counts round trips. The warm-up is the pause before each send, which outlasts the
+// gateway's short caches.
+func roundTrips(run func(context.Context, *scenario.Env, scenario.Options) (*measure.Run, error), shards int) spec {
+	setup := target.Setup{Relay: true, Mail: true, Shards: shards, Flags: patient.Flags}
+
+	return spec{run: run, setup: setup, defaults: scenario.Options{WarmUp: 2 * time.Second}, runs: 1}
+}
+
+// commentMemory returns the spec that compares the memory of six shards with that of one server.
+func commentMemory() spec {
+	s := memoryOn(target.Setup{Mail: true, Shards: 6})
+	s.run = scenario.CommentMemory
+	s.defaults = scenario.Options{Users: 1000, Message: 64, Duration: time.Minute}
+
+	return s
+}
+
+// idleWithFallbacks returns the spec that counts the commands of an idle node.
+func idleWithFallbacks(shards int) spec {
+	setup := target.Setup{Mail: true, Shards: shards, Flags: patient.Flags}
+	defaults := scenario.Options{Users: 200, WarmUp: 5 * time.Second, Duration: 20 * time.Second}
+
+	return spec{run: scenario.IdleWithFallbacks, setup: setup, defaults: defaults, runs: 1}
+}
+
 const defaultEmailRate = "--email-rate=50/s"
 
 var (
@@ -147,6 +172,12 @@ var loads = []load{
 	{"slow-bystander", "how long a direct publish waits on that disk while 20,000 e-mails go out", withData(scenario.EmailBystander, bulkMail, defaultEmailRate)},
 	{"flood", "how many e-mails overtake others' while one workspace mails 20,000 --members, with --data", withData(scenario.Flood, flooding, defaultEmailRate)},
 	{"flood-cluster", "the same on two gateways and three shards", floodOnCluster()},
+	{"trips-comment", "sequential round trips to six shards, from a lone comment's request to five bells", roundTrips(scenario.CommentTrips, 6)},
+	{"trips-scheduled", "the same on one server, from a scheduled notification's time to the bell", roundTrips(scenario.ScheduledTrips, 0)},
+	{"trips-scheduling", "the same from the request that schedules it to the response", roundTrips(scenario.SchedulingTrips, 0)},
+	{"comment-memory", "how many servers' worth of comments six shards hold, --duration after the last", commentMemory()},
+	{"idle-fallbacks", "commands a second of an idle node, while comments wait for their e-mails", idleWithFallbacks(0)},
+	{"idle-cluster", "the same on six shards", idleWithFallbacks(6)},
 	{"count-normal", "Redis's instructions in normal use, one publish at a time, under callgrind", instructions(scenario.NormalUse.Instructions, 32, 1, target.Setup{Nodes: 2})},
 	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 32, 1, target.Setup{})},
 	{"count-things", "count-keyed about things that have five watchers and five events", instructions(scenario.Traffic{Keyed: true, Things: true}.Instructions, 30, 1, target.Setup{})},

@@ -34,7 +34,7 @@ func (m *measurement) execute(ctx context.Context, line commandLine) error {
 	if m.Confine && m.URL != "" {
 		return fmt.Errorf("%w: --confine needs a server that loadtest starts, not --target", errUsage)
 	}
-	if u := m.setup; (m.URL != "" || kindOf(m.Start) != target.Herald) && (u.TLS || u.Token || u.RequestLog || u.Embedded || u.Data || u.Callgrind || u.Mail || u.Shards > 0) {
+	if u := m.setup; (m.URL != "" || kindOf(m.Start) != target.Herald) && (u.TLS || u.Token || u.RequestLog || u.Embedded || u.Data || u.Callgrind || u.Mail || u.Relay || u.Shards > 0) {
 		return fmt.Errorf("%w: the load %s needs a gateway that loadtest starts", errUsage, m.name)
 	}
 	if m.Hold {

@@ -40,6 +40,7 @@ type Options struct {
 	Missed      int           `group:"Load" placeholder:"N" help:"Notifications for each user while all sockets are dropped (storm)."`
 	Slow        int           `group:"Load" placeholder:"N" help:"Sockets that stop reading (slow)."`
 	Polite      bool          `group:"Load" help:"Publishers rest for as long as Retry-After demands (overload)."`
+	Trace       bool          `group:"Load" help:"Print the commands of each round trip (trips-*)."`
 	Loops       int           `group:"Load" placeholder:"N" help:"Receiving threads (default: one per four cores)."`
 
 	// Hold is called before idle sockets are measured, when they are open and used.

@@ -86,7 +86,7 @@ func (s *Server) another(ctx context.Context, b *Builder, flags []string) (*Serv
 	if err != nil {
 		return nil, err
 	}
-	node := &Server{Dialect: s.Dialect, Name: s.Name, Redis: s.Redis, TLS: s.TLS, shards: s.shards, log: s.log}
+	node := &Server{Dialect: s.Dialect, Name: s.Name, Redis: s.Redis, TLS: s.TLS, Relay: s.Relay, shards: s.shards, log: s.log}
 	node.Processes.Redis = s.Processes.Redis
 	if err := node.startNode(ctx, program, flags); err != nil {
 		node.Close()

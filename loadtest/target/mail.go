@@ -6,36 +6,21 @@ import (
 	"context"
 	"net"
 	"net/textproto"
-	"sync"
 
 	"herald/loadtest/wire"
 )
 
 // startMailServer sets s.Mailbox, and returns the flags with which a gateway uses it.
 func (s *Server) startMailServer() (flags []string, _ error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	s.Mailbox = &Mailbox{}
+
+	addr, err := s.listen(func(_ context.Context, conn net.Conn) { s.Mailbox.serve(textproto.NewConn(conn)) })
 	if err != nil {
 		return nil, err
 	}
 
-	s.Mailbox = &Mailbox{}
-
-	ctx, cancel := context.WithCancel(context.Background())
-	var serving sync.WaitGroup
-	serving.Go(func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			context.AfterFunc(ctx, func() { _ = conn.Close() })
-			serving.Go(func() { s.Mailbox.serve(textproto.NewConn(conn)) })
-		}
-	})
-	s.stop = append(s.stop, func() {
-		_ = l.Close()
-		cancel()
-		serving.Wait()
-	})
-
 	return []string{
-		"--smtp-url=smtp://" + l.Addr().String(), "--email-from=notify@example.com", "--public-url=https://notify.example.com", "--email-rate=off",
+		"--smtp-url=smtp://" + addr.String(), "--email-from=notify@example.com", "--public-url=https://notify.example.com", "--email-rate=off",
 	}, nil
 }
 

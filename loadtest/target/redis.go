@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -36,6 +37,16 @@ func (s *Server) redisServer(ctx context.Context, args ...string) (addr string, 
 	host, port, _ := net.SplitHostPort(addr)
 	line := append([]string{program, "--bind", host, "--port", port, "--save", "", "--appendonly", "no",
 		"--tcp-backlog", "4096", "--maxclients", "4096"}, args...)
+
+	if s.Relay != nil {
+		relayPort, err := s.startRelay(addr)
+		if err != nil {
+			return "", nil, err
+		}
+
+		line = append(line, "--cluster-announce-port", strconv.Itoa(relayPort))
+	}
+
 	if s.profiled != nil {
 		if line, err = underCallgrind(dir, line); err != nil {
 			return "", nil, err
@@ -90,13 +101,29 @@ func (s *Server) startCluster(ctx context.Context, n int, flags []string) error 
 
 // redisURL returns the gateway's REDIS_URL; "" for the embedded Redis.
 func (s *Server) redisURL() string {
+	addrs := s.redisAddrs()
+	if s.Relay != nil {
+		for i, addr := range addrs {
+			addrs[i] = s.Relay.addrs[addr]
+		}
+	}
+
 	switch {
 	case s.shards != nil:
-		return "redis+cluster://" + strings.Join(s.shards, ",")
+		return "redis+cluster://" + strings.Join(addrs, ",")
 	case s.Redis != "":
-		return "redis://" + s.Redis
+		return "redis://" + addrs[0]
 	}
 	return ""
+}
+
+// redisAddrs returns the host:port of each shard, or of the one server.
+func (s *Server) redisAddrs() []string {
+	if s.shards == nil {
+		return []string{s.Redis}
+	}
+
+	return slices.Clone(s.shards)
 }
 
 func command(ctx context.Context, addr string, args ...any) (string, error) {
@@ -105,28 +132,57 @@ func command(ctx context.Context, addr string, args ...any) (string, error) {
 	return rdb.Do(ctx, args...).Text()
 }
 
-// RedisMemory returns used_memory in bytes, summed over the shards of a cluster. It leaves out the
+// RedisMemory returns the sum of MemoryByShard.
+func (s *Server) RedisMemory(ctx context.Context) (sum float64, _ error) {
+	all, err := s.MemoryByShard(ctx)
+	for _, used := range all {
+		sum += used
+	}
+
+	return sum, err
+}
+
+// MemoryByShard returns used_memory in bytes, of each shard or of the one server. It leaves out the
 // buffers of Redis's clients, which grow and shrink with the traffic.
-func (s *Server) RedisMemory(ctx context.Context) (sum float64, err error) {
+func (s *Server) MemoryByShard(ctx context.Context) ([]float64, error) {
+	used, err := s.readByShard(ctx, usedMemory, "info", "memory")
+	if err != nil {
+		return nil, err
+	}
+
+	buffers, err := s.readByShard(ctx, clientMemory, "client", "list") // INFO has only a delayed sum of them
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range used {
+		used[i] -= buffers[i]
+	}
+
+	return used, nil
+}
+
+// CommandsByShard returns how many commands each shard or the one server has run, including those that scripts call.
+func (s *Server) CommandsByShard(ctx context.Context) ([]float64, error) {
+	return s.readByShard(ctx, commandsProcessed, "info", "stats")
+}
+
+// readByShard returns, for each Redis, the sum of the numbers that a pattern captures in the reply to a command.
+func (s *Server) readByShard(ctx context.Context, pattern *regexp.Regexp, args ...any) (sums []float64, _ error) {
 	if s.redisURL() == "" {
-		return 0, errors.New("the server's Redis is unknown")
+		return nil, errors.New("the server's Redis is unknown")
 	}
-	all := s.shards
-	if all == nil {
-		all = []string{s.Redis}
-	}
-	for _, addr := range all {
-		info, err := command(ctx, addr, "info", "memory")
+
+	for _, addr := range s.redisAddrs() {
+		reply, err := command(ctx, addr, args...)
 		if err != nil {
-			return 0, fmt.Errorf("INFO memory: %w", err)
+			return nil, fmt.Errorf("%v: %w", args, err)
 		}
-		list, err := command(ctx, addr, "client", "list") // INFO has only a delayed sum of the buffers
-		if err != nil {
-			return 0, fmt.Errorf("CLIENT LIST: %w", err)
-		}
-		sum += total(usedMemory, info) - total(clientMemory, list)
+
+		sums = append(sums, total(pattern, reply))
 	}
-	return sum, nil
+
+	return sums, nil
 }
 
 var (

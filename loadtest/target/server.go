@@ -29,11 +29,15 @@ type Server struct {
 	TLS          *tls.Config // of clients; nil: no TLS
 	Disk         *Disk       // nil without Setup.Data
 	Mailbox      *Mailbox    // nil without Setup.Mail
+	Relay        *Relay      // nil without Setup.Relay
 
 	others []*Server // the other nodes that share the load
 	shards []string  // host:port of the primaries of a Redis Cluster
 	log    string    // the file that gateways log to; "": none
 	stop   []func()
+
+	setup   Setup  // that it was started with
+	program string // of the gateway
 
 	ownGateway *process          // nil: loadtest has not started it
 	ownRedis   []*process        // the Redis servers that were started for it

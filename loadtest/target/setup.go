@@ -35,6 +35,7 @@ type Setup struct {
 	RequestLog bool     // the gateways log each request to a file
 	Callgrind  bool     // each redis-server runs under callgrind, for Server.CountSteps
 	Mail       bool     // the gateways send e-mail, to a server in this process that discards it
+	Relay      bool     // the gateways reach Redis through Server.Relay
 	Flags      []string // are added to the gateways' flags, and override them
 	RedisFlags []string // are added to those of each redis-server
 }
@@ -47,6 +48,24 @@ func (u Setup) Start(ctx context.Context, b *Builder) (*Server, error) {
 	}
 	all[0].Share(all)
 	return all[0], nil
+}
+
+// WithoutCluster starts the gateways of s once more, on one Redis server. Closing s closes them.
+func (s *Server) WithoutCluster(ctx context.Context) (*Server, error) {
+	setup := s.setup
+	setup.Shards = 0
+
+	var b Builder
+	b.Use(s.program)
+
+	single, err := setup.Start(ctx, &b)
+	if err != nil {
+		return nil, err
+	}
+
+	s.stop = append(s.stop, single.Close)
+
+	return single, nil
 }
 
 // Share spreads the sockets and publishers of s evenly over these gateways, of which s is the first.
@@ -62,7 +81,7 @@ func (u Setup) group(ctx context.Context, b *Builder) (all []*Server, err error)
 	if err != nil {
 		return nil, err
 	}
-	first := &Server{Dialect: &herald{key: apiKey, tls: u.TLS}, Name: Herald.Title()}
+	first := &Server{Dialect: &herald{key: apiKey, tls: u.TLS}, Name: Herald.Title(), setup: u, program: program}
 	defer func() {
 		if err != nil {
 			first.Close()
@@ -126,6 +145,9 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 			return nil, err
 		}
 		flags = append(flags, mailFlags...)
+	}
+	if u.Relay {
+		s.Relay = &Relay{addrs: map[string]string{}}
 	}
 	if u.Callgrind {
 		s.profiled = map[string]string{}

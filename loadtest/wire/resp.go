@@ -1,9 +1,11 @@
 package wire
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 )
 
@@ -37,4 +39,28 @@ func CountIntegers(b []byte) (replies, n int, err error) {
 		replies++
 		n += i + 1
 	}
+}
+
+// ReadCommand reads a command of a Redis client that it trusts, and returns its name and arguments.
+func ReadCommand(r *bufio.Reader) (args []string, _ error) {
+	var count uint
+	if _, err := fmt.Fscanf(r, "*%d\n", &count); err != nil {
+		return nil, err
+	}
+
+	for range count {
+		var size uint
+		if _, err := fmt.Fscanf(r, "$%d\n", &size); err != nil {
+			return nil, err
+		}
+
+		arg := make([]byte, size+2) // with CRLF
+		if _, err := io.ReadFull(r, arg); err != nil {
+			return nil, err
+		}
+
+		args = append(args, string(arg[:size]))
+	}
+
+	return args, nil
 }

@@ -1,0 +1,217 @@
+//go:build linux
+
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/loadtest/measure"
+	"herald/loadtest/target"
+	"herald/loadtest/wire"
+)
+
+// The scenarios of this file publish the comment of docs/concepts.md.
+
+// Metrics of CommentMemory.
+const (
+	ServersWorth     = "servers' worth"
+	CommentOnServer  = "redis memory per comment, one server"
+	CommentOnFullest = "redis memory per comment, fullest shard"
+	CommentOnShards  = "redis memory per comment, all shards"
+)
+
+const (
+	watchersPerThing = 5
+	commentsPerThing = 4
+
+	author      = 999_999 // watches every thing, and is left out of each comment
+	laterDigest = `{"after":"10m","unless":"read","via":["email"],"digest":"1h"}`
+)
+
+// watch returns a request that makes some users and the author watch a thing.
+func (st *Env) watch(thing int, watchers []int) []byte {
+	return st.Server.AddMembers(fmt.Sprint("acme:issue:", thing), append(watchers, author))
+}
+
+// comment returns the request of the n-th comment.
+func (st *Env) comment(thing, n int, fallback string, message int) []byte {
+	fields := fmt.Sprintf(`"kind":"comment.new","about":"issue:%[1]d","ref":"comment:%[2]d","topics":["acme:issue:%[1]d"],`+
+		`"except":[%[3]q],"group":{"key":"comments","actor":{"id":%[3]q,"name":"Bo"}},"workspace":"acme","fallback":%[4]s,`,
+		thing, n, wire.UserID(author), fallback)
+	template := wire.NewTemplate(st.Server.Broadcast(fields, wire.Message(message)))
+
+	return template.Append(nil, 0, wire.Stamp{Number: uint32(n)})
+}
+
+// createThings gives Options.Users an e-mail address, and creates as many things, each with its watchers.
+func (st *Env) createThings(ctx context.Context, o Options) error {
+	if o.Users < watchersPerThing {
+		return fmt.Errorf("--users must be at least %d, the watchers of a thing", watchersPerThing)
+	}
+
+	if _, err := st.toEach(ctx, st.Server.SetOwnContact(), 0, o.Users, 1); err != nil {
+		return err
+	}
+
+	requests := make([][]byte, o.Users)
+	for thing := range requests {
+		watchers := make([]int, watchersPerThing)
+		for i := range watchers {
+			watchers[i] = (thing*watchersPerThing + i) % o.Users
+		}
+
+		requests[thing] = st.watch(thing, watchers)
+	}
+
+	return st.send(ctx, 16, requests, func(wire.Response) {})
+}
+
+// publishComments publishes the comments from first to before end, on each thing in turn, and waits for their copies.
+func (st *Env) publishComments(ctx context.Context, o Options, first, end int, fallback string) error {
+	var requests [][]byte
+	for n := first; n < end; n++ {
+		requests = append(requests, st.comment(n%o.Users, n, fallback, o.Message))
+	}
+
+	st.phase("publishing comments", time.Duration(len(requests))*2*time.Millisecond)
+	if err := st.send(ctx, o.Publishers, requests, func(wire.Response) {}); err != nil {
+		return err
+	}
+
+	return st.awaitMetric(ctx, copiesSeries, end*watchersPerThing)
+}
+
+// CommentMemory measures how many servers' worth of comments a Cluster holds: the growth of one server's memory,
+// divided by that of the fullest shard, Options.Duration after the same comments.
+func CommentMemory(ctx context.Context, cluster *Env, o Options) (*measure.Run, error) {
+	server, err := cluster.Server.WithoutCluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	single, err := NewEnv(server, 1, cluster.phase)
+	if err != nil {
+		return nil, err
+	}
+	defer single.Close()
+
+	comments := commentsPerThing * o.Users
+	shardsGrowth, err := cluster.fillWithComments(ctx, o, comments)
+	if err != nil {
+		return nil, err
+	}
+
+	serverGrowth, err := single.fillWithComments(ctx, o, comments)
+	if err != nil {
+		return nil, err
+	}
+
+	cluster.phase("waiting for the finished jobs to move", o.Duration)
+	if err := target.Sleep(ctx, o.Duration); err != nil {
+		return nil, err
+	}
+
+	onShards, err := shardsGrowth()
+	if err != nil {
+		return nil, err
+	}
+
+	onServer, err := serverGrowth()
+	if err != nil {
+		return nil, err
+	}
+
+	run := &measure.Run{}
+	run.Add(ServersWorth, measure.Plain, onServer[0]/slices.Max(onShards))
+	run.Add(CommentOnServer, measure.Bytes, onServer[0]/float64(comments))
+	run.Add(CommentOnFullest, measure.Bytes, slices.Max(onShards)/float64(comments))
+	run.Add(CommentOnShards, measure.Bytes, sumOf(onShards)/float64(comments))
+	run.Add(Errors, measure.Plain, 0)
+
+	return run, nil
+}
+
+// fillWithComments publishes n comments. growth returns by how many bytes each Redis has grown since the first.
+func (st *Env) fillWithComments(ctx context.Context, o Options, n int) (growth func() ([]float64, error), _ error) {
+	if err := st.createThings(ctx, o); err != nil {
+		return nil, err
+	}
+
+	warmUp := min(o.Users, 20) // loads the scripts on every shard
+	if err := st.publishComments(ctx, o, 0, warmUp, laterDigest); err != nil {
+		return nil, err
+	}
+
+	before, err := st.Server.MemoryByShard(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	growth = func() ([]float64, error) {
+		after, err := st.Server.MemoryByShard(ctx)
+
+		return subtract(after, before), err
+	}
+
+	return growth, st.publishComments(ctx, o, warmUp, warmUp+n, laterDigest)
+}
+
+// IdleCommands is the metric of IdleWithFallbacks. It includes the commands that scripts call.
+const IdleCommands = "commands of an idle node"
+
+// IdleWithFallbacks counts a node's commands for Options.Duration, while comments wait for their e-mails.
+func IdleWithFallbacks(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
+	if err := st.createThings(ctx, o); err != nil {
+		return nil, err
+	}
+
+	if err := st.publishComments(ctx, o, 0, o.Users, laterDigest); err != nil {
+		return nil, err
+	}
+
+	st.phase("idling", o.WarmUp+o.Duration)
+	if err := target.Sleep(ctx, o.WarmUp); err != nil {
+		return nil, err
+	}
+
+	before, err := st.Server.CommandsByShard(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	began := time.Now()
+	if err := target.Sleep(ctx, o.Duration); err != nil {
+		return nil, err
+	}
+
+	after, err := st.Server.CommandsByShard(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	run := &measure.Run{}
+	run.Add(IdleCommands, measure.PerSecond, sumOf(subtract(after, before))/time.Since(began).Seconds())
+	run.Add(Errors, measure.Plain, 0)
+
+	return run, nil
+}
+
+// subtract returns the difference of each pair.
+func subtract(after, before []float64) (differences []float64) {
+	for i := range after {
+		differences = append(differences, after[i]-before[i])
+	}
+
+	return differences
+}
+
+func sumOf(values []float64) (sum float64) {
+	for _, v := range values {
+		sum += v
+	}
+
+	return sum
+}
