@@ -4241,6 +4241,29 @@ paths:
                       ageSeconds: { type: number, description: Since the last look at Redis }
                       warnings: { type: integer, description: Their number in `/health/redis` }
                       sickShards: { $ref: '#/components/schemas/SickShards' }
+                  login:
+                    description: With `HERALD_AUTH_URL`. The node stays ready in each state.
+                    type: object
+                    required: [status]
+                    properties:
+                      status:
+                        description: '`late`: checks of open connections are behind, so logouts come late. `busy`: new logins wait.'
+                        enum: [ok, late, busy]
+                      detail: { type: string, description: What to change }
+                  ceilings:
+                    description: The limits for which work has waited on this node for 10 seconds. Absent without any.
+                    type: array
+                    items:
+                      type: object
+                      required: [pool, limit, problem, detail, advice]
+                      properties:
+                        pool: { type: string, description: '`login-checks`, `new-logins`, or a channel' }
+                        limit: { enum: [slots, rate], description: 'All slots are busy, or a configured rate is used up' }
+                        setting: { type: string, description: The variable that raises the limit }
+                        suggested: { type: integer, description: A value to try }
+                        problem: { type: string }
+                        detail: { type: string }
+                        advice: { type: string }
                   sending:
                     description: Only after `POST /sending/pause`, or while this node runs with `HERALD_SENDING=paused`.
                     type: object

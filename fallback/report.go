@@ -3,6 +3,7 @@ package fallback
 import (
 	"context"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/verdict"
@@ -17,6 +18,17 @@ func (f *Fallback) Reports() map[string]delivery.Report {
 		}
 	}
 	return reports
+}
+
+// Pools returns the slots of each of this node's channels. A queued channel has its own.
+func (f *Fallback) Pools() (pools []ceiling.Pool) {
+	for _, ch := range f.channels {
+		if ch.here && !ch.Queued {
+			pools = append(pools, ch.queue.Pool())
+		}
+	}
+
+	return pools
 }
 
 // heldPerShard bounds the work of Waiting.

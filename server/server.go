@@ -178,6 +178,7 @@ func New(d Deps, o Options) (*Server, error) {
 	so := stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked}
 	if d.Logins != nil {
 		so.CheckLogin = api.CheckLogin(d.Logins, d.Push)
+		so.LoginChecks = d.Logins.Share()
 	}
 	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions}, so)
 	s.app = fiber.New(fiber.Config{

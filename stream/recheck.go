@@ -17,7 +17,7 @@ import (
 func (s *Streams) Run(ctx context.Context) {
 	var logins sync.WaitGroup
 	defer logins.Wait()
-	for i := 0; s.o.CheckLogin != nil && i < loginChecks; i++ {
+	for i := 0; s.o.CheckLogin != nil && i < s.o.LoginChecks; i++ {
 		logins.Go(func() { s.logins.run(ctx, nil, nil) })
 	}
 	var tick <-chan time.Time
@@ -105,6 +105,18 @@ func (r *recheck) signal() {
 	case r.wake <- struct{}{}:
 	default:
 	}
+}
+
+// first returns the socket that has waited longest, or nil.
+func (r *recheck) first() *hub.Socket {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if len(r.waiting) == 0 {
+		return nil
+	}
+
+	return r.waiting[0]
 }
 
 // take returns the next batch; more reports whether others wait.

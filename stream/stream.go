@@ -26,6 +26,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"herald/auth"
@@ -97,6 +98,8 @@ type Options struct {
 	// CheckLogin returns until when the cookies of a connection prove its user; auth.ErrCredentials if
 	// they no longer do. Required if an Admission has Cookies.
 	CheckLogin func(ctx context.Context, userID, cookies string) (time.Time, error)
+	// LoginChecks is how many calls of CheckLogin run at the same time. Default: 16.
+	LoginChecks int
 	// Contact is called after users have joined the hub, and before their logs are read. Default: nothing.
 	Contact func(ctx context.Context, userIDs ...string)
 	// Turn waits until a user's next frame that needs Redis may be handled, or ctx ends. waited is
@@ -119,6 +122,8 @@ type Streams struct {
 	removed removedKeys
 	parsers parsers
 
+	loginsChecked, loginsFailed atomic.Uint64
+
 	unavailable redisx.Throttle // of log lines
 	resumes     *histogram.Histogram[int]
 
@@ -134,6 +139,9 @@ func New(d Deps, o Options) *Streams {
 	}
 	if o.SessionCheck == 0 {
 		o.SessionCheck = 30 * time.Second
+	}
+	if o.LoginChecks <= 0 {
+		o.LoginChecks = loginChecks
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -100,6 +100,27 @@ function pausedSending() {
   return [['Sending is paused', `by HERALD_SENDING=paused on ${labels(paused)}. ${effect} To resume, restart with HERALD_SENDING=on.`, 'warn']];
 }
 
+const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
+
+// ceilings returns one for each pool that a limit holds back, with its nodes. It is that of the node that needs most.
+function ceilings(limit) {
+  const all = shown.flatMap((node) => (node.figures?.ceilings ?? []).filter((c) => c.limit === limit).map((c) => ({ ...c, node })));
+  all.sort((a, b) => (b.suggested ?? 0) - (a.suggested ?? 0));
+
+  const pools = {};
+  for (const c of all) (pools[c.pool] ??= { ...c, nodes: [] }).nodes.push(c.node);
+  return Object.values(pools);
+}
+
+// fullPools are the problems of nodes whose slots are all busy.
+const fullPools = () => ceilings('slots').map(({ problem, nodes, node, detail, advice }) =>
+  [problem, `on ${labels(nodes)}${nodes.length > 1 ? `. On ${label(node)}` : ''}: ${detail}. ${sentence(advice)}`, 'warn']);
+
+// showRates names the configured rates that hold a queue back. They are no problem, because somebody has chosen them.
+function showRates() {
+  $('rates').textContent = ceilings('rate').map((c) => `${c.problem}: ${c.detail}. ${sentence(c.advice)}`).join(' ');
+}
+
 /**
  * pausedBySetting counts the nodes that have a channel and HERALD_SENDING=paused.
  * @param {string} channel @returns {number}
@@ -147,7 +168,8 @@ function show(nodes) {
   update(nodes);
   headline = summary();
   delete problems.page;
-  report('nodes', [...grouped(), ...pausedSending()]);
+  report('nodes', [...grouped(), ...pausedSending(), ...fullPools()]);
+  showRates();
   const head = ['Node', 'State', ...columns.map(([title]) => title), 'Version'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
   fill($('nodes'), element('thead', { role: 'rowgroup' }, row(...head)), ...(shown.length > 1 ? [total()] : []), ...shown.map(body));
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
@@ -129,6 +130,15 @@ func (s *Sender) Waiting(ctx context.Context) (int64, error) {
 
 	resends, err := s.resends.Count(ctx)
 	return events + resends, err
+}
+
+// Pool describes the slots in which this node sends events.
+func (s *Sender) Pool() ceiling.Pool {
+	pool := s.outbox.Pool()
+	pool.Problem = "Webhooks are queued"
+	pool.Work = "webhooks"
+
+	return pool
 }
 
 // Stats returns the counters of the outbox.

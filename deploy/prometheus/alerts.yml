@@ -218,6 +218,16 @@ groups:
             The dashboard and `gateway sending` show whose messages wait, and can discard a flood.
             Otherwise sending is paused, the service is failing, or the channel's rate is too low.
 
+      - alert: HeraldCeilingReached
+        expr: herald_ceiling_reached == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Logins, logouts or messages wait because all of a gateway's slots are busy
+          description: >-
+            Raise the label's `setting`, or add a gateway. The dashboard and `gateway doctor` suggest
+            a value.
+
       - alert: HeraldChannelFails
         expr: herald_delivery_failing == 1
         for: 5m

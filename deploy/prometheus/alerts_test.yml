@@ -171,6 +171,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="HeraldQueueOld"}', value: 1}
 
+  - name: logouts stay late, while a newsletter takes ten minutes
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x30}
+      - {series: 'herald_ceiling_reached{pool="login-checks"}', values: 1+0x30}
+      - {series: 'herald_ceiling_reached{pool="email"}', values: 1+0x10 0+0x19}
+    promql_expr_test:
+      - expr: count by (alertname, pool) (max_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="HeraldCeilingReached",pool="login-checks"}', value: 1}
+
   - name: a job pauses for five minutes
     interval: 1m
     input_series:

@@ -55,6 +55,8 @@ type emailSettings struct {
 	template *email.Template // nil: the default
 }
 
+const maxSMTPConnections = 100
+
 // Checks implements Checker.
 func (s *emailSettings) Checks(c *Config) []config.Check {
 	o := &s.mailer
@@ -64,8 +66,8 @@ func (s *emailSettings) Checks(c *Config) []config.Check {
 		config.IfSet("HERALD_SMTP_TOKEN_FILE", s.SMTPTokenFile, s.loadToken),
 		config.IfSet("HERALD_SMTP_URL", s.SMTPURL, func(string) error { o.Server.Security = email.Security(s.SMTPTLS); return o.Server.Validate() }),
 		config.That("HERALD_SMTP_CONNECTIONS", func() error {
-			if o.Connections = s.SMTPConnections; o.Connections < 1 || o.Connections > 100 {
-				return fmt.Errorf("must be from 1 to 100, not %d", o.Connections)
+			if o.Connections = s.SMTPConnections; o.Connections < 1 || o.Connections > maxSMTPConnections {
+				return fmt.Errorf("must be from 1 to %d, not %d", maxSMTPConnections, o.Connections)
 			}
 			return nil
 		}),

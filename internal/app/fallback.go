@@ -8,6 +8,8 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/base/ceiling"
+	"herald/internal/channel/email"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/store/sending"
@@ -58,7 +60,30 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	m := api.Fallback(g.fallback)
 	m.Routes = append(m.Routes, api.Resend(g.fallback))
 
+	for _, pool := range g.fallback.Pools() {
+		m.Pools = append(m.Pools, describeChannel(g.cfg, pool))
+	}
+
 	return m, nil
+}
+
+// describeChannel adds the words and the settings to a channel's pool.
+func describeChannel(c *Config, pool ceiling.Pool) ceiling.Pool {
+	if pool.Name != email.Via.Name {
+		pool.Problem = "Messages via " + pool.Name + " are queued"
+		pool.Work = "messages"
+
+		return pool
+	}
+
+	s := findFeature[*emailSettings](c)
+	pool.Problem = "E-mails are queued"
+	pool.Work = "e-mails"
+	pool.Setting = ceiling.Setting{Name: "HERALD_SMTP_CONNECTIONS", Value: s.SMTPConnections, Max: maxSMTPConnections}
+	pool.Condition = "if your mail server allows it"
+	pool.RateSetting = "HERALD_EMAIL_RATE=" + s.EmailRate
+
+	return pool
 }
 
 // channels returns those of the modules that have been built so far.

@@ -53,6 +53,7 @@ func (c *Config) list(more []Feature) []Feature {
 		&c.fallbackSettings,
 		&c.sendingSettings,
 		FeatureFunc(troubleReporter),
+		ceilings{},
 		FeatureFunc(sampler),
 		storage{},
 		FeatureFunc(lossWatch),

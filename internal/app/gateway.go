@@ -27,6 +27,7 @@ import (
 	"herald/hub"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/base/ceiling"
 	"herald/internal/channel/mobile"
 	"herald/internal/feature/broadcast"
 	"herald/internal/feature/explain"
@@ -125,6 +126,7 @@ type Gateway struct {
 	broadcasts    *broadcast.Broadcasts
 	fallback      *fallback.Fallback
 	troubled      chan struct{} // capacity 1; never closed
+	ceilings      *ceiling.Watcher
 	sampler       *redisinfo.Sampler
 	keeper        *retention.Keeper // nil with the embedded Redis
 	explainer     *explain.Explainer

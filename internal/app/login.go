@@ -23,6 +23,7 @@ type loginSettings struct {
 	AuthURL            string         `name:"auth-url" basic:"" placeholder:"URL" help:"Your app's route that says who is logged in. It gets the request's cookies if no token or session decides."`
 	AuthUserPath       *string        `placeholder:"PATH" help:"Path of the user id in that route's JSON, such as user.id (default userId)."`
 	AuthTTL            *time.Duration `name:"auth-ttl" placeholder:"60s" help:"How long its response is cached, and how often open connections are checked again, 1s to 24h (default 60s)."`
+	AuthConcurrency    *int           `placeholder:"32" help:"Maximum concurrent requests from this node to that route, 1 to 4096 (default 32). Checks of open connections get half of them, as does one client address."`
 	AuthForward        string         `placeholder:"LIST" help:"What that route gets besides the cookies, comma-separated: origin, proto, host, agent (default: nothing)."`
 	AuthRollingCookies string         `placeholder:"NAMES" help:"Cookies that the route reissues, but whose old values stay valid, comma-separated. A name covers its chunks, and a final * any ending. Any other replaced cookie makes the browser reconnect."`
 
@@ -32,17 +33,25 @@ type loginSettings struct {
 
 func (s *loginSettings) userPath() string   { return given(s.AuthUserPath, "userId") }
 func (s *loginSettings) ttl() time.Duration { return given(s.AuthTTL, time.Minute) }
+func (s *loginSettings) concurrency() int   { return given(s.AuthConcurrency, login.DefaultConcurrency) }
 
 // Checks implements Checker.
 func (s *loginSettings) Checks(c *Config) []config.Check {
-	if s.AuthURL == "" && (s.AuthUserPath != nil || s.AuthTTL != nil || s.AuthForward != "" || s.AuthRollingCookies != "") {
-		c.Warn("HERALD_AUTH_USER_PATH, HERALD_AUTH_TTL, HERALD_AUTH_FORWARD and HERALD_AUTH_ROLLING_COOKIES have no effect without HERALD_AUTH_URL")
+	if s.AuthURL == "" && (s.AuthUserPath != nil || s.AuthTTL != nil || s.AuthConcurrency != nil || s.AuthForward != "" || s.AuthRollingCookies != "") {
+		c.Warn("HERALD_AUTH_USER_PATH, HERALD_AUTH_TTL, HERALD_AUTH_CONCURRENCY, HERALD_AUTH_FORWARD and HERALD_AUTH_ROLLING_COOKIES have no effect without HERALD_AUTH_URL")
 	}
 	s.warnOfBetterAuth(c)
 	return []config.Check{
 		config.IfSet("HERALD_AUTH_URL", s.AuthURL, fetch.CheckURL),
 		config.That("HERALD_AUTH_USER_PATH", func() error { return userPath(s.userPath()) }),
 		config.That("HERALD_AUTH_TTL", func() error { return config.Within(s.ttl(), time.Second, 24*time.Hour) }),
+		config.That("HERALD_AUTH_CONCURRENCY", func() error {
+			if n := s.concurrency(); n < 1 || n > login.MaxConcurrency {
+				return fmt.Errorf("must be from 1 to %d, not %d", login.MaxConcurrency, n)
+			}
+
+			return nil
+		}),
 		config.IfSet("HERALD_AUTH_FORWARD", s.AuthForward, func(v string) error {
 			names, err := auth.ParseList(v)
 			if err == nil {
@@ -101,7 +110,7 @@ func (s *loginSettings) Module(g *Gateway) (module.Module, error) {
 	app := login.NewApp(s.AuthURL, s.userPath())
 	g.logins = login.New(app, g.commands, login.Options{
 		TTL: s.ttl(), Budget: g.budget, Keys: g.keys, Log: g.log, Cache: cacheOptions(g, cache.Options[login.Result]{}),
-		Forward: s.forward, Rolling: s.rolling, InMemory: g.alone(),
+		Forward: s.forward, Rolling: s.rolling, InMemory: g.alone(), Concurrency: s.concurrency(),
 	})
 	g.members.Answer(loggedOutQuestion, func(_ context.Context, userID []byte) ([]byte, error) {
 		g.hub.RevokeSessions(string(userID))
@@ -109,6 +118,8 @@ func (s *loginSettings) Module(g *Gateway) (module.Module, error) {
 	})
 	m := api.AppLogins(g.logins)
 	m.Close = app.Close
+	m.Pools = s.pools(g)
+	m.Health = func(fields map[string]any) { fields["login"] = loginHealth(g.ceilings.Reached()) }
 	g.add(m)
 
 	m = sharedCache("login", g.logins.Cache) // its hit ratio is not watched: each check of a connection misses

@@ -98,6 +98,7 @@ type Queue struct {
 	handle  Handle
 	o       QueueOptions
 	lease   time.Duration
+	slots   int // messages that are sent at the same time
 	rate    *limiter.Limiter
 	runner  *due.Runner
 	lost    chan struct{} // holds a token after DataLost; never closed
@@ -106,6 +107,8 @@ type Queue struct {
 	backlog   [Lanes]atomic.Bool // see HasBacklog
 	sending   atomic.Int64       // calls of Channel.Send
 	uncounted atomic.Int64       // turns that the rate does not know of yet
+	drained   atomic.Bool        // the backlog has ended since the last sample
+	rateWait  atomic.Int64       // until when the rate last kept this node from claiming, Unix ms
 	ours      sync.Map           // the members that this node has claimed
 	elsewhere elsewhere
 	rotations [Lanes]rotation
@@ -127,6 +130,7 @@ func NewQueue(rdb redisx.Commands, spec via.Spec, ch Channel, handle Handle, o Q
 		limits.Concurrent = 1
 	}
 	concurrent := cmp.Or(limits.Concurrent, defaultConcurrent)
+	q.slots = concurrent
 	q.rate = limiter.New(rdb, spec.Name, limits.Rate, limiter.Options{Keys: o.Keys, Log: o.Log, Budget: o.Budget, InMemory: limits.RateInMemory})
 	q.runner = due.New(rdb, func(lane int) string { return q.itemsKey(Lane(lane)) }, q.claim, due.Options{
 		Shards: int(Lanes), Concurrent: concurrent, Limit: func() int { return q.gate.concurrency(concurrent) },
@@ -264,7 +268,9 @@ func (q *Queue) claim(ctx context.Context, shard, most int) (jobs []due.Job, mor
 		promised := int(q.uncounted.Load())
 		d := q.rate.Allow(ctx, rateSubject, 0)
 		if most = min(most, d.Remaining-promised); most <= 0 {
-			q.runner.Visit(shard, time.Now().Add(cmp.Or(d.ResetAfter, pendingLook))) // or when a turn ends
+			next := time.Now().Add(cmp.Or(d.ResetAfter, pendingLook))
+			q.rateWait.Store(next.UnixMilli())
+			q.runner.Visit(shard, next) // or when a turn ends
 			return nil, false, nil
 		}
 	}

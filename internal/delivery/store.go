@@ -198,6 +198,9 @@ func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, 
 		q.runner.Visit(int(lane), at)
 	}
 	q.backlog[lane].Store(more)
+	if !q.HasBacklog() {
+		q.drained.Store(true)
+	}
 	return jobs, more, nil
 }
 

@@ -41,6 +41,7 @@ import (
 	"herald/hub"
 	"herald/internal/api"
 	"herald/internal/api/module"
+	"herald/internal/base/ceiling"
 	"herald/internal/base/histogram"
 	"herald/internal/base/recent"
 	"herald/internal/feature/broadcast"
@@ -105,7 +106,8 @@ type Deps struct {
 	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
-	SendingPaused func() bool // reports the pause of all nodes; optional
+	SendingPaused func() bool              // reports the pause of all nodes; optional
+	Ceilings      func() []ceiling.Ceiling // that this node has reached; optional
 
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
 	Handle func(module.Route, module.Request) (any, error)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/base/processors"
 	"herald/internal/delivery"
 	"herald/internal/redis/membership"
@@ -39,6 +40,7 @@ type figures struct {
 	Routing     string  `json:"routing"`    // pattern or user
 
 	Channels map[string]delivery.Report `json:"channels"` // those of the node, by name
+	Ceilings []ceiling.Ceiling          `json:"ceilings,omitempty"`
 
 	Warning *Warning `json:"warning,omitempty"` // the last one in the node's log
 }
@@ -53,6 +55,9 @@ func (a *Admin) figures() figures {
 	if l := a.Limits["publish"]; l != nil {
 		st := l.Stats()
 		f.Published = st.Allowed + st.FailedOpen
+	}
+	if a.Ceilings != nil {
+		f.Ceilings = a.Ceilings()
 	}
 	if code, detail := a.Server.Readiness(); code != "" {
 		f.Status, f.Detail = code, detail

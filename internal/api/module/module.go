@@ -7,6 +7,7 @@ import (
 	"context"
 	"net/url"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/janitor"
@@ -36,6 +37,8 @@ type Module struct {
 	Health func(fields map[string]any)
 	// Stats adds fields to features in the dashboard's /stats.json. It must not wait for Redis.
 	Stats func(fields map[string]any)
+	// Pools are the bounded pools that can hold the node back. The dashboard and the doctor say when one does.
+	Pools []ceiling.Pool
 	// Outage returns why the gateway cannot use Redis, or "". While there is a cause the node is not ready, and
 	// requests that fail because of Redis name it.
 	Outage func() string

@@ -31,7 +31,7 @@ type App struct {
 // NewApp takes the route's URL, and the dotted path of the user id in its responses. The caller must
 // call Close.
 func NewApp(url, path string) *App {
-	return &App{url, path, fetch.New(fetch.Options{Timeout: timeout, MaxBytes: maxBody, Most: allTurns, Cookies: true})}
+	return &App{url, path, fetch.New(fetch.Options{Timeout: timeout, MaxBytes: maxBody, Most: MaxConcurrency, Cookies: true})}
 }
 
 // Close closes idle connections.

@@ -43,6 +43,9 @@ type Options struct {
 	Keys   redisx.Keyspace
 	Log    *slog.Logger // default: discarded
 
+	// Concurrency bounds this node's requests to the app, from 1 to MaxConcurrency. Default: DefaultConcurrency.
+	Concurrency int
+
 	Forward Forward
 	// Rolling names the cookies whose old values may be repeated after the app has replaced them. A name
 	// covers its chunks (name.0, name.1), and a final * any ending.
@@ -98,6 +101,7 @@ func New(app *App, rdb redis.UniversalClient, o Options) *Checker {
 	if o.InMemory {
 		c.memory = newMemory(o.TTL)
 	}
+	c.turns.size = o.Concurrency
 	c.turns.init()
 	c.outcomes.init(o.Log.With("route", app.String()))
 	c.closings.log, c.closings.young = c.outcomes.log, o.TTL+youngFor
@@ -212,6 +216,7 @@ func (c *Checker) load(ctx context.Context, v Visit, from Caller) (Result, error
 func (c *Checker) ask(ctx context.Context, v Visit, from Caller) (Result, error) {
 	r, err := c.app.ask(ctx, v)
 	c.outcomes.note(r.outcome, err)
+	c.turns.newLogins.finish(from, r.outcome)
 	replaced := v.replacedBy(r.setCookies, c.o.Rolling)
 	c.outage.note(r.outcome == failed, time.Now())
 	if r.outcome == failed {

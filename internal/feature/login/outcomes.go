@@ -34,7 +34,7 @@ var outcomeTexts = [...]struct {
 	noID:       {"no_id", notLoggedIn, "if this visitor was logged in, check HERALD_AUTH_USER_PATH", true},
 	unreadable: {"unreadable", notLoggedIn, "the route must respond with JSON that has the user id at HERALD_AUTH_USER_PATH", false},
 	failed:     {"failed", "HERALD_AUTH_URL has failed", "requests get 503, and open connections stay", false},
-	busy:       {"busy", "too many lookups are queued for HERALD_AUTH_URL", "make the route faster, or raise HERALD_AUTH_TTL", false},
+	busy:       {"busy", "too many lookups are queued for HERALD_AUTH_URL", "if the app works, raise HERALD_AUTH_CONCURRENCY or make the route faster", false},
 }
 
 // outcomes counts outcomes, and warns of each at most once a minute.

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -8,13 +9,11 @@ import (
 
 // The bounds:
 //
-//   - concurrent lookups per node: 32; 16 for one address or for open connections; 4 for all addresses over
-//     HERALD_CONNECT_LIMIT
-//   - queued lookups, beyond which requests get 503: 4,096 per node, 1,024 per address
+//   - concurrent lookups per node: HERALD_AUTH_CONCURRENCY; half of that for one address or for open connections; an
+//     eighth for all addresses over HERALD_CONNECT_LIMIT; each share is at least one
+//   - queued lookups, beyond which requests get 503: 4,096 per node and 1,024 per address, or four times and once
+//     HERALD_AUTH_CONCURRENCY if that is more
 //   - cached results: 256 per user; "not logged in" for 2 s, at most the TTL
-//
-// Limit: A slow route delays logouts, because the checks of open connections queue. A higher HERALD_AUTH_TTL lowers
-// the load, and reporting each logout closes its connections at once.
 
 // Caller is who causes a lookup. Each has a share of the requests to the app, so that made-up cookies
 // from one address do not delay other users. The zero value is the checks of open connections.
@@ -23,7 +22,13 @@ type Caller struct {
 	Suspect bool   // the address is over HERALD_CONNECT_LIMIT; all such addresses have one small share
 }
 
-// Limits of one node.
+// The default and the maximum of Options.Concurrency.
+const (
+	DefaultConcurrency = allTurns
+	MaxConcurrency     = 4096
+)
+
+// Limits of one node by default.
 const (
 	allTurns     = 32 // concurrent requests to the app
 	callerTurns  = 16
@@ -37,7 +42,10 @@ var errBusy = errors.New("timed out in the queue for the app")
 
 // turns bounds the requests to the app.
 type turns struct {
-	all chan struct{} // holds a token for each request; never closed
+	size int           // of all; default allTurns
+	all  chan struct{} // holds a token for each request; never closed
+
+	newLogins newLogins
 
 	mu     sync.Mutex
 	queued int               // guarded by mu
@@ -49,13 +57,27 @@ type share struct {
 	queued  int           // guarded by turns.mu
 }
 
-func (t *turns) init() { t.all, t.shares = make(chan struct{}, allTurns), map[Caller]*share{} }
+func (t *turns) init() {
+	t.size = cmp.Or(t.size, allTurns)
+	t.all = make(chan struct{}, t.size)
+	t.shares = map[Caller]*share{}
+}
+
+// scaled returns the size of a share that has n turns by default.
+func (t *turns) scaled(n int) int { return max(n*t.size/allTurns, 1) }
+
+// Share returns how many requests to the app the checks of open connections, or one address, may make at a time.
+func (c *Checker) Share() int { return c.turns.scaled(callerTurns) }
 
 // take waits for a turn, at most for timeout. After success the caller must call leave.
 func (t *turns) take(ctx context.Context, from Caller) (leave func(), _ error) {
 	if from.Suspect {
 		from.Address = ""
 	}
+
+	endWait := t.newLogins.wait(from)
+	defer endWait()
+
 	s := t.join(from)
 	if s == nil {
 		return nil, errBusy
@@ -87,12 +109,12 @@ func (t *turns) join(from Caller) *share {
 	defer t.mu.Unlock()
 	s := t.shares[from]
 	switch {
-	case t.queued == allQueued, s != nil && s.queued == callerQueued:
+	case t.queued == max(allQueued, 4*t.size), s != nil && s.queued == max(callerQueued, t.size):
 		return nil
 	case s == nil && from.Suspect:
-		s = &share{running: make(chan struct{}, suspectTurns)}
+		s = &share{running: make(chan struct{}, t.scaled(suspectTurns))}
 	case s == nil:
-		s = &share{running: make(chan struct{}, callerTurns)}
+		s = &share{running: make(chan struct{}, t.scaled(callerTurns))}
 	}
 	t.shares[from] = s
 	t.queued++

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/redis/redisx"
 )
 
@@ -29,8 +30,13 @@ type About struct {
 	Auto      bool          `json:"auto,omitempty"`
 	LogLength int           `json:"logLength,omitempty"`
 
+	Ceilings *[]ceiling.Ceiling `json:"ceilings,omitempty"` // see SetCeilings; a pointer keeps About comparable
+
 	Died time.Time `json:"died,omitzero"` // when the others noticed that it was dead; zero while it lives
 }
+
+// SetCeilings replaces About.Ceilings with the next heartbeat.
+func (m *Membership) SetCeilings(reached []ceiling.Ceiling) { m.ceilings.Store(&reached) }
 
 // remembered is how long after its death a node is among the Lost.
 const remembered = time.Hour
@@ -43,19 +49,23 @@ func (m *Membership) aboutKey() string { return aboutFamily.Key(m.o.Keys) }
 type introduction struct {
 	name   string
 	shared *Shared
+	about  About
 	at     time.Time
 }
 
-// introduce writes this node's record if the name or the shared settings are new, or the record may be lost, and
-// renews it.
+// introduce writes this node's record if it has changed or may be lost, and renews it.
 func (m *Membership) introduce(ctx context.Context, last *introduction) error {
 	name := m.Name()
 	shared := m.shared.Load()
-	if last.name == name && last.shared == shared && time.Since(last.at) < nodesLife/4 && !m.missedHeartbeat() {
+	about := m.o.About
+	about.Ceilings = m.ceilings.Load()
+
+	same := last.name == name && last.shared == shared && last.about == about
+	if same && time.Since(last.at) < nodesLife/4 && !m.missedHeartbeat() {
 		return nil
 	}
 
-	text, err := json.Marshal(record{m.o.About, *shared, m.o.Abilities})
+	text, err := json.Marshal(record{about, *shared, m.o.Abilities})
 	if err != nil {
 		return err
 	}
@@ -72,7 +82,7 @@ func (m *Membership) introduce(ctx context.Context, last *introduction) error {
 		return failure("describe this node", err)
 	}
 
-	*last = introduction{name, shared, time.Now()}
+	*last = introduction{name, shared, about, time.Now()}
 
 	return nil
 }

@@ -24,6 +24,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/ceiling"
 	"herald/internal/redis/redisx"
 )
 
@@ -57,6 +58,8 @@ type Membership struct {
 
 	asking asking
 	shared atomic.Pointer[Shared] // Options.Shared, or what SetShared has set
+
+	ceilings atomic.Pointer[[]ceiling.Ceiling] // what SetCeilings has set
 
 	mu        sync.Mutex
 	name      string           // guarded by mu: of this node at present

@@ -1,0 +1,31 @@
+package api
+
+import (
+	"slices"
+
+	"herald/internal/api/module"
+	"herald/internal/base/ceiling"
+)
+
+var metricCeiling = module.NewMetric("ceiling_reached",
+	"1 while work has waited for 10 s because all slots of a pool on this node are busy. setting raises the limit; without one, add a node.",
+	"pool", "setting")
+
+// Ceilings shows which pools hold this node back.
+func Ceilings(w *ceiling.Watcher) module.Module {
+	return module.Module{
+		Run: w.Run,
+		Health: func(fields map[string]any) {
+			if reached := w.Reached(); len(reached) > 0 {
+				fields["ceilings"] = reached
+			}
+		},
+		Metrics: func(m module.Metrics) {
+			reached := w.Reached()
+			for _, pool := range w.Pools {
+				full := slices.ContainsFunc(reached, ceiling.Ceiling{Pool: pool.Name, Limit: ceiling.Slots}.Same)
+				m.Gauge(metricCeiling, module.OneIf(full), pool.Name, pool.Setting.Name)
+			}
+		},
+	}
+}

@@ -1,0 +1,89 @@
+package app
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"herald/internal/api"
+	"herald/internal/api/module"
+	"herald/internal/base/ceiling"
+	"herald/internal/redis/membership"
+	"herald/internal/redis/redisinfo"
+	"herald/internal/redis/redisx"
+)
+
+// ceilings watches the pools of the modules before it, and tells the doctor through this node's membership.
+type ceilings struct{}
+
+// Module sets g.ceilings.
+func (ceilings) Module(g *Gateway) (module.Module, error) {
+	g.ceilings = &ceiling.Watcher{
+		Ready: func() bool {
+			code, _ := g.server.Readiness()
+			return code == ""
+		},
+		Changed: func(before, now []ceiling.Ceiling) {
+			g.members.SetCeilings(now)
+			g.logCeilings(before, now)
+		},
+	}
+
+	for _, m := range g.modules {
+		g.ceilings.Pools = append(g.ceilings.Pools, m.Pools...)
+	}
+
+	return api.Ceilings(g.ceilings), nil
+}
+
+// logCeilings leaves out a configured rate, which is no fault.
+func (g *Gateway) logCeilings(before, now []ceiling.Ceiling) {
+	for _, c := range now {
+		if c.Limit == ceiling.Slots && !slices.ContainsFunc(before, c.Same) {
+			g.log.Warn("this node has reached a ceiling", "pool", c.Pool, "detail", c.Problem+": "+c.Detail, "advice", c.Advice)
+		}
+	}
+
+	for _, c := range before {
+		if c.Limit == ceiling.Slots && !slices.ContainsFunc(now, c.Same) {
+			g.log.Info("this node is no longer at a ceiling", "pool", c.Pool)
+		}
+	}
+}
+
+// storedFindings implements storedFinder.
+func (ceilings) storedFindings(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration) []redisinfo.Finding {
+	members := membership.New(rdb, "doctor", membership.Options{Keys: keys, Budget: timeout})
+
+	nodes, _ := members.Registered(context.Background()) // other findings report a Redis that fails
+	if len(ceilingFindings(nodes)) == 0 {
+		return nil
+	}
+
+	nodes, _ = members.Running(context.Background()) // it takes seconds, and leaves out a node that was killed
+
+	return ceilingFindings(nodes)
+}
+
+func ceilingFindings(nodes []membership.About) (found []redisinfo.Finding) {
+	for _, node := range nodes {
+		if node.Ceilings == nil {
+			continue
+		}
+
+		for _, c := range *node.Ceilings {
+			f := redisinfo.Finding{Name: "ceiling", Text: c.Problem + ": " + c.Detail}
+			if c.Limit == ceiling.Slots {
+				f.Level = redisinfo.Warn
+				f.Text = c.Problem + " on " + node.Host + " " + node.Listen + ": " + c.Detail
+				f.Advice = c.Advice
+			}
+
+			if !slices.Contains(found, f) { // the nodes share a rate
+				found = append(found, f)
+			}
+		}
+	}
+
+	return found
+}

@@ -1,0 +1,163 @@
+package ceiling
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	interval = time.Second
+
+	// Window is for how long a pool must be the limit before that is reported.
+	Window = windowSamples * interval
+
+	windowSamples  = 10
+	lastingSamples = 7 // of a window, for a ceiling that has been reported
+)
+
+// Watcher finds the ceilings of a node's pools. Set the fields before Run.
+type Watcher struct {
+	Pools []Pool
+	// Ready reports false while something else holds up all pools, such as an outage of Redis.
+	Ready func() bool
+	// Changed is called when a ceiling begins or ends, and once per Window with the new figures of one that lasts.
+	Changed func(before, now []Ceiling)
+
+	reached atomic.Pointer[[]Ceiling]
+}
+
+// Reached returns the current ceilings, which the caller must not modify. It is safe for concurrent use.
+func (w *Watcher) Reached() []Ceiling {
+	if list := w.reached.Load(); list != nil {
+		return *list
+	}
+
+	return nil
+}
+
+// Run watches until ctx ends.
+func (w *Watcher) Run(ctx context.Context) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+
+	histories := make([]history, len(w.Pools))
+	var published time.Time
+
+	for {
+		before := w.Reached()
+		now := w.sample(histories)
+
+		changed := !slices.EqualFunc(before, now, Ceiling.Same)
+		outdated := time.Since(published) >= Window && !slices.Equal(before, now)
+		if changed || outdated {
+			w.reached.Store(&now)
+			w.Changed(before, now)
+			published = time.Now()
+		}
+
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Same reports whether two ceilings differ at most in their figures.
+func (c Ceiling) Same(other Ceiling) bool { return c.Pool == other.Pool && c.Limit == other.Limit }
+
+// sample adds a sample to each pool's history, and returns the ceilings.
+func (w *Watcher) sample(histories []history) []Ceiling {
+	ready := w.Ready()
+	suggested := map[string]int{} // pools that share a setting get one value for it
+	var found []Ceiling
+
+	for i, pool := range w.Pools {
+		sample := pool.Sample()
+		if !ready {
+			sample.Limit = ""
+		}
+
+		h := &histories[i]
+		h.add(sample)
+
+		ceiling := h.judge(pool)
+		h.reached = ceiling.Limit
+		suggested[ceiling.Setting] = max(suggested[ceiling.Setting], ceiling.Suggested)
+		found = append(found, ceiling)
+	}
+
+	for i, ceiling := range found {
+		if ceiling.Limit == Slots {
+			found[i].Suggested = suggested[ceiling.Setting]
+			found[i].Advice = w.Pools[i].advice(found[i].Suggested)
+		}
+	}
+
+	return slices.DeleteFunc(found, func(c Ceiling) bool { return c.Limit == "" })
+}
+
+// history has a pool's samples of one window, and the one before them.
+type history struct {
+	samples []timedSample
+	reached Limit // at the last sample
+}
+
+type timedSample struct {
+	Sample
+	at time.Time
+}
+
+func (h *history) add(s Sample) {
+	h.samples = append(h.samples, timedSample{s, time.Now()})
+	if len(h.samples) > windowSamples+1 {
+		h.samples = slices.Delete(h.samples, 0, 1)
+	}
+}
+
+// lasts reports whether enough samples show a limit, and their mean of Sample.Wanted.
+func (h *history) lasts(limit Limit) (wanted float64, ok bool) {
+	n := 0
+	for _, s := range h.samples[1:] {
+		if s.Limit == limit {
+			n++
+			wanted += s.Wanted
+		}
+	}
+
+	needed := windowSamples
+	if h.reached == limit {
+		needed = lastingSamples
+	}
+
+	return wanted / float64(max(n, 1)), n >= needed
+}
+
+// judge returns the pool's ceiling, or the zero value.
+func (h *history) judge(p Pool) Ceiling {
+	if _, ok := h.lasts(Rate); ok {
+		return p.rateCeiling()
+	}
+
+	wanted, ok := h.lasts(Slots)
+	if !ok {
+		return Ceiling{}
+	}
+
+	first := h.samples[0]
+	last := h.samples[len(h.samples)-1]
+	done := last.Done - first.Done
+	failed := last.Failed - first.Failed
+	if done < uint64(p.Slots) || failed > done { // the other side hangs or fails, and more slots would too
+		return Ceiling{}
+	}
+
+	rate := float64(done) / last.at.Sub(first.at).Seconds()
+	if wanted > 0 && rate >= wanted { // the pool is working off a burst
+		return Ceiling{}
+	}
+
+	return p.slotsCeiling(rate, wanted)
+}

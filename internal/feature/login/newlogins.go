@@ -1,0 +1,83 @@
+package login
+
+import (
+	"sync"
+	"time"
+
+	"herald/internal/base/ceiling"
+)
+
+// newLogins measures how the lookups of clients' requests wait for their turns. It leaves out suspect callers, whose
+// share is meant to be small. It is safe for concurrent use.
+type newLogins struct {
+	mu           sync.Mutex
+	waiting      int
+	done, failed uint64
+
+	// Since the last sample, whose time is sampled.
+	arrived int
+	drained bool // at some moment none was waiting
+	sampled time.Time
+}
+
+func isNewLogin(from Caller) bool { return from != Caller{} && !from.Suspect }
+
+// wait counts a lookup as waiting until end is called.
+func (n *newLogins) wait(from Caller) (end func()) {
+	if !isNewLogin(from) {
+		return func() {}
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	n.arrived++
+	n.waiting++
+
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+
+		n.waiting--
+		n.drained = n.drained || n.waiting == 0
+	}
+}
+
+// finish counts a request to the app.
+func (n *newLogins) finish(from Caller, o outcome) {
+	if !isNewLogin(from) {
+		return
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	if o == failed {
+		n.failed++
+	} else {
+		n.done++
+	}
+}
+
+// SampleNewLogins is the ceiling.Pool.Sample of the lookups that clients' requests cause.
+func (c *Checker) SampleNewLogins() ceiling.Sample { return c.turns.newLogins.sample() }
+
+func (n *newLogins) sample() ceiling.Sample {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	s := ceiling.Sample{Done: n.done, Failed: n.failed}
+	if n.waiting > 0 && !n.drained {
+		s.Limit = ceiling.Slots
+
+		// To keep up is to serve those that arrive, and those that wait before they time out.
+		elapsed := max(time.Since(n.sampled), time.Second)
+		s.Wanted = float64(n.arrived)/elapsed.Seconds() + float64(n.waiting)/timeout.Seconds()
+	}
+
+	n.arrived = 0
+	n.drained = false
+	n.sampled = time.Now()
+
+	return s
+}
