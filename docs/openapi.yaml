@@ -1245,7 +1245,7 @@ paths:
       operationId: muteForUserByQuery
       tags: [Preferences]
       summary: Mute a thing
-      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      description: Its [notifications are skipped](publishing.md#muting). A user's 10,001st mute gets 400.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1286,7 +1286,7 @@ paths:
       operationId: muteForUser
       tags: [Preferences]
       summary: Mute a thing that the path names
-      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      description: Its [notifications are skipped](publishing.md#muting). A user's 10,001st mute gets 400.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1376,7 +1376,7 @@ paths:
       tags: [Notifications]
       summary: Recall all users' notifications about a thing
       description: |
-        Covers [what was acknowledged before the call](things.md#recall-and-edit): stored, scheduled,
+        Covers [what was acknowledged before the call](publishing.md#recall-and-edit): stored, scheduled,
         in groups and in broadcasts, whose copies may follow in the background. After a 503, a retry
         does the rest.
       security:
@@ -3703,7 +3703,7 @@ paths:
       operationId: muteByQuery
       tags: [Inbox]
       summary: Mute a thing
-      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      description: Its [notifications are skipped](publishing.md#muting). A user's 10,001st mute gets 400.
       security:
         - jwt: []
         - session: []
@@ -3745,7 +3745,7 @@ paths:
       operationId: mute
       tags: [Inbox]
       summary: Mute a thing that the path names
-      description: Its [notifications are skipped](things.md#muting). A user's 10,001st mute gets 400.
+      description: Its [notifications are skipped](publishing.md#muting). A user's 10,001st mute gets 400.
       security:
         - jwt: []
         - session: []
@@ -6381,7 +6381,7 @@ components:
           minimum: 0
           minLength: 1
         about:
-          description: Your name for [the thing](things.md) that it concerns, such as `issue:17`. At most 128 bytes.
+          description: Your name for [the thing](publishing.md#things) that it concerns, such as `issue:17`. At most 128 bytes.
           type: [string, integer, 'null']
           minimum: 0
           minLength: 1
