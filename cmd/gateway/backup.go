@@ -49,7 +49,11 @@ type importCommand struct {
 const backupHelp = `Needs REDIS_URL or --data. Run it with the gateway's settings, which "gateway serve --help" lists.`
 
 // Help implements kong.HelpProvider.
-func (exportCommand) Help() string { return backupHelp }
+func (exportCommand) Help() string { return notExported + "\n\n" + backupHelp }
+
+const notExported = `An export leaves out inboxes, pending and scheduled messages, broadcasts, sessions, phones, push subscriptions, ` +
+	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup", or copy Redis's keys ` +
+	`as docs/scale.md#move-to-a-cluster describes.`
 
 // Help implements kong.HelpProvider.
 func (importCommand) Help() string { return importHelp + "\n\n" + backupHelp }
@@ -85,6 +89,9 @@ func (c exportCommand) run(cfg *app.Config) int {
 		}
 		return b.Describe(written.Summary), err
 	})
+	if code == 0 {
+		warnings = append(warnings, notExported)
+	}
 	for _, w := range warnings {
 		note("gateway: warning: %s", w)
 	}
