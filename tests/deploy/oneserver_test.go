@@ -71,15 +71,6 @@ func TestRunItOnOneServer(t *testing.T) {
 	s.follow("Upgrade")
 	s.shell("cmp older " + installed + "~")
 	s.shell("'" + s.root + "/usr/local/bin/gateway~' --version")
-	s.shell("gateway send alice 'sent before the move'")
-
-	s.follow("Move to several nodes")
-	s.expectInbox("sent before the move")
-	s.shell("gateway send alice 'sent after the move'")
-	s.stop("redis-server") // without a snapshot, so only the append-only file has that notification
-	s.start("redis-server")
-	s.expectInbox("sent after the move")
-	s.expectInbox(first)
 
 	if want := len(gatewaytest.CodeBlocks(s.page, "sh")); s.followed != want {
 		t.Errorf("followed %d of the page's %d blocks", s.followed, want)
@@ -142,8 +133,8 @@ var privileged = regexp.MustCompile(`(?m)^(?:systemctl|apt-get|useradd) .*\n`)
 // follow runs the commands under a heading, and returns their output.
 func (s *oneServer) follow(heading string) (out string) {
 	s.t.Helper()
-	_, section, _ := strings.Cut(s.page, "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	_, section, _ := strings.Cut(s.page, "## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n##")
 	for _, block := range gatewaytest.CodeBlocks(section, "sh") {
 		s.followed++
 		if strings.Contains(read(s.t, "../../docs/getting-started.md"), "```sh\n"+block+"```") {

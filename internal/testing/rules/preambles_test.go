@@ -112,7 +112,7 @@ var channelsAndFormats = []string{
 	"- An idempotency record has `print`, `answer` and `online`. For a request that schedules, it has " +
 		"`token`, `until` (the end of its lease), `scheduled` and `result`. For a broadcast it has `print`, " +
 		"`broadcast` and `at`. On a cluster, the key without a suffix has only `print` unless the request " +
-		"schedules, and is then not written for a [unique key](redis.md#publishing-on-a-cluster).",
+		"schedules, and is then not written for a [unique key](scale.md#publishing-on-a-cluster).",
 	"- A scheduled id is `<due, Unix ms>-<accepted>-<user id>`. Queues have 16 shards; on a single " +
 		"server, a user's shard is the FNV-1a hash of the id modulo 16.",
 	"- A presence entry is `<connections> <valid until, Unix ms>`. A session index may list ended " +
@@ -121,7 +121,7 @@ var channelsAndFormats = []string{
 	"- Another program's sessions are strings such as `session:<id>` or `sess:<id>`.",
 	"- The cache namespaces are `recipients` (by user id), `jwks` (by the SHA-256 of the URL) and `login` " +
 		"(by the SHA-256 of the cookies and the forwarded headers).",
-	"- Nodes subscribe to `user:*:events` or to their own users' channels ([routing](deploy.md#add-nodes)), and to " +
+	"- Nodes subscribe to `user:*:events` or to their own users' channels ([routing](scale.md#add-nodes)), and to " +
 		"`__keyspace@<db>__:<HERALD_SESSION_PREFIX>*` for another program's sessions. Other programs must " +
 		"always use PUBLISH, not SPUBLISH.",
 }
