@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,65 +22,151 @@ type binding struct {
 	first      *redis.BoolCmd // whether the key was free
 }
 
-// Bind binds an idempotency key to its request, for a caller that writes the record at RecordKey itself.
-// It fails only with ErrMismatch. On a single server, and for a unique key, that record is enough, and Bind
-// does nothing.
+// Binds reports whether a publish with this idempotency key must first bind it, which takes a round trip. On a single
+// server, and usually for a unique key, the record at RecordKey is enough.
+func (b *Broker) Binds(idem Idempotency) bool {
+	if idem.Key == "" || b.Single() {
+		return false
+	}
+
+	needsBinding := !idem.Unique && !idem.First // the caller of First has bound a key of its own
+
+	return needsBinding || b.inherited.Load() != inheritedNone
+}
+
+// Bind binds an idempotency key to its request, for a caller that writes the record at RecordKey itself. It does
+// nothing unless Binds is true. It fails with ErrMismatch, and on a Cluster that has inherited a single server's
+// records also with ErrUnavailable. After an error the caller may go on only if Recorded is true.
 func (b *Broker) Bind(ctx context.Context, idem Idempotency) error {
-	if idem.Key == "" || idem.Unique || b.shards.Only() != nil {
+	inherited, err := b.bind(ctx, idem)
+	if inherited != nil {
+		return errInherited // Recorded copies it
+	}
+
+	return err
+}
+
+// bindJob is Bind for a job, which may be published unless this fails.
+func (b *Broker) bindJob(ctx context.Context, j *Job) error {
+	inherited, err := b.bind(ctx, j.Idempotency)
+
+	switch {
+	case inherited != nil:
+		return b.adopt(ctx, j.Idempotency, inherited, j.userIDs())
+	case errors.Is(err, ErrMismatch) && b.Recorded(ctx, j.Idempotency, j.userIDs()...):
 		return nil
 	}
-	return b.bind(ctx, idem)
+
+	return err
 }
 
 // Recorded reports whether the RecordKey of one of the users belongs to this very request. It is a retry then,
 // even if Bind has failed: a first attempt that made no binding leaves the key free for another request.
+//
+// A record that a Cluster has inherited from a single server counts too. If that is a broadcast's, Recorded copies it to
+// the first user's RecordKey.
 func (b *Broker) Recorded(ctx context.Context, idem Idempotency, userIDs ...string) bool {
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget/2)
 	defer cancel()
-	var prints []*redis.StringCmd
-	_, _ = b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // each command has its own error
-		for _, user := range userIDs {
-			if !b.doubtful(ctx, user) {
-				prints = append(prints, p.HGet(ctx, b.RecordKey(idem, user), "print"))
-			}
+
+	var keys []string
+	for _, user := range userIDs {
+		if !b.doubtful(ctx, user) {
+			keys = append(keys, b.RecordKey(idem, user))
 		}
-		return nil
-	})
-	return slices.ContainsFunc(prints, func(c *redis.StringCmd) bool { return c.Err() == nil && c.Val() == idem.Print })
+	}
+
+	ofUsers := len(keys)
+	if !b.Single() && b.respondingShard(ctx, b.idempotencyKey(idem)) != nil {
+		keys = append(keys, b.idempotencyKey(idem))
+	}
+
+	records := make([]*redis.MapStringStringCmd, len(keys))
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { records[i] = p.HGetAll(ctx, keys[i]) })
+
+	for i, cmd := range records {
+		r := record(cmd.Val())
+		if len(r) == 0 || r["print"] != idem.Print {
+			continue
+		}
+
+		if i < ofUsers || r[answerField] != "" {
+			return true
+		}
+
+		return r.isInherited() && len(userIDs) > 0 && b.adopt(ctx, idem, r, userIDs) == nil
+	}
+
+	return false
 }
 
-// bind binds an idempotency key to its request, and fails with ErrMismatch if it belongs to
-// another one. Only for requests to different users does that matter: each user has a record
-// that keeps a publish from happening twice. So while the key's own server is down, bind lets
-// every request pass.
-func (b *Broker) bind(ctx context.Context, idem Idempotency) error {
-	one := &binding{key: b.idempotencyKey(idem), print: idem.Print}
-	s, err := b.shards.Of(ctx, one.key)
+// respondingShard returns the shard that has a key, or nil if it may be down.
+func (b *Broker) respondingShard(ctx context.Context, key string) *shard {
+	s, err := b.shards.Of(ctx, key)
 	if err != nil || s.silence.Doubtful() {
 		return nil
 	}
+
+	return s
+}
+
+// bind binds an idempotency key to its request, and fails with ErrMismatch if it belongs to another one. It returns
+// the request's inherited record, if it finds that in the binding's place.
+//
+// The binding matters only for requests to different users: each user has a record that keeps a publish from
+// happening twice. So while the key's own server is down, bind lets every request pass, unless that server may have
+// an inherited record.
+func (b *Broker) bind(ctx context.Context, idem Idempotency) (inherited record, _ error) {
+	if !b.Binds(idem) {
+		return nil, nil
+	}
+
+	earlier, ok := b.claim(ctx, idem)
+
+	switch {
+	case !ok && b.inherited.Load() == inheritedFound:
+		return nil, errUnchecked
+	case len(earlier) > 0 && earlier["print"] != idem.Print:
+		return nil, ErrMismatch
+	case earlier.isInherited():
+		return earlier, nil
+	}
+
+	return nil, nil
+}
+
+// claim writes a key's binding, or returns what is already in its place. ok is false if its server has not said.
+func (b *Broker) claim(ctx context.Context, idem Idempotency) (earlier record, ok bool) {
+	one := &binding{key: b.idempotencyKey(idem), print: idem.Print}
+
+	s := b.respondingShard(ctx, one.key)
+	if s == nil {
+		return nil, false
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget/2)
 	defer cancel()
+
 	if s.bindings.Do(ctx, one) != nil {
-		return nil
+		return nil, false
 	}
 	if redisx.Moving(one.first.Err()) {
 		_ = b.bindOn(ctx, b.rdb, one) // the cluster's client follows the slot
 	}
-	if free, err := one.first.Result(); free || err != nil && !redisx.Full(err) {
-		return nil
+
+	free, err := one.first.Result()
+	if free || (err != nil && !redisx.Full(err)) {
+		return nil, free
 	}
 
-	var first *redis.StringCmd
+	var fields *redis.MapStringStringCmd
 	_, _ = b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		first = p.HGet(ctx, one.key, "print")
+		fields = p.HGetAll(ctx, one.key)
 		redisx.Renew(ctx, p, one.key, b.o.IdempotencyTTL) // a retry renews the users' records too
 		return nil
 	})
-	if first.Err() == nil && first.Val() != idem.Print {
-		return ErrMismatch
-	}
-	return nil
+
+	return fields.Val(), fields.Err() == nil
 }
 
 // bindAll implements redisx.Group's Send.

@@ -113,7 +113,8 @@ type Broker struct {
 
 	unflushed unflushed
 
-	lacksExpireNX atomic.Bool // a server has rejected that option of PEXPIRE
+	lacksExpireNX atomic.Bool  // a server has rejected that option of PEXPIRE
+	inherited     atomic.Int32 // inheritedNone, inheritedUnknown or inheritedFound
 }
 
 // New returns a broker on rdb, which must never retry (MaxRetries -1) and must respect

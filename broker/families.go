@@ -14,6 +14,10 @@ var (
 		Name: "idempotency:<client>:<sha256 of the key>:{<number>}<hash>", Type: family.Hash, Ends: family.AfterTime,
 		Doc: "on a Cluster: a user's part of the response",
 	})
+	searchedKey = family.Declare(family.Family{
+		Name: "herald:searched1", Type: family.String, Ends: family.AtErasure, Housekeeping: true,
+		Doc: "on a large Cluster: exists once a search has found no idempotency record of [a single server](scale.md#move-to-a-cluster)",
+	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback", Pending: family.Fallbacks,
 		Doc: "[fallbacks](fallbacks.md)",

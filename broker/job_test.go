@@ -198,7 +198,7 @@ func TestAMismatchOnAClusterShortensNoRecordAndNeedsNoMemory(t *testing.T) {
 	if err := cluster.Owner(key).Client().ConfigSet(t.Context(), "maxmemory", "1").Err(); err != nil {
 		t.Fatal(err)
 	}
-	err := b.bind(t.Context(), idem)
+	_, err := b.bind(t.Context(), idem)
 	if left := rdb.TTL(t.Context(), key).Val(); !errors.Is(err, ErrMismatch) || left < day/2 {
 		t.Errorf("%v, and the record lives for %v", err, left)
 	}

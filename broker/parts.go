@@ -19,15 +19,13 @@ import (
 
 // doParts is Do on a cluster.
 func (b *Broker) doParts(ctx context.Context, j *Job) error {
-	idem := j.Idempotency
-	if !idem.First { // the caller of First has made sure
-		if err := b.Bind(ctx, idem); err != nil && !b.Recorded(ctx, idem, j.userIDs()...) {
-			return err
-		}
+	if err := b.bindJob(ctx, j); err != nil {
+		return err
 	}
+
 	parts := b.parts(ctx, j)
 	others := parts
-	if idem.First {
+	if j.Idempotency.First {
 		if b.run(ctx, j, parts[:1]); parts[0].err != nil {
 			return parts[0].err
 		}

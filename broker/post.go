@@ -10,7 +10,7 @@ import (
 
 // Post is Do for an event loop, which cannot wait. Use it for a job of one draft before which nothing must
 // be stored: PlansExpiry is false, and on a Redis Cluster it has no fallback or thing, and no idempotency
-// key unless that is unique. The client must have reached the Cluster before.
+// key that it Binds. The client must have reached the Cluster before.
 //
 // The job is sent with the next Flush at the latest. done is called once, and must be quick; it may be
 // called before Post returns. last is as in redisx.Group.Post, but may be true more than once in a batch.

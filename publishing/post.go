@@ -20,7 +20,7 @@ func (p *Publisher) Postable(r *Request) bool {
 	if p.Plain(r) {
 		return true
 	}
-	return p.simple(r) && (p.Permits != nil || p.Limit.Limit().Off()) && (r.Idempotency.Key == "" || r.Idempotency.Unique) &&
+	return p.simple(r) && (p.Permits != nil || p.Limit.Limit().Off()) && !p.Broker.Binds(r.Idempotency) &&
 		r.drafts[0].About == "" && r.drafts[0].Fallback == nil && notify.FallbackOf(p.Fallbacks, r.drafts[0].Kind) == nil
 }
 

@@ -54,6 +54,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		BelowBadge: func(ctx context.Context, userID string) { g.phones.Badges().Fell(ctx, userID) },
 		Recalled:   func(userID, frame string) { explain.RecordRecall(g.history, userID, frame) },
 	})
+	g.add(module.Module{Run: g.broker.WatchInherited()})
 	g.things = things.New(g.commands, g.keys, g.budget, g.broker.Boxes())
 	g.workspaces = g.newWorkspaceStore()
 

@@ -1,0 +1,94 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
+)
+
+// A single server keeps one record for a whole request, under the name that a Cluster uses for the binding. A Cluster
+// that began as a copy of a single server has inherited such records. They do not name their users, so they cannot be
+// converted in advance. Instead a retry finds one in place of its binding, and copies each user's part to that
+// user's RecordKey. From there on it is an ordinary retry.
+//
+// A unique key has no binding to look at, so it is bound like any other while the Cluster may have inherited records.
+// inheritedsearch.go finds out whether it has.
+
+// Fields of which a record has one, and a binding has none.
+const (
+	answerField    = "answer"    // of a publish to users (record.lua)
+	broadcastField = "broadcast" // of a broadcast
+)
+
+var (
+	errInherited = redisx.Unavailable("publish", errors.New("the idempotency record of a single server could not be copied"))
+	errUnchecked = redisx.Unavailable("publish", errors.New("the shard that may have the idempotency key's record does not respond"))
+)
+
+// record is the fields of an idempotency record or a binding.
+type record map[string]string
+
+func (r record) isInherited() bool { return r[answerField] != "" || r[broadcastField] != "" }
+
+// split returns the part of each user, given the user of each of the request's drafts. A broadcast's record is copied
+// whole.
+func (r record) split(userIDs []string) (map[string]record, error) {
+	if r[answerField] == "" {
+		return map[string]record{userIDs[0]: r}, nil
+	}
+
+	words := strings.Fields(r[answerField]) // one that is ignored, then two for each draft
+	if len(words) != 1+2*len(userIDs) {
+		return nil, fmt.Errorf("%w %.200q", errReply, r[answerField])
+	}
+
+	parts := map[string]record{}
+	for i, user := range userIDs {
+		if parts[user] == nil {
+			parts[user] = record{"print": r["print"], answerField: words[0]}
+		}
+
+		parts[user][answerField] += " " + words[1+2*i] + " " + words[2+2*i]
+		if i < len(r["online"]) { // records of 0.1.0 lack it
+			parts[user]["online"] += r["online"][i : i+1]
+		}
+	}
+
+	return parts, nil
+}
+
+// adopt copies an inherited record to its users' RecordKeys. After an error the request must not be published for
+// any user.
+func (b *Broker) adopt(ctx context.Context, idem Idempotency, whole record, userIDs []string) error {
+	parts, err := whole.split(userIDs)
+	if err != nil {
+		return redisx.Unavailable("publish", err)
+	}
+
+	life := b.o.IdempotencyTTL
+	if idem.First {
+		life = b.o.commitLife()
+	}
+
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	cmds, _ := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // Insist returns the first error
+		for user, part := range parts {
+			key := b.RecordKey(idem, user)
+			p.HSet(ctx, key, map[string]string(part))
+			redisx.Renew(ctx, p, key, life)
+		}
+		return nil
+	})
+	if err := redisx.Insist(ctx, b.rdb, cmds...); err != nil { // a full Redis replays too
+		return redisx.Unavailable("publish", err)
+	}
+
+	return nil
+}

@@ -1,0 +1,142 @@
+package broker
+
+import (
+	"context"
+	"crypto/sha256"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/janitor"
+	"herald/internal/redis/redisx"
+)
+
+// What a node knows of inherited records (inherited.go).
+const (
+	inheritedNone int32 = iota
+	inheritedUnknown
+	inheritedFound
+)
+
+const (
+	searchStep  = 1000 // keys
+	searchRetry = 5 * time.Second
+
+	// maxSearchSteps is the longest search that is repeated at every start. Repeating it also finds the records of a
+	// copy into a Cluster on which a gateway has been tried before.
+	maxSearchSteps = 20
+)
+
+// WatchInherited is for a Redis Cluster that may have begun as a copy of a single server. From this call on the broker
+// ignores Idempotency.Unique, so that it recognises the retries of requests from before the copy. The result
+// searches for their records, and returns once none is left or ctx ends. On a single server it does nothing.
+func (b *Broker) WatchInherited() (run func(ctx context.Context)) {
+	if b.Single() {
+		return func(context.Context) {}
+	}
+
+	b.inherited.Store(inheritedUnknown)
+
+	return func(ctx context.Context) {
+		for ctx.Err() == nil {
+			isOver, err := b.searchInherited(ctx)
+			if isOver {
+				break
+			}
+			if err != nil {
+				b.o.Log.Debug("cannot search for the idempotency records of a single server", "error", err)
+				redisx.Sleep(ctx, searchRetry)
+			}
+		}
+
+		if ctx.Err() == nil && b.inherited.Swap(inheritedNone) == inheritedFound {
+			b.o.Log.Info("the idempotency records from before the move to the Cluster have expired")
+		}
+	}
+}
+
+// searchInherited scans the Cluster once, and waits at each inherited record until it has expired. It reports whether
+// there was none. Otherwise another scan must follow, because a retry renews a record, and slots move.
+func (b *Broker) searchInherited(ctx context.Context) (isOver bool, _ error) {
+	within, cancel := b.budget(ctx)
+	defer cancel()
+
+	searched, err := b.rdb.Exists(within, searchedKey.Key(b.o.Keys)).Result()
+	if err != nil || searched > 0 {
+		return err == nil, err
+	}
+
+	steps := 0
+	found := false
+	pattern := recordKey.Key(b.o.Keys, "*", strings.Repeat("?", 2*sha256.Size))
+
+	err = janitor.Scan(ctx, b.rdb, pattern, janitor.Options{Step: searchStep, Budget: b.o.Budget}, func(keys []string) error {
+		steps++
+
+		life, err := b.longestInherited(ctx, keys)
+		if life <= 0 {
+			return err
+		}
+
+		found = true
+		if b.inherited.Swap(inheritedFound) != inheritedFound {
+			b.o.Log.Info("the Cluster has idempotency records of a single server; until they expire, Idempotency-Unique saves no round trip")
+		}
+
+		redisx.Sleep(ctx, life)
+
+		return ctx.Err()
+	})
+	if err != nil || found {
+		return false, err
+	}
+
+	if steps > maxSearchSteps {
+		within, cancel := b.budget(ctx)
+		defer cancel()
+
+		_ = b.rdb.Set(within, searchedKey.Key(b.o.Keys), "1", 0).Err() // or the next node searches again
+	}
+
+	return true, nil
+}
+
+// longestInherited returns the longest life that an inherited record among some keys has left, or 0 if there is none.
+func (b *Broker) longestInherited(ctx context.Context, keys []string) (longest time.Duration, _ error) {
+	if len(keys) == 0 {
+		return 0, nil
+	}
+
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	fields := make([]*redis.SliceCmd, len(keys))
+	lives := make([]*redis.DurationCmd, len(keys))
+
+	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		for i, key := range keys {
+			fields[i] = p.HMGet(ctx, key, answerField, broadcastField)
+			lives[i] = p.PTTL(ctx, key)
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+
+	for i := range keys {
+		values := fields[i].Val()
+		if values[0] == nil && values[1] == nil {
+			continue
+		}
+
+		life := lives[i].Val()
+		if life == -1 { // the copy has dropped its expiry
+			life = b.o.IdempotencyTTL
+		}
+		longest = max(longest, life)
+	}
+
+	return longest, nil
+}
