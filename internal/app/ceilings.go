@@ -8,6 +8,7 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/base/ceiling"
+	"herald/internal/base/processors"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
@@ -23,6 +24,7 @@ func (ceilings) Module(g *Gateway) (module.Module, error) {
 			code, _ := g.server.Readiness()
 			return code == ""
 		},
+		CPU: func() time.Duration { return processors.Used() / time.Duration(processors.Most()) },
 		Changed: func(before, now []ceiling.Ceiling) {
 			g.members.SetCeilings(now)
 			g.logCeilings(before, now)

@@ -91,15 +91,31 @@ func (p Pool) advice(suggested int) string {
 	return fmt.Sprintf("set %s=%d %s, or add a node", p.Setting.Name, suggested, p.Condition)
 }
 
-// slotsCeiling takes pieces of work per second.
+// throughput takes pieces of work per second, as do the functions below.
+func (p Pool) throughput(done, wanted float64) string {
+	text := fmt.Sprintf("%s %s a second", perSecond(done), p.Work)
+	if wanted > 0 {
+		text += " instead of " + perSecond(wanted)
+	}
+
+	return text
+}
+
+func (p Pool) cpuCeiling(done, wanted float64) Ceiling {
+	return Ceiling{
+		Pool: p.Name, Limit: Slots, Problem: p.Problem,
+		Detail: p.throughput(done, wanted) + ", because the node's CPU is the limit", Advice: "add a node, or give this one more cores",
+	}
+}
+
+// slotsCeiling leaves Ceiling.Advice to the caller.
 func (p Pool) slotsCeiling(done, wanted float64) Ceiling {
-	detail := fmt.Sprintf("%s %s a second", perSecond(done), p.Work)
 	factor := 2 / headroom // without a target, the suggestion is twice the value
 	if wanted > 0 {
-		detail += " instead of " + perSecond(wanted)
 		factor = wanted / done
 	}
 
+	detail := p.throughput(done, wanted)
 	if p.Setting.Name == "" {
 		detail += fmt.Sprintf(", because a node handles at most %d at a time", p.Slots)
 	} else {

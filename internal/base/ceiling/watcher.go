@@ -15,6 +15,8 @@ const (
 
 	windowSamples  = 10
 	lastingSamples = 7 // of a window, for a ceiling that has been reported
+
+	busyCPU = 0.9 // the share of CPU time above which more slots would not help
 )
 
 // Watcher finds the ceilings of a node's pools. Set the fields before Run.
@@ -22,6 +24,8 @@ type Watcher struct {
 	Pools []Pool
 	// Ready reports false while something else holds up all pools, such as an outage of Redis.
 	Ready func() bool
+	// CPU returns the CPU time that the process has used, divided by the cores that it can use.
+	CPU func() time.Duration
 	// Changed is called when a ceiling begins or ends, and once per Window with the new figures of one that lasts.
 	Changed func(before, now []Ceiling)
 
@@ -71,6 +75,7 @@ func (c Ceiling) Same(other Ceiling) bool { return c.Pool == other.Pool && c.Lim
 // sample adds a sample to each pool's history, and returns the ceilings.
 func (w *Watcher) sample(histories []history) []Ceiling {
 	ready := w.Ready()
+	cpu := w.CPU()
 	suggested := map[string]int{} // pools that share a setting get one value for it
 	var found []Ceiling
 
@@ -81,7 +86,7 @@ func (w *Watcher) sample(histories []history) []Ceiling {
 		}
 
 		h := &histories[i]
-		h.add(sample)
+		h.add(timedSample{sample, time.Now(), cpu})
 
 		ceiling := h.judge(pool)
 		h.reached = ceiling.Limit
@@ -90,7 +95,7 @@ func (w *Watcher) sample(histories []history) []Ceiling {
 	}
 
 	for i, ceiling := range found {
-		if ceiling.Limit == Slots {
+		if ceiling.Limit == Slots && ceiling.Advice == "" {
 			found[i].Suggested = suggested[ceiling.Setting]
 			found[i].Advice = w.Pools[i].advice(found[i].Suggested)
 		}
@@ -107,11 +112,12 @@ type history struct {
 
 type timedSample struct {
 	Sample
-	at time.Time
+	at  time.Time
+	cpu time.Duration
 }
 
-func (h *history) add(s Sample) {
-	h.samples = append(h.samples, timedSample{s, time.Now()})
+func (h *history) add(s timedSample) {
+	h.samples = append(h.samples, s)
 	if len(h.samples) > windowSamples+1 {
 		h.samples = slices.Delete(h.samples, 0, 1)
 	}
@@ -154,9 +160,14 @@ func (h *history) judge(p Pool) Ceiling {
 		return Ceiling{}
 	}
 
-	rate := float64(done) / last.at.Sub(first.at).Seconds()
+	elapsed := last.at.Sub(first.at).Seconds()
+	rate := float64(done) / elapsed
 	if wanted > 0 && rate >= wanted { // the pool is working off a burst
 		return Ceiling{}
+	}
+
+	if (last.cpu - first.cpu).Seconds() > busyCPU*elapsed {
+		return p.cpuCeiling(rate, wanted)
 	}
 
 	return p.slotsCeiling(rate, wanted)

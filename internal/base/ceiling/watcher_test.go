@@ -40,12 +40,24 @@ func scripted(name string, setting Setting, phases ...phase) (Pool, time.Duratio
 	return Pool{Name: name, Work: "e-mails", Slots: 4, Setting: setting, RateSetting: "RATE=50/s", Sample: next}, length
 }
 
+// node is what a Watcher knows besides its pools.
+type node struct {
+	unready bool
+	cpu     float64 // the share that is used
+}
+
 // watch returns the ceilings at the end, and how often they have changed.
-func watch(t *testing.T, ready bool, length time.Duration, pools ...Pool) (reached []Ceiling, changes int) {
+func watch(t *testing.T, n node, length time.Duration, pools ...Pool) (reached []Ceiling, changes int) {
 	var running sync.WaitGroup
 
 	synctest.Test(t, func(t *testing.T) {
-		w := &Watcher{Pools: pools, Ready: func() bool { return ready }, Changed: func(_, _ []Ceiling) { changes++ }}
+		began := time.Now()
+		w := &Watcher{
+			Pools:   pools,
+			Ready:   func() bool { return !n.unready },
+			CPU:     func() time.Duration { return time.Duration(n.cpu * float64(time.Since(began))) },
+			Changed: func(_, _ []Ceiling) { changes++ },
+		}
 		running.Go(func() { w.Run(t.Context()) })
 		t.Cleanup(running.Wait)
 
@@ -70,13 +82,13 @@ func TestWhatIsNeverACeiling(t *testing.T) {
 		"a server that fails":       {{60, Slots, 50, 2, 16}},
 	} {
 		pool, length := scripted("mail", connections, phases...)
-		if reached, changes := watch(t, true, length, pool); changes > 0 {
+		if reached, changes := watch(t, node{cpu: 0.5}, length, pool); changes > 0 {
 			t.Errorf("%s: %d changes, ending with %+v", name, changes, reached)
 		}
 	}
 
 	pool, length := scripted("mail", connections, phase{60, Slots, 50, 18, 0})
-	if _, changes := watch(t, false, length, pool); changes > 0 {
+	if _, changes := watch(t, node{unready: true}, length, pool); changes > 0 {
 		t.Errorf("a node that is not ready: %d changes", changes)
 	}
 }
@@ -96,7 +108,7 @@ func TestCeilingNamesWhatToChange(t *testing.T) {
 		"the rate":      {connections, phase{10, Rate, 50, 50, 0}, "RATE=50/s is the limit", "raise it on all nodes"},
 	} {
 		pool, length := scripted("mail", c.setting, c.phase)
-		reached, _ := watch(t, true, length, pool)
+		reached, _ := watch(t, node{cpu: 0.5}, length, pool)
 
 		if len(reached) != 1 || !strings.Contains(reached[0].Detail, c.detail) || !strings.HasPrefix(reached[0].Advice, c.advice) {
 			t.Errorf("%s: %+v, want %q and %q", name, reached, c.detail, c.advice)
@@ -117,9 +129,18 @@ func TestCeilingOutlastsAGapAndEndsWithTheTrouble(t *testing.T) {
 		"a faster server":      {[]phase{{10, Slots, 50, 60, 0}}, 0},
 	} {
 		pool, length := scripted("mail", connections, append([]phase{full}, c.after...)...)
-		if reached, _ := watch(t, true, length, pool); len(reached) != c.want {
+		if reached, _ := watch(t, node{cpu: 0.5}, length, pool); len(reached) != c.want {
 			t.Errorf("after %s: %+v", name, reached)
 		}
+	}
+}
+
+func TestMoreSlotsAreNotAdvisedWithoutFreeCPU(t *testing.T) {
+	pool, length := scripted("mail", connections, phase{10, Slots, 50, 18, 0})
+
+	reached, _ := watch(t, node{cpu: 0.95}, length, pool)
+	if len(reached) != 1 || reached[0].Setting != "" || !strings.Contains(reached[0].Detail, "CPU") || !strings.HasPrefix(reached[0].Advice, "add a node") {
+		t.Errorf("%+v", reached)
 	}
 }
 
@@ -131,7 +152,7 @@ func TestFiguresChangeOncePerWindow(t *testing.T) {
 	}
 
 	pool, length := scripted("mail", connections, phases...)
-	if _, changes := watch(t, true, length, pool); changes != 3 {
+	if _, changes := watch(t, node{cpu: 0.5}, length, pool); changes != 3 {
 		t.Errorf("%d changes, want those at 10, 20 and 30 s", changes)
 	}
 }
@@ -140,7 +161,7 @@ func TestPoolsOfOneSettingSuggestOneValue(t *testing.T) {
 	near, length := scripted("near", connections, phase{10, Slots, 20, 18, 0})
 	far, _ := scripted("far", connections, phase{10, Slots, 100, 18, 0})
 
-	reached, _ := watch(t, true, length, near, far)
+	reached, _ := watch(t, node{cpu: 0.5}, length, near, far)
 	if len(reached) != 2 || slices.ContainsFunc(reached, func(c Ceiling) bool { return c.Suggested != 32 }) {
 		t.Errorf("%+v", reached)
 	}
