@@ -5,7 +5,7 @@ import "herald/internal/redis/family"
 var (
 	nodesFamily = family.Declare(family.Family{
 		Name: "herald:nodes", Type: family.Hash, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "node → number of heartbeats; a day",
+		Doc: "node → number of heartbeats, and above its 28 bits the connections for `HERALD_REBALANCE`; a day",
 	})
 	aboutFamily = family.Declare(family.Family{
 		Name: "herald:about", Type: family.Hash, Ends: family.AfterTime, Housekeeping: true,

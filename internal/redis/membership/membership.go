@@ -10,7 +10,8 @@
 // cleans up (Leftovers, Forget). A node that was only paused finds its count marked, and continues
 // under a new name, so the cleaning cannot reach what it writes from then on.
 //
-// A node can also ask all living nodes a question (Ask, Answer).
+// A node can also ask all living nodes a question (Ask, Answer), and send a number with each
+// heartbeat (SendStatus, Statuses).
 package membership
 
 import (
@@ -56,6 +57,7 @@ type Membership struct {
 	o    Options
 	wake chan struct{} // holds one token after Signal; never closed
 
+	status func() int // see SendStatus; static after Run
 	asking asking
 	shared atomic.Pointer[Shared] // Options.Shared, or what SetShared has set
 
@@ -69,17 +71,19 @@ type Membership struct {
 	others    map[string]*peer // guarded by mu, by name
 	signalled string           // guarded by mu: the last value of signalField
 	pending   bool             // guarded by mu: Signal was called
+	stored    int64            // guarded by mu: the status in Redis at the last heartbeat
 }
 
 // peer is another node.
 type peer struct {
 	count  string
 	silent time.Duration // that Redis answered, and the count did not move
+	moved  bool          // this node has seen the count move
 	dead   bool
 }
 
-// nodesKey: hash; name of a node → number of its heartbeats, or deadMark until the node is
-// forgotten; signalField → number of signals. Lives for a day after the last heartbeat.
+// nodesKey: hash; name of a node → its status and number of heartbeats (splitCount), or deadMark
+// until the node is forgotten; signalField → number of signals. Lives for a day after the last heartbeat.
 func (m *Membership) nodesKey() string { return nodesFamily.Key(m.o.Keys) }
 
 const (
@@ -110,6 +114,7 @@ func New(rdb redisx.Commands, node string, o Options) *Membership {
 		rdb: rdb, node: node, o: o, wake: make(chan struct{}, 1), asking: newAsking(), name: node, lives: 1, others: map[string]*peer{},
 	}
 	m.SetShared(o.Shared)
+	m.SendStatus(func() int { return 0 })
 	return m
 }
 
@@ -158,10 +163,11 @@ func (m *Membership) beat(ctx context.Context) (joined bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 	name, signal, renew := m.begin()
+	increment := m.increment()
 	var count *redis.IntCmd
 	var all *redis.MapStringStringCmd
 	cmds, _ := m.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		count = p.HIncrBy(ctx, m.nodesKey(), name, 1)
+		count = p.HIncrBy(ctx, m.nodesKey(), name, increment)
 		if signal {
 			p.HIncrBy(ctx, m.nodesKey(), signalField, 1)
 		}
@@ -176,7 +182,7 @@ func (m *Membership) beat(ctx context.Context) (joined bool, _ error) {
 		return false, redisx.Unavailable("heartbeat", err)
 	}
 	joined, signalled := m.see(name, count, all.Val())
-	if !joined && count.Val() == 1 { // this heartbeat has brought a forgotten name back
+	if !joined && count.Val() == increment { // this heartbeat has brought a forgotten name back
 		_ = m.Condemn(ctx, name) // or it dies of its silence
 	}
 	if signalled {
@@ -214,12 +220,14 @@ func (m *Membership) see(name string, count *redis.IntCmd, all map[string]string
 	m.heard = now
 	// A count that is not a number is deadMark. One that begins again was forgotten, or Redis has
 	// lost its data.
-	n, err := count.Result()
-	if joined = err == nil && n > m.beats; joined {
+	status, n := splitCount(count.Val())
+	if joined = count.Err() == nil && n > m.beats; joined {
 		m.beats = n
+		m.stored = status
 	} else {
 		m.lives++
 		m.name, m.beats = m.nameOf(m.lives), 0
+		m.stored = 0
 		m.o.Log.Warn("the other nodes considered this node dead, or its heartbeat is missing; rejoining", "name", m.name)
 	}
 	died := m.seeOthersLocked(all, passed)
@@ -246,6 +254,7 @@ func (m *Membership) seeOthersLocked(all map[string]string, passed time.Duration
 			m.others[other] = p
 		case p.count != count:
 			p.count, p.silent = count, 0
+			p.moved = true
 		default:
 			p.silent += passed
 		}
