@@ -1,8 +1,10 @@
 package hub
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"herald/notify"
@@ -30,6 +32,47 @@ func (h *Hub) Drain(ctx context.Context, within time.Duration) {
 	for _, s := range h.all() {
 		s.End()
 	}
+}
+
+// Shed closes up to n sockets with 4101 at even intervals, and returns how many. It takes the oldest, so no client
+// moves twice before all have moved once. Polls end by themselves, and are left alone. Shed takes less than within,
+// and stops early if ctx ends or proceed, which it calls before each close, returns false.
+func (h *Hub) Shed(ctx context.Context, n int, within time.Duration, proceed func() bool) (closed int) {
+	if n <= 0 {
+		return 0
+	}
+
+	sockets := slices.DeleteFunc(h.all(), func(s *Socket) bool {
+		return !s.framing.Persistent() || !s.isOpen()
+	})
+
+	began := time.Now()
+	now := uint32(began.UnixMilli())
+	slices.SortFunc(sockets, func(a, b *Socket) int { return cmp.Compare(now-b.opened, now-a.opened) })
+	sockets = sockets[:min(n, len(sockets))]
+
+	for i, s := range sockets {
+		due := began.Add(within * time.Duration(i) / time.Duration(len(sockets)))
+		h.awaitEmpty(ctx, time.Until(due))
+
+		if ctx.Err() != nil || !proceed() {
+			break
+		}
+
+		if s.isOpen() {
+			s.Close(notify.CloseDraining, retryAfterMs())
+			closed++
+		}
+	}
+
+	return closed
+}
+
+func (s *Socket) isOpen() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.state == open
 }
 
 // awaitEmpty waits until the last socket has left, d has passed or ctx ends.
