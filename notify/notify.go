@@ -97,7 +97,7 @@ const (
 	CloseRevoked      CloseCode = 4002 // logged out
 	CloseMisuse       CloseCode = 4003 // too many invalid frames, or too many bytes
 	CloseTooManyConns CloseCode = 4004 // this user has too many connections
-	CloseDraining     CloseCode = 4101 // this node is shutting down
+	CloseDraining     CloseCode = 4101 // this node is shutting down, or moves the client to another
 	CloseTooSlow      CloseCode = 4102 // the socket's queue is full; resume with since
 	CloseOverloaded   CloseCode = 4103 // this node cannot serve the connection now
 )

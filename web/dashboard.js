@@ -125,7 +125,7 @@ const meanings = {
   1000: 'Client disconnected', 1002: 'WebSocket protocol error', 1003: 'Binary frame received',
   1006: 'Connection lost', 1007: 'Invalid UTF-8', 1009: 'Message too large',
   4001: 'Credentials expired', 4002: 'Session revoked', 4003: 'Too many invalid frames', 4004: 'Too many connections for one user',
-  4101: 'Node shutting down', 4102: 'Client too slow', 4103: 'Node overloaded',
+  4101: 'Drain or rebalancing', 4102: 'Client too slow', 4103: 'Node overloaded',
 };
 
 function showTables(s) {

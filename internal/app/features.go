@@ -61,6 +61,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(userExport),
 		FeatureFunc(figuresByKind),
 		new(janitorSettings),
+		new(rebalanceSettings),
 		&c.serverSettings,
 		FeatureFunc(subscription),
 		reloader{},

@@ -66,7 +66,7 @@ func TestIntegrationIdleNodesCostRedisNearlyNothing(t *testing.T) {
 	var g *gatewaytest.Gateway
 	for i := range 3 {
 		g = gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_WEBHOOK_URL=http://127.0.0.1:1/", "HERALD_WEBHOOK_SECRET="+webhookSecret,
-			"HERALD_WEBHOOK_EVENTS=notification.unacked,notification.read,notification.expired")...)
+			"HERALD_WEBHOOK_EVENTS=notification.unacked,notification.read,notification.expired", "HERALD_REBALANCE=on")...)
 		user := fmt.Sprint("user", i)
 		g.PublishBody(`{"userId":"` + user + `","message":1,"fallback":{"after":"1s","via":["webpush"]}}`)
 		connectAs(t, g, user) // an idle connection costs nothing

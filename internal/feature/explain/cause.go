@@ -133,7 +133,7 @@ var endings = map[string]ending{
 	"4002": {SessionRevoked, "its session was revoked", 2},
 	"4003": {Misuse, "the client sent invalid frames, or too much", 2},
 	"4004": {TooMany, "the user had too many connections", 2},
-	"4101": {Restarted, "the gateway was stopped", 1},
+	"4101": {Restarted, "the gateway was stopped, or moved the client to another node", 1},
 	"4102": {TooSlow, "the client read too slowly", 2},
 	"4103": {ConnectRefused, "the gateway could not serve it", 1},
 

@@ -1,0 +1,168 @@
+// Package rebalance gives a new node its share of the connections (HERALD_REBALANCE).
+//
+// Each node tells its number of connections with its heartbeat, and decides by itself how many clients to send
+// away, as a drain does. The load balancer chooses where they go. No node leads, and nothing is stored.
+//
+// A node closes nothing while it is not ready, while any node that takes part drains, or while a heartbeat is
+// missing, as when Redis is down.
+package rebalance
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"herald/internal/redis/membership"
+	"herald/internal/redis/redisx"
+)
+
+// A node's membership status has its connections, and its state in the lowest bits. Nodes of different versions read
+// each other's.
+const (
+	stateBits = 2
+	stateMask = 1<<stateBits - 1
+
+	stateReady    = 1
+	stateStalled  = 2 // and ready
+	stateDraining = 3
+)
+
+// self is this node's name among the loads.
+const self = ""
+
+// Nodes are the other nodes; *membership.Membership implements it.
+type Nodes interface {
+	Statuses() (statuses map[string]int, fresh bool)
+}
+
+// Connections are those of this node; *hub.Hub implements it.
+type Connections interface {
+	Count() (sockets, users int)
+	Shed(ctx context.Context, n int, within time.Duration, proceed func() bool) (closed int)
+}
+
+// Options configures a Rebalancer. All fields are required.
+type Options struct {
+	Nodes       Nodes
+	Connections Connections
+	Ready       func() bool // whether a load balancer should send clients to this node
+	ConnectRate float64     // connections that a node accepts in a second; may be infinite
+	Log         *slog.Logger
+}
+
+// Rebalancer moves clients away from this node. It is safe for concurrent use.
+type Rebalancer struct {
+	o    Options
+	plan plan // owned by Run
+
+	draining atomic.Bool
+	stalled  atomic.Bool
+	moved    atomic.Uint64
+}
+
+// New returns a Rebalancer. To take part, call Run and send Status to the other nodes.
+func New(o Options) *Rebalancer {
+	return &Rebalancer{o: o, plan: newPlan(self, o.ConnectRate)}
+}
+
+// Run decides once in each round until ctx ends.
+func (r *Rebalancer) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		began := time.Now()
+		r.runRound(ctx)
+		redisx.Sleep(ctx, round-time.Since(began))
+	}
+}
+
+func (r *Rebalancer) runRound(ctx context.Context) {
+	l, ok := r.others()
+	if !ok {
+		r.plan = r.plan.interrupt()
+		return
+	}
+	l[self], _ = r.o.Connections.Count()
+
+	before := r.plan
+	next, closes := before.next(l)
+	r.plan = next
+	r.report(before, l)
+
+	closed := r.o.Connections.Shed(ctx, closes, round, func() bool {
+		_, ok := r.others()
+		return ok
+	})
+	r.moved.Add(uint64(closed))
+}
+
+// Status returns what this node tells the others, for membership.Membership.SendStatus. It is 0 while the node does
+// not count.
+func (r *Rebalancer) Status() int {
+	connections, _ := r.o.Connections.Count()
+	count := min(connections, membership.MaxStatus>>stateBits) << stateBits
+
+	switch {
+	case r.draining.Load():
+		return stateDraining
+	case !r.o.Ready():
+		return 0
+	case r.stalled.Load():
+		return count | stateStalled
+	}
+
+	return count | stateReady
+}
+
+// others returns the loads of the other nodes. ok is false if no client may be moved now.
+func (r *Rebalancer) others() (_ loads, ok bool) {
+	statuses, fresh := r.o.Nodes.Statuses()
+	if !fresh || r.draining.Load() || !r.o.Ready() {
+		return nil, false
+	}
+
+	l := loads{}
+	for name, status := range statuses {
+		if status&stateMask == stateDraining {
+			return nil, false
+		}
+
+		l[name] = status >> stateBits
+	}
+
+	return l, true
+}
+
+// report tells the operator what has changed since the plan before.
+func (r *Rebalancer) report(before plan, l loads) {
+	r.stalled.Store(r.plan.stalled())
+
+	log := r.o.Log.With("connections", l[self], "mean", int(math.Round(l.mean())))
+
+	switch {
+	case r.plan.stalled() && r.plan.wait > before.wait:
+		log.Warn("rebalancing backs off: "+Problem+"; "+Advice, "retry", r.plan.wait)
+	case r.plan.gain > 0 && before.gain == 0:
+		log.Info("rebalancing: the nodes' connections are uneven")
+	case r.plan.gain == 0 && before.gain > 0 && l.within(1):
+		log.Info("rebalancing has ended")
+	}
+}
+
+// Problem and Advice describe a stall to the operator.
+const (
+	Problem = "the clients that were moved did not reach the emptier nodes"
+	Advice  = "add every node to the load balancer and turn its session affinity off, or set HERALD_REBALANCE=off"
+)
+
+// Draining stops all moves: this node's at once, and the others' with the next heartbeats.
+func (r *Rebalancer) Draining() { r.draining.Store(true) }
+
+// Moved returns how many connections this node has closed.
+func (r *Rebalancer) Moved() uint64 { return r.moved.Load() }
+
+// Stalled reports whether the nodes are uneven, and this one has backed off.
+func (r *Rebalancer) Stalled() bool { return r.stalled.Load() }
+
+// IsStalled is Stalled for the node that has this membership status.
+func IsStalled(status int) bool { return status&stateMask == stateStalled }
