@@ -72,6 +72,9 @@ browsers: deps ## ten tabs in three browsers, 2,000 notifications and many fault
 	go test -count=1 -v -run 'WebPushInFirefox' ./tests/e2e -push.long
 	go test -count=1 -run 'TabsThroughARandomWalk' ./web -walk.long
 
+rebalance: deps ## add a fourth node behind HAProxy and nginx, by round robin, least connections and affinity: minutes
+	REQUIRE_TOOLS=1 go test -count=1 -v -timeout 30m -run 'NewNodeTakesItsShare|RebalancingBacksOff' ./tests/deploy -rebalance.long
+
 attack: deps ## hostile bytes at running gateways, 10,000 broken connections, what a bystander notices
 	go test -count=1 -v -timeout 30m ./tests/attack -attack.long
 

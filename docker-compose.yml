@@ -149,6 +149,7 @@ x-environment: &environment
   HERALD_TRUSTED_PROXIES: ${HERALD_TRUSTED_PROXIES:-10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7}
   HERALD_DRAIN_DELAY: ${HERALD_DRAIN_DELAY:-5s}
   HERALD_DRAIN: ${HERALD_DRAIN:-20s}
+  HERALD_REBALANCE: ${HERALD_REBALANCE:-on}   # a new or restarted gateway gets its share of the connections
   # Memory of a gateway. Close to it, garbage collection takes up to half of the CPU time.
   GOMEMLIMIT: ${GOMEMLIMIT:-512MiB}
 
@@ -265,6 +266,7 @@ services:
       <<: *environment
       HERALD_DEMO: "on"
       HERALD_TRUSTED_PROXIES: ""   # no proxy is in front of it
+      HERALD_REBALANCE: "off"   # no client of the others can move to it
     ports: ["127.0.0.1:8090:3000"]
 
   nginx:

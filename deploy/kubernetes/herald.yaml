@@ -57,6 +57,7 @@ spec:
               valueFrom: {resourceFieldRef: {resource: requests.memory}}
             - {name: HERALD_API_KEYS_FILE, value: /etc/herald/api-keys}
             - {name: REDIS_URL_FILE, value: /etc/herald/redis-url}
+            - {name: HERALD_REBALANCE, value: "on"}
           ports:
             - {name: http, containerPort: 3000}
             - {name: admin, containerPort: 3001}

@@ -346,6 +346,16 @@ groups:
           description: >-
             Run `gateway backup`, and check the timer that should run it every day.
 
+      - alert: HeraldRebalanceStalled
+        expr: herald_rebalance_stalled == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Moving clients does not even out the nodes
+          description: >-
+            Add every node to the load balancer and turn its session affinity off, or set
+            `HERALD_REBALANCE=off`.
+
       - alert: HeraldRedisWarning
         expr: herald_redis_finding == 2
         for: 1h

@@ -244,6 +244,17 @@ tests:
         exp_samples:
           - {labels: '{instance="a"}', value: 1}
 
+  - name: rebalancing stalls for good on one gateway, and for five minutes on another
+    interval: 1m
+    input_series:
+      - {series: 'herald_rebalance_stalled{instance="a"}', values: 1+0x40}
+      - {series: 'herald_rebalance_stalled{instance="b"}', values: 0+0x34 1+0x5}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="HeraldRebalanceStalled"}', value: 1}
+
   - name: storage runs low, beside a gateway that has room and a recent backup
     interval: 1m
     input_series:

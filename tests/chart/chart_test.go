@@ -161,6 +161,9 @@ func TestTheGatewayGetsEachVariableOnceAndAsWritten(t *testing.T) {
 		{"settings.no_proxy=.svc", "no_proxy", ".svc"},
 		{"settings.SSL_CERT_FILE=/etc/herald/ca.pem", "SSL_CERT_FILE", "/etc/herald/ca.pem"},
 		{"files.SSL_CERT_FILE=ca.pem", "SSL_CERT_FILE", "/etc/herald/ca.pem"},
+		{"settings.TZ=UTC", "HERALD_REBALANCE", "on"},
+		{"settings.HERALD_REBALANCE=off", "HERALD_REBALANCE", "off"},
+		{"settings.HERALD_REBALANCE=null", "HERALD_REBALANCE", ""},
 		{"", "GOMEMLIMIT", "requests.memory"},
 		{"settings=null", "GOMEMLIMIT", "requests.memory"},
 		{"resources.requests=null", "GOMEMLIMIT", "requests.memory"}, // which defaults to the limit

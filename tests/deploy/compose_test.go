@@ -177,9 +177,24 @@ func TestComposePassesEverySettingOn(t *testing.T) {
 		t.Error("HERALD_API_KEYS does not reach the service keys")
 	}
 	for _, entry := range environment(composed(t, "gateway1")) {
-		if name, _, _ := strings.Cut(entry, "="); !slices.Contains([]string{"REDIS_URL", "HERALD_LISTEN", "HERALD_ADMIN_LISTEN", "HERALD_API_KEYS_FILE", "HERALD_TRUSTED_PROXIES", "HERALD_DRAIN_DELAY", "HERALD_DRAIN", "GOMEMLIMIT"}, name) {
+		if name, _, _ := strings.Cut(entry, "="); !slices.Contains([]string{"REDIS_URL", "HERALD_LISTEN", "HERALD_ADMIN_LISTEN", "HERALD_API_KEYS_FILE", "HERALD_TRUSTED_PROXIES", "HERALD_DRAIN_DELAY", "HERALD_DRAIN", "HERALD_REBALANCE", "GOMEMLIMIT"}, name) {
 			t.Errorf("without any setting, %s is set", entry)
 		}
+	}
+}
+
+// The demo shares Redis, but is not behind nginx: it would lower the mean, and never get a client.
+func TestComposeRebalancesTheGatewaysBehindNginx(t *testing.T) {
+	services := compose(t, nil, "demo").Services
+
+	for _, name := range gatewayNames {
+		if got := value(t, services[name], "HERALD_REBALANCE"); got != "on" {
+			t.Errorf("%s has HERALD_REBALANCE=%s", name, got)
+		}
+	}
+
+	if got := value(t, services["demo"], "HERALD_REBALANCE"); got != "off" {
+		t.Errorf("the demo has HERALD_REBALANCE=%s", got)
 	}
 }
 

@@ -41,15 +41,20 @@ var upstreamServer = regexp.MustCompile(`server gateways:3000 resolve (.*;)`)
 // differ from what ships: the system's nginx may be older than "resolve".
 func startNginx(t *testing.T, gateways ...string) *nginx {
 	t.Helper()
-	return launchNginx(t, "nginx", func(n *nginx, dir string) string {
-		var servers string
-		for _, addr := range gateways {
-			servers += "server " + addr + " $1\n"
-		}
+	return launchNginx(t, "nginx", func(n *nginx, dir string) string { return n.confFor(t, dir, gateways) })
+}
 
-		conf := substitute(t, read(t, "../../deploy/nginx.conf"), n.substitutions(dir))
-		return upstreamServer.ReplaceAllString(conf, servers)
-	})
+// confFor returns nginx.conf for these gateways.
+func (n *nginx) confFor(t *testing.T, dir string, gateways []string) string {
+	t.Helper()
+
+	var servers string
+	for _, addr := range gateways {
+		servers += "server " + addr + " $1\n"
+	}
+
+	conf := substitute(t, read(t, "../../deploy/nginx.conf"), n.substitutions(dir))
+	return upstreamServer.ReplaceAllString(conf, servers)
 }
 
 // startSite runs nginx-site.conf as Debian's nginx.conf includes it, in front of one gateway.

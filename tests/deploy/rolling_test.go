@@ -64,17 +64,25 @@ func newFleet(t *testing.T, size fleetSize, halfOpen int, tickets bool) *fleet {
 		addrs = append(addrs, f.gateways[i].Addr())
 	}
 	n := startNginx(t, addrs...)
+	f.visit(t, n.Addr, func(i int, v *visitor) {
+		v.tickets = tickets
+		v.frozen = i*halfOpen%100 < halfOpen
+	})
+	return f
+}
+
+// visit starts the visitors of a proxy, each as prepare has left it, and returns when all are connected.
+func (f *fleet) visit(t *testing.T, proxy string, prepare func(i int, v *visitor)) {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	f.leave = func() { cancel(); running.Wait() }
 	t.Cleanup(f.leave)
 	var all []*visitor
-	for i := range size.visitors {
+	for i := range f.fleetSize.visitors {
 		user := fmt.Sprintf("u%d", i)
-		v := &visitor{
-			user: user, url: "ws://" + n.Addr + "/ws", cookie: f.gateways[i%3].CreateSession(user).Cookie(),
-			tickets: tickets, frozen: i*halfOpen%100 < halfOpen, heard: map[int]int{},
-		}
+		v := &visitor{user: user, proxy: proxy, cookie: f.gateways[i%3].CreateSession(user).Cookie(), heard: map[int]int{}}
+		prepare(i, v)
 		all = append(all, v)
 		if !v.frozen {
 			f.visitors = append(f.visitors, v)
@@ -82,7 +90,6 @@ func newFleet(t *testing.T, size fleetSize, halfOpen int, tickets bool) *fleet {
 		running.Go(func() { v.run(ctx) })
 	}
 	await.True(t, "all visitors are connected", func() bool { return connected(all) == len(all) })
-	return f
 }
 
 func connected(all []*visitor) (n int) {
@@ -180,6 +187,9 @@ func (f *fleet) check(t *testing.T, p *publisher) {
 			if times > 1 {
 				t.Errorf("%s heard notification %d %d times", v.user, n, times)
 			}
+		}
+		if v.reordered > 0 {
+			t.Errorf("%s heard %d notifications after a newer one", v.user, v.reordered)
 		}
 		away = append(away, v.away...)
 	}

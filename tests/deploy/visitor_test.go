@@ -1,6 +1,8 @@
 package deploy
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"math/rand/v2"
@@ -17,7 +19,8 @@ import (
 type visitor struct {
 	// Static after construction.
 	user    string
-	url     string // of /ws behind nginx
+	proxy   string // host:port
+	events  bool   // uses server-sent events instead of a WebSocket
 	cookie  string // the header line
 	tickets bool   // returns with the ticket of its last connection
 	frozen  bool   // keeps its first connection, and reads nothing after hello
@@ -30,6 +33,9 @@ type visitor struct {
 	heard  map[int]int     // guarded by mu: how often each notification arrived, by its number
 	last   int64           // guarded by mu: where to resume
 	ticket string          // guarded by mu
+
+	reordered int    // guarded by mu: notifications that arrived after a newer one
+	affinity  string // guarded by mu: a further cookie, for the proxy
 }
 
 // run keeps the visitor connected until ctx ends.
@@ -60,13 +66,17 @@ type visitorFrame struct {
 
 // stream holds one connection until it closes. wait is what its bye asked for.
 func (v *visitor) stream(ctx context.Context) (greeted bool, wait time.Duration) {
-	conn, err := v.dial(ctx)
+	dial := v.dialWebSocket
+	if v.events {
+		dial = v.dialEvents
+	}
+	read, closeNow, err := dial(ctx)
 	if err != nil {
 		return false, 0
 	}
-	defer func() { _ = conn.CloseNow() }()
+	defer func() { _ = closeNow() }()
 	for {
-		_, text, err := conn.Read(ctx)
+		text, err := read()
 		var f visitorFrame
 		if err != nil || json.Unmarshal(text, &f) != nil {
 			v.mu.Lock()
@@ -102,6 +112,9 @@ func (v *visitor) take(f visitorFrame) {
 		v.ticket = f.Ticket
 	case "notification":
 		v.heard[f.Message.N]++
+		if f.ID < v.last {
+			v.reordered++
+		}
 		v.last = f.ID
 	}
 }
@@ -113,20 +126,67 @@ func (v *visitor) count(n int) int {
 	return v.heard[n]
 }
 
-func (v *visitor) dial(ctx context.Context) (*websocket.Conn, error) {
+// resumption returns the query and the headers of the next connect.
+func (v *visitor) resumption() (query string, header http.Header) {
 	v.mu.Lock()
-	url, protocols := v.url, []string{"herald.v1"}
+	defer v.mu.Unlock()
+
 	if v.joined != nil {
-		url += "?since=" + strconv.FormatInt(v.last, 10)
+		query = "?since=" + strconv.FormatInt(v.last, 10)
 	}
+
+	return query, http.Header{"Cookie": {strings.TrimPrefix(v.cookie, "Cookie: ") + v.affinity}}
+}
+
+func (v *visitor) dialWebSocket(ctx context.Context) (read func() ([]byte, error), closeNow func() error, _ error) {
+	protocols := []string{"herald.v1"}
+	v.mu.Lock()
 	if v.tickets && v.ticket != "" {
 		protocols = append(protocols, "ticket."+v.ticket)
 	}
 	v.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, patience)
+
+	dialing, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	conn, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{
-		HTTPHeader: http.Header{"Cookie": {strings.TrimPrefix(v.cookie, "Cookie: ")}}, Subprotocols: protocols,
-	})
-	return conn, err
+
+	query, header := v.resumption()
+	conn, _, err := websocket.Dial(dialing, "ws://"+v.proxy+"/ws"+query, &websocket.DialOptions{HTTPHeader: header, Subprotocols: protocols})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	read = func() ([]byte, error) {
+		_, text, err := conn.Read(ctx)
+		return text, err
+	}
+
+	return read, conn.CloseNow, nil
+}
+
+func (v *visitor) dialEvents(ctx context.Context) (read func() ([]byte, error), closeNow func() error, _ error) {
+	query, header := v.resumption()
+	req, err := http.NewRequestWithContext(ctx, "GET", "http://"+v.proxy+"/events"+query, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	req.Header = header
+	req.Close = true
+
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	lines := bufio.NewReader(resp.Body)
+	read = func() ([]byte, error) {
+		for {
+			line, err := lines.ReadBytes('\n')
+			text, isData := bytes.CutPrefix(line, []byte("data: "))
+			if isData || err != nil {
+				return text, err
+			}
+		}
+	}
+
+	return read, resp.Body.Close, nil
 }

@@ -23,7 +23,10 @@ files:
 # Besides HERALD_*, REDIS_*, OTEL_* and GO*, these may be set: HTTPS_PROXY, HTTP_PROXY, NO_PROXY,
 # SSL_CERT_FILE, SSL_CERT_DIR, TMPDIR and TZ.
 # The file system is read-only, so an import from a pipe needs TMPDIR: /dev/shm, which usually holds 64 MiB.
-settings: {}
+settings:
+  # A new pod gets its share of the connections. Use "off" with session affinity, and null to leave
+  # the variable out for an image that does not know it.
+  HERALD_REBALANCE: "on"
 
 # Longer than the preStop hook (3 s), HERALD_DRAIN_DELAY and HERALD_DRAIN together.
 terminationGracePeriodSeconds: 45

@@ -45,6 +45,7 @@ func TestGeneratedPartsOfDocumentsAreCurrent(t *testing.T) {
 // composeItself are the settings that docker-compose.yml gives a value.
 var composeItself = []string{
 	"REDIS_URL", "HERALD_LISTEN", "HERALD_ADMIN_LISTEN", "HERALD_API_KEYS", "HERALD_API_KEYS_FILE", "HERALD_TRUSTED_PROXIES", "HERALD_DRAIN_DELAY", "HERALD_DRAIN",
+	"HERALD_REBALANCE",
 }
 
 // composeSettings passes each other setting on to the gateways if it has a value where
@@ -102,7 +103,7 @@ var settingGroups = []struct {
 	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
 	{"Phones", []string{"HERALD_MOBILE_"}},
 	{"E-mail", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},
-	{"Process", []string{"HERALD_PING", "HERALD_DRAIN", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"}},
+	{"Process", []string{"HERALD_PING", "HERALD_DRAIN", "HERALD_REBALANCE", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"}},
 }
 
 var (
