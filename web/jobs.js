@@ -76,16 +76,17 @@ function showAnnouncements(list, problem) {
   $('announcements-note').textContent = problem ? 'They cannot be read.' : more > 0 ? `and ${more} more` : 'None is live.';
 }
 
-/** @param {{broadcasts?: Job[], unfinished?: number, finished?: Job[], announcements?: Job[], problem?: string}} lists */
-function showJobs({ broadcasts = [], unfinished = 0, finished = [], announcements = [], problem }) {
+/** @param {{broadcasts?: Job[], unfinished?: number, finished?: Job[], announcements?: Job[], problem?: string, finishedProblem?: string}} lists */
+function showJobs({ broadcasts = [], unfinished = 0, finished = [], announcements = [], problem, finishedProblem }) {
   showAnnouncements(announcements, problem);
   fill($('finished'), ...finished.map(jobItem));
   $('finished').hidden = !finished.length;
   const more = unfinished - broadcasts.length;
   fill($('jobs'), ...broadcasts.map(jobItem));
   $('jobs').hidden = !broadcasts.length;
-  $('jobs-note').hidden = broadcasts.length + finished.length > 0 && more <= 0;
+  $('jobs-note').hidden = broadcasts.length + finished.length > 0 && more <= 0 && !finishedProblem;
   if (problem) $('jobs-note').textContent = `The jobs cannot be read: ${problem}`;
+  else if (finishedProblem) $('jobs-note').textContent = `The finished jobs cannot be read: ${finishedProblem}`;
   else $('jobs-note').textContent = broadcasts.length ? `and ${more.toLocaleString()} more` : 'None is running or scheduled.';
   const reasons = new Set(broadcasts.filter((job) => job.state === 'paused').map((job) => job.reason));
   report('broadcasts', [...reasons].map((reason) => ['Paused broadcast', reason]));

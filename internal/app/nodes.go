@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/base/zones"
+	"herald/internal/feature/broadcast"
 	"herald/internal/redis/membership"
 	"herald/internal/store/retention"
 )
@@ -37,6 +38,7 @@ func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
 		sendingAbility,
+		broadcast.SpreadAbility,
 
 		// Only release 0.8.0 asks for these.
 		"topic-snapshots1", // removes users from the snapshots of deleted topics

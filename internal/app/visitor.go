@@ -34,6 +34,11 @@ func (v *Visitor) Keeper() (*retention.Keeper, retention.Policy, error) {
 	return v.g.keeper, v.g.retention(), nil
 }
 
+// GatherBroadcasts is broadcast.Broadcasts.Gather.
+func (v *Visitor) GatherBroadcasts(ctx context.Context) (int, error) {
+	return v.g.broadcasts.Gather(ctx)
+}
+
 // ServeAdmin serves the admin routes until ctx ends and l is closed.
 func (v *Visitor) ServeAdmin(ctx context.Context, l net.Listener) {
 	var subscribed sync.WaitGroup

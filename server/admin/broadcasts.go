@@ -17,6 +17,9 @@ type broadcastList struct {
 	Finished      []broadcast.Status `json:"finished"`          // the newest, without live announcements
 	Announcements []broadcast.Status `json:"announcements"`     // all live ones, newest first
 	Problem       string             `json:"problem,omitempty"` // why they could not be read
+
+	// On a Redis Cluster the finished ones need every shard, and an outage must not hide the paused jobs.
+	FinishedProblem string `json:"finishedProblem,omitempty"`
 }
 
 // broadcasts is GET /broadcasts.json. Redis is read only for this request, so a dashboard that nobody has open
@@ -41,6 +44,8 @@ func (a *Admin) readBroadcasts(ctx context.Context) (l broadcastList, err error)
 	if l.Announcements, err = a.Broadcasts.Live(ctx); err != nil {
 		return l, err
 	}
-	l.Finished, err = a.Broadcasts.Finished(ctx, shownFinished)
-	return l, err
+	if l.Finished, err = a.Broadcasts.Finished(ctx, shownFinished); err != nil {
+		l.Finished, l.FinishedProblem = []broadcast.Status{}, problem(err)
+	}
+	return l, nil
 }

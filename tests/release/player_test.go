@@ -100,6 +100,9 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 		s.g.CloseIdleConnections()
 		s.g.Stop()
 	}
+	if topology == redistest.Sharded && run.first != run.second && run.first == gatewaytest.Build(t) {
+		gather(t, s, run.first)
+	}
 
 	all := map[string]any{}
 	switch run.storage {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"herald/broker"
@@ -74,17 +75,26 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 	}
 
 	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem, workspace: d.Workspace}
+
+	// The members are read while the thing is written, and the free memory until the first copy.
+	var reading sync.WaitGroup
+	if mode == modeTopics && !when.Scheduled() {
+		req.awaitRoom = b.askForRoom(ctx, memoryAge)
+		reading.Go(func() { req.firstPage = b.readSinglePage(ctx, to) })
+	}
+
 	if d.About != "" && (!d.Ephemeral || when.Scheduled()) {
 		entry := things.Entry{Thing: d.Labels().Thing(), BroadcastID: req.id, Ref: d.Ref, At: things.Due(when)}
 		if b.broker.Single() {
 			req.thing = &entry
-		} else if err := b.things.Add(ctx, []things.Entry{entry})[0]; err != nil {
-			return "", false, err
+		} else {
+			err = b.things.Add(ctx, []things.Entry{entry})[0]
 		}
 	}
 
-	if mode == modeTopics && !when.Scheduled() {
-		req.firstPage = b.readSinglePage(ctx, to)
+	reading.Wait()
+	if err != nil {
+		return "", false, err
 	}
 
 	verdict, reply, err := b.storeWithinShare(ctx, req)
@@ -148,6 +158,7 @@ type acceptance struct {
 	id        string
 	fields    []any         // of the record, with their values
 	firstPage []any         // further ones, with which the caller asks for a lease
+	awaitRoom func() *room  // set with firstPage
 	thing     *things.Entry // nil on a Cluster, where the thing is in another slot
 	when      notify.When
 	idem      broker.Idempotency

@@ -1,6 +1,6 @@
 -- Accepts a broadcast, once for each idempotency key.
 --
--- KEYS  1 to 9 as in queue.lua
+-- KEYS  1 to 10 as in queue.lua
 --       then members and workspaces of the thing that must list it; optional
 --       then the idempotency record; optional
 -- ARGV  1 its id
@@ -22,7 +22,7 @@
 
 local deadline, fingerprint, when = ARGV[2] + 0, ARGV[3], ARGV[4]
 local pageFields, hasThing = ARGV[6] + 0, ARGV[8] ~= ''
-local record = KEYS[hasThing and 12 or 10]
+local record = KEYS[hasThing and 13 or 11]
 local mode, audience, draft, message, topics = ARGV[14], ARGV[16], ARGV[18], ARGV[20], ARGV[22]
 
 if now > deadline then
@@ -55,7 +55,7 @@ local lastField = token and #ARGV or #ARGV - pageFields
 
 -- A full Redis rejects only the first write.
 if hasThing then
-  joinThing(KEYS[10], KEYS[11], ARGV[7], ARGV[8], scoreFor(at + 0), ARGV[9])
+  joinThing(KEYS[11], KEYS[12], ARGV[7], ARGV[8], scoreFor(at + 0), ARGV[9])
 end
 if running then
   redis.call('HSET', job, 'at', at, 'begun', at, 'place', running.place, unpack(ARGV, 13, lastField))

@@ -9,9 +9,10 @@
 //
 // A job visits members in the order of their ids, so several topics merge without a set in memory. It
 // stores each page before it serves it, and a node that takes over repeats that page. Whatever the old
-// node still publishes is then a duplicate, or meets a recall's tombstone. All jobs are in one slot,
-// because their order spans topics. A job for small topics is begun by the node that accepts it (leased.go),
-// and those that queue up share their steps (followers.go).
+// node still publishes is then a duplicate, or meets a recall's tombstone. Unfinished jobs are in one
+// slot, because their order spans topics, and finished ones leave it on a Redis Cluster (spread.go). A job
+// for small topics is begun by the node that accepts it (leased.go), and those that queue up share their steps
+// (followers.go).
 //
 // For ephemeral broadcasts, nodes keep no index of their users' topics, which would cost every connect
 // a round trip and could go stale. They read the topic or ask about their own users, whichever is
@@ -52,6 +53,7 @@ type Publisher interface {
 type Nodes interface {
 	Turn(shard int) int
 	Signal()
+	CheckAllHave(ctx context.Context, ability string) (bool, error)
 }
 
 // Options configures Broadcasts. The zero value works.
@@ -92,6 +94,7 @@ type Broadcasts struct {
 	heard     chan string         // ephemeral broadcasts; never closed
 
 	heardBytes atomic.Int64
+	stepped    atomic.Bool // a job may have ended since spreadFinished has looked
 	leased     leasedJobs
 	memory     memory
 	live       announcements
@@ -138,6 +141,7 @@ func (b *Broadcasts) Run(ctx context.Context) {
 	others.Go(func() { b.serveConnected(ctx) })
 	others.Go(func() { b.serveEphemeral(ctx) })
 	others.Go(func() { b.reviveJobs(ctx) })
+	others.Go(func() { b.spreadFinished(ctx) })
 	others.Go(func() { b.leased.run(ctx) })
 	b.runner.Run(ctx)
 }

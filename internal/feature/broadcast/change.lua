@@ -6,15 +6,17 @@
 --       2 the new message, or '' to recall it
 --       3 'event' if a recall removes only this event from a group, else ''
 --       4 the new message's title
--- Returns 'changed' with its mode and revision, or 'missing'.
+-- Returns 'changed' with its mode and revision, 'recalled' for an edit that comes too late, or 'missing'.
 
 --#include queue.lua
 --#settings CHANNEL TOPICS
 
 local message, j = ARGV[2], load()
 
-if not j.mode or j.recalled and message ~= '' then
+if not j.mode then
   return reply('missing')
+elseif j.recalled and message ~= '' then
+  return reply('recalled')
 elseif j.recalled then
   return reply('changed', j.mode, j.rev)
 end

@@ -22,8 +22,10 @@ func (b *Broadcasts) Erase(ctx context.Context, userID string) error {
 		return redisx.Unavailable("erase broadcasts", err)
 	}
 	for some := range slices.Chunk(ids, 50) {
-		if err := b.leavePages(ctx, userID, some); err != nil {
-			return redisx.Unavailable("erase broadcasts", err)
+		for _, at := range b.places() {
+			if err := b.leavePages(ctx, at, userID, some); err != nil {
+				return redisx.Unavailable("erase broadcasts", err)
+			}
 		}
 	}
 	if err := b.leaveExcepts(ctx, userID); err != nil {
@@ -39,12 +41,16 @@ func (b *Broadcasts) Erase(ctx context.Context, userID string) error {
 	return b.unlistBadge(ctx, userID)
 }
 
-func (b *Broadcasts) leavePages(ctx context.Context, userID string, ids []string) error {
+func (b *Broadcasts) leavePages(ctx context.Context, at func(id string) place, userID string, ids []string) error {
+	if err := b.abortTransfers(ctx, at, ids); err != nil { // they may have read the user
+		return err
+	}
+
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 	calls := make([]redisx.Call, len(ids))
 	for i, id := range ids {
-		calls[i] = redisx.Call{Keys: []string{b.pagesKey(id)}, Args: []any{userID}}
+		calls[i] = redisx.Call{Keys: []string{at(id).pages()}, Args: []any{userID}}
 	}
 	for _, reply := range redisx.RunEach(ctx, b.rdb, eraseScript.Script, calls) {
 		if err := reply.Err(); err != nil {

@@ -42,6 +42,26 @@ var (
 		Name: "broadcast:{jobs}:excepting", Type: family.ZSet, Ends: family.AfterTime,
 		Doc: "broadcasts that have an `except`, by the expiry of their record (ms)",
 	})
+	_ = family.Declare(family.Family{
+		Name: "broadcast:{jobs}:leaving", Type: family.ZSet, Ends: family.WhenEmpty,
+		Doc: "on a Cluster, finished broadcasts by when they may move to their own slot (ms)",
+	})
+	_ = family.Declare(family.Family{
+		Name: "broadcast:{jobs}:gathered", Type: family.String, Ends: family.AfterTime,
+		Doc: "keeps finished broadcasts in this slot, for a day after `gateway gather`",
+	})
+	ownFamily = family.Declare(family.Family{
+		Name: "broadcast:{shard}:<id>", Type: family.Hash, Ends: family.WithLog,
+		Doc: "on a Cluster, a finished broadcast; the tag is the last four digits of its id",
+	})
+	_ = family.Declare(family.Family{
+		Name: "broadcast:{shard}:<id>:pages", Type: family.ZSet, Ends: family.WithLog,
+		Doc: "who has a copy of that broadcast",
+	})
+	_ = family.Declare(family.Family{
+		Name: "broadcast:{shard}:<id>:moving", Type: family.String, Ends: family.AfterTime,
+		Doc: "the token of a broadcast's move to this slot; a minute",
+	})
 	announcedFamily = family.Declare(family.Family{
 		Name: "user:{id}:announced", Type: family.ZSet, Ends: family.WithLog,
 		Doc:   "broadcasts to everyone, by their copies' ids",

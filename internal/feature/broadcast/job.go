@@ -63,7 +63,7 @@ type job struct {
 
 // claim implements due.Claim.
 func (b *Broadcasts) claim(ctx context.Context, _, most int) (jobs []due.Job, more bool, _ error) {
-	token, reply, err := b.eval(ctx, claimScript, []string{b.dueKey()}, most)
+	token, reply, err := b.eval(ctx, claimScript, []string{b.dueKey()}, most, b.o.Lease.Milliseconds())
 	if err != nil || len(reply) == 0 {
 		return nil, false, err
 	}
@@ -346,11 +346,9 @@ func (j *job) fixPage(ctx context.Context) error {
 	if r.delivered <= fewUsers {
 		most = fewUsers
 	}
-	within, cancel := j.b.budget(ctx)
-	defer cancel()
-	pages, err := j.b.rdb.ZRangeByLex(within, j.b.pagesKey(j.id), &redis.ZRangeBy{Min: from, Max: "+", Count: most}).Result()
+	pages, err := j.b.readPages(ctx, j.id, &redis.ZRangeBy{Min: from, Max: "+", Count: most})
 	if err != nil {
-		return redisx.Unavailable("read who has a broadcast", err)
+		return err
 	}
 	if len(pages) == 0 {
 		r.applied = r.rev

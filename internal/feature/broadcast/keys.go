@@ -5,21 +5,17 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// The Redis keys and the channel of this package. All but the users' own are in one slot, so that a script
-// can order jobs across topics.
+// The Redis keys and the channel of this package. All but the users' own and those of place.go are in one slot, the
+// common one, so that a script can order jobs across topics.
 
 // tag is the hash tag of that slot. It is also a valid user id, whose slot is the same.
 const tag = "jobs"
 
-// Slot is the slot of a Redis Cluster in which broadcasts are stored.
+// Slot is the slot of a Redis Cluster in which broadcasts are accepted and changed.
 func Slot() redisx.SlotRange { return redisx.UserSlot(tag) }
 
-// jobKey: hash; one broadcast (record.go). Lives an hour longer than the retention after it is finished.
+// jobKey returns a key in the common slot.
 func (b *Broadcasts) jobKey(id string) string { return jobFamily.Key(b.o.Keys, id) }
-
-// pagesKey: zset; who has a copy, for edits and recalls. A member is up to pageSize sorted user ids with
-// '\n' between them, and all scores are 0. Lives as the job.
-func (b *Broadcasts) pagesKey(id string) string { return b.jobKey(id) + ":pages" }
 
 // badgesKey: zset; the users whose badges may count an announcement (badges.go), all with score 0. Lives until the
 // announcement ends or is recalled.
@@ -49,6 +45,13 @@ func (b *Broadcasts) exceptingKey() string { return b.jobKey("excepting") }
 // the time of their acceptance. Some may have no record any more. Lives as the job that was finished last.
 func (b *Broadcasts) finishedKey() string { return b.jobKey("finished") }
 
+// leavingKey: zset; id of a finished broadcast → when a node may move it out of the common slot, Unix ms. Exists on a
+// Redis Cluster while there are such broadcasts.
+func (b *Broadcasts) leavingKey() string { return b.jobKey("leaving") }
+
+// gatheredKey: string; while it exists, no broadcast leaves the common slot. Lives for GatherHold.
+func (b *Broadcasts) gatheredKey() string { return b.jobKey("gathered") }
+
 // absentKey never exists. Redis runs a script that names it only while all keys of the slot are on one
 // server, so the script may empty a key and write it again.
 func (b *Broadcasts) absentKey() string { return b.jobKey("absent") }
@@ -70,5 +73,10 @@ func channel(k redisx.Keyspace) string { return k.Channel("herald:broadcast") }
 
 // keysOf returns the KEYS of queue.lua.
 func (b *Broadcasts) keysOf(id string) []string {
-	return []string{b.jobKey(id), b.pagesKey(id), b.dueKey(), b.openKey(), b.linesKey(), b.liveKey(), b.exceptingKey(), b.finishedKey(), b.absentKey()}
+	job := b.common(id)
+
+	return []string{
+		job.record(), job.pages(), b.dueKey(), b.openKey(), b.linesKey(), b.liveKey(), b.exceptingKey(), b.finishedKey(),
+		b.leavingKey(), b.absentKey(),
+	}
 }

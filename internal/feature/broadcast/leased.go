@@ -52,7 +52,10 @@ func (b *Broadcasts) startLeased(ctx context.Context, req acceptance, at, token 
 	}
 	j.r.last = true
 
-	started := b.leased.start(j.serveLeased)
+	started := b.leased.start(func(ctx context.Context) {
+		req.awaitRoom()
+		j.serveLeased(ctx)
+	})
 	if !started {
 		j.endLease(ctx)
 	}

@@ -3,7 +3,6 @@ package broadcast
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -128,13 +127,12 @@ func (b *Broadcasts) unlistExpired(ctx context.Context, ids []string, found []*r
 
 // adoption is a node's one search for broadcasts that release 0.3.0 has finished, and therefore not listed.
 type adoption struct {
-	mu     sync.Mutex
-	cursor uint64 // guarded by mu
-	done   bool   // guarded by mu
+	mu   sync.Mutex
+	scan jobScan // guarded by mu
 }
 
-// A listing looks at up to adoptSteps times adoptStep keys.
-const adoptSteps, adoptStep = 50, 1000
+// adoptSteps is how many steps of the scan a listing takes.
+const adoptSteps = 50
 
 // adopt continues the search. It runs only for listings, so it costs nothing where nobody asks for one. If Redis
 // fails, the next listing goes on.
@@ -144,30 +142,20 @@ func (b *Broadcasts) adopt(ctx context.Context) {
 	defer cancel()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.done {
-		return
-	}
-	server := redisx.Primary(ctx, b.rdb, b.finishedKey())
 	for range adoptSteps {
-		keys, cursor, err := server.Scan(ctx, a.cursor, b.jobKey(strings.Repeat("?", idLength)), adoptStep).Result()
-		if err != nil || b.listFinished(ctx, keys) != nil {
-			return
-		}
-		if a.cursor = cursor; cursor == 0 {
-			a.done = true
+		if a.scan.isDone(ctx, b) || a.scan.step(ctx, b, func(ids []string) error { return b.listFinished(ctx, ids) }) != nil {
 			return
 		}
 	}
 }
 
-// listFinished adds the broadcasts of some keys to finishedKey. An unfinished one among them does no harm.
-func (b *Broadcasts) listFinished(ctx context.Context, keys []string) error {
-	if len(keys) == 0 {
-		return nil
-	}
-	members := make([]redis.Z, len(keys))
-	for i, key := range keys {
-		members[i].Member = key[len(key)-idLength:]
+// listFinished adds broadcasts to finishedKey. An unfinished one among them does no harm.
+func (b *Broadcasts) listFinished(ctx context.Context, ids []string) error {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+	members := make([]redis.Z, len(ids))
+	for i, id := range ids {
+		members[i].Member = id
 	}
 	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
 		p.ZAdd(ctx, b.finishedKey(), members...)

@@ -2,10 +2,6 @@ package broadcast
 
 import (
 	"context"
-	"errors"
-	"math"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,8 +55,6 @@ func overlapped(n int, step func(i int) error) (done int, _ error) {
 	return n, nil
 }
 
-var errMemory = errors.New("the copies would take Redis beyond 90% of its maxmemory")
-
 // paced calls step, which stores the first n of left messages of a size, when it is its turn. Unless size is 0
 // it fails with errMemory while there is no room for all of them, so what cannot fit leaves the room to others.
 func (b *Broadcasts) paced(ctx context.Context, n int, left int64, size int, step func() error) error {
@@ -69,7 +63,7 @@ func (b *Broadcasts) paced(ctx context.Context, n int, left int64, size int, ste
 		return err
 	}
 	defer b.steps.Release(weight)
-	if size > 0 && !b.hasRoom(ctx, weight, need(left, size)) {
+	if size > 0 && !b.hasRoom(ctx, weight, need(left, size), left <= int64(n)) {
 		return errMemory
 	}
 	return b.Yielding(ctx, step)
@@ -83,61 +77,4 @@ func (b *Broadcasts) Yielding(ctx context.Context, step func() error) error {
 		redisx.Sleep(ctx, min(restFactor*took, maxRest))
 	}
 	return err
-}
-
-// memory is what this node knows of Redis's free memory.
-type memory struct {
-	mu            sync.Mutex
-	asked         time.Time // guarded by mu
-	room, servers int64     // guarded by mu: the result of Broadcasts.room then
-	allowance     int64     // guarded by mu: bytes that jobs may take before Redis is asked again
-}
-
-// memoryAge is how long an answer of Redis holds. Others use its memory too.
-const memoryAge = 50 * time.Millisecond
-
-// frameSize is the least that a stored copy takes beside its message.
-const frameSize = 200
-
-// need returns the least memory that copies of a message take.
-func need(copies int64, size int) int64 { return copies * int64(frameSize+size) }
-
-// hasRoom reports whether every primary stays below 90% of its maxmemory with its share of all bytes. If so,
-// it counts next of them as taken.
-func (b *Broadcasts) hasRoom(ctx context.Context, next, all int64) bool {
-	m := &b.memory
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.allowance <= 0 || time.Since(m.asked) > memoryAge {
-		m.room, m.servers = b.room(ctx)
-		m.allowance, m.asked = m.room/2, time.Now()
-	}
-	if m.allowance <= 0 || all/m.servers > m.room {
-		return false
-	}
-	m.allowance -= next
-	return true
-}
-
-// room returns the bytes that the fullest primary has below 90% of its maxmemory, and the number of primaries.
-// A server that does not tell counts as empty: it rejects copies when it is full, which pauses a job too.
-func (b *Broadcasts) room(ctx context.Context) (room, primaries int64) {
-	ctx, cancel := b.budget(ctx)
-	defer cancel()
-	room = math.MaxInt64
-	servers, _ := redisx.Primaries(ctx, b.rdb)
-	for _, server := range servers {
-		info := server.Info(ctx, "memory").Val()
-		if most := infoNumber(info, "maxmemory"); most > 0 {
-			room = min(room, most/10*9-infoNumber(info, "used_memory")+infoNumber(info, "mem_not_counted_for_evict"))
-		}
-	}
-	return room, int64(max(1, len(servers)))
-}
-
-func infoNumber(info, name string) int64 {
-	_, rest, _ := strings.Cut(info, "\n"+name+":")
-	text, _, _ := strings.Cut(rest, "\r")
-	n, _ := strconv.ParseInt(text, 10, 64)
-	return n
 }

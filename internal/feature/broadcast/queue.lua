@@ -1,13 +1,13 @@
 -- What the scripts of one broadcast share.
 --
--- KEYS  job, pages, due, open, lines, live, excepting, finished, absent (keys.go)
+-- KEYS  job, pages, due, open, lines, live, excepting, finished, leaving, absent (keys.go)
 -- ARGV  1 its id
 
 --#include clock.lua redisx/lifetime.lua
---#settings KEEP CHANNEL TOPICS EVERYONE MAX_FINISHED
+--#settings KEEP CHANNEL TOPICS EVERYONE MAX_FINISHED CLUSTER
 
 local job, pages, due, open, lines, live = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5], KEYS[6]
-local excepting, finished, id = KEYS[7], KEYS[8], ARGV[1]
+local excepting, finished, leaving, id = KEYS[7], KEYS[8], KEYS[9], ARGV[1]
 
 -- Returns the fields of the job that scripts act on (record.go), false for a missing one.
 local function load()
@@ -114,7 +114,11 @@ local function finish(j)
   redis.call('ZADD', finished, 0, id)
   redis.call('ZREMRANGEBYRANK', finished, 0, digits(-MAX_FINISHED - 1))
   redis.call('PEXPIRE', finished, longerLife(finished, KEEP))
-  unlistExpired()
+  if CLUSTER then -- there a missing record may have moved, so only listings unlist it
+    redis.call('ZADD', leaving, digits(now), id)
+  else
+    unlistExpired()
+  end
 end
 
 -- Sends an ephemeral broadcast to all nodes; ephemeral.go reads it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -114,7 +115,34 @@ var statusFields = strings.Fields("v mode kind about ref workspace group topics 
 var allFields = append([]string{"audience", "draft", "message"}, statusFields...)
 
 // read returns some fields of the broadcasts that exist, in the order of ids.
-func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) (list []*record, _ error) {
+func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) ([]*record, error) {
+	found := make(map[string]*record, len(ids))
+	missing := slices.Clone(ids)
+
+	for _, at := range b.places() {
+		records, err := b.readAt(ctx, at, names, missing)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, r := range records {
+			found[r.id] = r
+		}
+		missing = slices.DeleteFunc(missing, func(id string) bool { return found[id] != nil })
+	}
+
+	var list []*record
+	for _, id := range ids {
+		if r := found[id]; r != nil {
+			list = append(list, r)
+		}
+	}
+
+	return list, nil
+}
+
+// readAt is read for one place of each broadcast.
+func (b *Broadcasts) readAt(ctx context.Context, at func(id string) place, names, ids []string) (list []*record, _ error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -123,7 +151,7 @@ func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) (l
 	cmds := make([]*redis.SliceCmd, len(ids))
 	if _, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for i, id := range ids {
-			cmds[i] = p.HMGet(ctx, b.jobKey(id), names...)
+			cmds[i] = p.HMGet(ctx, at(id).record(), names...)
 		}
 		return nil
 	}); err != nil {
@@ -145,4 +173,22 @@ func (b *Broadcasts) read(ctx context.Context, names []string, ids ...string) (l
 		}
 	}
 	return list, nil
+}
+
+// readPages returns some of a broadcast's pages.
+func (b *Broadcasts) readPages(ctx context.Context, id string, bounds *redis.ZRangeBy) ([]string, error) {
+	for _, at := range b.places() {
+		within, cancel := b.budget(ctx)
+		pages, err := b.rdb.ZRangeByLex(within, at(id).pages(), bounds).Result()
+		cancel()
+
+		if err != nil {
+			return nil, redisx.Unavailable("read who has a broadcast", err)
+		}
+		if len(pages) > 0 {
+			return pages, nil
+		}
+	}
+
+	return nil, nil
 }

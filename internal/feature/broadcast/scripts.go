@@ -26,13 +26,18 @@ var (
 	unsentScript = lua.Script("broadcast", "unsent.lua")
 	eraseScript  = lua.Script("broadcast", "erase.lua")
 	exceptScript = lua.Script("broadcast", "except.lua")
+
+	moveBeginScript = lua.Script("broadcast", "movebegin.lua")
+	moveReadScript  = lua.Script("broadcast", "moveread.lua")
+	moveWriteScript = lua.Script("broadcast", "movewrite.lua")
+	moveEndScript   = lua.Script("broadcast", "moveend.lua")
 )
 
 func settings(o Options, retention time.Duration) redisx.Settings {
 	return redisx.Settings{
 		"KEEP": (retention + time.Hour).Milliseconds(), "KEY_LIFE": o.KeyLife.Milliseconds(), "LEASE": o.Lease.Milliseconds(),
 		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "MAX_FINISHED": maxFinished, "CHANNEL": channel(o.Keys),
-		"TOPICS": modeTopics, "EVERYONE": modeEveryone, "SHARES": shares, "OVERLAP": overlap,
+		"TOPICS": modeTopics, "EVERYONE": modeEveryone, "SHARES": shares, "OVERLAP": overlap, "CLUSTER": false,
 	}
 }
 
@@ -46,6 +51,7 @@ func defaults() redisx.Settings {
 // currentSettings follow the retention.
 func (b *Broadcasts) currentSettings() redisx.Settings {
 	all := settings(b.o, b.retention())
+	all["CLUSTER"] = !b.broker.Single()
 	for _, name := range []string{"RETENTION", "KEEP_BESIDE_LOG"} { // of things/lists.lua
 		all[name] = b.broker.Boxes().Limit(name)
 	}
@@ -70,9 +76,21 @@ func (b *Broadcasts) eval(ctx context.Context, script *redisx.Script, keys []str
 
 // evalTimed is eval that returns the whole reply.
 func (b *Broadcasts) evalTimed(ctx context.Context, script *redisx.Script, keys []string, args ...any) ([]string, error) {
+	sent := time.Now()
+	reply, err := b.runScript(ctx, script, keys, args...)
+	if err != nil {
+		return nil, err
+	}
+
+	b.clock.LearnText(reply[1], sent)
+
+	return reply, nil
+}
+
+// runScript is evalTimed for any slot, whose server may have another time.
+func (b *Broadcasts) runScript(ctx context.Context, script *redisx.Script, keys []string, args ...any) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget+redisx.AnswerTime)
 	defer cancel()
-	sent := time.Now()
 	reply, err := script.With(b.currentSettings()).Run(ctx, b.rdb, keys, args...).StringSlice()
 	if err == nil && len(reply) < 2 {
 		err = errReply
@@ -80,6 +98,5 @@ func (b *Broadcasts) evalTimed(ctx context.Context, script *redisx.Script, keys 
 	if err != nil {
 		return nil, redisx.Unavailable("broadcast", err)
 	}
-	b.clock.LearnText(reply[1], sent)
 	return reply, nil
 }

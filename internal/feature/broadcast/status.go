@@ -186,18 +186,26 @@ func (b *Broadcasts) change(ctx context.Context, id string, message []byte, only
 
 // beginChange changes the record, and returns the revision that the copies will get.
 func (b *Broadcasts) beginChange(ctx context.Context, id string, message []byte, only string) (rev int64, _ error) {
-	_, reply, err := b.eval(ctx, changeScript, b.keysOf(id), id, message, only, shortTitle(message))
-	if err != nil {
-		return 0, err
-	}
-	if len(reply) != 2 {
-		return 0, ErrNotFound
-	}
+	for {
+		verdict, reply, err := b.eval(ctx, changeScript, b.keysOf(id), id, message, only, shortTitle(message))
+		if err != nil {
+			return 0, err
+		}
 
-	b.changed(ctx, reply[0])
-	rev, _ = strconv.ParseInt(reply[1], 10, 64)
+		switch verdict {
+		case "changed":
+			b.changed(ctx, reply[0])
+			rev, _ = strconv.ParseInt(reply[1], 10, 64)
 
-	return rev, nil
+			return rev, nil
+		case "recalled":
+			return 0, ErrNotFound
+		}
+
+		if err := b.bringBack(ctx, id); err != nil {
+			return 0, err
+		}
+	}
 }
 
 // awaitChange returns when the copies have a revision, or at a time.

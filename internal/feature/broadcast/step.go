@@ -52,7 +52,7 @@ func (j *job) takeProgress() progress {
 func (j *job) step(ctx context.Context, pause string, all ...progress) (stepResult, error) {
 	keys := j.b.keysOf(j.id)
 	for _, p := range all[1:] {
-		keys = append(keys, j.b.jobKey(p.id), j.b.pagesKey(p.id))
+		keys = append(keys, j.b.common(p.id).record(), j.b.common(p.id).pages())
 	}
 
 	args := []any{j.id, j.token, pause}
@@ -63,6 +63,7 @@ func (j *job) step(ctx context.Context, pause string, all ...progress) (stepResu
 
 	until := time.Now().Add(j.b.o.Lease)
 	verdict, reply, err := j.b.eval(ctx, stepScript, keys, args...)
+	j.b.stepped.Store(true)
 	if err != nil || verdict != "held" {
 		return stepResult{verdict: verdict}, err
 	}
@@ -79,7 +80,7 @@ func (j *job) step(ctx context.Context, pause string, all ...progress) (stepResu
 	return result, nil
 }
 
-// pages returns the new members of pagesKey, with '\v' between them.
+// pages returns the new members of place.pages, with '\v' between them.
 func (p progress) pages() string {
 	if len(p.served) <= fewUsers {
 		return strings.Join(p.served, "\v")

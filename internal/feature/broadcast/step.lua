@@ -1,6 +1,6 @@
 -- Stores the progress of a job, and renews or ends its lease.
 --
--- KEYS  1 to 9 as in queue.lua, then job and pages of each follower (followers.go)
+-- KEYS  1 to 10 as in queue.lua, then job and pages of each follower (followers.go)
 -- ARGV  1 its id
 --       2 the token of the lease
 --       3 '' to renew the lease, or the ms after which any node may continue
@@ -26,7 +26,7 @@ local function reader(list, skipped)
 end
 
 -- Both begin after what belongs to queue.lua.
-local nextKey = reader(KEYS, 9)
+local nextKey = reader(KEYS, 10)
 local nextArg = reader(ARGV, 1)
 
 -- Returns the next job's progress, or nil after the last.

@@ -1,6 +1,6 @@
 -- Extends the record of a finished broadcast, which edits and recalls need for as long as there are copies.
 --
--- KEYS  the job, its pages, and the list of finished jobs
+-- KEYS  the job and its pages
 -- Returns 1 if it has extended the job.
 
 --#include inbox/clock.lua

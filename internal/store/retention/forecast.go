@@ -87,7 +87,6 @@ func sampleHistory(ctx context.Context, primary redisx.Commands, space redisx.Ke
 
 	var sample keySample
 	scanned := 0
-	jobs := space.Key("broadcast:{jobs}:")
 
 	keys := primary.Scan(ctx, 0, "", 1000).Iterator()
 	for scanned < sampleKeys && len(sample.logs) < sampleLogs && keys.Next(ctx) {
@@ -95,7 +94,7 @@ func sampleHistory(ctx context.Context, primary redisx.Commands, space redisx.Ke
 		if _, name, ok := space.CutUserKey(keys.Val()); ok && name == "log" {
 			sample.logs = append(sample.logs, keys.Val())
 		}
-		if job, ok := strings.CutSuffix(keys.Val(), ":pages"); ok && strings.HasPrefix(job, jobs) {
+		if job, ok := strings.CutSuffix(keys.Val(), ":pages"); ok && isJob(space, job) {
 			sample.jobs = append(sample.jobs, job)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 const sampleJobs = 1000
 
 // jobGrowth is Growth for the records of broadcasts that have these keys. Their rate cannot be taken from the logs:
-// no length limits them, and on a Cluster one primary has them all.
+// no length limits them.
 func jobGrowth(ctx context.Context, primary redisx.Commands, keys []string, now time.Time, retention time.Duration) (float64, error) {
 	if len(keys) == 0 {
 		return 0, nil

@@ -66,6 +66,7 @@ type Extender struct {
 	o          Options
 	keys       inbox.Keys
 	needed     int64 // how long a log must last after its newest entry, ms
+	jobLife    time.Duration
 	logs, jobs *redisx.Script
 	scored     *redisx.Script
 
@@ -93,7 +94,8 @@ func New(rdb redisx.Commands, o Options) *Extender {
 
 	return &Extender{
 		rdb: rdb, o: o, keys: inbox.Keys{Keyspace: o.Inbox.Keys}, needed: s["RETENTION"].(int64),
-		logs: extendScript.With(s), jobs: extendJobScript.With(s), scored: extendScoresScript.With(s),
+		jobLife: time.Duration(s["KEEP_LOG"].(int64))*time.Millisecond + time.Hour,
+		logs:    extendScript.With(s), jobs: extendJobScript.With(s), scored: extendScoresScript.With(s),
 	}
 }
 
@@ -164,7 +166,6 @@ func (e *Extender) record(ctx context.Context) error {
 
 func (e *Extender) extendAll(ctx context.Context) error {
 	extended := 0
-	jobs := e.keys.Key("broadcast:{jobs}:")
 	o := janitor.Options{Budget: e.o.Inbox.Budget}
 
 	err := janitor.Scan(ctx, e.rdb, e.keys.Prefix+"*", o, func(keys []string) error {
@@ -173,15 +174,15 @@ func (e *Extender) extendAll(ctx context.Context) error {
 		for _, key := range keys {
 			if userID, _, ok := e.keys.CutUserKey(key); ok && key == e.keys.Log(userID) {
 				userIDs = append(userIDs, userID)
-			} else if id, ok := strings.CutPrefix(key, jobs); ok && !strings.Contains(id, ":") && id != "finished" {
-				jobCalls = append(jobCalls, redisx.Call{Keys: []string{key, key + ":pages", jobs + "finished"}})
+			} else if isJob(e.keys.Keyspace, key) {
+				jobCalls = append(jobCalls, redisx.Call{Keys: []string{key, key + ":pages"}})
 			} else if f, prefix := family.Find(key); f != nil && f.Ends == family.WithScores && prefix == e.keys.Prefix {
 				scoredCalls = append(scoredCalls, redisx.Call{Keys: []string{key}, Args: []any{f.Life.Milliseconds()}})
 			}
 		}
 
 		logs, logsErr := e.extendLogs(ctx, userIDs)
-		records, err := e.extend(ctx, e.jobs, jobCalls)
+		records, err := e.extendJobs(ctx, jobCalls)
 		_, scoredErr := e.extend(ctx, e.scored, scoredCalls)
 		extended += logs + records
 
@@ -192,6 +193,26 @@ func (e *Extender) extendAll(ctx context.Context) error {
 	}
 
 	return err
+}
+
+// isJob reports whether a key has the form of a broadcast's record, in any slot.
+func isJob(space redisx.Keyspace, key string) bool {
+	rest, ok := strings.CutPrefix(key, space.Key("broadcast:{"))
+
+	return ok && strings.Count(rest, ":") == 1
+}
+
+// extendJobs extends the records of broadcasts, and with them the list of the finished ones.
+func (e *Extender) extendJobs(ctx context.Context, calls []redisx.Call) (extended int, _ error) {
+	extended, err := e.extend(ctx, e.jobs, calls)
+	if extended == 0 {
+		return 0, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, e.o.Inbox.Budget)
+	defer cancel()
+
+	return extended, cmp.Or(err, redisx.Renew(ctx, e.rdb, e.keys.Key("broadcast:{jobs}:finished"), e.jobLife).Err())
 }
 
 // Sweep is a janitor.Chore. It covers nodes that kept the earlier retention for longer than Options.Settle.

@@ -1,0 +1,176 @@
+package broadcast
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"herald/internal/redis/redisx"
+	"herald/internal/store/topics"
+)
+
+// No script can span two slots, so a copy goes through a node, which may stall at any point. Before it reads, it
+// therefore leaves a token at the destination, and it writes only while that is still there. The token is removed by
+// whatever could make the read out of date: a copy that completes, an erasure, and the deletion of that place.
+
+// movingLife is how long a copy may take for one step.
+const movingLife = time.Minute
+
+var errOvertaken = errors.New("the broadcast has changed during its move")
+
+// transfer is a copy of a finished broadcast from one place to another.
+type transfer struct {
+	from, to    place
+	recordOnly  bool // the pages are not copied
+	keepsRecord bool // a record at the destination stays
+	insists     bool // a full Redis must accept it
+}
+
+// portion is one step of a transfer.
+type portion struct {
+	life   string // ms
+	pages  string // with '\v' between them
+	more   bool   // pages follow
+	fields []string
+}
+
+// lastUser returns the highest id in the pages.
+func (p *portion) lastUser() string { return p.pages[strings.LastIndexAny(p.pages, "\n\v")+1:] }
+
+func (p *portion) revision() string {
+	for pair := range slices.Chunk(p.fields, 2) {
+		if pair[0] == "rev" {
+			return pair[1]
+		}
+	}
+
+	return ""
+}
+
+// transfer returns the revision that it has copied, or "" if the source has no finished broadcast. It fails with
+// errOvertaken or redisx.ErrUnavailable, and is safe to retry.
+func (b *Broadcasts) transfer(ctx context.Context, t transfer) (rev string, _ error) {
+	token, err := b.runScript(ctx, moveBeginScript, []string{t.to.moving()}, rand.Text(), movingLife.Milliseconds())
+	if err != nil {
+		return "", err
+	}
+
+	for after := ""; ; {
+		p, err := b.readPortion(ctx, t.from, after)
+		if err != nil || p == nil {
+			return "", err
+		}
+		if t.recordOnly {
+			p.pages, p.more = "", false
+		}
+
+		if err := b.writePortion(ctx, t, token[2], after, p); err != nil {
+			return "", err
+		}
+		if !p.more {
+			return p.revision(), nil
+		}
+
+		after = p.lastUser()
+	}
+}
+
+// readPortion reads the pages that follow a user. It returns nil if the place has no finished broadcast.
+func (b *Broadcasts) readPortion(ctx context.Context, from place, after string) (*portion, error) {
+	reply, err := b.runScript(ctx, moveReadScript, []string{from.record(), from.pages()}, topics.After(after), fewUsers)
+	if err != nil || reply[0] != "found" {
+		return nil, err
+	}
+
+	return &portion{life: reply[2], pages: reply[3], more: reply[4] != "", fields: reply[5:]}, nil
+}
+
+func (b *Broadcasts) writePortion(ctx context.Context, t transfer, token, after string, p *portion) error {
+	args := []any{
+		token, movingLife.Milliseconds(), p.life, p.pages, topics.After(after), "(" + p.lastUser() + "\v",
+		redisx.Flag(t.keepsRecord), redisx.Flag(t.insists),
+	}
+	if !p.more {
+		for _, value := range p.fields {
+			args = append(args, value)
+		}
+	}
+
+	reply, err := b.runScript(ctx, moveWriteScript, t.to.keys(), args...)
+	if err != nil {
+		return err
+	}
+	if reply[0] != "written" {
+		return errOvertaken
+	}
+
+	return nil
+}
+
+// abortTransfers makes the transfers of some broadcasts to a place fail with errOvertaken.
+func (b *Broadcasts) abortTransfers(ctx context.Context, to func(id string) place, ids []string) error {
+	if b.broker.Single() {
+		return nil
+	}
+
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	p := b.rdb.Pipeline()
+	for _, id := range ids {
+		p.Del(ctx, to(id).moving())
+	}
+	_, err := p.Exec(ctx)
+
+	return err
+}
+
+// awaitReplicasOf returns when a failover can no longer lose what was written to a place.
+func (b *Broadcasts) awaitReplicasOf(ctx context.Context, p place) error {
+	slot := redisx.Slot(p.record())
+
+	return b.broker.AwaitReplicas(ctx, redisx.SlotRange{First: slot, Last: slot})
+}
+
+// moveOut moves a broadcast to its own slot if it is finished. Unless it must be tried again, it leaves leavingKey.
+func (b *Broadcasts) moveOut(ctx context.Context, id string) error {
+	from, to := b.common(id), b.own(id)
+
+	rev, err := b.transfer(ctx, transfer{from: from, to: to})
+	if err != nil {
+		return err
+	}
+	if err := b.awaitReplicasOf(ctx, to); err != nil {
+		return err
+	}
+
+	_, _, err = b.eval(ctx, moveEndScript, append(from.keys(), b.leavingKey(), b.gatheredKey()), id, rev)
+
+	return err
+}
+
+// bringBack copies a broadcast's record to the common slot, for an edit or a recall. It fails with ErrNotFound or
+// redisx.ErrUnavailable. The record may have left again when it returns.
+func (b *Broadcasts) bringBack(ctx context.Context, id string) error {
+	if b.broker.Single() {
+		return ErrNotFound
+	}
+	if _, err := b.readOne(ctx, id); err != nil {
+		return err
+	}
+
+	// A change that starts no job would leave it there.
+	if err := b.planMoves(ctx, []string{id}, b.now()+moveLease.Milliseconds()); err != nil {
+		return err
+	}
+
+	_, err := b.transfer(ctx, transfer{from: b.own(id), to: b.common(id), recordOnly: true, keepsRecord: true, insists: true})
+	if errors.Is(err, errOvertaken) {
+		return nil
+	}
+
+	return err
+}
