@@ -15,7 +15,9 @@ type gatherCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (gatherCommand) Help() string {
-	return `Run it before you roll a Redis Cluster's nodes back to 0.8.0, which looks for finished broadcasts on one shard only. That shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours, unless a node of 0.8.0 runs.
+	return `On a Redis Cluster, finished broadcasts are spread over the shards. A single server does not look for them there, and neither do older releases; the changelog says which. Run this before you go back to either.
+
+The shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours, unless such an older node runs.
 
 Run it with the gateway's settings, which "gateway serve --help" lists.`
 }

@@ -258,3 +258,22 @@ func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 		t.Errorf("the list is %s", a.Body)
 	}
 }
+
+func TestASpreadBroadcastIsFoundWhileItsSlotMoves(t *testing.T) {
+	t.Parallel()
+	s := startSharded(t)
+	s.members("add", "t", "ana", "bo")
+	id := s.send(`{"topics":["t"],"message":1}`)
+	s.awaitSpread(id)
+
+	next := (slices.Index(s.cluster.Primaries, s.cluster.Owner(ownKey(id))) + 1) % 3
+	s.cluster.MoveSlot(t, ownKey(id), s.cluster.Primaries[next], func() {
+		if got := s.status(id); got.State != broadcast.Done {
+			t.Errorf("the status is %+v", got)
+		}
+	})
+
+	s.ok("DELETE", "/broadcasts/"+id, "")
+	s.reach(id, broadcast.Recalled)
+	s.has("bo")
+}
