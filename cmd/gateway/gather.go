@@ -15,7 +15,7 @@ type gatherCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (gatherCommand) Help() string {
-	return `On a Redis Cluster, finished broadcasts are spread over the shards. A single server does not look for them there, and neither do older releases; the changelog says which. Run this before you go back to either.
+	return `On a Redis Cluster, finished broadcasts are spread over the shards. Older releases do not look for them there, so run this before a rollback if the changelog says so.
 
 The shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours, unless such an older node runs.
 

@@ -10,8 +10,8 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// Gather moves the finished broadcasts of a Redis Cluster back to where release 0.8.0 and a single server look for
-// them. It returns a line for people.
+// Gather moves the finished broadcasts of a Redis Cluster back to where release 0.8.0 looks for them. It returns a line
+// for people.
 func Gather(ctx context.Context, cfg *app.Config) (string, error) {
 	if cfg.Redis().Shape != redisx.Cluster {
 		return "Nothing to gather: only a Redis Cluster spreads its broadcasts, and REDIS_URL names none.", nil
@@ -32,6 +32,6 @@ func Gather(ctx context.Context, cfg *app.Config) (string, error) {
 		return "", fmt.Errorf("%w; it is safe to run this command again", err)
 	}
 
-	return fmt.Sprintf("Gathered %s. Go back within %s, or they spread again.",
+	return fmt.Sprintf("Gathered %s. Roll back within %s, or they spread again.",
 		plural(int64(moved), "broadcast"), duration.Spell(broadcast.GatherHold)), nil
 }

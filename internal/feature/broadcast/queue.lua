@@ -4,10 +4,10 @@
 -- ARGV  1 its id
 
 --#include clock.lua redisx/lifetime.lua
---#settings KEEP CHANNEL TOPICS EVERYONE MAX_FINISHED CLUSTER
+--#settings KEEP CHANNEL TOPICS EVERYONE MAX_FINISHED CLUSTER SINGLE
 
 local job, pages, due, open, lines, live = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5], KEYS[6]
-local excepting, finished, leaving, id = KEYS[7], KEYS[8], KEYS[9], ARGV[1]
+local excepting, finished, id = KEYS[7], KEYS[8], ARGV[1]
 
 -- Returns the fields of the job that scripts act on (record.go), false for a missing one.
 local function load()
@@ -114,9 +114,11 @@ local function finish(j)
   redis.call('ZADD', finished, 0, id)
   redis.call('ZREMRANGEBYRANK', finished, 0, digits(-MAX_FINISHED - 1))
   redis.call('PEXPIRE', finished, longerLife(finished, KEEP))
-  if CLUSTER then -- there a missing record may have moved, so only listings unlist it
+  if CLUSTER then
+    local leaving = KEYS[9]
     redis.call('ZADD', leaving, digits(now), id)
-  else
+  end
+  if SINGLE then -- on a Cluster a missing record may have moved, so only listings unlist it
     unlistExpired()
   end
 end

@@ -37,7 +37,8 @@ func settings(o Options, retention time.Duration) redisx.Settings {
 	return redisx.Settings{
 		"KEEP": (retention + time.Hour).Milliseconds(), "KEY_LIFE": o.KeyLife.Milliseconds(), "LEASE": o.Lease.Milliseconds(),
 		"BACKLOG": o.Backlog, "MAX_LIVE": MaxAnnouncements, "MAX_FINISHED": maxFinished, "CHANNEL": channel(o.Keys),
-		"TOPICS": modeTopics, "EVERYONE": modeEveryone, "SHARES": shares, "OVERLAP": overlap, "CLUSTER": false,
+		"TOPICS": modeTopics, "EVERYONE": modeEveryone, "SHARES": shares, "OVERLAP": overlap,
+		"SINGLE": true, "CLUSTER": false,
 	}
 }
 
@@ -51,6 +52,7 @@ func defaults() redisx.Settings {
 // currentSettings follow the retention.
 func (b *Broadcasts) currentSettings() redisx.Settings {
 	all := settings(b.o, b.retention())
+	all["SINGLE"] = b.broker.Single()
 	all["CLUSTER"] = !b.broker.Single()
 	for _, name := range []string{"RETENTION", "KEEP_BESIDE_LOG"} { // of things/lists.lua
 		all[name] = b.broker.Boxes().Limit(name)

@@ -10,7 +10,7 @@ import (
 var needed = words(`
 	copy del exists get getrange hdel hexists hget hgetall hkeys hlen hmget hset hvals lindex lrange lrem lset ltrim pexpire pexpireat pttl publish pubsub rename rpush
 	set strlen time type unlink xadd xdel xlen xrange xrevrange xtrim zadd zcard zcount zrange zrangebyscore zrem zremrangebyrank
-	zmscore zpopmin zremrangebyscore zrevrange zrevrangebylex zscore zunionstore`)
+	zmscore zpopmin zremrangebylex zremrangebyscore zrevrange zrevrangebylex zscore zunionstore`)
 
 // optional are those of needed that the scripts can do without.
 var optional = []string{"copy", "pubsub", "zunionstore"}
