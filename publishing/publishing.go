@@ -336,15 +336,15 @@ func (p *Publisher) runKeyed(ctx context.Context, r *Request, work func(context.
 // On a Redis Cluster the commit key is that of the first user of the half that is published
 // now. The broker publishes for this user first, and for none if that fails.
 func (p *Publisher) schedule(ctx context.Context, r *Request, f schedule.Fence, later []schedule.Item, now []notify.Draft, failedOpen []bool) ([]Receipt, error) {
+	if len(now) == 0 {
+		list, err := p.Schedule.Add(ctx, later, f)
+		return merge(r, list, nil), err
+	}
 	if f.Key != "" {
 		scheduled, others := r.users()
 		if err := p.Schedule.IndexRecord(ctx, f.Key, scheduled, others); err != nil {
 			return nil, err
 		}
-	}
-	if len(now) == 0 {
-		list, err := p.Schedule.Add(ctx, later, f)
-		return merge(r, list, nil), err
 	}
 	idem := r.Idempotency
 	idem.Key += "\x00now" // no key of a client holds a control character

@@ -45,7 +45,25 @@ type Placed struct {
 // On a Redis Cluster, if a node or a part of the cluster fails during a call without a Fence,
 // the items of some users may be scheduled and those of others not.
 func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, error) {
+	if f.Key != "" && !s.inOneScript(f, "") {
+		users := make([]string, len(items))
+		for i := range items {
+			users[i] = items[i].Draft.UserID
+		}
+		slices.Sort(users)
+
+		if err := s.IndexRecord(ctx, f.Key, slices.Compact(users), nil); err != nil {
+			return nil, err
+		}
+	}
+
 	return s.add(ctx, items, f, "")
+}
+
+// inOneScript reports whether add.lua can do everything for a request. It cannot wait for a commit or for replicas
+// before the entries count. And if its reply is lost, only a record can tell what it has done.
+func (s *Scheduler) inOneScript(f Fence, commit string) bool {
+	return f.Key != "" && commit == "" && !s.clustered && s.o.WaitReplicas == 0
 }
 
 // errLate means that Redis was reached after the deadline, and did nothing.
@@ -123,6 +141,10 @@ func (s *Scheduler) try(ctx context.Context, a *adding, f Fence, commit string) 
 		return nil, redisx.Unavailable("schedule", err)
 	}
 	deadline, _ := s.clock.At(until)
+	if s.inOneScript(f, commit) {
+		return s.addAtOnce(ctx, a, f, deadline)
+	}
+
 	if f.Key != "" {
 		ids, err := s.record(ctx, f, nil, deadline)
 		if len(ids) > 0 && s.o.WaitReplicas > 0 { // perhaps no replica has the record, and so that attempt failed
@@ -163,6 +185,46 @@ func (s *Scheduler) try(ctx context.Context, a *adding, f Fence, commit string) 
 	return list, nil
 }
 
+// addAtOnce is try in one round trip.
+func (s *Scheduler) addAtOnce(ctx context.Context, a *adding, f Fence, deadline int64) ([]Placed, error) {
+	all := make([]int, len(a.items))
+	records := make([]string, len(a.items))
+	for i := range a.items {
+		all[i] = i
+		records[i] = s.recordsKey(a.items[i].Draft.UserID)
+	}
+
+	dues, list := s.toPlace(a, all)
+	call := redisx.Call{
+		Keys: slices.Concat(dues, a.hashes, records, []string{f.Key}),
+		Args: []any{deadline, f.Token, s.o.MaxPerUser, s.indexLife().Milliseconds(), list},
+	}
+	for _, entry := range a.entries {
+		call.Args = append(call.Args, entry)
+	}
+
+	v := s.eval(ctx, addScript, []redisx.Call{call}, false)[0]
+	if v.err != nil {
+		return nil, v.err
+	}
+
+	switch v.parts[0] {
+	case "fenced":
+		return nil, ErrFenced
+	case "late":
+		return nil, errLate
+	case "full":
+		n, _ := strconv.Atoi(v.parts[2])
+		return nil, &FullError{UserID: a.items[max(n-1, 0)].Draft.UserID, Most: s.o.MaxPerUser}
+	case "recorded": // perhaps by a node that takes several steps, and has left the entries pending
+		return s.recorded(ctx, a.placed(strings.Fields(v.parts[2])), ""), nil
+	}
+
+	s.counts.added.Add(uint64(len(a.items)))
+
+	return a.placed(strings.Fields(v.parts[2])), nil
+}
+
 // place returns the ids of the items.
 func (s *Scheduler) place(ctx context.Context, a *adding, deadline int64) ([]string, error) {
 	pending := ""
@@ -172,21 +234,7 @@ func (s *Scheduler) place(ctx context.Context, a *adding, deadline int64) ([]str
 	groups := s.together(a.dues)
 	calls := make([]redisx.Call, len(groups))
 	for i, group := range groups {
-		var keys []string
-		var list []byte
-		for _, j := range group {
-			key := slices.Index(keys, a.dues[j])
-			if key < 0 {
-				both := s.dueKeys(a.shards[j])
-				key, keys = len(keys)+int(a.lanes[j]), append(keys, both[:]...)
-			}
-			if w := a.items[j].When; w.At.IsZero() {
-				list = strconv.AppendInt(append(list, '+'), w.Delay.Milliseconds(), 10)
-			} else {
-				list = strconv.AppendInt(list, max(w.At.UnixMilli(), 0), 10)
-			}
-			list = fmt.Appendf(list, ",%d,%s;", key+1, escape(a.items[j].Draft.UserID))
-		}
+		keys, list := s.toPlace(a, group)
 		calls[i] = redisx.Call{Keys: keys, Args: []any{deadline, list, pending}}
 	}
 	ids := make([]string, len(a.items))
@@ -204,6 +252,27 @@ func (s *Scheduler) place(ctx context.Context, a *adding, deadline int64) ([]str
 		}
 	}
 	return ids, nil
+}
+
+// toPlace returns the due zsets and the list with which entries.lua places the items at some indexes.
+func (s *Scheduler) toPlace(a *adding, indexes []int) (keys []string, list []byte) {
+	for _, j := range indexes {
+		key := slices.Index(keys, a.dues[j])
+		if key < 0 {
+			both := s.dueKeys(a.shards[j])
+			key = len(keys) + int(a.lanes[j])
+			keys = append(keys, both[:]...)
+		}
+
+		if w := a.items[j].When; w.At.IsZero() {
+			list = strconv.AppendInt(append(list, '+'), w.Delay.Milliseconds(), 10)
+		} else {
+			list = strconv.AppendInt(list, max(w.At.UnixMilli(), 0), 10)
+		}
+		list = fmt.Appendf(list, ",%d,%s;", key+1, escape(a.items[j].Draft.UserID))
+	}
+
+	return keys, list
 }
 
 // store stores the entries, which schedules ordinary ones.

@@ -9,14 +9,13 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// IndexRecord is called before a request's record (Fence.Key) names users, in its answer or its
-// scheduled ids. So Erase finds the record. It fails with redisx.ErrUnavailable, unless only some of the
+// IndexRecord is called before a request's record (Fence.Key) names users, in its answer or its scheduled ids. So
+// Erase finds the record. Add does that itself. It fails with redisx.ErrUnavailable, unless only some of the
 // others cannot be reached: the answer to them is an error, and such an answer is not recorded.
 func (s *Scheduler) IndexRecord(ctx context.Context, record string, userIDs, others []string) error {
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	now, life := time.Now(), s.o.RecordLife+time.Hour
-	args := []any{record, now.UnixMilli(), now.Add(-life).UnixMilli(), life.Milliseconds()}
+	args := []any{record, s.indexLife().Milliseconds()}
 	var calls []redisx.Call
 	for _, userID := range slices.Concat(userIDs, others) {
 		calls = append(calls, redisx.Call{Keys: []string{s.recordsKey(userID)}, Args: args})
@@ -28,6 +27,9 @@ func (s *Scheduler) IndexRecord(ctx context.Context, record string, userIDs, oth
 	}
 	return nil
 }
+
+// indexLife is how long a user's records list the record of a request.
+func (s *Scheduler) indexLife() time.Duration { return s.o.RecordLife + time.Hour }
 
 // Erase removes a user's id from the records of requests. They stay, so that a repetition publishes
 // nothing again for the other users. answerWithout returns a record's answer without the user's id.

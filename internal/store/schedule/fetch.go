@@ -66,6 +66,7 @@ func (s *Scheduler) read(ctx context.Context, entries []Entry) ([]*redis.StringC
 		for i, e := range entries {
 			lengths[i] = p.Do(ctx, "HSTRLEN", s.userKey(e.Draft.UserID), e.ID)
 		}
+		texts[0] = p.HGet(ctx, s.userKey(entries[0].Draft.UserID), entries[0].ID) // whatever its length
 		return nil
 	})
 	if err != nil && !refused(err) {
@@ -76,9 +77,9 @@ func (s *Scheduler) read(ctx context.Context, entries []Entry) ([]*redis.StringC
 		length, _ := lengths[n].Int64()
 		sum += length
 	}
-	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for i, e := range entries[:n] {
-			texts[i] = p.HGet(ctx, s.userKey(e.Draft.UserID), e.ID)
+	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // an empty pipeline sends nothing
+		for i, e := range entries[1:n] {
+			texts[1+i] = p.HGet(ctx, s.userKey(e.Draft.UserID), e.ID)
 		}
 		return nil
 	})

@@ -12,6 +12,7 @@ var luaFiles embed.FS
 var lua = &redisx.Lua{Name: "schedule", Files: luaFiles}
 
 var (
+	addScript      = lua.Script("schedule", "add.lua")
 	placeScript    = lua.Script("schedule", "place.lua")
 	storeScript    = lua.Script("schedule", "store.lua")
 	recordScript   = lua.Script("schedule", "record.lua")

@@ -9,19 +9,15 @@
 --       5 what is put in front of each: '' or the head of a pending entry (entry.go)
 -- Returns {verdict, time in ms, number of the entry for which there is no room}. Verdicts:
 -- 'stored', 'late', 'full'.
-local call = redis.call
-local t = call('TIME')
-local now = t[1] * 1000 + math.floor(t[2] / 1000)
-local ts = string.format('%d', now)
+
+--#include entries.lua
+
 if now > tonumber(ARGV[1]) then
   return {'late', ts, ''}
 end
-local has = {}
-for i, hash in ipairs(KEYS) do
-  has[hash] = (has[hash] or call('HLEN', hash)) + 1
-  if has[hash] > tonumber(ARGV[2]) then
-    return {'full', ts, string.format('%d', i)}
-  end
+local full = firstWithoutRoom(KEYS, ARGV[2])
+if full then
+  return {'full', ts, full}
 end
 local i, from = 1, 1
 for id, size in string.gmatch(ARGV[3], '([^,]*),(%d+);') do
