@@ -10,9 +10,9 @@
 //
 // In an ordered queue the handlers of one user's entries can take turns (Entry.Await).
 //
-// While entries exist, nodes poll every 250 ms, or every second on a Redis Cluster. There the publish
-// script cannot reach the list, so a fallback is added first under a random reference, which the
-// publish then confirms. Unconfirmed entries are dropped after 10 s.
+// While entries exist, nodes poll every 250 ms, or every 900 ms if none is due soon, or every second on a Redis
+// Cluster. There the publish script cannot reach the list, so a fallback is added first under a random reference,
+// which the publish then confirms. Unconfirmed entries are dropped after 10 s.
 package delayed
 
 import (
@@ -57,7 +57,7 @@ type Options struct {
 	Concurrent int           // entries handled at the same time on this node; default 256
 	Lease      time.Duration // after which another node continues; default five times Budget, at least 2 s
 	Budget     time.Duration // time limit of one call to Redis; default 400 ms
-	Pending    time.Duration // between two looks while there are entries; must be shorter than their delays. Default: 250 ms, on a Redis Cluster 1 s
+	Pending    time.Duration // between two looks while there are entries; must be shorter than their delays. Default: see the package comment
 	Log        *slog.Logger  // default: discarded
 	While      While         // for Queue.AddDated, and for a Next with a new text; optional
 
@@ -101,6 +101,9 @@ const DefaultBudget = 400 * time.Millisecond
 const (
 	lookPause   = 100 * time.Millisecond // between two looks at a shard, so that one finds more entries
 	outagePause = 20 * time.Millisecond  // short, so that an entry is removed before another node claims it again
+
+	// distantPause is shorter than the shortest delay, a second, so a poll finds a new entry before it is due.
+	distantPause = 900 * time.Millisecond
 )
 
 // New returns a Queue. Call Run to handle what is due. rdb must not retry.
@@ -108,12 +111,16 @@ func New(rdb redisx.Commands, keys Keys, handle Handle, o Options) *Queue {
 	o.Concurrent = cmp.Or(o.Concurrent, 256)
 	o.Budget = cmp.Or(o.Budget, DefaultBudget)
 	o.Lease = cmp.Or(o.Lease, max(2*time.Second, 5*o.Budget))
+
+	var distant time.Duration
 	if o.Pending == 0 { // a node that adds an entry may die before it can tell the others
-		o.Pending = 250 * time.Millisecond
-		if redisx.Clustered(rdb) { // where each shard takes a call
-			o.Pending = time.Second
+		o.Pending = time.Second // on a Cluster each shard takes a call
+		if !redisx.Clustered(rdb) {
+			o.Pending = 250 * time.Millisecond
+			distant = distantPause
 		}
 	}
+
 	if o.Added == nil {
 		o.Added = func() {}
 	}
@@ -128,7 +135,8 @@ func New(rdb redisx.Commands, keys Keys, handle Handle, o Options) *Queue {
 	}
 	q.runner = due.New(rdb, keys.dueKey, q.claim, due.Options{
 		Concurrent: o.Concurrent, Claims: claims, Slow: o.Slow, Lease: o.Lease, OutagePause: outagePause,
-		Budget: o.Budget, Pending: o.Pending, Turn: o.Turn, Log: o.Log, Late: "scheduled work in the queue " + keys.Queue + " is delayed",
+		Budget: o.Budget, Pending: o.Pending, Distant: distant, Turn: o.Turn, Log: o.Log,
+		Late:  "scheduled work in the queue " + keys.Queue + " is delayed",
 		Batch: redisx.NewBatch(rdb, o.Budget),
 	})
 	return q

@@ -66,6 +66,7 @@ type Options struct {
 	Budget  time.Duration // time limit of one call to Redis; default 400 ms
 	Recheck time.Duration // maximum pause between two looks at all shards; default 1 min
 	Pending time.Duration // the same while something is in them; default Recheck
+	Distant time.Duration // the same while nothing in them is due within ten seconds; default Pending
 	Late    string        // log line when Redis fails; default "what is due is delayed"
 	Log     *slog.Logger  // default: discarded
 	Clock   *redisx.Clock // learns Redis's time; optional
@@ -259,13 +260,14 @@ func (p *part) round(ctx context.Context) (failed error) {
 	}
 	p.mu.Unlock()
 	if check {
-		if err := p.peek(ctx); err != nil {
+		firstDue, err := p.peek(ctx)
+		if err != nil {
 			p.guard.noteFailure()
 			p.checkAgain()
 			return err
 		}
 		if p.Pending() > 0 { // then nobody is told of further entries, also not of those in other parts
-			p.checkAllBy(now.Add(p.o.Pending))
+			p.checkAllBy(now.Add(p.pollInterval(firstDue)))
 		}
 	}
 
@@ -283,6 +285,15 @@ func (p *part) round(ctx context.Context) (failed error) {
 		}
 	}
 	return failed
+}
+
+// pollInterval returns the pause between two reads while the queue has entries. firstDue is zero if this part has none.
+func (p *part) pollInterval(firstDue time.Time) time.Duration {
+	if firstDue.IsZero() || time.Until(firstDue) > near {
+		return p.o.Distant
+	}
+
+	return p.o.Pending
 }
 
 func (p *part) checkAgain() { p.checkBy(time.Time{}) }
@@ -322,8 +333,8 @@ func (p *part) due() (list []int) {
 	return list
 }
 
-// peek reads when the first entry of each shard is due.
-func (p *part) peek(ctx context.Context) error {
+// peek reads when the first entry of each shard is due, and returns the earliest time; zero if they are empty.
+func (p *part) peek(ctx context.Context) (firstDue time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, p.o.Budget)
 	defer cancel()
 	began := time.Now()
@@ -332,19 +343,18 @@ func (p *part) peek(ctx context.Context) error {
 		err = fmt.Errorf("unexpected reply of %d parts", len(v))
 	}
 	if err != nil {
-		return fmt.Errorf("read what is due: %w", err)
+		return time.Time{}, fmt.Errorf("read what is due: %w", err)
 	}
 	now, err := strconv.ParseInt(v[0], 10, 64)
 	if err != nil {
-		return fmt.Errorf("read what is due: %w", err)
+		return time.Time{}, fmt.Errorf("read what is due: %w", err)
 	}
 	p.o.Clock.Learn(now, began)
 
-	var firstDue time.Time
 	for i, shard := range p.shards {
 		n, err := strconv.ParseInt(v[1+2*i], 10, 64)
 		if err != nil {
-			return fmt.Errorf("read what is due: %w", err)
+			return time.Time{}, fmt.Errorf("read what is due: %w", err)
 		}
 		p.pending[shard].Store(n)
 
@@ -364,7 +374,7 @@ func (p *part) peek(ctx context.Context) error {
 
 	p.guard.noteRead(firstDue)
 
-	return nil
+	return firstDue, nil
 }
 
 // Time converts a score to a time of this node's clock, which is at Redis's time now, Unix ms.

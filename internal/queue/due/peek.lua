@@ -6,6 +6,9 @@
 local t = redis.call('TIME')
 local answer = {string.format('%d', t[1] * 1000 + math.floor(t[2] / 1000))}
 
+-- A zset with fewer members needs no ZCARD. That of a delayed queue has one for each delay.
+local few = 6
+
 -- Appends the state of KEYS[from] to KEYS[to], of which some exist. Most are empty most of the time,
 -- so it halves the list until it finds those that are not.
 local function look(from, to, some)
@@ -19,11 +22,12 @@ local function look(from, to, some)
     return look(middle + 1, to, some - left)
   end
   for i = from, to do
-    local first = some > 0 and redis.call('ZRANGE', KEYS[i], 0, 0, 'WITHSCORES')[2]
-    answer[#answer + 1] = first and string.format('%d', redis.call('ZCARD', KEYS[i])) or '0'
-    answer[#answer + 1] = first or ''
+    local first = some > 0 and redis.call('ZRANGE', KEYS[i], 0, few - 1, 'WITHSCORES') or {}
+    local entries = #first < 2 * few and #first / 2 or redis.call('ZCARD', KEYS[i])
+    answer[#answer + 1] = string.format('%d', entries)
+    answer[#answer + 1] = first[2] or ''
   end
 end
 
-look(1, #KEYS, redis.call('EXISTS', unpack(KEYS)))
+look(1, #KEYS, #KEYS == 1 and 1 or redis.call('EXISTS', unpack(KEYS)))
 return answer

@@ -113,6 +113,7 @@ func newRunner(clustered bool, claim Claim, o Options, read func(context.Context
 	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
 	o.Recheck = cmp.Or(o.Recheck, time.Minute)
 	o.Pending = cmp.Or(o.Pending, o.Recheck)
+	o.Distant = cmp.Or(o.Distant, o.Pending)
 	o.Claims = cmp.Or(o.Claims, MaxClaims)
 	o.OutagePause = cmp.Or(o.OutagePause, time.Second)
 	o.Late = cmp.Or(o.Late, "scheduled work is delayed")

@@ -307,3 +307,41 @@ func TestOnAClusterNoShardWaitsForAnother(t *testing.T) {
 		q.expect(t, "0s a work", "1s b work")
 	})
 }
+
+func TestDistantEntriesArePolledLessAndNewOnesStayPunctual(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := start(t, Options{Pending: 250 * time.Millisecond, Distant: 900 * time.Millisecond}, &task{name: "distant", at: time.Hour})
+
+		time.Sleep(9*time.Second + time.Millisecond)
+		q.locked(func() {
+			if q.reads != 11 {
+				t.Errorf("%d reads in nine seconds, want 11", q.reads)
+			}
+		})
+
+		// Another node adds it just after a read, with the shortest delay, and dies.
+		q.add(&task{name: "new", shard: 1, at: 10*time.Second + time.Millisecond})
+		time.Sleep(2 * time.Second)
+
+		q.locked(func() {
+			if want := []string{"10.001s new work"}; !slices.Equal(q.events, want) {
+				t.Errorf("events %q, want %q", q.events, want)
+			}
+		})
+	})
+}
+
+func TestNodeOutOfTurnPollsOftenWhileAnEntryIsNear(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := Options{Pending: 250 * time.Millisecond, Distant: 900 * time.Millisecond, Turn: func(int) int { return 2 }}
+		q := start(t, o, &task{name: "orphan", at: 1900 * time.Millisecond})
+
+		time.Sleep(3 * time.Second)
+
+		q.locked(func() {
+			if want := []string{"2.25s orphan work"}; !slices.Equal(q.events, want) {
+				t.Errorf("events %q, want %q", q.events, want)
+			}
+		})
+	})
+}
