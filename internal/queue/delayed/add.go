@@ -7,7 +7,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 )
 
@@ -84,22 +83,30 @@ func (q *Queue) AddDated(ctx context.Context, d Dated) error {
 	if q.o.While.Erased(ctx, q.rdb, d.UserID, q.o.Budget) {
 		return q.keys.ForgetDated(ctx, q.rdb, d.UserID, []Dated{d})
 	}
+
+	q.runner.Note(shard, time.UnixMilli(d.Due)) // it may be due before the next poll
 	q.Notice()
+
 	return nil
 }
 
 // ForgetDated removes entries of a user. It fails with redisx.ErrUnavailable.
-func (k *Keys) ForgetDated(ctx context.Context, rdb redisx.Commands, userID string, list []Dated) (err error) {
+func (k *Keys) ForgetDated(ctx context.Context, rdb redisx.Commands, userID string, list []Dated) error {
 	entries := make([]string, len(list))
 	for i, d := range list {
 		entries[i] = d.entry()
 	}
-	for _, shard := range due.PossibleShards(rdb, userID) {
-		if _, e := k.remove(ctx, rdb, shard, entries); e != nil {
-			err = redisx.Unavailable("forget what is due", e)
-		}
+
+	err := k.forShardsOf(ctx, rdb, userID, func(shard int) error {
+		_, err := k.remove(ctx, rdb, shard, entries)
+
+		return err
+	})
+	if err != nil {
+		return redisx.Unavailable("forget what is due", err)
 	}
-	return err
+
+	return nil
 }
 
 // remove removes entries from a due zset and its index, and returns how many were there.

@@ -24,8 +24,9 @@ const (
 // people who ask about a user: it bisects the lists, and scans what is claimed or dated. After an error, which is
 // redisx.ErrUnavailable, it returns what it has found so far.
 func (k *Keys) Find(ctx context.Context, rdb redisx.Commands, userID string, spans []Span) ([]Entry, error) {
-	s := search{rdb: rdb, userID: userID, user: redisx.Escape(userID)}
-	for _, shard := range due.PossibleShards(rdb, userID) {
+	var found [due.Shards][]Entry
+	err := k.forShardsOf(ctx, rdb, userID, func(shard int) error {
+		s := search{rdb: rdb, userID: userID, user: redisx.Escape(userID)}
 		delays, err := s.inDue(ctx, k.dueKey(shard), true)
 		for _, delay := range delays {
 			err = cmp.Or(err, readSpans(ctx, rdb, k.listKey(shard, delay), spans, s.inChunk))
@@ -33,14 +34,19 @@ func (k *Keys) Find(ctx context.Context, rdb redisx.Commands, userID string, spa
 		if err == nil && len(delays) > 0 { // an entry may have left its list meanwhile
 			_, err = s.inDue(ctx, k.dueKey(shard), false)
 		}
-		if err != nil {
-			return s.found, redisx.Unavailable("find what is due", err)
-		}
+
+		found[shard] = s.found
+
+		return err
+	})
+	if err != nil {
+		err = redisx.Unavailable("find what is due", err)
 	}
-	return s.found, nil
+
+	return slices.Concat(found[:]...), err
 }
 
-// search is one call of Find.
+// search is what Find does in one shard.
 type search struct {
 	rdb          redisx.Commands
 	userID, user string // user is escaped

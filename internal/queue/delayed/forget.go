@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 )
 
@@ -47,13 +46,14 @@ func (q *Queue) Forget(ctx context.Context, userID string) error {
 
 // ForgetWithin is Forget for a user whose entries in the lists were all added within the spans. It reads nothing
 // without a span.
-func (q *Queue) ForgetWithin(ctx context.Context, userID string, spans []Span) (err error) {
+func (q *Queue) ForgetWithin(ctx context.Context, userID string, spans []Span) error {
 	if len(spans) == 0 {
 		return nil
 	}
-	for _, shard := range due.PossibleShards(q.rdb, userID) {
-		err = errors.Join(err, q.forget(ctx, shard, redisx.Escape(userID), spans))
-	}
+
+	err := q.keys.forShardsOf(ctx, q.rdb, userID, func(shard int) error {
+		return q.forget(ctx, shard, redisx.Escape(userID), spans)
+	})
 	if err != nil {
 		return redisx.Unavailable("forget what is due", err)
 	}

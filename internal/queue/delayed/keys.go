@@ -58,6 +58,11 @@ func (k *Keys) shardOf(ctx context.Context, rdb redisx.Commands, userID string) 
 	return due.ShardOf(ctx, rdb, userID, func(userID string) string { return family.Scratch.Of(k.Keyspace, userID) }, k.dueKey)
 }
 
+// forShardsOf is due.ForEachShard for the shards that may have entries of a user.
+func (k *Keys) forShardsOf(ctx context.Context, rdb redisx.Commands, userID string, f func(shard int) error) error {
+	return due.ForEachShard(ctx, rdb, due.PossibleShards(rdb, userID), k.dueKey, f)
+}
+
 // seconds returns a delay as the keys have it: whole seconds, rounded up.
 func seconds(delay time.Duration) string {
 	return strconv.FormatInt(int64((delay+time.Second-1)/time.Second), 10)

@@ -1,6 +1,7 @@
 package due
 
 import (
+	"cmp"
 	"context"
 	"hash/fnv"
 
@@ -32,6 +33,27 @@ func PossibleShards(rdb redisx.Commands, userID string) []int {
 		all[i] = i
 	}
 	return all
+}
+
+// ForEachShard calls f for each of the shards, whose zsets key names. The primaries of a Redis Cluster are asked at
+// the same time, each until its first error. It returns one of the errors.
+func ForEachShard(ctx context.Context, rdb redisx.Commands, shards []int, key func(shard int) string, f func(shard int) error) error {
+	keys := make([]string, len(shards))
+	for i, shard := range shards {
+		keys[i] = key(shard)
+	}
+
+	errs := make([]error, len(shards))
+	redisx.EachShard(ctx, rdb, keys, func(indexes []int) {
+		for _, i := range indexes {
+			errs[i] = f(shards[i])
+			if errs[i] != nil {
+				return
+			}
+		}
+	})
+
+	return cmp.Or(errs...)
 }
 
 func hash(userID string) uint32 {

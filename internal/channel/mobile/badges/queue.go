@@ -2,7 +2,8 @@ package badges
 
 import (
 	"context"
-	"errors"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -77,10 +78,11 @@ func (b *Badges) Check(ctx context.Context, userIDs []string) error {
 		}
 	}
 
-	for shard, users := range byShard {
-		if err := b.hasten(ctx, shard, users); err != nil {
-			return redisx.Unavailable("plan checks of badges", err)
-		}
+	err := due.ForEachShard(ctx, b.rdb, slices.Collect(maps.Keys(byShard)), b.dueKey, func(shard int) error {
+		return b.hasten(ctx, shard, byShard[shard])
+	})
+	if err != nil {
+		return redisx.Unavailable("plan checks of badges", err)
 	}
 
 	return nil
@@ -96,12 +98,13 @@ func (b *Badges) hasten(ctx context.Context, shard int, users []any) error {
 }
 
 // Forget removes a user's check. It fails with redisx.ErrUnavailable.
-func (b *Badges) Forget(ctx context.Context, userID string) (err error) {
-	for _, shard := range due.PossibleShards(b.rdb, userID) {
-		within, cancel := context.WithTimeout(ctx, b.o.Budget)
-		err = errors.Join(err, b.rdb.ZRem(within, b.dueKey(shard), redisx.Escape(userID)).Err())
-		cancel()
-	}
+func (b *Badges) Forget(ctx context.Context, userID string) error {
+	err := due.ForEachShard(ctx, b.rdb, due.PossibleShards(b.rdb, userID), b.dueKey, func(shard int) error {
+		ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
+		defer cancel()
+
+		return b.rdb.ZRem(ctx, b.dueKey(shard), redisx.Escape(userID)).Err()
+	})
 	if err != nil {
 		return redisx.Unavailable("forget a badge", err)
 	}
