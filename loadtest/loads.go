@@ -176,7 +176,7 @@ var loads = []load{
 	{"trips-scheduled", "the same on one server, from a scheduled notification's time to the bell", roundTrips(scenario.ScheduledTrips, 0)},
 	{"trips-scheduling", "the same from the request that schedules it to the response", roundTrips(scenario.SchedulingTrips, 0)},
 	{"comment-memory", "how many servers' worth of comments six shards hold, --duration after the last", commentMemory()},
-	{"idle-fallbacks", "commands a second of an idle node, while comments wait for their e-mails", idleWithFallbacks(0)},
+	{"idle-fallbacks", "commands a second of an idle node, while fallbacks are pending for e-mail, Web Push and phones", idleWithFallbacks(0)},
 	{"idle-cluster", "the same on six shards", idleWithFallbacks(6)},
 	{"count-normal", "Redis's instructions in normal use, one publish at a time, under callgrind", instructions(scenario.NormalUse.Instructions, 32, 1, target.Setup{Nodes: 2})},
 	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 32, 1, target.Setup{})},

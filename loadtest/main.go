@@ -25,6 +25,9 @@
 // these. In your own run, ignore the latencies, and check that "Redis's share used" is near 100%, or something else
 // has limited the rate.
 //
+// With --comments it publishes the comment of docs/concepts.md instead, each to five offline watchers of its own thing,
+// and with an e-mail after a second. The rate counts from the first request to the last e-mail.
+//
 // On two cores, three unthrottled shards (load cluster-keyed) take 2.2 times the gateway's CPU and 3.2 times
 // Redis's per publish.
 //
@@ -73,6 +76,12 @@
 // One mention follows the flood's last request at once, while the gateway is still queueing. Once all is queued, the
 // rate is measured for --duration. For as long again, mentions and comments follow every 1.2 s, and the worst of each
 // counts. The daily digest is due at the next full minute, so a small flood goes without it.
+//
+// # Round trips
+//
+// In the loads trips-*, a relay passes Redis's replies only every 80 ms, so the ticks in which the gateway sends
+// commands are its sequential round trips. The figure is the median of five sends, --warm-up apart. --trace prints the
+// commands.
 //
 // # Other measurements
 //

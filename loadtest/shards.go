@@ -18,10 +18,11 @@ import (
 
 // shardsCmd measures how the rate of keyed publishes grows with the shards of a Cluster.
 type shardsCmd struct {
-	Shards  []int   `default:"1,3,6" placeholder:"N,…" help:"Numbers of shards, up to 64; 1 is a single server. Ratios refer to the first (default 1,3,6)."`
-	Share   float64 `default:"0.1" placeholder:"SHARE" help:"Share of one core for each Redis, from 0.01 to 1 (default 0.1)."`
-	NoLimit bool    `help:"Turn the publish limit off (default: on, and far above the rate)."`
-	Program string  `hidden:"" help:"Path of a built gateway."`
+	Shards   []int   `default:"1,3,6" placeholder:"N,…" help:"Numbers of shards, up to 64; 1 is a single server. Ratios refer to the first (default 1,3,6)."`
+	Share    float64 `default:"0.1" placeholder:"SHARE" help:"Share of one core for each Redis, from 0.01 to 1 (default 0.1)."`
+	Comments bool    `help:"Publish comments to five watchers, each with an e-mail: --users of them for each shard (default 200)."`
+	NoLimit  bool    `help:"Turn the publish limit off (default: on, and far above the rate)."`
+	Program  string  `hidden:"" help:"Path of a built gateway."`
 	loadFlags
 	outputFlags
 }
@@ -40,7 +41,13 @@ func (c shardsCmd) Run(ctx context.Context, line commandLine) error {
 	if valid := c.Share >= 0.01 && c.Share <= 1; !valid {
 		return fmt.Errorf("%w: --share must be from 0.01 to 1", errUsage)
 	}
-	c.loadFlags = c.withDefaults(shardsDefaults, 0)
+
+	defaults := shardsDefaults
+	if c.Comments {
+		defaults = scenario.Options{Users: 200, Publishers: 64}
+	}
+
+	c.loadFlags = c.withDefaults(defaults, 0)
 	if err := c.check(); err != nil {
 		return err
 	}
@@ -101,7 +108,16 @@ func (c shardsCmd) measurement(shards int) *measurement {
 	}
 	// Redis would log each script during which it was stopped as slow.
 	m.setup.RedisFlags = []string{"--slowlog-log-slower-than", "-1"}
+	if c.Comments { // with the default number of connections, a node would wait for them and not for Redis
+		m.setup.Mail = true
+		m.setup.Flags = append(m.setup.Flags, "--smtp-connections=100")
+	}
+
 	m.run = func(ctx context.Context, st *scenario.Env, o scenario.Options) (*measure.Run, error) {
+		if c.Comments {
+			return scenario.ThrottledComments(ctx, st, o, c.Share)
+		}
+
 		return keyed.Throttled(ctx, st, o, c.Share)
 	}
 	return m

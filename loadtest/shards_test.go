@@ -55,3 +55,15 @@ func TestShardsMeasuresAServerAndACluster(t *testing.T) {
 		}
 	}
 }
+
+// The exit code also shows that each watcher got one e-mail.
+func TestIntegrationShardsMeasuresComments(t *testing.T) {
+	program := builtGateway(t)
+	silence(t)
+
+	r := resultsOf(t, "shards", "--comments", "--program="+program, "--shards=2", "--runs=1", "--users=5", "--share=1")[0]
+
+	if rate, _ := r.Median(scenario.Rate); rate <= 0 {
+		t.Errorf("%v comments a second; notes: %q", rate, r.Notes())
+	}
+}

@@ -48,6 +48,7 @@ func (st *Env) send(ctx context.Context, connections int, requests [][]byte, ans
 		return err
 	}
 	defer caller.Close()
+	caller.SetTimeout(stalled)
 	a := caller.Do(ctx, clients.Work{
 		Count:   len(requests),
 		Request: func(dst []byte, i int, _ time.Duration) []byte { return append(dst, requests[i]...) },

@@ -26,6 +26,7 @@ const (
 const (
 	watchersPerThing = 5
 	commentsPerThing = 4
+	warmUpComments   = 20 // load the scripts on every shard
 
 	author      = 999_999 // watches every thing, and is left out of each comment
 	laterDigest = `{"after":"10m","unless":"read","via":["email"],"digest":"1h"}`
@@ -140,8 +141,7 @@ func (st *Env) fillWithComments(ctx context.Context, o Options, n int) (growth f
 		return nil, err
 	}
 
-	warmUp := min(o.Users, 20) // loads the scripts on every shard
-	if err := st.publishComments(ctx, o, 0, warmUp, laterDigest); err != nil {
+	if err := st.publishComments(ctx, o, 0, warmUpComments, laterDigest); err != nil {
 		return nil, err
 	}
 
@@ -156,13 +156,14 @@ func (st *Env) fillWithComments(ctx context.Context, o Options, n int) (growth f
 		return subtract(after, before), err
 	}
 
-	return growth, st.publishComments(ctx, o, warmUp, warmUp+n, laterDigest)
+	return growth, st.publishComments(ctx, o, warmUpComments, warmUpComments+n, laterDigest)
 }
 
 // IdleCommands is the metric of IdleWithFallbacks. It includes the commands that scripts call.
 const IdleCommands = "commands of an idle node"
 
-// IdleWithFallbacks counts a node's commands for Options.Duration, while comments wait for their e-mails.
+// IdleWithFallbacks counts a node's commands for Options.Duration, while fallbacks are pending in each of
+// the three lanes (internal/message/via).
 func IdleWithFallbacks(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 	if err := st.createThings(ctx, o); err != nil {
 		return nil, err
@@ -170,6 +171,13 @@ func IdleWithFallbacks(ctx context.Context, st *Env, o Options) (*measure.Run, e
 
 	if err := st.publishComments(ctx, o, 0, o.Users, laterDigest); err != nil {
 		return nil, err
+	}
+
+	for _, channel := range []string{"webpush", "mobile"} {
+		fallback := fmt.Sprintf(`"fallback":{"after":"10m","via":[%q]},`, channel)
+		if _, err := st.toEach(ctx, st.Server.NotifyWith(wire.Message(o.Message), fallback, false), 0, o.Users, 1); err != nil {
+			return nil, err
+		}
 	}
 
 	st.phase("idling", o.WarmUp+o.Duration)
