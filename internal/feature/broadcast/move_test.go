@@ -12,7 +12,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/broker"
-	"herald/hub"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
@@ -58,8 +57,7 @@ type mover struct {
 func newMover(t *testing.T, rdb *redis.ClusterClient, s *stall) mover {
 	const budget = time.Minute
 
-	h := hub.New(hub.Options{})
-	b := New(rdb, broker.New(rdb, broker.Options{Budget: budget}), h, nil, noNodes{}, Options{Budget: budget})
+	b := New(rdb, broker.New(rdb, broker.Options{Budget: budget}), nil, nil, noNodes{}, Options{Budget: budget})
 	m := mover{b, t, newID(), s}
 
 	at := b.common(m.id)
