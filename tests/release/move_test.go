@@ -77,6 +77,12 @@ func TestRetryAfterAMoveToAClusterPublishesNothing(t *testing.T) {
 				if got := storedFor(after); got != stored {
 					t.Errorf("after the retries:\n%s\nbefore the move:\n%s", got, stored)
 				}
+
+				// A Cluster chooses other shards for a user's entries in the queues.
+				expectOK(t, after.Backend("DELETE", "/users/ana", ""))
+				for _, primary := range cluster.Primaries {
+					expectNoScheduledIDs(t, primary.Client(), c.prefix)
+				}
 			})
 		}
 	})
@@ -146,5 +152,13 @@ func copyKeys(t *testing.T, fromURL string, to redis.Cmdable) {
 		if err := to.Restore(ctx, key, life, value).Err(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func expectNoScheduledIDs(t *testing.T, server redis.Cmdable, prefix string) {
+	t.Helper()
+
+	for _, key := range server.Keys(t.Context(), prefix+"schedule:*:due*").Val() {
+		t.Errorf("after the erasure, %s has %s", key, server.ZRange(t.Context(), key, 0, -1).Val())
 	}
 }

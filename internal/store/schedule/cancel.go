@@ -3,6 +3,9 @@ package schedule
 import (
 	"context"
 
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 )
 
@@ -38,11 +41,29 @@ func (s *Scheduler) Cancel(ctx context.Context, id string) error {
 	if n == 0 {
 		return ErrNotFound
 	}
-	for _, key := range s.dueKeys(s.shardOf(ctx, userID)) {
-		if removed, err := s.rdb.ZRem(ctx, key, id).Result(); removed > 0 || err != nil {
-			break // an id that stays is ignored when its time comes
-		}
-	}
+	s.removeID(ctx, userID, id)
 	s.counts.cancelled.Add(1)
 	return nil
+}
+
+// removeID removes a cancelled entry's id, which names its user, from the due zset. If that fails, the id is ignored
+// when its time comes.
+func (s *Scheduler) removeID(ctx context.Context, userID, id string) {
+	usual := s.shardOf(ctx, userID)
+	for _, key := range s.dueKeys(usual) {
+		if removed, err := s.rdb.ZRem(ctx, key, id).Result(); removed > 0 || err != nil {
+			return
+		}
+	}
+
+	// The entry may be from before a move to a Cluster, or of the user's slot.
+	var others []string
+	for _, shard := range due.PossibleShards(s.rdb, userID) {
+		if shard != usual {
+			keys := s.dueKeys(shard)
+			others = append(others, keys[:]...)
+		}
+	}
+
+	redisx.PipelineEach(ctx, s.rdb, others, func(p redis.Pipeliner, i int) { p.ZRem(ctx, others[i], id) })
 }
