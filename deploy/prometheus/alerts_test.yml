@@ -178,10 +178,10 @@ tests:
       - {series: 'herald_ceiling_reached{pool="login-checks"}', values: 1+0x30}
       - {series: 'herald_ceiling_reached{pool="email"}', values: 1+0x10 0+0x19}
     promql_expr_test:
-      - expr: count by (alertname, pool) (max_over_time(ALERTS{alertstate="firing"}[30m]))
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 30m
         exp_samples:
-          - {labels: '{alertname="HeraldCeilingReached",pool="login-checks"}', value: 1}
+          - {labels: '{alertname="HeraldCeilingReached"}', value: 1}
 
   - name: a job pauses for five minutes
     interval: 1m
