@@ -43,14 +43,15 @@ const (
 // loads are the connections of the nodes that take part, by name.
 type loads map[string]int
 
-func (l loads) mean() float64 {
-	total := 0
+func (l loads) total() (sum int) {
 	for _, n := range l {
-		total += n
+		sum += n
 	}
 
-	return float64(total) / float64(len(l))
+	return sum
 }
+
+func (l loads) mean() float64 { return float64(l.total()) / float64(len(l)) }
 
 // within reports whether every node is within a part of the tolerated distance from the mean.
 func (l loads) within(part float64) bool {
@@ -115,6 +116,7 @@ type plan struct {
 	calm int     // rounds for which the nodes have been even
 
 	receivers loads // the nodes that were below the mean when moving started, as the trial found them
+	clients   int   // of all nodes at the start of the trial, with those that were on their way
 	closed    int   // in the trial
 	settling  int   // rounds since the trial had enough closes
 	lastTrial result
@@ -162,12 +164,13 @@ func (p plan) next(l loads) (_ plan, closes int) {
 		p.gain = min(firstGain, p.intake/l.excess())
 		p.wait = 0
 		p.receivers = l.belowMean()
+		p.clients = 0
 		p = p.startTrial(l)
 	} else if float64(rise) < p.intake && p.closed > 0 && !p.paused() {
 		p.gain = min(p.gain*gainGrowth, maxGain)
 	}
 
-	if float64(p.closed) >= max(trialShare*l.mean(), minTrial) {
+	if p.settling > 0 || float64(p.closed) >= max(trialShare*l.mean(), minTrial) {
 		p = p.judgeTrial(l)
 	}
 
@@ -200,18 +203,22 @@ func (p plan) startTrial(l loads) plan {
 	}
 
 	p.receivers = receivers
+	p.clients = max(p.clients, l.total())
 	p.closed = 0
 	p.settling = 0
 
 	return p
 }
 
-// received returns how many connections the receivers have gained since the start of the trial. The counts of the
-// nodes that close would be no measure: they also fall while clients are on their way back to the same node.
+// received returns how many connections the receivers have gained since the start of the trial, beyond their share
+// of new clients. The counts of the nodes that close would be no measure: they also fall while clients are on their
+// way back to the same node.
 func (p plan) received(l loads) (total int) {
+	newPerNode := max(l.total()-p.clients, 0) / len(l)
+
 	for name, before := range p.receivers {
 		if now, ok := l[name]; ok {
-			total += now - before
+			total += now - before - newPerNode
 		}
 	}
 

@@ -289,3 +289,54 @@ func TestNewNodeEndsALongBackoff(t *testing.T) {
 		t.Errorf("connections %v", f.counts)
 	}
 }
+
+func TestAnyFourNodesBecomeEven(t *testing.T) {
+	for routing, route := range balancers {
+		for seed := range uint64(100) {
+			random := rand.New(rand.NewPCG(seed, 1))
+			counts := []int{random.IntN(2400), random.IntN(2400), random.IntN(2400), random.IntN(2400)}
+
+			f := newFleet(seed, route, counts)
+			f.run(2 * time.Minute)
+
+			if !f.even() {
+				t.Errorf("%s, seed %d: %v became %v", routing, seed, counts, f.counts)
+			}
+		}
+	}
+}
+
+// grow runs the fleet while each node gets a new client in every second.
+func (f *fleet) grow(d time.Duration) {
+	for range d / time.Second {
+		for i := range f.counts {
+			f.counts[i]++
+		}
+		f.run(time.Second)
+	}
+}
+
+func TestNewClientsDoNotHideAStickyBalancer(t *testing.T) {
+	counts := []int{3400, 1400, 1400, 1400}
+
+	steady := newFleet(1, sticky, counts)
+	steady.run(30 * time.Minute)
+
+	growing := newFleet(1, sticky, counts)
+	growing.grow(30 * time.Minute)
+
+	if growing.moved > 2*steady.moved || !growing.stalled() {
+		t.Errorf("%d moves, against %d without new clients; stalled: %t", growing.moved, steady.moved, growing.stalled())
+	}
+}
+
+func TestNodesBecomeEvenWhileNewClientsArrive(t *testing.T) {
+	for routing, route := range balancers {
+		f := newFleet(1, route, nodesOf(3, 800, 1))
+		f.grow(2 * time.Minute)
+
+		if !f.even() {
+			t.Errorf("%s: connections %v", routing, f.counts)
+		}
+	}
+}
