@@ -121,6 +121,16 @@ func TestRetryFailsWhileTheShardOfAnInheritedRecordIsDown(t *testing.T) {
 	}
 }
 
+func TestInheritedRecordIsFoundWhileAnotherShardIsDown(t *testing.T) {
+	t.Parallel()
+	m := newMovedCluster(t, Idempotency{Client: "c", Key: "k", Print: "p"})
+
+	other := (slices.Index(m.Primaries, m.Owner(m.key)) + 1) % len(m.Primaries)
+	m.Primaries[other].Kill()
+
+	m.watch(t)
+}
+
 func TestUniqueKeysAreBoundUntilInheritedRecordsHaveExpired(t *testing.T) {
 	t.Parallel()
 	idem := Idempotency{Client: "c", Key: "k", Print: "p", Unique: true}

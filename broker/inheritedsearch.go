@@ -20,8 +20,11 @@ const (
 )
 
 const (
-	searchStep  = 1000 // keys
-	searchRetry = 5 * time.Second
+	searchStep = 1000 // keys
+
+	// The pause after a search that has failed. It doubles, because each search reads the shards that are up.
+	firstSearchPause = 5 * time.Second
+	maxSearchPause   = 5 * time.Minute
 
 	// maxSearchSteps is the longest search that is repeated at every start. Repeating it also finds the records of a
 	// copy into a Cluster on which a gateway has been tried before.
@@ -39,14 +42,15 @@ func (b *Broker) WatchInherited() (run func(ctx context.Context)) {
 	b.inherited.Store(inheritedUnknown)
 
 	return func(ctx context.Context) {
-		for ctx.Err() == nil {
+		for pause := firstSearchPause; ctx.Err() == nil; {
 			isOver, err := b.searchInherited(ctx)
 			if isOver {
 				break
 			}
 			if err != nil {
 				b.o.Log.Debug("cannot search for the idempotency records of a single server", "error", err)
-				redisx.Sleep(ctx, searchRetry)
+				redisx.Sleep(ctx, pause)
+				pause = min(2*pause, maxSearchPause)
 			}
 		}
 
@@ -62,16 +66,16 @@ func (b *Broker) searchInherited(ctx context.Context) (isOver bool, _ error) {
 	within, cancel := b.budget(ctx)
 	defer cancel()
 
-	searched, err := b.rdb.Exists(within, searchedKey.Key(b.o.Keys)).Result()
-	if err != nil || searched > 0 {
-		return err == nil, err
+	if b.rdb.Exists(within, searchedKey.Key(b.o.Keys)).Val() > 0 {
+		return true, nil
 	}
 
 	steps := 0
 	found := false
 	pattern := recordKey.Key(b.o.Keys, "*", strings.Repeat("?", 2*sha256.Size))
 
-	err = janitor.Scan(ctx, b.rdb, pattern, janitor.Options{Step: searchStep, Budget: b.o.Budget}, func(keys []string) error {
+	// A record on any shard shows that the one which is down may have some too.
+	err := janitor.ScanReachable(ctx, b.rdb, pattern, janitor.Options{Step: searchStep, Budget: b.o.Budget}, func(keys []string) error {
 		steps++
 
 		life, err := b.longestInherited(ctx, keys)

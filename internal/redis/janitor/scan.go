@@ -1,6 +1,7 @@
 package janitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -18,6 +19,21 @@ func Scan(ctx context.Context, rdb redisx.Commands, pattern string, o Options, f
 	for i := 0; i < len(servers) && err == nil; i++ {
 		err = scanServer(ctx, servers[i], pattern, o, f)
 	}
+	return err
+}
+
+// ScanReachable is Scan that goes on after a primary has failed, and returns the first error.
+func ScanReachable(ctx context.Context, rdb redisx.Commands, pattern string, o Options, f func(keys []string) error) error {
+	o = o.withDefaults()
+
+	within, cancel := context.WithTimeout(ctx, o.Budget)
+	defer cancel()
+
+	servers, err := redisx.Primaries(within, rdb)
+	for _, server := range servers {
+		err = cmp.Or(err, scanServer(ctx, server, pattern, o, f))
+	}
+
 	return err
 }
 
