@@ -54,6 +54,8 @@ func TestIntegrationBroadcastsSpreadAfterAnUpdateAndGatherForARollback(t *testin
 		send(today, "wakes the node")
 		await.True(t, "the advice", func() bool { return strings.Contains(today.Log(), "gateway gather") })
 
+		succeed(t, old, "GET", "/broadcasts?state=all", "") // which unlists what it cannot find
+
 		if out := gather(t, s, todaysProgram); !strings.HasPrefix(out, "Gathered ") {
 			t.Errorf("gather says %q", out)
 		}

@@ -43,7 +43,7 @@ var (
 		Doc: "broadcasts that have an `except`, by the expiry of their record (ms)",
 	})
 	_ = family.Declare(family.Family{
-		Name: "broadcast:{jobs}:leaving", Type: family.ZSet, Ends: family.WhenEmpty,
+		Name: "broadcast:{jobs}:leaving", Type: family.ZSet, Ends: family.WithLog,
 		Doc: "on a Cluster, finished broadcasts by when they may move to their own slot (ms)",
 	})
 	_ = family.Declare(family.Family{

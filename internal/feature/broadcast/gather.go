@@ -21,30 +21,43 @@ func (b *Broadcasts) Gather(ctx context.Context) (moved int, _ error) {
 		return 0, err
 	}
 
-	pattern := ownFamily.Key(b.o.Keys, "*", "*")
-	o := janitor.Options{Budget: b.o.Budget, Pause: scanPause}
+	// The later passes copy again, in case a shard has crashed meanwhile. A scan can miss a key whose slot is moving, so
+	// the last one must find nothing.
+	moved, err := b.eachSpread(ctx, b.copyBack)
+	if moved > 0 && err == nil {
+		redisx.Sleep(ctx, copySettles)
+	}
 
-	// A scan can miss a key whose slot is moving, so the last one must find nothing.
-	for found := true; found; {
-		found = false
-
-		err := janitor.Scan(ctx, b.rdb, pattern, o, func(keys []string) error {
-			ids, records := b.idsInOwnSlots(keys)
-			found = found || len(ids) > 0
-
-			if err := moveEach(ctx, ids, b.moveBack); err != nil {
-				return err
-			}
-			moved += records
-
-			return nil
-		})
-		if err != nil {
-			return moved, redisx.Unavailable("gather broadcasts", err)
-		}
+	for left := 1; left > 0 && err == nil; {
+		left, err = b.eachSpread(ctx, b.moveBack)
+	}
+	if err != nil {
+		return 0, redisx.Unavailable("gather broadcasts", err)
 	}
 
 	return moved, nil
+}
+
+// eachSpread calls f for the broadcasts that have keys in their own slots, and returns about how many records it has
+// found.
+func (b *Broadcasts) eachSpread(ctx context.Context, f func(ctx context.Context, id string) error) (found int, _ error) {
+	o := janitor.Options{Budget: b.o.Budget, Pause: scanPause}
+
+	err := janitor.Scan(ctx, b.rdb, ownFamily.Key(b.o.Keys, "*", "*"), o, func(keys []string) error {
+		ids, records := b.idsInOwnSlots(keys)
+		if len(ids) == 0 {
+			return nil
+		}
+		found += records
+
+		if err := moveEach(ctx, ids, f); err != nil {
+			return err
+		}
+
+		return b.listFinished(ctx, ids) // a node of 0.8.0 unlists those that it cannot find
+	})
+
+	return found, err
 }
 
 func (b *Broadcasts) holdMoves(ctx context.Context) error {
@@ -79,23 +92,29 @@ func (b *Broadcasts) idsInOwnSlots(keys []string) (ids []string, records int) {
 	return slices.Compact(ids), records
 }
 
-// moveBack moves a broadcast from its own slot to the common one.
-func (b *Broadcasts) moveBack(ctx context.Context, id string) error {
-	t := transfer{from: b.own(id), to: b.common(id), keepsRecord: true}
+// copyBack copies a broadcast from its own slot to the common one.
+func (b *Broadcasts) copyBack(ctx context.Context, id string) error {
+	for {
+		_, err := b.transfer(ctx, transfer{from: b.own(id), to: b.common(id), keepsRecord: true})
+		if !errors.Is(err, errOvertaken) {
+			return err
+		}
+	}
+}
 
-	_, err := b.transfer(ctx, t)
-	for errors.Is(err, errOvertaken) {
-		_, err = b.transfer(ctx, t)
-	}
-	if err != nil {
+// moveBack is copyBack that then deletes the broadcast from its own slot.
+func (b *Broadcasts) moveBack(ctx context.Context, id string) error {
+	if err := b.copyBack(ctx, id); err != nil {
 		return err
 	}
-	if err := b.awaitReplicasOf(ctx, t.to); err != nil {
+	if err := b.broker.AwaitReplicas(ctx, Slot()); err != nil {
 		return err
 	}
+
+	from := b.own(id)
 
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
-	return b.rdb.Del(ctx, t.from.record(), t.from.pages(), t.from.moving()).Err()
+	return b.rdb.Del(ctx, from.record(), from.pages(), from.moving()).Err()
 }

@@ -346,7 +346,7 @@ func (j *job) fixPage(ctx context.Context) error {
 	if r.delivered <= fewUsers {
 		most = fewUsers
 	}
-	pages, err := j.b.readPages(ctx, j.id, &redis.ZRangeBy{Min: from, Max: "+", Count: most})
+	pages, err := j.b.readPages(ctx, r, &redis.ZRangeBy{Min: from, Max: "+", Count: most})
 	if err != nil {
 		return err
 	}

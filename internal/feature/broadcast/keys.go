@@ -46,7 +46,7 @@ func (b *Broadcasts) exceptingKey() string { return b.jobKey("excepting") }
 func (b *Broadcasts) finishedKey() string { return b.jobKey("finished") }
 
 // leavingKey: zset; id of a finished broadcast → when a node may move it out of the common slot, Unix ms. Exists on a
-// Redis Cluster while there are such broadcasts.
+// Redis Cluster while there are such broadcasts, and at most as long as the last of them.
 func (b *Broadcasts) leavingKey() string { return b.jobKey("leaving") }
 
 // gatheredKey: string; while it exists, no broadcast leaves the common slot. Lives for GatherHold.

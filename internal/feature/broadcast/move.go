@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,8 +16,14 @@ import (
 // therefore leaves a token at the destination, and it writes only while that is still there. The token is removed by
 // whatever could make the read out of date: a copy that completes, an erasure, and the deletion of that place.
 
-// movingLife is how long a copy may take for one step.
-const movingLife = time.Minute
+const (
+	// movingLife is how long a copy may take for one step.
+	movingLife = time.Minute
+
+	// copySettles is how long after a copy its original stays. By then Redis has synced and replicated it, so a crash of
+	// one shard does not lose what another had stored for days.
+	copySettles = 2500 * time.Millisecond
+)
 
 var errOvertaken = errors.New("the broadcast has changed during its move")
 
@@ -40,38 +46,28 @@ type portion struct {
 // lastUser returns the highest id in the pages.
 func (p *portion) lastUser() string { return p.pages[strings.LastIndexAny(p.pages, "\n\v")+1:] }
 
-func (p *portion) revision() string {
-	for pair := range slices.Chunk(p.fields, 2) {
-		if pair[0] == "rev" {
-			return pair[1]
-		}
-	}
-
-	return ""
-}
-
-// transfer returns the revision that it has copied, or "" if the source has no finished broadcast. It fails with
-// errOvertaken or redisx.ErrUnavailable, and is safe to retry.
-func (b *Broadcasts) transfer(ctx context.Context, t transfer) (rev string, _ error) {
+// transfer reports false if the source has no finished broadcast. It fails with errOvertaken or
+// redisx.ErrUnavailable, and is safe to retry.
+func (b *Broadcasts) transfer(ctx context.Context, t transfer) (copied bool, _ error) {
 	token, err := b.runScript(ctx, moveBeginScript, []string{t.to.moving()}, rand.Text(), movingLife.Milliseconds())
 	if err != nil {
-		return "", err
+		return false, err
 	}
 
 	for after := ""; ; {
 		p, err := b.readPortion(ctx, t.from, after)
 		if err != nil || p == nil {
-			return "", err
+			return false, err
 		}
 		if t.recordOnly {
 			p.pages, p.more = "", false
 		}
 
 		if err := b.writePortion(ctx, t, token[2], after, p); err != nil {
-			return "", err
+			return false, err
 		}
 		if !p.more {
-			return p.revision(), nil
+			return true, nil
 		}
 
 		after = p.lastUser()
@@ -135,21 +131,39 @@ func (b *Broadcasts) awaitReplicasOf(ctx context.Context, p place) error {
 	return b.broker.AwaitReplicas(ctx, redisx.SlotRange{First: slot, Last: slot})
 }
 
-// moveOut moves a broadcast to its own slot if it is finished. Unless it must be tried again, it leaves leavingKey.
-func (b *Broadcasts) moveOut(ctx context.Context, id string) error {
+// moveOut takes a broadcast of leavingKey one step towards its own slot. The first step copies it, and reports that.
+// The second deletes the original if the copy is still there, and must wait for copySettles.
+func (b *Broadcasts) moveOut(ctx context.Context, id string) (copied bool, _ error) {
 	from, to := b.common(id), b.own(id)
 
-	rev, err := b.transfer(ctx, transfer{from: from, to: to})
+	copies, err := b.readAt(ctx, b.own, []string{"v", "mode", "rev"}, []string{id})
 	if err != nil {
-		return err
-	}
-	if err := b.awaitReplicasOf(ctx, to); err != nil {
-		return err
+		return false, err
 	}
 
-	_, _, err = b.eval(ctx, moveEndScript, append(from.keys(), b.leavingKey(), b.gatheredKey()), id, rev)
+	if len(copies) > 0 {
+		if err := b.awaitReplicasOf(ctx, to); err != nil {
+			return false, err
+		}
 
-	return err
+		if left, err := b.endMove(ctx, id, strconv.FormatInt(copies[0].rev, 10)); left || err != nil {
+			return false, err
+		}
+	}
+
+	copied, err = b.transfer(ctx, transfer{from: from, to: to})
+	if !copied && err == nil {
+		_, err = b.endMove(ctx, id, "")
+	}
+
+	return copied, err
+}
+
+// endMove runs moveend.lua.
+func (b *Broadcasts) endMove(ctx context.Context, id, rev string) (left bool, _ error) {
+	verdict, _, err := b.eval(ctx, moveEndScript, append(b.common(id).keys(), b.leavingKey(), b.gatheredKey()), id, rev)
+
+	return verdict == "left", err
 }
 
 // bringBack copies a broadcast's record to the common slot, for an edit or a recall. It fails with ErrNotFound or
@@ -163,7 +177,7 @@ func (b *Broadcasts) bringBack(ctx context.Context, id string) error {
 	}
 
 	// A change that starts no job would leave it there.
-	if err := b.planMoves(ctx, []string{id}, b.now()+moveLease.Milliseconds()); err != nil {
+	if err := b.planMoves(ctx, []string{id}, b.now()+moveLease.Milliseconds(), false); err != nil {
 		return err
 	}
 

@@ -85,7 +85,13 @@ func (m mover) must(err error) {
 	}
 }
 
-func (m mover) leave() { m.must(m.moveOut(m.t.Context(), m.id)) }
+// leave takes both steps of a move.
+func (m mover) leave() {
+	for range 2 {
+		_, err := m.moveOut(m.t.Context(), m.id)
+		m.must(err)
+	}
+}
 
 // recall also does what the job's last step would.
 func (m mover) recall() {
@@ -96,9 +102,10 @@ func (m mover) recall() {
 
 func (m mover) erase() { m.must(m.Erase(m.t.Context(), "ana")) }
 
+// gather is Gather for this broadcast alone.
 func (m mover) gather() {
-	_, err := m.Gather(m.t.Context())
-	m.must(err)
+	m.must(m.holdMoves(m.t.Context()))
+	m.must(m.moveBack(m.t.Context(), m.id))
 	m.t.Cleanup(func() { m.rdb.Del(context.Background(), m.gatheredKey()) })
 }
 
@@ -184,5 +191,22 @@ func TestANodeThatStallsDuringAMoveUndoesNothing(t *testing.T) {
 
 			t.Run(name+" before "+stepName, func(t *testing.T) { play(newMover(t, rdb, s), step) })
 		}
+	}
+}
+
+func TestACopyThatItsShardHasLostIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	m := newMover(t, redistest.StartCluster(t, 3, false).Client(), nil)
+	own := m.own(m.id)
+
+	_, err := m.moveOut(t.Context(), m.id)
+	m.must(err)
+	m.rdb.Del(t.Context(), own.record(), own.pages())
+
+	m.leave()
+	m.expect(Done, "ana", "bo")
+
+	if m.rdb.Exists(t.Context(), m.common(m.id).record()).Val() != 0 {
+		t.Error("it is still in the common slot")
 	}
 }

@@ -2,7 +2,7 @@
 --
 -- KEYS  1 to 4 place.keys, 5 leaving, 6 gathered
 -- ARGV  1 its id
---       2 the revision that was copied, or '' if there was nothing to copy
+--       2 the revision of the copy, or '' if there is none
 -- Returns 'left', or 'stays' if it is still to be moved.
 
 --#include clock.lua movable.lua

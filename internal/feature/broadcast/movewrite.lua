@@ -45,7 +45,7 @@ end
 
 if not keepsRecord or redis.call('HEXISTS', record, 'mode') == 0 then
   redis.call('DEL', record)
-  redis.call('HSET', record, unpack(ARGV, 9))
+  redis.call('HSET', record, 'moved', '1', unpack(ARGV, 9))
   renew(record)
 end
 redis.call('DEL', moving)

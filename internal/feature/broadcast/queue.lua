@@ -117,6 +117,7 @@ local function finish(j)
   if CLUSTER then
     local leaving = KEYS[9]
     redis.call('ZADD', leaving, digits(now), id)
+    redis.call('PEXPIRE', leaving, longerLife(leaving, KEEP))
   end
   if SINGLE then -- on a Cluster a missing record may have moved, so only listings unlist it
     unlistExpired()

@@ -45,6 +45,7 @@ type record struct {
 	rev             int64 // 1, and one more for each edit or recall after it has begun
 	recalled        bool
 	onlyEvent       bool // the recall leaves the other events of a group
+	moved           bool // its pages may be outside the common slot
 
 	// Written by the node that has the lease.
 	cursor  string // the last member that a page has had
@@ -82,6 +83,7 @@ func parseRecord(id string, fields map[string]string) (*record, error) {
 		rev: number("rev"), recalled: fields["recalled"] != "", cursor: fields["cursor"], page: fields["page"], sent: fields["sent"] != "",
 		applied: number("applied"), fixing: number("fixing"), fixed: fields["fixed"], paused: fields["paused"], members: number("members"),
 		onlyEvent: fields["only"] != "", largest: number("largest"), tally: tally{number("delivered"), number("skipped"), number("failed")},
+		moved: fields["moved"] != "",
 	}
 	r.audience.Topics, r.draft.Message = split(fields["topics"]), []byte(fields["message"])
 	if fields["draft"] == "" {
@@ -176,10 +178,15 @@ func (b *Broadcasts) readAt(ctx context.Context, at func(id string) place, names
 }
 
 // readPages returns some of a broadcast's pages.
-func (b *Broadcasts) readPages(ctx context.Context, id string, bounds *redis.ZRangeBy) ([]string, error) {
-	for _, at := range b.places() {
+func (b *Broadcasts) readPages(ctx context.Context, r *record, bounds *redis.ZRangeBy) ([]string, error) {
+	places := b.places()
+	if !r.moved {
+		places = places[:1]
+	}
+
+	for _, at := range places {
 		within, cancel := b.budget(ctx)
-		pages, err := b.rdb.ZRangeByLex(within, at(id).pages(), bounds).Result()
+		pages, err := b.rdb.ZRangeByLex(within, at(r.id).pages(), bounds).Result()
 		cancel()
 
 		if err != nil {

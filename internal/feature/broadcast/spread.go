@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
+	"herald/internal/base/recent"
 	"herald/internal/redis/redisx"
 )
 
@@ -31,6 +33,9 @@ const (
 	movesPerClaim   = 256
 	concurrentMoves = 16
 
+	// shardPause is for how long nothing is moved to a shard after a failure there.
+	shardPause = 5 * time.Second
+
 	scanPause = 2 * time.Millisecond
 )
 
@@ -38,25 +43,36 @@ const (
 type spreader struct {
 	b       *Broadcasts
 	scan    jobScan
-	allowed bool // at the last check
+	allowed bool      // at the last check
+	next    time.Time // when to look, unless a job ends
+	settles time.Time // when the last copy's original can be deleted
+
+	failing recent.Map[string, bool] // shards
 }
 
 // spreadFinished moves finished broadcasts until ctx ends.
 func (b *Broadcasts) spreadFinished(ctx context.Context) {
-	s := spreader{b: b}
+	s := &spreader{b: b}
+	s.failing.Life = shardPause
 
-	var last time.Time
 	for !b.broker.Single() && redisx.Sleep(ctx, spreadEvery) {
-		if !b.stepped.Swap(false) && time.Since(last) < spreadIdle {
+		now := time.Now()
+		if !b.stepped.Swap(false) && now.Before(s.next) {
 			continue
 		}
-		last = time.Now()
 
 		if err := s.spread(ctx); err != nil {
-			b.warn(ctx, "finished broadcasts stay on one shard; trying again", err)
+			b.warn(ctx, spreadWarning, err)
+		}
+
+		s.next = now
+		if now.After(s.settles) {
+			s.next = now.Add(spreadIdle)
 		}
 	}
 }
+
+const spreadWarning = "finished broadcasts stay on one shard; trying again"
 
 // spread moves what is due, and what the rest of the scan finds.
 func (s *spreader) spread(ctx context.Context) error {
@@ -65,7 +81,7 @@ func (s *spreader) spread(ctx context.Context) error {
 			return err
 		}
 
-		more, err := s.b.moveDue(ctx)
+		more, err := s.moveDue(ctx)
 		if err != nil {
 			return err
 		}
@@ -98,7 +114,7 @@ func (s *spreader) checkAllowed(ctx context.Context) error {
 	}
 	if s.allowed && !updated && gathered == 0 {
 		b.o.Log.Warn("a node of an older release has started, and cannot find, edit or recall finished broadcasts: " +
-			`stop it, or run "gateway gather" with this release`)
+			`run "gateway gather" with this release`)
 	}
 
 	s.allowed = updated && gathered == 0
@@ -116,7 +132,7 @@ func (s *spreader) scanOn(ctx context.Context) (found bool, _ error) {
 			found = true
 			_ = s.b.listFinished(ctx, ids) // adopt will not find them later; a full Redis must not stop the moves
 
-			return s.b.planMoves(ctx, ids, 0)
+			return s.b.planMoves(ctx, ids, 0, false)
 		})
 		if err != nil {
 			return false, redisx.Unavailable("find finished broadcasts", err)
@@ -126,8 +142,9 @@ func (s *spreader) scanOn(ctx context.Context) (found bool, _ error) {
 	return found, nil
 }
 
-// planMoves adds broadcasts to leavingKey, from a time in Unix ms. It works in a full Redis.
-func (b *Broadcasts) planMoves(ctx context.Context, ids []string, at int64) error {
+// planMoves adds broadcasts to leavingKey, for a time in Unix ms. With replace it also changes the time of those that
+// are there. It works in a full Redis.
+func (b *Broadcasts) planMoves(ctx context.Context, ids []string, at int64, replace bool) error {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
@@ -136,27 +153,74 @@ func (b *Broadcasts) planMoves(ctx context.Context, ids []string, at int64) erro
 		members[i] = redis.Z{Score: float64(at), Member: id}
 	}
 
-	if err := redisx.Insist(ctx, b.rdb, b.rdb.ZAddNX(ctx, b.leavingKey(), members...)); err != nil {
+	cmds, _ := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // Insist returns the first error
+		p.ZAddArgs(ctx, b.leavingKey(), redis.ZAddArgs{NX: !replace, Members: members})
+		redisx.Renew(ctx, p, b.leavingKey(), b.retention()+time.Hour)
+		return nil
+	})
+	if err := redisx.Insist(ctx, b.rdb, cmds...); err != nil {
 		return redisx.Unavailable("spread broadcasts", err)
 	}
 
 	return nil
 }
 
-// moveDue moves some broadcasts of leavingKey, and reports whether more are due. One that fails holds up no other.
-func (b *Broadcasts) moveDue(ctx context.Context) (more bool, _ error) {
+// moveDue works on some broadcasts of leavingKey, and reports whether more are due. Those that fail keep their lease.
+func (s *spreader) moveDue(ctx context.Context) (more bool, _ error) {
+	b := s.b
+
 	_, reply, err := b.eval(ctx, claimScript, []string{b.leavingKey()}, movesPerClaim, moveLease.Milliseconds())
 	if err != nil {
 		return false, err
 	}
-
 	ids := reply[1:]
-	err = b.Yielding(ctx, func() error { return moveEach(ctx, ids, b.moveOut) })
-	if err != nil && !errors.Is(err, errOvertaken) {
-		b.warn(ctx, "finished broadcasts stay on one shard; trying again", err)
+
+	var mu sync.Mutex
+	var copied []string // guarded by mu
+
+	err = b.Yielding(ctx, func() error {
+		return moveEach(ctx, ids, func(ctx context.Context, id string) error {
+			isCopied, err := s.moveUnlessFailing(ctx, id)
+			if isCopied {
+				mu.Lock()
+				defer mu.Unlock()
+
+				copied = append(copied, id)
+			}
+
+			return err
+		})
+	})
+	if err != nil {
+		b.warn(ctx, spreadWarning, err)
+	}
+
+	if len(copied) > 0 {
+		if err := b.planMoves(ctx, copied, b.now()+copySettles.Milliseconds(), true); err != nil {
+			return false, err
+		}
+		s.settles = time.Now().Add(copySettles + spreadEvery)
 	}
 
 	return len(ids) == movesPerClaim, nil
+}
+
+// moveUnlessFailing is moveOut that keeps a shard which does not respond from holding up the moves to the others.
+func (s *spreader) moveUnlessFailing(ctx context.Context, id string) (copied bool, _ error) {
+	shard := redisx.Shard(ctx, s.b.rdb, s.b.own(id).record())
+	if _, isFailing := s.failing.Get(shard); isFailing {
+		return false, nil
+	}
+
+	copied, err := s.b.moveOut(ctx, id)
+	if errors.Is(err, errOvertaken) {
+		return false, nil
+	}
+	if err != nil && !redisx.Rejected(err) {
+		s.failing.Set(shard, true)
+	}
+
+	return copied, err
 }
 
 // moveEach calls move for all ids, and returns the first error.
