@@ -3,7 +3,6 @@ package fallback
 import (
 	"context"
 
-	"herald/internal/base/ceiling"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/verdict"
@@ -20,8 +19,9 @@ func (f *Fallback) Reports() map[string]delivery.Report {
 	return reports
 }
 
-// Pools returns the slots of each of this node's channels. A queued channel has its own.
-func (f *Fallback) Pools() (pools []ceiling.Pool) {
+// Pools returns the slots of each of this node's channels. A queued channel has its own. The values are
+// for the gateway's dashboard, and their type is not part of the API.
+func (f *Fallback) Pools() (pools []any) {
 	for _, ch := range f.channels {
 		if ch.here && !ch.Queued {
 			pools = append(pools, ch.queue.Pool())

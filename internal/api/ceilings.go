@@ -14,7 +14,8 @@ var metricCeiling = module.NewMetric("ceiling_reached",
 // Ceilings shows which pools hold this node back.
 func Ceilings(w *ceiling.Watcher) module.Module {
 	return module.Module{
-		Run: w.Run,
+		Ceilings: w.Reached,
+		Run:      w.Run,
 		Health: func(fields map[string]any) {
 			if reached := w.Reached(); len(reached) > 0 {
 				fields["ceilings"] = reached

@@ -61,7 +61,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	m.Routes = append(m.Routes, api.Resend(g.fallback))
 
 	for _, pool := range g.fallback.Pools() {
-		m.Pools = append(m.Pools, describeChannel(g.cfg, pool))
+		m.Pools = append(m.Pools, describeChannel(g.cfg, pool.(ceiling.Pool)))
 	}
 
 	return m, nil

@@ -41,7 +41,6 @@ import (
 	"herald/hub"
 	"herald/internal/api"
 	"herald/internal/api/module"
-	"herald/internal/base/ceiling"
 	"herald/internal/base/histogram"
 	"herald/internal/base/recent"
 	"herald/internal/feature/broadcast"
@@ -106,8 +105,7 @@ type Deps struct {
 	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
-	SendingPaused func() bool              // reports the pause of all nodes; optional
-	Ceilings      func() []ceiling.Ceiling // that this node has reached; optional
+	SendingPaused func() bool // reports the pause of all nodes; optional
 
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
 	Handle func(module.Route, module.Request) (any, error)

@@ -56,8 +56,10 @@ func (a *Admin) figures() figures {
 		st := l.Stats()
 		f.Published = st.Allowed + st.FailedOpen
 	}
-	if a.Ceilings != nil {
-		f.Ceilings = a.Ceilings()
+	for _, m := range a.Modules {
+		if m.Ceilings != nil {
+			f.Ceilings = append(f.Ceilings, m.Ceilings()...)
+		}
 	}
 	if code, detail := a.Server.Readiness(); code != "" {
 		f.Status, f.Detail = code, detail
