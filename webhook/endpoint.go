@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"herald/internal/base/ceiling"
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
@@ -132,8 +131,9 @@ func (s *Sender) Waiting(ctx context.Context) (int64, error) {
 	return events + resends, err
 }
 
-// Pool describes the slots in which this node sends events.
-func (s *Sender) Pool() ceiling.Pool {
+// Pool describes the slots in which this node sends events. The value is for the gateway's dashboard, and its type is
+// not part of the API.
+func (s *Sender) Pool() any {
 	pool := s.outbox.Pool()
 	pool.Problem = "Webhooks are queued"
 	pool.Work = "webhooks"

@@ -20,7 +20,7 @@ func Webhooks(s *webhook.Sender) module.Module {
 		return module.Module{}
 	}
 	return module.Module{
-		Send: s.Run, Wake: s.Look, Pools: []ceiling.Pool{s.Pool()},
+		Send: s.Run, Wake: s.Look, Pools: []ceiling.Pool{s.Pool().(ceiling.Pool)},
 		Erase:  s.Forget, // after the log, when not even a running fallback can store another event
 		Health: func(fields map[string]any) { fields["webhook"] = webhookHealth(s) },
 		Metrics: func(m module.Metrics) {
