@@ -115,6 +115,14 @@ func idleWithFallbacks(shards int) spec {
 	return spec{run: scenario.IdleWithFallbacks, setup: setup, defaults: defaults, runs: 1}
 }
 
+// costOnCluster returns the spec that measures a cost for "plan".
+func costOnCluster(run func(context.Context, *scenario.Env, scenario.Options) (*measure.Run, error), setup target.Setup) spec {
+	setup.Shards = cluster.Shards
+	setup.Flags = slices.Concat(patient.Flags, []string{"--routing=user"})
+
+	return spec{run: run, setup: setup, defaults: scenario.Options{Users: 1000, Members: 3000, Publishers: 16}}
+}
+
 const defaultEmailRate = "--email-rate=50/s"
 
 var (
@@ -178,6 +186,9 @@ var loads = []load{
 	{"comment-memory", "how many servers' worth of comments six shards hold, --duration after the last", commentMemory()},
 	{"idle-fallbacks", "commands a second of an idle node, while fallbacks are pending for e-mail, Web Push and phones", idleWithFallbacks(0)},
 	{"idle-cluster", "the same on six shards", idleWithFallbacks(6)},
+	{"cost-comment", "CPU of a comment on three shards, and how much of it is in one slot", costOnCluster(scenario.CommentCost, target.Setup{Mail: true})},
+	{"cost-email", "the same for each e-mail to 3,000 --members", costOnCluster(scenario.EmailCost, target.Setup{Mail: true})},
+	{"cost-login", "CPU of asking the app again about the login of one of 1,000 --users", costOnCluster(scenario.LoginCost, target.Setup{Login: true})},
 	{"count-normal", "Redis's instructions in normal use, one publish at a time, under callgrind", instructions(scenario.NormalUse.Instructions, 32, 1, target.Setup{Nodes: 2})},
 	{"count-keyed", "the same for keyed publishes", instructions(keyed.Instructions, 32, 1, target.Setup{})},
 	{"count-things", "count-keyed about things that have five watchers and five events", instructions(scenario.Traffic{Keyed: true, Things: true}.Instructions, 30, 1, target.Setup{})},

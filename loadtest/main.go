@@ -93,10 +93,12 @@
 //     data
 //   - go test -v -timeout 2h -run MeasureDigestRush ./tests/things -measure: how many of 100,000 -digests at 09:00
 //     overtake an urgent e-mail
+//   - make fleet: a rolling restart of eight nodes with 100,000 connections, beside loadtest plan
 //   - make bench, make attack: micro-benchmarks; a bystander's latency during attacks
 //
 // loadtest plan takes its CPU times from loadtest/capacity/costs.json. They were measured on a single Redis at
-// 2,500 messages a second, so at higher rates they are an upper bound.
+// 2,500 messages a second, so at higher rates they are an upper bound. The figures of loadtest shards and of the loads
+// cost-comment, cost-email and cost-login are copied there by hand.
 package main
 
 import (
@@ -129,7 +131,7 @@ type cli struct {
 	Pair     pairCmd     `cmd:"" help:"Two gateway programs under the same loads, in alternating rounds: a Markdown table with ratios."`
 	Nodes    nodesCmd    `cmd:"" help:"One to eight gateways on one Redis, with each HERALD_ROUTING: what a message in normal use and a connect cost all of them."`
 	Shards   shardsCmd   `cmd:"" help:"Keyed publishes from 256 publishers on one Redis, three shards and six, each held to a tenth of a core: how the rate grows."`
-	Plan     planCmd     `cmd:"" help:"Estimate how many gateways and Redis servers a load needs, from stored measurements."`
+	Plan     planCmd     `cmd:"" help:"Estimate how many gateways and Redis servers a load needs, and which limit it meets first, from stored measurements."`
 }
 
 // Exit codes.

@@ -63,6 +63,11 @@ func TestBadLoad(t *testing.T) {
 	for name, change := range map[string]func(*Load){
 		"--users": func(l *Load) { l.Users = 0 }, "--message": func(l *Load) { l.Message = 0 }, "--busy": func(l *Load) { l.Busy = 1.5 },
 		"--publishes": func(l *Load) { l.Publishes = math.NaN() }, "--idempotency-ttl": func(l *Load) { l.IdempotencyTTL = 9999 * time.Hour },
+		"--shard-memory": func(l *Load) { l.ShardMemory = -1 },
+		"--stored":       func(l *Load) { l.Stored = -2 },
+		"--login":        func(l *Load) { l.Login = -time.Second },
+		"--auth-ttl":     func(l *Load) { l.Login = time.Second },
+		"--emails":       func(l *Load) { l.Emails = math.Inf(1) },
 	} {
 		bad := good
 		change(&bad)

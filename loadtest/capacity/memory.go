@@ -19,16 +19,22 @@ const measuredMessage = 200
 // inbox returns the memory of one user's notifications. It interpolates between the measured sizes,
 // because the first notification costs much more than the following ones.
 func (c Costs) inbox(l Load) float64 {
-	stored, size, further := 0, 0.0, c.RedisMessage
+	var count, size float64
+	stored := l.stored()
+	further := c.RedisMessage
+
 	for _, in := range c.Inboxes {
 		next := in.Plain + l.Acked*(in.Normal-in.Plain)
-		further = (next - size) / float64(in.Stored-stored)
-		if in.Stored >= l.Stored {
+		further = (next - size) / (float64(in.Stored) - count)
+		if float64(in.Stored) >= stored {
 			break
 		}
-		stored, size = in.Stored, next
+
+		count = float64(in.Stored)
+		size = next
 	}
-	return size + float64(l.Stored-stored)*further + float64(l.Stored*(l.Message-measuredMessage))
+
+	return size + (stored-count)*further + stored*float64(l.Message-measuredMessage)
 }
 
 // week is how long an e-mail's bounce note stays.
@@ -36,7 +42,7 @@ const week = 7 * 24 * time.Hour
 
 // features returns what things, groups and e-mails add to one user's notifications.
 func features(l Load) float64 {
-	stored := float64(l.Stored)
+	stored := l.stored()
 	emails := l.Emailed * stored
 	email := footprint.MixedEmail(emails, l.Grouped)
 	notes := emails * float64(week) / float64(max(week, l.Retention))
@@ -61,8 +67,9 @@ func (c Costs) addRedisMemory(n *Need, l Load, r Routing) {
 	}
 
 	n.RedisUsers = float64(l.Users) * (c.RedisUser + r.RedisSubscription)
+	n.RedisProfiles = float64(l.Users+l.Offline) * c.Profile
 	n.RedisInboxes = float64(l.Users+l.Offline) * (c.inbox(l) + features(l))
-	n.RedisRecords = l.Publishes * l.Keyed * l.IdempotencyTTL.Seconds() * record
+	n.RedisRecords = l.requests() * l.Keyed * l.IdempotencyTTL.Seconds() * record
 	n.RedisJobs = jobs(l)
-	n.RedisRAM = n.RedisUsers + n.RedisInboxes + n.RedisRecords + n.RedisJobs
+	n.RedisRAM = n.RedisUsers + n.RedisProfiles + n.RedisInboxes + n.RedisRecords + n.RedisJobs
 }

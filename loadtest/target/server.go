@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"herald/loadtest/measure"
@@ -24,12 +25,13 @@ type Server struct {
 	Admin        string // URL of the admin listener; "" if unknown
 	Redis        string // host:port; "" if unknown
 	Processes    measure.Processes
-	DeliveryNode *Server     // a second node on the same Redis, for the sockets; nil: none
-	Nodes        []string    // host:port of all nodes that share the load, Addr first; nil: only Addr
-	TLS          *tls.Config // of clients; nil: no TLS
-	Disk         *Disk       // nil without Setup.Data
-	Mailbox      *Mailbox    // nil without Setup.Mail
-	Relay        *Relay      // nil without Setup.Relay
+	DeliveryNode *Server      // a second node on the same Redis, for the sockets; nil: none
+	Nodes        []string     // host:port of all nodes that share the load, Addr first; nil: only Addr
+	TLS          *tls.Config  // of clients; nil: no TLS
+	Disk         *Disk        // nil without Setup.Data
+	Mailbox      *Mailbox     // nil without Setup.Mail
+	Logins       atomic.Int64 // requests to the app of Setup.Login
+	Relay        *Relay       // nil without Setup.Relay
 
 	others []*Server // the other nodes that share the load
 	shards []string  // host:port of the primaries of a Redis Cluster

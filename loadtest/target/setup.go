@@ -35,6 +35,7 @@ type Setup struct {
 	RequestLog bool     // the gateways log each request to a file
 	Callgrind  bool     // each redis-server runs under callgrind, for Server.CountSteps
 	Mail       bool     // the gateways send e-mail, to a server in this process that discards it
+	Login      bool     // sockets log in with an app in this process, which the gateways ask every second
 	Relay      bool     // the gateways reach Redis through Server.Relay
 	Flags      []string // are added to the gateways' flags, and override them
 	RedisFlags []string // are added to those of each redis-server
@@ -145,6 +146,13 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 			return nil, err
 		}
 		flags = append(flags, mailFlags...)
+	}
+	if u.Login {
+		loginFlags, err := s.startLoginRoute()
+		if err != nil {
+			return nil, err
+		}
+		flags = append(flags, loginFlags...)
 	}
 	if u.Relay {
 		s.Relay = &Relay{addrs: map[string]string{}}

@@ -1,0 +1,154 @@
+package capacity
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"herald/loadtest/measure"
+)
+
+// The gateway's defaults, which a test compares with the reference of its settings.
+const (
+	defaultPublishLimit    = 1000 // a minute
+	defaultConnectRate     = 1000 // a second
+	defaultEmailRate       = 50   // a second
+	defaultLogLength       = 1000
+	defaultSMTPConnections = 4
+	defaultAuthConcurrency = 32
+
+	maxSMTPConnections = 100
+	maxAuthConcurrency = 4096
+)
+
+const (
+	// proxyPorts is the size of Linux's default net.ipv4.ip_local_port_range.
+	proxyPorts = 28_000
+
+	// An e-mail holds its connection for the replies to MAIL, RCPT, DATA and its text, and for some seconds in which
+	// the gateway renders and records it.
+	smtpReplies  = 4
+	smtpOverhead = 0.02
+)
+
+// Limit is something that a growing load meets on one gateway and one Redis server with default settings.
+type Limit struct {
+	Name           string
+	Unit           measure.Unit
+	Load, Capacity float64
+	Remedy         string // for the deployment that the load needs
+}
+
+// Exceeded reports whether the load is above the limit.
+func (l Limit) Exceeded() bool { return l.Load > l.Capacity }
+
+// Limits returns the limits that apply to the load, in the order in which it meets them as it grows. need is the
+// result of For.
+func (c Costs) Limits(l Load, need Need) []Limit {
+	limits := slices.Concat(c.machineLimits(l, need), settingLimits(l, need), c.slotLimits(l))
+	limits = slices.DeleteFunc(limits, func(limit Limit) bool { return limit.Load == 0 || limit.Capacity == 0 })
+
+	slices.SortStableFunc(limits, func(a, b Limit) int { return cmp.Compare(a.Capacity/a.Load, b.Capacity/b.Load) })
+
+	return limits
+}
+
+func (c Costs) machineLimits(l Load, need Need) []Limit {
+	alone := c.On(l, need.Routing, 1, 1)
+	users := float64(l.Users)
+
+	gateways := fmt.Sprintf("run %d gateways", need.Gateways)
+	cluster := fmt.Sprintf("use a Cluster of %d shards", need.Redis)
+
+	ports := gateways
+	if users/float64(need.working(l)) > proxyPorts {
+		ports = "widen net.ipv4.ip_local_port_range or add proxies"
+	}
+
+	return []Limit{
+		{"a gateway's CPU", measure.Cores, alone.GatewayCPU, l.Cores * l.Busy, gateways},
+		{"a gateway's connections", measure.Plain, users, float64(l.NodeConnections), gateways + ", and raise their limit on open files"},
+		{"a proxy's ports", measure.Plain, users, proxyPorts, ports},
+		{"a Redis server's CPU", measure.Cores, alone.RedisCPU, l.Busy, cluster},
+		{"a Redis server's memory", measure.Bytes, alone.RedisRAM, l.shardData(), cluster + ", larger servers or a shorter retention"},
+	}
+}
+
+func settingLimits(l Load, need Need) []Limit {
+	working := float64(need.working(l))
+	emailTime := smtpReplies*l.SMTPReply.Seconds() + smtpOverhead
+
+	// The rates are averages, so their settings leave as much room for peaks as the CPUs do.
+	rate := func(name string, load float64, per string) string {
+		return fmt.Sprintf("set %s=%.0f/%s", name, roundUp(load/l.Busy), per)
+	}
+
+	connectRate := fmt.Sprintf("run %d gateways", need.Gateways)
+	if l.connects()/working > defaultConnectRate {
+		connectRate = rate("HERALD_CONNECT_RATE", l.connects()/working, "s")
+	}
+
+	limits := []Limit{
+		{"an API key's publishes", measure.PerSecond, l.requests(), defaultPublishLimit / 60.0, rate("HERALD_PUBLISH_LIMIT", 60*l.requests(), "1m")},
+		{"a gateway's connects", measure.PerSecond, l.connects(), defaultConnectRate, connectRate},
+		{"an inbox's length", measure.Plain, l.history(), defaultLogLength, fmt.Sprintf("set HERALD_LOG_LENGTH=%.0f, or lose the oldest early", roundUp(l.history()))},
+		{"the e-mail rate", measure.PerSecond, l.emails(), defaultEmailRate, rate("HERALD_EMAIL_RATE", l.emails(), "s")},
+		{
+			"a gateway's e-mails", measure.PerSecond, l.emails(), defaultSMTPConnections / emailTime,
+			poolRemedy("HERALD_SMTP_CONNECTIONS", l.emails()*emailTime, defaultSMTPConnections, maxSMTPConnections, l, need),
+		},
+	}
+	if l.Login == 0 {
+		return limits
+	}
+
+	// The checks of open connections get half of the pool.
+	checks := float64(l.Users) / l.AuthTTL.Seconds()
+
+	return append(limits, Limit{
+		"a gateway's login checks", measure.PerSecond, checks, defaultAuthConcurrency / 2 / l.Login.Seconds(),
+		poolRemedy("HERALD_AUTH_CONCURRENCY", 2*checks*l.Login.Seconds(), defaultAuthConcurrency, maxAuthConcurrency, l, need) +
+			", or raise HERALD_AUTH_TTL",
+	})
+}
+
+// poolRemedy says how the gateways get a total of concurrent requests, and a quarter more.
+func poolRemedy(setting string, total, standard, most float64, l Load, need Need) string {
+	total *= 1.25
+	each := math.Ceil(total / float64(need.working(l)))
+
+	switch {
+	case each > most:
+		return fmt.Sprintf("set %s=%.0f, and run %.0f gateways", setting, most, math.Ceil(total/most)+float64(l.Spare))
+	case each > standard:
+		return fmt.Sprintf("set %s=%.0f on %d gateways", setting, min(most, roundUp(each)), need.Gateways)
+	}
+
+	return fmt.Sprintf("run %d gateways", need.Gateways)
+}
+
+// slotLimits are those of work that stays in one slot, even if that slot has a shard to itself.
+func (c Costs) slotLimits(l Load) (limits []Limit) {
+	if c.Comment.Slot > 0 {
+		limits = append(limits, Limit{
+			"the slot of unfinished broadcasts", measure.PerSecond, l.Broadcasts, l.Busy / c.Comment.Slot,
+			"more shards do not help: publish to small audiences by userIds",
+		})
+	}
+	if c.Email.Slot > 0 {
+		limits = append(limits, Limit{
+			"the slot of the e-mail queue", measure.PerSecond, l.emails(), l.Busy / c.Email.Slot,
+			"more shards do not help: use digests",
+		})
+	}
+
+	return limits
+}
+
+// roundUp returns a whole number with at most two significant digits.
+func roundUp(v float64) float64 {
+	step := max(1, math.Pow(10, math.Floor(math.Log10(v))-1))
+
+	return math.Ceil(v/step) * step
+}

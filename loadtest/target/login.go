@@ -1,0 +1,33 @@
+//go:build linux
+
+package target
+
+import (
+	"fmt"
+	"hash/crc32"
+	"net"
+	"net/http"
+	"time"
+)
+
+// startLoginRoute starts an app that takes each cookie for a user, and returns the flags with which a gateway asks it
+// every second.
+func (s *Server) startLoginRoute() (flags []string, _ error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+
+	app := &http.Server{ReadHeaderTimeout: time.Minute}
+	app.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.Logins.Add(1)
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"userId":"%d"}`, crc32.ChecksumIEEE([]byte(r.Header.Get("Cookie"))))
+	})
+
+	go func() { _ = app.Serve(l) }()
+	s.stop = append(s.stop, func() { _ = app.Close() })
+
+	// With another name for its own cookie, the gateway passes the sockets' cookies to the app.
+	return []string{"--auth-url=http://" + l.Addr().String(), "--auth-ttl=1s", "--session-cookie=unused"}, nil
+}
