@@ -7,6 +7,7 @@ MAKEFLAGS += --always-make
 VERSION     ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 SOAK        ?= 15m
 CONNECTIONS ?= 10000
+FLEET       ?= 100000
 MACHINE     ?= 2048
 SEEDS       ?= 1-200
 
@@ -53,6 +54,9 @@ chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts
 soak: deps ## a day of load and faults on three nodes in SOAK=15m; fails if memory, goroutines, descriptors or keys grow; writes artefacts/soak.html
 	@mkdir -p artefacts
 	go test -count=1 -v -timeout 0 -run 'Soak' ./tests/chaos -chaos.soak=$(SOAK) -chaos.connections=$(CONNECTIONS) -chaos.page=$(CURDIR)/artefacts/soak.html
+
+fleet: ## restart eight nodes on three shards under FLEET=100000 connections, in six minutes and 8 GiB; counts losses, compares with `loadtest plan`
+	REQUIRE_TOOLS=1 go test -count=1 -v -timeout 30m -run 'FleetRestartsWithoutLoss' ./tests/chaos -chaos.fleet=$(FLEET)
 
 # `go test -v -run Year ./tests/year -year.release` plays the last release instead.
 year: ## 400 days of use in minutes, on amd64; prints memory by key family; REDIS_TOPOLOGY=cluster

@@ -71,7 +71,7 @@ type cluster struct {
 	h     *history
 	kind  redistest.Topology
 	redis *redistest.Server
-	admin *redis.Client // past the proxies
+	admin redis.Cmdable // past the proxies
 	keys  *keys
 	nodes []*node
 }
@@ -167,32 +167,63 @@ func (c *cluster) links(nodes []int, do func(*faultproxy.Proxy)) {
 	}
 }
 
-// newest returns a user's newest id in Redis; 0 if there is none.
-func (c *cluster) newest(user string) int64 {
+// forEach sends a command for each user, in pipelines, and returns the commands in the order of the users.
+func forEach[C redis.Cmder](c *cluster, users []string, command func(p redis.Pipeliner, prefix string) C) (list []C) {
 	c.t.Helper()
-	text, err := c.admin.HGet(context.Background(), "user:{"+user+"}:state", "last").Result()
-	if err == redis.Nil {
-		return 0
+
+	for some := range slices.Chunk(users, 500) {
+		pipeline := c.admin.Pipeline()
+		for _, user := range some {
+			list = append(list, command(pipeline, "user:{"+user+"}:"))
+		}
+
+		_, _ = pipeline.Exec(context.Background()) // each command has its error
 	}
-	n, parseErr := strconv.ParseInt(text, 10, 64)
-	if err != nil || parseErr != nil {
-		c.t.Fatalf("newest id of %s: %q, %v", user, text, err)
+
+	for _, cmd := range list {
+		if err := cmd.Err(); err != nil && err != redis.Nil {
+			c.t.Fatalf("%v: %v", cmd.Args(), err)
+		}
 	}
-	return n
+
+	return list
+}
+
+// newest returns each user's newest id in Redis; 0 if there is none.
+func (c *cluster) newest(users []string) map[string]int64 {
+	c.t.Helper()
+
+	replies := forEach(c, users, func(p redis.Pipeliner, prefix string) *redis.StringCmd {
+		return p.HGet(context.Background(), prefix+"state", "last")
+	})
+
+	newest := map[string]int64{}
+	for i, user := range users {
+		id, err := replies[i].Int64()
+		if err != nil && err != redis.Nil {
+			c.t.Fatalf("newest id of %s: %v", user, err)
+		}
+
+		newest[user] = id
+	}
+
+	return newest
 }
 
 // logs returns the entries of each user's log in Redis.
 func (c *cluster) logs(users []string) (list []event) {
 	c.t.Helper()
-	for _, user := range users {
-		entries, err := c.admin.XRange(context.Background(), "user:{"+user+"}:log", "-", "+").Result()
-		if err != nil {
-			c.t.Fatalf("log of %s: %v", user, err)
-		}
-		for _, e := range entries {
+
+	replies := forEach(c, users, func(p redis.Pipeliner, prefix string) *redis.XMessageSliceCmd {
+		return p.XRange(context.Background(), prefix+"log", "-", "+")
+	})
+
+	for i, user := range users {
+		for _, e := range replies[i].Val() {
 			list = append(list, logged(user, e))
 		}
 	}
+
 	return list
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -70,6 +71,11 @@ type device struct {
 	pause time.Duration // before a reconnect, on average; doubled for each of three failures in a row
 	h     *history
 
+	// Optional.
+	balancer  func() int  // picks the node of each attempt, instead of home
+	dialer    *net.Dialer // of WebSockets
+	fullRetry bool        // waits as long as a bye asks
+
 	r *rand.Rand // owned by run
 
 	cancel context.CancelFunc // set by start: ends run
@@ -119,7 +125,12 @@ func (d *device) stop() {
 
 func (d *device) run(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
-		if d.stream(ctx, (d.home+failures)%len(d.nodes)) {
+		node := (d.home + failures) % len(d.nodes)
+		if d.balancer != nil {
+			node = d.balancer()
+		}
+
+		if d.stream(ctx, node) {
 			failures = 0
 		} else {
 			failures++
@@ -138,8 +149,13 @@ func (d *device) backoff() time.Duration {
 	wait := time.Duration(10+d.r.IntN(50)) * time.Millisecond
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	wait += min(time.Duration(d.at.retryMs)*time.Millisecond, 300*time.Millisecond)
-	return max(wait, time.Until(d.away))
+
+	asked := time.Duration(d.at.retryMs) * time.Millisecond
+	if !d.fullRetry {
+		asked = min(asked, 300*time.Millisecond)
+	}
+
+	return max(wait+asked, time.Until(d.away))
 }
 
 // stream runs one connection until it closes. It reports whether hello arrived.
@@ -177,7 +193,7 @@ func (d *device) dial(ctx context.Context, addr string, since int64) (wire, erro
 	case d.polls:
 		return dialPoll(ctx, addr, token, since)
 	}
-	return dialWebSocket(ctx, addr, token, since)
+	return dialWebSocket(ctx, d.dialer, addr, token, since)
 }
 
 func (d *device) begin() (no int, since int64) {

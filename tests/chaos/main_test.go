@@ -9,6 +9,7 @@
 //	CHAOS_SEED=7 go test ./tests/chaos         other choices
 //	REDIS_TOPOLOGY=cluster go test ./tests/chaos   on a Redis Cluster, or with sentinel
 //	make soak                                  a day in production, with a report
+//	make fleet                                 a rolling restart with 100,000 connections
 //	go test ./tests/chaos -run TestRecorded -chaos.history FILE
 //
 // The seed decides users, messages, faults and pauses, but not how processes interleave.

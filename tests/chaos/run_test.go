@@ -202,7 +202,7 @@ func (r *run) settle() {
 	if r.load.later > 0 {
 		r.awaitDue()
 	}
-	newest := r.newestOfAll()
+	newest := r.newest(r.load.users)
 	r.mark(settled, "everybody is up to date", func(d *device) bool { return d.standing().upToDate(newest[d.user]) })
 }
 
@@ -247,7 +247,7 @@ func (r *run) awaitDue() {
 
 // resumeAll makes every device reconnect once more.
 func (r *run) resumeAll() {
-	newest := r.newestOfAll()
+	newest := r.newest(r.load.users)
 	before := map[*device]int{}
 	for _, d := range r.devices {
 		before[d] = d.standing().stream
@@ -265,14 +265,6 @@ func (r *run) anyEnd() func(wire) {
 		return wire.leave
 	}
 	return wire.abort
-}
-
-func (r *run) newestOfAll() map[string]int64 {
-	newest := map[string]int64{}
-	for _, user := range r.load.users {
-		newest[user] = r.newest(user)
-	}
-	return newest
 }
 
 // await waits until ok holds for all devices, at most for patience.

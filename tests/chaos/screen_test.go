@@ -73,11 +73,14 @@ func (s *screen) dial(ctx context.Context) (wire, error) {
 	s.mu.Lock()
 	since := s.at.last
 	s.mu.Unlock()
-	dial := dialWebSocket
+
+	addr := s.node().Addr()
+	token := gatewaytest.UserToken(s.user)
 	if s.sse {
-		dial = dialEvents
+		return dialEvents(ctx, addr, token, since)
 	}
-	return dial(ctx, s.node().Addr(), gatewaytest.UserToken(s.user), since)
+
+	return dialWebSocket(ctx, nil, addr, token, since)
 }
 
 func (s *screen) hold(ctx context.Context, w wire) {

@@ -18,8 +18,13 @@ type webSocketFraming struct {
 	tcp  *net.TCPConn
 }
 
-func dialWebSocket(ctx context.Context, addr, token string, since int64) (wire, error) {
+// dialWebSocket uses the default dialer if tcp is nil.
+func dialWebSocket(ctx context.Context, tcp *net.Dialer, addr, token string, since int64) (wire, error) {
 	dialer := websocket.Dialer{HandshakeTimeout: deadAfter, Subprotocols: []string{"herald.v1"}}
+	if tcp != nil {
+		dialer.NetDialContext = tcp.DialContext
+	}
+
 	address := "ws://" + addr + "/ws"
 	if since != unset {
 		address += "?since=" + strconv.FormatInt(since, 10)
