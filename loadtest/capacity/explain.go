@@ -134,6 +134,6 @@ func (c Costs) writeSources(w io.Writer, l Load, needs []Need) {
 	}
 	fmt.Fprintln(w, "- bandwidth, calculated from the size of frames")
 
-	fmt.Fprintln(w, "Not counted: replicas, TLS, the kernel's memory for sockets, pushes and webhooks.")
+	fmt.Fprintln(w, "Not counted: replicas, TLS, memory for reconnect storms and the kernel's sockets, pushes and webhooks.")
 	fmt.Fprintln(w, "More shards do not spread unfinished broadcasts or the e-mail queue, which have one slot each.")
 }

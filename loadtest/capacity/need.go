@@ -25,8 +25,8 @@ type Need struct {
 }
 
 const (
-	// process is the memory of a gateway without connections.
-	process = 40 << 20
+	// process is the resident memory of a gateway under traffic, without its connections: "make fleet FLEET=20000".
+	process = 70 << 20
 	// frame is what a notification adds to its message between the gateway and the
 	// client: the fields of the frame, its header, and the headers of TCP and IP.
 	frame = 150
