@@ -3,6 +3,7 @@ package broadcast
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -21,43 +22,50 @@ func (b *Broadcasts) Gather(ctx context.Context) (moved int, _ error) {
 		return 0, err
 	}
 
-	// The later passes copy again, in case a shard has crashed meanwhile. A scan can miss a key whose slot is moving, so
-	// the last one must find nothing.
-	moved, err := b.eachSpread(ctx, b.copyBack)
-	if moved > 0 && err == nil {
-		redisx.Sleep(ctx, copySettles)
-	}
+	// A scan can miss a key whose slot is moving, so the last one must find nothing.
+	for {
+		ids, err := b.copyAllBack(ctx)
+		if err == nil && len(ids) == 0 {
+			return moved, nil
+		}
 
-	for left := 1; left > 0 && err == nil; {
-		left, err = b.eachSpread(ctx, b.moveBack)
-	}
-	if err != nil {
-		return 0, redisx.Unavailable("gather broadcasts", err)
-	}
+		if err == nil {
+			redisx.Sleep(ctx, copySettles)
+			err = moveEach(ctx, ids, b.moveBack) // which copies again, in case the shard has crashed meanwhile
+		}
+		if err != nil {
+			return 0, redisx.Unavailable("gather broadcasts", err)
+		}
 
-	return moved, nil
+		moved += len(ids)
+	}
 }
 
-// eachSpread calls f for the broadcasts that have keys in their own slots, and returns about how many records it has
-// found.
-func (b *Broadcasts) eachSpread(ctx context.Context, f func(ctx context.Context, id string) error) (found int, _ error) {
+// copyAllBack copies the broadcasts that have keys in their own slots, and returns their ids.
+func (b *Broadcasts) copyAllBack(ctx context.Context) ([]string, error) {
 	o := janitor.Options{Budget: b.o.Budget, Pause: scanPause}
+	found := map[string]bool{}
 
 	err := janitor.Scan(ctx, b.rdb, ownFamily.Key(b.o.Keys, "*", "*"), o, func(keys []string) error {
-		ids, records := b.idsInOwnSlots(keys)
+		var ids []string
+		for _, key := range keys {
+			if id, ok := b.idInOwnSlot(key); ok && !found[id] {
+				found[id] = true
+				ids = append(ids, id)
+			}
+		}
 		if len(ids) == 0 {
 			return nil
 		}
-		found += records
 
-		if err := moveEach(ctx, ids, f); err != nil {
+		if err := moveEach(ctx, ids, b.copyBack); err != nil {
 			return err
 		}
 
 		return b.listFinished(ctx, ids) // a node of 0.8.0 unlists those that it cannot find
 	})
 
-	return found, err
+	return slices.Collect(maps.Keys(found)), err
 }
 
 func (b *Broadcasts) holdMoves(ctx context.Context) error {
@@ -71,25 +79,12 @@ func (b *Broadcasts) holdMoves(ctx context.Context) error {
 	return b.broker.AwaitReplicas(ctx, Slot())
 }
 
-// idsInOwnSlots returns the broadcasts whose own places have a record or pages among some keys, and how many records
-// that are.
-func (b *Broadcasts) idsInOwnSlots(keys []string) (ids []string, records int) {
-	for _, key := range keys {
-		record, isPages := strings.CutSuffix(key, ":pages")
-		id := record[strings.LastIndexByte(record, ':')+1:]
-		if !ValidID(id) || record != b.own(id).record() {
-			continue
-		}
+// idInOwnSlot returns the broadcast whose own place has a key as its record or pages.
+func (b *Broadcasts) idInOwnSlot(key string) (id string, ok bool) {
+	record := strings.TrimSuffix(key, ":pages")
+	id = record[strings.LastIndexByte(record, ':')+1:]
 
-		ids = append(ids, id)
-		if !isPages {
-			records++
-		}
-	}
-
-	slices.Sort(ids)
-
-	return slices.Compact(ids), records
+	return id, ValidID(id) && record == b.own(id).record()
 }
 
 // copyBack copies a broadcast from its own slot to the common one.
