@@ -24,8 +24,14 @@ func Ceilings(w *ceiling.Watcher) module.Module {
 		Metrics: func(m module.Metrics) {
 			reached := w.Reached()
 			for _, pool := range w.Pools {
-				full := slices.ContainsFunc(reached, ceiling.Ceiling{Pool: pool.Name, Limit: ceiling.Slots}.Same)
-				m.Gauge(metricCeiling, module.OneIf(full), pool.Name, pool.Setting.Name)
+				i := slices.IndexFunc(reached, ceiling.Ceiling{Pool: pool.Name, Limit: ceiling.Slots}.Same)
+
+				setting := pool.Setting.Name
+				if i >= 0 && reached[i].Suggested == 0 { // raising it would not help
+					setting = ""
+				}
+
+				m.Gauge(metricCeiling, module.OneIf(i >= 0), pool.Name, setting)
 			}
 		},
 	}

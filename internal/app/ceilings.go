@@ -19,12 +19,15 @@ type ceilings struct{}
 
 // Module sets g.ceilings.
 func (ceilings) Module(g *Gateway) (module.Module, error) {
+	cores := processors.Cores()
+
 	g.ceilings = &ceiling.Watcher{
+		Nodes: g.members.Count,
 		Ready: func() bool {
 			code, _ := g.server.Readiness()
 			return code == ""
 		},
-		CPU: func() time.Duration { return processors.Used() / time.Duration(processors.Most()) },
+		CPU: func() time.Duration { return time.Duration(float64(processors.Used()) / cores) },
 		Changed: func(before, now []ceiling.Ceiling) {
 			g.members.SetCeilings(now)
 			g.logCeilings(before, now)

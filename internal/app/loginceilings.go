@@ -17,7 +17,7 @@ const (
 func (s *loginSettings) pools(g *Gateway) []ceiling.Pool {
 	shared := ceiling.Pool{
 		Slots:     g.logins.Share(),
-		Setting:   ceiling.Setting{Name: "HERALD_AUTH_CONCURRENCY", Value: s.concurrency(), Max: login.MaxConcurrency},
+		Setting:   ceiling.Setting{Name: "HERALD_AUTH_CONCURRENCY", Value: s.concurrency(), Max: login.MaxConcurrency, PerSlot: 2},
 		Condition: "if your app can take the load",
 	}
 

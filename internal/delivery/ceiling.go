@@ -12,7 +12,7 @@ const rateMemory = time.Second
 // Pool describes the slots in which this node sends the queue's messages. The caller adds the words and the
 // settings.
 func (q *Queue) Pool() ceiling.Pool {
-	return ceiling.Pool{Name: q.spec.Name, Slots: q.slots, Sample: q.sample}
+	return ceiling.Pool{Name: q.spec.Name, Slots: q.slots, Shared: true, Sample: q.sample}
 }
 
 func (q *Queue) sample() ceiling.Sample {

@@ -25,6 +25,8 @@ type Pool struct {
 	Condition string
 	// RateSetting is NAME=value of the rate that Sample.Limit may report.
 	RateSetting string
+	// Shared says that Sample.Wanted is for all nodes together.
+	Shared bool
 
 	// Sample must not block. Only the Watcher calls it.
 	Sample func() Sample
@@ -34,6 +36,7 @@ type Pool struct {
 type Setting struct {
 	Name       string
 	Value, Max int
+	PerSlot    int // how much of the value makes a slot; 0 means 1. A lower value still gives one
 }
 
 // Limit is what work waits for.
@@ -73,7 +76,7 @@ func (s Setting) suggest(factor float64) int {
 		return 0
 	}
 
-	needed := float64(s.Value) * factor * headroom
+	needed := float64(max(s.Value, s.PerSlot)) * factor * headroom
 	rounded := math.Exp2(math.Ceil(math.Log2(needed)))
 
 	return int(min(rounded, float64(s.Max)))

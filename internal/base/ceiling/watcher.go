@@ -26,6 +26,8 @@ type Watcher struct {
 	Ready func() bool
 	// CPU returns the CPU time that the process has used, divided by the cores that it can use.
 	CPU func() time.Duration
+	// Nodes returns how many nodes there are. Optional.
+	Nodes func() int
 	// Changed is called when a ceiling begins or ends, and once per Window with the new figures of one that lasts.
 	Changed func(before, now []Ceiling)
 
@@ -76,6 +78,12 @@ func (c Ceiling) Same(other Ceiling) bool { return c.Pool == other.Pool && c.Lim
 func (w *Watcher) sample(histories []history) []Ceiling {
 	ready := w.Ready()
 	cpu := w.CPU()
+
+	nodes := 1
+	if w.Nodes != nil {
+		nodes = w.Nodes()
+	}
+
 	suggested := map[string]int{} // pools that share a setting get one value for it
 	var found []Ceiling
 
@@ -88,7 +96,7 @@ func (w *Watcher) sample(histories []history) []Ceiling {
 		h := &histories[i]
 		h.add(timedSample{sample, time.Now(), cpu})
 
-		ceiling := h.judge(pool)
+		ceiling := h.judge(pool, nodes)
 		h.reached = ceiling.Limit
 		suggested[ceiling.Setting] = max(suggested[ceiling.Setting], ceiling.Suggested)
 		found = append(found, ceiling)
@@ -142,7 +150,7 @@ func (h *history) lasts(limit Limit) (wanted float64, ok bool) {
 }
 
 // judge returns the pool's ceiling, or the zero value.
-func (h *history) judge(p Pool) Ceiling {
+func (h *history) judge(p Pool, nodes int) Ceiling {
 	if _, ok := h.lasts(Rate); ok {
 		return p.rateCeiling()
 	}
@@ -164,6 +172,13 @@ func (h *history) judge(p Pool) Ceiling {
 	rate := float64(done) / elapsed
 	if wanted > 0 && rate >= wanted { // the pool is working off a burst
 		return Ceiling{}
+	}
+
+	if p.Shared {
+		wanted /= float64(nodes)
+	}
+	if rate >= wanted { // other nodes do less than their share, so nothing says how much this one needs
+		wanted = 0
 	}
 
 	if (last.cpu - first.cpu).Seconds() > busyCPU*elapsed {

@@ -42,6 +42,7 @@ func scripted(name string, setting Setting, phases ...phase) (Pool, time.Duratio
 
 // node is what a Watcher knows besides its pools.
 type node struct {
+	others  int
 	unready bool
 	cpu     float64 // the share that is used
 }
@@ -54,6 +55,7 @@ func watch(t *testing.T, n node, length time.Duration, pools ...Pool) (reached [
 		began := time.Now()
 		w := &Watcher{
 			Pools:   pools,
+			Nodes:   func() int { return 1 + n.others },
 			Ready:   func() bool { return !n.unready },
 			CPU:     func() time.Duration { return time.Duration(n.cpu * float64(time.Since(began))) },
 			Changed: func(_, _ []Ceiling) { changes++ },
@@ -103,7 +105,8 @@ func TestCeilingNamesWhatToChange(t *testing.T) {
 		"some failures": {connections, phase{10, Slots, 50, 18, 2}, "CONNECTIONS", "set CONNECTIONS=16"},
 		"no target":     {connections, phase{10, Slots, 0, 18, 0}, "18 e-mails a second, because", "set CONNECTIONS=8"},
 		"a high target": {connections, phase{10, Slots, 5000, 18, 0}, "CONNECTIONS", "set CONNECTIONS=100"},
-		"the maximum":   {Setting{"CONNECTIONS", 100, 100}, phase{10, Slots, 50, 18, 0}, "(now 100)", "add a node: CONNECTIONS is at its maximum"},
+		"the maximum":   {Setting{Name: "CONNECTIONS", Value: 100, Max: 100}, phase{10, Slots, 50, 18, 0}, "(now 100)", "add a node: CONNECTIONS is at its maximum"},
+		"half a slot":   {Setting{Name: "CONNECTIONS", Value: 1, Max: 100, PerSlot: 2}, phase{10, Slots, 20, 18, 0}, "(now 1)", "set CONNECTIONS=4"},
 		"no setting":    {Setting{}, phase{10, Slots, 0, 18, 0}, "at most 4 at a time", "add a node"},
 		"the rate":      {connections, phase{10, Rate, 50, 50, 0}, "RATE=50/s is the limit", "raise it on all nodes"},
 	} {
@@ -164,5 +167,15 @@ func TestPoolsOfOneSettingSuggestOneValue(t *testing.T) {
 	reached, _ := watch(t, node{cpu: 0.5}, length, near, far)
 	if len(reached) != 2 || slices.ContainsFunc(reached, func(c Ceiling) bool { return c.Suggested != 32 }) {
 		t.Errorf("%+v", reached)
+	}
+}
+
+func TestANodeIsAdvisedToReachItsShareOfASharedRate(t *testing.T) {
+	pool, length := scripted("mail", connections, phase{10, Slots, 100, 18, 0})
+	pool.Shared = true
+
+	reached, _ := watch(t, node{others: 3}, length, pool)
+	if len(reached) != 1 || reached[0].Suggested != 8 || !strings.Contains(reached[0].Detail, "18 e-mails a second instead of 25") {
+		t.Errorf("got %+v", reached)
 	}
 }

@@ -194,6 +194,9 @@ func (a answer) read() ([]byte, error) {
 	return nil, errors.New(a.body)
 }
 
+// Count returns how many nodes were alive at the last heartbeat, including this one.
+func (m *Membership) Count() int { return 1 + len(m.living()) }
+
 // living returns the names of the other nodes that are alive.
 func (m *Membership) living() (names []string) {
 	m.mu.Lock()
