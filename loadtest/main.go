@@ -107,10 +107,14 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"reflect"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/alecthomas/kong"
+
+	"herald/internal/base/duration"
 )
 
 type cli struct {
@@ -152,7 +156,24 @@ func main() { os.Exit(run(os.Args[1:])) }
 
 func newParser(c *cli) (*kong.Kong, error) {
 	return kong.New(c, kong.Name("loadtest"), kong.Description(description), kong.UsageOnError(), kong.Vars{"kinds": kindNames, "loads": loadNames()},
-		kong.ConfigureHelp(kong.HelpOptions{WrapUpperBound: 110, Compact: true}))
+		kong.ConfigureHelp(kong.HelpOptions{WrapUpperBound: 110, Compact: true}),
+		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)))
+}
+
+// decodeDuration reads a duration as the gateway's settings do.
+func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
+	var text string
+	if err := ctx.Scan.PopValueInto("duration", &text); err != nil {
+		return err
+	}
+
+	d, err := duration.Parse(text)
+	if err != nil {
+		return err
+	}
+	target.SetInt(int64(d))
+
+	return nil
 }
 
 func run(args []string) int {

@@ -193,6 +193,6 @@ func (c planCmd) Run(context.Context) error {
 	if err := c.Check(); err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	fmt.Print(costs.Explain(c.Load))
+	fmt.Print(c.Note(), costs.Explain(c.Load))
 	return nil
 }

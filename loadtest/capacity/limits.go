@@ -61,6 +61,11 @@ func (c Costs) machineLimits(l Load, need Need) []Limit {
 	gateways := fmt.Sprintf("run %d gateways", need.Gateways)
 	cluster := fmt.Sprintf("use a Cluster of %d shards", need.Redis)
 
+	memory := cluster + ", larger servers or a shorter retention"
+	if alone.RedisRecords > alone.RedisRAM/3 {
+		memory = "shorten HERALD_IDEMPOTENCY_TTL (--idempotency-ttl), or " + memory
+	}
+
 	ports := gateways
 	if users/float64(need.working(l)) > proxyPorts {
 		ports = "widen net.ipv4.ip_local_port_range or add proxies"
@@ -71,7 +76,7 @@ func (c Costs) machineLimits(l Load, need Need) []Limit {
 		{"a gateway's connections", measure.Plain, users, float64(l.NodeConnections), gateways + ", and raise their limit on open files"},
 		{"a proxy's ports", measure.Plain, users, proxyPorts, ports},
 		{"a Redis server's CPU", measure.Cores, alone.RedisCPU, l.Busy, cluster},
-		{"a Redis server's memory", measure.Bytes, alone.RedisRAM, l.shardData(), cluster + ", larger servers or a shorter retention"},
+		{"a Redis server's memory", measure.Bytes, alone.RedisRAM, l.shardData(), memory},
 	}
 }
 

@@ -27,11 +27,11 @@ type Load struct {
 	Things         float64       `placeholder:"SHARE" help:"Share of stored notifications with about, ref and workspace (default 0)."`
 	Grouped        float64       `placeholder:"SHARE" help:"Share of stored notifications that are events of groups. Count each event in --stored (default 0)."`
 	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of publishes with an Idempotency-Key (default 1)."`
-	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL, in units up to h (default 24h)."`
+	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL (default 24h)."`
 
 	Broadcasts float64       `placeholder:"N" help:"Publishes to topics per second. Count their copies in --publishes and --stored too."`
 	Members    float64       `default:"5" placeholder:"N" help:"Members that such a publish reaches, on average (default 5)."`
-	Retention  time.Duration `default:"168h" placeholder:"TIME" help:"The gateways' HERALD_LOG_RETENTION, in units up to h (default 168h)."`
+	Retention  time.Duration `default:"168h" placeholder:"TIME" help:"The gateways' HERALD_LOG_RETENTION, such as 30d (default 7d). For auto, give the days that you want to keep."`
 
 	Emails    float64       `placeholder:"N" help:"E-mails per second, if digests make them fewer (default: --publishes times --emailed)."`
 	SMTPReply time.Duration `name:"smtp-reply" default:"50ms" placeholder:"TIME" help:"Time until each reply of the mail server (default 50ms)."`
@@ -96,6 +96,15 @@ func (l Load) Check() error {
 
 // copies returns the notifications per second that come from topics.
 func (l Load) copies() float64 { return l.Broadcasts * l.Members }
+
+// Note says how Explain reads a load whose values contradict each other, or is empty.
+func (l Load) Note() string {
+	if l.copies() <= l.Publishes {
+		return ""
+	}
+
+	return fmt.Sprintf("--broadcasts times --members is more than --publishes, so this plan is for %g notifications a second.\n\n", l.copies())
+}
 
 // notifications returns all notifications per second, also if Publishes leaves out the copies.
 func (l Load) notifications() float64 { return max(l.Publishes, l.copies()) }
