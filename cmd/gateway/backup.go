@@ -52,8 +52,8 @@ const backupHelp = `Needs REDIS_URL or --data. Run it with the gateway's setting
 func (exportCommand) Help() string { return notExported + "\n\n" + backupHelp }
 
 const notExported = `An export leaves out inboxes, pending and scheduled messages, broadcasts, sessions, phones, push subscriptions, ` +
-	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup", or copy Redis's keys ` +
-	`as docs/scale.md#move-to-a-cluster describes.`
+	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup" with --data, and otherwise ` +
+	`the RDB file of each Redis primary. To move everything to a Cluster, see docs/scale.md#move-to-a-cluster.`
 
 // Help implements kong.HelpProvider.
 func (importCommand) Help() string { return importHelp + "\n\n" + backupHelp }

@@ -131,3 +131,33 @@ func TestAnExportIsNotAppendedToAnother(t *testing.T) {
 		t.Errorf("exit codes %d and %d, and %q", first, second, content)
 	}
 }
+
+func TestCommandsRefuseOneServerOfACluster(t *testing.T) {
+	const content = `{"type":"herald","version":1}
+{"type":"member","topic":"t","userId":"ana"}
+{"type":"end","records":1}
+`
+	cluster := redistest.StartCluster(t, 3, false)
+	whole := "--redis-url=" + cluster.URL()
+	out := filepath.Join(t.TempDir(), "out")
+
+	in := filepath.Join(t.TempDir(), "in")
+	if err := os.WriteFile(in, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if code := run([]string{"import", in, whole}); code != 0 {
+		t.Fatalf("the import exited with %d", code)
+	}
+
+	for _, command := range [][]string{{"export", out}, {"gather"}} {
+		for _, addr := range cluster.Addrs() {
+			if code := run(append(command, "--redis-url=redis://"+addr)); code != 1 {
+				t.Errorf("%q on one server exited with %d", command, code)
+			}
+		}
+
+		if code := run(append(command, whole)); code != 0 {
+			t.Errorf("%q on the Cluster exited with %d", command, code)
+		}
+	}
+}

@@ -196,6 +196,10 @@ func (b *Backup) Close() { b.close() }
 
 // Export writes all records to w.
 func (b *Backup) Export(ctx context.Context, w io.Writer) (backup.Exported, error) {
+	if err := checkWhole(ctx, b.rdb); err != nil {
+		return backup.Exported{}, err
+	}
+
 	return b.data.Export(ctx, w)
 }
 

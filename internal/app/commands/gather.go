@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"herald/internal/app"
@@ -10,11 +11,18 @@ import (
 	"herald/internal/redis/redisx"
 )
 
+const notSpread = "Nothing to gather: only a Redis Cluster spreads its broadcasts."
+
 // Gather moves the finished broadcasts of a Redis Cluster back to where release 0.8.0 looks for them. It returns a line
 // for people.
 func Gather(ctx context.Context, cfg *app.Config) (string, error) {
-	if cfg.Redis().Shape != redisx.Cluster {
-		return "Nothing to gather: only a Redis Cluster spreads its broadcasts, and REDIS_URL names none.", nil
+	switch {
+	case cfg.Embedded():
+		return "", errors.New("set REDIS_URL to the Redis Cluster of your gateways")
+	case cfg.Data != "":
+		return notSpread, nil
+	case cfg.Redis().Shape != redisx.Cluster:
+		return notSpread, checkSingle(ctx, cfg)
 	}
 
 	cfg.RedisTimeout = max(cfg.RedisTimeout, backupBudget)
@@ -32,6 +40,26 @@ func Gather(ctx context.Context, cfg *app.Config) (string, error) {
 		return "", fmt.Errorf("%w; it is safe to run this command again", err)
 	}
 
-	return fmt.Sprintf("Gathered %s. Roll back within %s, or they spread again.",
-		plural(int64(moved), "broadcast"), duration.Spell(broadcast.GatherHold)), nil
+	text := fmt.Sprintf("Gathered %s in %s. Roll back within %s, or they spread again.",
+		plural(int64(moved), "broadcast"), cfg.RedisName(), duration.Spell(broadcast.GatherHold))
+	if moved == 0 {
+		text += "\nIf you expected some, check that REDIS_URL and HERALD_KEY_PREFIX are those of your gateways."
+	}
+
+	return text, nil
+}
+
+// checkSingle fails unless REDIS_URL leads to a single server.
+func checkSingle(ctx context.Context, cfg *app.Config) error {
+	connector := cfg.RedisConnector(backupBudget)
+	defer connector.Close()
+
+	rdb := connector.Client()
+	defer rdb.Close()
+
+	if err := rdb.Ping(ctx).Err(); err != nil {
+		return fmt.Errorf("%s: %w", cfg.RedisName(), err)
+	}
+
+	return checkWhole(ctx, rdb)
 }
