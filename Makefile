@@ -55,7 +55,7 @@ soak: deps ## a day of load and faults on three nodes in SOAK=15m; fails if memo
 	@mkdir -p artefacts
 	go test -count=1 -v -timeout 0 -run 'Soak' ./tests/chaos -chaos.soak=$(SOAK) -chaos.connections=$(CONNECTIONS) -chaos.page=$(CURDIR)/artefacts/soak.html
 
-fleet: ## restart eight nodes on three shards under FLEET=100000 connections, in six minutes and 8 GiB; counts losses, compares with `loadtest plan`
+fleet: ## restart eight nodes on three shards under FLEET=100000 connections, in seven minutes and 8 GiB; counts losses, compares with `loadtest plan`
 	REQUIRE_TOOLS=1 go test -count=1 -v -timeout 30m -run 'FleetRestartsWithoutLoss' ./tests/chaos -chaos.fleet=$(FLEET)
 
 # `go test -v -run Year ./tests/year -year.release` plays the last release instead.
