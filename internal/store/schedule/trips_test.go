@@ -57,6 +57,11 @@ func TestKeyedAddAndLoneReadTakeOneRoundTripEach(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Pipelines have connections of their own, whose handshake would count.
+	if _, err := rdb.Pipelined(t.Context(), func(p redis.Pipeliner) error { return p.Ping(t.Context()).Err() }); err != nil {
+		t.Fatal(err)
+	}
+
 	fence := claimed(t, rdb, "record")
 	counter.trips = 0
 	placed, err := s.Add(t.Context(), items, fence)
