@@ -37,7 +37,7 @@ var trial = strings.Split(strings.NewReplacer("\n", "", "\t", "").Replace(`
 	rpush KEY a b c d;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
 	sadd KEY a;srandmember KEY;srem KEY a;del KEY;
 	zadd KEY 1 a 2 b;zcard KEY;zcount KEY 0 1;zscore KEY a;zmscore KEY a;zrange KEY 0 0;zrevrange KEY 0 0;zrevrangebylex KEY + -;zrangebyscore KEY 0 1;zscan KEY 0;
-	zpopmin KEY;zrem KEY a;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
+	zpopmin KEY;zrem KEY a;zremrangebylex KEY - +;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
 	xadd KEY 1-0 f 1;xlen KEY;xrange KEY - +;xrevrange KEY + -;xtrim KEY MINID 1;xdel KEY 1-0;scan 0 COUNT 1`), ";")
 
 // Rehearse runs what a gateway depends on, instead of asking the server what it has: each command in a
