@@ -34,9 +34,7 @@ type cli struct {
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
 
-const description = `Flags:
-  -h, --help       Show this help, or a command's help.
-      --version    Print the version and exit.
+const description = `Flags: -h or --help shows this help or a command's; --version shows the version.
 
 Herald is a self-hosted notification gateway. Run "gateway" for a demo,
 "gateway help" for the basic settings, and "gateway help serve" for all.`
