@@ -18,7 +18,7 @@ import (
 )
 
 // newDefaults are the defaults that the changelog says have changed, as program, flag and old default.
-var newDefaults = []string{"gateway --drain=30s"}
+var newDefaults = []string{"gateway --drain=30s", "loadtest --stored=100"}
 
 // Both programs have each command and flag of a release, also if it is hidden now, with its variable,
 // its default and its choices.
