@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -118,10 +119,6 @@ func (a *archive) awaitVerdict(g *apptest.Gateway, text string) (advice string) 
 	return ""
 }
 
-func (a *archive) usedMemory() int {
-	return usedMemory(a.t, a.rdb)
-}
-
 func (a *archive) stored() (notifications int64) {
 	for i := range 100 {
 		notifications += a.rdb.XLen(a.t.Context(), fmt.Sprintf("user:{u%d}:log", i)).Val()
@@ -173,7 +170,7 @@ func (a *archive) expectWhole() {
 func TestATypoInMaxmemoryDeletesNothing(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=auto")
 
-	setMaxMemory(t, a.server, a.usedMemory()/2)
+	redistest.Fill(t, a.rdb, 200)
 	advice := a.awaitVerdict(a.g, "limit was lowered")
 	a.clock.Set(time.Hour)
 	a.awaitPolls()
@@ -188,7 +185,7 @@ func TestATypoInMaxmemoryDeletesNothing(t *testing.T) {
 func TestTrimMakesRoomUnderALoweredLimit(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=auto")
 
-	setMaxMemory(t, a.server, a.usedMemory()*2/3)
+	redistest.Fill(t, a.rdb, 150)
 	a.awaitVerdict(a.g, "limit was lowered")
 	a.trim(true, "Deleted")
 
@@ -297,10 +294,9 @@ func TestALowerLengthWaitsForTrim(t *testing.T) {
 
 func TestAutoWaitsTenMinutesAndDeletesNoMoreThanNeeded(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=auto")
-	a.rdb.SetRange(t.Context(), "ballast", 30<<20, "x") // so that clients' buffers hardly change the share
-	limit := a.usedMemory() * 100 / 90
+	redistest.AddBallast(t, a.rdb, 30<<20) // so that clients' buffers hardly change the share
 
-	setMaxMemory(t, a.server, limit)
+	limit := redistest.Fill(t, a.rdb, 90)
 	a.awaitVerdict(a.g, "within 10 minutes")
 	a.clock.Set(9 * time.Minute)
 	a.awaitPolls()
@@ -310,7 +306,7 @@ func TestAutoWaitsTenMinutesAndDeletesNoMoreThanNeeded(t *testing.T) {
 	await.True(t, "history is deleted", func() bool { return a.stored() < 100*archiveDays })
 	a.awaitPolls()
 
-	if percent := a.usedMemory() * 100 / limit; percent < 78 || percent > 84 {
+	if percent := redistest.StoredBytes(t, a.rdb) * 100 / limit; percent < 78 || percent > 84 {
 		t.Errorf("%d%% are in use", percent)
 	}
 	first, last := a.rdb.XLen(t.Context(), "user:{u1}:log").Val(), a.rdb.XLen(t.Context(), "user:{u99}:log").Val()
@@ -322,9 +318,8 @@ func TestAutoWaitsTenMinutesAndDeletesNoMoreThanNeeded(t *testing.T) {
 func TestAnotherClientsBufferDeletesNothing(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=auto")
 	ctx := t.Context()
-	limit := a.usedMemory() * 100 / 60
 
-	setMaxMemory(t, a.server, limit)
+	limit := redistest.Fill(t, a.rdb, 60)
 	a.rdb.ConfigSet(ctx, "client-output-buffer-limit", "pubsub 0 0 0")
 
 	stalled, err := net.Dial("tcp", a.server.Addr)
@@ -336,11 +331,16 @@ func TestAnotherClientsBufferDeletesNothing(t *testing.T) {
 	fmt.Fprint(stalled, "SUBSCRIBE other\r\n")
 	await.True(t, "the subscription", func() bool { return a.rdb.PubSubNumSub(ctx, "other").Val()["other"] == 1 })
 
+	withBuffers := func() int {
+		used, _ := strconv.Atoi(a.rdb.InfoMap(ctx, "memory").Item("Memory", "used_memory"))
+		return used
+	}
+
 	// Well beyond the limit, because the socket takes a part of the buffer later, and idle clients' buffers shrink.
-	for i := 0; i < 1000 && a.usedMemory() < limit*3/2; i++ {
+	for i := 0; i < 1000 && withBuffers() < limit*3/2; i++ {
 		a.rdb.Publish(ctx, "other", strings.Repeat("x", 100_000))
 	}
-	if a.usedMemory() < limit {
+	if withBuffers() < limit {
 		t.Fatal("the buffer has not filled Redis")
 	}
 
@@ -411,7 +411,7 @@ func TestIntegrationAutoMakesRoomOnAServerThatHidesItsLimit(t *testing.T) {
 		return a.g.Backend("POST", "/notify", `{"userId":"ana","message":"`+strings.Repeat("x", 30_000)+`"}`).Status == http.StatusOK
 	}
 
-	setMaxMemory(t, a.server, a.usedMemory())
+	redistest.Fill(t, a.rdb, 100)
 	await.True(t, "the oldest day is deleted", func() bool {
 		isAccepted()
 
@@ -419,7 +419,7 @@ func TestIntegrationAutoMakesRoomOnAServerThatHidesItsLimit(t *testing.T) {
 	})
 	await.True(t, "a publish is accepted", isAccepted)
 
-	setMaxMemory(t, a.server, a.usedMemory()/2)
+	redistest.Fill(t, a.rdb, 200)
 	a.awaitVerdict(a.g, "a tenth of the history")
 	if got := a.stored(); got != 100*(archiveDays-3) {
 		t.Errorf("%d notifications are left", got)

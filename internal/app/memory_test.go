@@ -4,13 +4,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
@@ -18,27 +15,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-func setMaxMemory(t *testing.T, server *redistest.Server, bytes int) {
-	t.Helper()
-
-	if err := server.Client().ConfigSet(t.Context(), "maxmemory", strconv.Itoa(bytes)).Err(); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func usedMemory(t *testing.T, rdb *redis.Client) int {
-	t.Helper()
-
-	used, err := strconv.Atoi(rdb.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return used
-}
-
 // fillMemory stores 9 MB of notifications, and then leaves each server room for three quarters of its share.
-// The limits follow from what is stored, because right after the publishes a server uses more for a moment.
 func fillMemory(t *testing.T, g *apptest.Gateway, servers []*redistest.Server) {
 	t.Helper()
 
@@ -46,7 +23,7 @@ func fillMemory(t *testing.T, g *apptest.Gateway, servers []*redistest.Server) {
 
 	empty := make([]int, len(servers))
 	for i, server := range servers {
-		empty[i] = usedMemory(t, server.Client())
+		empty[i] = redistest.StoredBytes(t, server.Client())
 	}
 
 	users := make([]string, 100)
@@ -61,7 +38,7 @@ func fillMemory(t *testing.T, g *apptest.Gateway, servers []*redistest.Server) {
 		logs := server.Client().Keys(t.Context(), "user:*:log").Val()
 		stored := len(logs) * perUser * size
 
-		setMaxMemory(t, server, empty[i]+stored*3/4)
+		redistest.SetMaxMemory(t, server.Client(), empty[i]+stored*3/4)
 	}
 }
 
@@ -157,7 +134,7 @@ func TestAFullRedisLosesOnlyOldJournalLines(t *testing.T) {
 	}
 
 	apptest.Start(t, "REDIS_URL="+server.URL())
-	setMaxMemory(t, server, 1000)
+	redistest.SetMaxMemory(t, server.Client(), 1000)
 
 	await.True(t, "two lines are left", func() bool { return rdb.LLen(t.Context(), journal).Val() == 2 })
 }
@@ -166,7 +143,7 @@ func TestTheDailyCleanupRunsInAFullRedis(t *testing.T) {
 	t.Parallel()
 
 	server := redistest.StartAlone(t)
-	setMaxMemory(t, server, 1000)
+	redistest.SetMaxMemory(t, server.Client(), 1000)
 
 	g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_JANITOR=00:00")
 	await.True(t, "the janitor has run", func() bool { return strings.Contains(g.Metrics(), `herald_janitor_runs_total{result="done"} 1`) })
@@ -182,7 +159,7 @@ func TestTheTimelineNamesAFullRedis(t *testing.T) {
 
 	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
 	succeed(t, g, "POST", "/notify", `{"userId":"ana","message":"Hello","fallback":{"after":"1h","via":["email"]}}`)
-	setMaxMemory(t, server, 1000)
+	redistest.SetMaxMemory(t, server.Client(), 1000)
 	expectAnswer(t, g.Backend("POST", "/notify", `{"userId":"bob","message":1}`), 503, "")
 	clock.Set(0)
 
@@ -193,7 +170,7 @@ func TestTheTimelineNamesAFullRedis(t *testing.T) {
 		})
 	}
 
-	setMaxMemory(t, server, 0)
+	redistest.SetMaxMemory(t, server.Client(), 0)
 	awaitMails(t, mock, 1)
 }
 
@@ -240,7 +217,7 @@ func TestDeletionsWorkInAFullRedis(t *testing.T) {
 	}
 	awaitUnread(1)
 	awaitOccurrences(t, g, "/broadcasts/"+broadcast, `"state":"done"`, 1)
-	setMaxMemory(t, server, 1000)
+	redistest.SetMaxMemory(t, server.Client(), 1000)
 
 	ana.do("DELETE", "/broadcasts/"+broadcast, "")
 	awaitUnread(0)

@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
 )
 
 // crowd is a data directory with the retention auto, whose users are copies of u0.
@@ -118,8 +119,7 @@ func TestTrimmingBesideASnapshotFreesOnlyWhatWritesNeed(t *testing.T) {
 	c.growTo(24 << 20)
 	check(t, c.rdb.BgSave(t.Context()).Err())
 
-	limit := c.info("used_memory") * 100 / 103
-	check(t, c.rdb.ConfigSet(t.Context(), "maxmemory", fmt.Sprint(limit)).Err())
+	limit := int64(redistest.Fill(t, c.rdb, 103))
 
 	await.True(t, "trimming waits", func() bool { return strings.Contains(c.g.Log(), "bulk work waits") })
 	await.True(t, "a publish succeeds", func() bool { return publish(c.g, 0) != 0 })

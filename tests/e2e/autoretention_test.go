@@ -28,11 +28,6 @@ const (
 	oneDay        = 24 * time.Hour
 )
 
-func memoryInUse(t *testing.T, rdb *redis.Client) int {
-	used, _ := strconv.Atoi(rdb.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
-	return used
-}
-
 func keptDays(g *gatewaytest.Gateway) int { return int(g.Metric("herald_log_kept_seconds") / 86400) }
 
 // publishDay sends 3 KB to each of the users u0 to u99.
@@ -111,8 +106,7 @@ func TestIntegrationAutoTakes400DaysInARedisThatHolds30(t *testing.T) {
 		clock.Set(time.Duration(day) * oneDay)
 		publishDay(t, g)
 		if day == 30 {
-			limit = memoryInUse(t, rdb)
-			setMaxMemory(t, rdb, limit)
+			limit = redistest.Fill(t, rdb, 100)
 		}
 
 		// A real day leaves time for the cleanup.
@@ -121,7 +115,7 @@ func TestIntegrationAutoTakes400DaysInARedisThatHolds30(t *testing.T) {
 			later = min(later+5*time.Second, time.Duration(day+1)*oneDay)
 			clock.Set(later)
 
-			return memoryInUse(t, rdb) < limit/100*94
+			return redistest.StoredBytes(t, rdb) < limit/100*94
 		})
 
 		if days := rdb.XLen(t.Context(), brokertest.LogKey(fmt.Sprint("u", day%100))).Val(); int(days) < min(day, 7) {
@@ -151,7 +145,7 @@ func TestIntegrationDoctorWarnsIfMemoryWillNotLast(t *testing.T) {
 		}
 	}
 
-	if used := memoryInUse(t, r.Client()) >> 20; used < 25 || used > 40 {
+	if used := redistest.StoredBytes(t, r.Client()) >> 20; used < 25 || used > 40 {
 		t.Errorf("90 days take %d MiB, unlike the forecast", used)
 	}
 }
@@ -168,7 +162,7 @@ func TestIntegrationAutoTrimsOnlyTheShortPrimary(t *testing.T) {
 	short := cluster.Primaries[1].Client()
 
 	// Below 100%, auto waits ten minutes. Above 125%, it takes the limit for a mistake.
-	setMaxMemory(t, short, memoryInUse(t, short)*100/112)
+	redistest.Fill(t, short, 112)
 	await.True(t, "the cleanup", func() bool {
 		return keptDays(g) < 90 && cluster.Client().XLen(t.Context(), brokertest.LogKey(users[1][0])).Val() < 90
 	})
@@ -196,8 +190,8 @@ func TestIntegrationAutoReportsWhatWasUnread(t *testing.T) {
 
 	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), patientWithRedis, autoRetention,
 		"HERALD_WEBHOOK_URL="+hooks.URL, "HERALD_WEBHOOK_SECRET="+webhookSecret, "HERALD_WEBHOOK_EVENTS=notification.expired")...)
-	r.Client().SetRange(t.Context(), "ballast", 15<<20, "x") // so that clients' buffers hardly change the share
-	setMaxMemory(t, r.Client(), memoryInUse(t, r.Client())*100/92)
+	redistest.AddBallast(t, r.Client(), 15<<20) // so that clients' buffers hardly change the share
+	redistest.Fill(t, r.Client(), 92)
 	await.True(t, "the warning", func() bool { return strings.Contains(g.Log(), "will delete the oldest history") })
 
 	clock.Set(11 * time.Minute)
@@ -222,7 +216,7 @@ func TestIntegrationAutoDeletesNothingForALowDisk(t *testing.T) {
 	defer rdb.Close()
 
 	storeDays(t, rdb, "alice")
-	setMaxMemory(t, rdb, datadir.NoMemory) // as the gateway does when the disk is low
+	redistest.SetMaxMemory(t, rdb, datadir.NoMemory) // as the gateway does when the disk is low
 
 	// Each poll ends with a ZSCORE, so the second one has seen the limit.
 	rdb.ConfigResetStat(t.Context())
@@ -253,8 +247,8 @@ func TestIntegrationInboxTimelineAndDashboardFollowAuto(t *testing.T) {
 	p.await("both items", texts("item-text", "new", "old"))
 
 	// Deleting all that is old makes room, but does not reach 80%.
-	r.Client().SetRange(t.Context(), "ballast", 15<<20, "x")
-	setMaxMemory(t, r.Client(), memoryInUse(t, r.Client())*100/103)
+	redistest.AddBallast(t, r.Client(), 15<<20)
+	redistest.Fill(t, r.Client(), 103)
 	p.await("the new item alone", texts("item-text", "new"))
 
 	p = b.openAt(s.g.AdminURL + "/")
@@ -262,7 +256,7 @@ func TestIntegrationInboxTimelineAndDashboardFollowAuto(t *testing.T) {
 	p.await("the advice", `/Retention: .*maxmemory/.test(`+textOf("storage")+`)`)
 	p.checkLayouts("shortened")
 
-	setMaxMemory(t, r.Client(), 64<<20)
+	redistest.SetMaxMemory(t, r.Client(), 64<<20)
 	s.g.Publish("bob", `"later"`)
 	for user, id := range old {
 		if got := unreadItems(t, s.g, user); got != 1 {

@@ -11,6 +11,7 @@ import (
 
 	datadir "herald/internal/redis/box"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
 )
 
 // The app of the screenshots, whose users are placeholders.
@@ -200,7 +201,7 @@ func TestIntegrationScreenshotsOfNearlyFullMemory(t *testing.T) {
 	defer rdb.Close()
 
 	takeBackup(t, s.env)
-	setMaxMemory(t, rdb, 64<<20)
+	redistest.SetMaxMemory(t, rdb, 64<<20)
 	for i := range 830 {
 		if err := rdb.Set(t.Context(), fmt.Sprint("ballast:", i), make([]byte, 65000), 0).Err(); err != nil {
 			t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -98,21 +97,13 @@ func TestIntegrationDashboardDoctorAndMetricsReportStorage(t *testing.T) {
 	}
 	rdb := redis.NewClient(&redis.Options{Network: "unix", Addr: server.Socket()})
 	defer rdb.Close()
-	setMaxMemory(t, rdb, datadir.NoMemory)
+	redistest.SetMaxMemory(t, rdb, datadir.NoMemory)
 
 	p.awaitCard("Redis memory", "iB used.*because of the disk")
 	p.await("the rejected writes", textOf("verdict")+`.includes("writes are rejected")`)
 	p.picture("dashboard-blocked.png")
 	if strings.Contains(g.Admin("/metrics").Body, "herald_redis_memory_used_ratio") {
 		t.Error("a low disk counts as a shortage of memory")
-	}
-}
-
-func setMaxMemory(t *testing.T, rdb redis.Cmdable, bytes int) {
-	t.Helper()
-
-	if err := rdb.ConfigSet(t.Context(), "maxmemory", strconv.Itoa(bytes)).Err(); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -124,11 +115,9 @@ func TestIntegrationDashboardWarnsBeforeMemoryIsFull(t *testing.T) {
 	p := startBrowser(t, g).openAt(g.AdminURL + "/")
 	p.awaitCard("Redis memory", "no limit.*iB used")
 
-	if err := r.Client().SetRange(t.Context(), "ballast", 30<<20, "x").Err(); err != nil {
-		t.Fatal(err)
-	}
+	redistest.AddBallast(t, r.Client(), 30<<20)
 	p.awaitCard("Redis memory", `limit\d\d[.\d]* MiB used`)
-	setMaxMemory(t, r.Client(), int(g.Metric("herald_redis_used_memory_bytes")/0.87))
+	redistest.Fill(t, r.Client(), 87)
 
 	p.await("the warning", textOf("verdict")+`.includes("Redis memory: nearly full")`)
 	p.checkLayouts("nearly-full")
@@ -137,7 +126,7 @@ func TestIntegrationDashboardWarnsBeforeMemoryIsFull(t *testing.T) {
 		t.Errorf("the used ratio is %g", got)
 	}
 
-	setMaxMemory(t, r.Client(), 1<<30)
+	redistest.SetMaxMemory(t, r.Client(), 1<<30)
 	p.await("the end of the warning", `!`+textOf("verdict")+`.includes("Redis memory")`)
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
+	"herald/internal/testing/redistest"
 )
 
 // audienceScenes are stored scenes about who gets a notification, and how: topics, broadcasts, groups,
@@ -259,12 +259,8 @@ var audienceScenes = []scene{
 func (p *player) pauseBroadcasts(rdb *redis.Client) {
 	p.t.Helper()
 
-	ctx := p.t.Context()
-	must(p.t, rdb.SetRange(ctx, "ballast", 30<<20, "x").Err())
-
-	used, err := strconv.Atoi(rdb.InfoMap(ctx, "memory").Item("Memory", "used_memory"))
-	must(p.t, err)
-	must(p.t, rdb.ConfigSet(ctx, "maxmemory", strconv.Itoa(used*100/91)).Err())
+	redistest.AddBallast(p.t, rdb, 30<<20)
+	redistest.Fill(p.t, rdb, 91)
 }
 
 // broadcast sends a message with further fields, and returns the broadcast's id.

@@ -155,24 +155,6 @@ func TestImportWarnsBeforeItStores(t *testing.T) {
 	}
 }
 
-// dataBytes returns the server's memory as a new connection sees it when it is the only one. Redis resizes
-// clients' buffers and updates their sum by a timer, so that sum cannot be subtracted exactly.
-func dataBytes(t *testing.T, addr string) int64 {
-	rdb := redis.NewClient(&redis.Options{Addr: addr, PoolSize: 1})
-	defer rdb.Close()
-
-	if err := rdb.ClientKillByFilter(t.Context(), "TYPE", "normal", "SKIPME", "yes").Err(); err != nil {
-		t.Fatal(err)
-	}
-
-	used, err := strconv.ParseInt(rdb.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return used
-}
-
 func TestImportEstimatesItsMemory(t *testing.T) {
 	t.Parallel()
 
@@ -192,7 +174,7 @@ func TestImportEstimatesItsMemory(t *testing.T) {
 	} {
 		rdb.FlushAll(t.Context())
 		table.age = time.Hour
-		before := dataBytes(t, server.Addr)
+		before := int64(redistest.StoredBytes(t, rdb))
 
 		var estimate int64
 		admit := func(_ context.Context, plan *backup.Plan) error {
@@ -206,7 +188,7 @@ func TestImportEstimatesItsMemory(t *testing.T) {
 		}
 		rdb.ScriptFlush(t.Context())
 
-		used := dataBytes(t, server.Addr) - before
+		used := int64(redistest.StoredBytes(t, rdb)) - before
 		if estimate < used*95/100 || estimate > used*150/100 { // other allocators round less
 			t.Errorf("%#v: estimated %d bytes, but it took %d", table, estimate, used)
 		}
@@ -242,7 +224,7 @@ func TestImportThatAutoWouldTrimNamesTheMaxmemory(t *testing.T) {
 	table.expectLogs(t, rdb)
 
 	limit, _ := strconv.ParseInt(rdb.ConfigGet(t.Context(), "maxmemory").Val()["maxmemory"], 10, 64)
-	if data := dataBytes(t, server.Addr); data > limit*janitor.TrimPercent/100 {
+	if data := int64(redistest.StoredBytes(t, rdb)); data > limit*janitor.TrimPercent/100 {
 		t.Errorf("auto will trim %d bytes under a maxmemory of %d", data, limit)
 	}
 	g.Stop()

@@ -112,8 +112,8 @@ func TestAPausedJobLeavesOutWhoWasRemovedMeanwhile(t *testing.T) {
 	n := start(t, "REDIS_URL="+server.URL())
 	n.members("add", "t", "ana", "bo", "cy")
 	n.members("add", "other", "ana", "bo")
-	server.Client().SetRange(t.Context(), "ballast", 8<<20, "x") // SET would need a buffer that Redis frees later
-	leaveRoom(t, server, -300_000)
+	redistest.AddBallast(t, server.Client(), 30<<20)
+	redistest.Fill(t, server.Client(), 91) // jobs pause at 90%
 	id := n.send(`{"topics":["t"],"message":1}`)
 	n.reach(id, broadcast.Paused)
 	n.members("remove", "t", "ana")

@@ -157,25 +157,16 @@ func halfway(t *testing.T, users []string) (n node, redis *redistest.Server, id,
 	n = start(t, "REDIS_URL="+redis.URL())
 	n.members("add", "t", users...)
 	message = strconv.Quote(strings.Repeat("x", 4000))
-	leaveRoom(t, redis, len(users)*4200+800_000) // enough for the messages, but not for the users' keys too
+
+	// Jobs pause at 90%. That leaves enough for the messages and the clients' buffers, but not for the users' keys too.
+	room := len(users)*4200 + 1_200_000
+	redistest.SetMaxMemory(t, redis.Client(), (redistest.StoredBytes(t, redis.Client())+room)/9*10)
+
 	id = n.send(`{"topics":["t"],"message":` + message + `}`)
 	if s := n.reach(id, broadcast.Paused); !strings.Contains(s.Reason, "maxmemory") || s.Delivered < 10 || s.Delivered > 1500 {
 		t.Fatalf("the status is %+v", s)
 	}
 	return n, redis, id, message
-}
-
-// leaveRoom sets maxmemory so that 90% of it is reached after some more bytes.
-func leaveRoom(t *testing.T, redis *redistest.Server, bytes int) {
-	redis.Client().ConfigSet(t.Context(), "maxmemory", strconv.Itoa((usedMemory(t, redis)+bytes)/9*10))
-}
-
-func usedMemory(t *testing.T, redis *redistest.Server) int {
-	n, err := strconv.Atoi(redis.Client().InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
 }
 
 func logs(t *testing.T, redis *redistest.Server) (all, entries int64) {

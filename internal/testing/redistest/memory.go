@@ -1,0 +1,82 @@
+package redistest
+
+import (
+	"regexp"
+	"strconv"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/testing/await"
+)
+
+// Fill sets a server's maxmemory so that what it stores takes percent of it, and returns that limit in bytes. Clients'
+// buffers come on top, so the server is never emptier than that. They can reach a megabyte: use AddBallast where the
+// share must also stay below some bound.
+//
+// `make flakes` repeats the tests of every file that calls Fill or StoredBytes.
+func Fill(t testing.TB, rdb redis.Cmdable, percent int) (limit int) {
+	t.Helper()
+
+	limit = StoredBytes(t, rdb) * 100 / percent
+	SetMaxMemory(t, rdb, limit)
+
+	return limit
+}
+
+// SetMaxMemory sets a server's limit. With 1 it is full whatever it deletes, and 0 is no limit.
+func SetMaxMemory(t testing.TB, rdb redis.Cmdable, bytes int) {
+	t.Helper()
+
+	if err := rdb.ConfigSet(t.Context(), "maxmemory", strconv.Itoa(bytes)).Err(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// AddBallast stores at least so many bytes in the key "ballast", without a buffer of that size.
+func AddBallast(t testing.TB, rdb redis.Cmdable, bytes int64) {
+	t.Helper()
+
+	if err := rdb.SetRange(t.Context(), "ballast", bytes, "x").Err(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+var clientMemory = regexp.MustCompile(` tot-mem=(\d+)`)
+
+// StoredBytes returns a server's used_memory without what depends on timing: the buffers of clients, replicas and the
+// disk, values that are being freed, and the slow log, which it empties.
+func StoredBytes(t testing.TB, rdb redis.Cmdable) (stored int) {
+	t.Helper()
+
+	ctx := t.Context()
+	number := func(text string) int {
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			t.Fatalf("Redis's memory: %v", err)
+		}
+
+		return n
+	}
+
+	await.True(t, "Redis to free what was deleted", func() bool {
+		// INFO has a sum of the clients' buffers too, but updates it by a timer.
+		tx := rdb.TxPipeline()
+		tx.Do(ctx, "SLOWLOG", "RESET")
+		info := tx.InfoMap(ctx, "memory")
+		clients := tx.ClientList(ctx)
+		if _, err := tx.Exec(ctx); err != nil {
+			t.Fatal(err)
+		}
+
+		memory := info.Val()["Memory"]
+		stored = number(memory["used_memory"]) - number(memory["mem_not_counted_for_evict"])
+		for _, match := range clientMemory.FindAllStringSubmatch(clients.Val(), -1) {
+			stored -= number(match[1])
+		}
+
+		return memory["lazyfree_pending_objects"] == "0"
+	})
+
+	return stored
+}
