@@ -18,7 +18,6 @@ type groups struct {
 	newest map[string]notify.ID // by workspace and key
 	events map[notify.ID][]notify.Group
 
-	earlier   map[notify.ID][]notify.ID // the ids of the first event and the five before each item
 	withdrawn map[notify.ID]bool
 
 	lives  map[notify.ID][]life // of each item's events
@@ -30,15 +29,18 @@ type life struct {
 	id   notify.ID
 	kind string
 	ends time.Time
+
+	forgotten bool // the group only counts it
 }
 
 func newGroups() groups {
-	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID][]notify.ID{}, map[notify.ID]bool{}, map[notify.ID][]life{}, map[string]int{}}
+	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID]bool{}, map[notify.ID][]life{}, map[string]int{}}
 }
 
 // withdraw recalls the message of an earlier event, and reports whether a group still had it.
 func (m *model) withdraw(id notify.ID, now time.Time) bool {
-	held := slices.ContainsFunc(m.Entries, func(e inboxmodel.Entry) bool { return !e.Expired(now) && slices.Contains(m.earlier[e.ID], id) })
+	holds := func(l life) bool { return l.id == id && !l.forgotten }
+	held := slices.ContainsFunc(m.Entries, func(e inboxmodel.Entry) bool { return !e.Expired(now) && slices.ContainsFunc(m.lives[e.ID], holds) })
 	found := held && !m.withdrawn[id]
 	m.withdrawn[id] = held
 
@@ -53,41 +55,43 @@ func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
 	return []string{"", "", "", "acme"}[rng.IntN(4)], g
 }
 
-// shortens reports whether an event would shorten the life of one of another kind in an item. One that the group had
-// forgotten before the batch, which begins with the id batch, counts as living as long as the item.
-func (m *model) shortens(event life, item, batch notify.ID) bool {
+// shortens reports whether an event would shorten the life of one of another kind in an item. One that the group has
+// forgotten counts as living as long as the item.
+func (m *model) shortens(event life, item notify.ID) bool {
 	lives := m.lives[item]
 	if !lives[len(lives)-1].ends.After(event.ends) {
 		return false
 	}
 
-	stored := len(slices.DeleteFunc(slices.Clone(lives), func(l life) bool { return l.id >= batch }))
-	for i, l := range lives {
-		forgotten := i > 0 && i < stored-6
-		if l.kind != event.kind && (forgotten || (l.ends.After(event.ends) && !m.withdrawn[l.id])) {
-			return true
-		}
-	}
+	return slices.ContainsFunc(lives, func(l life) bool {
+		return l.kind != event.kind && (l.forgotten || (l.ends.After(event.ends) && !m.withdrawn[l.id]))
+	})
+}
 
-	return false
+// forgetEvents follows the request that has made an item. Its group then holds its last six events, and the first that
+// it still held, unless that is older than the retention.
+func (m *model) forgetEvents(item notify.ID, horizon time.Time) {
+	lives := m.lives[item]
+	first := slices.IndexFunc(lives, func(l life) bool { return !l.forgotten })
+
+	for i := range len(lives) - 6 {
+		lives[i].forgotten = i != first || int64(lives[i].id) <= horizon.UnixMilli()
+	}
 }
 
 // addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
-func (m *model) addEvent(d *notify.Draft, id, batch notify.ID, now time.Time, retention time.Duration) string {
+func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time, retention time.Duration) string {
 	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
-	own := life{id, d.Kind, now.Add(min(cmp.Or(d.TTL, retention), retention))}
+	own := life{id: id, kind: d.Kind, ends: now.Add(min(cmp.Or(d.TTL, retention), retention))}
 	old := m.Find(m.newest[key], now)
 
 	switch {
 	case old == nil || old.Read || old.Archived:
-	case m.shortens(own, old.ID, batch):
+	case m.shortens(own, old.ID):
 		m.splits[key]++
 	default:
 		m.events[id] = m.events[old.ID]
-		m.lives[id] = m.lives[old.ID]
-
-		ids := append(slices.Clone(m.earlier[old.ID]), old.ID)
-		m.earlier[id] = slices.Delete(ids, 1, max(1, len(ids)-5))
+		m.lives[id] = slices.Clone(m.lives[old.ID])
 	}
 
 	m.newest[key] = id

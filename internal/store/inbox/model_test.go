@@ -237,9 +237,12 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			m.ids[r.ID] = true
 			key := d.CollapseKey
 			if d.Group != nil {
-				key = m.addEvent(&d, r.ID, receipts[0].ID, now, b.o.LogRetention)
+				key = m.addEvent(&d, r.ID, now, b.o.LogRetention)
 			}
 			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Expires: expires}, key, now)
+		}
+		for _, r := range receipts {
+			m.forgetEvents(r.ID, pass(0).Add(-b.o.LogRetention))
 		}
 		m.Trim()
 		m.checkGroups(t, b, user, pass(0))
