@@ -13,7 +13,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with: {go-version: "1.26", check-latest: true}
-      - run: make fuzz FUZZTIME=5m
+      - run: make fuzz FUZZTIME=2m
       - if: failure()
         uses: actions/upload-artifact@v7
         with: {name: failing-inputs, path: "**/testdata/fuzz/**", if-no-files-found: ignore}

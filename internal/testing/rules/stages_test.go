@@ -1,10 +1,13 @@
 package rules
 
 import (
+	"errors"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // firstGroups returns the words of a pattern's first group, in all of its matches in a file.
@@ -36,5 +39,22 @@ func TestEveryStageAndScenarioIsListed(t *testing.T) {
 		if !slices.Equal(listed, defined) {
 			t.Errorf("%s lists %q, but %s defines %q", c.listedIn, listed, c.script, defined)
 		}
+	}
+}
+
+func TestFuzzingFitsItsWorkflow(t *testing.T) {
+	const workflow = ".github/workflows/fuzz.yml"
+	const compiling = 30 * time.Second // of a target
+
+	each, err1 := time.ParseDuration(firstGroups(t, workflow, `FUZZTIME=(\w+)`)[0])
+	timeout, err2 := time.ParseDuration(firstGroups(t, workflow, `timeout-minutes: (\d+)`)[0] + "m")
+	targets, err3 := exec.CommandContext(t.Context(), "grep", "-rh", "--include=*_test.go", "--exclude-dir=node_modules", "^func Fuzz", top).Output()
+	if err := errors.Join(err1, err2, err3); err != nil {
+		t.Fatal(err)
+	}
+
+	count := strings.Count(string(targets), "\n")
+	if needed := time.Duration(count) * (each + compiling); needed > timeout {
+		t.Errorf("%d targets need %v, and %s allows %v: lower its FUZZTIME", count, needed, workflow, timeout)
 	}
 }

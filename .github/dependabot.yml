@@ -1,0 +1,22 @@
+# One pull request a week for each ecosystem. After one for Go, run `make notices`; after one for the client, its build.
+version: 2
+updates:
+  - package-ecosystem: gomod
+    directories: ["/", "/tests/chart"]
+    schedule: {interval: weekly}
+    allow:
+      - dependency-type: all # indirect modules are linked too
+    ignore:
+      - dependency-name: nhooyr.io/websocket # a test dials with its last release
+    groups:
+      go: {patterns: ["*"]}
+  - package-ecosystem: npm
+    directories: ["/web/client", "/scripts/lint", "/examples/team"]
+    schedule: {interval: weekly}
+    groups:
+      npm: {patterns: ["*"]}
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: weekly}
+    groups:
+      actions: {patterns: ["*"]}
