@@ -203,7 +203,7 @@ func TestErasuresLeaveTheFilesAfterACrash(t *testing.T) {
 
 // Release 0.6.0 does not mark its erasures.
 func TestIntegrationErasuresOfAReleaseLeaveTheFiles(t *testing.T) {
-	for _, r := range gatewaytest.Releases(t, "0.6.0") {
+	for _, r := range gatewaytest.Releases(t) {
 		if !r.Before("0.6.0") {
 			t.Run(r.Version, func(t *testing.T) { eraseWithRelease(t, r.Build(t, "cmd/gateway")) })
 		}

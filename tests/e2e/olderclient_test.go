@@ -30,7 +30,7 @@ const olderClientPage = `<!doctype html><html lang="en"><link rel="icon" href="d
 // withOlderClients runs check for each release that has elements, on a page with its client and today's gateway.
 // The page can import /hooks.js, which exports React and today's hooks.
 func withOlderClients(t *testing.T, check func(*testing.T, gatewaytest.Release, *tab)) {
-	for _, r := range gatewaytest.Releases(t, "0.6.0") {
+	for _, r := range gatewaytest.Releases(t) {
 		if r.Before("0.2.0") {
 			continue
 		}

@@ -81,10 +81,10 @@ func servePage(mux *http.ServeMux, g *gatewaytest.Gateway, n int, client string,
 	})
 	handle("token", func(string) string { return gatewaytest.UserToken(user) })
 	handle("settings", func(string) string {
-		return fmt.Sprintf(`{"gateway":%q,"token":%q,"inbox":%t}`, g.URL, gatewaytest.UserToken(user), !r.Before("0.2.0"))
+		return fmt.Sprintf(`{"gateway":%q,"token":%q,"inbox":%t,"stack":%t}`, g.URL, gatewaytest.UserToken(user), !r.Before("0.2.0"), !r.Before("0.9.0"))
 	})
-	handle("publish", func(message string) string {
-		a, _ := g.Try("POST", "/notify", fmt.Sprintf(`{"userId":%q,"kind":"a","message":%s}`, user, message), key)
+	handle("publish", func(fields string) string {
+		a, _ := g.Try("POST", "/notify", fmt.Sprintf(`{"userId":%q,%s`, user, strings.TrimPrefix(fields, "{")), key)
 		var receipt gatewaytest.Receipt
 		_ = json.Unmarshal([]byte(a.Body), &receipt) // without an id the page fails
 		return fmt.Sprint(receipt.ID)

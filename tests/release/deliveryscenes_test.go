@@ -388,7 +388,7 @@ func (p *player) awaitSent(id string, channels ...string) {
 
 // withoutProse keeps only the types of a timeline entry's sentences, which may be reworded.
 func withoutProse(entry map[string]any) map[string]any {
-	for _, name := range []string{"text", "advice", "plainAdvice", "note", "also"} {
+	for _, name := range []string{"text", "advice", "plainText", "plainAdvice", "plainNote", "note", "also"} {
 		if sentence, ok := entry[name]; ok {
 			entry[name] = shape{sentence}
 		}

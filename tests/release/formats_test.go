@@ -136,7 +136,7 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 	s.program = program
 	s.g = s.launch(t)
 
-	for _, sample := range samples {
+	for _, sample := range slices.Concat([]sample{pauseSample}, samples) { // the others wait for its resume
 		names, isRecorded := n.Names[sample.name]
 		if !isRecorded || (source == "export" && !strings.HasPrefix(sample.name, "exporting")) {
 			continue
@@ -206,7 +206,7 @@ func writeSamples(t *testing.T, r gatewaytest.Release, program, dir string) note
 	s.start(t, program)
 
 	n := notes{At: time.Now(), Kept: map[string]map[string]string{}, Names: map[string]map[string]string{}, Responses: map[string]any{}}
-	for _, sample := range samples {
+	for _, sample := range slices.Concat(samples, []sample{pauseSample}) {
 		if r.Before(sample.since) {
 			continue
 		}

@@ -33,6 +33,7 @@ package release
 
 import (
 	"bytes"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,7 +45,17 @@ import (
 // top is the checkout.
 const top = "../.."
 
-func TestMain(m *testing.M) { gatewaytest.Main(m) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "4") // the scenes mostly wait
+	gatewaytest.Main(m)
+}
+
+// The programs stay in a cache, so .ci/run starts this test early.
+func TestReleasesBuild(t *testing.T) {
+	eachRelease(t, "0.1.0", "", func(t *testing.T, r gatewaytest.Release) {
+		output(t, exec.CommandContext(t.Context(), r.Build(t, "cmd/gateway"), "--help"))
+	})
+}
 
 func TestTheArchiveHasTheFilesOfItsCommit(t *testing.T) {
 	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
@@ -75,18 +86,36 @@ func olderReleases(t *testing.T, since string, test func(*testing.T, gatewaytest
 	eachRelease(t, since, gatewaytest.LastRelease(t).Version, test)
 }
 
-// oneRelease runs a test with a release, however old it is.
+// bothWays runs a test with the last release's gateway and today's, in both orders.
+func bothWays(t *testing.T, test func(t *testing.T, first, second string)) {
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
+		old := r.Build(t, "cmd/gateway")
+		today := gatewaytest.Build(t)
+
+		for name, programs := range map[string][2]string{"update": {old, today}, "rollback": {today, old}} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				test(t, programs[0], programs[1])
+			})
+		}
+	})
+}
+
+// oneRelease runs a test that is about one release.
 func oneRelease(t *testing.T, version string, test func(*testing.T, gatewaytest.Release)) {
 	t.Parallel()
 
-	for _, r := range gatewaytest.AllReleases(t) {
+	for _, r := range gatewaytest.Releases(t) {
 		if r.Version == version {
 			t.Run(version, func(t *testing.T) { test(t, r) })
 			return
 		}
 	}
 
-	t.Fatalf("there is no release %s", version)
+	if *gatewaytest.EveryRelease {
+		t.Fatalf("there is no release %s", version)
+	}
+	t.Skip("`make released` runs the releases before the last two")
 }
 
 // eachRelease runs a parallel subtest for each release from a version on, and before another unless that is "".

@@ -124,6 +124,7 @@ var operatingScenes = []scene{
 		return nil
 	}},
 	{"admin-login", "0.8.0", playAdminLogin},
+	{"sending", "0.9.0", playSendingCommand},
 	{"data", "0.5.0", playDataCommands},
 	{"draining", "0.1.0", func(p *player) func() {
 		restore := p.with("HERALD_DRAIN=1s")

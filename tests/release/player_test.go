@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -100,9 +101,6 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 		s.g.CloseIdleConnections()
 		s.g.Stop()
 	}
-	if topology == redistest.Sharded && run.first != run.second && run.first == gatewaytest.Build(t) {
-		gather(t, s, run.first)
-	}
 
 	all := map[string]any{}
 	switch run.storage {
@@ -140,7 +138,7 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 // scenes returns those that the run can play with a release.
 func (run run) scenes(r gatewaytest.Release) []scene {
 	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
-		supportScenes, storedScenes)
+		supportScenes, floodScenes, storedScenes)
 	if run.all {
 		scenes = slices.Concat(wireScenes, operatingScenes, programScenes, scenes)
 	}
@@ -173,6 +171,7 @@ const (
 	limitedKey  = "0123456789abcdef-limited"
 	presenceKey = "0123456789abcdef-presence"
 	supportKey  = "0123456789abcdef-support"
+	sendingKey  = "0123456789abcdef-sending"
 	noExitDelay = "GORACE=atexit_sleep_ms=0"
 	otherSite   = "https://app.example.com"
 	publicURL   = "https://herald.example.com"
@@ -184,6 +183,9 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 	keys := "backend:" + gatewaytest.Key + ",limited:" + limitedKey + ",asking:" + presenceKey + ":presence"
 	if !r.Before("0.8.0") {
 		keys += ",maria:" + supportKey + ":support"
+	}
+	if !r.Before("0.9.0") {
+		keys += ",oncall:" + sendingKey + ":sending"
 	}
 
 	list := []string{
@@ -208,6 +210,10 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 	if !r.Before("0.6.0") {
 		events += ",contact.bounced"
 		list = append(list, "HERALD_EMAIL_EVENTS_SECRET="+providerSecret)
+	}
+	if !r.Before("0.9.0") {
+		kinds, _ := filepath.Abs("testdata/kinds.json") // a gateway names a file that it cannot find
+		list = append(list, "HERALD_KINDS_FILE="+kinds, fmt.Sprintf("HERALD_FLOOD_LIMIT=%d/1h", floodLimit), "HERALD_REBALANCE=on")
 	}
 	return append(list, "HERALD_USER_CONNECT_LIMIT=off", "HERALD_USER_REQUEST_LIMIT=off",
 		"HERALD_PUSH_HOSTS=127.0.0.1", "HERALD_VAPID_SUBJECT=mailto:ops@example.com", "HERALD_FALLBACK=order.*=2s:acked:webhook",
@@ -371,7 +377,7 @@ func headers(h http.Header) map[string]any {
 }
 
 // varyingField matches fields whose value depends on chance or timing, or is prose.
-var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|linkKey|window|messageId)$`)
+var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|plainDetail|linkKey|window|messageId)$`)
 
 // generalize removes from a value what differs between two plays with the same gateway.
 func (p *player) generalize(field string, value any) any {

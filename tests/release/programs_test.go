@@ -242,6 +242,13 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 		call("deleteTopicAndSendPending", user)
 	}
 
+	if !p.release.Before("0.9.0") {
+		call("pauseSending", "")
+		p.record("sending", shape{result("getSending", "")})
+		p.record("discard", shape{result("discardMessages", `{"workspace":"$user","kind":"loop"}`)})
+		call("resumeSending", "")
+	}
+
 	var sent any
 	await.True(p.t, p.user+" > a webhook", func() (ok bool) { sent, ok = p.backend.signed.Load(p.user); return ok })
 	webhook, _ := json.Marshal(sent) // strings cannot fail

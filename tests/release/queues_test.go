@@ -11,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/base/duration"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
@@ -39,6 +38,8 @@ func TestAnotherReleaseDrainsTheQueue(t *testing.T) {
 			"rollback side by side": {today, []string{old, today}},
 		} {
 			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+
 				q := startMailQueue(t)
 				q.addRetry(c.filler)
 				q.addFlows(c.filler)
@@ -50,71 +51,26 @@ func TestAnotherReleaseDrainsTheQueue(t *testing.T) {
 	})
 }
 
-// Release 0.8.0 reads a waiting message's score as its age, so a place near an old head must not look as old as that.
-func TestIntegrationTheExpiryOfAnOldNodeKeepsFreshEmail(t *testing.T) {
-	oneRelease(t, "0.8.0", func(t *testing.T, r gatewaytest.Release) {
-		const (
-			expiryAge = 21 * duration.Day // the release's arguments of expire.lua
-			lastRank  = 6
-		)
-		old := r.Build(t, "cmd/gateway")
-		today := gatewaytest.Build(t)
+// Each node must take the other for one that obeys.
+func TestPauseAndDiscardHoldOnANodeOfTheOtherRelease(t *testing.T) {
+	bothWays(t, func(t *testing.T, asked, sender string) {
 		q := startMailQueue(t)
+		g := q.launch(asked, sendingPaused)
+		other := q.launch(sender)
+		await.True(t, "both nodes to register", func() bool { return q.redis.HLen(t.Context(), "herald:about").Val() == 2 })
 
-		heads := []string{old, today}
-		for i, program := range heads {
-			g := q.launch(program, sendingPaused)
-			q.publish(g, fmt.Sprint("head-", i), `"workspace":"acme","kind":"assigned"`)
-			q.awaitQueued()
-			q.stop(g)
-		}
+		succeed(t, g, "POST", "/sending/pause", "")
+		q.publish(other, "flooded", `"workspace":"acme","kind":"loop"`)
+		q.publish(other, "mentioned", `"workspace":"acme","kind":"mention"`)
+		q.awaitQueued()
 
-		q.clock.Set(expiryAge - time.Hour)
-		q.addFlows(today)
+		succeed(t, g, "POST", "/sending/discard", `{"workspace":"acme","kind":"loop"}`)
+		succeed(t, g, "POST", "/sending/resume", "")
+		await.True(t, "an empty queue", func() bool { return q.queued() == 0 })
 
-		// A node runs the script only once a minute. By now the fresh messages have waited for almost their 7 days.
-		q.clock.Set(expiryAge + 7*duration.Day - 2*time.Hour)
-		script := readFile(t, r.Dir(t), "internal/delivery/expire.lua")
-		expired, err := q.redis.Eval(t.Context(), script, []string{emailQueue}, expiryAge.Milliseconds(), lastRank).Int()
-		if err != nil || expired != 1 {
-			t.Fatalf("the release has expired %d messages, want only the head that it has queued: %v", expired, err)
-		}
-
-		q.owed = q.owed[len(heads):] // today's head is given up when its turn comes
-		q.drain(old)
-	})
-}
-
-// A node of release 0.8.0 would go on sending.
-func TestIntegrationPauseAndDiscardAreRejectedBesideAnOldNode(t *testing.T) {
-	oneRelease(t, "0.8.0", func(t *testing.T, r gatewaytest.Release) {
-		q := startMailQueue(t)
-		old := q.launch(r.Build(t, "cmd/gateway"))
-		await.True(t, "the old node to register", func() bool { return q.redis.HLen(t.Context(), "herald:about").Val() == 1 })
-		today := q.launch(gatewaytest.Build(t))
-
-		requests := []struct{ path, body, oldWay string }{
-			{"/sending/pause", "", sendingPaused},
-			{"/sending/discard", `{"workspace":"acme","kind":"assigned"}`, "recall"},
-		}
-		for _, request := range requests {
-			a := today.Backend("POST", request.path, request.body)
-
-			var problem struct{ Detail string }
-			a.Decode(t, &problem)
-			if a.Status != http.StatusConflict || !strings.Contains(problem.Detail, request.oldWay) {
-				t.Errorf("%s: %d %s, want 409 with %q", request.path, a.Status, a.Body, request.oldWay)
-			}
-		}
-
-		if state := succeed(t, today, "GET", "/sending", "").Body; !strings.Contains(state, `"paused":false`) {
-			t.Errorf("the rejected pause has taken effect: %s", state)
-		}
-
-		q.stop(old)
-		for _, request := range requests {
-			await.True(t, request.path+" to succeed", func() bool {
-				return today.Backend("POST", request.path, request.body).Status == http.StatusOK
+		for user, reason := range map[string]string{"flooded": "discarded", "mentioned": "sent"} {
+			await.True(t, "the e-mail to be "+reason, func() bool {
+				return strings.Contains(g.Backend("GET", "/users/"+user+"/timeline", "").Body, `"reason":"`+reason+`"`)
 			})
 		}
 	})

@@ -215,6 +215,9 @@ var samples = []sample{
 	repairSample,
 	deletedTopicSample,
 	heldEventsSample,
+	floodWindowSample,
+	entrySample("entry"),
+	entrySample("entry_daily"),
 	{"outbox", "0.2.0", func(p *player, _ map[string]string) {
 		id := p.publish("rejected", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)

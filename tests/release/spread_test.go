@@ -1,7 +1,6 @@
 package release
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -10,76 +9,79 @@ import (
 	"herald/internal/testing/redistest"
 )
 
+func TestIntegrationAnotherReleaseChangesSpreadBroadcasts(t *testing.T) {
+	bothWays(t, func(t *testing.T, sender, changer string) {
+		s := &stage{release: gatewaytest.LastRelease(t), backend: startBackend(t)}
+		s.startRedis(t, redistest.Sharded)
+
+		s.start(t, sender)
+		first := s.g
+		edited := s.sendToTopic(t, "unedited")
+		s.awaitSpread(t)
+
+		s.start(t, changer)
+		recalled := s.sendToTopic(t, "recalled")
+		s.awaitSpread(t)
+
+		succeed(t, first, "GET", "/broadcasts/"+recalled, "")
+		s.editAndRecall(t, edited, recalled)
+	})
+}
+
 // Release 0.8.0 looks for broadcasts only in the slot {jobs}.
 func TestIntegrationBroadcastsSpreadAfterAnUpdateAndGatherForARollback(t *testing.T) {
 	oneRelease(t, "0.8.0", func(t *testing.T, r gatewaytest.Release) {
 		s := &stage{release: r, backend: startBackend(t)}
 		s.startRedis(t, redistest.Sharded)
-		oldProgram, todaysProgram := r.Build(t, "cmd/gateway"), gatewaytest.Build(t)
+		old := r.Build(t, "cmd/gateway")
+		today := gatewaytest.Build(t)
 
-		launch := func(program string) *gatewaytest.Gateway {
-			s.program = program
-			return s.launch(t)
-		}
-		send := func(g *gatewaytest.Gateway, message string) string {
-			var receipt struct{ Broadcast string }
-			succeed(t, g, "POST", "/notify", `{"topics":["t"],"message":"`+message+`"}`).Decode(t, &receipt)
-			await.True(t, "the broadcast to end", func() bool {
-				return strings.Contains(succeed(t, g, "GET", "/broadcasts/"+receipt.Broadcast, "").Body, `"done"`)
-			})
-
-			return receipt.Broadcast
-		}
-		inbox := func(g *gatewaytest.Gateway) string { return succeed(t, g, "GET", "/users/ana/inbox", "").Body }
-
-		old := launch(oldProgram)
-		succeed(t, old, "POST", "/topics/t/members", `{"add":["ana","bo"]}`)
-		byOld, edited := send(old, "by the release"), send(old, "unedited")
-
-		today := launch(todaysProgram)
-		byToday := send(today, "by today")
-		send(old, "kept")
-		succeed(t, old, "GET", "/broadcasts/"+byToday, "")
-
-		old.CloseIdleConnections()
-		old.Stop()
-		await.True(t, "all broadcasts to spread", func() bool { return len(keysLike(t, s.redis, "broadcast:{jobs}:*:pages")) == 0 })
-
-		succeed(t, today, "PATCH", "/broadcasts/"+edited, `{"message":"corrected"}`)
-		if got := inbox(today); !strings.Contains(got, "corrected") {
-			t.Errorf("the edit has not reached the copy: %s", got)
+		replaceGateway := func(program string) {
+			s.g.CloseIdleConnections()
+			s.g.Stop()
+			s.start(t, program)
 		}
 
-		old = launch(oldProgram)
-		send(today, "wakes the node")
-		await.True(t, "the advice", func() bool { return strings.Contains(today.Log(), "gateway gather") })
+		s.start(t, old)
+		edited := s.sendToTopic(t, "unedited")
 
-		succeed(t, old, "GET", "/broadcasts?state=all", "") // which unlists what it cannot find
+		replaceGateway(today)
+		recalled := s.sendToTopic(t, "recalled")
+		s.awaitSpread(t)
+		s.command(t, today, "gather")
 
-		if out := gather(t, s, todaysProgram); !strings.HasPrefix(out, "Gathered ") {
-			t.Errorf("gather says %q", out)
-		}
-		today.CloseIdleConnections()
-		today.Stop()
-
-		for _, id := range []string{byOld, edited, byToday} {
-			if list := succeed(t, old, "GET", "/broadcasts?state=all", "").Body; !strings.Contains(list, id) {
-				t.Errorf("the release does not list %s: %s", id, list)
-			}
-			succeed(t, old, "DELETE", "/broadcasts/"+id, "")
-		}
-
-		got := inbox(old)
-		if strings.Contains(got, `"by `) || strings.Contains(got, "corrected") || !strings.Contains(got, "kept") {
-			t.Errorf("after the release's recalls, the inbox is %s", got)
-		}
+		replaceGateway(old)
+		s.editAndRecall(t, edited, recalled)
 	})
 }
 
-// gather runs the step that precedes a rollback on a Cluster.
-func gather(t *testing.T, s *stage, program string) string {
-	cmd := exec.CommandContext(t.Context(), program, "gather")
-	cmd.Env = s.settings
+// sendToTopic returns the id of a finished broadcast to ana.
+func (s *stage) sendToTopic(t *testing.T, message string) string {
+	succeed(t, s.g, "POST", "/topics/t/members", `{"add":["ana","bo"]}`)
 
-	return string(output(t, cmd))
+	var receipt struct{ Broadcast string }
+	succeed(t, s.g, "POST", "/notify", `{"topics":["t"],"message":"`+message+`"}`).Decode(t, &receipt)
+	await.True(t, "the broadcast to end", func() bool {
+		return strings.Contains(succeed(t, s.g, "GET", "/broadcasts/"+receipt.Broadcast, "").Body, `"done"`)
+	})
+
+	return receipt.Broadcast
+}
+
+func (s *stage) awaitSpread(t *testing.T) {
+	await.True(t, "all broadcasts to spread", func() bool { return len(keysLike(t, s.redis, "broadcast:{jobs}:*:pages")) == 0 })
+}
+
+func (s *stage) editAndRecall(t *testing.T, edited, recalled string) {
+	if list := succeed(t, s.g, "GET", "/broadcasts?state=all", "").Body; !containsAll(list, []string{edited, recalled}) {
+		t.Errorf("the list lacks %s or %s: %s", edited, recalled, list)
+	}
+
+	succeed(t, s.g, "PATCH", "/broadcasts/"+edited, `{"message":"corrected"}`)
+	succeed(t, s.g, "DELETE", "/broadcasts/"+recalled, "")
+
+	inbox := succeed(t, s.g, "GET", "/users/ana/inbox", "").Body
+	if !strings.Contains(inbox, "corrected") || strings.Contains(inbox, "recalled") {
+		t.Errorf("after an edit and a recall, the inbox is %s", inbox)
+	}
 }

@@ -62,13 +62,13 @@ func Checkout(t testing.TB) string {
 var EveryRelease = flag.Bool("release.all", false, "run the programs of every release, not only of the last two")
 
 // Releases returns the releases whose programs the tests run, the oldest first: the last two, or all with
-// -release.all. A test that is about an older version names it in also. Under -short it skips the test.
-func Releases(t testing.TB, also ...string) (list []Release) {
+// -release.all. Under -short it skips the test.
+func Releases(t testing.TB) (list []Release) {
 	t.Helper()
 
 	all := AllReleases(t)
 	for i, r := range all {
-		if *EveryRelease || i >= len(all)-2 || slices.Contains(also, r.Version) {
+		if *EveryRelease || i >= len(all)-2 {
 			list = append(list, r)
 		}
 	}

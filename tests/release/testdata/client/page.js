@@ -1,8 +1,8 @@
 // Uses one version of the browser client as an app does, and posts what it has seen to ./report. The
 // response is the address of the next version's page.
 
-/** @type {{gateway: string, token: string, inbox: boolean}} */
-const {gateway, token, inbox} = await (await fetch('settings')).json();
+/** @type {{gateway: string, token: string, inbox: boolean, stack: boolean}} */
+const {gateway, token, inbox, stack} = await (await fetch('settings')).json();
 
 /** @type {Record<string, any>} */
 const seen = {};
@@ -19,9 +19,10 @@ async function until(what, ok) {
 
 /**
  * @param {unknown} message
+ * @param {object} [fields]
  * @returns {Promise<number>} the id
  */
-const publish = async (message) => (await fetch('publish', {method: 'POST', body: JSON.stringify(message)})).json();
+const publish = async (message, fields) => (await fetch('publish', {method: 'POST', body: JSON.stringify({kind: 'a', message, ...fields})})).json();
 
 /** @param {Iterable<string>} names */
 const set = (names) => Object.fromEntries([...names].map((name) => [name, true]));
@@ -118,12 +119,43 @@ async function useElement() {
   element.remove();
 }
 
+/** A row for each thing, its keys, and undo. */
+async function useStack() {
+  for (const kind of ['comment', 'mention']) await publish({title: kind}, {kind, about: 'issue:1'});
+
+  document.body.innerHTML = `<herald-inbox inline stack src="${gateway}" token-url="token" text-stack-more-other="Own {n}"></herald-inbox>`;
+  const element = document.body.firstElementChild;
+  const all = (/** @type {string} */ part) => [...element.shadowRoot.querySelectorAll(`[part~=${part}]`)];
+  const row = () => all('stack').find((node) => node.textContent.includes('Own 1'));
+  const partsIn = (/** @type {Element} */ node) => set([node, ...node.querySelectorAll('[part]')].flatMap((child) => [...child.part]));
+  const press = (/** @type {HTMLElement} */ node, /** @type {string} */ key) => {
+    node.focus();
+    node.dispatchEvent(new KeyboardEvent('keydown', {key, code: `Key${key.toUpperCase()}`, bubbles: true, composed: true}));
+  };
+
+  await until('one row for both', () => row() && all('keys-button').length);
+  const before = element.herald.unread;
+  seen.stack = {property: element.stack, row: partsIn(row())};
+
+  press(row(), 'x');
+  await until('its items', () => all('nested').length);
+
+  press(row(), 'e');
+  await until('both to be archived', () => !row() && element.herald.unread === before - 2 && all('undo-notice').length);
+  seen.stack.notice = partsIn(all('undo-notice')[0]);
+
+  all('undo')[0].click();
+  await until('the undo', () => row() && element.herald.unread === before);
+  element.remove();
+}
+
 try {
   await useEvents();
   if (inbox) {
     await useMethods();
     await useElement();
   }
+  if (stack) await useStack();
 } catch (err) {
   seen.failed = String(err);
 }
