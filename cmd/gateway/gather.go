@@ -17,7 +17,7 @@ type gatherCommand struct{}
 func (gatherCommand) Help() string {
 	return `On a Redis Cluster, finished broadcasts are spread over the shards. Older releases do not look for them there, so run this before a rollback if the changelog says so.
 
-The shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours, unless such an older node runs.
+The shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours.
 
 Run it with the gateway's settings, which "gateway serve --help" lists.`
 }

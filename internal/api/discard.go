@@ -28,11 +28,6 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	err = d.requireAllNodes(r.Context(), "restart every node with HERALD_SENDING=paused, recall the notifications, and restart without it")
-	if err != nil {
-		return nil, err
-	}
-
 	before, err := d.Store.Discard(r.Context(), discard)
 	switch {
 	case errors.Is(err, sending.ErrEmptyRange):

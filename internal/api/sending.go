@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
-	"net/http"
 
 	"herald/auth"
 	"herald/fallback"
@@ -31,8 +30,6 @@ type SendingDeps struct {
 	Catalogue  func() *recipients.Catalogue
 	Log        *slog.Logger
 
-	// AllObey reports whether every node knows the shared pause and the discards.
-	AllObey func(context.Context) (bool, error)
 	// Tell has all nodes read a change, and names those with HERALD_SENDING=paused.
 	Tell func(context.Context) (pausedNodes string)
 }
@@ -164,10 +161,6 @@ type pauseView struct {
 }
 
 func (d SendingDeps) pause(r module.Request) (any, error) {
-	if err := d.requireAllNodes(r.Context(), "restart every node with HERALD_SENDING=paused"); err != nil {
-		return nil, err
-	}
-
 	if err := d.Store.SetPaused(r.Context(), true); err != nil {
 		return nil, err
 	}
@@ -188,16 +181,4 @@ func (d SendingDeps) resume(r module.Request) (any, error) {
 	}
 
 	return view, nil
-}
-
-// requireAllNodes fails while a node runs that would ignore the request. oldWay completes "Until then, …".
-func (d SendingDeps) requireAllNodes(ctx context.Context, oldWay string) error {
-	all, err := d.AllObey(ctx)
-	if err != nil || all {
-		return err
-	}
-
-	detail := "a node of an older release is running and would ignore this, so nothing was changed; until all are updated, " + oldWay
-
-	return &module.Problem{Status: http.StatusConflict, Code: "outdated_node", Detail: detail}
 }

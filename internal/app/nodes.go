@@ -10,7 +10,6 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/base/zones"
-	"herald/internal/feature/broadcast"
 	"herald/internal/redis/membership"
 	"herald/internal/store/retention"
 )
@@ -37,13 +36,10 @@ func nodes(g *Gateway) module.Module {
 func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
-		sendingAbility,
-		broadcast.SpreadAbility,
 
-		// Only release 0.8.0 asks for these.
-		"topic-snapshots1", // removes users from the snapshots of deleted topics
-		"addresses1",       // updates the index of addresses with each contact
-		"job-followers1",   // applies an edit to the copies of a job that still waits
+		// Only release 0.9.0 asks for these.
+		"sending1", // obeys the shared pause and the discards
+		"spread1",  // finds a broadcast outside the common slot
 	}
 }
 
@@ -92,7 +88,7 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 
 	shared.Set("HERALD_LOG_LENGTH", fmt.Sprint(policy.Length))
 	shared.Set("HERALD_LOG_RETENTION", policy.Duration.String())
-	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of release 0.8.0 compare it
+	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of release 0.9.0 compare it
 		shared.Set("HERALD_LOG_RETENTION=auto", fmt.Sprint(policy.Auto))
 	}
 

@@ -34,12 +34,8 @@ const (
 var queueLifetimes = fmt.Sprintf("the queues keep e-mails, pushes and webhooks for %.0f days, and retry failed ones for %.0f hours",
 	delivery.LongestWait.Hours()/24, outbox.DefaultMaxAge.Hours())
 
-const (
-	// sendingAbility is that of a node which obeys the shared pause and the discards.
-	sendingAbility = "sending1"
-	// sendingQuestion makes a node read them.
-	sendingQuestion = "sending"
-)
+// sendingQuestion makes a node read the shared pause and the discards.
+const sendingQuestion = "sending"
 
 // sendingState keeps this node's copy of the shared pause and the discards.
 func sendingState(g *Gateway) module.Module {
@@ -81,8 +77,7 @@ func (g *Gateway) tellSendingChanged(ctx context.Context) (pausedNodes string) {
 func (s *sendingSettings) Module(g *Gateway) (module.Module, error) {
 	m := api.Sending(api.SendingDeps{
 		NodePaused: s.sendingPaused(), Store: g.sending, Fallback: g.fallback, Catalogue: g.broker.Preferences().Catalogue, Log: g.log,
-		AllObey: func(ctx context.Context) (bool, error) { return g.members.CheckAllHave(ctx, sendingAbility) },
-		Tell:    g.tellSendingChanged,
+		Tell: g.tellSendingChanged,
 	})
 	if s.sendingPaused() {
 		g.log.Warn(api.SendingPaused + "; " + queueLifetimes)

@@ -28,11 +28,11 @@ func Served(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, chan
 }
 
 // Orphaned reports whether the nodes that had a channel have been gone for some minutes, while its messages are still
-// kept for them. Release 0.8.0 renews the key only to an hour.
+// kept for them.
 func Orphaned(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, channel string) bool {
 	left := rdb.PTTL(ctx, servedKey(keys, channel)).Val()
 
-	return left > 2*time.Hour && left < servedFor-3*tendEvery
+	return left > 0 && left < servedFor-3*tendEvery
 }
 
 const (

@@ -53,7 +53,6 @@ type Publisher interface {
 type Nodes interface {
 	Turn(shard int) int
 	Signal()
-	CheckAllHave(ctx context.Context, ability string) (bool, error)
 }
 
 // Options configures Broadcasts. The zero value works.

@@ -79,6 +79,19 @@ func (b *Broadcasts) holdMoves(ctx context.Context) error {
 	return b.broker.AwaitReplicas(ctx, Slot())
 }
 
+// movesHeld reports whether Gather has run within GatherHold.
+func (b *Broadcasts) movesHeld(ctx context.Context) (bool, error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	found, err := b.rdb.Exists(ctx, b.gatheredKey()).Result()
+	if err != nil {
+		return false, redisx.Unavailable("spread broadcasts", err)
+	}
+
+	return found > 0, nil
+}
+
 // idInOwnSlot returns the broadcast whose own place has a key as its record or pages.
 func (b *Broadcasts) idInOwnSlot(key string) (id string, ok bool) {
 	record := strings.TrimSuffix(key, ":pages")

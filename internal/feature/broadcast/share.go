@@ -14,10 +14,10 @@ import (
 
 // A full backlog still accepts from a workspace that has under 1% of it, up to twice the backlog in all.
 //
-// Redis has no count for each workspace: every broadcast would pay for it, and nodes of release 0.8.0 would not keep
-// it. Instead, a node that finds the backlog full takes a census of the unfinished jobs, and passes the workspace's ids
-// to the script (share.lua). That counts those that are still unfinished, and reads the workspaces of the newest jobs
-// itself. So the count is exact, also for concurrent requests, while the census has all but the newest jobs.
+// Redis has no count for each workspace, because every broadcast would pay for it. Instead, a node that finds the
+// backlog full takes a census of the unfinished jobs, and passes the workspace's ids to the script (share.lua). That
+// counts those that are still unfinished, and reads the workspaces of the newest jobs itself. So the count is exact,
+// also for concurrent requests, while the census has all but the newest jobs.
 
 const (
 	// shares is into how many shares the backlog is divided.

@@ -18,11 +18,7 @@ import (
 // others. Each job that ends is noted in leavingKey, from which any node moves it. What earlier releases or a single
 // server have stored is found by a scan.
 //
-// Release 0.8.0 looks only in the common slot, so nothing moves while one of its nodes runs, and Gather undoes it.
-// While a shard is down or full, the broadcasts that belong there stay where they are.
-
-// SpreadAbility is that of a node which finds a broadcast outside the common slot.
-const SpreadAbility = "spread1"
+// While a shard is down or full, the broadcasts that belong there stay where they are. Gather undoes the moves.
 
 const (
 	// A node looks for finished broadcasts every spreadEvery while it works on jobs, and otherwise every spreadIdle.
@@ -43,7 +39,6 @@ const (
 type spreader struct {
 	b       *Broadcasts
 	scan    jobScan
-	allowed bool      // at the last check
 	next    time.Time // when to look, unless a job ends
 	settles time.Time // when the last copy's original can be deleted
 
@@ -77,8 +72,13 @@ const spreadWarning = "finished broadcasts stay on one shard; trying again"
 // spread moves what is due, and what the rest of the scan finds.
 func (s *spreader) spread(ctx context.Context) error {
 	for {
-		if err := s.checkAllowed(ctx); err != nil || !s.allowed {
+		held, err := s.b.movesHeld(ctx)
+		if err != nil {
 			return err
+		}
+		if held {
+			s.scan = jobScan{} // what Gather brings back is not noted
+			return nil
 		}
 
 		more, err := s.moveDue(ctx)
@@ -94,35 +94,6 @@ func (s *spreader) spread(ctx context.Context) error {
 			return err
 		}
 	}
-}
-
-// checkAllowed sets allowed. Broadcasts that end while it is false may not be noted, so the scan starts again.
-func (s *spreader) checkAllowed(ctx context.Context) error {
-	b := s.b
-
-	within, cancel := b.budget(ctx)
-	defer cancel()
-
-	gathered, err := b.rdb.Exists(within, b.gatheredKey()).Result()
-	if err != nil {
-		return redisx.Unavailable("spread broadcasts", err)
-	}
-
-	updated, err := b.nodes.CheckAllHave(ctx, SpreadAbility)
-	if err != nil {
-		return err
-	}
-	if s.allowed && !updated && gathered == 0 {
-		b.o.Log.Warn("a node of an older release has started, and cannot find, edit or recall finished broadcasts: " +
-			`run "gateway gather" with this release`)
-	}
-
-	s.allowed = updated && gathered == 0
-	if !s.allowed {
-		s.scan = jobScan{}
-	}
-
-	return nil
 }
 
 // scanOn continues the scan until it has found some broadcasts, and plans their moves. It reports false at its end.

@@ -1,18 +1,15 @@
 package broadcast_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/feature/broadcast"
-	"herald/internal/redis/membership"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
@@ -52,25 +49,17 @@ func (s sharded) sendElsewhere(body string) (ids []string) {
 	return ids
 }
 
-// startBesideOldNode is startSharded with a member that lacks the ability to find spread broadcasts.
-func startBesideOldNode(t *testing.T) (_ sharded, stopOld func()) {
+// startGathered is startSharded after `gateway gather`. No broadcast moves until endHold is called.
+func startGathered(t *testing.T) (_ sharded, endHold func()) {
+	const hold = "broadcast:{jobs}:gathered"
+
 	c := redistest.StartCluster(t, 3, false)
 	rdb := c.Client()
-
-	ctx, cancel := context.WithCancel(t.Context())
-	old := membership.New(rdb, "old", membership.Options{Budget: 10 * time.Second, About: membership.About{Format: membership.Format}})
-
-	var running sync.WaitGroup
-	running.Go(func() { old.Run(ctx) })
-	await.True(t, "the old node to join", func() bool { return rdb.HExists(ctx, "herald:nodes", "old").Val() })
-
-	stopOld = func() {
-		cancel()
-		running.Wait()
+	if err := rdb.Set(t.Context(), hold, 1, 0).Err(); err != nil {
+		t.Fatal(err)
 	}
-	t.Cleanup(stopOld)
 
-	return sharded{start(t, "REDIS_URL="+c.URL()), c, rdb}, stopOld
+	return sharded{start(t, "REDIS_URL="+c.URL()), c, rdb}, func() { rdb.Del(t.Context(), hold) }
 }
 
 func TestFinishedBroadcastsSpreadOverTheShards(t *testing.T) {
@@ -167,9 +156,9 @@ func TestErasureAndLeavingReachASpreadBroadcast(t *testing.T) {
 	s.has("cy", `1`)
 }
 
-func TestBroadcastsWaitForTheLastOldNodeAndAreThenFound(t *testing.T) {
+func TestBroadcastsWaitForTheEndOfAGatheringAndAreThenFound(t *testing.T) {
 	t.Parallel()
-	s, stopOld := startBesideOldNode(t)
+	s, endHold := startGathered(t)
 	s.members("add", "t", "ana")
 	id := s.send(`{"topics":["t"],"message":1}`)
 	s.reach(id, broadcast.Done)
@@ -182,11 +171,11 @@ func TestBroadcastsWaitForTheLastOldNodeAndAreThenFound(t *testing.T) {
 		await.True(t, "another round", func() bool { return checks() != before })
 	}
 	if !s.isCommon(id) || s.rdb.Exists(t.Context(), ownKey(id)).Val() != 0 {
-		t.Fatal("the broadcast has moved beside an old node")
+		t.Fatal("the broadcast has moved during the hold")
 	}
 
-	s.rdb.Del(t.Context(), "broadcast:{jobs}:leaving") // as if the old node had finished it
-	stopOld()
+	s.rdb.Del(t.Context(), "broadcast:{jobs}:leaving") // as if release 0.8.0 had finished it
+	endHold()
 	s.send(`{"topics":["t"],"message":2}`)
 	s.awaitSpread(id)
 
@@ -203,7 +192,7 @@ func commandStat(t *testing.T, rdb *redis.Client, command string) string {
 
 func TestAFullCommonShardStillSpreadsAndRecalls(t *testing.T) {
 	t.Parallel()
-	s, stopOld := startBesideOldNode(t)
+	s, endHold := startGathered(t)
 	s.members("add", "t", "ana")
 	ids := s.sendElsewhere(`{"topics":["t"],"message":1}`)
 	id := ids[len(ids)-1]
@@ -211,7 +200,7 @@ func TestAFullCommonShardStillSpreadsAndRecalls(t *testing.T) {
 
 	s.rdb.Del(t.Context(), "broadcast:{jobs}:leaving")
 	s.cluster.Owner(dueKey).Client().ConfigSet(t.Context(), "maxmemory", "1")
-	stopOld()
+	endHold()
 	s.awaitSpread(id)
 
 	s.ok("DELETE", "/broadcasts/"+id, "")
@@ -223,7 +212,7 @@ func TestAFullCommonShardStillSpreadsAndRecalls(t *testing.T) {
 
 func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 	t.Parallel()
-	s, stopOld := startBesideOldNode(t)
+	s, endHold := startGathered(t)
 
 	byShard := map[*redistest.Server][]string{}
 	for len(byShard) < 3 {
@@ -243,7 +232,7 @@ func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 
 	down := s.cluster.Primaries[i]
 	down.Kill()
-	stopOld()
+	endHold()
 
 	for owner, ids := range byShard {
 		if owner != down {
