@@ -1,7 +1,6 @@
 package fallback
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -34,7 +33,7 @@ func (eventChannel) Spec() via.Spec { return via.Webhook }
 func (send eventChannel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
 	frames := []string{m.Frame}
 	if m.Digest != nil { // the function's signature has no room for one
-		frames = slices.SortedFunc(slices.Values(m.Digest.Frames), newestFirst)
+		frames = delivery.NewestFirst(m.Digest.Frames)
 	}
 	for _, frame := range slices.Backward(frames) {
 		id := m.ID
@@ -46,13 +45,6 @@ func (send eventChannel) Send(ctx context.Context, m delivery.Message) ([]delive
 		}
 	}
 	return []delivery.Outcome{{Result: delivery.Sent}}, nil
-}
-
-func newestFirst(a, b string) int {
-	first, _, _ := notify.ParseStored(a)
-	second, _, _ := notify.ParseStored(b)
-
-	return cmp.Compare(second, first)
 }
 
 // EventID returns the id of the event about a notification. It is the same each time, and has only

@@ -46,7 +46,7 @@ type WebhookThing struct {
 	Ref       string `json:"ref,omitzero"`
 }
 
-// Digest has the notifications of one window, newest first if all fit.
+// Digest has the notifications of one window, newest first.
 type Digest struct {
 	Window        int64       `json:"window"`
 	Count         int         `json:"count"`

@@ -43,24 +43,26 @@ func unackedData(m delivery.Message) map[string]any {
 // below the 100 KB that many web frameworks accept by default.
 const maxListed = 64 << 10
 
-// listedFrames returns all of a digest's frames, or else those of the highest priority.
-func listedFrames(d *delivery.Digest) []json.RawMessage {
-	items := d.Listed()
-	if list := fitting(items); len(list) == len(items) {
-		return list
+// listedFrames returns all of a digest's frames, or else those of the highest priority. They are newest first.
+func listedFrames(d *delivery.Digest) (list []json.RawMessage) {
+	var frames []string
+	size := 0
+
+	for _, it := range delivery.Prioritize(d.Listed()) {
+		if len(frames) == 0 || size+len(it.Frame) <= maxListed {
+			size += len(it.Frame)
+			frames = append(frames, it.Frame)
+		}
 	}
 
-	return fitting(delivery.Prioritize(items))
-}
+	if len(frames) == d.Count {
+		frames = d.Frames // in which a group stands by its newest shown event, whatever its id
+	} else {
+		frames = delivery.NewestFirst(frames)
+	}
 
-// fitting returns the first frame, and each further one that still fits into maxListed.
-func fitting(items []delivery.DigestItem) (list []json.RawMessage) {
-	size := 0
-	for _, it := range items {
-		if len(list) == 0 || size+len(it.Frame) <= maxListed {
-			size += len(it.Frame)
-			list = append(list, json.RawMessage(it.Frame))
-		}
+	for _, frame := range frames {
+		list = append(list, json.RawMessage(frame))
 	}
 
 	return list

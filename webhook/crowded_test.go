@@ -1,18 +1,42 @@
 package webhook
 
 import (
-	"strings"
+	"fmt"
+	"slices"
 	"testing"
 
+	"herald/internal/delivery"
 	"herald/internal/testing/channeltest"
+	"herald/notify"
 )
 
-func TestFullDigestBeginsWithImportantItemsAndEveryKind(t *testing.T) {
-	list := listedFrames(channeltest.CrowdedDigest("ana").Digest)
+func TestFullDigestKeepsImportantItemsAndEveryKindNewestFirst(t *testing.T) {
+	tooLong := channeltest.CrowdedDigest("ana").Digest
 
-	for i, want := range []string{"Locked", "Mentioned", "45 long"} {
-		if !strings.Contains(string(list[i]), want) {
-			t.Errorf("want %s in %.100s", want, list[i])
+	var items []delivery.DigestItem
+	for id := 70; id > 2; id-- {
+		frame := fmt.Sprintf(`%s%d,"prev":0,"ts":1,"kind":"job","message":%[2]d}`, notify.StoredHead, id)
+		items = append(items, delivery.DigestItem{Frame: frame})
+	}
+	tooMany, _ := delivery.NewDigest(append(items, tooLong.Items[43:]...))
+
+	for _, c := range []struct {
+		digest               *delivery.Digest
+		newestJob, oldestJob notify.ID
+	}{{tooLong, 45, 21}, {tooMany, 70, 23}} {
+		var got, want []notify.ID
+		for _, frame := range listedFrames(c.digest) {
+			id, _, _ := notify.ParseStored(string(frame))
+			got = append(got, id)
+		}
+
+		for id := c.newestJob; id >= c.oldestJob; id-- {
+			want = append(want, id)
+		}
+		want = append(want, 2, 1) // the mention, and the locked one
+
+		if !slices.Equal(got, want) {
+			t.Errorf("the digest lists %v, want %v", got, want)
 		}
 	}
 }

@@ -60,6 +60,16 @@ func (d *Digest) Listed() []DigestItem {
 	return items
 }
 
+// NewestFirst returns a copy of frames in the order that programs are promised.
+func NewestFirst(frames []string) []string {
+	return slices.SortedFunc(slices.Values(frames), func(a, b string) int {
+		first, _, _ := notify.ParseStored(a)
+		second, _, _ := notify.ParseStored(b)
+
+		return cmp.Compare(second, first)
+	})
+}
+
 // Prioritize returns a copy of items in PriorityOrder.
 func Prioritize(items []DigestItem) []DigestItem {
 	sorted := make([]DigestItem, len(items))
