@@ -4,18 +4,17 @@
 -- ARGV  a member, its score, and its bucket with its flow's name or '', …
 -- Returns {the number of items, a member that is claimed or postponed and so was not added, …}.
 
---#include index.lua redisx/lifetime.lua
+--#include index.lua score.lua redisx/lifetime.lua
 --#settings LIFE INDEXED_LIFE
-
-local WAITING = 8 -- scores below this are ranks
 
 local flows = KEYS[3]
 local members, scores, names = {}, {}, {}
 for i = 1, #ARGV, 3 do
   local member, score, name = ARGV[i], ARGV[i + 1], ARGV[i + 2]
-  if name ~= '' then
-    names[#names + 1] = string.sub(name, 1, 6)
-    names[#names + 1] = string.sub(name, 7)
+  local bucket, flow = string.match(name, '^(%d+)(.*)')
+  if bucket then
+    names[#names + 1] = bucket
+    names[#names + 1] = flow
   end
   if not scores[member] then
     members[#members + 1] = member
@@ -30,7 +29,7 @@ local added, entries = {}, {} -- arguments of ZADD, for the items and the index
 local stored = redis.call('ZMSCORE', items, unpack(members))
 for i, member in ipairs(members) do
   local before = stored[i] and tonumber(stored[i])
-  if before and before >= WAITING then
+  if before and not isWaiting(before) then
     reply[#reply + 1] = member
   elseif not before or tonumber(scores[member]) < before then
     table.insert(added, scores[member])

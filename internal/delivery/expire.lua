@@ -13,8 +13,8 @@ local before = redis.call('TIME')[1] * 1000 - age
 local page = redis.call('ZRANGE', items, start, start + PAGE - 1, 'WITHSCORES')
 local old = {}
 for i = 1, #page, 2 do
-  local added = tonumber(string.match(page[i], '^%S+ (%d+)') or '0')
-  if added <= before and tonumber(page[i + 1]) < WAITING then
+  local added = parseMember(page[i])
+  if tonumber(added) <= before and isWaiting(page[i + 1]) then
     old[#old + 1] = page[i]
   end
 end

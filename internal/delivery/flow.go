@@ -11,24 +11,12 @@ import (
 	"herald/notify"
 )
 
-// Flows take turns by stochastic fair queuing: each is hashed to a bucket, which is a range of scores within a rank.
-// A waiting item's score is
+// Flows take turns by stochastic fair queuing: each is hashed to a bucket, which is a range of scores within a rank
+// (score.go). So take.lua only has to remember which bucket it has served last, whatever the number of flows.
 //
-//	<rank>.<bucket, 6 digits><added, Unix ms, last 9 digits>
-//
-// so a flow's items are adjacent and oldest first, and take.lua only has to remember which bucket it has served last.
-// Nothing else is stored to take turns, whatever the number of flows.
-//
-//   - Buckets begin at 500000. Release 0.8.0 writes <rank>.<added>, which is lower, and those items together are one
-//     more flow. It reads our scores as times in the far future, so it sends them and expires none.
-//   - The nine digits repeat after 11 days, so each such period has other buckets. A backlog that spans its end
-//     counts as two flows.
+//   - The time in a score repeats after a period, so each period has other buckets. A backlog that spans its end counts
+//     as two flows.
 //   - Two flows share a bucket with a chance of 1 in 500,000, and then share their turns.
-const (
-	firstBucket = 500_000
-	buckets     = 500_000
-	period      = 1_000_000_000 // ms
-)
 
 // Flow is the messages of one workspace and kind, or a workspace's digests. "" stands for none.
 type Flow struct {
@@ -52,27 +40,6 @@ func (f Flow) bucket(added int64) int {
 	sum := sha256.Sum256(fmt.Append(nil, added/period, f))
 
 	return firstBucket + int(binary.BigEndian.Uint32(sum[:])%buckets)
-}
-
-// score returns an item's place in line.
-func (it Item) score() string {
-	if it.Flow == nil {
-		return fmt.Sprintf("%d.%013d", it.Rank, it.Added)
-	}
-
-	return fmt.Sprintf("%d.%d%09d", it.Rank, it.Flow.bucket(it.Added), it.Added%period)
-}
-
-// parseScore reads a score as flow.lua formats it. bucket is 0 for an item without a flow.
-func parseScore(score string) (_ Rank, bucket int) {
-	var rank Rank
-	_, _ = fmt.Sscanf(score, "%1d.%6d", &rank, &bucket) // what is missing stays 0
-
-	if bucket < firstBucket {
-		return rank, 0
-	}
-
-	return rank, bucket
 }
 
 // name returns what add.lua stores about an item's flow, or "".

@@ -1,21 +1,10 @@
--- Finds the flows among the waiting items. flow.go explains the scores.
+-- Finds and reads the items of a queue.
 
-local WAITING = 8 -- scores below this are ranks
+--#include score.lua
 
--- Returns a waiting item's score with all its digits. Redis returns the nearest double.
-local function digitsOf(score)
-  return string.format('%.15f', tonumber(score))
-end
-
--- Returns the lowest and the highest score of the flow that has a score.
-local function boundsOf(score)
-  local digits = digitsOf(score)
-  if tonumber(string.sub(digits, 3, 3)) < 5 then
-    return string.sub(digits, 1, 1), string.sub(digits, 1, 2) .. '499999999999999'
-  end
-
-  local bucket = string.sub(digits, 1, 8)
-  return bucket, bucket .. '999999999'
+-- Returns when an item was added, and its bucket if the member has it (itemsKey in store.go).
+local function parseMember(member)
+  return string.match(member, '^%S+ (%d+)') or '0', string.match(member, '^%S+ %d+ %d+ %d+/(%d+) ')
 end
 
 -- Returns the member and the score of the first item in a range, or nothing.

@@ -5,7 +5,7 @@
 -- ARGV  1 member   2 rank   3 ms until the next member is due, or '=' and its place in line   4 that member, …
 -- Returns 1 if the item was there, else 0.
 
---#include index.lua
+--#include index.lua score.lua
 
 local call, member, rank = redis.call, ARGV[1], ARGV[2]
 if not call('ZSCORE', items, member) then
@@ -17,7 +17,7 @@ local now = t[1] * 1000 + math.floor(t[2] / 1000)
 call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
 for i = 3, #ARGV, 2 do
   local when = ARGV[i]
-  call('ZADD', items, string.match(when, '^=(.*)') or string.format('%.3f', now + when + rank / 8), ARGV[i + 1])
+  call('ZADD', items, string.match(when, '^=(.*)') or postponedScore(rank, now + when), ARGV[i + 1])
   if indexed then
     call('ZADD', index, 0, entryOf(ARGV[i + 1]))
   end

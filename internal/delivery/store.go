@@ -23,6 +23,7 @@ var (
 	lua = &redisx.Lua{Name: "delivery", Files: luaFiles, Defaults: redisx.Settings{
 		"LIFE": longestLife.Milliseconds(), "INDEXED_LIFE": (longestLife + LongestWait).Milliseconds(),
 		"FIRST_ORDINARY": int(firstOrdinaryRank), "DOUBTED": doubtedRank,
+		"RANKS": ranks, "BUCKET_DIGITS": bucketDigits, "FIRST_BUCKET": firstBucket, "PERIOD_DIGITS": periodDigits, "TIME_DIGITS": timeDigits,
 	}}
 
 	addScript    = lua.Script("delayed", "add.lua").Variadic()
@@ -34,10 +35,7 @@ var (
 	forgetScript = lua.Script("delayed", "forget.lua")
 )
 
-// itemsKey: zset; "<escaped user> <added, Unix ms> <failing, ms> <pauses> <text>" → a score of two kinds:
-//
-//	<rank>.<place>            it waits for its turn. These sort first; see flow.go
-//	<Unix ms> + <rank> / 8    it is claimed or postponed until then
+// itemsKey: zset; "<escaped user> <added, Unix ms> <failing, ms> <pauses> <text>" → a score (score.go).
 //
 // In an item that a turn has postponed, "/<bucket>" follows the pauses, so that it returns to its flow. A new member
 // must be as every release writes it, or adding it again would make two. So an item whose lease ends has no flow.
@@ -48,7 +46,7 @@ func (q *Queue) itemsKey(lane Lane) string { return lane.key(q.o.Keys, q.spec.Na
 
 // InLine returns how many items of a channel's main lane wait for their turn. Claimed and postponed ones do not.
 func InLine(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, channel string) (int64, error) {
-	return rdb.ZCount(ctx, MainLane.key(keys, channel, "items"), "-inf", fmt.Sprint("(", doubtedRank+1)).Result()
+	return rdb.ZCount(ctx, MainLane.key(keys, channel, "items"), "-inf", waitingEnd).Result()
 }
 
 // indexKey: zset; the members of itemsKey, with a digest in place of the user → 0 (index.lua). Once it has missed

@@ -26,14 +26,14 @@ end
 
 local after = '-inf'
 for _ = 1, WALKED do
-  local _, score = firstIn(items, after, '(' .. WAITING)
+  local _, score = firstIn(items, after, WAITING_END)
   if not score then
     return reply
   end
   after = '(' .. describe(score)
 end
 
-local waiting = redis.call('ZCOUNT', items, '-inf', '(' .. WAITING)
+local waiting = redis.call('ZCOUNT', items, '-inf', WAITING_END)
 for i = 1, SAMPLES do
   local index = string.format('%d', math.floor((waiting - 1) * i / SAMPLES))
   describe(redis.call('ZRANGE', items, index, index, 'WITHSCORES')[2])

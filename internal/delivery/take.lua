@@ -15,17 +15,11 @@ local now = t[1] * 1000 + math.floor(t[2] / 1000)
 local answer = { string.format('%.0f', now), '', '' }
 
 call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
-local back = call('ZRANGEBYSCORE', items, WAITING, string.format('(%.0f', now + 1), 'WITHSCORES', 'LIMIT', 0, 256)
+local back = call('ZRANGEBYSCORE', items, POSTPONED_START, string.format('(%.0f', now + 1), 'WITHSCORES', 'LIMIT', 0, 256)
 for i = 1, #back, 2 do
-  local rank = math.floor(tonumber(back[i + 1]) % 1 * 8 + 0.5)
-  local added = string.match(back[i], '^%S+ (%d+)') or '0'
-  local bucket = string.match(back[i], '^%S+ %d+ %d+ %d+/(%d+) ')
-
-  local place = string.rep('0', 13 - #added) .. added
-  if bucket then
-    place = bucket .. string.sub(place, -9)
-  end
-  call('ZADD', items, string.format('%d.%s', rank, place), back[i])
+  local member, score = back[i], back[i + 1]
+  local added, bucket = parseMember(member)
+  call('ZADD', items, waitingScore(rankOf(score), bucket, added), member)
 end
 
 -- The rotation is the number of turns, and for each rank and for 'lower' the end of the flow that was served last.
@@ -43,7 +37,7 @@ end
 
 local function nextBelow(rank)
   local member, score
-  if served.lower and tonumber(served.lower) >= rank + 1 then
+  if served.lower and rankOf(served.lower) > rank then
     member, score = firstIn(items, '(' .. served.lower, '(' .. DOUBTED)
   end
   if not member then
@@ -56,7 +50,7 @@ end
 
 -- Returns the item whose turn it is, given the first in line.
 local function nextInTurn(head, headScore)
-  local rank = math.floor(tonumber(headScore))
+  local rank = rankOf(headScore)
   local member, score
 
   if rank >= FIRST_ORDINARY then
@@ -93,13 +87,13 @@ end
 for taken = 0, most do
   local head = call('ZRANGE', items, 0, 0, 'WITHSCORES')
   answer[2] = head[2] or ''
-  if taken == most or not head[1] or tonumber(head[2]) >= WAITING then
+  if taken == most or not head[1] or not isWaiting(head[2]) then
     break
   end
 
   local choose = suspect == '' and nextInTurn or nextProbe
   local member, score = choose(head[1], head[2])
-  call('ZADD', items, string.format('%.3f', now + lease + math.floor(tonumber(score)) / 8), member)
+  call('ZADD', items, postponedScore(rankOf(score), now + lease), member)
   answer[#answer + 1] = member
   answer[#answer + 1] = digitsOf(score)
 end

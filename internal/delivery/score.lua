@@ -1,0 +1,49 @@
+-- Reads and writes the scores that score.go describes.
+
+--#settings RANKS BUCKET_DIGITS FIRST_BUCKET PERIOD_DIGITS TIME_DIGITS
+
+-- Bounds for ranges of scores.
+local WAITING_END, POSTPONED_START = '(' .. RANKS, RANKS
+
+local function isWaiting(score)
+  return tonumber(score) < RANKS
+end
+
+local function rankOf(score)
+  if isWaiting(score) then
+    return math.floor(tonumber(score))
+  end
+  return math.floor(tonumber(score) % 1 * RANKS + 0.5)
+end
+
+-- Returns the score of an item that is claimed or postponed until a time.
+local function postponedScore(rank, time)
+  return string.format('%.3f', time + rank / RANKS)
+end
+
+-- added is a string of digits. bucket is nil without a flow.
+local function waitingScore(rank, bucket, added)
+  local padded = string.rep('0', TIME_DIGITS - #added) .. added
+  if bucket then
+    return rank .. '.' .. bucket .. string.sub(padded, -PERIOD_DIGITS)
+  end
+  return rank .. '.' .. padded
+end
+
+-- Returns a waiting item's score with exactly its digits. Redis returns the nearest double.
+local function digitsOf(score)
+  return string.format('%.' .. (BUCKET_DIGITS + PERIOD_DIGITS) .. 'f', tonumber(score))
+end
+
+-- Returns a waiting item's bucket, or nil without a flow.
+local function bucketOf(score)
+  local bucket = string.match(digitsOf(score), '%.(' .. string.rep('%d', BUCKET_DIGITS) .. ')')
+  return tonumber(bucket) >= FIRST_BUCKET and bucket or nil
+end
+
+-- Returns the lowest and the highest score of a waiting item's flow.
+local function boundsOf(score)
+  local rank, bucket = rankOf(score), bucketOf(score)
+  local latest = string.rep('9', PERIOD_DIGITS)
+  return waitingScore(rank, bucket, '0'), waitingScore(rank, bucket or FIRST_BUCKET - 1, latest)
+end
