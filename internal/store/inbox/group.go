@@ -106,7 +106,7 @@ func (b *Boxes) Group(ctx context.Context, userID string, id notify.ID) (*Group,
 		return &Group{}, redisx.Unavailable("read a group's events", err)
 	}
 
-	return parseGroup(reply, id), nil
+	return ParseGroup(reply, id), nil
 }
 
 // FollowGroup returns a group, given an event that has planned a fallback. From then on, the next event like it plans
@@ -117,7 +117,7 @@ func (b *Boxes) FollowGroup(ctx context.Context, userID string, planner notify.I
 		return &Group{}, redisx.Unavailable("follow a group", err)
 	}
 
-	g := parseGroup(reply, planner)
+	g := ParseGroup(reply, planner)
 	if !slices.Contains(g.Plans.Planners, planner) {
 		return &Group{}, nil
 	}
@@ -144,8 +144,8 @@ func (b *Boxes) FollowAny(ctx context.Context, userID string, first notify.ID) (
 	return g.Newest, g.Plans, err
 }
 
-// parseGroup reads the reply of groupview.lua. asked is the event that Newest.FirstAcked is about.
-func parseGroup(reply []string, asked notify.ID) *Group {
+// ParseGroup reads the reply of groupview.lua. asked is the event that Newest.FirstAcked is about.
+func ParseGroup(reply []string, asked notify.ID) *Group {
 	if len(reply) == 0 {
 		return &Group{}
 	}

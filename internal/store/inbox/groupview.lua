@@ -3,7 +3,7 @@
 --#include describe.lua earlier.lua plans.lua
 --#settings GROUP
 
--- Returns what parseGroup in group.go reads, or {} if there is no such item:
+-- Returns what ParseGroup in group.go reads, or {} if there is no such item:
 --
 --   the members of the sorts GROUP and PLANS that it needs, one on each line
 --   the read position, the seen position, the horizon and the time, with spaces
