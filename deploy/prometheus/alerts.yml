@@ -353,7 +353,8 @@ groups:
         annotations:
           summary: Moving clients does not even out the nodes
           description: >-
-            Add every node to the load balancer and turn its session affinity off, or set
+            Give every node `HERALD_REBALANCE=on` and the same weight in the load balancer, and turn
+            its session affinity off. Or give all nodes
             `HERALD_REBALANCE=off`.
 
       - alert: HeraldRedisWarning

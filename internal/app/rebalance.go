@@ -15,7 +15,7 @@ import (
 )
 
 type rebalanceSettings struct {
-	Rebalance bool `default:"off" placeholder:"on|off" help:"Move clients to emptier nodes that have this setting, until each is within 20% or 25 connections of their mean. Needs a load balancer without session affinity."`
+	Rebalance bool `default:"off" placeholder:"on|off" help:"Move clients to emptier nodes that have this setting, until each is within 20% or 25 connections of their mean. Needs a load balancer with equal weights and without session affinity."`
 }
 
 // Module implements Feature.
@@ -41,6 +41,8 @@ func (s *rebalanceSettings) Module(g *Gateway) (module.Module, error) {
 		g.members.SendStatus(r.Status)
 		m.Run = r.Run
 		m.Draining = r.Draining
+	} else {
+		g.members.SendStatus(r.BystanderStatus)
 	}
 
 	return m, nil

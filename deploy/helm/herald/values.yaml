@@ -24,7 +24,7 @@ files:
 # SSL_CERT_FILE, SSL_CERT_DIR, TMPDIR and TZ.
 # The file system is read-only, so an import from a pipe needs TMPDIR: /dev/shm, which usually holds 64 MiB.
 settings:
-  # A new pod gets its share of the connections. Use "off" with session affinity, and null to leave
+  # A new pod gets its share of the connections. Use "off" with affinity or weights, and null to leave
   # the variable out for an image that does not know it.
   HERALD_REBALANCE: "on"
 

@@ -30,11 +30,18 @@ const (
 	// settleRounds is how long it takes until a closed client has returned, and its node's heartbeat was read.
 	settleRounds = 5
 
-	// A trial is a number of closes, for each of which the emptier nodes must gain minProgress connections. It has
-	// trialShare of the mean, and at least minTrial, so that a random balancer rarely fails it by chance.
-	trialShare  = 0.1
-	minTrial    = 15
-	minProgress = 0.1
+	// A trial has as many closes as round robin needs to give the emptier nodes trialShare of the mean, and at least
+	// minTrial connections. They must gain minProgress of that, less so many standard deviations of a random balancer.
+	trialShare  = 0.05
+	minTrial    = 12
+	minProgress = 0.75
+	deviations  = 1.6
+
+	// A node waits for the result of each trial until this many have passed, because one can pass by chance.
+	trustedPasses = 2
+
+	// A node without the setting passes no client on, so moving stops once a fuller one has grown by this share.
+	maxSpill = 0.03
 
 	firstBackoff = time.Minute
 	maxBackoff   = time.Hour
@@ -96,13 +103,27 @@ func (l loads) belowMean() loads {
 	return below
 }
 
-// result is how a trial has ended; 0 before the first.
-type result int
+// withNewOf returns a copy that also has the nodes which only other has.
+func (l loads) withNewOf(other loads) loads {
+	all := loads{}
+	maps.Copy(all, other)
+	maps.Copy(all, l)
 
-const (
-	passed result = iota + 1
-	failed
-)
+	return all
+}
+
+// closes returns how many connections each node closes in a round with a gain.
+func (l loads) closes(gain float64) loads {
+	mean := l.mean()
+
+	closes := loads{}
+	for name, n := range l {
+		excess := max(float64(n)-mean, 0)
+		closes[name] = int(math.Ceil(min(gain*excess, maxShare*float64(n))))
+	}
+
+	return closes
+}
 
 // plan is what a node remembers from one round to the next.
 type plan struct {
@@ -115,11 +136,14 @@ type plan struct {
 	gain float64 // 0 while this node is not moving clients
 	calm int     // rounds for which the nodes have been even
 
-	receivers loads // the nodes that were below the mean when moving started, as the trial found them
-	clients   int   // of all nodes at the start of the trial, with those that were on their way
-	closed    int   // in the trial
-	settling  int   // rounds since the trial had enough closes
-	lastTrial result
+	bystanders loads // the nodes without the setting, before any client was moved
+
+	receivers loads   // the nodes that were below the mean when moving started, as the trial found them
+	clients   int     // of all nodes at the start of the trial, with those that were on their way
+	expected  float64 // what round robin would give the receivers of all nodes' closes in the trial
+	settling  int     // rounds since the trial had enough closes
+	passes    int     // trials in a row that have helped
+	failed    bool    // the last one has not
 
 	backoff time.Duration // after the last failed trial; 0 once the nodes are even
 	wait    time.Duration // what is left of it
@@ -130,11 +154,12 @@ func newPlan(self string, connectRate float64) plan {
 	return plan{self: self, intake: intakeShare * connectRate * round.Seconds()}
 }
 
-// next returns the plan after a round with these loads, and how many connections to close in it.
+// next returns the plan after a round with these loads, and how many connections to close in it. bystanders
+// are the nodes without the setting.
 //
 // Moving starts when any node is out of tolerance, also below the mean: beside nine full nodes and an empty one, no
 // node is far above it. It ends at half the tolerance, so that ordinary connects do not start it again.
-func (p plan) next(l loads) (_ plan, closes int) {
+func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 	if p.hasNewNode(l) {
 		p = plan{self: p.self, intake: p.intake, known: l, previous: l}
 	}
@@ -154,10 +179,19 @@ func (p plan) next(l loads) (_ plan, closes int) {
 	}
 	p.calm = 0
 
+	if p.gain == 0 && l.within(1) {
+		p.bystanders = nil
+		return p, 0
+	}
+
+	p.bystanders = p.bystanders.withNewOf(bystanders)
+	if p.spills(l, bystanders) {
+		return p.backOff(), 0
+	}
+
 	if p.gain == 0 {
 		// A backoff ends early if clients reach the receivers after all.
-		waiting := p.wait > 0 && p.received(l) < p.closed
-		if waiting || l.within(1) {
+		if p.wait > 0 && float64(p.received(l)) < p.expected {
 			return p, 0
 		}
 
@@ -166,11 +200,11 @@ func (p plan) next(l loads) (_ plan, closes int) {
 		p.receivers = l.belowMean()
 		p.clients = 0
 		p = p.startTrial(l)
-	} else if float64(rise) < p.intake && p.closed > 0 && !p.paused() {
+	} else if float64(rise) < p.intake && p.expected > 0 && !p.paused() {
 		p.gain = min(p.gain*gainGrowth, maxGain)
 	}
 
-	if p.settling > 0 || float64(p.closed) >= max(trialShare*l.mean(), minTrial) {
+	if p.settling > 0 || p.expected >= max(trialShare*l.mean(), minTrial) {
 		p = p.judgeTrial(l)
 	}
 
@@ -178,12 +212,23 @@ func (p plan) next(l loads) (_ plan, closes int) {
 		return p, 0
 	}
 
-	own := float64(l[p.self])
-	excess := max(own-l.mean(), 0)
-	closes = int(math.Ceil(min(p.gain*excess, maxShare*own)))
-	p.closed += closes
+	all := l.closes(p.gain) // the others see the same loads, and so have about the same gain
+	for name := range p.receivers {
+		p.expected += float64(all.total())/float64(len(l)) - float64(all[name])
+	}
 
-	return p, closes
+	return p, all[p.self]
+}
+
+// spills reports whether clients have gone to a bystander that has more than the mean.
+func (p plan) spills(l, bystanders loads) bool {
+	for name, before := range p.bystanders {
+		if float64(bystanders[name]) > max(float64(before)*(1+maxSpill), l.mean()) {
+			return true
+		}
+	}
+
+	return false
 }
 
 func (p plan) hasNewNode(l loads) bool {
@@ -204,7 +249,7 @@ func (p plan) startTrial(l loads) plan {
 
 	p.receivers = receivers
 	p.clients = max(p.clients, l.total())
-	p.closed = 0
+	p.expected = 0
 	p.settling = 0
 
 	return p
@@ -228,8 +273,11 @@ func (p plan) received(l loads) (total int) {
 // judgeTrial starts the next trial if this one has helped. Otherwise it gives the clients time to arrive, and then
 // backs off.
 func (p plan) judgeTrial(l loads) plan {
-	if float64(p.received(l)) >= minProgress*float64(p.closed) {
-		p.lastTrial = passed
+	required := minProgress*p.expected - deviations*math.Sqrt(p.expected)
+	if float64(p.received(l)) >= required {
+		p.passes++
+		p.failed = false
+
 		return p.startTrial(l)
 	}
 
@@ -238,22 +286,38 @@ func (p plan) judgeTrial(l loads) plan {
 		return p
 	}
 
+	if p.passes >= trustedPasses { // the closing has gone on, so pause and count again
+		p.passes = 0
+		p.settling = 1
+
+		return p
+	}
+
+	return p.backOff()
+}
+
+func (p plan) backOff() plan {
+	if p.wait > 0 {
+		return p
+	}
+
 	p.gain = 0
-	p.lastTrial = failed
+	p.passes = 0
+	p.failed = true
 	p.backoff = min(max(4*p.backoff, firstBackoff), maxBackoff)
 	p.wait = p.backoff
 
 	return p
 }
 
-// paused reports whether the node closes nothing now. It waits for the result of a trial unless the last one passed.
+// paused reports whether the node closes nothing now.
 func (p plan) paused() bool {
-	return p.gain == 0 || (p.settling > 0 && p.lastTrial != passed)
+	return p.gain == 0 || (p.settling > 0 && p.passes < trustedPasses)
 }
 
-// stalled reports whether the nodes are uneven, and moving clients has not helped.
+// stalled reports whether the nodes are uneven, and moving clients has not relieved this one.
 func (p plan) stalled() bool {
-	return p.lastTrial == failed && !p.previous.within(1)
+	return p.failed && !p.previous.within(1) && float64(p.previous[p.self]) > p.previous.mean()
 }
 
 // interrupt returns the plan after a round in which no client may be moved. The trial is void, but a backoff goes on.

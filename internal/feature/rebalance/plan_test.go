@@ -39,7 +39,8 @@ type simulatedNode struct {
 	decides, beats  int // ticks of a round
 	stored          int // the connections in Redis; -1 before the first heartbeat
 	view            loads
-	closes, elapsed int // of this round
+	closes, elapsed int  // of this round
+	off             bool // it lacks the setting
 }
 
 type fleet struct {
@@ -111,10 +112,19 @@ func (f *fleet) step(i int) {
 		}
 	}
 
-	if f.now%ticksPerRound == n.decides {
+	if f.now%ticksPerRound == n.decides && !n.off {
 		l := maps.Clone(n.view)
 		l[n.plan.self] = f.counts[i]
-		n.plan, n.closes = n.plan.next(l)
+
+		bystanders := loads{}
+		for _, other := range f.nodes {
+			if count, known := l[other.plan.self]; known && other.off {
+				bystanders[other.plan.self] = count
+				delete(l, other.plan.self)
+			}
+		}
+
+		n.plan, n.closes = n.plan.next(l, bystanders)
 		n.elapsed = 0
 	}
 
@@ -337,6 +347,83 @@ func TestNodesBecomeEvenWhileNewClientsArrive(t *testing.T) {
 
 		if !f.even() {
 			t.Errorf("%s: connections %v", routing, f.counts)
+		}
+	}
+}
+
+// canaries send a tenth of the clients to the last of three nodes.
+var canaries = map[string]balancer{
+	"round robin": func(f *fleet, _ int) int {
+		f.turn++
+		if f.turn%10 == 0 {
+			return 2
+		}
+
+		return (f.turn + f.turn/10) % 2
+	},
+	"random": func(f *fleet, _ int) int { return f.random.IntN(20) / 9 },
+}
+
+func TestCanaryKeepsAboutItsWeight(t *testing.T) {
+	for routing, route := range canaries {
+		runs := 5 * *seeds
+		var onCanary, moved int
+
+		for seed := range uint64(runs) {
+			f := newFleet(seed, route, []int{540, 540, 120})
+
+			f.run(5 * time.Minute)
+			if !f.stalled() {
+				t.Errorf("%s, seed %d: no stall with %v after %d moves", routing, seed, f.counts, f.moved)
+			}
+			onCanary += f.counts[2]
+			moved += f.moved
+
+			f.route = balancers[routing] // as Advice says
+			f.run(6 * time.Minute)
+			if !f.even() || f.stalled() {
+				t.Errorf("%s, seed %d: %v with equal weights; stalled: %t", routing, seed, f.counts, f.stalled())
+			}
+		}
+
+		// A random balancer can look fair for a trial or two.
+		t.Logf("%s: on average the canary has %d clients after %d moves", routing, onCanary/runs, moved/runs)
+		if onCanary/runs > 150 || moved/runs > 300 {
+			t.Errorf("%s: want at most 150 clients and 300 moves", routing)
+		}
+	}
+}
+
+func TestCanaryWithoutTheSettingMovesNobody(t *testing.T) {
+	f := newFleet(1, canaries["round robin"], []int{540, 540, 120})
+	f.nodes[2].off = true // as docs/scale.md says
+
+	f.run(5 * time.Minute)
+	if f.moved != 0 || f.stalled() {
+		t.Errorf("%d moves; stalled: %t", f.moved, f.stalled())
+	}
+}
+
+func TestNodeWithoutTheSettingIsNotFilled(t *testing.T) {
+	for routing, route := range balancers {
+		for seed := range uint64(5 * *seeds) {
+			f := newFleet(seed, route, nodesOf(3, 120, 1))
+			f.nodes[0].off = true
+
+			f.run(30 * time.Minute)
+			helps := routing == "least connections"
+			if f.counts[0] > 145 || f.stalled() == helps || (helps && f.counts[3] < 55) {
+				t.Errorf("%s, seed %d: %v after %d moves; stalled: %t", routing, seed, f.counts, f.moved, f.stalled())
+			}
+			if seed == 0 {
+				t.Logf("%s: %v after %d moves", routing, f.counts, f.moved)
+			}
+
+			f.nodes[0].off = false // as Advice says
+			f.run(2 * time.Minute)
+			if !f.even() || f.stalled() {
+				t.Errorf("%s, seed %d: %v with the setting on all; stalled: %t", routing, seed, f.counts, f.stalled())
+			}
 		}
 	}
 }

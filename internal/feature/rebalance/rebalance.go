@@ -24,9 +24,10 @@ const (
 	stateBits = 2
 	stateMask = 1<<stateBits - 1
 
-	stateReady    = 1
-	stateStalled  = 2 // and ready
-	stateDraining = 3
+	stateBystander = 0 // it lacks the setting
+	stateReady     = 1
+	stateStalled   = 2 // and ready
+	stateDraining  = 3
 )
 
 // self is this node's name among the loads.
@@ -77,7 +78,7 @@ func (r *Rebalancer) Run(ctx context.Context) {
 }
 
 func (r *Rebalancer) runRound(ctx context.Context) {
-	l, ok := r.others()
+	l, bystanders, ok := r.others()
 	if !ok {
 		r.plan = r.plan.interrupt()
 		return
@@ -85,12 +86,12 @@ func (r *Rebalancer) runRound(ctx context.Context) {
 	l[self], _ = r.o.Connections.Count()
 
 	before := r.plan
-	next, closes := before.next(l)
+	next, closes := before.next(l, bystanders)
 	r.plan = next
 	r.report(before, l)
 
 	closed := r.o.Connections.Shed(ctx, closes, round, func() bool {
-		_, ok := r.others()
+		_, _, ok := r.others()
 		return ok
 	})
 	r.moved.Add(uint64(closed))
@@ -114,23 +115,41 @@ func (r *Rebalancer) Status() int {
 	return count | stateReady
 }
 
-// others returns the loads of the other nodes. ok is false if no client may be moved now.
-func (r *Rebalancer) others() (_ loads, ok bool) {
+// BystanderStatus is Status for a node that does not take part, so that the others stop when their clients pile up there.
+// It is 0 while this node has clearly fewer than they do: release 0.9.0 takes it for one of them, and would fill it.
+func (r *Rebalancer) BystanderStatus() int {
+	status := r.Status()
+
+	l, _, _ := r.others()
+	if len(l) == 0 || float64(status>>stateBits) < (1-toleratedShare/2)*l.mean() {
+		return 0
+	}
+
+	return status&^stateMask | stateBystander
+}
+
+// others returns the loads of the other nodes with and without the setting. ok is false if no client may be moved now.
+func (r *Rebalancer) others() (l, bystanders loads, ok bool) {
 	statuses, fresh := r.o.Nodes.Statuses()
 	if !fresh || r.draining.Load() || !r.o.Ready() {
-		return nil, false
+		return nil, nil, false
 	}
 
-	l := loads{}
+	l = loads{}
+	bystanders = loads{}
+
 	for name, status := range statuses {
-		if status&stateMask == stateDraining {
-			return nil, false
+		switch status & stateMask {
+		case stateDraining:
+			return nil, nil, false
+		case stateBystander:
+			bystanders[name] = status >> stateBits
+		default:
+			l[name] = status >> stateBits
 		}
-
-		l[name] = status >> stateBits
 	}
 
-	return l, true
+	return l, bystanders, true
 }
 
 // report tells the operator what has changed since the plan before.
@@ -151,8 +170,9 @@ func (r *Rebalancer) report(before plan, l loads) {
 
 // Problem and Advice describe a stall to the operator.
 const (
-	Problem = "the clients that were moved did not reach the emptier nodes"
-	Advice  = "add every node to the load balancer and turn its session affinity off, or set HERALD_REBALANCE=off"
+	Problem = "the clients that were moved did not reach the emptier nodes, or too few did"
+	Advice  = "give every node HERALD_REBALANCE=on and the same weight in the load balancer, and turn its session affinity off; " +
+		"or set HERALD_REBALANCE=off on all nodes"
 )
 
 // Draining stops all moves: this node's at once, and the others' with the next heartbeats.

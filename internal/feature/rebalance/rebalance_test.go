@@ -95,3 +95,30 @@ func TestStallIsReportedUntilTheNodesAreEven(t *testing.T) {
 		t.Error("even nodes are stalled")
 	}
 }
+
+func TestClosingStopsWhenABystanderGrows(t *testing.T) {
+	bystander, _ := besideAnEmptyNode()
+	r, s := besideAnEmptyNode()
+	s.statuses["bystander"] = bystander.BystanderStatus()
+
+	r.runRound(t.Context())
+	first := r.Moved()
+
+	s.statuses["empty"] += 38 << stateBits
+	s.statuses["bystander"] += 37 << stateBits
+	r.runRound(t.Context())
+
+	if first == 0 || r.Moved() != first || !strings.Contains(s.log.String(), "HERALD_REBALANCE=on") {
+		t.Errorf("%d closes, then %d; the log:\n%s", first, r.Moved()-first, s.log.String())
+	}
+}
+
+// Release 0.9.0 moves clients to every node that has a status.
+func TestCanaryWithoutTheSettingHasNoStatus(t *testing.T) {
+	canary, s := besideAnEmptyNode()
+	s.statuses = map[string]int{"stable": 9000<<stateBits | stateReady}
+
+	if status := canary.BystanderStatus(); status != 0 {
+		t.Errorf("the status is %d", status)
+	}
+}
