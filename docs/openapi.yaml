@@ -4521,8 +4521,8 @@ webhooks:
                         count: { type: integer, minimum: 1 }
                         notifications:
                           description: >-
-                            At most 50, as many as fit into 64 KiB, and at least one. Newest first
-                            if all fit; otherwise locked and urgent ones, then some of every kind.
+                            Newest first; at most 50, as many as fit into 64 KiB, and at least one. If
+                            not all fit, it keeps locked and urgent ones, then some of every kind.
                           type: array
                           items: { $ref: '#/components/schemas/NotificationFrame' }
             examples:
@@ -5650,8 +5650,8 @@ components:
           schema: { $ref: '#/components/schemas/Problem' }
     DiscardConflict:
       description: |
-        `outdated_node`: a node of an older release is running and would ignore this; `detail` says what
-        to do instead. `conflict`: there were 1,000 different discards within 90 days.
+        `conflict`: there were 1,000 different discards within 90 days. `outdated_node` occurs only
+        during [some upgrades](../CHANGELOG.md).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -6155,6 +6155,8 @@ components:
           enum: [no_receiver, suppressed, turned_off, paused, failed, scheduled, no_fallback, seen_in_app, ok]
         text: { type: string }
         advice: { type: string }
+        plainText: { type: string, description: "`text` in support's words" }
+        plainAdvice: { type: string, description: "`advice` in support's words" }
     TimelineEntry:
       description: What became of one notification. Times in numbers are Unix ms.
       type: object
@@ -6193,6 +6195,8 @@ components:
             - connected, but not received: `opened_later`, `unacknowledged`, `node_deaf`, `redis_down`
         text: { type: string, description: The cause in a sentence }
         advice: { type: string }
+        plainText: { type: string, description: "`text` in support's words" }
+        plainNote: { type: string, description: "`note` in support's words" }
         plainAdvice: { type: string, description: '`advice` without HTTP requests, for support' }
         note: { type: string, description: What else is known or not known }
         also: { type: string, description: '`note`, and `channels` in sentences' }
@@ -6224,11 +6228,12 @@ components:
           description: |
             The reason in sentences: what was true when the message was sent or skipped, and what has
             changed since, such as a new address or a removed phone.
+        plainDetail: { type: string, description: "`detail` in support's words" }
         messageId:
           type: string
           description: The `Message-ID` of the e-mail or digest, with its angle brackets. It is known for 7 days after the mail server has accepted it.
         receivers:
-          description: The same four fields for each browser or phone, by its id.
+          description: The same fields for each browser or phone, by its id.
           type: object
           additionalProperties: { $ref: '#/components/schemas/TimelineStep' }
     SendingQueue:

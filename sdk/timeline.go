@@ -48,6 +48,8 @@ type TimelineEntry struct {
 	Group         int64  `json:"group,omitzero"` // the same for all events of a group
 	GroupCount    int    `json:"groupCount,omitzero"`
 	PlainAdvice   string `json:"plainAdvice,omitzero"` // the advice without HTTP requests
+	PlainText     string `json:"plainText,omitzero"`   // Text in support's words
+	PlainNote     string `json:"plainNote,omitzero"`   // Note in support's words
 }
 
 // TimelineStep is what became of a notification on a channel, or at one of its receivers.
@@ -58,7 +60,8 @@ type TimelineStep struct {
 	Detail    string                  `json:"detail"`
 	Receivers map[string]TimelineStep `json:"receivers,omitzero"`
 
-	MessageID string `json:"messageId,omitzero"` // an e-mail's Message-ID, if it is known
+	MessageID   string `json:"messageId,omitzero"`   // an e-mail's Message-ID, if it is known
+	PlainDetail string `json:"plainDetail,omitzero"` // Detail in support's words
 }
 
 // TimelineScheduled is a notification that is not due yet.
@@ -79,6 +82,9 @@ type TimelineFinding struct {
 	Reason string `json:"reason"` // such as "turned_off", or "ok"
 	Text   string `json:"text"`
 	Advice string `json:"advice,omitzero"`
+
+	PlainText   string `json:"plainText,omitzero"`   // Text in support's words
+	PlainAdvice string `json:"plainAdvice,omitzero"` // Advice in support's words
 }
 
 // TimelineSummary is how things stand for a user now.

@@ -1,12 +1,13 @@
 // The table of a user's notifications: a row for each, or for each group, with a state per channel. The sentences
 // that give the reasons appear when a row is opened.
 import { channelName, channelOrder, element, group } from './format.js';
-import { plain } from './plain.js';
 
 /**
- * @typedef {{state: string, at: number | null, reason: string, detail: string, messageId?: string, receivers?: Record<string, Step>}} Step
+ * @typedef {{state: string, at: number | null, reason: string, detail: string, plainDetail?: string, messageId?: string,
+ *   receivers?: Record<string, Step>}} Step
  * @typedef {{userId: string, id?: number, broadcast?: string, scheduled?: string, kind?: string, title?: string, cause: string, text: string,
- *   note?: string, plainAdvice?: string, sentAt: number, at?: string, deliveredAt: number | null, readAt: number | null,
+ *   note?: string, plainText?: string, plainNote?: string, plainAdvice?: string,
+ *   sentAt: number, at?: string, deliveredAt: number | null, readAt: number | null,
  *   workspace?: string, workspaceName?: string, about?: string, ref?: string, group?: number, groupCount?: number,
  *   channels: Record<string, Step> | null}} Answer
  * @typedef {Record<string, {label: string, shared?: boolean}>} KindLabels
@@ -82,14 +83,14 @@ const messageId = (s) => (s?.messageId ? [element('small', {}, 'Message-ID, for 
  */
 export function reasons(a) {
   /** @param {string} name @param {Step} s */
-  const line = (name, s) => element('p', {}, element('b', {}, `${name}: ${s.state}.`), ` ${plain(s.detail)}`, ...messageId(s));
+  const line = (name, s) => element('p', {}, element('b', {}, `${name}: ${s.state}.`), ` ${s.plainDetail ?? s.detail}`, ...messageId(s));
   const channels = channelsOf(a).flatMap(([name, s]) => {
     const receivers = Object.entries(s.receivers ?? {});
     return [line(channelName(name), s), ...(receivers.length > 1 ? receivers.map(([id, r]) => line(`${channelName(name)}, device ${id.slice(0, 8)}`, r)) : [])];
   });
   /** @param {string} [text] */
-  const sentence = (text) => (text ? [element('p', {}, plain(text))] : []);
-  return [...sentence(a.text), ...channels, ...sentence(a.note), ...sentence(a.plainAdvice)];
+  const sentence = (text) => (text ? [element('p', {}, text)] : []);
+  return [...sentence(a.plainText ?? a.text), ...channels, ...sentence(a.plainNote ?? a.note), ...sentence(a.plainAdvice)];
 }
 
 /** @param {Answer} a */
@@ -126,7 +127,7 @@ function earlier(older, kindLabels) {
   if (!older.length) return [];
 
   const items = older.map((a) => element('li', {}, ...(a.sentAt ? [time(a.sentAt), ' · '] : []), a.kind ? `${kindLabel(a.kind, kindLabels)} · ` : '', link(a),
-    ...channelsOf(a).map(([name, s]) => ` · ${channelName(name)}: ${s.state}. ${plain(s.detail)}`), ...messageId(a.channels?.email)));
+    ...channelsOf(a).map(([name, s]) => ` · ${channelName(name)}: ${s.state}. ${s.plainDetail ?? s.detail}`), ...messageId(a.channels?.email)));
   return [element('p', {}, element('b', {}, 'Earlier in this group:')), element('ul', { className: 'list' }, ...items)];
 }
 

@@ -3,7 +3,6 @@
 import { $, element } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
-import { plain } from './plain.js';
 import { showProfile } from './profile.js';
 import { showRepairs } from './repairs.js';
 import { clearSearch, isAddress, onSearch, search } from './search.js';
@@ -43,15 +42,16 @@ function showNotifications({ userId, next, note, problem, kindLabels }, list, re
 const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: 'wait', no_receiver: 'bad', suppressed: 'bad', failed: 'bad' };
 
 // headline begins with the sentence about e-mail. Other failures and the connections come second.
-function headline({ summary, known, problem, text, newestFailure }) {
+// A node of release 0.9.0 has only the developers’ words.
+function headline({ summary, known, problem, text, plainText = text, newestFailure }) {
   if (problem) return verdict('bad', text);
   if (!known) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
 
   const { email } = summary;
   const failure = ['failed', 'suppressed'].includes(email.reason) ? null : newestFailure;
-  const second = [failure?.text, failure?.plainAdvice, text].filter(Boolean).map((line, i) => element('p', { className: i ? '' : 'second' }, plain(line)));
+  const second = [failure?.plainText ?? failure?.text, failure?.plainAdvice, plainText].filter(Boolean).map((line, i) => element('p', { className: i ? '' : 'second' }, line));
   const level = emailLevels[email.reason] ?? 'none';
-  return verdict(failure && level === 'ok' ? 'wait' : level, plain(email.text), plain(email.advice ?? ''), ...second);
+  return verdict(failure && level === 'ok' ? 'wait' : level, email.plainText ?? email.text, email.plainAdvice ?? email.advice ?? '', ...second);
 }
 
 // whyNoAddress is for a report without one.

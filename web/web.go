@@ -21,7 +21,7 @@ import (
 
 //go:embed index.html demo.css demo.js cards.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
-//go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js plain.js profile.js failures.html failures.css failures.js failurerows.js
+//go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
 //go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js
 //go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
@@ -49,7 +49,7 @@ func ClientAssets() (names []string) {
 // dashboardAssets are served at /assets/<name> of the admin listener, and there only.
 var dashboardAssets = load("dashboard.css", "dashboard.js", "format.js", "nodes.js", "channels.js", "jobs.js", "key.js", "load.js", "storage.js",
 	"confirm.js", "repairs.js", "search.js",
-	"user.css", "user.js", "timeline.js", "plain.js", "profile.js", "failures.css", "failures.js", "failurerows.js", "favicon.svg",
+	"user.css", "user.js", "timeline.js", "profile.js", "failures.css", "failures.js", "failurerows.js", "favicon.svg",
 	"kinds.css", "kinds.js", "queues.css", "queues.js", "flows.js", "sending.js",
 	"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css")
 

@@ -63,17 +63,17 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 		s := (*a.Channels)[name]
 		switch {
 		case s.State == Failed:
-			a.Text += " Its fallback via " + name + " failed."
+			a.Text += " " + fallbackVia(name) + " failed."
 		case s.State == Skipped:
-			a.Text += " Its fallback via " + name + " was skipped."
+			a.Text += " " + fallbackVia(name) + " was skipped."
 		case s.State == Pending && f.sending.allPaused():
-			a.Text += " Its fallback via " + name + " is held by HERALD_SENDING=paused."
+			a.Text += " " + fallbackVia(name) + " is held by HERALD_SENDING=paused."
 		case s.State == Pending && f.sending.sharedHolds(name):
-			a.Text += " Its fallback via " + name + " is held, because the operator has paused sending."
+			a.Text += " " + fallbackVia(name) + " is held, because the operator has paused sending."
 		case s.overdue:
-			a.Text += " Its fallback via " + name + " is overdue."
+			a.Text += " " + fallbackVia(name) + " is overdue."
 		case s.Reason == "paused" || s.Reason == "retrying":
-			a.Text += " Its fallback via " + name + " is held up by a failure."
+			a.Text += " " + fallbackVia(name) + " is held up by a failure."
 		}
 		if s.foreseen == verdict.Expired && a.Cause == QuietHours {
 			a.Advice = "Publish with urgency high what cannot wait for the end of the quiet hours."
@@ -113,19 +113,19 @@ func (a Answer) withObstacles() Answer {
 // withoutFallback explains that no channel has a record of an undelivered notification.
 func (e *Explainer) withoutFallback(ctx context.Context, f *facts, a Answer) Answer {
 	if _, connected := f.lastEnding(); !connected && len(f.positions) == 0 && a.Cause == Offline {
-		a = a.noting("No device has acknowledged any notification within the retention, so the user may never have connected, or the client sends no acks.")
+		a = a.noting(neverAcked)
 	}
 	switch fate := e.fateOf(ctx, a); {
 	case fate.Everyone:
-		return a.noting("An announcement has no fallback.")
+		return a.noting(announcementInApp)
 	case f.incomplete:
 		return a
 	case !a.At.After(f.journalSince):
-		return a.forgettingFallback("Whether it had a fallback is no longer known.")
+		return a.forgettingFallback(whetherFallback + " is no longer known.")
 	case a.Cause == Offline && (a.Broadcast == "" || len(fate.Topics) > 0):
-		a.Advice += " Publish with a fallback what cannot wait."
+		a.Advice += " " + addFallback
 	}
-	return a.noting("No fallback is pending or recorded, so it was most likely published without one.")
+	return a.noting(noFallbackFound)
 }
 
 // remedy says what to do about a channel's step, "" if there is nothing. The step says what happened, and the present
@@ -155,7 +155,7 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		if s.flooded {
 			return "Wait for the digest. Publish with urgency high what must not wait, and check why so many were published."
 		}
-		return "Wait until the fallback is due."
+		return awaitFallback
 	case verdict.Expired:
 		if s.State == Pending {
 			return "Publish such notifications with a longer ttl, within the retention."

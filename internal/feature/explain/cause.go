@@ -104,7 +104,7 @@ var advice = map[Cause]string{
 
 	Imported:       "The user sees it when the page loads the inbox.",
 	QuietHours:     "The user gets it when the quiet hours end. Publish with urgency high what cannot wait.",
-	Offline:        "The user gets it with the next connect.",
+	Offline:        comesWithConnect,
 	TokenExpired:   "Let the page get a new token: give herald.js a function that returns one.",
 	SessionRevoked: "The user must log in again.",
 	TooMany:        "Let the user close other pages, or raise HERALD_MAX_CONNECTIONS_PER_USER.",

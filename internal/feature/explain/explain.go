@@ -101,7 +101,10 @@ type Answer struct {
 	Also   string `json:"also,omitempty"`   // Note, and Channels in sentences
 	Note   string `json:"note,omitempty"`   // what else is known, or not known
 
-	PlainAdvice string `json:"plainAdvice,omitempty"` // Advice without HTTP
+	// The same in support's words, without HTTP.
+	PlainText   string `json:"plainText,omitempty"`
+	PlainAdvice string `json:"plainAdvice,omitempty"`
+	PlainNote   string `json:"plainNote,omitempty"`
 
 	Title       string `json:"title,omitempty"` // only with permission
 	SentAt      int64  `json:"sentAt"`          // At in Unix ms; 0 if it is not known, or At is only a plan

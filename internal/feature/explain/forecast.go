@@ -36,7 +36,7 @@ func awaited(channel string, fc verdict.Forecast, c channelFacts) Step {
 }
 
 func planned(fc verdict.Forecast, c channelFacts) Step {
-	s := step(Pending, fc.Due, "planned", "The fallback is due at %s, unless the notification is %s by then.", clock(fc.Due), fc.Unless)
+	s := step(Pending, fc.Due, "planned", "%s at %s, %s by then.", fallbackDue, clock(fc.Due), unlessItIs(fc.Unless))
 
 	if fc.Scheduled {
 		s.Detail += " It then waits for " + digestWords(fc, c.zone)

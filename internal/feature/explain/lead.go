@@ -18,7 +18,9 @@ type Lead struct {
 	Text   string    `json:"text"`
 	Advice string    `json:"advice,omitempty"`
 
-	PlainAdvice string `json:"plainAdvice,omitempty"` // Advice without HTTP
+	// The same in support's words, without HTTP.
+	PlainText   string `json:"plainText"`
+	PlainAdvice string `json:"plainAdvice,omitempty"`
 }
 
 // lead returns nil without a failure. page is the newest one, and the journal may know of a failure before it.
@@ -34,6 +36,8 @@ func (e *Explainer) lead(ctx context.Context, f *facts, page []Answer) (newest *
 	for _, a := range page {
 		for _, l := range a.leads() {
 			if newest == nil || l.At > newest.At {
+				l.PlainText = forSupport(l.Text)
+				l.PlainAdvice = plain(l.Advice)
 				newest = &l
 			}
 		}
@@ -44,11 +48,11 @@ func (e *Explainer) lead(ctx context.Context, f *facts, page []Answer) (newest *
 // leads returns the failures of one notification.
 func (a Answer) leads() (list []Lead) {
 	if a.Cause == RateLimited || a.Cause == Refused {
-		return []Lead{{At: a.SentAt, Text: "A notification failed. " + a.Text, Advice: a.Advice, PlainAdvice: a.PlainAdvice}}
+		return []Lead{{At: a.SentAt, Text: "A notification failed. " + a.Text, Advice: a.Advice}}
 	}
 	for _, name := range slices.Sorted(maps.Keys(*a.Channels)) {
 		if s := (*a.Channels)[name]; s.State == Failed && s.At != nil {
-			list = append(list, Lead{a.ID, *s.At, fmt.Sprintf("Notification %d failed via %s. %s", a.ID, name, s.Detail), s.remedy, plain(s.remedy)})
+			list = append(list, Lead{ID: a.ID, At: *s.At, Text: fmt.Sprintf("Notification %d failed via %s. %s", a.ID, name, s.Detail), Advice: s.remedy})
 		}
 	}
 	return list

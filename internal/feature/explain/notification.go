@@ -141,16 +141,16 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		if a.Broadcast == "" {
 			a = a.noting("This assumes that the id is right.")
 		}
-		a = a.forgettingFallback("Whether it was delivered, or a fallback was sent, is no longer known.")
+		a = a.forgettingFallback("Whether it was delivered, or " + fallbackSent + ", is no longer known.")
 	}
 	if t.pruned && len(*a.Channels) == 0 && !a.At.After(f.journalSince) && !a.fallbackForgotten {
-		a = a.forgettingFallback("Whether a fallback was sent is no longer known.")
+		a = a.forgettingFallback("Whether " + fallbackSent + " is no longer known.")
 	}
 	if t.pruned && len(*a.Channels) > 0 && len(t.Deliveries)+len(t.forecasts) == 0 && !slices.ContainsFunc(f.journal, isOutcomeOf(id)) { // 0.4.0 kept only skips in the journal
 		a = a.noting("Whether another channel sent it is no longer known.")
 	}
 	if f.incomplete && len(*a.Channels) == 0 {
-		a = a.noting("Whether a fallback is pending is not known, because the search of the queues did not finish.")
+		a = a.noting("Whether " + fallbackPending + " is not known, because the search of the queues did not finish.")
 	}
 	return a, nil
 }
@@ -228,7 +228,11 @@ func (a Answer) finished() Answer {
 		a = a.noting("Its title was not kept.")
 	}
 
+	a.PlainText = forSupport(a.Text)
 	a.PlainAdvice = plain(a.Advice)
+	a.PlainNote = forSupport(a.Note)
+	setPlainDetails(*a.Channels)
+
 	a.Also = strings.TrimSpace(a.Note + " " + strings.Join(a.Channels.Lines(), " "))
 	return a
 }

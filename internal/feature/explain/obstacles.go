@@ -44,9 +44,9 @@ func (e *Explainer) clearing(ctx context.Context, f *facts, a Answer, channel st
 	case reason == delivery.NoReceiver || e.channelFacts(ctx, f, channel).noReceiver:
 		receiver = e.registering(ctx, f, channel, s)
 	case reason == delivery.Suppressed && f.contact.Bounce() == nil:
-		receiver = "The suppression has ended, so resend it with " + resendRoute + " if the user still needs it."
+		receiver = suppressionEnded + ", so resend it with " + resendRoute + " if the user still needs it."
 	case reason == delivery.Suppressed:
-		receiver = "HERALD_KINDS_FILE now locks e-mail for this kind, so the suppression no longer stops it."
+		receiver = "HERALD_KINDS_FILE now locks e-mail for this kind, so " + passesSuppression
 	}
 
 	return sentences(muted, off, receiver)

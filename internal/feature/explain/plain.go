@@ -27,5 +27,14 @@ func plain(advice string) string {
 		return "Ask a developer to look at this."
 	}
 
-	return text
+	return forSupport(text)
+}
+
+// setPlainDetails sets PlainDetail of steps and their receivers.
+func setPlainDetails(steps map[string]Step) {
+	for name, s := range steps {
+		s.PlainDetail = forSupport(s.Detail)
+		setPlainDetails(s.Receivers)
+		steps[name] = s
+	}
 }

@@ -35,7 +35,7 @@ func (e *Explainer) switchOf(f *facts, l notify.Labels, channel string, by deliv
 	case !named || on:
 		return off + "this kind, not for all kinds."
 	case channel == recipients.Email:
-		return off + "all kinds, as after the user has unsubscribed."
+		return offForAllKinds
 	}
 	return off + "all kinds."
 }
@@ -43,7 +43,7 @@ func (e *Explainer) switchOf(f *facts, l notify.Labels, channel string, by deliv
 // turningOn says what to do about a channel that was turned off.
 func (f *facts) turningOn(l notify.Labels, channel string) string {
 	by := f.wishes(l, channel).TurnedOff
-	advice := "The user can turn on " + channel + " in the preferences."
+	advice := canTurnOn(channel) + " in the preferences."
 
 	switch by {
 	case "":
@@ -51,7 +51,7 @@ func (f *facts) turningOn(l notify.Labels, channel string) string {
 	case delivery.Catalogue:
 		advice = "Change the default for " + channel + " of this kind in HERALD_KINDS_FILE, or let the user opt in."
 	case delivery.InWorkspace:
-		advice = "The user can turn on " + channel + " in the preferences for the workspace " + l.Workspace + "."
+		advice = canTurnOn(channel) + " in the preferences for the workspace " + l.Workspace + "."
 	}
 
 	if channel == recipients.Email {

@@ -158,7 +158,7 @@ func (f *facts) remailing(s Step) (advice string) {
 	}
 
 	if s.State == Failed && f.contact.Bounce() != nil {
-		advice += " The address is suppressed for 30 days after its bounce." + resendEndsSuppression
+		advice += " The " + addressSuppressed + " after its bounce." + resendEndsSuppression
 	}
 	if s.address == "" {
 		return "The address that was used is not recorded, so check first whether the contact has changed since. " + advice

@@ -15,7 +15,7 @@ const resendRoute = `POST /users/<id>/notifications/<id>/resend and the body {"v
 // channelPlaceholder stands for the channel's name until elaborate replaces it.
 const channelPlaceholder = "<channel>"
 
-const resendEndsSuppression = " If the address is right, a resend alone ends the suppression."
+var resendEndsSuppression = " If the address is right, a resend alone " + endsSuppression
 
 // resend is the last request to send a notification again on a channel.
 type resend struct {

@@ -32,7 +32,8 @@ type Step struct {
 	Reason string `json:"reason"` // a word for programs
 	Detail string `json:"detail"` // the reason in a sentence
 
-	MessageID string `json:"messageId,omitempty"` // of an e-mail, with its angle brackets
+	PlainDetail string `json:"plainDetail,omitempty"` // Detail in support's words
+	MessageID   string `json:"messageId,omitempty"`   // of an e-mail, with its angle brackets
 
 	Receivers map[string]Step `json:"receivers,omitempty"` // by the id of a browser or phone
 

@@ -29,7 +29,19 @@ type Finding struct {
 	Text   string `json:"text"`
 	Advice string `json:"advice,omitempty"`
 
+	// The same in support's words. A check sets PlainText only if it differs in more than phrases.
+	PlainText   string `json:"plainText"`
+	PlainAdvice string `json:"plainAdvice,omitempty"`
+
 	partial bool // it leaves some e-mail unexplained
+}
+
+// adding appends a sentence in both wordings.
+func (f Finding) adding(text, plainText string) Finding {
+	f.PlainText = sentences(cmp.Or(f.PlainText, f.Text), plainText)
+	f.Text = sentences(f.Text, text)
+
+	return f
 }
 
 // The reasons of a Finding, beside NoReceiver, Suppressed and TurnedOff of package delivery.
@@ -75,7 +87,7 @@ func (e *Explainer) summarize(ctx context.Context, f *facts) (*Summary, error) {
 		if first.Reason == "" {
 			first = next
 		} else {
-			first.Text += " " + next.Text
+			first = first.adding(next.Text, cmp.Or(next.PlainText, next.Text))
 			first.Advice = sentences(first.Advice, next.Advice)
 		}
 		if !next.partial {
@@ -86,6 +98,9 @@ func (e *Explainer) summarize(ctx context.Context, f *facts) (*Summary, error) {
 	if first.Reason == "" {
 		first = m.ok()
 	}
+
+	first.PlainText = forSupport(cmp.Or(first.PlainText, first.Text))
+	first.PlainAdvice = forSupport(first.Advice)
 
 	return &Summary{Email: first}, nil
 }
@@ -135,9 +150,9 @@ func (m *mailbox) noReceiver() Finding {
 
 	return Finding{
 		Reason: delivery.NoReceiver,
-		Text:   sentences("No e-mail address is stored for this user.", skippedText(m.countSkipped(delivery.NoReceiver, time.Time{}), "")),
+		Text:   "No e-mail address is stored for this user.",
 		Advice: "Have your application store the user's address, and then resend what was missed.",
-	}
+	}.adding(skippedText("", m.countSkipped(delivery.NoReceiver, time.Time{}), ""))
 }
 
 func (m *mailbox) suppressed() Finding {
@@ -147,13 +162,13 @@ func (m *mailbox) suppressed() Finding {
 	}
 
 	at := time.UnixMilli(bounce.At)
-	text := "An e-mail bounced on " + day(at) + ", so the address is suppressed for 30 days."
+	text := "An e-mail bounced on " + day(at) + ", so the " + addressSuppressed + "."
 
 	return Finding{
 		Reason: delivery.Suppressed,
-		Text:   sentences(text, skippedText(m.countSkipped(delivery.Suppressed, at), " since")),
-		Advice: "Check the address with the user. If it is wrong, have it corrected in your application. Then resend what was missed, which also ends the suppression.",
-	}
+		Text:   text,
+		Advice: "Check the address with the user. If it is wrong, have it corrected in your application. Then resend what was missed, which also " + endsSuppression,
+	}.adding(skippedText("", m.countSkipped(delivery.Suppressed, at), " since"))
 }
 
 // countSkipped counts the notifications whose e-mail was skipped for a reason since a time. The journal reaches further
@@ -177,12 +192,16 @@ func (m *mailbox) countSkipped(reason string, since time.Time) int {
 	return len(ids)
 }
 
-func skippedText(n int, when string) string {
+// skippedText returns a sentence in both wordings, or nothing for 0.
+func skippedText(lead string, n int, when string) (text, plainText string) {
 	if n == 0 {
-		return ""
+		return "", ""
 	}
 
-	return were(n) + " skipped" + when + "."
+	_, verb, _ := strings.Cut(were(n), " ")
+	rest := " " + verb + " skipped" + when + "."
+
+	return fmt.Sprint(lead, n, rest), lead + many(n, "e-mail") + rest
 }
 
 func were(n int) string {
@@ -287,12 +306,12 @@ func (m *mailbox) noFallback() Finding {
 		return Finding{}
 	}
 
-	text := "The user's recent notifications were published without an e-mail fallback, so they are only in the app."
+	text := noRecentFallback
 
 	return Finding{
 		Reason: reasonNoFallback,
 		Text:   sentences(text, m.lastSentText()),
-		Advice: "Ask a developer to publish them with an e-mail fallback.",
+		Advice: askForFallback,
 	}
 }
 
@@ -364,7 +383,7 @@ func (m *mailbox) ok() Finding {
 
 	inApp := filter(m.recent, func(a Answer) bool { return a.stored && !a.fallbackForgotten && a.email().State == "" })
 	if len(inApp) > 0 && !m.incomplete {
-		found.Text += " Recently, " + were(len(inApp)) + " published without an e-mail fallback, for the app only."
+		found.Text += " Recently, " + were(len(inApp)) + " " + onlyForTheApp
 	}
 
 	missed := filter(m.mails, func(a Answer) bool {

@@ -24,8 +24,8 @@ func (m *mailbox) turnedOff() Finding {
 
 	some, all := m.choice.StopsEmail()
 	if all {
-		found.Text = sentences("E-mail is turned off for all kinds in the user's preferences.", skippedText(m.countSkipped(delivery.TurnedOff, time.Time{}), ""))
-		return found
+		found.Text = "E-mail is turned off for all kinds in the user's preferences."
+		return found.adding(skippedText("", m.countSkipped(delivery.TurnedOff, time.Time{}), ""))
 	}
 
 	found.partial = true
@@ -141,28 +141,41 @@ func (m *mailbox) unsubscribed() Finding {
 		since = " since"
 	}
 
-	skipped := skippedText(m.stoppedBy(u), since)
-	olderMayCount := len(m.recent) >= listed && m.recent[listed-1].SentAt > u.At
+	skipped := m.stoppedBy(u)
+	atLeast := ""
 	if u.FromAll() {
-		skipped = skippedText(m.countSkipped(delivery.TurnedOff, time.UnixMilli(u.At)), since)
-	} else if skipped != "" && olderMayCount {
-		skipped = "At least " + skipped
+		skipped = m.countSkipped(delivery.TurnedOff, time.UnixMilli(u.At))
+	} else if len(m.recent) >= listed && m.recent[listed-1].SentAt > u.At { // older ones may count too
+		atLeast = "At least "
 	}
 
 	_, all := m.choice.StopsEmail()
 	found := Finding{
 		Reason:  delivery.TurnedOff,
-		Text:    sentences(text+origins[u.How]+".", skipped, m.fromText(u)),
+		Text:    text + origins[u.How] + ".",
 		Advice:  "If the user asks for it, turn e-mail back on.",
 		partial: !all,
 	}
 
+	source := m.sourceText(u)
+	if u.How == recipients.ByLink {
+		found.PlainText = text + origins[u.How] + " in " + cmp.Or(source, "an e-mail") + "."
+	}
+
+	found = found.adding(skippedText(atLeast, skipped, since))
+	if source != "" {
+		found = found.adding("The link was in "+source+".", "")
+	}
+
+	var more string
 	switch {
 	case u.FromAll() && !all:
-		found.Text += " E-mail is on again for some kinds."
+		more = "E-mail is on again for some kinds."
 	case !u.FromAll() && len(m.optOuts) > 1:
-		found.Text += " The user has " + many(len(m.optOuts)-1, "other unsubscribe") + "."
+		more = "The user has " + many(len(m.optOuts)-1, "other unsubscribe") + "."
 	}
+	found = found.adding(more, more)
+
 	if u.How == recipients.ByComplaint {
 		found.Advice = respectComplaint
 	}
@@ -170,13 +183,13 @@ func (m *mailbox) unsubscribed() Finding {
 	return found
 }
 
-// fromText says through which e-mail the user has left all kinds, if that is known.
-func (m *mailbox) fromText(u recipients.Unsubscribe) string {
+// sourceText names the e-mail through which the user has left all kinds, if that is known.
+func (m *mailbox) sourceText(u recipients.Unsubscribe) string {
 	if u.How != recipients.ByLink || u.Kind != "*" || len(u.From) != 1 || u.From[0] == "" {
 		return ""
 	}
 
-	return "The link was in an e-mail of the kind " + m.kindName(u.From[0]) + "."
+	return "an e-mail of the kind " + m.kindName(u.From[0])
 }
 
 func (m *mailbox) scopeText(u recipients.Unsubscribe) string {

@@ -113,7 +113,7 @@ func (f *facts) undelivered(a Answer, quiet bool) Answer {
 	case slices.ContainsFunc(others, func(c Connection) bool { return c.Replaying }):
 		return a.because(Unacknowledged, "The user's client is connected, and is still being sent what it has missed.")
 	case resumed >= 0:
-		return a.because(Unacknowledged, "The user's client resumed at %s from a later position, so that connection was not sent it. No device has acknowledged it.", clock(others[resumed].Opened))
+		return a.because(Unacknowledged, "The user's client resumed at %s from a later position, so that connection was not sent it. %s.", clock(others[resumed].Opened), notAcked)
 	case len(others) > 0:
 		return a.because(OpenedLater, "The page that is open now connected at %s, after it was published, and did not ask for what it had missed.", clock(others[0].Opened))
 	case behind != nil && behind.Problem != "":
@@ -188,9 +188,9 @@ func (f *facts) offline(a Answer) Answer {
 func (f *facts) disconnected(a Answer) Answer {
 	last, ok := f.lastEnding()
 	if !ok && a.ID == notify.MaxID { // about the user, not a notification
-		return a.because(Offline, "The user is not connected. The gateways remember no connection, but know nothing from before %s.", clock(f.since()))
+		return a.because(Offline, "%s %s.", neverSeen, clock(f.since()))
 	} else if !ok {
-		return a.because(Offline, "The user is not connected, and no device has acknowledged it.")
+		return a.because(Offline, "%s.", notConnected)
 	}
 	end := endingOf(last)
 	_, sent := sentOn(last, a)

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -24,6 +25,8 @@ type User struct {
 	UserID string `json:"userId"`
 	Known  bool   `json:"known"` // there is anything about the user
 	Text   string `json:"text"`  // the connections and the unread count, or why there are none
+
+	PlainText string `json:"plainText"` // Text in support's words
 
 	Summary *Summary `json:"summary,omitempty"` // absent with Problem
 	Repairs []Past   `json:"repairs,omitempty"`
@@ -270,9 +273,12 @@ func (u *User) sum(f *facts) {
 			"Notifications older than the retention leave no trace."
 	case connections > 0:
 		u.Text = fmt.Sprintf("The user has %s on %s, and %s.", many(connections, "open connection"), many(nodes, "gateway"), unread)
+		u.PlainText = fmt.Sprintf("The user is online, and has %s.", unread)
 	default:
 		u.Text = fmt.Sprintf("%s The user has %s.", f.offline(Answer{ID: notify.MaxID}).Text, unread)
 	}
+
+	u.PlainText = cmp.Or(u.PlainText, forSupport(u.Text))
 }
 
 func many(n int, what string) string {

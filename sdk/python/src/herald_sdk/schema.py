@@ -456,6 +456,8 @@ class _TimelineStep(TypedDict):
 class TimelineStep(_TimelineStep, total=False):
     """What became of a notification on a channel, or at one of its receivers."""
 
+    plainDetail: str
+    """`detail` in support's words."""
     receivers: dict[str, "TimelineStep"]
     messageId: str
     """An e-mail's Message-ID, if it is known."""
@@ -489,6 +491,10 @@ class TimelineEntry(_TimelineEntry, total=False):
     group: int
     """The same for all events of a group."""
     groupCount: int
+    plainText: str
+    """`text` in support's words."""
+    plainNote: str
+    """`note` in support's words."""
     plainAdvice: str
     """The advice without HTTP requests."""
 
@@ -517,6 +523,10 @@ class TimelineFinding(_TimelineFinding, total=False):
     """Why a user gets no e-mail, or that nothing is wrong."""
 
     advice: str
+    plainText: str
+    """`text` in support's words."""
+    plainAdvice: str
+    """`advice` in support's words."""
 
 
 class TimelineSummary(TypedDict):

@@ -1,0 +1,71 @@
+package explain
+
+import (
+	"strings"
+	"sync"
+
+	"herald/internal/delivery"
+	"herald/internal/store/recipients"
+	"herald/notify"
+)
+
+// The API's sentences are written for developers. Where support needs other words, build the sentence from one of these
+// phrases, so that the two wordings change together.
+var (
+	neverSeen = phrase("The user is not connected. The gateways remember no connection, but know nothing from before",
+		"Offline. Not seen since at least")
+	notConnected = phrase("The user is not connected, and no device has acknowledged it", "Not delivered yet: the user is offline")
+	notAcked     = phrase("No device has acknowledged it", "No device has confirmed receipt")
+	neverAcked   = phrase("No device has acknowledged any notification within the retention, so the user may never have connected, or the client sends no acks.",
+		"The user may never have opened the app, or the app does not confirm receipt.")
+	comesWithConnect = phrase("The user gets it with the next connect.", "The user will see it the next time they open the app.")
+
+	noRecentFallback = phrase("The user's recent notifications were published without an e-mail fallback, so they are only in the app.",
+		"No e-mail was sent for the user’s recent notifications. Your app probably did not ask for one.")
+	askForFallback = phrase("Ask a developer to publish them with an e-mail fallback.",
+		"To get e-mails too, ask a developer to add an e-mail “fallback”.")
+	onlyForTheApp   = phrase("published without an e-mail fallback, for the app only.", "meant for the app only.")
+	noFallbackFound = phrase("No fallback is pending or recorded, so it was most likely published without one.",
+		"No e-mail or push message was sent. Your app probably did not ask for one.")
+	fallbackDue       = phrase("The fallback is due", "It is due")
+	awaitFallback     = phrase("Wait until the fallback is due.", "Wait until then.")
+	fallbackSent      = phrase("a fallback was sent", "an e-mail or push message was sent")
+	fallbackPending   = phrase("a fallback is pending", "an e-mail or push message is pending")
+	whetherFallback   = phrase("Whether it had a fallback", "Whether your app asked for an e-mail or push message")
+	announcementInApp = phrase("An announcement has no fallback.", "An announcement shows only in the app.")
+	addFallback       = phrase("Publish with a fallback what cannot wait.", "If that is too late, ask a developer to add a “fallback”.")
+
+	offForAllKinds = phrase("The user's preferences now have it off for all kinds, as after the user has unsubscribed.",
+		"It is now off for all notifications.")
+	addressSuppressed = phrase("address is suppressed for 30 days", "address is blocked for 30 days")
+	endsSuppression   = phrase("ends the suppression.", "unblocks the address.")
+	passesSuppression = phrase("the suppression no longer stops it.", "the block no longer stops it.")
+	suppressionEnded  = phrase("The suppression has ended", "The address is no longer blocked")
+
+	// Some results of functions have other words too.
+	_ = phrase(fallbackVia(recipients.Email), "Its e-mail")
+	_ = phrase(fallbackVia(notify.ViaWebPush), "Its push message")
+	_ = phrase(fallbackVia("mobile"), "Its push message")
+	_ = phrase(canTurnOn(recipients.Email), canTurnOn("e-mail"))
+	_ = phrase(unlessItIs(notify.FallbackAcked), "unless a device confirms receipt")
+	_ = phrase(delivery.Decision{Reason: delivery.TurnedOff, By: delivery.User}.Because(), "it was turned off in the user’s settings")
+)
+
+func fallbackVia(channel string) string { return "Its fallback via " + channel }
+func canTurnOn(channel string) string   { return "The user can turn on " + channel }
+func unlessItIs(state string) string    { return "unless the notification is " + state }
+
+// phrases has the arguments of all calls of phrase.
+var phrases []string
+
+// phrase returns the developers' words, and notes support's. Only the declarations above may call it.
+func phrase(developers, support string) string {
+	phrases = append(phrases, developers, support)
+
+	return developers
+}
+
+var rephraser = sync.OnceValue(func() *strings.Replacer { return strings.NewReplacer(phrases...) })
+
+// forSupport returns a text with support's words for its phrases.
+func forSupport(text string) string { return rephraser().Replace(text) }
