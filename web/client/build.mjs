@@ -2,7 +2,7 @@
 // The result is committed, so that the gateway, which serves the files, builds with Go alone.
 import {execFileSync} from 'node:child_process';
 import {mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
-import {basename, join} from 'node:path';
+import {basename, dirname, join, relative} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {build, transform} from 'esbuild';
 import {minify} from 'terser';
@@ -102,6 +102,22 @@ await build({
   absWorkingDir: here, entryPoints: ['src/server/index.ts'], outfile: join(out, 'server/index.js'),
   bundle: true, format: 'esm', target: 'es2022', banner: {js: '/*! herald-client | MIT */'},
 });
-for (const [project, types] of [['.', 'types'], ['../inbox', 'types/inbox']]) {
-  execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '-p', project, '--outDir', join(out, types)], {cwd: here, stdio: 'inherit'});
+for (const project of ['.', '../inbox']) {
+  execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '-p', project, '--outDir', join(out, 'types')], {cwd: here, stdio: 'inherit'});
+}
+
+// tsc declares every source file. Only the declarations that an export reaches are shipped.
+const {exports} = JSON.parse(readFileSync(join(here, 'package.json'), 'utf8'));
+const reached = new Set(Object.values(exports).flatMap(({types}) => (types ? [join(out, relative('dist', types))] : [])));
+
+for (const file of reached) { // which also visits those that it adds
+  const code = readFileSync(file, 'utf8').replace(/\/\*[^]*?\*\//g, '');
+  for (const [, path] of code.matchAll(/(?:from |import[ (])['"](\.[^'"]+)\.js['"]/g)) reached.add(join(file, '..', `${path}.d.ts`));
+}
+
+const shipped = [...reached].map((file) => [file, readFileSync(file)]);
+rmSync(join(out, 'types'), {recursive: true});
+for (const [file, text] of shipped) {
+  mkdirSync(dirname(file), {recursive: true});
+  writeFileSync(file, text);
 }

@@ -212,6 +212,10 @@ export interface TimelineEntry {
     groupCount?: number;
     /** The advice without HTTP requests. */
     plainAdvice?: string;
+    /** `text` in support's words. */
+    plainText?: string;
+    /** `note` in support's words. */
+    plainNote?: string;
 }
 /** What became of a notification on a channel, or at one of its receivers. */
 export interface TimelineStep {
@@ -220,6 +224,8 @@ export interface TimelineStep {
     at: number | null;
     reason: string;
     detail: string;
+    /** `detail` in support's words. */
+    plainDetail?: string;
     receivers?: Record<string, TimelineStep>;
     /** An e-mail's Message-ID, if it is known. */
     messageId?: string;
@@ -240,6 +246,10 @@ export interface TimelineFinding {
     reason: string;
     text: string;
     advice?: string;
+    /** `text` in support's words. */
+    plainText?: string;
+    /** `advice` in support's words. */
+    plainAdvice?: string;
 }
 /** How things stand for a user now. */
 export interface TimelineSummary {
