@@ -73,15 +73,7 @@ func TestDeploymentsOnOneRedisDoNotHearEachOther(t *testing.T) {
 func TestARedisUserHeldToAPrefixIsEnough(t *testing.T) {
 	t.Parallel()
 	r := redistest.StartAlone(t)
-	rights := strings.Fields("on >a-long-password resetkeys ~shop:* resetchannels &shop:* &shop:user:*:events " +
-		"-@all +@read +@write +@pubsub +@scripting +@connection +@transaction -@dangerous +time +info")
-	args := []any{"ACL", "SETUSER", "herald"}
-	for _, right := range rights {
-		args = append(args, right)
-	}
-	if err := r.Client().Do(t.Context(), args...).Err(); err != nil {
-		t.Fatal(err)
-	}
+	applyManualsACL(t, r)
 	g := gatewaytest.Start(t, gatewaytest.Settings("redis://herald:a-long-password@"+r.Addr, "HERALD_KEY_PREFIX=shop:")...)
 	other := gatewaytest.Launch(t, gatewaytest.Build(t), gatewaytest.Settings("redis://herald:a-long-password@"+r.Addr+"/1", "HERALD_KEY_PREFIX=shop:")...)
 	eventually(t, "a node whose pattern is missing says so", func() bool {

@@ -154,6 +154,10 @@ func examineClusterRouting(routing string) redisinfo.Finding {
 }
 
 func unreachable(t redisx.Topology, err error) redisinfo.Finding {
+	if command := redisx.ForbiddenCommand(err); command != "" {
+		return redisinfo.NotPermitted(command)
+	}
+
 	f := redisinfo.Finding{Name: "Redis", Level: redisinfo.Fail, Text: fmt.Sprintf("does not respond at %s: %v", t, app.Cause(err)),
 		Advice: "start it, or correct REDIS_URL: until it responds, requests that publish or use a session get 503"}
 	switch text := err.Error(); {

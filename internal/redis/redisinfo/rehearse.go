@@ -31,13 +31,13 @@ type Rehearsal struct {
 
 // trial has each command that the gateway uses on keys, in an order in which all succeed (redisx.Try).
 var trial = strings.Split(strings.NewReplacer("\n", "", "\t", "").Replace(`
-	time;set KEY 1;get KEY;getex KEY;getrange KEY 0 0;strlen KEY;type KEY;exists KEY;rename KEY KEY;
+	time;set KEY 1;get KEY;mget KEY;getex KEY;getrange KEY 0 0;strlen KEY;type KEY;exists KEY;rename KEY KEY;
 	expire KEY 60;pexpireat KEY 99999999999999;pexpire KEY 60000;pttl KEY;unlink KEY;
-	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hdel KEY f;del KEY;
+	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hstrlen KEY f;hdel KEY f;del KEY;
 	rpush KEY a b c d;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
-	sadd KEY a;srandmember KEY;srem KEY a;del KEY;
+	sadd KEY a;srandmember KEY;sismember KEY a;smembers KEY;srem KEY a;del KEY;
 	zadd KEY 1 a 2 b;zcard KEY;zcount KEY 0 1;zscore KEY a;zmscore KEY a;zrange KEY 0 0;zrevrange KEY 0 0;zrevrangebylex KEY + -;zrangebyscore KEY 0 1;zscan KEY 0;
-	zpopmin KEY;zrem KEY a;zremrangebylex KEY - +;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
+	zrangebylex KEY - +;zrevrangebyscore KEY 1 0;zpopmin KEY;zrem KEY a;zremrangebylex KEY - +;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
 	xadd KEY 1-0 f 1;xlen KEY;xrange KEY - +;xrevrange KEY + -;xtrim KEY MINID 1;xdel KEY 1-0;scan 0 COUNT 1`), ";")
 
 // Rehearse runs what a gateway depends on, instead of asking the server what it has: each command in a
@@ -90,8 +90,7 @@ func (r Rehearsal) tryCommands(ctx context.Context, rdb redisx.Commands) Finding
 	f := Finding{Name: "commands", Level: Fail}
 	switch missing, err := r.missingCommands(ctx, rdb); {
 	case len(missing) > 0:
-		f.Text = "missing or not permitted: " + strings.Join(missing, ", ")
-		f.Advice = "allow these for the user of REDIS_URL, or choose a server that has them: requests that need them return 503" + keepACL
+		return NotPermitted(missing...)
 	case redisx.ForbiddenKey(err):
 		f.Text = "the user of REDIS_URL may not use the gateway's keys"
 		f.Advice = "add ~" + r.Keys.Key("*") + " to its ACL rules, or correct HERALD_KEY_PREFIX" + keepACL
@@ -110,6 +109,32 @@ func (r Rehearsal) tryCommands(ctx context.Context, rdb redisx.Commands) Finding
 	return f
 }
 
+// NotPermitted returns the finding about commands that Redis rejects.
+func NotPermitted(commands ...string) Finding {
+	return Finding{
+		Name: "commands", Level: Fail, Text: "missing or not permitted: " + strings.Join(commands, ", "),
+		Advice: "allow these for the user of REDIS_URL, or choose a server that has them: requests that need them return 503" + keepACL,
+	}
+}
+
+// clusterTrial has what a Cluster needs besides, and no script may run.
+var clusterTrial = []string{"CLUSTER SLOTS", "CLUSTER NODES", "ASKING"}
+
+// missingOnACluster returns those of clusterTrial that an ACL denies on the first primary that denies any.
+func missingOnACluster(ctx context.Context, rdb redisx.Commands) (missing []string, _ error) {
+	primaries, err := redisx.Primaries(ctx, rdb)
+	for i := 0; i < len(primaries) && len(missing) == 0; i++ {
+		for _, command := range clusterTrial {
+			err := primaries[i].Process(ctx, redis.NewCmd(ctx, words(command)...))
+			if redis.HasErrorPrefix(err, "NOPERM") {
+				missing = append(missing, strings.ReplaceAll(command, " ", "|"))
+			}
+		}
+	}
+
+	return missing, err
+}
+
 // missingCommands tries each primary. err is why one of them accepts no writes.
 func (r Rehearsal) missingCommands(ctx context.Context, rdb redisx.Commands) (missing []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*r.Budget)
@@ -125,6 +150,9 @@ func (r Rehearsal) missingCommands(ctx context.Context, rdb redisx.Commands) (mi
 		if err := rdb.SetXX(ctx, key, "1", time.Millisecond).Err(); err != nil { // Try passes on a full Redis, and on a replica
 			return nil, err
 		}
+	}
+	if redisx.Clustered(rdb) {
+		return missingOnACluster(ctx, rdb)
 	}
 	return nil, nil
 }

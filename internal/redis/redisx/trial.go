@@ -22,9 +22,10 @@ func ForbiddenKey(err error) bool {
 	return Forbidden(err) && strings.Contains(err.Error(), " to access") && strings.Contains(err.Error(), " key")
 }
 
-var namedCommand = regexp.MustCompile("(?:unknown command|to run the) ['`]([A-Za-z]+)")
+var namedCommand = regexp.MustCompile("(?:unknown command|to run the) ['`]([A-Za-z|]+)")
 
-// ForbiddenCommand returns the command that such an error names, in upper case; "" if it names none.
+// ForbiddenCommand returns the command that such an error names, in upper case and as an ACL writes it, such as
+// CLUSTER|SLOTS; "" if it names none.
 func ForbiddenCommand(err error) string {
 	if m := namedCommand.FindStringSubmatch(err.Error()); m != nil {
 		return strings.ToUpper(m[1])
