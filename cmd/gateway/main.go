@@ -29,6 +29,7 @@ type cli struct {
 	Export      exportCommand      `cmd:"" shows:"redis-url* data" help:"Write preferences, workspaces, contacts and more as JSON Lines."`
 	Import      importCommand      `cmd:"" shows:"redis-url* data log-retention log-length" help:"Store an export, or notifications from your own database."`
 	Trim        trimCommand        `cmd:"" shows:"redis-url* data log-retention log-length" help:"Show the history that waits to be deleted, or delete it now."`
+	Copy        copyCommand        `cmd:"" shows:"redis-url* key-prefix" help:"Copy all data of one Redis server to a Redis Cluster."`
 	Gather      gatherCommand      `cmd:"" shows:"redis-url*" help:"Move finished broadcasts back to one shard of a Redis Cluster."`
 	Script      scriptCommand      `cmd:"" help:"Print a Lua script as it is assembled for Redis."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
@@ -92,6 +93,8 @@ func run(args []string) int {
 		return c.Import.start(cfg)
 	case "trim":
 		return withData(cfg, false, c.Trim.run)
+	case "copy":
+		return c.Copy.run(cfg)
 	case "gather":
 		return c.Gather.run(cfg)
 	}

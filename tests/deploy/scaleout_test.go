@@ -51,8 +51,8 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 		s.check(primary.Client().ConfigSet(t.Context(), "requirepass", "CLUSTER_PASSWORD").Err())
 	}
 
-	if out := s.follow("Move to a Cluster"); !strings.Contains(out, "copied") {
-		t.Fatalf("%s\n%s", out, read(t, s.root+"/import.log"))
+	if out := s.follow("Move to a Cluster"); !strings.Contains(out, "Copied") {
+		t.Fatal(out)
 	}
 	s.configure(gatewaytest.CodeBlocks(s.page, "ini")[0])
 	s.start("herald.service")

@@ -3,6 +3,7 @@ package release
 import (
 	"fmt"
 	"net/http"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -58,7 +59,10 @@ func TestRetryAfterAMoveToAClusterPublishesNothing(t *testing.T) {
 				stored := storedFor(before)
 				before.Stop()
 
-				copyKeys(t, serverURL, cluster.Client())
+				move := exec.CommandContext(t.Context(), gatewaytest.Build(t), "copy")
+				move.Env = append(gatewaytest.Settings(cluster.URL(), settings...), "OLD_REDIS_URL="+serverURL)
+				output(t, move)
+
 				after := gatewaytest.Start(t, gatewaytest.Settings(cluster.URL(), settings...)...)
 
 				for range 2 { // the second retry finds what the first has stored
@@ -127,32 +131,6 @@ func storedFor(g *gatewaytest.Gateway) (counts string) {
 	broadcasts := g.Backend("GET", "/broadcasts?state=all", "").Body
 
 	return counts + fmt.Sprint(strings.Count(broadcasts, `"state"`), " broadcasts")
-}
-
-// copyKeys copies each key with its remaining life, as MIGRATE does.
-func copyKeys(t *testing.T, fromURL string, to redis.Cmdable) {
-	t.Helper()
-	ctx := t.Context()
-
-	options, err := redis.ParseURL(fromURL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	from := redis.NewClient(options)
-	defer from.Close()
-
-	for _, key := range from.Keys(ctx, "*").Val() {
-		life := max(from.PTTL(ctx, key).Val(), 0)
-
-		value, err := from.Dump(ctx, key).Result()
-		if err != nil {
-			continue // it has expired
-		}
-
-		if err := to.Restore(ctx, key, life, value).Err(); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
 func expectNoScheduledIDs(t *testing.T, server redis.Cmdable, prefix string) {

@@ -30,10 +30,8 @@ func DiagnoseEmail(cfg *app.Config, address *string, redisUp bool) ([]redisinfo.
 	}
 	found := []redisinfo.Finding{examineMailServer(s, "")}
 	if redisUp {
-		c := cfg.RedisConnector(cfg.DoctorTimeout())
-		defer c.Close()
-		rdb := c.Client()
-		defer func() { _ = rdb.Close() }()
+		rdb, disconnect := connect(cfg, cfg.DoctorTimeout())
+		defer disconnect()
 		found = append(found, cfg.EmailFindings(rdb)...)
 	} else if cfg.Embedded() {
 		found = append(found, cfg.EmailFindings(nil)...)

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"herald/internal/app"
 	"herald/internal/base/duration"
 	"herald/internal/feature/broadcast"
-	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
 )
 
@@ -52,27 +50,15 @@ func Gather(ctx context.Context, cfg *app.Config) (string, error) {
 		plural(int64(moved), "broadcast"), cfg.RedisName(), duration.Spell(broadcast.GatherHold)), nil
 }
 
-var errUserFound = errors.New("found a user")
-
 // checkHasUsers fails if the settings lead to no user's data, so that a script does not go on to roll back.
 func checkHasUsers(ctx context.Context, cfg *app.Config) error {
-	connector := cfg.RedisConnector(backupBudget)
-	defer connector.Close()
+	rdb, disconnect := connect(cfg, backupBudget)
+	defer disconnect()
 
-	rdb := connector.Client()
-	defer rdb.Close()
-
-	options := janitor.Options{Budget: backupBudget, Step: 1000, Pause: time.Microsecond}
-	err := janitor.Scan(ctx, rdb, cfg.Keyspace().UserKeys(), options, func(keys []string) error {
-		if len(keys) > 0 {
-			return errUserFound
-		}
-
-		return nil
-	})
+	found, err := hasKeys(ctx, rdb, cfg.Keyspace().UserKeys())
 
 	switch {
-	case errors.Is(err, errUserFound):
+	case found:
 		return nil
 	case err != nil:
 		return fmt.Errorf("%w; it is safe to run this command again", err)
@@ -84,11 +70,8 @@ func checkHasUsers(ctx context.Context, cfg *app.Config) error {
 
 // checkSingle fails unless REDIS_URL leads to a single server.
 func checkSingle(ctx context.Context, cfg *app.Config) error {
-	connector := cfg.RedisConnector(backupBudget)
-	defer connector.Close()
-
-	rdb := connector.Client()
-	defer rdb.Close()
+	rdb, disconnect := connect(cfg, backupBudget)
+	defer disconnect()
 
 	if err := rdb.Ping(ctx).Err(); err != nil {
 		return fmt.Errorf("%s: %w", cfg.RedisName(), err)

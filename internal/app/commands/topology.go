@@ -4,7 +4,12 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/app"
+	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
 )
 
@@ -17,4 +22,34 @@ func checkWhole(ctx context.Context, rdb redisx.Commands) error {
 	}
 
 	return nil
+}
+
+// connect returns a client of the main Redis, with that timeout of one call.
+func connect(cfg *app.Config, timeout time.Duration) (_ redis.UniversalClient, disconnect func()) {
+	connector := cfg.RedisConnector(timeout)
+	rdb := connector.Client()
+
+	return rdb, func() {
+		_ = rdb.Close()
+		connector.Close()
+	}
+}
+
+var errKeyFound = errors.New("found a key")
+
+// hasKeys reports whether any key matches a pattern.
+func hasKeys(ctx context.Context, rdb redisx.Commands, pattern string) (bool, error) {
+	options := janitor.Options{Budget: backupBudget, Step: 1000, Pause: time.Microsecond}
+	err := janitor.Scan(ctx, rdb, pattern, options, func(keys []string) error {
+		if len(keys) > 0 {
+			return errKeyFound
+		}
+
+		return nil
+	})
+	if errors.Is(err, errKeyFound) {
+		return true, nil
+	}
+
+	return false, err
 }

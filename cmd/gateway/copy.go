@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/app"
+	"herald/internal/app/commands"
+)
+
+// copyCommand is `gateway copy`.
+type copyCommand struct{}
+
+// Help implements kong.HelpProvider.
+func (copyCommand) Help() string {
+	return `Stop all gateways, and run this with their settings for the Cluster. Give the old server's settings with OLD_ in front, such as OLD_REDIS_URL, OLD_REDIS_PASSWORD and OLD_HERALD_REDIS_CA.
+
+It copies every key of that database that begins with HERALD_KEY_PREFIX, with its expiry, and only reads the old server. The Cluster must have no such key, and run the same product in the same or a later version.`
+}
+
+func (copyCommand) run(cfg *app.Config) int {
+	redis.SetLogger(redisLog{newLog(cfg)})
+
+	var settings []string
+	for _, variable := range os.Environ() {
+		if strings.HasPrefix(variable, "OLD_REDIS_") || strings.HasPrefix(variable, "OLD_HERALD_REDIS_") {
+			settings = append(settings, strings.TrimPrefix(variable, "OLD_"))
+		}
+	}
+
+	old, err := app.Parse(nil, settings)
+	if err != nil {
+		return complain(fmt.Errorf("copy: among the variables that begin with OLD_: %w", err), 2)
+	}
+
+	text, err := commands.Copy(context.Background(), old, cfg)
+	if err != nil {
+		return complain(fmt.Errorf("copy: %w", err), 1)
+	}
+
+	fmt.Println(text)
+
+	return 0
+}

@@ -1,0 +1,128 @@
+package e2e
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// expectCopy runs `gateway copy`, which must print a text.
+func expectCopy(t *testing.T, code int, text string, settings ...string) {
+	t.Helper()
+
+	c := newSubcommand(t, "copy").with(settings...).start()
+	if out := c.exits(code) + c.err.String(); !strings.Contains(out, text) {
+		t.Fatalf("want %q in: %s", text, out)
+	}
+}
+
+func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+
+	old := redistest.StartAlone(t)
+	old.Client().Set(ctx, "shop:cart", "the app's", 0)
+	old.Client().Copy(ctx, "shop:cart", "other:cart", 3, false)
+	addRules(t, []*redistest.Server{old}, "on", ">with space", "~*", "+@read", "+@connection")
+
+	cluster := redistest.StartCluster(t, 3, false)
+	cluster.Client().Set(ctx, "neighbour", 1, 0)
+	applyManualsACL(t, cluster.Primaries...)
+	addRules(t, cluster.Primaries, "resetpass", ">ab%cd e")
+
+	g := gatewaytest.Start(t, gatewaytest.Settings(old.URL()+"/3", "HERALD_KEY_PREFIX=shop:")...)
+	g.Backend("PUT", "/users/u0/preferences", `{"muted":["tips"]}`)
+	for i := range 300 { // more than a page of keys
+		g.Publish(fmt.Sprint("u", i), `"kept"`)
+	}
+
+	target := append(gatewaytest.Settings(cluster.URL(), aclUser...), "REDIS_PASSWORD=ab%cd e")
+	both := slices.Concat(target, []string{"OLD_REDIS_URL=" + old.URL() + "/3", "OLD_REDIS_USERNAME=herald", "OLD_REDIS_PASSWORD=with space"})
+
+	expectCopy(t, 1, "stop all", both...)
+	g.Stop()
+
+	for mistake, cause := range map[string]string{
+		"OLD_REDIS_URL=":                                 "OLD_REDIS_URL",
+		"OLD_REDIS_URL=" + old.URL():                     "no users",
+		"HERALD_KEY_PREFIX=shoop:":                       "no users",
+		"OLD_REDIS_PASSWORD=wrong":                       "WRONGPASS",
+		"REDIS_PASSWORD=wrong":                           "WRONGPASS",
+		"REDIS_URL=" + old.URL():                         "redis+cluster://",
+		"OLD_REDIS_URL=redis://" + redistest.FreeAddr(t): "refused",
+	} {
+		expectCopy(t, 1, cause, append(both, mistake)...)
+	}
+
+	full := cluster.Primaries[0].Client()
+	redistest.SetMaxMemory(t, full, 1)
+	expectCopy(t, 1, "maxmemory", both...)
+
+	redistest.SetMaxMemory(t, full, 0)
+	expectCopy(t, 1, `delete the keys that match "shop:*"`, both...)
+
+	for _, primary := range cluster.Primaries {
+		rdb := primary.Client()
+		for _, key := range rdb.Keys(ctx, "shop:*").Val() {
+			rdb.Del(ctx, key)
+		}
+	}
+	expectCopy(t, 0, "Copied", both...)
+
+	rdb := cluster.Client()
+	if rdb.Exists(ctx, "shop:cart").Val()+rdb.Exists(ctx, "other:cart").Val() > 0 {
+		t.Error("the app's keys were copied")
+	}
+	if log, preferences := rdb.TTL(ctx, "shop:user:{u0}:log").Val(), rdb.TTL(ctx, "shop:user:{u0}:preferences").Val(); log < 6*oneDay || preferences != -1 {
+		t.Errorf("a log lasts for %v, and preferences for %v", log, preferences)
+	}
+
+	g = gatewaytest.Start(t, target...)
+	for i := range 300 {
+		if inbox := g.Backend("GET", fmt.Sprintf("/users/u%d/inbox", i), "").Body; !strings.Contains(inbox, "kept") {
+			t.Fatalf("u%d has %s", i, inbox)
+		}
+	}
+}
+
+func TestIntegrationCopyUsesEachServersOwnCertificates(t *testing.T) {
+	t.Parallel()
+
+	withTLS := func(side, scheme string) (args, settings []string) {
+		a := newAuthority(t)
+		a.issue("both", &x509.Certificate{IPAddresses: []net.IP{{127, 0, 0, 1}}})
+		port := strconv.Itoa(redistest.FreePort(t))
+
+		args = []string{"--tls-port", port, "--tls-ca-cert-file", a.file("ca.pem"), "--tls-cert-file", a.file("both.pem"), "--tls-key-file", a.file("both.key")}
+		settings = []string{
+			side + "REDIS_URL=" + scheme + "://127.0.0.1:" + port, side + "HERALD_REDIS_CA=" + a.file("ca.pem"),
+			side + "HERALD_REDIS_CERT=" + a.file("both.pem"), side + "HERALD_REDIS_KEY=" + a.file("both.key"),
+		}
+
+		return args, settings
+	}
+
+	args, source := withTLS("OLD_", "rediss")
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t, args...).URL())...)
+	g.Publish("ana", `"kept"`)
+	g.Stop()
+
+	args, target := withTLS("", "rediss+cluster")
+	redistest.StartCluster(t, 1, false, append(args, "--tls-cluster", "yes", "--cluster-announce-ip", "127.0.0.1")...)
+
+	expectCopy(t, 1, "certificate", slices.Concat(source[:1], target)...)
+	expectCopy(t, 1, "certificate", slices.Concat(source, target[:1])...)
+	expectCopy(t, 0, "Copied", slices.Concat(source, target)...)
+
+	g = gatewaytest.Start(t, gatewaytest.Settings("", target...)...)
+	if inbox := g.Backend("GET", "/users/ana/inbox", "").Body; !strings.Contains(inbox, "kept") {
+		t.Errorf("the inbox is %s", inbox)
+	}
+}
