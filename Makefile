@@ -23,7 +23,7 @@ build: ## bin/gateway, static
 quick: ## package tests that start no processes, node --test: about a minute, nothing to install
 	scripts/suite.sh quick
 
-flakes: ## repeat the quick Go tests ROUNDS=20 times beside BUSY=3 busy loops; counts failures by test
+flakes: deps ## repeat the quick Go tests, then those that fill a Redis, ROUNDS=20 times beside BUSY=3 busy loops; counts failures by test
 	scripts/suite.sh flakes
 
 test: ## package tests on a real Redis, the simulation, the documented commands, the browser; installs what it lacks
@@ -43,10 +43,10 @@ windows: ## check the gateway's types for Windows, as `make lint` does
 
 released: deps ## the guard with the programs of all releases; `.ci/run releases` has the last two
 	TIMEOUT=90m scripts/gotest.sh "-count=1 ./tests/release -release.all" \
-		"-count=1 -run ErasuresOfARelease|PushWithAReleasedClient ./tests/box ./tests/e2e -release.all"
+		"-count=1 -run ErasuresOfARelease|PushWithAReleasedClient|WithAnOlderClient ./tests/box ./tests/e2e -release.all"
 
-race: deps ## all end-to-end tests and fault scenarios with the race detector; `.ci/run race` has some
-	scripts/gotest.sh "-count=1 -race -p 1 ./tests/e2e ./tests/chaos ./tests/deploy"
+race: deps ## all tests of whole gateways with the race detector; `.ci/run race` has some
+	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/feature/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy"
 
 chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster
 	scripts/chaos.sh $(SCENARIOS)

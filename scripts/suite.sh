@@ -1,16 +1,16 @@
 #!/bin/sh
 # suite.sh quick|flakes|test|race|releases|integration: the tests of `make quick`, `make flakes` and the stages
-# of .ci/run.
+# of .ci/run. `suite.sh compile` builds what the stages race and releases need.
 #
 # A test's name says where it runs:
 #
 #	TestIntegration…  is slow or needs more tools, so `make test` leaves it out
-#	…_Race            sends concurrent traffic to whole gateways, so it also runs with the race detector
+#	…_Race            has concurrent requests or several nodes, so it also runs with the race detector
 #	…ARelease…        in tests/box and tests/chaos, builds a release
 #
 # Packages run with and without the race detector, and their slow tests only with it. Whole gateways run without
-# it, as users run them. Only the Makefile's long targets check older releases' programs, limits on real time, and
-# Web Push in a real Firefox.
+# it, as users run them; `make race` runs all with it. Only the Makefile's long targets check older releases'
+# programs, limits on real time, and Web Push in a real Firefox.
 #
 # A plain `go test ./...` runs the end-to-end tests named TestIntegration… only with -run or a longer
 # -timeout, because they do not fit into Go's default timeout.
@@ -20,6 +20,10 @@ cd "$(dirname "$0")/.."
 
 packages=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 packages=$(echo "$packages" | grep -Ev '^herald/(tests|loadtest|scripts|web|internal/testing/rules)(/|$)' | xargs)
+# The tests of these start whole gateways in their own process.
+gateways='herald/internal/app herald/internal/feature/broadcast'
+# shellcheck disable=SC2086 # lists of words
+parts=$(printf '%s\n' $packages | grep -vxF "$(printf '%s\n' $gateways)" | xargs)
 # -count=1: results depend on programs that the test cache does not see. -vet=off: the linters run it.
 plain='-count=1 -vet=off'
 race='-count=1 -vet=off -p 3 -race'
@@ -39,6 +43,19 @@ quick)
 flakes)
 	# shellcheck disable=SC2086
 	scripts/flakes.sh "$short" $quick
+
+	echo "the tests that depend on Redis's memory:"
+	files=$(grep -rlE --include='*_test.go' --exclude-dir=node_modules 'redistest\.(Fill|StoredBytes)\(|halfway\(' .)
+	# shellcheck disable=SC2086
+	tests=$(sed -nE 's/^func (Test\w+).*/\1/p' $files | paste -sd '|')
+	# shellcheck disable=SC2046,SC2086
+	JOBS=${JOBS:-1} scripts/flakes.sh "-test.run=^($tests|TestGateway)$" $(dirname $files | sort -u)
+	;;
+compile)
+	go test -count=1 -vet=off -run '^TestReleasesBuild$' ./tests/release
+	# shellcheck disable=SC2086
+	CGO_ENABLED=1 go list -race -export -test -deps $packages ./loadtest/... \
+		./tests/attack ./tests/chaos ./tests/deploy ./tests/e2e ./tests/model ./tests/sdk >/dev/null
 	;;
 test)
 	scripts/gotest.sh \
@@ -47,10 +64,10 @@ test)
 	;;
 race)
 	scripts/gotest.sh \
-		"$race ./tests/model $packages" \
+		"$race $parts" \
 		"$race ./tests/attack ./loadtest/..." \
 		"$race -run ^TestIntegration|_Race$ ./tests/chaos" \
-		"$race -run _Race$ ./tests/e2e ./tests/deploy ./tests/sdk"
+		"$race -run _Race$ $gateways ./tests/model ./tests/e2e ./tests/deploy ./tests/sdk"
 	;;
 releases)
 	scripts/gotest.sh \
@@ -59,12 +76,12 @@ releases)
 	;;
 integration)
 	scripts/gotest.sh \
-		"$plain -p 2 -run ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web" \
-		"$plain -p 2 -skip ARelease ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/deploy ./tests/install ./scripts" \
+		"$plain -p 2 -run ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web $gateways" \
+		"$plain -p 2 -skip ARelease ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/deploy ./tests/model ./tests/install ./scripts" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"
 	REDIS_SERVER=valkey-server scripts/gotest.sh "$plain -p 2 -run ^TestModel$|AudiencesFollowTheModel ./internal/store/inbox ./tests/model"
 	;;
-*) echo "usage: $0 quick|flakes|test|race|releases|integration" >&2 && exit 2 ;;
+*) echo "usage: $0 quick|flakes|test|race|releases|integration|compile" >&2 && exit 2 ;;
 esac

@@ -13,7 +13,7 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --shm-size=1g
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0} # older releases are built from their commits

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, lint, race, releases, integration]
+        stage: [test, integration, lint, race, releases]
     runs-on: ubuntu-latest
     # Debian, because scripts/deps.sh installs with apt-get; as root, because a test uses chroot.
     container:

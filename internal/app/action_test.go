@@ -61,7 +61,7 @@ func actionEvents(t *testing.T, types string) (settings []string, events func() 
 	}
 }
 
-func TestConcurrentActionsAndUpdatesLeaveOneAction(t *testing.T) {
+func TestConcurrentActionsAndUpdatesLeaveOneAction_Race(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T) string{
 		"embedded":   func(*testing.T) string { return "" },

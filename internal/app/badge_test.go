@@ -25,7 +25,7 @@ import (
 // toPhones is the fallback of a notification that is pushed whatever a socket does.
 const toPhones = `"fallback":{"after":1,"unless":"read","via":["mobile"]}`
 
-func TestTheBadgeFollowsTheInbox(t *testing.T) {
+func TestTheBadgeFollowsTheInbox_Race(t *testing.T) {
 	t.Parallel()
 	ios, redis := mobiletest.NewAPNs(t), redistest.Start(t)
 	g, bare := apptest.Start(t, withApps(t, ios.App()), "REDIS_URL="+redis.URL()), apptest.Start(t, "REDIS_URL="+redis.URL())
@@ -219,9 +219,9 @@ func TestARecallChecksOnlyTheBadgesThatCountTheAnnouncement(t *testing.T) {
 	}
 }
 
-var badgeUsers = flag.Int("badge-users", 0, "run TestABurstOfMarksMakesOnePush with so many users, and send while they read")
+var badgeUsers = flag.Int("badge-users", 0, "run TestABurstOfMarksMakesOnePush_Race with so many users, and send while they read")
 
-func TestABurstOfMarksMakesOnePush(t *testing.T) {
+func TestABurstOfMarksMakesOnePush_Race(t *testing.T) {
 	t.Parallel()
 	ios, redis := mobiletest.NewAPNs(t), redistest.Start(t)
 	settings := []string{withApps(t, ios.App()), "REDIS_URL=" + redis.URL()}

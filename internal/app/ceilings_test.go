@@ -163,7 +163,7 @@ func visitors(t *testing.T, url string, first, n int) (stop func()) {
 	return stop
 }
 
-func TestIntegrationLateLogoutsEndWithTheAdvisedConcurrency(t *testing.T) {
+func TestIntegrationLateLogoutsEndWithTheAdvisedConcurrency_Race(t *testing.T) {
 	t.Parallel()
 
 	const connections = 20 // one slot checks 5 of them a second
@@ -187,7 +187,7 @@ func TestIntegrationLateLogoutsEndWithTheAdvisedConcurrency(t *testing.T) {
 	await.True(t, "the ceiling ends", func() bool { return loginStatus(t, g) == "ok" && len(doctorCeilings(t, settings)) == 0 })
 }
 
-func TestIntegrationWaitingLoginsEndWithTheAdvisedConcurrency(t *testing.T) {
+func TestIntegrationWaitingLoginsEndWithTheAdvisedConcurrency_Race(t *testing.T) {
 	t.Parallel()
 
 	app := startSlowApp(t)
@@ -238,7 +238,7 @@ func TestIntegrationEmailReachesItsRateWithTheAdvisedConnections(t *testing.T) {
 	})
 }
 
-func TestIntegrationSlowWebhooksAskForAnotherNode(t *testing.T) {
+func TestIntegrationSlowWebhooksAskForAnotherNode_Race(t *testing.T) {
 	t.Parallel()
 
 	// The endpoint is slower still until all is published, so that a busy machine builds the backlog too.

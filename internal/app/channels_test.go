@@ -51,7 +51,7 @@ func awaitChannel(t *testing.T, g *apptest.Gateway, name, figures, lastError str
 }
 
 // Only one node has a mail server and apps, and the other one is asked.
-func TestTheDashboardAddsUpTheChannelsOfAllNodes(t *testing.T) {
+func TestTheDashboardAddsUpTheChannelsOfAllNodes_Race(t *testing.T) {
 	t.Parallel()
 	var busy atomic.Bool
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -195,7 +195,7 @@ func TestTrimMakesRoomUnderALoweredLimit(t *testing.T) {
 	}
 }
 
-func TestAStagingNodeDeletesNothing(t *testing.T) {
+func TestAStagingNodeDeletesNothing_Race(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=1y")
 
 	staging := a.start("HERALD_LOG_RETENTION=1h", "HERALD_LOG_LENGTH=2", "HERALD_JANITOR=00:00")
@@ -212,7 +212,7 @@ func TestAStagingNodeDeletesNothing(t *testing.T) {
 	a.expectWhole()
 }
 
-func TestANodeWithoutSettingsKeepsWhatWasRaised(t *testing.T) {
+func TestANodeWithoutSettingsKeepsWhatWasRaised_Race(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=30d")
 	a.restart()
 
@@ -254,7 +254,7 @@ func TestAShorterRetentionOnlyHidesUntilItIsCorrected(t *testing.T) {
 	a.expectWhole()
 }
 
-func TestAShorterRetentionDeletesAfterADayWithoutALongerNode(t *testing.T) {
+func TestAShorterRetentionDeletesAfterADayWithoutALongerNode_Race(t *testing.T) {
 	a := newArchive(t, "HERALD_LOG_RETENTION=1y")
 
 	a.restart("HERALD_LOG_RETENTION=10d")

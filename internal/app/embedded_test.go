@@ -55,7 +55,7 @@ func TestEmbeddedLeaseLastsItsTTLAfterALateTick(t *testing.T) {
 	}
 }
 
-func TestEmbeddedKeysExpireInTheBackground(t *testing.T) {
+func TestEmbeddedKeysExpireInTheBackground_Race(t *testing.T) {
 	e, rdb, advance := embeddedOnAClock(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -46,7 +46,7 @@ func relayAfter(t *testing.T, server string, hold func()) string {
 	return l.Addr().String()
 }
 
-func TestASendThatOutlastsAnErasureLeavesNothing(t *testing.T) {
+func TestASendThatOutlastsAnErasureLeavesNothing_Race(t *testing.T) {
 	t.Parallel()
 	const userID = "ana-lima"
 	for name, answer := range map[string]struct {

@@ -14,7 +14,7 @@ import (
 )
 
 // Only one node sends e-mail, and the other one is asked.
-func TestSupportSeesWhoWasMissed(t *testing.T) {
+func TestSupportSeesWhoWasMissed_Race(t *testing.T) {
 	t.Parallel()
 	mock, shared := mailtest.StartMock(t, mailtest.MockOptions{}), "REDIS_URL="+redistest.Start(t).URL()
 	mock.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 <{to}>: no such user"}, "")

@@ -3,6 +3,7 @@ package app_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"regexp"
@@ -21,7 +22,10 @@ import (
 	"herald/server/admin"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m, apptest.FasthttpGoroutines()...) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "6") // most tests wait for a fallback's delay
+	goleak.VerifyTestMain(m, apptest.FasthttpGoroutines()...)
+}
 
 // client is a user's WebSocket. It reads all the time, so it responds to a close frame.
 type client struct {
@@ -80,7 +84,7 @@ var everything = []string{
 	"HERALD_RECIPIENTS_URL=http://127.0.0.1:1/{userId}",
 }
 
-func TestAGatewayDeliversAndStopsWithoutLeaks(t *testing.T) {
+func TestAGatewayDeliversAndStopsWithoutLeaks_Race(t *testing.T) {
 	for _, loop := range []string{"auto", "off"} {
 		t.Run(loop, func(t *testing.T) {
 			g := apptest.Start(t, "HERALD_EVENT_LOOP="+loop)
@@ -119,7 +123,7 @@ func TestAGatewayThatNeverServesLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestTwoGatewaysShareOnlyTheirRedis(t *testing.T) {
+func TestTwoGatewaysShareOnlyTheirRedis_Race(t *testing.T) {
 	t.Parallel()
 	url := "REDIS_URL=redis://" + miniredis.RunT(t).Addr()
 	one, two, apart := apptest.Start(t, url), apptest.Start(t, url), apptest.Start(t)

@@ -20,7 +20,7 @@ type groupedItem struct {
 	Group     struct{ Count, ActorCount int }
 }
 
-func TestConcurrentEventsThroughThreeNodesMakeOneItem(t *testing.T) {
+func TestConcurrentEventsThroughThreeNodesMakeOneItem_Race(t *testing.T) {
 	t.Parallel()
 	redis := "REDIS_URL=redis://" + redistest.Start(t).Addr
 	nodes := []*apptest.Gateway{apptest.Start(t, redis), apptest.Start(t, redis), apptest.Start(t, redis)}

@@ -142,7 +142,7 @@ func TestAModulesRoutesAreGuardedAndItsMetricsExported(t *testing.T) {
 	}
 }
 
-func TestAModuleIsToldWhatHappens(t *testing.T) {
+func TestAModuleIsToldWhatHappens_Race(t *testing.T) {
 	t.Parallel()
 	url := "REDIS_URL=redis://" + miniredis.RunT(t).Addr()
 	other := apptest.Start(t, url)
@@ -168,7 +168,7 @@ func TestAModuleIsToldWhatHappens(t *testing.T) {
 	}
 }
 
-func TestAModulesSettingIsCheckedAndReloaded(t *testing.T) {
+func TestAModulesSettingIsCheckedAndReloaded_Race(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "greeting")
 	write := func(text string) {

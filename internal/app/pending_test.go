@@ -93,7 +93,7 @@ func TestAWebhookThatWaitsIsCheckedAgain(t *testing.T) {
 	}
 }
 
-func TestNodesThatDifferInASharedSettingAreReported(t *testing.T) {
+func TestNodesThatDifferInASharedSettingAreReported_Race(t *testing.T) {
 	t.Parallel()
 	url := "redis://" + redistest.StartAlone(t).Addr
 	apptest.Start(t, "REDIS_URL="+url, "HERALD_LOG_RETENTION=7d", "HERALD_MAX_CONNECTIONS=10")

@@ -25,7 +25,7 @@ func publishKind(g *apptest.Gateway, kind string) gatewaytest.Answer {
 	return g.Backend("POST", "/notify", fmt.Sprintf(`{"userId":"ana","kind":%q,"message":1}`, kind))
 }
 
-func TestPreferencesHoldOnAllNodes(t *testing.T) {
+func TestPreferencesHoldOnAllNodes_Race(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	a, b := apptest.Start(t, "REDIS_URL="+server.URL()), apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_ROUTING=user")

@@ -45,7 +45,7 @@ func publishToAna(t *testing.T, g *apptest.Gateway, count int) {
 	}
 }
 
-func TestIntegrationForgottenSettingsDeleteNothing(t *testing.T) {
+func TestIntegrationForgottenSettingsDeleteNothing_Race(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	rdb := server.Client()

@@ -18,7 +18,7 @@ import (
 )
 
 // tests/channels covers the messages of fallbacks.
-func TestPausedNodeHoldsBadgesAndEvents(t *testing.T) {
+func TestPausedNodeHoldsBadgesAndEvents_Race(t *testing.T) {
 	t.Parallel()
 
 	var events atomic.Int32

@@ -22,7 +22,7 @@ func onRevocationScan(redis *miniredis.Miniredis, handle func(*server.Peer) bool
 	})
 }
 
-func TestAStartingNodeIsNotReadyUntilItAcceptsTickets(t *testing.T) {
+func TestAStartingNodeIsNotReadyUntilItAcceptsTickets_Race(t *testing.T) {
 	t.Parallel()
 	redis := miniredis.RunT(t)
 	first := apptest.Start(t, "REDIS_URL=redis://"+redis.Addr())

@@ -10,7 +10,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-func TestWorkspaceLimitCoversEveryWayToPublish(t *testing.T) {
+func TestWorkspaceLimitCoversEveryWayToPublish_Race(t *testing.T) {
 	t.Parallel()
 
 	// W stands for the name of the way, which is its workspace and its first user.

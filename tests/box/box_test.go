@@ -25,7 +25,10 @@ import (
 
 var kills = flag.Int("kills", 3, "how often TestIntegrationKills kills the gateway, its child or both")
 
-func TestMain(m *testing.M) { gatewaytest.Main(m) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "4") // most tests wait
+	gatewaytest.Main(m)
+}
 
 func check(t *testing.T, err error) {
 	t.Helper()

@@ -19,7 +19,7 @@ var (
 	rounds = flag.Int("model.rounds", 3, "rounds of each user with phones; one takes a few seconds")
 )
 
-func TestPhonesFollowTheInbox(t *testing.T) {
+func TestPhonesFollowTheInbox_Race(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
 	var all sync.WaitGroup

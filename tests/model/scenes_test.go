@@ -142,7 +142,7 @@ var scenes = []scene{
 	{"the message's channel wins", sends(withPush(object{"androidChannel": "orders"})), []view{{newAndroid, channel, "orders"}}},
 }
 
-func TestWhatThePersonSees(t *testing.T) {
+func TestWhatThePersonSees_Race(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
 	var all sync.WaitGroup

@@ -3,6 +3,7 @@ package things_test
 import (
 	"bufio"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"net"
 	"strings"
@@ -17,7 +18,10 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-func TestMain(m *testing.M) { gatewaytest.Main(m, apptest.FasthttpGoroutines()...) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "6") // most tests wait
+	gatewaytest.Main(m, apptest.FasthttpGoroutines()...)
+}
 
 // siteOn starts a gateway for a server. addr is that of the server, or of a proxy in front of it.
 func siteOn(t *testing.T, server *redistest.Server, addr string, settings ...string) site {

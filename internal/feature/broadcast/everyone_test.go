@@ -12,7 +12,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-func TestEveryoneGetsAnAnnouncementOnce(t *testing.T) {
+func TestEveryoneGetsAnAnnouncementOnce_Race(t *testing.T) {
 	t.Parallel()
 	everywhere(t, func(t *testing.T, n, other node) {
 		n.ok("PUT", "/users/muted/preferences", `{"muted":["news"]}`)
@@ -45,7 +45,7 @@ func TestEveryoneGetsAnAnnouncementOnce(t *testing.T) {
 	})
 }
 
-func TestAnnouncementsAreEditedAndRecalled(t *testing.T) {
+func TestAnnouncementsAreEditedAndRecalled_Race(t *testing.T) {
 	t.Parallel()
 	everywhere(t, func(t *testing.T, n, other node) {
 		here := other.connect("here")
@@ -105,7 +105,7 @@ func TestAnAnnouncementCostsAbsentUsersNothingAndEnds(t *testing.T) {
 	start(t, "REDIS_URL="+redis.URL()).has("too late")
 }
 
-func TestAnnouncementsAreBounded(t *testing.T) {
+func TestAnnouncementsAreBounded_Race(t *testing.T) {
 	t.Parallel()
 	n := start(t, "REDIS_URL="+redistest.Start(t).URL())
 	rejects := func(body string) {
@@ -136,7 +136,7 @@ func TestAnnouncementsAreBounded(t *testing.T) {
 	n.has("ana", `"after the recalls"`)
 }
 
-func TestEphemeralBroadcastsReachConnectedMembers(t *testing.T) {
+func TestEphemeralBroadcastsReachConnectedMembers_Race(t *testing.T) {
 	t.Parallel()
 	everywhere(t, func(t *testing.T, n, other node) {
 		n.members("add", "small", "ana", "bo", "muted", "author", "absent")

@@ -49,7 +49,7 @@ func TestAFullBacklogAcceptsFromOtherWorkspacesUpToTwiceItsSize(t *testing.T) {
 }
 
 // The jobs that are written directly stand for those of release 0.8.0.
-func TestAShareCountsAllJobsOfItsWorkspace(t *testing.T) {
+func TestAShareCountsAllJobsOfItsWorkspace_Race(t *testing.T) {
 	t.Parallel()
 
 	for name, fields := range map[string]string{"scheduled": inAnHour, "running": ""} {

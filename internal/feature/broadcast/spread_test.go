@@ -62,7 +62,7 @@ func startGathered(t *testing.T) (_ sharded, endHold func()) {
 	return sharded{start(t, "REDIS_URL="+c.URL()), c, rdb}, func() { rdb.Del(t.Context(), hold) }
 }
 
-func TestFinishedBroadcastsSpreadOverTheShards(t *testing.T) {
+func TestFinishedBroadcastsSpreadOverTheShards_Race(t *testing.T) {
 	t.Parallel()
 	s := startSharded(t)
 	s.members("add", "t", "ana", "bo")

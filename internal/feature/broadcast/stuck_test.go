@@ -17,7 +17,7 @@ import (
 const dueKey = "broadcast:{jobs}:due"
 
 // A script of one key runs on the old server of a migrating slot for as long as that has the key.
-func TestJobsSurviveASlowMigrationOfTheirSlot(t *testing.T) {
+func TestJobsSurviveASlowMigrationOfTheirSlot_Race(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, 3, false)
 	n, from := start(t, "REDIS_URL="+c.URL()), c.Owner(dueKey)

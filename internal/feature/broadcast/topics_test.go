@@ -16,7 +16,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-func TestEachMemberGetsOneCopy(t *testing.T) {
+func TestEachMemberGetsOneCopy_Race(t *testing.T) {
 	t.Parallel()
 	everywhere(t, func(t *testing.T, n, other node) {
 		n.members("add", "project:7", "ana", "bo", "cy", "gone", "auth0|é x")
@@ -80,7 +80,7 @@ func TestAKeyMakesOneBroadcast(t *testing.T) {
 	})
 }
 
-func TestEditAndRecallReachEveryCopy(t *testing.T) {
+func TestEditAndRecallReachEveryCopy_Race(t *testing.T) {
 	t.Parallel()
 	everywhere(t, func(t *testing.T, n, other node) {
 		n.members("add", "dash", "-")
@@ -208,7 +208,7 @@ func TestAJobPausesBeforeRedisIsFullAndResumes(t *testing.T) {
 	}
 }
 
-func TestARunningJobCanBeEdited(t *testing.T) {
+func TestARunningJobCanBeEdited_Race(t *testing.T) {
 	users := names("u", 2500)
 	n, redis, id, _ := halfway(t, users)
 	n.ok("PATCH", "/broadcasts/"+id, `{"message":"new"}`)
