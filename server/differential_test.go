@@ -25,6 +25,7 @@ import (
 //     a flood is closed with 4003 after a different number of responses.
 //   - Only without an event loop does crypto/tls write to the socket itself, so only there does an
 //     invalid TLS record get an alert before the connection closes.
+//   - The library cannot tell U+FFFD in a client's close reason from invalid UTF-8, so both get 1007.
 //   - Without an event loop a blocked write may delay the end of a connection by a second.
 
 func bothModes(t *testing.T) (loop, library *testServer) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -118,7 +119,7 @@ func (ws *libraryStream) closeAfter(err error) bool {
 		ws.sock.Fail(notify.CloseCode(exceeded))
 	case !errors.As(err, &closed):
 		ws.sock.Fail(notify.CloseProtocol)
-	case !utf8.ValidString(closed.Reason): // the library does not check that
+	case strings.ContainsRune(closed.Reason, utf8.RuneError): // the library replaces invalid bytes instead of failing
 		ws.sock.Fail(notify.CloseNotUTF8)
 	default:
 		ws.sock.AnswerClose(notify.CloseNormal, ws.echo)

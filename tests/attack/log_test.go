@@ -49,7 +49,7 @@ func logInjections(g *target) []row {
 		{"raw controls of Unicode", g.get("/\u009b31m\u0085\u202e"), "404 not_found"},
 		{"an escape in the method", g.head("G\x1b[31mET", "/"), "400 bad_request"},
 		{"an unknown method", g.head("BREW", "/", secrets...), "501 method_not_implemented"},
-		{"a password in the target", g.get("http://user:" + marker + "@x/y"), "404 not_found"},
+		{"a password in the target", g.get("http://user:" + marker + "@x/y"), "400 bad_request"}, // RFC 9110, 4.2.4
 		{"a secret in a fragment", g.get("/x#token=" + marker), "404 not_found"},
 		{"a forged address", g.get("/x", "X-Forwarded-For: 192.0.2.1"), "404 not_found"},
 		{"a bad token", g.upgrade("/ws?token=" + marker), "401 unauthorized"},
