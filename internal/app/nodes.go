@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/base/zones"
+	"herald/internal/feature/rebalance"
 	"herald/internal/redis/membership"
 	"herald/internal/store/retention"
 )
@@ -36,6 +37,7 @@ func nodes(g *Gateway) module.Module {
 func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
+		rebalance.BystandersAbility,
 
 		// Only release 0.9.0 asks for these.
 		"sending1", // obeys the shared pause and the discards

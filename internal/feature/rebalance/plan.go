@@ -136,7 +136,7 @@ type plan struct {
 	gain float64 // 0 while this node is not moving clients
 	calm int     // rounds for which the nodes have been even
 
-	bystanders loads // the nodes without the setting, before any client was moved
+	bystanders loads // the nodes without the setting, when moving started
 
 	receivers loads   // the nodes that were below the mean when moving started, as the trial found them
 	clients   int     // of all nodes at the start of the trial, with those that were on their way
@@ -179,29 +179,27 @@ func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 	}
 	p.calm = 0
 
-	if p.gain == 0 && l.within(1) {
-		p.bystanders = nil
-		return p, 0
-	}
-
-	p.bystanders = p.bystanders.withNewOf(bystanders)
-	if p.spills(l, bystanders) {
-		return p.backOff(), 0
-	}
-
 	if p.gain == 0 {
 		// A backoff ends early if clients reach the receivers after all.
-		if p.wait > 0 && float64(p.received(l)) < p.expected {
+		waiting := p.wait > 0 && float64(p.received(l)) < p.expected
+		if waiting || l.within(1) {
 			return p, 0
 		}
 
 		p.gain = min(firstGain, p.intake/l.excess())
 		p.wait = 0
+		p.bystanders = nil
 		p.receivers = l.belowMean()
 		p.clients = 0
 		p = p.startTrial(l)
 	} else if float64(rise) < p.intake && p.expected > 0 && !p.paused() {
 		p.gain = min(p.gain*gainGrowth, maxGain)
+	}
+
+	p.bystanders = p.bystanders.withNewOf(bystanders)
+	if p.spills(l, bystanders) {
+		p.expected = math.Inf(1) // clients that reach the receivers do not end this backoff
+		return p.backOff(maxBackoff), 0
 	}
 
 	if p.settling > 0 || p.expected >= max(trialShare*l.mean(), minTrial) {
@@ -214,7 +212,7 @@ func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 
 	all := l.closes(p.gain) // the others see the same loads, and so have about the same gain
 	for name := range p.receivers {
-		p.expected += float64(all.total())/float64(len(l)) - float64(all[name])
+		p.expected += max(all.mean()-float64(all[name]), 0)
 	}
 
 	return p, all[p.self]
@@ -293,19 +291,15 @@ func (p plan) judgeTrial(l loads) plan {
 		return p
 	}
 
-	return p.backOff()
+	return p.backOff(min(max(4*p.backoff, firstBackoff), maxBackoff))
 }
 
-func (p plan) backOff() plan {
-	if p.wait > 0 {
-		return p
-	}
-
+func (p plan) backOff(wait time.Duration) plan {
 	p.gain = 0
 	p.passes = 0
 	p.failed = true
-	p.backoff = min(max(4*p.backoff, firstBackoff), maxBackoff)
-	p.wait = p.backoff
+	p.backoff = wait
+	p.wait = wait
 
 	return p
 }

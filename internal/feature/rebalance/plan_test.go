@@ -427,3 +427,33 @@ func TestNodeWithoutTheSettingIsNotFilled(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesBackOffWhenAReceiverHasBecomeTheFullest(t *testing.T) {
+	oneToThreeToNone := func(f *fleet, _ int) int {
+		f.turn++
+		return min(f.turn%4, 1)
+	}
+
+	f := newFleet(1, oneToThreeToNone, []int{1200, 0, 0})
+	f.run(30 * time.Minute)
+	before := f.moved
+
+	f.run(30 * time.Minute)
+	if f.moved != before || !f.stalled() {
+		t.Errorf("%v after %d moves in the second half hour; stalled: %t", f.counts, f.moved-before, f.stalled())
+	}
+}
+
+func TestBystanderThatGrowsDuringABackoffStopsNothing(t *testing.T) {
+	f := newFleet(1, sticky, nodesOf(3, 600, 1))
+	f.nodes[0].off = true
+	f.run(time.Minute)
+
+	f.counts[0] += 100
+	f.route = balancers["least connections"]
+	f.run(2 * time.Minute)
+
+	if f.counts[3] < 320 || f.stalled() {
+		t.Errorf("connections %v; stalled: %t", f.counts, f.stalled())
+	}
+}

@@ -10,7 +10,9 @@ package rebalance
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -36,6 +38,7 @@ const self = ""
 // Nodes are the other nodes; *membership.Membership implements it.
 type Nodes interface {
 	Statuses() (statuses map[string]int, fresh bool)
+	AllHave(ctx context.Context, ability string) bool
 }
 
 // Connections are those of this node; *hub.Hub implements it.
@@ -60,6 +63,7 @@ type Rebalancer struct {
 
 	draining atomic.Bool
 	stalled  atomic.Bool
+	watched  atomic.Bool // see StandBy
 	moved    atomic.Uint64
 }
 
@@ -115,17 +119,27 @@ func (r *Rebalancer) Status() int {
 	return count | stateReady
 }
 
-// BystanderStatus is Status for a node that does not take part, so that the others stop when their clients pile up there.
-// It is 0 while this node has clearly fewer than they do: release 0.9.0 takes it for one of them, and would fill it.
-func (r *Rebalancer) BystanderStatus() int {
-	status := r.Status()
+// BystandersAbility is that of a node which knows stateBystander. Release 0.9.0 would take it for stateReady.
+const BystandersAbility = "bystanders1"
 
-	l, _, _ := r.others()
-	if len(l) == 0 || float64(status>>stateBits) < (1-toleratedShare/2)*l.mean() {
+// StandBy is Run for a node that does not take part. While others do, it lets BystanderStatus tell them its count, so
+// that they stop when their clients pile up here.
+func (r *Rebalancer) StandBy(ctx context.Context) {
+	for redisx.Sleep(ctx, round) {
+		statuses, _ := r.o.Nodes.Statuses()
+		anyTakesPart := slices.ContainsFunc(slices.Collect(maps.Values(statuses)), func(s int) bool { return s&stateMask != stateBystander })
+
+		r.watched.Store(anyTakesPart && r.o.Nodes.AllHave(ctx, BystandersAbility))
+	}
+}
+
+// BystanderStatus is Status for such a node.
+func (r *Rebalancer) BystanderStatus() int {
+	if !r.watched.Load() {
 		return 0
 	}
 
-	return status&^stateMask | stateBystander
+	return r.Status()&^stateMask | stateBystander
 }
 
 // others returns the loads of the other nodes with and without the setting. ok is false if no client may be moved now.

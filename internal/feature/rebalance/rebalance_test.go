@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -12,13 +13,15 @@ import (
 type surroundings struct {
 	statuses map[string]int
 	stale    bool
+	outdated bool // a node of release 0.9.0 runs
 	unready  bool
 	closing  func() // called after each close
 	log      strings.Builder
 }
 
-func (s *surroundings) Statuses() (map[string]int, bool) { return s.statuses, !s.stale }
-func (s *surroundings) Count() (sockets, users int)      { return 1000, 1000 }
+func (s *surroundings) Statuses() (map[string]int, bool)     { return s.statuses, !s.stale }
+func (s *surroundings) AllHave(context.Context, string) bool { return !s.outdated }
+func (s *surroundings) Count() (sockets, users int)          { return 1000, 1000 }
 
 func (s *surroundings) Shed(_ context.Context, n int, _ time.Duration, proceed func() bool) (closed int) {
 	for closed < n && proceed() {
@@ -97,9 +100,8 @@ func TestStallIsReportedUntilTheNodesAreEven(t *testing.T) {
 }
 
 func TestClosingStopsWhenABystanderGrows(t *testing.T) {
-	bystander, _ := besideAnEmptyNode()
 	r, s := besideAnEmptyNode()
-	s.statuses["bystander"] = bystander.BystanderStatus()
+	s.statuses["bystander"] = 1000<<stateBits | stateBystander
 
 	r.runRound(t.Context())
 	first := r.Moved()
@@ -114,11 +116,19 @@ func TestClosingStopsWhenABystanderGrows(t *testing.T) {
 }
 
 // Release 0.9.0 moves clients to every node that has a status.
-func TestCanaryWithoutTheSettingHasNoStatus(t *testing.T) {
-	canary, s := besideAnEmptyNode()
-	s.statuses = map[string]int{"stable": 9000<<stateBits | stateReady}
+func TestBystanderTellsItsCountOnlyToUpdatedNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for outdated, want := range map[bool]int{true: 0, false: 1000<<stateBits | stateBystander} {
+			r, s := besideAnEmptyNode()
+			s.outdated = outdated
 
-	if status := canary.BystanderStatus(); status != 0 {
-		t.Errorf("the status is %d", status)
-	}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			r.StandBy(ctx)
+			cancel()
+
+			if got := r.BystanderStatus(); got != want {
+				t.Errorf("beside an old node: %t; the status is %d, want %d", outdated, got, want)
+			}
+		}
+	})
 }
