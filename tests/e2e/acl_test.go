@@ -108,10 +108,19 @@ func TestIntegrationDoctorNamesAMissingPermissionOnACluster(t *testing.T) {
 	t.Parallel()
 
 	c := redistest.StartCluster(t, 3, false)
-	settings := gatewaytest.Settings(c.URL(), aclUser...)
+	settings := append(gatewaytest.Settings(c.URL(), aclUser...), "HERALD_ROUTING=user")
+	if _, out, _ := doctor(t, nil, settings...); !strings.Contains(out, "correct the user and password") {
+		t.Errorf("before the user exists, doctor says:\n%s", out)
+	}
+
+	applyManualsACL(t, c.Primaries...)
+	addRules(t, c.Primaries[1:2], "resetchannels")
+	if _, out, _ := doctor(t, nil, settings...); !strings.Contains(out, "&shop:* on "+c.Primaries[1].Addr) {
+		t.Errorf("without channels on one server, doctor says:\n%s", out)
+	}
 	applyManualsACL(t, c.Primaries...)
 
-	for _, command := range []string{"cluster|slots", "cluster|nodes", "asking", "mget"} {
+	for _, command := range []string{"cluster|slots", "cluster|nodes", "asking", "spublish", "hscan"} {
 		addRules(t, c.Primaries, "-"+command)
 
 		code, out, _ := doctor(t, nil, settings...)

@@ -14,13 +14,16 @@ import (
 )
 
 // expectCopy runs `gateway copy`, which must print a text.
-func expectCopy(t *testing.T, code int, text string, settings ...string) {
+func expectCopy(t *testing.T, code int, text string, settings ...string) (out string) {
 	t.Helper()
 
 	c := newSubcommand(t, "copy").with(settings...).start()
-	if out := c.exits(code) + c.err.String(); !strings.Contains(out, text) {
+	out = c.exits(code) + c.err.String()
+	if !strings.Contains(out, text) {
 		t.Fatalf("want %q in: %s", text, out)
 	}
+
+	return out
 }
 
 func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
@@ -66,19 +69,19 @@ func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
 	expectCopy(t, 1, "maxmemory", both...)
 
 	redistest.SetMaxMemory(t, full, 0)
-	expectCopy(t, 1, `delete the keys that match "shop:*"`, both...)
+	_, advice, _ := strings.Cut(expectCopy(t, 1, "has data", both...), "both places: ")
 
 	for _, primary := range cluster.Primaries {
-		rdb := primary.Client()
-		for _, key := range rdb.Keys(ctx, "shop:*").Val() {
-			rdb.Del(ctx, key)
-		}
+		run(t, ".", "sh", "-c", strings.ReplaceAll(advice, "redis-cli", "redis-cli -u redis://"+primary.Addr))
 	}
 	expectCopy(t, 0, "Copied", both...)
 
 	rdb := cluster.Client()
 	if rdb.Exists(ctx, "shop:cart").Val()+rdb.Exists(ctx, "other:cart").Val() > 0 {
 		t.Error("the app's keys were copied")
+	}
+	if rdb.Exists(ctx, "neighbour").Val() == 0 {
+		t.Error("the advice has deleted another program's key")
 	}
 	if log, preferences := rdb.TTL(ctx, "shop:user:{u0}:log").Val(), rdb.TTL(ctx, "shop:user:{u0}:preferences").Val(); log < 6*oneDay || preferences != -1 {
 		t.Errorf("a log lasts for %v, and preferences for %v", log, preferences)

@@ -36,18 +36,19 @@ func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 	defer closeTo()
 
 	if err := checkSource(ctx, from, cfg.Keyspace()); err != nil {
-		return "", fmt.Errorf("the old server, %s: %w", old.RedisName(), err)
+		return "", fmt.Errorf("the old server (OLD_REDIS_URL, OLD_REDIS_PASSWORD), %s: %w", old.RedisName(), err)
 	}
 
 	pattern := cfg.Keyspace().Key("*")
-	emptyIt := fmt.Sprintf("delete the keys that match %q from the Cluster (FLUSHALL on each primary, if it has no others)", pattern)
+	emptyIt := fmt.Sprintf("run this for each primary, with its address and password in both places: "+
+		`redis-cli --scan --pattern '%s' | xargs -r -d '\n' -n 1 redis-cli UNLINK`, pattern)
 
 	inUse, err := hasKeys(ctx, to, pattern)
 	if err != nil {
 		return "", fmt.Errorf("the Cluster: %w; gateway doctor examines it", err)
 	}
 	if inUse {
-		return "", fmt.Errorf("the Cluster has data, so nothing was copied; if that is only from an earlier attempt, %s", emptyIt)
+		return "", fmt.Errorf("the Cluster has data, so nothing was copied; only if none of it is needed, as after a failed attempt, %s", emptyIt)
 	}
 
 	var copied int64

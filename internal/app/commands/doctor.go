@@ -162,7 +162,7 @@ func unreachable(t redisx.Topology, err error) redisinfo.Finding {
 		Advice: "start it, or correct REDIS_URL: until it responds, requests that publish or use a session get 503"}
 	switch text := err.Error(); {
 	case strings.Contains(text, "WRONGPASS"), strings.Contains(text, "NOAUTH"), strings.Contains(text, "AUTH"):
-		f.Advice = "correct the user and password in REDIS_URL"
+		f.Advice = "correct the user and password in REDIS_URL, or REDIS_USERNAME and REDIS_PASSWORD"
 	case strings.Contains(text, "cluster support disabled"):
 		f.Advice = "write redis://… in REDIS_URL: this server does not run in cluster mode"
 	case strings.Contains(text, "tls: certificate required"), strings.Contains(text, "tls: bad certificate"), strings.Contains(text, "tls: unknown certificate authority"):

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 )
 
@@ -43,11 +41,8 @@ func takeCluster(ctx context.Context, rdb redisx.Commands, o TakeOptions) (Repor
 	brief, cancel := context.WithTimeout(ctx, o.Budget)
 	defer cancel()
 	servers, err := redisx.Primaries(brief, rdb)
-	if _, rejected := errors.AsType[redis.Error](err); rejected {
-		return Report{}, fmt.Errorf("inspect Redis: %w", err)
-	}
 	if len(servers) == 0 {
-		return Report{}, fmt.Errorf("inspect Redis: %w", errNoServer)
+		return Report{}, fmt.Errorf("inspect Redis: %w", cmp.Or(err, errNoServer))
 	}
 	reports, errs := make([]Report, len(servers)), make([]error, len(servers))
 	var all sync.WaitGroup

@@ -1,6 +1,7 @@
 package redisinfo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,9 +34,9 @@ type Rehearsal struct {
 var trial = strings.Split(strings.NewReplacer("\n", "", "\t", "").Replace(`
 	time;set KEY 1;get KEY;mget KEY;getex KEY;getrange KEY 0 0;strlen KEY;type KEY;exists KEY;rename KEY KEY;
 	expire KEY 60;pexpireat KEY 99999999999999;pexpire KEY 60000;pttl KEY;unlink KEY;
-	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hstrlen KEY f;hdel KEY f;del KEY;
+	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hscan KEY 0;hstrlen KEY f;hdel KEY f;del KEY;
 	rpush KEY a b c d;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
-	sadd KEY a;srandmember KEY;sismember KEY a;smembers KEY;srem KEY a;del KEY;
+	sadd KEY a;srandmember KEY;sismember KEY a;smembers KEY;sscan KEY 0;srem KEY a;del KEY;
 	zadd KEY 1 a 2 b;zcard KEY;zcount KEY 0 1;zscore KEY a;zmscore KEY a;zrange KEY 0 0;zrevrange KEY 0 0;zrevrangebylex KEY + -;zrangebyscore KEY 0 1;zscan KEY 0;
 	zrangebylex KEY - +;zrevrangebyscore KEY 1 0;zpopmin KEY;zrem KEY a;zremrangebylex KEY - +;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
 	xadd KEY 1-0 f 1;xlen KEY;xrange KEY - +;xrevrange KEY + -;xtrim KEY MINID 1;xdel KEY 1-0;scan 0 COUNT 1`), ";")
@@ -117,22 +118,24 @@ func NotPermitted(commands ...string) Finding {
 	}
 }
 
-// clusterTrial has what a Cluster needs besides, and no script may run.
-var clusterTrial = []string{"CLUSTER SLOTS", "CLUSTER NODES", "ASKING"}
+// missingOnACluster tries what a Cluster needs besides. Each server has its own ACL, so it names the one that denies.
+func (r Rehearsal) missingOnACluster(ctx context.Context, rdb redisx.Commands) (missing []string, _ error) {
+	commands := []string{"CLUSTER SLOTS", "CLUSTER NODES", "ASKING", "PUBLISH " + r.Channel + " 1"}
+	if r.Routing != "pattern" {
+		commands = append(commands, "SPUBLISH "+r.Channel+" 1")
+	}
 
-// missingOnACluster returns those of clusterTrial that an ACL denies on the first primary that denies any.
-func missingOnACluster(ctx context.Context, rdb redisx.Commands) (missing []string, _ error) {
 	primaries, err := redisx.Primaries(ctx, rdb)
-	for i := 0; i < len(primaries) && len(missing) == 0; i++ {
-		for _, command := range clusterTrial {
-			err := primaries[i].Process(ctx, redis.NewCmd(ctx, words(command)...))
-			if redis.HasErrorPrefix(err, "NOPERM") {
-				missing = append(missing, strings.ReplaceAll(command, " ", "|"))
+	for _, primary := range primaries {
+		for _, command := range commands {
+			if denied := primary.Do(ctx, words(command)...).Err(); redis.HasErrorPrefix(denied, "NOPERM") {
+				name := cmp.Or(redisx.ForbiddenCommand(denied), "&"+r.Keys.Channel("*"))
+				missing = append(missing, name+" on "+redisx.Addr(primary))
 			}
 		}
 	}
 
-	return missing, err
+	return slices.Compact(missing), err
 }
 
 // missingCommands tries each primary. err is why one of them accepts no writes.
@@ -152,7 +155,7 @@ func (r Rehearsal) missingCommands(ctx context.Context, rdb redisx.Commands) (mi
 		}
 	}
 	if redisx.Clustered(rdb) {
-		return missingOnACluster(ctx, rdb)
+		return r.missingOnACluster(ctx, rdb)
 	}
 	return nil, nil
 }
