@@ -60,12 +60,12 @@ func StoredBytes(t testing.TB, rdb redis.Cmdable) (stored int) {
 	}
 
 	await.True(t, "Redis to free what was deleted", func() bool {
-		// INFO has a sum of the clients' buffers too, but updates it by a timer.
-		tx := rdb.TxPipeline()
-		tx.Do(ctx, "SLOWLOG", "RESET")
-		info := tx.InfoMap(ctx, "memory")
-		clients := tx.ClientList(ctx)
-		if _, err := tx.Exec(ctx); err != nil {
+		// INFO has a sum of the clients' buffers too, but updates it by a timer. A full Redis would reject MULTI.
+		pipe := rdb.Pipeline()
+		pipe.Do(ctx, "SLOWLOG", "RESET")
+		info := pipe.InfoMap(ctx, "memory")
+		clients := pipe.ClientList(ctx)
+		if _, err := pipe.Exec(ctx); err != nil {
 			t.Fatal(err)
 		}
 
