@@ -116,7 +116,11 @@ func entrySample(choice string) sample {
 
 		p.submit("choose", link, "only="+choice)
 	}, func(p *player, _ map[string]string) {
-		p.call("chosen", "GET /preferences?include=options", "", p.token())
+		chosen := p.call("chosen", "GET /preferences?include=options", "", p.token())
+		options, _ := chosen["options"].(map[string]any)
+		delete(options, "schedules") // they follow from the retention, which an export lacks
+		p.steps["chosen"] = chosen
+
 		p.call("turn on", "POST /preferences/resubscribe", `{"kind":"review.*"}`, p.token())
 		p.call("afterwards", "GET /preferences", "", p.token())
 	}}

@@ -1,6 +1,8 @@
 package release
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"go/types"
 	"maps"
 	"path"
@@ -159,5 +161,14 @@ func TestOnlyPinnedMembersOfInternalTypesMustStay(t *testing.T) {
 
 	if got := slices.Sorted(maps.Keys(exposedTypes(api(internal), pinned))); !slices.Equal(got, []string{"q.Hooks", "q.Log"}) {
 		t.Errorf("a method without a pin must expose nothing, but got %q", got)
+	}
+}
+
+// Only `make released` reaches checkPins.
+func TestPinsAreUnchanged(t *testing.T) {
+	const want = "bca66bcab133d7fe409b206cb1d794e260e8446e0b3483cbbb644d8e7da40d17"
+
+	if got := fmt.Sprintf("%x", sha256.Sum256([]byte(readFile(t, pinnedFile)))); got != want {
+		t.Errorf("%s has changed: restore it from git", pinnedFile)
 	}
 }

@@ -88,10 +88,11 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 	in, next, stop := p.converse(driver)
 	defer stop()
 	called := map[string]any{"constructor": true}
+	options := map[string]any{} // of the calls that follow
 	try := func(method, args string) map[string]any {
 		called[method] = true
 		call := map[string]any{
-			"id": 1, "method": method, "args": json.RawMessage("[" + strings.ReplaceAll(args, "$user", p.user) + "]"), "options": map[string]any{},
+			"id": 1, "method": method, "args": json.RawMessage("[" + strings.ReplaceAll(args, "$user", p.user) + "]"), "options": options,
 			"client": map[string]any{"url": p.g.URL, "apiKey": gatewaytest.Key, "timeout": patience.Seconds()},
 		}
 		if err := json.NewEncoder(in).Encode(call); err != nil {
@@ -245,7 +246,11 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 	if !p.release.Before("0.9.0") {
 		call("pauseSending", "")
 		p.record("sending", shape{result("getSending", "")})
-		p.record("discard", shape{result("discardMessages", `{"workspace":"$user","kind":"loop"}`)})
+
+		options = map[string]any{"workspace": p.user, "kind": "loop"}
+		p.record("discard", shape{result("discardMessages", "")})
+		clear(options)
+
 		call("resumeSending", "")
 	}
 

@@ -23,6 +23,8 @@ type call struct {
 	}
 	Method string
 	Args   []json.RawMessage
+
+	Options map[string]any // the fields of the last argument, if it has any
 }
 
 func main() {
@@ -50,6 +52,11 @@ func (c call) run() (any, error) {
 			header.Set(name, value)
 		}
 		return sdk.VerifyWebhook(decode[string](c.Args[0]), []byte(decode[string](c.Args[1])), header, sdk.WebhookOptions{})
+	}
+	if len(c.Options) > 0 {
+		last, err := json.Marshal(c.Options)
+		check(err)
+		c.Args = append(c.Args, last)
 	}
 	client, err := sdk.New(c.Client.URL, c.Client.APIKey, sdk.Options{Timeout: c.Client.Timeout * time.Second})
 	check(err)
