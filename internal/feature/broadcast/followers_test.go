@@ -80,7 +80,7 @@ func TestSmallJobTakesThreeScripts(t *testing.T) {
 	}
 }
 
-func TestSmallJobCanBeEditedWhileItsAcceptorServesIt(t *testing.T) {
+func TestSmallJobCanBeEditedWhileItsAcceptorServesIt_Race(t *testing.T) {
 	t.Parallel()
 	settings, held, resume := holdLookups(t)
 	n := start(t, settings...)
@@ -126,7 +126,7 @@ func TestConsecutiveJobsShareTheirSteps(t *testing.T) {
 	})
 }
 
-func TestChangesReachFollowersThatAreBeingServed(t *testing.T) {
+func TestChangesReachFollowersThatAreBeingServed_Race(t *testing.T) {
 	t.Parallel()
 	settings, held, resume := holdLookups(t)
 	q := startQueue(t, settings...)

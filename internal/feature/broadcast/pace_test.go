@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestOverlappedReportsTheFirstStepThatFailed(t *testing.T) {
+func TestOverlappedReportsTheFirstStepThatFailed_Race(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow, quick := errors.New("slow"), errors.New("quick")
 		began := make([]bool, 10)
