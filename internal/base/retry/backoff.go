@@ -21,6 +21,10 @@ type Backoff struct {
 // Delay returns how long to wait after the given number of consecutive failures: Initial after the
 // first, and twice as long after each further one, up to Max. A count below 1 is treated as 1.
 func (b Backoff) Delay(failures int) time.Duration {
+	if min(b.Initial, b.Max) <= 0 { // the library would take its default
+		return 0
+	}
+
 	delays := backoff.ExponentialBackOff{
 		InitialInterval: min(b.Initial, b.Max),
 		MaxInterval:     b.Max,
