@@ -32,7 +32,7 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 		}
 	}
 
-	s.page = strings.NewReplacer("host1:6379", hosts[0], "host2:6379", hosts[1], "host3:6379", hosts[2]).
+	s.page = strings.NewReplacer("host1:6379", hosts[0], "host2:6379", hosts[1], "host3:6379", hosts[2], "go run ./cmd/gateway", "gateway").
 		Replace(s.local.Replace(read(t, "../../docs/scale.md")))
 
 	s.follow("Move to your own Redis")
