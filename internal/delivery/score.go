@@ -43,7 +43,7 @@ func (it Item) score() string {
 	return fmt.Sprintf("%d.%d%0*d", it.Rank, it.Flow.bucket(it.Added), periodDigits, it.Added%period)
 }
 
-var rankAndBucket = fmt.Sprint("%d.%", bucketDigits, "d")
+var rankAndBucket = fmt.Sprintf("%%d.%%%dd", bucketDigits)
 
 // parseScore reads a waiting item's score as digitsOf in score.lua returns it. bucket is 0 without a flow.
 func parseScore(score string) (rank Rank, bucket int) {
