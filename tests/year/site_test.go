@@ -78,7 +78,8 @@ func (s *site) beginDay(day int) {
 
 // startAt moves the clocks, starts a node, and waits for what has become due.
 func (s *site) startAt(when time.Time) {
-	ahead := time.Until(when).Truncate(time.Second)
+	// Rounded up: a day that began just before noon would span two hours, and some keys have an entry for each.
+	ahead := time.Until(when).Truncate(time.Second) + time.Second
 	s.services.advance(ahead - s.ahead)
 	s.clock.Set(ahead)
 	s.ahead = ahead
