@@ -52,10 +52,11 @@ flakes)
 	JOBS=${JOBS:-1} scripts/flakes.sh "-test.run=^($tests|TestGateway)$" $(dirname $files | sort -u)
 	;;
 compile)
-	go test -count=1 -vet=off -run '^TestReleasesBuild$' ./tests/release
 	# shellcheck disable=SC2086
 	CGO_ENABLED=1 go list -race -export -test -deps $packages ./loadtest/... \
 		./tests/attack ./tests/chaos ./tests/deploy ./tests/e2e ./tests/model ./tests/sdk >/dev/null
+	# Last, because by then an integration test has compiled the last release.
+	go test -count=1 -vet=off -run '^TestReleasesBuild$' ./tests/release
 	;;
 test)
 	scripts/gotest.sh \
