@@ -24,7 +24,6 @@ func NewCluster(o *redis.ClusterOptions, budget time.Duration) *redis.ClusterCli
 		o.DialTimeout, o.WriteTimeout, o.PoolTimeout, o.ReadTimeout = each.DialTimeout, each.WriteTimeout, each.PoolTimeout, each.ReadTimeout
 	}
 	c := redis.NewClusterClient(o)
-	c.OnNewNode(func(server *redis.Client) { server.AddHook(slotsOnly{}) })
 	SendOnce(c)
 	return c
 }

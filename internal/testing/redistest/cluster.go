@@ -2,7 +2,6 @@ package redistest
 
 import (
 	"context"
-	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -133,28 +132,8 @@ func (c *Cluster) Client() *redis.ClusterClient {
 		Addrs: c.Addrs(), MaxRetries: -1, MaxRedirects: 3, ContextTimeoutEnabled: true, Protocol: 2,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	})
-	rdb.OnNewNode(func(server *redis.Client) { server.AddHook(noShards{}) })
 	c.Primaries[0].t.Cleanup(func() { _ = rdb.Close() })
 	return rdb
-}
-
-// noShards makes go-redis fall back to CLUSTER SLOTS, because CLUSTER SHARDS still lists a primary that was replaced.
-type noShards struct{}
-
-func (noShards) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-func (noShards) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
-
-func (noShards) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		if _, ok := cmd.(*redis.ClusterShardsCmd); ok {
-			return errors.New("CLUSTER SHARDS is off, and CLUSTER SLOTS has failed") // it shows only then
-		}
-
-		return next(ctx, cmd)
-	}
 }
 
 // Owner returns the primary whose slots, as the cluster was started, have the key.
