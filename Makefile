@@ -46,7 +46,7 @@ released: deps ## the guard with the programs of all releases; `.ci/run releases
 		"-count=1 -run ErasuresOfARelease|PushWithAReleasedClient|WithAnOlderClient ./tests/box ./tests/e2e -release.all"
 
 race: deps ## all tests of whole gateways with the race detector; `.ci/run race` has some
-	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/feature/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy"
+	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/feature/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy ./loadtest"
 
 chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster
 	scripts/chaos.sh $(SCENARIOS)

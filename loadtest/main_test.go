@@ -260,7 +260,7 @@ func silence(t *testing.T) {
 
 // Each scenario runs against a new gateway, from the command line to the exit code and
 // the report files.
-func TestEndToEnd(t *testing.T) {
+func TestEndToEnd_Race(t *testing.T) {
 	program := patientGateway(t, builtGateway(t), "")
 	silence(t)
 	small := []string{"--program=" + program, "--quiet", "--runs=1", "--users=20", "--connections=20", "--publishers=2", "--warm-up=50ms", "--duration=300ms"}

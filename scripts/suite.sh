@@ -27,6 +27,10 @@ parts=$(printf '%s\n' $packages | grep -vxF "$(printf '%s\n' $gateways)" | xargs
 # -count=1: results depend on programs that the test cache does not see. -vet=off: the linters run it.
 plain='-count=1 -vet=off'
 race='-count=1 -vet=off -p 3 -race'
+# These only compute, one step after another, which the race detector slows tenfold. `make test` runs them.
+sequential='Luacheck|LongTextsFillTheSizeLimit|GmailClipsNoDigest|.*KeepsImportant.*AndEveryKind|Expiries'
+sequential="$sequential|ImportThatAutoWouldTrimNamesTheMaxmemory|SelectionsFollowTheModel|RecallingOneEventOfAGroup"
+sequential="$sequential|SearchContinuesAfterItsBound|OnlyCountsMakesTheSameChanges|ARemovalTellsTheCountsThatAreLeft"
 # The other packages take long to compile, and -short skips nearly all of their tests.
 quick="$packages ./internal/testing/rules"
 short='-test.short -test.skip=^TestIntegration'
@@ -65,10 +69,9 @@ test)
 	;;
 race)
 	scripts/gotest.sh \
-		"$race $parts" \
-		"$race ./tests/attack ./loadtest/..." \
+		"$race -skip ^Test($sequential)$ ./tests/attack $parts $(go list ./loadtest/... | grep -vx herald/loadtest | xargs)" \
 		"$race -run ^TestIntegration|_Race$ ./tests/chaos" \
-		"$race -run _Race$ $gateways ./tests/model ./tests/e2e ./tests/deploy ./tests/sdk"
+		"$race -run _Race$ $gateways ./tests/model ./tests/e2e ./tests/deploy ./tests/sdk ./loadtest"
 	;;
 releases)
 	scripts/gotest.sh \
@@ -78,7 +81,7 @@ releases)
 integration)
 	scripts/gotest.sh \
 		"$plain -p 2 -run ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web $gateways" \
-		"$plain -p 2 -skip ARelease ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/deploy ./tests/model ./tests/install ./scripts" \
+		"$plain -p 2 -skip ARelease ./loadtest ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/deploy ./tests/model ./tests/install ./scripts" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"
