@@ -61,6 +61,7 @@ func URL(reference string, base *url.URL, more ...string) string {
 }
 
 var (
+	ignoredInURL = strings.NewReplacer("\t", "", "\r", "", "\n", "")
 	// unsafeInURL matches an escape, a lone '%', or what would end a link in plain text.
 	unsafeInURL = regexp.MustCompile("%[0-9A-Fa-f]{2}|[^!-~]|[%\"<>^`{|}\\\\]")
 	// colonInPath matches a relative path such as 12:30, which url.Parse takes for a bad scheme.
@@ -69,7 +70,7 @@ var (
 
 // escapeURL makes url.Parse accept what a browser accepts, such as /sale/50%-off.
 func escapeURL(reference string) string {
-	reference = strings.NewReplacer("\t", "", "\r", "", "\n", "").Replace(strings.TrimSpace(reference))
+	reference = ignoredInURL.Replace(strings.TrimSpace(reference))
 	if colonInPath.MatchString(reference) {
 		reference = "./" + reference
 	}

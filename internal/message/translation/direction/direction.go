@@ -33,13 +33,13 @@ func Of(text, lang string) string {
 	case lang != "":
 		return "ltr"
 	case strings.ContainsAny(text, isolates):
-		return firstLetter(text)
+		return FirstLetter(text)
 	}
 	return ""
 }
 
-// firstLetter returns the direction of the first letter outside isolates, as rule P2 of UAX #9 does.
-func firstLetter(text string) string {
+// FirstLetter returns the direction of the first letter outside isolates, as rule P2 of UAX #9 does.
+func FirstLetter(text string) string {
 	depth := 0
 	for _, r := range text {
 		switch p, _ := bidi.LookupRune(r); {
@@ -59,7 +59,7 @@ func firstLetter(text string) string {
 
 // misleads reports whether a text's first letter has the other direction.
 func misleads(text, dir string) bool {
-	first := firstLetter(text)
+	first := FirstLetter(text)
 	return dir != "" && first != "" && first != dir
 }
 

@@ -1,0 +1,140 @@
+// Package body turns an app's untrusted HTML into the two parts of an e-mail.
+//
+// Nothing of the input is copied. The parser keeps words, URLs and what elements.go lists, as blocks of formatted
+// runs, and html.go and text.go write those anew. It uses the tokenizer of x/net/html, but not its tree builder,
+// whose time and memory are quadratic in unclosed formatting elements.
+package body
+
+import (
+	"io"
+	"mime/quotedprintable"
+	"net/url"
+	"strings"
+)
+
+// MaxSize is the most that one body takes of an e-mail: both parts, in quoted-printable.
+const MaxSize = 80_000
+
+// Body is a parsed body.
+type Body struct {
+	rich, plain *block // the sources of the HTML part and of the plain part
+	losses
+}
+
+// losses are what the parser has left out.
+type losses struct {
+	cut      bool // it has too many elements, or they are nested too deeply
+	document bool
+	image    bool
+	link     bool
+}
+
+// Parse reads HTML and its plain text. Either may be "", and the other then serves both parts. Relative URLs are
+// resolved against base, and left out if that is nil.
+func Parse(html, text string, base *url.URL) *Body {
+	b := &Body{plain: parseText(text)}
+	b.rich, b.losses = parseHTML(html, base)
+
+	if len(b.plain.children) == 0 {
+		b.plain = b.rich
+	}
+	if len(b.rich.children) == 0 {
+		b.rich = b.plain
+	}
+
+	return b
+}
+
+// Empty reports whether the body shows nothing.
+func (b *Body) Empty() bool { return len(b.rich.children) == 0 }
+
+// Parts is a body as an e-mail has it.
+type Parts struct {
+	HTML, Text string
+	Preview    string // its first words
+	Cut        bool   // its end is missing
+	Size       int    // of HTML and Text in quoted-printable
+}
+
+// Render writes as much of the body as fits into limit bytes of Parts.Size. linkColor is a CSS color.
+func (b *Body) Render(limit int, linkColor string) Parts {
+	// The content's size is only an estimate, so each attempt aims a little below what the last one suggests.
+	for content := limit; ; {
+		rich, richCut := b.rich.head(content)
+		plain, plainCut := b.plain.head(content)
+
+		p := Parts{HTML: writeHTML(rich, linkColor), Text: writeText(plain), Preview: preview(rich)}
+		p.Cut = b.cut || richCut || plainCut
+		p.Size = len(p.HTML) + len(p.Text)
+		if p.Size <= 2*limit {
+			p.Size = EncodedSize(p.HTML) + EncodedSize(p.Text)
+		}
+
+		if p.Size <= max(0, limit) {
+			return p
+		}
+
+		content = int(float64(content) * 0.9 * float64(limit) / float64(p.Size))
+	}
+}
+
+// Warnings tells a publisher what the e-mail will lack. They quote nothing of the body.
+func (b *Body) Warnings() []string {
+	var warnings []string
+
+	if b.document {
+		warnings = append(warnings, "email.html is a whole document, so only its body is used, without its styles and layout: send a fragment")
+	}
+	if b.image {
+		warnings = append(warnings, "email.html has an image without an http or https URL, which is replaced by its alt text")
+	}
+	if b.link {
+		warnings = append(warnings, "email.html has a link without an http, https or mailto URL, of which only the text is kept")
+	}
+	if b.Render(MaxSize, "#000000").Cut {
+		warnings = append(warnings, "the body in email is too long or too deeply nested, so it is cut, with a link to the rest")
+	}
+	if b.Empty() {
+		warnings = append(warnings, "the body in email shows nothing, so the e-mail has the text of message")
+	}
+
+	return warnings
+}
+
+// EncodedSize is the size of a part in quoted-printable, which triples every byte outside ASCII.
+func EncodedSize(part string) int {
+	var size counter
+
+	w := quotedprintable.NewWriter(&size)
+	_, _ = io.WriteString(w, part) // a counter does not fail
+	_ = w.Close()
+
+	return int(size)
+}
+
+type counter int
+
+func (c *counter) Write(p []byte) (int, error) {
+	*c += counter(len(p))
+
+	return len(p), nil
+}
+
+// preview returns the words of the first paragraph outside quotes, without those that are struck through.
+func preview(root *block) string {
+	var words strings.Builder
+
+	for _, b := range root.children {
+		for _, r := range b.runs {
+			if r.marks&struck == 0 && r.image == nil {
+				words.Write(r.text)
+			}
+		}
+
+		if words.Len() > 0 {
+			break
+		}
+	}
+
+	return words.String()
+}

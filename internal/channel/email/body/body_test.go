@@ -1,0 +1,178 @@
+package body
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"golang.org/x/net/html"
+)
+
+var issue, _ = url.Parse("https://app.example/issues/17")
+
+func render(source string) Parts { return Parse(source, "", issue).Render(MaxSize, "#00f") }
+
+var looks = regexp.MustCompile(` (style|class)="[^"]*"|\n`)
+
+// Each case has the input, the plain part, and a piece of the HTML part without its looks.
+var meanings = [][3]string{
+	{`<h2>Plan</h2>Go <del>Monday </del><strong>Friday <em>noon</em></strong>`, "## Plan\n\nGo ~~Monday~~ *Friday _noon_*", "<h2>Plan</h2><p>Go <s>Monday </s><b>Friday </b>"},
+	{`<b style="font-weight:normal"><p><span style="color:#000;text-decoration:line-through">a</span> <span style="font-weight:700">b</span></b>`, "~~a~~ *b*", "<p><s>a</s> <b>b</b></p>"},
+	{`<ol start=3><li>a<ul><li>b</ul><li value=9>c</ol>`, "3. a\n   - b\n9. c", `<ol start="3"><li>a<ul><li>b</li></ul></li><li value="9">c`},
+	{`<ol type=A><li>a</li><ol type=i start=4><li>b</ol><li>c</ol>`, "A. a\n   iv. b\nB. c", `<ol start="4" type="i">`},
+	{`<ul><li>a<li><ul><li>b</ul></ul>`, "- a\n  - b", "<li><ul><li>b"},
+	{`<ul><li><input type=checkbox checked> a<li data-checked=false><label><input type=checkbox></label><p>b</ul>`, "- [x] a\n- [ ] b", "☐ </span>b"},
+	{`<ol><li data-list=bullet>a<li data-list=checked class=ql-indent-1>b<li data-list=ordered>c</ol>`, "- a\n  - [x] b\n\n1. c", "</ul><ol><li>c"},
+	{`<table><caption>T</caption><tr><th colspan=2>a<tr><td><td><input type=checkbox checked></table>`, "*T*\n\n| a |\n|  | [x] |", `<th colspan="2">a</th></tr><tr><td></td>`},
+	{`<table role=presentation><tr><td style="font-size:0"><div style="font-size:13px">a</div><td>b</table>`, "a\n\nb", "<p>a</p><p>b</p>"},
+	{"<pre>\n<code><b>if</b> a &lt; b {\n\tc()  \n}\n</code></pre>", "```\nif a < b {\n\tc()  \n}\n```", "<pre>if a &lt; b {\tc()  }</pre>"},
+	{"<pre><code class=language-diff>-a\n+b\n c</code></pre>", "```\n-a\n+b\n c\n```", "<span>-a</span><span>+b</span> c"},
+	{`<div class=ql-code-block-container><div>a</div><div><br></div><div>&nbsp; b</div></div>c`, "```\na\n\n  b\n```\n\nc", "</pre><p>c"},
+	{`<blockquote>a<br>b<blockquote>c`, "> a\n> b\n> \n> > c", "<blockquote><p>a<br>b</p><blockquote>"},
+	{`<a href="#c">a <b>b</b></a> <a href="mailto:b@example.com">b@example.com</a>`, "a *b* <https://app.example/issues/17#c> b@example.com", `17#c">a <b>b</b></a>`},
+	{`<img src=/a.png alt='"A"' width=1400><img src=/t width=1>`, `["A"] <https://app.example/a.png>`, `alt="&#34;A&#34;" width="510"></p>`},
+	{`<img src="data:image/png,x" alt=Chart>`, "[Chart] <https://app.example/issues/17>", ">[Chart]</a>"},
+	{`<p>a<ul><li><code>x</code> שלום</ul>`, "a\n\n- \u200f`x` שלום", `<ul dir="rtl">`},
+	{"a&nbsp;b \n c 10<sup>2</sup>\u202e &lt;b&gt;", "a b c 10^2 <b>", "<sup>2</sup> &lt;b&gt;"},
+	{`a<script>x</script><style>x</style><p hidden>x</p><i style="DISPLAY: none !important">x</i><i style="font-size:0">x</i><!--x--><svg><title/>x<p>b`, "a\n\nb", "<p>a</p><p>b</p>"},
+	{`<a href=" java&#10;script:x" onclick=x>a</a><form action=/x><input value=x></form>`, "a", "<p>a</p>"},
+	{`<a href="/h/email/%75nsubscribe?token=x">Stop</a> https://n.example/email/<wbr>unsubscribe?token=x.y b`, "Stop … b", "<p>Stop … b</p>"},
+	{`<a href="https://scan.example/?u=https%3A%2F%2Fn.example%2Femail%2Funsubscribe%3Ftoken%3Dx">Stop</a>`, "Stop", "<p>Stop</p>"},
+}
+
+func TestBothPartsKeepTheMeaning(t *testing.T) {
+	for _, c := range meanings {
+		got := render(c[0])
+		bare := looks.ReplaceAllString(got.HTML, "")
+
+		if got.Text != c[1] || !strings.Contains(bare, c[2]) || got.Cut {
+			t.Errorf("%s\n got %q\nwant %q\n got %s\nwant %s", c[0], got.Text, c[1], bare, c[2])
+		}
+	}
+}
+
+func TestTextServesThePlainPartOrBoth(t *testing.T) {
+	const text = "a <b>\n  c\n\nd"
+
+	for source, want := range map[string]string{"": "a &lt;b&gt;<br>  c</p>", "<i>e</i>": "<i>e</i>"} {
+		got := Parse(source, text, nil).Render(MaxSize, "")
+		if got.Text != text || !strings.Contains(got.HTML, want) {
+			t.Errorf("%+v", got)
+		}
+	}
+}
+
+func TestLossesGetAWarning(t *testing.T) {
+	for source, want := range map[string]string{
+		"<p>a": "", "<html><title>x</title>a": "whole document", "<img src=cid:1>": "image", "<a href=tel:1>a": "link",
+		"<p> <br>": "shows nothing", "a" + strings.Repeat("<div>", 600) + "b": "is cut",
+	} {
+		got := strings.Join(Parse(source, "", issue).Warnings(), "; ")
+		if !strings.Contains(got, want) || (want == "") != (got == "") {
+			t.Errorf("%.30s: %q", source, got)
+		}
+	}
+}
+
+func TestLongBodyIsCutAfterAWholePiece(t *testing.T) {
+	for start, piece := range map[string]string{
+		"": "<p>Some words, and their end.", "<pre>": "some code to the end.\n", "<table>": "<tr><td>a<td>end.", "<p>": "日本語end. ",
+	} {
+		got := render(start + strings.Repeat(piece, 9000))
+		if !got.Cut || got.Size > MaxSize || got.Size < MaxSize/2 || !strings.HasSuffix(strings.TrimRight(got.Text, "`|\n "), "end.") {
+			t.Errorf("%s: %d bytes, ending with %q", piece, got.Size, got.Text[max(0, len(got.Text)-30):])
+		}
+	}
+}
+
+// costly returns the most expensive inputs that are known, of about a size.
+func costly(size int) map[string]string {
+	fill := func(start, piece string) string { return start + strings.Repeat(piece, (size-len(start))/len(piece)) }
+
+	var fonts, names strings.Builder
+	for i := range 400 {
+		fmt.Fprintf(&fonts, "<font size=%d>", i)
+	}
+	for i := range size / 6 {
+		fmt.Fprintf(&names, " %x", i)
+	}
+
+	return map[string]string{
+		"fonts":       fill(fonts.String(), "<p>x"),
+		"end tags":    fill(fonts.String()+"<table>", "</font>"),
+		"attributes":  "<p" + names.String() + ">x",
+		"tags":        fill("", "<br a>"),
+		"marks":       fill("<s><b><i><u><mark><sup><code>", "x<sub>x</sub>"),
+		"links":       fill("", "<a href=x>x"),
+		"long link":   fill("<a href="+strings.Repeat("é", 900)+">", "<p>x"),
+		"escapes":     fill("", "<a href='"+strings.Repeat("^", 1900)+"'>x"),
+		"cells":       fill("<table>", "<th>x"),
+		"quoted diff": fill(strings.Repeat("<blockquote>", 45)+"<pre lang=diff>", "+\n"),
+		"unsubscribe": fill("", "/email/unsubscribe"),
+	}
+}
+
+func BenchmarkCostliestBodies(b *testing.B) {
+	for _, size := range []int{64 << 10, 256 << 10} {
+		for name, source := range costly(size) {
+			b.Run(fmt.Sprint(name, "/", size), func(b *testing.B) {
+				b.ReportAllocs()
+				for b.Loop() {
+					render(source)
+				}
+			})
+		}
+	}
+}
+
+var (
+	listedElements   = strings.Fields("html head body div p h1 h2 h3 h4 h5 h6 pre hr blockquote ul ol li table tbody tr td th a img br wbr span s b i u sup sub code")
+	listedAttributes = map[string]*regexp.Regexp{
+		"href": regexp.MustCompile(`^(https?://|mailto:)`), "src": regexp.MustCompile(`^https?://`), "alt": regexp.MustCompile(``),
+		"style": regexp.MustCompile(`^[\w #%:;,.-]+$`), "class": regexp.MustCompile(`^[a-z ]+$`),
+		"dir": regexp.MustCompile(`^(ltr|rtl|auto)$`), "type": regexp.MustCompile(`^[aAiI]$`),
+		"start": integer, "value": integer, "width": integer, "colspan": integer, "rowspan": integer,
+	}
+	integer = regexp.MustCompile(`^-?\d+$`)
+)
+
+func FuzzOutputIsListedAndBounded(f *testing.F) {
+	for _, c := range meanings {
+		f.Add(c[0], "", uint16(2000))
+		f.Add(c[0], c[1], uint16(200))
+	}
+	for _, source := range costly(8 << 10) {
+		f.Add(source, "", uint16(9000))
+	}
+
+	f.Fuzz(func(t *testing.T, source, text string, limit uint16) {
+		got := Parse(source, text, issue).Render(int(limit), "#00f")
+		if EncodedSize(got.HTML)+EncodedSize(got.Text) > int(limit) || !utf8.ValidString(got.HTML+got.Text) {
+			t.Fatalf("%+v", got)
+		}
+
+		document, err := html.Parse(strings.NewReader(got.HTML + "<hr>"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if document.LastChild.LastChild.LastChild.Data != "hr" {
+			t.Errorf("what follows is inside %s", got.HTML)
+		}
+
+		for n := range document.Descendants() {
+			if n.Type != html.TextNode && !slices.Contains(listedElements, n.Data) {
+				t.Errorf("%s in %s", n.Data, got.HTML)
+			}
+
+			for _, a := range n.Attr {
+				if form := listedAttributes[a.Key]; form == nil || !form.MatchString(a.Val) {
+					t.Errorf("%s=%s in %s", a.Key, a.Val, got.HTML)
+				}
+			}
+		}
+	})
+}

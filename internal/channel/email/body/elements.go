@@ -1,0 +1,135 @@
+package body
+
+import "strings"
+
+// marks are the inline formats of a run.
+type marks uint16
+
+const (
+	isolated marks = 1 << iota // it has a direction of its own
+	struck
+	bold
+	italic
+	underlined
+	highlighted
+	superscript
+	subscript
+	code
+)
+
+// role is what an element does to the structure. An element that is not listed keeps only its content.
+type role int
+
+const (
+	inline    role = iota
+	dropped        // with its content
+	void           // it has no content
+	media          // becomes a link
+	division       // begins and ends a paragraph, as do all that follow
+	textBlock      // a heading or code
+	rule
+	quote
+	listing
+	item
+	table
+	row
+	cell
+)
+
+type element struct {
+	role  role
+	marks marks
+}
+
+var elements = byName(map[string]element{
+	"b strong":          {marks: bold},
+	"i em cite dfn var": {marks: italic},
+	"s strike del":      {marks: struck},
+	"u ins":             {marks: underlined},
+	"mark":              {marks: highlighted},
+	"sup":               {marks: superscript},
+	"sub":               {marks: subscript},
+	"code kbd samp tt":  {marks: code},
+	"bdi":               {marks: isolated},
+
+	"script style title template noscript noembed noframes svg select datalist textarea canvas dialog": {role: dropped},
+
+	"area base br col embed frame img input link meta param source track wbr": {role: void},
+	"video audio iframe": {role: media},
+
+	"p div section article aside header footer main nav address center figure details form fieldset dl dd": {role: division},
+
+	"summary dt caption legend": {role: division, marks: bold},
+	"figcaption":                {role: division, marks: italic},
+	"h1 h2 h3 h4 h5 h6 pre":     {role: textBlock},
+	"hr":                        {role: rule},
+	"blockquote":                {role: quote},
+	"ul ol menu":                {role: listing},
+	"li":                        {role: item},
+	"table":                     {role: table},
+	"tr":                        {role: row},
+	"td th":                     {role: cell},
+})
+
+func byName(groups map[string]element) map[string]element {
+	all := map[string]element{}
+	for names, e := range groups {
+		for name := range strings.FieldsSeq(names) {
+			all[name] = e
+		}
+	}
+
+	return all
+}
+
+// An element with a background also has its own text color, so it is readable in any template. The classes are for the
+// dark colors in the template's style sheet.
+const (
+	monospace = "font-family:Menlo,Consolas,monospace;font-size:13px"
+	shaded    = "background-color:#f1f3f6;color:#171a21"
+	bordered  = "padding:5px 10px;border:1px solid #dfe2e8"
+)
+
+// inlineForms say how marks are written, outermost first.
+var inlineForms = []struct {
+	mark            marks
+	tag, attributes string
+	before, after   string // in plain text
+}{
+	{isolated, "span", ` dir="auto"`, "", ""},
+	{struck, "s", "", "~~", "~~"},
+	{bold, "b", "", "*", "*"},
+	{italic, "i", "", "_", "_"},
+	{underlined, "u", "", "", ""},
+	{highlighted, "span", ` class="marked" style="background-color:#fff3bf;color:#171a21"`, "", ""},
+	{superscript, "sup", ` style="line-height:1"`, "^", ""},
+	{subscript, "sub", ` style="line-height:1"`, "", ""},
+	{code, "code", ` dir="ltr" class="shaded" style="padding:1px 4px;border-radius:4px;` + monospace + ";" + shaded + `"`, "`", "`"},
+}
+
+// blockForms say how blocks are written. In indent, "left" stands for the side where lines begin.
+var blockForms = map[string]struct{ class, style, indent string }{
+	"h1":         {style: "font-size:19px;line-height:1.3"},
+	"h2":         {style: "font-size:17px;line-height:1.3"},
+	"h3":         {style: "font-size:16px"},
+	"h4":         {style: "font-size:15px"},
+	"h5":         {style: "font-size:14px"},
+	"h6":         {style: "font-size:13px"},
+	"pre":        {class: "shaded", style: "padding:10px 12px;border-radius:6px;white-space:pre-wrap;tab-size:2;" + monospace + ";" + shaded},
+	"hr":         {class: "ruled", style: "border:0;border-top:1px solid #dfe2e8"},
+	"blockquote": {class: "soft ruled", style: "color:#596170", indent: "padding-left:12px;border-left:3px solid #dfe2e8"},
+	"ul":         {style: "padding:0", indent: "padding-left:24px"},
+	"ol":         {style: "padding:0", indent: "padding-left:24px"},
+	"table":      {style: "border-collapse:collapse;word-break:normal;font-size:14px"},
+	"td":         {class: "ruled", style: bordered},
+	"th":         {class: "shaded ruled", style: bordered + ";" + shaded},
+}
+
+// diffForms are the attributes of a diff's lines, by their first character.
+var diffForms = map[byte]string{
+	'+': ` class="added" style="background-color:#d7f5df;color:#171a21"`,
+	'-': ` class="removed" style="background-color:#ffe0dd;color:#171a21"`,
+}
+
+// maxIndents is how many nested lists and quotes are indented. More would leave no room on a phone.
+const maxIndents = 6

@@ -1,0 +1,240 @@
+package body
+
+import (
+	"bytes"
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"herald/internal/delivery/display"
+)
+
+func (p *parser) beginInline(s *state, a attributes) {
+	switch s.name {
+	case "br":
+		p.nodes++
+		if p.line != nil {
+			p.addText(s, []byte("\n"))
+		}
+	case "a":
+		s.href = p.resolve(a["href"], &p.link, "mailto")
+	case "img":
+		p.addImage(s, a)
+	case "semantics": // MathML without its layout would misstate a formula, so its source is shown
+		s.invisible = true
+	case "annotation":
+		s.invisible = false
+		s.marks |= code
+	}
+
+	switch check := a.check(); {
+	case check == "":
+	case s.parent.tag == "li" && len(s.parent.children) == 0:
+		s.parent.check = check
+	default:
+		p.addText(s, []byte(check+" "))
+	}
+}
+
+// resolve returns an absolute URL, or "". It sets lost if the reference is unusable.
+func (p *parser) resolve(reference string, lost *bool, moreSchemes ...string) string {
+	if reference == "" {
+		return ""
+	}
+
+	p.nodes += 3 + len(reference)/8
+	if reference == "#" && p.base != nil {
+		return p.base.String()
+	}
+
+	target := display.URL(reference, p.base, moreSchemes...)
+	if target == "" {
+		*lost = true
+	}
+
+	decoded, _ := url.PathUnescape(target) // display.URL has escaped it
+	if hasUnsubscribeLink([]byte(decoded + "?")) {
+		return ""
+	}
+
+	return target
+}
+
+// emojiWidth is that of an image which stands for a character, in pixels.
+const emojiWidth = 20
+
+func (p *parser) addImage(s *state, a attributes) {
+	width, hasWidth := a.number("width")
+	if hasWidth && width <= 1 { // it only tracks the reader
+		return
+	}
+	if strings.Contains(a["class"], "emoji") {
+		width = emojiWidth
+	}
+
+	src := p.resolve(a["src"], &p.image)
+	if src == "" {
+		p.addMedia(s, "#", a["alt"])
+		return
+	}
+
+	line := p.openLine(s)
+	line.runs = append(line.runs, run{format{href: s.href}, []byte(display.OneLine(a["alt"], maxLabel)), &image{src, width}})
+}
+
+const maxLabel = 300 // characters
+
+// addMedia adds a link in place of what an e-mail cannot show.
+func (p *parser) addMedia(s *state, reference, label string) {
+	symbol := "▶"
+	if s.name == "img" {
+		symbol = "🖼"
+	}
+
+	link := *s
+	link.href = cmp.Or(s.href, p.resolve(reference, new(bool)))
+	p.addText(&link, []byte("["+cmp.Or(display.OneLine(label, maxLabel), symbol)+"]"))
+}
+
+func (p *parser) text(text []byte) {
+	s := p.top()
+	if s.hidden || s.invisible {
+		return
+	}
+
+	text = withoutControls(text)
+	if s.textTag == "pre" {
+		text = bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
+	} else {
+		text = collapseSpaces(text, p.lastByte(), s.keepsLines)
+	}
+
+	if p.line == nil {
+		text = bytes.TrimLeft(text, "\n")
+	}
+	if len(text) > 0 {
+		p.addText(s, text)
+	}
+}
+
+// lastByte returns what the open paragraph ends with, or a line feed.
+func (p *parser) lastByte() byte {
+	if p.line == nil {
+		return '\n'
+	}
+
+	last := p.line.runs[len(p.line.runs)-1]
+	if last.image != nil {
+		return 0
+	}
+
+	return last.text[len(last.text)-1]
+}
+
+// collapseSpaces does what a browser does after the byte last. It also lets a line break at a no-break space after a
+// word, because some editors write no other spaces.
+func collapseSpaces(text []byte, last byte, keepsLines bool) []byte {
+	collapsed := text[:0]
+
+	for _, r := range string(text) {
+		afterSpace := last == ' ' || last == '\n'
+		isSpace := r == ' ' || r == '\t' || (r == '\n' && !keepsLines)
+
+		if isSpace && afterSpace {
+			continue
+		}
+		if isSpace || (r == '\u00a0' && !afterSpace) {
+			r = ' '
+		}
+
+		collapsed = utf8.AppendRune(collapsed, r)
+		last = collapsed[len(collapsed)-1]
+	}
+
+	return collapsed
+}
+
+// withoutControls returns a copy in valid UTF-8, without the characters that would reorder the text around them.
+func withoutControls(text []byte) []byte {
+	return bytes.Map(func(r rune) rune {
+		isControl := unicode.IsControl(r) && r != '\n' && r != '\t'
+		if isControl || r == '\ufeff' || (r >= '\u202a' && r <= '\u202e') {
+			return -1
+		}
+
+		return r
+	}, text)
+}
+
+// openLine returns the block that gets runs. The caller must add one.
+func (p *parser) openLine(s *state) *block {
+	switch {
+	case p.line != nil:
+	case s.textTag == "pre":
+		p.line = p.add(s.parent, &block{tag: "pre", dir: "ltr", align: "left", diff: s.diff})
+	default:
+		p.line = p.add(s.parent, &block{tag: s.textTag, dir: s.dir, align: s.align})
+	}
+
+	return p.line
+}
+
+// addText keeps text, which must not be empty.
+func (p *parser) addText(s *state, text []byte) {
+	f := s.format
+	if s.textTag == "pre" {
+		f.marks &= struck | underlined // the others only highlight syntax
+	}
+
+	line := p.openLine(s)
+	if n := len(line.runs) - 1; n >= 0 && line.runs[n].format == f && line.runs[n].image == nil {
+		line.runs[n].text = append(line.runs[n].text, text...)
+		return
+	}
+
+	line.runs = append(line.runs, run{format: f, text: text})
+	p.nodes++
+}
+
+// endLine ends a paragraph, or a line of code.
+func (p *parser) endLine() {
+	if p.top().textTag != "pre" {
+		p.line = nil
+	} else if p.lastByte() != '\n' {
+		p.addText(p.top(), []byte("\n"))
+	}
+}
+
+func parseText(text string) *block {
+	root := &block{tag: "div"}
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+
+	for paragraph := range bytes.SplitSeq(withoutControls([]byte(text)), []byte("\n\n")) {
+		if len(paragraph) > 0 {
+			root.children = append(root.children, &block{tag: "p", verbatim: true, runs: []run{{text: paragraph}}})
+		}
+	}
+
+	root.tidy()
+
+	return root
+}
+
+// A reply by e-mail quotes its writer's unsubscribe link, which needs no login. It may be wrapped in the link of a
+// virus scanner, and on any of the gateway's hosts.
+var unsubscribeLink = regexp.MustCompile(`(?i)[!#-'*-;=?-~]*(/|%2f)email(/|%2f)unsubscribe/?(\?|%3f)[!#-'*-;=?-~]*`)
+
+func hasUnsubscribeLink(text []byte) bool {
+	return bytes.Contains(bytes.ToLower(text), []byte("unsubscribe")) && unsubscribeLink.Match(text)
+}
+
+func withoutUnsubscribeLinks(text []byte) []byte {
+	if !hasUnsubscribeLink(text) {
+		return text
+	}
+
+	return unsubscribeLink.ReplaceAll(text, []byte("…"))
+}

@@ -1,0 +1,248 @@
+package body
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+
+	"golang.org/x/net/html"
+)
+
+// Beyond these the rest of a body is cut.
+const (
+	maxOpen  = 512  // nested elements
+	maxDepth = 48   // nested blocks
+	maxNodes = 8000 // blocks, runs, line breaks and URLs
+)
+
+// maxAttributes is how many of a tag's attributes are read.
+const maxAttributes = 100
+
+// state is what an open element passes on to its content.
+type state struct {
+	name string
+	format
+
+	parent  *block // gets new blocks
+	depth   int    // of parent
+	textTag string // of new blocks with runs
+	list    *list
+	grid    *grid
+
+	dir, align string
+	hidden     bool // with all its content
+	invisible  bool // its text, unless a child undoes that
+	keepsLines bool
+	diff       bool
+}
+
+type parser struct {
+	losses
+	base  *url.URL
+	stack []state
+	open  map[string][]int // indexes in stack, by name
+	line  *block           // gets further runs; nil between paragraphs
+	nodes int
+
+	attributes attributes // reused for each tag
+}
+
+func parseHTML(source string, base *url.URL) (*block, losses) {
+	root := &block{tag: "div"}
+	p := &parser{base: base, stack: []state{{parent: root, textTag: "p"}}, open: map[string][]int{}, attributes: attributes{}}
+	tokens := html.NewTokenizer(strings.NewReader(source))
+
+	for !p.cut && p.read(tokens) {
+		p.cut = len(p.stack) > maxOpen || p.top().depth > maxDepth || p.nodes > maxNodes
+	}
+
+	root.tidy()
+
+	return root, p.losses
+}
+
+// read handles one token, and reports false at the end.
+func (p *parser) read(tokens *html.Tokenizer) bool {
+	switch kind := tokens.Next(); kind {
+	case html.ErrorToken:
+		return false
+
+	case html.TextToken:
+		p.text(tokens.Text())
+
+	case html.EndTagToken:
+		name, _ := tokens.TagName()
+		p.end(string(name))
+
+	case html.StartTagToken, html.SelfClosingTagToken:
+		name, a := p.readTag(tokens)
+		p.start(name, a)
+
+		if kind == html.SelfClosingTagToken && p.innermost("svg", "math") > 0 { // HTML ignores the slash
+			tokens.NextIsNotRawText()
+			p.end(name)
+		}
+	}
+
+	return true
+}
+
+func (p *parser) readTag(tokens *html.Tokenizer) (string, attributes) {
+	name, more := tokens.TagName()
+	if !more {
+		return string(name), nil
+	}
+
+	a := p.attributes
+	clear(a)
+
+	for more && len(a) < maxAttributes {
+		var key, value []byte
+		key, value, more = tokens.TagAttr()
+
+		if !a.has(string(key)) {
+			a[string(key)] = string(value)
+		}
+	}
+
+	return string(name), a
+}
+
+func (p *parser) top() *state { return &p.stack[len(p.stack)-1] }
+
+// innermost returns the index of the innermost open element with one of the names, or 0.
+func (p *parser) innermost(names ...string) (index int) {
+	for _, name := range names {
+		if open := p.open[name]; len(open) > 0 {
+			index = max(index, open[len(open)-1])
+		}
+	}
+
+	return index
+}
+
+func (p *parser) start(name string, a attributes) {
+	e := elements[name]
+	if name == "html" || name == "head" || name == "body" {
+		p.document = true
+		return
+	}
+
+	p.closeImplied(name, e.role)
+
+	s := *p.top()
+	s.name = name
+	s.marks |= e.marks
+	s.hidden = s.hidden || e.role == dropped
+	if e.role == table {
+		s.align = ""
+	}
+
+	s.readAttributes(a, e.role)
+	if !s.hidden {
+		p.begin(&s, e.role, a)
+	}
+
+	if e.role != void && e.role != rule {
+		p.open[name] = append(p.open[name], len(p.stack))
+		p.stack = append(p.stack, s)
+	}
+}
+
+// closeImplied closes the elements that a start tag ends.
+func (p *parser) closeImplied(name string, r role) {
+	if r >= division {
+		p.closeWithin(p.innermost("svg"), "foreignobject")
+		p.closeWithin(p.innermost("p"), "template", "svg")
+	}
+
+	switch {
+	case r == item:
+		p.closeWithin(p.innermost("li"), "ul", "ol", "menu", "table")
+	case r == row:
+		p.closeWithin(p.innermost("td", "th"), "table")
+		p.closeWithin(p.innermost("tr", "caption"), "table")
+	case r == cell:
+		p.closeWithin(p.innermost("td", "th"), "table")
+	case name == "dt" || name == "dd":
+		p.closeWithin(p.innermost("dt", "dd"), "dl")
+	case name == "a":
+		p.closeWithin(p.innermost("a"), "table", "li", "svg")
+	}
+}
+
+func (p *parser) end(name string) {
+	p.closeWithin(p.innermost(name), "table", "template")
+}
+
+// closeWithin closes the element at an index with all that is open in it, unless that includes one of the barriers.
+func (p *parser) closeWithin(index int, barriers ...string) {
+	if index == 0 || p.innermost(barriers...) > index {
+		return
+	}
+
+	for len(p.stack) > index {
+		s := p.top()
+		p.stack = p.stack[:len(p.stack)-1]
+		p.open[s.name] = p.open[s.name][:len(p.open[s.name])-1]
+
+		if !s.hidden && (elements[s.name].role >= division || s.textTag != p.top().textTag) {
+			p.endLine()
+		}
+	}
+}
+
+// begin adds what a visible element stands for. s is not on the stack yet.
+func (p *parser) begin(s *state, r role, a attributes) {
+	if s.name == "code" && a.has("data-language") { // Lexical's block of code
+		s.textTag = "pre"
+	}
+	if r >= division || s.textTag != p.top().textTag {
+		p.endLine()
+	}
+
+	if r > division && p.top().textTag == "pre" {
+		return
+	}
+
+	switch r {
+	case textBlock:
+		s.textTag = s.name
+	case rule:
+		p.add(s.parent, &block{tag: "hr"})
+	case quote:
+		s.enter(p.add(s.parent, &block{tag: "blockquote", dir: s.dir}))
+	case listing:
+		s.beginList(a)
+	case item:
+		p.beginItem(s, a)
+	case table:
+		s.beginTable(a)
+	case row:
+		p.beginRow(s)
+	case cell:
+		p.beginCell(s, a)
+	default:
+		p.beginInline(s, a)
+	}
+
+	if r == media {
+		p.addMedia(s, cmp.Or(a["src"], "#"), a["title"])
+		s.hidden = true
+	}
+}
+
+func (p *parser) add(parent, child *block) *block {
+	parent.children = append(parent.children, child)
+	p.nodes++
+
+	return child
+}
+
+// enter makes a block the parent of the element's content.
+func (s *state) enter(b *block) {
+	s.parent = b
+	s.depth++
+	s.list = nil
+	s.grid = nil
+}

@@ -1,0 +1,198 @@
+package body
+
+import (
+	"iter"
+	"strconv"
+	"strings"
+
+	"herald/internal/message/translation/direction"
+)
+
+// The plain part uses the conventions of mail and Markdown that read well as they are.
+
+var plainChecks = strings.NewReplacer(checked, "[x]", unchecked, "[ ]")
+
+func writeText(root *block) string { return blockText(root, 0) }
+
+func blockText(b *block, indents int) string {
+	switch b.tag {
+	case "p":
+		return direction.Mark(runsText(b), b.dir)
+	case "h1", "h2", "h3", "h4", "h5", "h6":
+		return strings.Repeat("#", int(b.tag[1]-'0')) + " " + runsText(b)
+	case "pre":
+		return "```\n" + runsText(b) + "\n```"
+	case "hr":
+		return "----"
+	case "blockquote":
+		return indent(childrenText(b, indents+1, "\n\n"), "> ", "> ", indents)
+	case "ul", "ol":
+		return listText(b, indents)
+	case "table", "li":
+		return childrenText(b, indents, "\n")
+	case "tr":
+		return "| " + childrenText(b, indents, " | ") + " |"
+	case "td", "th":
+		return strings.ReplaceAll(childrenText(b, indents, " "), "\n", " ")
+	default:
+		return childrenText(b, indents, "\n\n")
+	}
+}
+
+func childrenText(b *block, indents int, separator string) string {
+	texts := make([]string, len(b.children))
+	for i, child := range b.children {
+		texts[i] = blockText(child, indents)
+	}
+
+	return strings.Join(texts, separator)
+}
+
+// indent puts first before a text's first line, and others before the rest.
+func indent(text, first, others string, indents int) string {
+	if indents >= maxIndents {
+		return first + text
+	}
+
+	return first + strings.ReplaceAll(text, "\n", "\n"+others)
+}
+
+func listText(b *block, indents int) string {
+	items := make([]string, len(b.children))
+
+	for i, it := range b.children {
+		marker := "- "
+		if b.tag == "ol" {
+			marker = numeral(it.number, b.list.numbering) + ". "
+		}
+
+		blank := strings.Repeat(" ", min(len(marker), 4))
+		if it.onlyNests() {
+			marker = blank
+		}
+		if it.check != "" {
+			marker += plainChecks.Replace(it.check) + " "
+		}
+
+		items[i] = indent(blockText(it, indents+1), marker, blank, indents)
+	}
+
+	return strings.Join(items, "\n")
+}
+
+var romanDigits = []string{"", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"}
+
+func numeral(n int, numbering string) string {
+	if numbering == "" || n < 1 || n > 26 {
+		return strconv.Itoa(n)
+	}
+
+	text := string(rune('a' + n - 1))
+	if strings.EqualFold(numbering, "i") {
+		text = strings.Repeat("x", n/10) + romanDigits[n%10]
+	}
+
+	if numbering == strings.ToUpper(numbering) {
+		return strings.ToUpper(text)
+	}
+
+	return text
+}
+
+// links splits runs where their link changes.
+func links(runs []run) iter.Seq[[]run] {
+	return stretches(runs, func(a, b run) bool { return a.href == b.href })
+}
+
+// stretches splits runs between neighbours that are not alike.
+func stretches(runs []run, alike func(a, b run) bool) iter.Seq[[]run] {
+	return func(yield func([]run) bool) {
+		start := 0
+
+		for end := 1; end <= len(runs); end++ {
+			if end < len(runs) && alike(runs[start], runs[end]) {
+				continue
+			}
+			if !yield(runs[start:end]) {
+				return
+			}
+
+			start = end
+		}
+	}
+}
+
+func runsText(b *block) string {
+	var text strings.Builder
+
+	for link := range links(b.runs) {
+		label := markedText(link, 0)
+		href := link[0].href
+
+		if !strings.Contains(label, strings.TrimPrefix(href, "mailto:")) {
+			label = enclose(label, "", " <"+href+">")
+		}
+
+		text.WriteString(label)
+	}
+
+	if b.verbatim || b.tag == "pre" {
+		return text.String()
+	}
+
+	return plainChecks.Replace(text.String())
+}
+
+// markedText writes runs with the marks of inlineForms from an index on.
+func markedText(runs []run, index int) string {
+	var text strings.Builder
+
+	var used marks
+	for _, r := range runs {
+		used |= r.marks
+	}
+	for index < len(inlineForms) && used&inlineForms[index].mark == 0 {
+		index++
+	}
+
+	if index == len(inlineForms) {
+		for _, r := range runs {
+			text.WriteString(r.plain())
+		}
+
+		return text.String()
+	}
+
+	form := inlineForms[index]
+	for stretch := range stretches(runs, func(a, b run) bool { return a.marks&form.mark == b.marks&form.mark }) {
+		inner := markedText(stretch, index+1)
+		if stretch[0].marks&form.mark != 0 {
+			inner = enclose(inner, form.before, form.after)
+		}
+
+		text.WriteString(inner)
+	}
+
+	return text.String()
+}
+
+func (r run) plain() string {
+	switch {
+	case r.image == nil || (r.image.width == emojiWidth && len(r.text) > 0):
+		return string(r.text)
+	case len(r.text) == 0:
+		return "<" + r.image.src + ">"
+	default:
+		return "[" + string(r.text) + "] <" + r.image.src + ">"
+	}
+}
+
+// enclose puts marks around a text, inside its outer spaces.
+func enclose(text, before, after string) string {
+	words := strings.TrimSpace(text)
+	if words == "" {
+		return text
+	}
+
+	return strings.Replace(text, words, before+words+after, 1)
+}
