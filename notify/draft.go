@@ -23,6 +23,7 @@ type Draft struct {
 	Workspace   string        // a label by which inboxes filter; "": it is in every workspace
 	About       string        // the app's name for the thing that it is about, within its workspace; "" if none
 	Ref         string        // the app's name for this event within that thing; "" if none
+	EmailID     string        // the opaque name under which its Request.Email is stored; "" if none
 	Broadcast   string        // id of the broadcast of which it is a copy; "" if none
 	SentAt      int64         // of a broadcast's copy: when the broadcast was published or came due, Unix ms; 0 if none
 	TTL         time.Duration // time to live; 0: as long as the log retains it
@@ -43,6 +44,7 @@ type Request struct {
 	When  When
 
 	Audience *Audience // not nil: it is a broadcast, and has no Users
+	Email    *Email    // nil: its e-mail shows the message
 }
 
 // envelopeDepth is how many levels a request's body may nest. It leaves room for a message
@@ -110,7 +112,7 @@ func (r *Request) complete() error {
 	if r.UserID != "" {
 		r.Users = []string{r.UserID}
 	}
-	return r.When.complete()
+	return cmp.Or(r.When.complete(), r.completeEmail())
 }
 
 func checkMessage(value []byte) error {

@@ -156,6 +156,16 @@ var fields = [...]field{
 		stored: func(d *Draft) any { return &d.Ref },
 		framed: func(d Draft) string { return d.Ref },
 	},
+	{
+		name:  fieldEmail, // it is stored by itself, once for all recipients
+		parse: func(r *parser, v []byte) (err error) { r.Email, err = parseEmail(v); return err },
+	},
+	{
+		name:   "emailId",
+		stored: func(d *Draft) any { return &d.EmailID },
+		listed: func(*Draft) any { return nil },
+		framed: func(d Draft) string { return d.EmailID },
+	},
 }
 
 func parseKind(r *parser, value []byte) (err error) {

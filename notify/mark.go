@@ -64,31 +64,6 @@ func (r *MarkRequest) check() error {
 	return nil
 }
 
-// ParseUpdate parses the body of PATCH /users/<id>/notifications/<nid>, {"message":…}. The result
-// refers to body. An error is a *FieldError.
-func ParseUpdate(body []byte) (message []byte, _ error) {
-	err := document(body, envelopeDepth, func(name string, value []byte) error {
-		if name != fieldMessage {
-			return unknownField("", name, fieldMessage)
-		}
-		if message != nil {
-			return repeatedField("", name)
-		}
-		message = value
-		if err := checkMessage(value); err != nil {
-			return asFieldError(name, err)
-		}
-		return nil
-	})
-	if err == nil && message == nil {
-		err = &FieldError{Field: fieldMessage, Problem: "is required"}
-	}
-	if err != nil {
-		return nil, asFieldError("", err)
-	}
-	return message, nil
-}
-
 func parseIDs(value []byte) (ids []ID, _ error) {
 	errCount := fmt.Errorf("must be an array of 1 to %d ids", MaxMarked)
 	err := elements(value, 1, func(i int, v []byte) error {

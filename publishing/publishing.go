@@ -25,6 +25,7 @@ import (
 	"herald/broker"
 	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
 	"herald/internal/store/history"
 	"herald/internal/store/schedule"
 	"herald/limiter"
@@ -65,6 +66,7 @@ type Publisher struct {
 	Broadcasts  Broadcasts                                // nil: requests for topics and everyone are rejected
 	History     *history.Log                              // remembers what users will miss; nil: nothing does
 	Permits     *permits.Pool                             // the pool that is attached to Limit; nil: there is none
+	Emails      *emails.Store                             // nil: the field email is rejected
 	Nodes       Nodes                                     // nil: all nodes are of this release
 
 	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.
@@ -99,7 +101,12 @@ type Outcome struct {
 // Its errors are Refused, ErrDenied and those of the broker, the schedule and the
 // idempotency records.
 func (p *Publisher) Publish(ctx context.Context, client string, r *Request) (Outcome, error) {
-	out, err := p.publish(ctx, client, r)
+	publish := p.publish
+	if r.hasEmails() {
+		publish = p.publishWithEmails
+	}
+
+	out, err := publish(ctx, client, r)
 	p.finish(client, r, out, err)
 	return out, err
 }
@@ -146,25 +153,40 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 	case r.Refused != nil:
 		return out, r.Refused
 	}
-	var err error
-	if r.broadcast() {
-		out.Body, out.Replayed, err = p.publishBroadcast(ctx, r)
-		return out, err
+
+	store := p.store
+	if r.hasEmails() {
+		store = p.storeWithEmails
 	}
+
+	var err error
+	out.Body, out.Replayed, err = store(ctx, r)
+
+	return out, err
+}
+
+// store publishes or schedules a request that has passed the limits, and returns the response.
+func (p *Publisher) store(ctx context.Context, r *Request) (body []byte, replayed bool, _ error) {
+	if r.broadcast() {
+		return p.publishBroadcast(ctx, r)
+	}
+
 	p.countDirect()
 	if r.scheduled > 0 {
-		out.Body, out.Replayed, err = p.publishScheduled(ctx, r)
-		return out, err
+		return p.publishScheduled(ctx, r)
 	}
+
 	failedOpen, err := p.mark(ctx, r.drafts)
 	if err != nil {
-		return out, err
+		return nil, false, err
 	}
-	var receipts []Receipt
-	if receipts, out.Replayed, err = p.publishNow(ctx, r.drafts, failedOpen, r.Idempotency); err == nil {
-		out.Body, err = p.render(r, receipts)
+
+	receipts, replayed, err := p.publishNow(ctx, r.drafts, failedOpen, r.Idempotency)
+	if err == nil {
+		body, err = p.render(r, receipts)
 	}
-	return out, err
+
+	return body, replayed, err
 }
 
 // publishScheduled handles a request of which at least one notification is for later.
@@ -209,7 +231,7 @@ func (p *Publisher) Plain(r *Request) bool {
 // simple reports whether a request is one notification for now, with no lookup or expiry check before it.
 func (p *Publisher) simple(r *Request) bool {
 	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
-		p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
+		r.Items[0].Email == nil && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
 // errNoDecision means that the limiter's part of the script failed.

@@ -77,6 +77,7 @@ func (p *Publisher) warnOfItems(r *Request, receipts []Receipt) {
 			warnings = append(warnings, ruleWarnings(fallback, item.TTL, retention)...)
 		}
 		warnings = append(warnings, p.warnOfChannels(r, &drafts[0], fallback)...)
+		warnings = append(warnings, p.warnOfEmail(item, fallback)...)
 		n, text := max(1, len(item.Users)), strings.Join(warnings, "; ") // a broadcast has one receipt
 		for j := range receipts[:n] {
 			receipts[j].warn(text)

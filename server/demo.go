@@ -122,13 +122,13 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 	}
 
 	app, _ := url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
-	html, err := s.previewEmail(m, app)
+	mail, err := s.previewEmail(m, nil, app)
 	if err != nil {
 		return err
 	}
 
 	c.Set("Content-Type", "text/html; charset=utf-8")
-	return c.SendString(html)
+	return c.SendString(mail.HTML)
 }
 
 // demoMessage returns a digest of a page of unread notifications, with the recent events of their groups.
@@ -160,17 +160,17 @@ func (s *Server) demoMessage(userID string, page inbox.Listing, count int) (deli
 }
 
 // previewEmail uses the deployment's templates and look, or the defaults if no module has them.
-func (s *Server) previewEmail(m delivery.Message, app *url.URL) (string, error) {
+func (s *Server) previewEmail(m delivery.Message, contents map[string]email.Content, app *url.URL) (email.Preview, error) {
 	for _, feature := range s.Modules {
 		if feature.PreviewEmail != nil {
-			return feature.PreviewEmail(s.ctx, m, app)
+			return feature.PreviewEmail(s.ctx, m, contents, app)
 		}
 	}
 
 	mail, err := email.Render(email.Letter{
 		Frames: m.Digest.Frames, Count: m.Digest.Count, Earlier: m.Groups.Earlier, NoActor: m.Groups.NoActor,
-		Sender: "Example Team", AppURL: app,
+		Sender: "Example Team", AppURL: app, Contents: contents,
 	})
 
-	return mail.HTML, err
+	return email.Preview{From: "Example Team", Rendered: mail}, err
 }

@@ -26,7 +26,7 @@ var everyField = []string{
 
 var (
 	// setByTheNode are the fields of notify.Draft that a node sets when it delivers.
-	setByTheNode = []string{"Span", "Quiet", "Skip", "Broadcast", "SentAt"}
+	setByTheNode = []string{"Span", "Quiet", "Skip", "Broadcast", "SentAt", "EmailID"}
 	// notForClients are the fields of a publish that frames and the inbox do not show.
 	notForClients = []string{"ttl", "fallback"}
 )

@@ -113,6 +113,8 @@ func (s *Server) bodyLimit(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
 	limit := smallBody
 	guard, forProvider := s.providerGuardOf(h)
 	switch {
+	case s.o.Demo && string(h.RequestURI()) == demoEmailPath:
+		limit = maxBody
 	case !forProvider:
 		limit = s.backendBodyLimit(h)
 	case hasPassword(h, guard):

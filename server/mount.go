@@ -28,6 +28,11 @@ func (r route) confirming() route                              { r.Confirm = tru
 func (r route) strict() route                                  { r.Strict = true; return r }
 func (r route) streaming() route                               { r.stream = true; return r }
 
+func (r route) takingUpTo(bytes int) route {
+	r.MaxBody = func() int { return bytes }
+	return r
+}
+
 // rejecting sets Rejects, Narrow and Filters.
 func (r route) rejecting(filters module.Filter, advice string, params ...string) route {
 	r.Rejects = filters

@@ -134,20 +134,20 @@ func (s *Server) updateNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	message, err := notify.ParseUpdate(body)
+	edit, err := s.Publisher.Emails.ParseEdit(s.ctx, body)
 	if err != nil {
 		return err
 	}
-	revision, err := s.Broker.Boxes().Update(s.ctx, userID, id, message)
+	revision, emailID, err := s.Broker.Boxes().UpdateMessage(s.ctx, userID, id, edit.Message)
 	if err != nil {
 		return err
 	}
 	if revision == 0 {
 		return errNoNotification
 	}
-	var warnings []string
-	if warning := notify.MessageWarning(message); warning != "" {
-		warnings = []string{warning}
+	warnings, err := s.Publisher.Emails.Edit(s.ctx, edit, userID, emailID)
+	if err != nil {
+		return err
 	}
 	return answerJSON(c, fiber.StatusOK, struct {
 		OK       bool      `json:"ok"`

@@ -22,13 +22,14 @@ import (
 //go:embed index.html demo.css demo.js cards.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
+//go:embed email.html email.css comment.html
 //go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js
 //go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load(append(clientFiles(), "demo.css", "demo.js", "cards.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
+var assets = load(append(clientFiles(), "demo.css", "email.css", "demo.js", "cards.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
 
 // clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
 func clientFiles() []string {
@@ -100,6 +101,11 @@ func Failures() []byte { return failures }
 
 // Kinds is the operators' page of figures by kind, text/html in UTF-8. It reads /kinds.json beside it.
 func Kinds() []byte { return mustRead("kinds.html") }
+
+// EmailPreview returns the html/template of the demo's e-mail preview, and the comment that it begins with.
+func EmailPreview() (page, comment string) {
+	return string(mustRead("email.html")), string(mustRead("comment.html"))
+}
 
 // DashboardAsset is Asset for the dashboard's files.
 func DashboardAsset(name string) (body []byte, contentType, etag string, ok bool) {

@@ -5,6 +5,7 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/feature/broadcast"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
 	"herald/notify"
 )
 
@@ -18,9 +19,9 @@ var (
 )
 
 // Broadcasts runs broadcast jobs, and lets backends list, change and recall them.
-func Broadcasts(b *broadcast.Broadcasts) module.Module {
+func Broadcasts(b *broadcast.Broadcasts, contents *emails.Store) module.Module {
 	return module.Module{
-		Run: b.Run, Wake: b.Look, Contact: b.Contact, Routes: broadcastRoutes(b),
+		Run: b.Run, Wake: b.Look, Contact: b.Contact, Routes: broadcastRoutes(b, contents),
 		Channels: map[string]func(string){b.Channel(): b.Hear}, Subscribed: b.Changed,
 		Erase: b.Erase, EraseStage: module.Pending,
 		Metrics: func(m module.Metrics) {
@@ -74,7 +75,7 @@ func allBroadcasts(r module.Request, b *broadcast.Broadcasts, before string) (_ 
 	return page, err
 }
 
-func broadcastRoutes(b *broadcast.Broadcasts) []module.Route {
+func broadcastRoutes(b *broadcast.Broadcasts, contents *emails.Store) []module.Route {
 	guard := module.Backend(auth.ScopeBroadcast)
 	route := func(method string, handle func(r module.Request, id string) (broadcast.Status, error)) module.Route {
 		one := module.Route{
@@ -104,28 +105,57 @@ func broadcastRoutes(b *broadcast.Broadcasts) []module.Route {
 	return []module.Route{
 		{Pattern: "GET /broadcasts", Guard: guard, Handle: func(r module.Request) (any, error) { return listBroadcasts(r, b) }},
 		route("GET", func(r module.Request, id string) (broadcast.Status, error) { return b.Status(r.Context(), id) }),
-		route("DELETE", func(r module.Request, id string) (broadcast.Status, error) {
-			event, err := notify.ParseOnly(r.Query("only"))
-			if err != nil {
-				return broadcast.Status{}, err
-			} else if event {
-				return b.RecallEvent(r.Context(), id)
-			}
-			return b.Change(r.Context(), id, nil)
-		}),
-		route("PATCH", func(r module.Request, id string) (broadcast.Status, error) {
-			body, err := r.Body()
-			if err == nil {
-				body, err = notify.ParseUpdate(body)
-			}
-			if err != nil {
-				return broadcast.Status{}, err
-			}
-			s, err := b.Change(r.Context(), id, body)
-			if warning := notify.MessageWarning(body); warning != "" {
-				s.Warnings = []string{warning}
-			}
-			return s, err
-		}),
+		route("DELETE", broadcastChanges{b, contents}.recall),
+		route("PATCH", broadcastChanges{b, contents}.edit),
 	}
+}
+
+type broadcastChanges struct {
+	broadcasts *broadcast.Broadcasts
+	emails     *emails.Store
+}
+
+func (a broadcastChanges) recall(r module.Request, id string) (s broadcast.Status, _ error) {
+	onlyEvent, err := notify.ParseOnly(r.Query("only"))
+	if err != nil {
+		return s, err
+	}
+
+	if onlyEvent {
+		s, err = a.broadcasts.RecallEvent(r.Context(), id)
+	} else {
+		s, err = a.broadcasts.Change(r.Context(), id, nil)
+	}
+	if err != nil {
+		return s, err
+	}
+
+	return s, a.emails.Delete(r.Context(), s.EmailID)
+}
+
+func (a broadcastChanges) edit(r module.Request, id string) (s broadcast.Status, _ error) {
+	body, err := r.Body()
+	if err != nil {
+		return s, err
+	}
+
+	edit, err := a.emails.ParseEdit(r.Context(), body)
+	if err != nil {
+		return s, err
+	}
+
+	s, err = a.broadcasts.Status(r.Context(), id)
+	if err != nil {
+		return s, err
+	}
+
+	warnings, err := a.emails.Edit(r.Context(), edit, "", s.EmailID)
+	if err != nil {
+		return s, err
+	}
+
+	s, err = a.broadcasts.Change(r.Context(), id, edit.Message)
+	s.Warnings = warnings
+
+	return s, err
 }

@@ -106,20 +106,17 @@ func (a thingsAPI) edit(r module.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	message, err := notify.ParseUpdate(body)
+	edit, err := a.reviser.Emails.ParseEdit(r.Context(), body)
 	if err != nil {
 		return nil, err
 	}
 
-	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel, Message: message})
+	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel, Message: edit.Message, Email: edit.Email})
 	if err != nil {
 		return nil, err
 	}
 
-	warnings := a.warnIfMissed(r.Context(), sel, result)
-	if warning := notify.MessageWarning(message); warning != "" {
-		warnings = append(warnings, warning)
-	}
+	warnings := append(a.warnIfMissed(r.Context(), sel, result), result.Warnings...)
 
 	return struct {
 		Updated int `json:"updated"`

@@ -44,5 +44,5 @@ func (s *broadcastSettings) Module(g *Gateway) (module.Module, error) {
 	})
 	g.members.Answer(announcedQuestion, func(context.Context, []byte) ([]byte, error) { b.Changed(); return nil, nil })
 	g.broadcasts, g.publisher.Broadcasts = b, b
-	return api.Broadcasts(b), nil
+	return api.Broadcasts(b, g.emails), nil
 }

@@ -26,6 +26,7 @@ import (
 	"herald/internal/delivery/display"
 	"herald/internal/message/translation"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/store/emails"
 	"herald/internal/store/workspaces"
 	"herald/limiter"
 	"herald/notify"
@@ -50,6 +51,10 @@ type emailSettings struct {
 	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in e-mails (default: #2b5fde)."`
 	PublicURL       string `name:"public-url" basic:"" placeholder:"URL" help:"URL at which users reach the gateway, for unsubscribe links."`
 
+	EmailAuthorNames    bool   `default:"on" placeholder:"on|off" help:"Put the email.fromName of a publish into From, as in Bo (Acme). The address stays the same."`
+	EmailHeaderPrefixes string `placeholder:"PREFIXES" help:"Beginnings of the names that a publish may use in email.headers, comma-separated, such as X-App-. List-Id, List-Archive and List-Post need none."`
+
+	prefixes []string
 	events   *emailEventSettings
 	mailer   email.Options
 	template *email.Template // nil: the default
@@ -78,6 +83,10 @@ func (s *emailSettings) Checks(c *Config) []config.Check {
 		}),
 		config.IfSet("HERALD_EMAIL_HEADERS", s.EmailHeaders, func(v string) (err error) {
 			o.Headers, err = email.ParseHeaders(v)
+			return err
+		}),
+		config.IfSet("HERALD_EMAIL_HEADER_PREFIXES", s.EmailHeaderPrefixes, func(v string) (err error) {
+			s.prefixes, err = email.ParseHeaderPrefixes(v)
 			return err
 		}),
 		config.That("HERALD_EMAIL_RATE", func() (err error) { o.Rate, err = limiter.ParseLimit(s.EmailRate); return }),
@@ -208,6 +217,14 @@ func (s *emailSettings) findings() (found []redisinfo.Finding) {
 		})
 	}
 
+	if s.template != nil && s.template.IgnoresBodies() {
+		found = append(found, redisinfo.Finding{
+			Name: "e-mail bodies", Level: redisinfo.Warn,
+			Text:   "the templates in HERALD_EMAIL_TEMPLATES ignore the bodies in email.html and email.text, and show message",
+			Advice: "to send bodies, add {{with .Body}}{{.HTML}}{{end}} to each item in body.html, and {{with .Body}}{{.Text}}{{end}} in body.txt",
+		})
+	}
+
 	_, canTag := email.TagForSendGrid(s.mailer.Headers, "")
 	if s.needsTag() && !canTag {
 		found = append(found, redisinfo.Finding{
@@ -229,7 +246,7 @@ func (s *emailSettings) needsTag() bool {
 func warnOfEmptyEmails(p *publishing.Publisher, log *slog.Logger) {
 	p.WarnVia(email.Via.Name, log, func(d *notify.Draft) string {
 		shown := translation.Parse(d.Message).In("")
-		if shown.Title != "" || shown.Text != "" {
+		if shown.Title != "" || shown.Text != "" || d.EmailID != "" {
 			return ""
 		}
 
@@ -265,6 +282,12 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 		o.Headers, tagged = email.TagForSendGrid(o.Headers, from.Address)
 	}
 
+	g.emails = emails.New(g.commands, emails.Options{
+		Keys: g.keys, Budget: g.budget, HeaderPrefixes: s.prefixes, AppURL: o.AppURL,
+		CheckNodes: g.members.Requirement(emails.Ability), AwaitReplicas: g.broker.AwaitReplicas,
+	})
+	g.add(module.Module{Erase: g.emails.Erase, EraseStage: module.Remains})
+
 	g.sender = from.Address
 	g.bounces = g.newBounces(tagged)
 	g.add(api.Bounces(g.bounces))
@@ -280,6 +303,8 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 
 	o.From = cmp.Or(o.From, &mail.Address{Name: "Example Team"}) // only the demo may have none
 	o.KindLabel = func(kind, locale string) string { return api.KindLabel(store.Catalogue(), kind, locale) }
+	o.Contents = g.emails.Load
+	o.NoAuthorNames = !s.EmailAuthorNames
 	o.Tracker = g.bounces
 	o.RateInMemory = g.alone() && o.Rate.Per <= time.Second // a longer window, such as a daily quota, must outlast a restart
 	o.Log, o.Zone = g.log, store.Zone

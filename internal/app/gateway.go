@@ -40,6 +40,7 @@ import (
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/bounces"
+	"herald/internal/store/emails"
 	"herald/internal/store/history"
 	"herald/internal/store/recipients"
 	"herald/internal/store/retention"
@@ -106,6 +107,7 @@ type Gateway struct {
 	sending       *sending.Store
 	topics        *topics.Store
 	things        *things.Store
+	emails        *emails.Store
 	hub           *hub.Hub
 	repairer      *broker.Repairer
 	waker         *quiet.Waker

@@ -12,6 +12,7 @@ import (
 	"herald/internal/base/zones"
 	"herald/internal/feature/rebalance"
 	"herald/internal/redis/membership"
+	"herald/internal/store/emails"
 	"herald/internal/store/retention"
 )
 
@@ -38,6 +39,7 @@ func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
 		rebalance.BystandersAbility,
+		emails.Ability,
 
 		// Only release 0.9.0 asks for these.
 		"sending1", // obeys the shared pause and the discards

@@ -22,6 +22,7 @@ func publisher(g *Gateway) module.Module {
 	p := &publishing.Publisher{Broker: g.broker, Limit: g.limits.publishes, Fallbacks: g.cfg.fallback, History: g.history, Idempotency: func(client string) *idempotent.Processor {
 		return idempotent.New(g.commands, client, idempotent.Options{Lease: idempotencyLease, Keep: g.recordLife(), Budget: g.budget, Prefix: g.keys.Prefix})
 	}}
+	p.Emails = g.emails
 	p.Permits = g.limits.permits
 	p.WorkspaceLimit = g.limits.workspaces
 	p.LogDenials(g.log)

@@ -18,7 +18,7 @@ func recalls(g *Gateway) module.Module { return api.Things(g.reviser()) }
 func (g *Gateway) reviser() revise.Reviser {
 	return revise.Reviser{
 		Broker: g.broker, Schedule: g.schedule, History: g.history,
-		Things: g.things, Broadcasts: g.broadcasts, Budget: g.budget,
+		Things: g.things, Emails: g.emails, Broadcasts: g.broadcasts, Budget: g.budget,
 	}
 }
 

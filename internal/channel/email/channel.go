@@ -54,6 +54,9 @@ type Options struct {
 	Zone func(ctx context.Context, userID string) *time.Location
 	Log  *slog.Logger // default: nothing is logged
 
+	Contents      Contents // default: e-mails show only messages
+	NoAuthorNames bool     // From never has a Content's FromName
+
 	Tracker Tracker // default: bounces have no effect
 }
 
@@ -140,7 +143,7 @@ var interrupted = delivery.Outcome{Result: delivery.Retry, RetryAfter: retryAfte
 
 // notComposed returns the outcome for an error of compose.
 func (c *Channel) notComposed(m delivery.Message, to Contact, err error) delivery.Outcome {
-	if errors.Is(err, errWorkspaceUnavailable) {
+	if errors.Is(err, errUnavailable) {
 		return interrupted
 	}
 

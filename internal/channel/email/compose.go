@@ -33,6 +33,17 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		return e, err
 	}
 
+	if b < onlyMessages {
+		l.Contents, err = c.readContents(ctx, m.UserID, l)
+		if err != nil {
+			return e, fmt.Errorf("%w: %w", errUnavailable, err)
+		}
+	}
+
+	e.app = b.applyToFields(l.fields())
+	e.private = l.privateValues()
+	e.missing = l.missingBodies()
+
 	e.workspaces = brandedIDs(workspaces)
 	for id, w := range workspaces {
 		workspaces[id] = b.apply(w)
@@ -51,8 +62,15 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		msg.SetGenHeaderPreformatted(gomail.HeaderListUnsubscribe, "<"+l.UnsubscribeURL+">") // some providers miss a folded one
 		msg.SetGenHeader(gomail.HeaderListUnsubscribePost, "List-Unsubscribe=One-Click")
 	}
-	if workspace.Name != "" && !l.Essential {
-		msg.SetGenHeaderPreformatted("List-Id", c.listID(notify.LabelsOf(l.Frames[0]).Workspace, workspace, b))
+
+	listID := ""
+	if workspace.Name != "" {
+		listID = c.listID(notify.LabelsOf(l.Frames[0]).Workspace, workspace, b)
+	}
+
+	headers := c.extraHeaders(e.app.Headers, listID, l.Essential)
+	if len(l.Contents) > 0 {
+		l.reserved = len(headers) + 2*maxNamedAddress
 	}
 
 	r, err := c.render(l)
@@ -63,10 +81,11 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 	e.listing = r.listing
 
 	c.setThread(msg, m.UserID, l)
-	from, replyTo := c.o.From, c.o.ReplyTo
-	if b == fullBranding {
-		from, replyTo = c.senders(workspace)
+	if b >= bodyBranding {
+		workspace = Workspace{}
 	}
+
+	from, replyTo := c.senders(workspace, e.app)
 	if replyTo != nil {
 		msg.ReplyToMailAddress(replyTo)
 	}
@@ -80,7 +99,7 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 	msg.AddAlternativeString(gomail.TypeTextHTML, r.HTML)
 
 	var content bytes.Buffer
-	content.WriteString(c.o.Headers) // gomail would join the values of a repeated name
+	content.WriteString(headers)
 	_, err = msg.WriteTo(&content)
 	e.content = content.Bytes()
 	return e, err

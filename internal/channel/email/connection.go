@@ -17,6 +17,7 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 
 	"herald/internal/delivery"
+	"herald/notify"
 )
 
 const (
@@ -33,6 +34,10 @@ type envelope struct {
 	content  []byte // nil: the server is only asked whether it accepts the addresses
 
 	workspaces []string // the ids of those that have a name or a look to show
+
+	app     notify.EmailFields // those that it was composed with
+	private privateValues
+	missing string // see Letter.missingBodies
 
 	listing *delivery.Listing
 }

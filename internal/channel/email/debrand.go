@@ -8,24 +8,76 @@ import (
 
 	"herald/internal/channel/email/bounce"
 	"herald/internal/delivery"
+	"herald/notify"
 )
 
-// A server rejects a workspace's name or reply address with the same replies as a bad sender of the deployment, which
-// must pause the channel. Only another attempt without them tells the two apart. Nothing is remembered, so a
+// A server rejects the values of a workspace or a publish with the same replies as a bad sender of the deployment,
+// which must pause the channel. Only another attempt without them tells the two apart. Nothing is remembered, so a
 // corrected workspace has its look in the next e-mail.
 
-// branding is how much of its workspaces an e-mail shows.
+// branding is how much an e-mail has of those values. Each level also leaves out what those before it do.
 type branding int
 
 const (
 	fullBranding branding = iota
-	bodyBranding          // From and Reply-To are the deployment's
-	noBranding            // so are the name, logo and accent in the subject and body; links keep the workspace's appUrl
+	noAuthor              // in From
+	bodyBranding          // From and Reply-To have nothing of the workspace
+	noAppHeaders          // nor the app's Reply-To
+	noBranding            // the name, logo and accent in the subject and body are the deployment's; links keep the workspace's appUrl
+	onlyMessages          // without the app's subject and bodies
 )
+
+const changeWorkspace = ", so the deployment's name was used; change that with PUT /workspaces/<id>"
+
+// rejected says what the server has rejected if it accepts an e-mail only at a level.
+var rejected = map[branding]string{
+	noAuthor:     "the author's name, so From did not have it; if it rejects every name, set HERALD_EMAIL_AUTHOR_NAMES=off",
+	bodyBranding: "the workspace's name or replyTo" + changeWorkspace,
+	noAppHeaders: "the replyTo or headers of the publish, so the e-mail went without that Reply-To, those headers and the author's name",
+	noBranding:   "the workspace's name or logoUrl" + changeWorkspace,
+	onlyMessages: "the subject or body of the publish, so the e-mail showed the notification's message, without its Reply-To and headers",
+}
+
+// nextBranding returns the next level that changes an e-mail in a way that may end its failure.
+func (c *Channel) nextBranding(b branding, e envelope, f *Failure) (_ branding, ok bool) {
+	branded := f.mayBeBranding()
+	helps := map[branding]bool{
+		noAuthor:     branded && e.app.FromName != "" && !c.o.NoAuthorNames,
+		bodyBranding: branded && len(e.workspaces) > 0,
+		noAppHeaders: branded && (e.app.ReplyTo != "" || len(e.app.Headers) > 0),
+		noBranding:   branded && len(e.workspaces) > 0,
+		onlyMessages: (branded || f.isTooLarge()) && len(e.private) > 0,
+	}
+
+	for next := b + 1; next <= onlyMessages; next++ {
+		if helps[next] {
+			return next, true
+		}
+	}
+
+	return b, false
+}
+
+func (f *Failure) isTooLarge() bool {
+	return f.step == sendingContent && f.Status >= 500 && sizeSigns.MatchString(strings.ToLower(f.text))
+}
+
+// applyToFields returns what the headers have of the app's values.
+func (b branding) applyToFields(app notify.EmailFields) notify.EmailFields {
+	if b >= noAppHeaders {
+		return notify.EmailFields{}
+	}
+
+	if b >= noAuthor {
+		app.FromName = ""
+	}
+
+	return app
+}
 
 // apply returns what is shown of a workspace in the subject and body.
 func (b branding) apply(w Workspace) Workspace {
-	if b == noBranding {
+	if b >= noBranding {
 		return Workspace{AppURL: w.AppURL}
 	}
 
@@ -52,7 +104,7 @@ var (
 	headerSigns = regexp.MustCompile(`\b4\.1\.[78]\b|\bheaders?\b|reply.?to\b|display name|\bfrom\W+(field|address|name)|invalid\W+(from|sender)`)
 )
 
-// mayBeBranding reports whether a workspace's name or look can have caused the failure. A server sees neither before
+// mayBeBranding reports whether a workspace or a publish can have caused the failure. A server sees neither before
 // the content.
 func (f *Failure) mayBeBranding() bool {
 	reply := names.ReplaceAllString(strings.ToLower(f.text), "")
@@ -75,7 +127,9 @@ func (f *Failure) mayBeBranding() bool {
 // began.
 func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, known *Failure) delivery.Outcome {
 	var rejection *Failure // of the attempt before
-	for b := fullBranding; ; b++ {
+	droppedHeaders := false
+
+	for b := fullBranding; ; {
 		if ctx.Err() != nil {
 			return interrupted
 		}
@@ -90,17 +144,32 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 		}
 
 		f, untried := c.transmit(ctx, e, known)
-		if f != nil && f.mayBeBranding() && len(e.workspaces) > 0 && b != noBranding {
-			rejection = f
-			continue
+		if f != nil {
+			if next, ok := c.nextBranding(b, e, f); ok {
+				b = next
+				rejection = f
+				droppedHeaders = droppedHeaders || b == noAppHeaders
+
+				continue
+			}
 		}
 
 		o := c.outcome(ctx, m, f)
 		o.Untried = untried
 		o.Listing = e.listing
-		if f == nil && rejection != nil {
-			o.Detail = c.reportDebranding(e, b, rejection)
+		if f != nil {
+			return o
 		}
+
+		details := []string{e.missing}
+		if rejection != nil {
+			details = append(details, c.reportDebranding(e, b, rejection))
+		}
+		if droppedHeaders && b == noBranding {
+			details = append(details, "it also went without the Reply-To and headers of the publish")
+		}
+
+		o.Detail = strings.TrimPrefix(strings.Join(details, "; "), "; ")
 
 		return o
 	}
@@ -108,12 +177,7 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 
 // reportDebranding logs that an e-mail was accepted only with less branding, and returns that for its receipt.
 func (c *Channel) reportDebranding(e envelope, b branding, rejection *Failure) string {
-	part := "name or replyTo"
-	if b == noBranding {
-		part = "name or logoUrl"
-	}
-
-	text := "the mail server rejects the workspace's " + part + ", so the deployment's name was used; change that with PUT /workspaces/<id>"
+	text := "the mail server rejects " + rejected[b]
 	if c.debranded.Allow() {
 		c.o.Log.Warn(text, "workspace", strings.Join(e.workspaces, ", "), "status", rejection.Status, "error", rejection.text)
 	}

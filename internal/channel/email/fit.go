@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"herald/internal/channel/email/body"
 	"herald/internal/delivery/display"
 )
 
@@ -13,7 +14,7 @@ const (
 	textStep = 20
 )
 
-// fit renders rows within maxBody. It shortens texts, then drops minor entries, and then those of the lowest priority.
+// fit renders rows within the page's room. It shortens texts, then drops minor entries, and then those of the lowest priority.
 func (t *Template) fit(p Page, rows []row) (Rendered, error) {
 	shortest := minText
 	longest := maxBody
@@ -28,13 +29,13 @@ func (t *Template) fit(p Page, rows []row) (Rendered, error) {
 	}
 
 	r, err := t.execute(page)
-	if err != nil || r.size() <= maxBody {
+	if err != nil || r.size() <= p.room {
 		return r, err
 	}
 
 	if t.overflows(page.shortened(shortest)) {
 		entries, minor := entriesByPriority(rows)
-		if p.Count == 1 {
+		if p.Count == 1 || p.Conversation {
 			entries = append(entries, minor...)
 		}
 
@@ -54,7 +55,7 @@ func (t *Template) fit(p Page, rows []row) (Rendered, error) {
 func (t *Template) overflows(p Page) bool {
 	r, err := t.execute(p)
 
-	return err == nil && r.size() > maxBody // the final rendering reports an error
+	return err == nil && r.size() > p.room // the final rendering reports an error
 }
 
 // shortened returns a copy whose texts have at most so many characters. A single notification keeps more of its own.
@@ -85,4 +86,4 @@ func (it Item) cut(title, text, earlier int) Item {
 	return it
 }
 
-func (r Rendered) size() int { return encodedSize(r.Text) + encodedSize(r.HTML) }
+func (r Rendered) size() int { return body.EncodedSize(r.Text) + body.EncodedSize(r.HTML) }

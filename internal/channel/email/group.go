@@ -10,11 +10,11 @@ func (it Item) Events() []Item { return append([]Item{it}, it.Earlier...) }
 
 // dropAuthor is for an event without an actor, whose frame still names those of the events before it.
 func (it *Item) dropAuthor() {
-	it.Author, it.AuthorAvatar = "", it.ownAvatar
+	it.Author, it.AuthorAvatar = it.fromName, it.ownAvatar
 }
 
 // addEarlier lists a group's events below its item. If they all say what the item says, as likes do, it lists none.
-func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words) error {
+func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words, t *Template) error {
 	var earlier []Item
 	differs := false
 	for _, event := range events {
@@ -28,7 +28,7 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words) error {
 		}
 		e.Actors = e.Author
 
-		differs = differs || e.Title != it.Title || e.Text != it.Text
+		differs = differs || e.Title != it.Title || e.Text != it.Text || t.distinction(e.frame, l) != t.distinction(it.frame, l)
 		if e.Title == it.Title && e.Text != "" {
 			e.Title = ""
 		}

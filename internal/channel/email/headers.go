@@ -105,7 +105,7 @@ func (c *Channel) listID(id string, w Workspace, b branding) string {
 	sum := sha256.Sum256([]byte(id))
 	_, domain := splitAddress(c.o.From.Address)
 	identifier := fmt.Sprintf("<%x.workspace.%s>", sum[:16], domain)
-	if b != fullBranding {
+	if b >= bodyBranding {
 		return identifier
 	}
 

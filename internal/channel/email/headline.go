@@ -20,7 +20,7 @@ const (
 func (it Item) TextIsTitle() bool {
 	isShort := utf8.RuneCountInString(it.Text) <= maxHeadline && !strings.Contains(it.Text, "\n")
 
-	return it.Title == "" && isShort && len(it.Earlier) == 0
+	return it.Title == "" && isShort && len(it.Earlier) == 0 && it.Body == nil
 }
 
 // name returns the title, or else the text.

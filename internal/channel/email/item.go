@@ -43,12 +43,22 @@ type Item struct {
 
 	Repeats string // "55 notifications", if it stands for several identical ones
 
+	Body *Body // with Page.Conversation; Text is then empty
+
+	frame     string
+	fromName  string
 	events    int    // of its group
 	ownAvatar string // the message's, whoever its actor is
 }
 
 // Preview returns the beginning of Text, for the line that mail programs show beside the subject.
-func (it Item) Preview() string { return display.OneLine(it.Text, maxTitle) }
+func (it Item) Preview() string {
+	if it.Body != nil {
+		return display.OneLine(it.Body.preview, maxTitle)
+	}
+
+	return display.OneLine(it.Text, maxTitle)
+}
 
 // Indented reports whether Text has spaces that HTML would collapse.
 func (it Item) Indented() bool {
@@ -139,6 +149,11 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 		it.Author = direction.Isolate(display.OneLine(f.Group.Actors[0].Name, maxName), w.Dir)
 	}
 	it.Actors = display.Actors(f.Group.Actors, f.Group.ActorCount, w.Lang, func(name string) string { return display.OneLine(name, maxName) })
+
+	it.frame = frame
+	it.fromName = direction.Isolate(display.OneLine(l.contentOf(frame).FromName, maxName), w.Dir)
+	it.Author = cmp.Or(it.fromName, it.Author)
+
 	return it, nil
 }
 

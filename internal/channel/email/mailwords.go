@@ -5,6 +5,7 @@ import "golang.org/x/text/feature/plural"
 // mailWords are the texts of an e-mail's headline and footer. # stands for the labels of kinds, or for a number.
 type mailWords struct {
 	settings, earlier     string
+	readMore              string // after a body that is cut
 	quote                 string // around a label
 	turnedOn, turnedOnFor string
 	locked, lockedFor     string
@@ -20,6 +21,7 @@ var mailWordsOf = map[string]*mailWords{
 	"en": {
 		settings:      "Notification settings",
 		earlier:       "Earlier",
+		readMore:      "Read the rest",
 		quote:         "“#”",
 		turnedOn:      "You are receiving this because e-mail is turned on in your notification settings.",
 		turnedOnFor:   "You are receiving this because e-mail is turned on for #.",
@@ -34,6 +36,7 @@ var mailWordsOf = map[string]*mailWords{
 	"de": {
 		settings:      "Benachrichtigungen einstellen",
 		earlier:       "Davor",
+		readMore:      "Weiterlesen",
 		quote:         "„#“",
 		turnedOn:      "Sie erhalten diese E-Mail, weil E-Mails in Ihren Einstellungen eingeschaltet sind.",
 		turnedOnFor:   "Sie erhalten diese E-Mail, weil E-Mails für # eingeschaltet sind.",
@@ -48,6 +51,7 @@ var mailWordsOf = map[string]*mailWords{
 	"fr": {
 		settings:      "Paramètres de notification",
 		earlier:       "Plus tôt",
+		readMore:      "Lire la suite",
 		quote:         "«\u00a0#\u00a0»",
 		turnedOn:      "Vous recevez cet e-mail parce que les e-mails sont activés dans vos paramètres de notification.",
 		turnedOnFor:   "Vous recevez cet e-mail parce que les e-mails sont activés pour #.",
@@ -62,6 +66,7 @@ var mailWordsOf = map[string]*mailWords{
 	"es": {
 		settings:      "Ajustes de notificaciones",
 		earlier:       "Antes",
+		readMore:      "Leer el resto",
 		quote:         "«#»",
 		turnedOn:      "Recibes este correo porque el correo está activado en tus ajustes de notificaciones.",
 		turnedOnFor:   "Recibes este correo porque el correo está activado para #.",
@@ -76,6 +81,7 @@ var mailWordsOf = map[string]*mailWords{
 	"pt": {
 		settings:      "Configurações de notificação",
 		earlier:       "Antes",
+		readMore:      "Ler o restante",
 		quote:         "“#”",
 		turnedOn:      "Você está recebendo este e-mail porque o e-mail está ativado nas suas configurações de notificação.",
 		turnedOnFor:   "Você está recebendo este e-mail porque o e-mail está ativado para #.",
@@ -90,6 +96,7 @@ var mailWordsOf = map[string]*mailWords{
 	"ja": {
 		settings:      "通知設定",
 		earlier:       "これより前",
+		readMore:      "続きを読む",
 		quote:         "「#」",
 		turnedOn:      "通知設定でメールがオンになっているため、お送りしています。",
 		turnedOnFor:   "#のメールがオンになっているため、お送りしています。",
@@ -104,6 +111,7 @@ var mailWordsOf = map[string]*mailWords{
 	"zh": {
 		settings:      "通知设置",
 		earlier:       "更早",
+		readMore:      "阅读全文",
 		quote:         "“#”",
 		turnedOn:      "您收到这封邮件是因为您的通知设置已开启邮件。",
 		turnedOnFor:   "您收到这封邮件是因为#的邮件已开启。",
@@ -118,6 +126,7 @@ var mailWordsOf = map[string]*mailWords{
 	"zh-Hant": {
 		settings:      "通知設定",
 		earlier:       "較早",
+		readMore:      "閱讀全文",
 		quote:         "「#」",
 		turnedOn:      "您收到這封電子郵件是因為您的通知設定已開啟電子郵件。",
 		turnedOnFor:   "您收到這封電子郵件是因為#的電子郵件已開啟。",
@@ -132,6 +141,7 @@ var mailWordsOf = map[string]*mailWords{
 	"ar": {
 		settings:      "إعدادات الإشعارات",
 		earlier:       "قبل ذلك",
+		readMore:      "قراءة البقية",
 		quote:         "«#»",
 		turnedOn:      "وصلك هذا البريد الإلكتروني لأنه مفعّل في إعدادات إشعاراتك.",
 		turnedOnFor:   "وصلك هذا البريد الإلكتروني لأنه مفعّل لإشعارات #.",

@@ -8,8 +8,9 @@ import (
 	htmltemplate "html/template"
 	"io"
 	"io/fs"
-	"mime/quotedprintable"
+	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -47,6 +48,9 @@ type Letter struct {
 
 	Essential bool // the reader cannot turn it off, so it is no reminder of something unread
 	Test      bool // the doctor sends it
+
+	Contents map[string]Content // of the frames, by emailId; optional
+	reserved int                // bytes of maxBody that headers take
 }
 
 // Rendered is the content of an e-mail. Subject is a single line.
@@ -79,11 +83,16 @@ type Page struct {
 
 	SettingsURL, Settings, EarlierLabel string
 
+	Conversation bool   // Items are single events, oldest first, and may have a Body
+	ReadMore     string // the link after a Body that is cut
+
 	// Only older templates show these.
 	Heading string // "3 unread notifications"
 	Reason  string // the same for all kinds
 
-	listing *delivery.Listing
+	listing  *delivery.Listing
+	unlisted int // the number in More
+	room     int // for both encoded parts, in bytes
 }
 
 // Template makes e-mails. It is safe for concurrent use.
@@ -91,6 +100,32 @@ type Template struct {
 	subject, text, html executor
 
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
+
+	showsBodies bool            // both show Item.Body
+	own         map[string]bool // the names of the operator's files
+	printed     [][]string      // their matches of printedField
+}
+
+// IgnoresBodies reports whether e-mails show only messages, because the operator's body templates lack Item.Body.
+func (t *Template) IgnoresBodies() bool {
+	return !t.showsBodies && (t.own["body.txt"] || t.own["body.html"])
+}
+
+// forContent returns the template for an e-mail with the app's own values, which the defaults of 0.7.0 cannot show.
+func (t *Template) forContent(hasSubject, hasBodies bool) *Template {
+	current := *t
+
+	if hasSubject && !t.own["subject.txt"] {
+		current.subject = standard.subject
+	}
+
+	if hasBodies && !t.showsBodies && !t.IgnoresBodies() {
+		subject := current.subject
+		current = *standard
+		current.subject = subject
+	}
+
+	return &current
 }
 
 type executor interface {
@@ -140,10 +175,11 @@ func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 }
 
 func (t *Template) tryExamples() error {
-	const example = `{"kind":"example","ts":1,"message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
+	const example = `{"kind":"example","ts":1,"emailId":"f","message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
 		`"severity":"info","actions":[{"label":"c"}]},"group":{"actorCount":1,"actors":[{"name":"d"}]}}`
 	earlier := map[int][]GroupEvent{0: {{Frame: strings.Replace(example, `"b"`, `"e"`, 1), HasActor: true}}}
-	for _, l := range []Letter{{Frames: []string{example}, Earlier: earlier}, {Frames: []string{example, example}, Count: 3}} {
+	withBody := Letter{Frames: []string{example}, Contents: map[string]Content{"f": {HTML: "g"}}}
+	for _, l := range []Letter{{Frames: []string{example}, Earlier: earlier}, withBody, {Frames: []string{example, example}, Count: 3}} {
 		if _, err := t.Render(l); err != nil {
 			return err
 		}
@@ -155,9 +191,11 @@ func (t *Template) tryExamples() error {
 // conditionals is set.
 func parseTemplate(read func(name string) ([]byte, error), defaults string, conditionals bool) (*Template, error) {
 	var failed error
-	showsRepeats := map[string]bool{}
+	sources := map[string]string{}
+	own := map[string]bool{}
 	source := func(name string) string {
 		text, err := read(name)
+		own[name] = err == nil
 		if errors.Is(err, fs.ErrNotExist) {
 			text, err = files.ReadFile(defaults + "/" + name)
 		}
@@ -168,7 +206,7 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 			err = fmt.Errorf("%s is not UTF-8", name)
 		}
 		failed = cmp.Or(failed, err)
-		showsRepeats[name] = repeatsField.MatchString(s)
+		sources[name] = s
 		return s
 	}
 	funcs := template.FuncMap{"lines": lines, "button": button, "orBlank": orBlank, "wrap": wrap, "wrapLabel": wrapLabel}
@@ -187,7 +225,16 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 			walk(t.Tree.Root, disguiseConditionals)
 		}
 	}
-	return &Template{subject, text, html, showsRepeats["body.txt"] && showsRepeats["body.html"]}, nil
+
+	bothShow := func(field *regexp.Regexp) bool {
+		return field.MatchString(sources["body.txt"]) && field.MatchString(sources["body.html"])
+	}
+
+	return &Template{
+		subject: subject, text: text, html: html, own: own,
+		condenses: bothShow(repeatsField), showsBodies: bothShow(bodyField),
+		printed: printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
+	}, nil
 }
 
 // button lets a template lay out a link like a notification's actions.
@@ -217,6 +264,14 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		p.AppURL = l.AppURL.String()
 	}
 
+	subject := display.OneLine(l.fields().Subject, maxSubject)
+	hasBodies := slices.ContainsFunc(slices.Collect(maps.Values(l.Contents)), Content.hasBody)
+	t = t.forContent(subject != "", hasBodies)
+
+	p.Conversation = hasBodies && t.showsBodies
+	p.ReadMore = mailWordsOf[w.Lang].readMore
+	p.room = maxBody - l.reserved
+
 	for i, frame := range l.Frames {
 		it, err := item(frame, l, w)
 		if err != nil {
@@ -225,15 +280,23 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		if l.NoActor[i] {
 			it.dropAuthor()
 		}
-		if err := it.addEarlier(l.Earlier[i], l, w); err != nil {
+		if err := it.addEarlier(l.Earlier[i], l, w, t); err != nil {
 			return Rendered{}, err
 		}
 		p.Items = append(p.Items, it)
 	}
 
 	p.introduce(l)
+	p.Subject = cmp.Or(subject, p.Subject)
 
-	return t.fit(p, l.rows(p.Items, t.condenses))
+	rows := l.rows(p.Items, t)
+	if p.Conversation {
+		if err := t.addBodies(p, rows, l); err != nil {
+			return Rendered{}, err
+		}
+	}
+
+	return t.fit(p, rows)
 }
 
 const testReason = "You are receiving this e-mail because somebody ran gateway doctor with your address."
@@ -251,6 +314,10 @@ func (l Letter) purpose(w *Words, count int) (heading, reason string) {
 }
 
 func (t *Template) execute(p Page) (Rendered, error) {
+	if p.Conversation {
+		p = p.asConversation()
+	}
+
 	var subject, text, html strings.Builder
 	if err := cmp.Or(t.subject.Execute(&subject, p), t.text.Execute(&text, p), t.html.Execute(&html, p)); err != nil {
 		return Rendered{}, err
@@ -263,15 +330,6 @@ func (t *Template) execute(p Page) (Rendered, error) {
 		Language: p.languages(),
 		listing:  p.listing,
 	}, nil
-}
-
-// encodedSize is the size of a part in quoted-printable, which triples every byte outside ASCII.
-func encodedSize(part string) int {
-	var encoded strings.Builder
-	w := quotedprintable.NewWriter(&encoded)
-	_, _ = io.WriteString(w, part) // a Builder does not fail
-	_ = w.Close()
-	return encoded.Len()
 }
 
 // Section is the part of a digest under one heading.

@@ -91,6 +91,10 @@ const maxReply = 400 // characters that are logged and shown
 func failure(at step, err error, e envelope) *Failure {
 	f, text := &Failure{Blame: delivery.TheService, step: at}, err.Error()
 	if reply, ok := errors.AsType[*textproto.Error](err); ok {
+		if at == sendingContent {
+			reply = &textproto.Error{Code: reply.Code, Msg: e.private.withoutValues(reply.Msg)}
+		}
+
 		f.Status, text = reply.Code, fmt.Sprint(reply.Code, " ", reply.Msg)
 		f.cause = bounce.Classify(reply.Code, "", reply.Msg)
 		about := subjectOf(at, reply.Code, reply.Msg, e)
@@ -127,7 +131,12 @@ func failure(at step, err error, e envelope) *Failure {
 		f.Connecting = err
 	}
 	what := [...]string{"the connection failed", "the login failed", "the sender is not accepted", "the recipient is not accepted", "the message is not accepted"}
-	f.text = what[at] + ": " + display.OneLine(mask(text, e.to), maxReply)
+	text = display.OneLine(mask(text, e.to), maxReply)
+	if at == sendingContent && f.Status != 0 {
+		text = e.private.withoutWords(text)
+	}
+
+	f.text = what[at] + ": " + text
 	return f
 }
 

@@ -13,8 +13,8 @@ type row struct {
 	frames []string // of the notifications that it stands for
 }
 
-// rows returns a row for each of a letter's items or, with fold, for each that differs from those before it.
-func (l Letter) rows(items []Item, fold bool) []row {
+// rows returns a row for each of a letter's items or, if the template condenses, for each that differs from those before it.
+func (l Letter) rows(items []Item, t *Template) []row {
 	sources := l.Items
 	if sources == nil {
 		for i, frame := range l.Frames {
@@ -27,13 +27,25 @@ func (l Letter) rows(items []Item, fold bool) []row {
 		rows[i] = row{item: it, source: sources[i], frames: []string{l.Frames[i]}}
 	}
 
-	if !fold || len(sources) == 1 {
+	if !t.condenses || len(sources) == 1 {
 		return rows
 	}
 
+	type look struct {
+		original    int
+		distinction string
+	}
+
+	first := map[look]int{}
 	frames := map[int][]string{}
+
 	for i, original := range delivery.Originals(sources) {
-		frames[original] = append(frames[original], sources[i].Frame)
+		key := look{original, t.distinction(sources[i].Frame, l)}
+		if _, seen := first[key]; !seen {
+			first[key] = i
+		}
+
+		frames[first[key]] = append(frames[first[key]], sources[i].Frame)
 	}
 
 	for i := range rows {
@@ -140,6 +152,7 @@ func (p Page) withRows(rows []row, droppedEvents []string) Page {
 
 	rest := p.Count - len(listed)
 	if rest > 0 {
+		p.unlisted = rest
 		p.More = p.count(p.more, rest)
 	}
 

@@ -23,8 +23,8 @@ type Workspace struct {
 // Workspaces looks up a workspace.
 type Workspaces func(ctx context.Context, id string) (Workspace, error)
 
-// errWorkspaceUnavailable means that the e-mail must be retried, because it might have the wrong look.
-var errWorkspaceUnavailable = errors.New("a workspace cannot be read")
+// errUnavailable means that the e-mail must be retried, because it might have the wrong look or lack its body.
+var errUnavailable = errors.New("a workspace or a body cannot be read")
 
 // DisplayName returns the name without characters that would affect the text around it.
 func (w Workspace) DisplayName() string { return display.OneLine(w.Name, maxWorkspaceName) }
@@ -54,7 +54,7 @@ func (c *Channel) readWorkspaces(ctx context.Context, frames []string) (all map[
 
 		w, err := c.o.Workspaces(ctx, id)
 		if err != nil {
-			return nil, Workspace{}, fmt.Errorf("%w: %w", errWorkspaceUnavailable, err)
+			return nil, Workspace{}, fmt.Errorf("%w: %w", errUnavailable, err)
 		}
 		all[id] = w
 		only = w
@@ -78,20 +78,6 @@ func (l *Letter) applyWorkspace(w Workspace) {
 	if err == nil && app.Host != "" {
 		l.AppURL = app
 	}
-}
-
-// senders returns From and Reply-To for an e-mail of a workspace, which may be zero. replyTo may be nil.
-func (c *Channel) senders(w Workspace) (from, replyTo *mail.Address) {
-	from, replyTo = c.o.From, c.o.ReplyTo
-	if w.DisplayName() != "" {
-		from = namedAddress(w.Name, from.Address)
-	}
-
-	if own, err := ParseReplyTo(w.ReplyTo); err == nil {
-		replyTo = namedAddress(own.Name, own.Address)
-	}
-
-	return from, replyTo
 }
 
 const (

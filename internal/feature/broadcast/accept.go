@@ -221,6 +221,9 @@ func (b *Broadcasts) fieldsOf(mode string, d *notify.Draft, to *notify.Audience)
 	if d.Workspace != "" {
 		fields = append(fields, "workspace", d.Workspace)
 	}
+	if d.EmailID != "" {
+		fields = append(fields, "email", d.EmailID)
+	}
 	if d.Group != nil {
 		fields = append(fields, "group", inbox.EventTrace(d))
 	}

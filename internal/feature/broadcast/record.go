@@ -35,6 +35,7 @@ type record struct {
 	kind, title string          // they outlast the draft, for the timelines of users without a copy
 	thing       notify.Thing    // likewise, with ref
 	ref         string
+	emailID     string
 	group       string // inbox.EventTrace; "" without a group, or if an earlier release has accepted it
 	older       bool   // it has no field kind, not even an empty one, as in release 0.3.0
 	at          int64  // when it is due
@@ -83,7 +84,7 @@ func parseRecord(id string, fields map[string]string) (*record, error) {
 		rev: number("rev"), recalled: fields["recalled"] != "", cursor: fields["cursor"], page: fields["page"], sent: fields["sent"] != "",
 		applied: number("applied"), fixing: number("fixing"), fixed: fields["fixed"], paused: fields["paused"], members: number("members"),
 		onlyEvent: fields["only"] != "", largest: number("largest"), tally: tally{number("delivered"), number("skipped"), number("failed")},
-		moved: fields["moved"] != "",
+		moved: fields["moved"] != "", emailID: fields["email"],
 	}
 	r.audience.Topics, r.draft.Message = split(fields["topics"]), []byte(fields["message"])
 	if fields["draft"] == "" {
@@ -111,7 +112,7 @@ func split(lines string) []string {
 }
 
 // statusFields are those of a record that a Status needs.
-var statusFields = strings.Fields("v mode kind about ref workspace group topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
+var statusFields = strings.Fields("v mode kind about ref workspace group email topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
 
 // allFields adds what a copy needs.
 var allFields = append([]string{"audience", "draft", "message"}, statusFields...)

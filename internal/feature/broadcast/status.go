@@ -58,12 +58,14 @@ type Status struct {
 	ExpiresAt  time.Time `json:"expiresAt,omitzero"` // of one to everyone
 
 	Warnings []string `json:"warnings,omitempty"` // about an edit or a recall
+
+	EmailID string `json:"-"`
 }
 
 func (r *record) status() Status {
 	s := Status{
 		ID: r.id, State: Running, Delivered: r.delivered, Skipped: r.skipped, Failed: r.failed, Topics: r.audience.Topics,
-		Workspace: r.thing.Workspace, Kind: r.kind, About: r.thing.About, Ref: r.ref,
+		Workspace: r.thing.Workspace, Kind: r.kind, About: r.thing.About, Ref: r.ref, EmailID: r.emailID,
 		Everyone: r.audience.Topics == nil, Members: r.members, DeliverAt: time.UnixMilli(r.at).UTC(),
 	}
 	switch {

@@ -20,6 +20,7 @@ import (
 	"herald/broker"
 	"herald/internal/feature/broadcast"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/schedule"
@@ -35,6 +36,7 @@ type Reviser struct {
 
 	// ForAll needs these.
 	Things     *things.Store
+	Emails     *emails.Store
 	Broadcasts *broadcast.Broadcasts
 	Budget     time.Duration // the timeout of one call to Redis
 }
@@ -43,12 +45,15 @@ type Reviser struct {
 type Change struct {
 	Selection *notify.Selection // required
 	Message   []byte            // nil for a recall
+	Email     *notify.Email     // of an edit; optional
 }
 
 // Result is what a call has done.
 type Result struct {
 	Changed int
 	Missed  bool // of a recall: a group may count a selected event that it no longer holds
+
+	Warnings []string // of an edit
 }
 
 // concurrentSchedules is how many users' schedules ForAll changes at a time.
@@ -70,6 +75,19 @@ func (r Reviser) ForAll(ctx context.Context, c Change) (Result, error) {
 		return Result{}, err
 	}
 
+	emailIDs, err := r.Emails.Find(ctx, c.Selection)
+	if err != nil {
+		return Result{}, err
+	}
+
+	var warnings []string
+	if c.Message != nil {
+		warnings, err = r.Emails.Edit(ctx, notify.Edit{Message: c.Message, Email: c.Email}, "", emailIDs...)
+		if err != nil {
+			return Result{}, err
+		}
+	}
+
 	result, usersErr := r.forUsers(ctx, userIDs, c, false)
 	broadcasts, err := r.Broadcasts.ChangeSelected(ctx, broadcastIDs, c.Selection, c.Message)
 	result.Changed += broadcasts
@@ -77,7 +95,14 @@ func (r Reviser) ForAll(ctx context.Context, c Change) (Result, error) {
 		result.Missed = false
 	}
 
-	return result, errors.Join(usersErr, err)
+	result.Warnings = warnings
+
+	err = errors.Join(usersErr, err)
+	if err == nil && c.Message == nil { // last, or an e-mail might go without its body
+		err = r.Emails.Delete(ctx, emailIDs...)
+	}
+
+	return result, err
 }
 
 // Recall recalls one user's notifications, and returns how many. The user gets no copy of the selected broadcasts

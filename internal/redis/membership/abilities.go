@@ -15,35 +15,47 @@ func (m *Membership) AllHave(ctx context.Context, ability string) bool {
 
 // CheckAllHave is AllHave for a caller that must not take an outage for an old node. It fails with redisx.ErrUnavailable.
 func (m *Membership) CheckAllHave(ctx context.Context, ability string) (bool, error) {
+	lacking, err := m.lacking(ctx, ability)
+
+	return err == nil && len(lacking) == 0, err
+}
+
+// lacking describes the other living nodes that lack an ability.
+func (m *Membership) lacking(ctx context.Context, ability string) (nodes []string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 
 	counts, err := m.rdb.HGetAll(ctx, m.nodesKey()).Result()
 	if err != nil {
-		return false, failure("list the nodes", err)
+		return nil, failure("list the nodes", err)
 	}
 
 	records, err := m.records(ctx)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 
 	lacking := slices.DeleteFunc(m.livingIn(counts), func(name string) bool {
 		return slices.Contains(records[name].Abilities, ability)
 	})
 	if len(lacking) == 0 {
-		return true, nil
+		return nil, nil
 	}
 
 	// A node may have stopped, and removed its record, between the two reads.
 	counts, err = m.heartbeats(ctx)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 
-	return !slices.ContainsFunc(m.livingIn(counts), func(name string) bool {
-		return slices.ContainsFunc(lacking, func(other string) bool { return identity(other) == identity(name) })
-	}), nil
+	living := m.livingIn(counts)
+	for _, name := range slices.Sorted(slices.Values(lacking)) {
+		if slices.ContainsFunc(living, func(other string) bool { return identity(other) == identity(name) }) {
+			nodes = append(nodes, describeNode(name, records[name].About))
+		}
+	}
+
+	return nodes, nil
 }
 
 // livingIn returns the other nodes in the hash of heartbeats that are not known to be dead, by their latest names.

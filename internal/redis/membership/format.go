@@ -23,6 +23,10 @@ func (e *OutdatedError) Error() string {
 	return "a node of an older version would ignore this; update or stop " + strings.Join(e.Nodes, ", ")
 }
 
+func describeNode(name string, a About) string {
+	return fmt.Sprintf("%s (version %s on %s, %s)", name, a.Version, a.Host, a.Listen)
+}
+
 // RequireFormat is Require for format 3.
 //
 // Deprecated: every node that may run beside this version understands format 3.
@@ -45,7 +49,7 @@ func (m *Membership) Require(ctx context.Context, format int) error {
 		if alive, err := m.beating(ctx, name); err != nil {
 			return err
 		} else if alive {
-			old = append(old, fmt.Sprintf("%s (version %s on %s, %s)", name, a.Version, a.Host, a.Listen))
+			old = append(old, describeNode(name, a))
 		}
 	}
 	if slices.Sort(old); old != nil {

@@ -71,11 +71,25 @@ func (b *Boxes) readState(operation string, v []string) (State, error) {
 // JSON value. It returns the notification's new revision: 2 after the first update, 0 if there is
 // no such notification.
 func (b *Boxes) Update(ctx context.Context, userID string, id notify.ID, message []byte) (revision int, err error) {
+	revision, _, err = b.UpdateMessage(ctx, userID, id, message)
+
+	return revision, err
+}
+
+// UpdateMessage is Update that also returns the notification's emailId, or "".
+func (b *Boxes) UpdateMessage(ctx context.Context, userID string, id notify.ID, message []byte) (revision int, emailID string, _ error) {
 	v, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: id, message: string(message)})
-	if err != nil || len(v) != 2 {
-		return 0, err
+	if err != nil || len(v) < 2 {
+		return 0, "", err
 	}
-	return strconv.Atoi(v[1])
+
+	if len(v) > 2 {
+		emailID = v[2]
+	}
+
+	revision, err = strconv.Atoi(v[1])
+
+	return revision, emailID, err
 }
 
 // UpdateCopy is Update for the copy of a broadcast. It leaves an item that has the copy's id but no longer its event.

@@ -1,7 +1,7 @@
 -- Replaces the message of a notification, and tells the user's devices.
 --
--- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision}, or {'0'} if there is no such
--- notification. An event that its group's item does not show has the item's revision.
+-- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision, emailId if any}, or {'0'} if there is
+-- no such notification. An event that its group's item does not show has the item's revision.
 
 --#include reviseeach.lua edits.lua frame.lua revise.lua regroup.lua
 --#fields id:number message isCopy:bool
@@ -19,13 +19,13 @@ local function update(box, op)
         return { '0' }
       end
       rewriteEvent(box, group, message)
-      return { '1', digits(fieldsOf(group.events[#group.events].frame).rev or 1) }
+      return { '1', digits(fieldsOf(group.events[#group.events].frame).rev or 1), fieldsOf(group.events[group.at].frame).emailId }
     end
     frame = group.events[group.at].frame
   end
   local fields, envelope = fieldsOf(frame)
   revise(box, fields, string.sub(envelope, #headOf(fields) + 1) .. MESSAGE .. message .. '}')
-  return { '1', digits(fields.rev) }
+  return { '1', digits(fields.rev), fields.emailId }
 end
 
 return reviseEach(update)

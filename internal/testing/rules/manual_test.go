@@ -14,8 +14,8 @@ import (
 
 // The limits of the written pages, with their examples. docs/reference does not count.
 const (
-	maxPages = 24
-	maxWords = 42_000
+	maxPages = 26
+	maxWords = 44_000
 )
 
 func TestManualStaysShort(t *testing.T) {

@@ -1,0 +1,105 @@
+package email
+
+import (
+	"fmt"
+	"maps"
+	"mime"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"herald/internal/delivery/display"
+)
+
+var headerPrefix = regexp.MustCompile(`^[Xx]-\w[\w.-]{0,60}$`)
+
+// ParseHeaderPrefixes reads a list such as "X-App-, X-Shop-".
+func ParseHeaderPrefixes(text string) ([]string, error) {
+	prefixes := strings.Fields(strings.NewReplacer(",", " ", ";", " ").Replace(text))
+
+	for _, prefix := range prefixes {
+		if !headerPrefix.MatchString(prefix) {
+			return nil, fmt.Errorf("%.70q must be X- and your app's name, such as X-App-: other headers can add recipients or steer your provider", prefix)
+		}
+	}
+
+	return prefixes, nil
+}
+
+// AllowsHeader reports whether a publisher may set a header.
+func AllowsHeader(name string, prefixes []string) bool {
+	name = strings.ToLower(name)
+	begins := func(prefix string) bool { return strings.HasPrefix(name, strings.ToLower(prefix)) }
+
+	return name == "list-id" || name == "list-archive" || name == "list-post" || slices.ContainsFunc(prefixes, begins)
+}
+
+// headerLines are encoded headers. Of two with one name, the first wins.
+type headerLines string
+
+func (h *headerLines) add(name, value string) {
+	if value != "" && !strings.Contains("\n"+strings.ToLower(string(*h)), "\n"+strings.ToLower(name)+":") {
+		*h += headerLines(name + ": " + value + "\r\n")
+	}
+}
+
+// extraHeaders returns the headers that gomail does not write, because it would join the values of a repeated name.
+// listID is the workspace's, or "".
+func (c *Channel) extraHeaders(app map[string]string, listID string, locked bool) string {
+	lines := headerLines(c.o.Headers)
+	lines.add("X-Auto-Response-Suppress", "OOF, AutoReply") // for Exchange; All would stop bounces too
+
+	for _, name := range slices.Sorted(maps.Keys(app)) {
+		if !locked || !strings.EqualFold(name, "List-Id") {
+			lines.add(name, encodeHeader(name, app[name]))
+		}
+	}
+
+	if !locked {
+		lines.add("List-Id", listID)
+	}
+
+	return string(lines)
+}
+
+// maxHeaderValue is in bytes, after encoding. With any name, it fits into maxHeaderLine.
+const maxHeaderValue = 900
+
+var (
+	outsideASCII   = regexp.MustCompile(`[^ -~]+`)
+	listIdentifier = regexp.MustCompile(`<[^<>]{1,255}>$`)
+)
+
+// encodeHeader returns a user's text as a header's value. Filters and mail programs read what is in the angle brackets
+// of a List- header, so that is neither shortened nor put into an encoded word.
+func encodeHeader(name, value string) string {
+	value = display.OneLine(value, maxHeaderValue)
+	identifier := ""
+
+	switch strings.ToLower(name) {
+	case "list-archive", "list-post":
+		urls := outsideASCII.ReplaceAllStringFunc(value, url.PathEscape)
+		if len(urls) > maxHeaderValue {
+			return ""
+		}
+
+		return urls
+
+	case "list-id":
+		identifier = listIdentifier.FindString(value)
+		value = strings.TrimSuffix(value, identifier)
+		identifier = outsideASCII.ReplaceAllStringFunc(identifier, url.PathEscape)
+	}
+
+	for length := maxHeaderValue; length > 0; length = length * 3 / 4 {
+		words := mime.BEncoding.Encode("utf-8", asText(display.OneLine(value, length)))
+		words = strings.ReplaceAll(words, "?= =?", "?=\r\n =?")
+
+		if encoded := strings.TrimSpace(words + " " + identifier); len(encoded) <= maxHeaderValue {
+			return encoded
+		}
+	}
+
+	return ""
+}

@@ -1,0 +1,112 @@
+package email
+
+import (
+	"cmp"
+	htmltemplate "html/template"
+	"slices"
+
+	"herald/internal/channel/email/body"
+)
+
+// Body is the app's own content for an event, which takes the place of its text.
+type Body struct {
+	HTML htmltemplate.HTML
+	Text string
+	Cut  bool // its end is missing
+
+	preview string
+}
+
+const (
+	// minNewestBody is what the newest body may take in any case, if need be at the cost of older events. In bytes.
+	minNewestBody = 40_000
+	// bodyMarkup is about what a template puts around a body, with the link to its rest.
+	bodyMarkup = 700
+)
+
+// addBodies gives the events of rows their bodies, newest first, until the room ends. Only the newest may be cut.
+func (t *Template) addBodies(p Page, rows []row, l Letter) error {
+	var events []*Item
+	for i := range rows {
+		events = append(events, &rows[i].item)
+		for j := range rows[i].item.Earlier {
+			events = append(events, &rows[i].item.Earlier[j])
+		}
+	}
+
+	slices.SortStableFunc(events, func(a, b *Item) int { return compareAge(b.frame, a.frame) })
+
+	bare, err := t.execute(p.withRows(rows, nil).shortened(maxText))
+	if err != nil {
+		return err
+	}
+
+	room := max(p.room-bare.size(), minNewestBody)
+	isNewest := true
+
+	for _, it := range events {
+		content := l.contentOf(it.frame)
+		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL)
+		if parsed.Empty() {
+			continue
+		}
+
+		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
+		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
+		if parts.Text == "" || (parts.Cut && !isNewest) {
+			break
+		}
+
+		it.Body = &Body{HTML: htmltemplate.HTML(parts.HTML), Text: parts.Text, Cut: parts.Cut, preview: parts.Preview}
+		room -= parts.Size
+		isNewest = false
+	}
+
+	return nil
+}
+
+// asConversation returns the page with an item for each event, oldest first.
+func (p Page) asConversation() Page {
+	var events []Item
+	unlisted := p.unlisted
+
+	for _, it := range p.Items {
+		if it.MoreEarlier != "" {
+			unlisted += max(1, it.events-1-len(it.Earlier))
+		}
+
+		for _, event := range it.Events() {
+			event.Title = cmp.Or(event.Title, it.Title)
+			event.Earlier = nil
+			event.MoreEarlier = ""
+			if event.Body != nil {
+				event.Text = ""
+			}
+
+			events = append(events, event)
+		}
+	}
+
+	slices.SortStableFunc(events, func(a, b Item) int { return compareAge(a.frame, b.frame) })
+	p.Items = events
+	p.Count = max(p.Count, len(events)+unlisted)
+	if p.Count == 1 {
+		return p
+	}
+
+	newest := events[len(events)-1]
+	p.SharedTitle = newest.Title != "" && !slices.ContainsFunc(events, func(it Item) bool { return it.Title != newest.Title })
+	p.SharedLink = newest.Link
+	p.Summary = p.count(mailWordsOf[p.Lang].notifications, p.Count)
+
+	p.Headline = p.Subject
+	if p.SharedTitle {
+		p.Headline = newest.Title
+	}
+
+	if unlisted > 0 {
+		p.More = p.count(p.more, unlisted)
+	}
+
+	return p
+}

@@ -1,0 +1,69 @@
+package email
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// privateValues are the app's values in an e-mail. A server may quote them in its reply, which reaches logs and
+// timelines, and whose words decide whether the channel pauses.
+type privateValues []string
+
+func (l Letter) privateValues() (values privateValues) {
+	for _, c := range l.Contents {
+		values = append(values, c.Subject, c.FromName, c.ReplyTo, c.HTML, c.Text)
+		values = slices.AppendSeq(values, maps.Values(c.Headers))
+	}
+
+	return slices.DeleteFunc(values, func(value string) bool { return value == "" })
+}
+
+// tellingLength is the number of bytes from which a match is hardly by chance.
+const tellingLength = 4
+
+var encodedWord = regexp.MustCompile(`=\?\S+`)
+
+// withoutValues removes whole values from a reply, which leaves the server's own words.
+func (values privateValues) withoutValues(reply string) string {
+	if len(values) == 0 {
+		return reply
+	}
+
+	for _, value := range values {
+		if len(value) >= tellingLength {
+			reply = strings.ReplaceAll(reply, value, "***")
+		}
+	}
+
+	return encodedWord.ReplaceAllString(reply, "***")
+}
+
+var statusCode = regexp.MustCompile(`^([45]\d\d|#?[45]\.\d+\.\d+)$`)
+
+// withoutWords hides each word of a reply that a value has too, because a server may quote only a part.
+func (values privateValues) withoutWords(reply string) string {
+	if len(values) == 0 {
+		return reply
+	}
+
+	split := func(text string) []string {
+		return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !isAlphanumeric(r) && !unicode.IsMark(r) })
+	}
+
+	private := " " + strings.Join(split(strings.Join(values, " ")), " ") + " "
+	isPrivate := func(part string) bool {
+		return strings.Contains(private, " "+part+" ") || (len(part) >= tellingLength && strings.Contains(private, part))
+	}
+
+	words := strings.Fields(reply)
+	for i, word := range words {
+		if (i > 1 || !statusCode.MatchString(word)) && slices.ContainsFunc(split(word), isPrivate) {
+			words[i] = "***"
+		}
+	}
+
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,60 @@
+package email
+
+import (
+	"cmp"
+	"net/mail"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"herald/internal/delivery/display"
+	"herald/notify"
+)
+
+// senders returns From and Reply-To for an e-mail. Both arguments may be zero, and replyTo may be nil.
+func (c *Channel) senders(w Workspace, app notify.EmailFields) (from, replyTo *mail.Address) {
+	name := senderName(w.DisplayName())
+
+	if author := senderName(app.FromName); author != "" && !c.o.NoAuthorNames {
+		_, domain := splitAddress(c.o.From.Address)
+		if !strings.ContainsFunc(name, unicode.IsLetter) {
+			name = cmp.Or(c.o.From.Name, domain)
+		}
+
+		name = display.OneLine(author, maxName) + " (" + display.OneLine(name, maxName) + ")"
+	}
+
+	from = c.o.From
+	if name != "" {
+		from = namedAddress(name, from.Address)
+	}
+
+	replyTo = c.o.ReplyTo
+	if own, err := ParseReplyTo(cmp.Or(app.ReplyTo, w.ReplyTo)); err == nil {
+		replyTo = namedAddress(own.Name, own.Address)
+	}
+
+	return from, replyTo
+}
+
+// Gmail's sender guidelines forbid names that imitate its own marks: emoji, a thread's count, and "Re:".
+var (
+	pictographs = regexp.MustCompile(`(?:[\x{2190}-\x{2BFF}\x{1F000}-\x{1FAFF}\x{E0020}-\x{E007F}\x{FE0F}\x{20E3}‼⁉ℹ]\x{200D}?)+`)
+	threadMarks = regexp.MustCompile(`(?i)[(（\[]\s*\p{Nd}{1,3}\s*[)）\]]|^\s*((re|fwd?):\s*)+`)
+)
+
+// senderName returns what From may show of a name that a user has chosen, or "".
+func senderName(name string) string {
+	name = pictographs.ReplaceAllString(display.OneLine(name, maxWorkspaceName), " ")
+	for threadMarks.MatchString(name) {
+		name = threadMarks.ReplaceAllString(name, " ")
+	}
+
+	if !strings.ContainsFunc(name, isAlphanumeric) {
+		return ""
+	}
+
+	return display.OneLine(name, maxWorkspaceName)
+}
+
+func isAlphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }

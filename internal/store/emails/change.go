@@ -1,0 +1,163 @@
+package emails
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"herald/internal/redis/redisx"
+	"herald/notify"
+)
+
+// Edit gives the e-mails with some ids the body and subject of an edit: for one reader, or with the userID "" for all.
+// It ignores an id that is "", and returns the edit's warnings. s may be nil.
+func (s *Store) Edit(ctx context.Context, edit notify.Edit, userID string, ids ...string) (warnings []string, _ error) {
+	var v version
+	if e := edit.Email; e != nil {
+		v = version{Subject: e.Subject, HTML: e.HTML, Text: e.Text}
+	}
+
+	var found, replaced bool
+	encoded := v.encode(edit.Message)
+
+	for _, id := range ids {
+		if id == "" || s == nil {
+			continue
+		}
+
+		result, err := s.replace(ctx, id, userID, encoded)
+		if err != nil {
+			return nil, err
+		}
+
+		found = found || result != "missing"
+		replaced = replaced || result == "replaced"
+	}
+
+	if warning := notify.MessageWarning(edit.Message); warning != "" {
+		warnings = append(warnings, warning)
+	}
+
+	return append(warnings, s.editWarnings(edit, found, replaced)...), nil
+}
+
+func (s *Store) editWarnings(edit notify.Edit, found, replaced bool) []string {
+	e := edit.Email
+
+	switch {
+	case e == nil && replaced:
+		return []string{"the edit has no email, so the e-mail's body and subject are dropped, and it shows message"}
+	case e == nil:
+		return nil
+	case !found:
+		return []string{"email is ignored, because the publish had none, or it has expired: the e-mail shows message"}
+	}
+
+	warnings := s.Warnings(e, edit.Message)
+	if e.FromName != "" || e.ReplyTo != "" || len(e.Headers)+len(e.Readers) > 0 {
+		warnings = append(warnings, "an edit changes only html, text and subject of email: the other values stay as they were published")
+	}
+
+	return warnings
+}
+
+// replace returns the result of edit.lua.
+func (s *Store) replace(ctx context.Context, id, userID, version string) (string, error) {
+	const what = "edit an e-mail"
+
+	if userID != "" {
+		left := plain(ctx, "pttl", s.key(id))
+		if err := s.send(ctx, what, left); err != nil {
+			return "", err
+		}
+
+		life, _ := left.Int64()
+		if life <= 0 {
+			return "missing", nil
+		}
+
+		if err := s.send(ctx, what, scripted(ctx, listScript, s.userKey(userID), life, id)); err != nil {
+			return "", err
+		}
+	}
+
+	edit := scripted(ctx, editScript, s.key(id), userID, version)
+	if err := s.send(ctx, what, edit); err != nil {
+		return "", err
+	}
+
+	result, _ := edit.Text()
+
+	return result, s.confirm(ctx, id)
+}
+
+// Find returns the ids of the e-mails that an exact selection of a thing matches. Some may be gone.
+func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, _ error) {
+	for cursor, more := uint64(0), true; more; more = cursor != 0 {
+		within, cancel := context.WithTimeout(ctx, s.o.Budget)
+		pairs, next, err := s.rdb.ZScan(within, s.thingKey(sel.Thing()), cursor, "", 1000).Result()
+		cancel()
+
+		if err != nil {
+			return nil, redisx.Unavailable("find a thing's e-mails", err)
+		}
+
+		for pair := range slices.Chunk(pairs, 2) {
+			id, labels, _ := strings.Cut(pair[0], "\n")
+			kind, ref, _ := strings.Cut(labels, "\n")
+
+			if sel.Matches(notify.Labels{Kind: kind, Workspace: sel.Workspace, About: sel.About, Ref: ref}) {
+				ids = append(ids, id)
+			}
+		}
+
+		cursor = next
+	}
+
+	return ids, nil
+}
+
+// Delete removes e-mails, and ignores an id that is "". It works in a full Redis.
+func (s *Store) Delete(ctx context.Context, ids ...string) error {
+	for _, id := range ids {
+		if id == "" {
+			continue
+		}
+
+		if err := s.send(ctx, "delete an e-mail", plain(ctx, "unlink", s.key(id))); err != nil {
+			return err
+		}
+		if err := s.confirm(ctx, id); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Erase removes a user's values, and the e-mails that had no other recipient. It is safe to retry, and works in a full
+// Redis.
+func (s *Store) Erase(ctx context.Context, userID string) error {
+	const atOnce = 250
+	key := s.userKey(userID)
+
+	for {
+		list := plain(ctx, "zrange", key, 0, atOnce-1)
+		err := s.send(ctx, "find a user's e-mails", list)
+
+		ids, _ := list.StringSlice()
+		if len(ids) == 0 {
+			return err
+		}
+
+		var hashes, entries []command
+		for _, id := range ids {
+			hashes = append(hashes, scripted(ctx, eraseScript, s.key(id), userID))
+			entries = append(entries, plain(ctx, "zrem", key, id))
+		}
+
+		if err := s.remove(ctx, hashes, entries); err != nil {
+			return err
+		}
+	}
+}

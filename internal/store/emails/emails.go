@@ -1,0 +1,111 @@
+// Package emails stores the field email of publishes: one expiring hash for each, however many readers it has.
+// Notifications have only its random id.
+//
+// A hash is written before its notifications, and after the lists that lead recalls, edits and erasures to it. A body
+// has the digest of its message, and is used only with that message, so an edit needs no transaction. Bodies are stored
+// as they were published, and cleaned when they are sent.
+//
+// Unless a method says otherwise, its errors are redisx.ErrUnavailable.
+package emails
+
+import (
+	"context"
+	"embed"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
+)
+
+//go:embed *.lua
+var luaFiles embed.FS
+
+var (
+	lua = &redisx.Lua{Name: "emails", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}}
+
+	putScript   = lua.Script("emails", "put.lua")
+	listScript  = lua.Script("emails", "list.lua")
+	editScript  = lua.Script("emails", "edit.lua")
+	eraseScript = lua.Script("emails", "erase.lua")
+)
+
+// Ability is that of a node which knows the field email.
+const Ability = "email1"
+
+// Options configures a Store. The functions and Budget are required.
+type Options struct {
+	Keys   redisx.Keyspace
+	Budget time.Duration // the timeout of one call to Redis
+
+	HeaderPrefixes []string // of the headers that publishers may set
+	AppURL         *url.URL // the usual base of links, for warnings
+
+	// CheckNodes fails while a node lacks Ability.
+	CheckNodes func(context.Context) error
+	// AwaitReplicas returns when the replicas have what was written.
+	AwaitReplicas func(context.Context, redisx.SlotRange) error
+}
+
+// Store reads and writes the hashes. It is safe for concurrent use.
+type Store struct {
+	rdb redisx.Commands
+	o   Options
+}
+
+// New returns a Store.
+func New(rdb redisx.Commands, o Options) *Store { return &Store{rdb: rdb, o: o} }
+
+// command is a call to Redis with the key that decides its shard.
+type command struct {
+	key string
+	*redis.Cmd
+}
+
+func plain(ctx context.Context, name, key string, args ...any) command {
+	return command{key, redis.NewCmd(ctx, append([]any{name, key}, args...)...)}
+}
+
+func scripted(ctx context.Context, script *redisx.Script, key string, args ...any) command {
+	return command{key, redisx.Call{Keys: []string{key}, Args: args}.Command(ctx, script.Script)}
+}
+
+// send runs commands in a few round trips. Those of different shards have no order.
+func (s *Store) send(ctx context.Context, what string, commands ...command) error {
+	const perTrip = 250
+
+	for some := range slices.Chunk(commands, perTrip) {
+		keys := make([]string, len(some))
+		cmds := make([]*redis.Cmd, len(some))
+		for i, c := range some {
+			keys[i] = c.key
+			cmds[i] = c.Cmd
+		}
+
+		within, cancel := context.WithTimeout(ctx, s.o.Budget)
+		redisx.SendEach(within, s.rdb, keys, cmds)
+		cancel()
+
+		for _, cmd := range cmds {
+			if err := cmd.Err(); err != nil {
+				return redisx.Unavailable(what, err)
+			}
+		}
+	}
+
+	return nil
+}
+
+// confirm waits for the replicas of a hash's shard. On one server, the request's own wait covers it.
+func (s *Store) confirm(ctx context.Context, id string) error {
+	if !redisx.Clustered(s.rdb) {
+		return nil
+	}
+
+	slot := redisx.Slot(s.key(id))
+
+	return s.o.AwaitReplicas(ctx, redisx.SlotRange{First: slot, Last: slot})
+}

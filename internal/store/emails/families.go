@@ -1,0 +1,38 @@
+package emails
+
+import (
+	"strings"
+	"time"
+
+	"herald/internal/redis/family"
+	"herald/internal/store/things"
+	"herald/notify"
+)
+
+// keptAfterDue outlasts a week's digest, a weekly schedule after it, and a day of retries.
+const keptAfterDue = 16 * family.Day
+
+var (
+	contentFamily = family.Declare(family.Family{
+		Name: "email1:{<emailId>}", Type: family.Hash, Ends: family.AfterTime,
+		Doc: "the field [`email`](email-content.md) of one publish, with its readers' values; 16 days after its fallback is due",
+	})
+	ofThingFamily = family.Declare(family.Family{
+		Name: "email1:of:{<hash of about>}:<hash of the workspace>", Type: family.ZSet, Ends: family.AfterTime,
+		Doc: "`emailId`, kind and ref of a thing's publishes, for edits and recalls, by their end (ms)",
+	})
+	ofUserFamily = family.Declare(family.Family{
+		Name: "user:{id}:email1", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,
+		Life:  notify.MaxAheadSeconds*time.Second + notify.MaxFallback + keptAfterDue,
+		Doc:   "each `emailId` that has values of the user, for erasures, by its end (ms)",
+		Shows: family.Nothing("it is an index of random ids, and reply addresses are credentials"),
+	})
+)
+
+func (s *Store) key(id string) string { return contentFamily.Key(s.o.Keys, id) }
+
+func (s *Store) userKey(userID string) string { return ofUserFamily.Of(s.o.Keys, userID) }
+
+func (s *Store) thingKey(t notify.Thing) string {
+	return ofThingFamily.Key(s.o.Keys, strings.Split(things.Name(t), ":")...)
+}

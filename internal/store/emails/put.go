@@ -1,0 +1,131 @@
+package emails
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"herald/internal/redis/redisx"
+	"herald/notify"
+)
+
+// NewID returns a notify.Draft.EmailID. It is short, because every reader's notification has it.
+func NewID() string {
+	id := make([]byte, 9)
+	_, _ = rand.Read(id) // never fails
+
+	return base64.RawURLEncoding.EncodeToString(id)
+}
+
+// Publish is a request with an Email and a new EmailID.
+type Publish struct {
+	*notify.Request
+	After time.Duration // of its fallback or rule
+}
+
+func (p Publish) life() time.Duration {
+	return max(p.When.Delay, time.Until(p.When.At)) + p.After + keptAfterDue
+}
+
+// lists returns the member for each list that leads to a publish's hash, by key.
+func (s *Store) lists(p Publish) map[string]string {
+	members := map[string]string{}
+	if p.About != "" {
+		members[s.thingKey(p.Labels().Thing())] = p.EmailID + "\n" + p.Kind + "\n" + p.Ref
+	}
+
+	userIDs := p.Users
+	if len(userIDs) > 1 {
+		userIDs = slices.Collect(maps.Keys(p.Email.Readers))
+	}
+	for _, userID := range userIDs {
+		members[s.userKey(userID)] = p.EmailID
+	}
+
+	return members
+}
+
+// fields returns those of a new hash, each followed by its value.
+func (p Publish) fields() []any {
+	encode := func(f notify.EmailFields) string {
+		text, _ := json.Marshal(f) // strings cannot fail
+
+		return string(text)
+	}
+
+	v := version{Subject: p.Email.Subject, HTML: p.Email.HTML, Text: p.Email.Text}
+	common := p.Email.EmailFields
+	common.Subject = ""
+
+	fields := []any{valuesField, encode(common)}
+	if len(p.Users) == 1 {
+		fields = append(fields, ownerField, p.Users[0])
+	}
+
+	for userID, own := range p.Email.Readers {
+		fields = append(fields, valuesField+":"+userID, encode(own))
+		v.HasOwnSubjects = v.HasOwnSubjects || own.Subject != ""
+	}
+
+	return append(fields, versionField, v.encode(p.Message))
+}
+
+// Put stores the e-mails of publishes.
+func (s *Store) Put(ctx context.Context, publishes []Publish) error {
+	var lists, hashes []command
+
+	for _, p := range publishes {
+		life := p.life().Milliseconds()
+		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, p.fields()...)...))
+
+		for key, member := range s.lists(p) {
+			lists = append(lists, scripted(ctx, listScript, key, life, member))
+		}
+	}
+
+	const what = "store an e-mail"
+	if !redisx.Clustered(s.rdb) { // one pipeline keeps the order
+		return s.send(ctx, what, append(lists, hashes...)...)
+	}
+
+	if err := s.send(ctx, what, lists...); err != nil {
+		return err
+	}
+	if err := s.send(ctx, what, hashes...); err != nil {
+		return err
+	}
+
+	if len(publishes) == 1 {
+		return s.confirm(ctx, publishes[0].EmailID)
+	}
+
+	return s.o.AwaitReplicas(ctx, redisx.AllSlots)
+}
+
+// Discard undoes Put for publishes of which no notification was stored.
+func (s *Store) Discard(ctx context.Context, publishes []Publish) error {
+	var lists, hashes []command
+
+	for _, p := range publishes {
+		hashes = append(hashes, plain(ctx, "unlink", s.key(p.EmailID)))
+
+		for key, member := range s.lists(p) {
+			lists = append(lists, plain(ctx, "zrem", key, member))
+		}
+	}
+
+	return s.remove(ctx, hashes, lists)
+}
+
+// remove changes hashes before their lists, so that a retry finds what is left.
+func (s *Store) remove(ctx context.Context, hashes, lists []command) error {
+	if err := s.send(ctx, "delete an e-mail", hashes...); err != nil {
+		return err
+	}
+
+	return s.send(ctx, "delete an e-mail", lists...)
+}

@@ -1,0 +1,47 @@
+package notify
+
+import "slices"
+
+// Edit is the body of a request that edits notifications.
+type Edit struct {
+	Message []byte // refers to the request's body
+	Email   *Email // nil: it has none
+}
+
+// ParseEdit parses {"message":…,"email":…}. An error is a *FieldError.
+func ParseEdit(body []byte) (Edit, error) { return parseEdit(body, fieldMessage, fieldEmail) }
+
+// ParseUpdate is ParseEdit for a body without email. The result refers to body.
+func ParseUpdate(body []byte) (message []byte, _ error) {
+	edit, err := parseEdit(body, fieldMessage)
+
+	return edit.Message, err
+}
+
+func parseEdit(body []byte, known ...string) (Edit, error) {
+	var edit Edit
+	var hasMessage, hasEmail bool
+
+	err := document(body, envelopeDepth, func(name string, value []byte) (err error) {
+		switch {
+		case !slices.Contains(known, name):
+			return unknownField("", name, known...)
+		case name == fieldMessage:
+			edit.Message = value
+			return once(&hasMessage, name, checkMessage(value))
+		case !isNull(value):
+			edit.Email, err = parseEmail(value)
+		}
+
+		return once(&hasEmail, name, err)
+	})
+
+	if err != nil {
+		return Edit{}, asFieldError("", err)
+	}
+	if !hasMessage {
+		return Edit{}, &FieldError{Field: fieldMessage, Problem: "is required"}
+	}
+
+	return edit, nil
+}

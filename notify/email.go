@@ -1,0 +1,230 @@
+package notify
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Limits of the field email.
+const (
+	MaxEmailHTMLBytes = 256 << 10
+	MaxEmailTextBytes = 64 << 10
+	MaxEmailHeaders   = 24 // of one reader's e-mail
+
+	maxEmailValue = 1000 // bytes that are kept of a name, a subject or a header's value
+)
+
+const fieldEmail = "email"
+
+// Email is what a publisher gives a notification's e-mail beyond its message. All of it is optional.
+type Email struct {
+	HTML, Text string
+	EmailFields
+
+	Readers map[string]EmailFields // by user id; they take precedence
+}
+
+// EmailFields are the values of an Email that may differ by reader. They are stored as JSON, so the tags must not change.
+type EmailFields struct {
+	Subject  string            `json:"s,omitempty"`
+	FromName string            `json:"f,omitempty"`
+	ReplyTo  string            `json:"r,omitempty"`
+	Headers  map[string]string `json:"h,omitempty"`
+}
+
+// HeadersWith returns the headers together with those of a reader, which replace any of the same name.
+func (f EmailFields) HeadersWith(reader EmailFields) map[string]string {
+	headers := map[string]string{}
+	maps.Copy(headers, f.Headers)
+
+	for name, value := range reader.Headers {
+		maps.DeleteFunc(headers, func(other, _ string) bool { return strings.EqualFold(name, other) })
+		headers[name] = value
+	}
+
+	return headers
+}
+
+func parseEmail(value []byte) (*Email, error) {
+	e := &Email{}
+
+	err := eachField(value, func(name string, v []byte) (err error) {
+		switch name {
+		case "html":
+			e.HTML, err = parseBody(v, MaxEmailHTMLBytes)
+		case "text":
+			e.Text, err = parseBody(v, MaxEmailTextBytes)
+		case "readers":
+			e.Readers, err = parseReaders(v)
+		default:
+			err = e.parseField(name, v, "html", "text", "readers")
+		}
+
+		return err
+	})
+	if err != nil {
+		return nil, inside(fieldEmail, err)
+	}
+
+	return e, nil
+}
+
+// eachField calls parse for the fields of an object that are not null, and puts the field's name into its error.
+func eachField(object []byte, parse func(name string, value []byte) error) error {
+	seen := map[string]bool{}
+
+	return members(object, envelopeDepth, func(name string, value []byte) error {
+		if seen[name] {
+			return repeatedField("", quoteName(name))
+		}
+
+		seen[name] = true
+		if isNull(value) {
+			return nil
+		}
+
+		if err := parse(name, value); err != nil {
+			return inside(quoteName(name), err)
+		}
+
+		return nil
+	})
+}
+
+// parseField sets one field. others are the further names that its object may have.
+func (f *EmailFields) parseField(name string, value []byte, others ...string) (err error) {
+	switch name {
+	case "subject":
+		f.Subject, err = parseEmailValue(value)
+	case "fromName":
+		f.FromName, err = parseEmailValue(value)
+	case "replyTo":
+		f.ReplyTo, err = decodeString(value)
+	case "headers":
+		f.Headers, err = parseEmailHeaders(value)
+	default:
+		unknown, _ := errors.AsType[*FieldError](unknownField("", name, append(others, "subject", "fromName", "replyTo", "headers")...))
+		err = errors.New(unknown.Problem)
+	}
+
+	return err
+}
+
+func parseReaders(value []byte) (map[string]EmailFields, error) {
+	readers := map[string]EmailFields{}
+
+	err := eachField(value, func(userID string, object []byte) error {
+		if len(readers) == MaxRecipients {
+			return fmt.Errorf("is beyond the limit of %d readers", MaxRecipients)
+		}
+
+		var f EmailFields
+		err := eachField(object, func(name string, v []byte) error { return f.parseField(name, v) })
+		readers[userID] = f
+
+		return err
+	})
+
+	return readers, err
+}
+
+var headerName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,63}$`)
+
+var errTooManyHeaders = fmt.Errorf("is beyond the limit of %d headers in one e-mail", MaxEmailHeaders)
+
+func parseEmailHeaders(value []byte) (map[string]string, error) {
+	headers := map[string]string{}
+	seen := map[string]bool{}
+
+	err := eachField(value, func(name string, v []byte) (err error) {
+		switch {
+		case !headerName.MatchString(name):
+			return errors.New("is not a header's name: use up to 64 letters, digits and hyphens, after one of HERALD_EMAIL_HEADER_PREFIXES")
+		case seen[strings.ToLower(name)]:
+			return errors.New("appears twice")
+		case len(headers) == MaxEmailHeaders:
+			return errTooManyHeaders
+		}
+
+		seen[strings.ToLower(name)] = true
+		headers[name], err = parseEmailValue(v)
+
+		return err
+	})
+
+	return headers, err
+}
+
+// parseBody accepts half of a surrogate pair, which is what JavaScript leaves when it shortens a user's text.
+func parseBody(value []byte, most int) (string, error) {
+	var text string
+	if json.Unmarshal(value, &text) != nil {
+		return "", errString
+	}
+
+	if len(text) > most {
+		return "", &FieldError{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(text), most), Size: true}
+	}
+
+	return text, nil
+}
+
+// parseEmailValue reads a user's text, or a number, and shortens it.
+func parseEmailValue(value []byte) (string, error) {
+	text := string(value)
+
+	isNumber := strings.ContainsRune("-0123456789", rune(value[0]))
+	if !isNumber && json.Unmarshal(value, &text) != nil {
+		return "", errString
+	}
+
+	text = strings.TrimSpace(text)
+
+	return strings.ToValidUTF8(text[:min(len(text), maxEmailValue)], ""), nil
+}
+
+// completeEmail checks the field email against the others.
+func (r *Request) completeEmail() error {
+	switch {
+	case r.Email == nil:
+		return nil
+	case r.Ephemeral:
+		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with ephemeral, which is never e-mailed"}
+	case r.Audience != nil && r.Audience.Everyone:
+		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with everyone, which is never e-mailed"}
+	case r.Audience != nil && len(r.Email.Readers) > 0:
+		return &FieldError{Field: "email.readers", Problem: "cannot be combined with topics: name the readers in userIds"}
+	}
+
+	for _, userID := range slices.Sorted(maps.Keys(r.Email.Readers)) {
+		field := "email.readers." + quoteName(userID)
+
+		if !slices.Contains(r.Users, userID) {
+			return &FieldError{Field: field, Problem: "is not a recipient of this notification"}
+		}
+		if len(r.Email.HeadersWith(r.Email.Readers[userID])) > MaxEmailHeaders {
+			return asFieldError(field+".headers", errTooManyHeaders)
+		}
+	}
+
+	return nil
+}
+
+// EmailOf returns the Draft.EmailID in a stored notification's frame, and its message. Without an id both are "".
+func EmailOf(frame string) (id, message string) {
+	head, message, _ := strings.Cut(frame, `,"message":`)
+
+	_, rest, ok := strings.Cut(head, `"emailId":"`)
+	if !ok {
+		return "", ""
+	}
+
+	id, _, _ = strings.Cut(rest, `"`)
+
+	return id, strings.TrimSuffix(message, "}")
+}

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gofiber/fiber/v2"
+
+	"herald/internal/channel/email"
+	"herald/internal/delivery"
+	"herald/notify"
+	"herald/web"
+)
+
+const demoEmailPath = "/demo/email"
+
+// demoEmailCSP also applies to the framed e-mail, whose styles are inline. No script runs in either.
+const demoEmailCSP = "default-src 'none'; img-src http: https:; style-src 'self' 'unsafe-inline'; base-uri 'none'; " +
+	"frame-ancestors 'none'; form-action 'self'"
+
+const demoComment = `{"title":"Login fails on Safari","text":"This is message.text, which the bell shows.","url":"/"}`
+
+// emailPreviewPage is what web/email.html gets.
+type emailPreviewPage struct {
+	Given    email.Content
+	Mail     email.Preview
+	Warnings []string
+}
+
+// demoEmail shows the e-mail for pasted HTML. It stores and sends nothing.
+func (s *Server) demoEmail(c *fiber.Ctx) error {
+	source, comment := web.EmailPreview()
+
+	var page emailPreviewPage
+	page.Given = email.Content{HTML: comment, EmailFields: notify.EmailFields{FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}}
+
+	if c.Method() == fiber.MethodPost {
+		page.Given.HTML = strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n")
+		page.Given.FromName = c.FormValue("fromName")
+		page.Given.Subject = c.FormValue("subject")
+	}
+
+	app, _ := url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
+	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), app)
+	if size := len(page.Given.HTML); size > notify.MaxEmailHTMLBytes {
+		page.Warnings = []string{fmt.Sprintf("a publish would get 413: email.html is %d bytes long; the limit is %d", size, notify.MaxEmailHTMLBytes)}
+	}
+
+	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)
+	m := delivery.Message{UserID: "preview"}
+	m.Digest, m.Groups = delivery.NewDigest([]delivery.DigestItem{{Frame: frame}})
+
+	var err error
+	page.Mail, err = s.previewEmail(m, map[string]email.Content{"pasted": page.Given}, app)
+	if err != nil {
+		return err
+	}
+
+	c.Set("Content-Security-Policy", demoEmailCSP)
+	c.Set("Referrer-Policy", "no-referrer")
+	c.Set("Cache-Control", "no-store")
+	c.Set("Content-Type", "text/html; charset=utf-8")
+
+	return template.Must(template.New("email.html").Parse(source)).Execute(c, page)
+}
