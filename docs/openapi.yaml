@@ -1350,12 +1350,7 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              type: object
-              required: [message]
-              additionalProperties: false
-              properties:
-                message: { $ref: '#/components/schemas/Message' }
+            schema: { $ref: '#/components/schemas/Edit' }
             examples:
               none:
                 value: { message: { text: Shall we launch on Friday } }
@@ -1376,6 +1371,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -1465,6 +1461,7 @@ paths:
                   rev: { $ref: '#/components/schemas/Rev' }
                   action: { $ref: '#/components/schemas/Action' }
                   collapseKey: { type: string }
+                  emailId: { type: string, description: 'Opaque. It was published with `email`.' }
                   workspace: { type: string }
                   about: { type: string }
                   ref: { type: string }
@@ -1538,12 +1535,7 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              type: object
-              required: [message]
-              additionalProperties: false
-              properties:
-                message: { $ref: '#/components/schemas/Message' }
+            schema: { $ref: '#/components/schemas/Edit' }
             examples:
               replaced:
                 value: { message: { text: Your parcel is at the door } }
@@ -1567,6 +1559,7 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -2490,12 +2483,7 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              type: object
-              required: [message]
-              additionalProperties: false
-              properties:
-                message: { $ref: '#/components/schemas/Message' }
+            schema: { $ref: '#/components/schemas/Edit' }
             examples:
               replaced:
                 value: { message: { text: The build is red } }
@@ -2518,6 +2506,7 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '409': { $ref: '#/components/responses/OutdatedNode' }
         '413': { $ref: '#/components/responses/TooLarge' }
         '415': { $ref: '#/components/responses/NotJSON' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -5566,7 +5555,7 @@ components:
       description: |
         `idempotency_in_progress`: the first request with this key is still running; `Retry-After` is
         there. `schedule_full`: a user may have 1,000 scheduled notifications. `outdated_node`
-        occurs only during [some upgrades](../CHANGELOG.md#upgrading-from-060).
+        occurs only during [some upgrades](../CHANGELOG.md). In a batch it is the `error` of an item.
       headers:
         Retry-After:
           description: With `idempotency_in_progress`, seconds to wait.
@@ -6486,6 +6475,7 @@ components:
           minLength: 1
           maxLength: 64
         group: { $ref: '#/components/schemas/GroupEvent' }
+        email: { $ref: '#/components/schemas/Email' }
         fallback:
           description: How to reach a user who does not have it in time.
           type: [object, 'null']
@@ -6522,6 +6512,61 @@ components:
           type: [integer, string, 'null']
           minimum: 1
           maximum: 31622400
+    Email:
+      description: |
+        [The content of the notification's e-mail](email-content.md). No route returns it. Not with
+        `everyone` or `ephemeral`. With its JSON escapes, it counts toward the request's 1 MiB.
+      type: [object, 'null']
+      additionalProperties: false
+      properties:
+        html:
+          description: |
+            A fragment of at most 256 KiB. The e-mail has room for 80 KB of both encoded parts, 512
+            nested elements, 48 nested blocks, and about 8,000 pieces. The rest is cut, with a warning.
+          type: [string, 'null']
+        text:
+          description: The plain part, of at most 64 KiB. Without `html` it serves both parts.
+          type: [string, 'null']
+        subject: { $ref: '#/components/schemas/EmailReader/properties/subject' }
+        fromName: { $ref: '#/components/schemas/EmailReader/properties/fromName' }
+        replyTo: { $ref: '#/components/schemas/EmailReader/properties/replyTo' }
+        headers: { $ref: '#/components/schemas/EmailReader/properties/headers' }
+        readers:
+          description: Recipients' own values, by user id. Headers are replaced by name. Not with `topics`.
+          type: [object, 'null']
+          additionalProperties: { $ref: '#/components/schemas/EmailReader' }
+    EmailReader:
+      type: [object, 'null']
+      additionalProperties: false
+      properties:
+        subject:
+          description: Shortened to 150 characters on one line.
+          type: [string, number, 'null']
+        fromName:
+          description: The author, shortened to 60 characters. From leaves out emoji and counts such as "(2)".
+          type: [string, number, 'null']
+        replyTo:
+          description: One address of at most 500 bytes, with or without a name, and in ASCII before the `@`.
+          type: [string, 'null']
+        headers:
+          description: |
+            At most 24 in one reader's e-mail: `List-Id`, `List-Archive`, `List-Post`, and names of up
+            to 64 bytes that begin with one of `HERALD_EMAIL_HEADER_PREFIXES`. A value is shortened to
+            900 encoded bytes, but a longer `List-Archive` or `List-Post` is left out. The operator's
+            and the gateway's own headers win, except for `List-Id`, which locked e-mail never has.
+          type: [object, 'null']
+          maxProperties: 24
+          additionalProperties: { type: [string, number, 'null'] }
+    Edit:
+      description: |
+        It replaces `html`, `text` and `subject` of the publish's `email` together, also readers' own
+        subjects, and drops what it omits. Other fields of `email` are ignored, with a warning.
+      type: object
+      required: [message]
+      additionalProperties: false
+      properties:
+        message: { $ref: '#/components/schemas/Message' }
+        email: { $ref: '#/components/schemas/Email' }
     GroupEvent:
       description: >-
         Counts the notification in the user's unread item of this key, workspace and about, which it replaces.
@@ -6676,6 +6721,7 @@ components:
         rev: { $ref: '#/components/schemas/Rev' }
         action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
+        emailId: { type: string, description: 'Opaque. It was published with `email`.' }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }
@@ -6785,6 +6831,7 @@ components:
         rev: { $ref: '#/components/schemas/Rev' }
         action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
+        emailId: { type: string, description: 'Opaque. It was published with `email`.' }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }
@@ -6840,6 +6887,7 @@ components:
         ts: { $ref: '#/components/schemas/Ts' }
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         collapseKey: { type: string }
+        emailId: { type: string, description: 'Opaque. It was published with `email`.' }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }

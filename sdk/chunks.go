@@ -12,6 +12,8 @@ const (
 	maxMembers    = 10_000
 	maxVolume     = 8 << 20 // messages times their recipients
 	maxItemsBytes = 1<<20 - len(`{"notifications":[]}`)
+
+	minHalvedChunk = 16 // a larger chunk is halved if its readers do not fit into a request
 )
 
 // piece is a notification for as many of its users as one request takes.
@@ -24,21 +26,42 @@ type piece struct {
 func (c *Client) split(n Notification, item int) ([]piece, *Error) {
 	users := n.UserIDs
 	many := users != nil && n.UserID == "" && len(n.Topics) == 0 && !n.Everyone
+	email := n.Email
 	if many {
 		n.UserIDs = nil
+		n.Email = nil // it is stored once
 	}
 	rest, err := encode(n) // more than the message and group, which count as volume
 	if err != nil || !many {
 		return []piece{{item, rest, 1, len(rest)}}, err
 	}
+
+	recipients := map[string]bool{}
+	for _, id := range users {
+		recipients[id] = true
+	}
+
 	var pieces []piece
-	for n.UserIDs = range slices.Chunk(distinct(users), max(1, min(c.chunkSize, maxVolume/len(rest)))) {
+	size := max(1, min(c.chunkSize, maxVolume/len(rest)))
+
+	for users = distinct(users); len(users) > 0; {
+		n.UserIDs = users[:min(size, len(users))]
+		n.Email = email.forChunk(n.UserIDs, recipients)
+
 		body, err := encode(n)
 		if err != nil {
 			return nil, err
 		}
+
+		if email != nil && len(body) >= maxItemsBytes && size > minHalvedChunk {
+			size /= 2
+			continue
+		}
+
 		pieces = append(pieces, piece{item, body, len(n.UserIDs), len(n.UserIDs) * len(rest)})
+		users = users[len(n.UserIDs):]
 	}
+
 	return pieces, nil
 }
 

@@ -18,6 +18,7 @@ type InboxItem struct {
 	ExpiresAt   int64           `json:"expiresAt,omitzero"`
 	Rev         int             `json:"rev,omitzero"`
 	Action      string          `json:"action,omitzero"`
+	EmailID     string          `json:"emailId,omitzero"` // opaque; it was published with an Email
 	CollapseKey string          `json:"collapseKey,omitzero"`
 	Workspace   string          `json:"workspace,omitzero"`
 	About       string          `json:"about,omitzero"`
@@ -83,7 +84,7 @@ func (c *Client) GetNotification(ctx context.Context, userID string, id int64) (
 
 // UpdateNotification replaces a notification's message.
 func (c *Client) UpdateNotification(ctx context.Context, userID string, id int64, message any) error {
-	return c.do(ctx, toNotification("PATCH", userID, id), Notification{Message: message})
+	return c.do(ctx, toNotification("PATCH", userID, id), editBody(message))
 }
 
 // ResendNotification sends a notification again on some channels, such as "email". It is not retried

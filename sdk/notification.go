@@ -30,6 +30,7 @@ type Notification struct {
 	CollapseKey string      `json:"collapseKey,omitzero"` // replaces the unread notification with this key
 	Group       *GroupEvent `json:"group,omitzero"`
 	Fallback    *Fallback   `json:"fallback,omitzero"`
+	Email       *Email      `json:"email,omitzero"`
 	Urgency     string      `json:"urgency,omitzero"` // "low", "normal" or "high"
 	DeliverAt   time.Time   `json:"deliverAt,omitzero"`
 	Delay       Duration    `json:"delay,omitzero"`

@@ -47,7 +47,7 @@ func (c *Client) UpdateAbout(ctx context.Context, about, ref string, message any
 	r := to("PATCH", "notifications")
 	r.wait = allUsersWait
 	filter := RecallFilter{Ref: &ref, Workspace: f.Workspace, Kinds: f.Kinds}
-	changed, err := c.changeAbout(ctx, r, about, filter, Notification{Message: message})
+	changed, err := c.changeAbout(ctx, r, about, filter, editBody(message))
 
 	return changed.Updated, err
 }

@@ -134,7 +134,7 @@ func (c *Client) GetBroadcast(ctx context.Context, id string) (Broadcast, error)
 
 // UpdateBroadcast replaces the message of every copy.
 func (c *Client) UpdateBroadcast(ctx context.Context, id string, message any) error {
-	return c.do(ctx, to("PATCH", "broadcasts", id), Notification{Message: message})
+	return c.do(ctx, to("PATCH", "broadcasts", id), editBody(message))
 }
 
 // RecallBroadcast stops a broadcast, and recalls every copy. A copy that is the newest event of a group takes the

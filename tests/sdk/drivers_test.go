@@ -162,6 +162,10 @@ func callGo(ctx context.Context, c call) (any, error) {
 		}
 		in = append(in, value.Elem())
 	}
+	if email := options["email"]; email != nil {
+		message := in[len(c.Args)]
+		message.Set(reflect.ValueOf(sdk.MessageWithEmail{Message: message.Interface(), Email: convert[sdk.Email](email)}))
+	}
 	out := method.Call(in)
 	if out[0].Kind() == reflect.Func {
 		items := list{}

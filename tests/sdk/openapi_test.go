@@ -132,6 +132,8 @@ func shapes() map[string]shape {
 		"Fallback":              of(sdk.Fallback{}, "", schema("Notification", props, "fallback"), response("listScheduled", props, "scheduled", "items", props, "fallback")),
 		"Translation":           of(sdk.Translation{}, "", schema("Translation")),
 		"PushOptions":           of(sdk.PushOptions{}, "", schema("PushOptions")),
+		"Email":                 of(sdk.Email{}, "", schema("Email")),
+		"EmailReader":           of(sdk.EmailReader{}, "", schema("EmailReader")),
 		"GroupEvent":            of(sdk.GroupEvent{}, "", schema("GroupEvent")),
 		"Actor":                 of(sdk.Actor{}, "", schema("GroupEvent", props, "actor"), schema("Group", props, "actors", "items")),
 		"Group":                 of(sdk.Group{}, "", schema("Group")),

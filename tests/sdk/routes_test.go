@@ -18,6 +18,7 @@ func everyRoute(s *scene) {
 	notificationRoutes(s, user)
 	broadcastRoutes(s, user)
 	recallRoutes(s, user+"-recalls")
+	emailRoutes(s, user+"-email")
 	thingRoutes(s, user+"-things")
 	workspaceRoutes(s, user+"-workspaces")
 	scheduleRoutes(s, user+"-schedules")

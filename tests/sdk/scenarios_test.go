@@ -26,6 +26,7 @@ var scenarios = []struct {
 	{"a lost response creates no second session, and fails no deletion", lostResponses, true},
 	{"redirects are not followed", redirects, true},
 	{"a Cluster with a shard down", shardDown, false},
+	{"each chunk has its own readers", readersOfChunks, false},
 	{"own keys make whole calls repeatable", ownKeys, false},
 	{"publishes are split by every limit", publishChunks, false},
 	{"a batch reports invalid items", invalidItems, false},

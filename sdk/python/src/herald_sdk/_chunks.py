@@ -18,6 +18,7 @@ MAX_RECIPIENTS = 1000
 MAX_MEMBERS = 10_000
 _MAX_VOLUME = 8 << 20  # messages times their recipients
 _MAX_ITEMS_BYTES = (1 << 20) - len('{"notifications":[]}')
+_MIN_HALVED_CHUNK = 16  # a larger chunk is halved if its readers do not fit into a request
 
 T = TypeVar("T")
 
@@ -44,10 +45,16 @@ def distinct(ids: Iterable[UserId]) -> list[UserId]:
 
 
 def split(notification: Notification, item: int, chunk_size: int) -> list[Piece]:
+    email = notification.get("email") or {}
+    readers = {id_text(id): values for id, values in (email.get("readers") or {}).items()}
+    if readers:
+        notification = {**notification, "email": {**email, "readers": readers}}
+
     rest = dict(notification)
     rest.pop("userIds", None)
     users = notification.get("userIds")
-    size = len(encode(rest))  # more than the message and group, which count
+    # More than the message and group, which count.
+    size = len(encode({name: value for name, value in rest.items() if name != "email"}))
     if (
         users is None
         or rest.get("userId") is not None
@@ -55,10 +62,27 @@ def split(notification: Notification, item: int, chunk_size: int) -> list[Piece]
         or rest.get("everyone")
     ):
         return [Piece(item, encode(notification), 1, size)]
-    return [
-        Piece(item, encode(dict(rest, userIds=ids)), len(ids), size * len(ids))
-        for ids in chunks(distinct(users), max(1, min(chunk_size, _MAX_VOLUME // size)))
-    ]
+
+    left = distinct(users)
+    strangers = readers.keys() - map(id_text, left)  # they stay, for the gateway to reject
+    count = max(1, min(chunk_size, _MAX_VOLUME // size))
+    pieces = []
+
+    while left:
+        ids = left[:count]
+        if readers:
+            kept = strangers.union(map(id_text, ids))
+            rest["email"] = {**email, "readers": {id: readers[id] for id in readers if id in kept}}
+
+        json = encode(dict(rest, userIds=ids))
+        if readers and len(json) >= _MAX_ITEMS_BYTES and count > _MIN_HALVED_CHUNK:
+            count //= 2
+            continue
+
+        pieces.append(Piece(item, json, len(ids), size * len(ids)))
+        left = left[count:]
+
+    return pieces
 
 
 def pack(pieces: list[Piece], chunk_size: int) -> list[list[Piece]]:

@@ -237,9 +237,11 @@ class Herald:
         call = Call("POST", "/sending/discard", encode(body), once="before" not in body)
         return cast(schema.DiscardResult, self._transport.send(call))
 
-    def update_notification(self, user_id: UserId, id: int, message: Any) -> None:
+    def update_notification(
+        self, user_id: UserId, id: int, message: Any, *, email: schema.Email | None = None
+    ) -> None:
         """Replaces a notification's message."""
-        self._send("PATCH", _path("users", user_id, "notifications", id), {"message": message})
+        self._send("PATCH", _path("users", user_id, "notifications", id), _edit(message, email))
 
     def resend_notification(self, user_id: UserId, id: int, via: Sequence[str]) -> None:
         """Sends a notification again. It is not retried once the gateway may have received it."""
@@ -309,10 +311,11 @@ class Herald:
         *,
         workspace: str | int | None = None,
         kinds: Sequence[str] | None = None,
+        email: schema.Email | None = None,
     ) -> int:
         """Replaces an event's message for all users. It counts and waits as recall_about does."""
         path = "/notifications" + _thing_search(about, ref, workspace, kinds)
-        call = Call("PATCH", path, encode({"message": message}), wait=_ALL_USERS_WAIT)
+        call = Call("PATCH", path, encode(_edit(message, email)), wait=_ALL_USERS_WAIT)
         return int(self._transport.send(call)["updated"])
 
     def mute(
@@ -570,9 +573,9 @@ class Herald:
     def get_broadcast(self, id: str) -> schema.Broadcast:
         return cast(schema.Broadcast, self._send("GET", _path("broadcasts", id)))
 
-    def update_broadcast(self, id: str, message: Any) -> None:
+    def update_broadcast(self, id: str, message: Any, *, email: schema.Email | None = None) -> None:
         """Replaces the message of every copy."""
-        self._send("PATCH", _path("broadcasts", id), {"message": message})
+        self._send("PATCH", _path("broadcasts", id), _edit(message, email))
 
     def recall_broadcast(self, id: str) -> None:
         """Stops a broadcast, and recalls every copy."""
@@ -653,6 +656,10 @@ class Herald:
             if page.get("next") is None:
                 return
             query[cursor] = page["next"]
+
+
+def _edit(message: Any, email: schema.Email | None) -> dict[str, Any]:
+    return {"message": message} if email is None else {"message": message, "email": email}
 
 
 def _path(*segments: UserId) -> str:

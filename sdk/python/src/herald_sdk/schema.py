@@ -81,6 +81,28 @@ class PushOptions(TypedDict, total=False):
     """The id of a channel that the Android app has created."""
 
 
+class EmailReader(TypedDict, total=False):
+    """The values of an e-mail that may differ by reader."""
+
+    subject: str
+    fromName: str
+    """The author."""
+    replyTo: str
+    headers: Mapping[str, Union[str, int]]
+    """List-Id, List-Archive, List-Post, and names with one of HERALD_EMAIL_HEADER_PREFIXES."""
+
+
+class Email(EmailReader, total=False):
+    """The content of a notification's e-mail. An edit replaces html, text and subject."""
+
+    html: str
+    """A fragment of up to 256 KiB, which the gateway cleans."""
+    text: str
+    """Up to 64 KiB. By default it is written from html."""
+    readers: Mapping[Any, EmailReader]
+    """By user id. The only place for personal tokens."""
+
+
 class _Message(TypedDict):
     message: Any
 
@@ -107,6 +129,7 @@ class Notification(_Message, _Except, total=False):
     collapseKey: Union[str, int]
     group: GroupEvent
     fallback: Fallback
+    email: Email
     urgency: Literal["low", "normal", "high"]
     deliverAt: Union[datetime, str]
     """A datetime needs a time zone."""
@@ -149,6 +172,7 @@ class InboxItem(_InboxItem, total=False):
     rev: int
     action: str
     collapseKey: str
+    emailId: str
     workspace: str
     about: str
     ref: str

@@ -53,6 +53,7 @@ var MAX_RECIPIENTS = 1e3;
 var MAX_MEMBERS = 1e4;
 var MAX_VOLUME = 8 << 20;
 var MAX_ITEMS_BYTES = (1 << 20) - '{"notifications":[]}'.length;
+var MIN_HALVED_CHUNK = 16;
 function chunks(list, size) {
   return Array.from({ length: Math.ceil(list.length / size) }, (_, i) => list.slice(i * size, (i + 1) * size));
 }
@@ -62,11 +63,30 @@ function distinct(ids) {
 }
 function split(notification, item, chunkSize) {
   const { userIds, ...rest } = notification;
-  const size = utf8(encode(rest)).length;
+  const size = utf8(encode({ ...rest, email: void 0 })).length;
   if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {
     return [{ item, json: encode(notification), recipients: 1, volume: size }];
   }
-  return chunks(distinct(userIds), Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size)))).map((ids) => ({ item, json: encode({ userIds: ids, ...rest }), recipients: ids.length, volume: size * ids.length }));
+  const users = distinct(userIds);
+  const recipients = new Set(users.map(String));
+  const pieces = [];
+  let count = Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size)));
+  for (let start = 0; start < users.length; ) {
+    const ids = users.slice(start, start + count);
+    const json = encode({ userIds: ids, ...rest, ...rest.email?.readers && { email: forChunk(rest.email, ids, recipients) } });
+    if (rest.email && utf8(json).length >= MAX_ITEMS_BYTES && count > MIN_HALVED_CHUNK) {
+      count = Math.floor(count / 2);
+      continue;
+    }
+    pieces.push({ item, json, recipients: ids.length, volume: size * ids.length });
+    start += ids.length;
+  }
+  return pieces;
+}
+function forChunk(email, ids, recipients) {
+  const chunk = new Set(ids.map(String));
+  const all = email.readers instanceof Map ? [...email.readers] : Object.entries(email.readers ?? {});
+  return { ...email, readers: Object.fromEntries(all.filter(([id]) => chunk.has(String(id)) || !recipients.has(String(id)))) };
 }
 function pack(pieces, chunkSize) {
   const batches = [];
@@ -423,7 +443,7 @@ var Herald = class {
   }
   /** Replaces a notification's message. */
   async updateNotification(userId, id, message, options) {
-    await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message });
+    await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message, email: options?.email });
   }
   /** Sends a notification again. It is not retried once the gateway may have received it. */
   async resendNotification(userId, id, via, options) {
@@ -463,7 +483,7 @@ var Herald = class {
   /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
   async updateAbout(about, ref, message, filter = {}, options) {
     const target = `/notifications${search(thingQuery(about, { ...filter, ref }))}`;
-    const call = { method: "PATCH", path: target, body: encode({ message }), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal };
+    const call = { method: "PATCH", path: target, body: encode({ message, email: options?.email }), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal };
     return (await this.#transport.send(call)).updated;
   }
   /** Makes the gateway skip a user's notifications about a thing. */
@@ -627,7 +647,7 @@ var Herald = class {
   }
   /** Replaces the message of every copy. */
   async updateBroadcast(id, message, options) {
-    await this.#send("PATCH", path`/broadcasts/${id}`, options, { message });
+    await this.#send("PATCH", path`/broadcasts/${id}`, options, { message, email: options?.email });
   }
   /** Stops a broadcast, and recalls every copy. */
   async recallBroadcast(id, options) {

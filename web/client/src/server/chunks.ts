@@ -3,12 +3,13 @@
 import {utf8} from './bytes.js';
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
-import type {Notification, UserId} from './schema.js';
+import type {Email, Notification, UserId} from './schema.js';
 
 export const MAX_RECIPIENTS = 1000;
 export const MAX_MEMBERS = 10_000;
 const MAX_VOLUME = 8 << 20; // messages times their recipients
 const MAX_ITEMS_BYTES = (1 << 20) - '{"notifications":[]}'.length;
+const MIN_HALVED_CHUNK = 16; // a larger chunk is halved if its readers do not fit into a request
 
 /** A notification for as many of its users as one request takes. */
 export interface Piece {
@@ -30,12 +31,38 @@ export function distinct(ids: readonly UserId[]): UserId[] {
 
 export function split(notification: Notification, item: number, chunkSize: number): Piece[] {
   const {userIds, ...rest} = notification;
-  const size = utf8(encode(rest)).length; // more than the message and group, which count
+  const size = utf8(encode({...rest, email: undefined})).length; // more than the message and group, which count
   if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {
     return [{item, json: encode(notification), recipients: 1, volume: size}];
   }
-  return chunks(distinct(userIds), Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size))))
-    .map((ids) => ({item, json: encode({userIds: ids, ...rest}), recipients: ids.length, volume: size * ids.length}));
+
+  const users = distinct(userIds);
+  const recipients = new Set(users.map(String));
+  const pieces: Piece[] = [];
+  let count = Math.max(1, Math.min(chunkSize, Math.floor(MAX_VOLUME / size)));
+
+  for (let start = 0; start < users.length;) {
+    const ids = users.slice(start, start + count);
+    const json = encode({userIds: ids, ...rest, ...(rest.email?.readers && {email: forChunk(rest.email, ids, recipients)})});
+
+    if (rest.email && utf8(json).length >= MAX_ITEMS_BYTES && count > MIN_HALVED_CHUNK) {
+      count = Math.floor(count / 2);
+      continue;
+    }
+
+    pieces.push({item, json, recipients: ids.length, volume: size * ids.length});
+    start += ids.length;
+  }
+
+  return pieces;
+}
+
+/** Leaves out the readers of other chunks. One who is no recipient at all stays, for the gateway to reject. */
+function forChunk(email: Email, ids: UserId[], recipients: Set<string>): Email {
+  const chunk = new Set(ids.map(String));
+  const all = email.readers instanceof Map ? [...email.readers] : Object.entries(email.readers ?? {});
+
+  return {...email, readers: Object.fromEntries(all.filter(([id]) => chunk.has(String(id)) || !recipients.has(String(id))))};
 }
 
 /** Fills batches in order. */

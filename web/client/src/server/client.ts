@@ -6,7 +6,7 @@ import {encode} from './json.js';
 import {notify, notifyBatch} from './publish.js';
 import type {NotifyOptions} from './publish.js';
 import type {
-  Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
+  Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
   LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions,
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
   ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
@@ -15,6 +15,11 @@ import {ALL_USERS_WAIT_MS, checkNames, thingQuery} from './things.js';
 import type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';
 import {Transport} from './transport.js';
 import type {CallOptions, Options} from './transport.js';
+
+export interface UpdateOptions extends CallOptions {
+  /** The e-mail's new body and subject. An edit drops what it leaves out. */
+  email?: Pick<Email, 'html' | 'text' | 'subject'>;
+}
 
 export interface Selection {
   /** This workspace, and notifications without one. */
@@ -189,8 +194,8 @@ export class Herald {
   }
 
   /** Replaces a notification's message. */
-  async updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void> {
-    await this.#send('PATCH', path`/users/${userId}/notifications/${id}`, options, {message});
+  async updateNotification(userId: UserId, id: number, message: unknown, options?: UpdateOptions): Promise<void> {
+    await this.#send('PATCH', path`/users/${userId}/notifications/${id}`, options, {message, email: options?.email});
   }
 
   /** Sends a notification again. It is not retried once the gateway may have received it. */
@@ -236,9 +241,9 @@ export class Herald {
   }
 
   /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
-  async updateAbout(about: Name, ref: Name, message: unknown, filter: UpdateFilter = {}, options?: CallOptions): Promise<number> {
+  async updateAbout(about: Name, ref: Name, message: unknown, filter: UpdateFilter = {}, options?: UpdateOptions): Promise<number> {
     const target = `/notifications${search(thingQuery(about, {...filter, ref}))}`;
-    const call = {method: 'PATCH', path: target, body: encode({message}), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal};
+    const call = {method: 'PATCH', path: target, body: encode({message, email: options?.email}), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal};
     return (await this.#transport.send<{updated: number}>(call)).updated;
   }
 
@@ -440,8 +445,8 @@ export class Herald {
   }
 
   /** Replaces the message of every copy. */
-  async updateBroadcast(id: string, message: unknown, options?: CallOptions): Promise<void> {
-    await this.#send('PATCH', path`/broadcasts/${id}`, options, {message});
+  async updateBroadcast(id: string, message: unknown, options?: UpdateOptions): Promise<void> {
+    await this.#send('PATCH', path`/broadcasts/${id}`, options, {message, email: options?.email});
   }
 
   /** Stops a broadcast, and recalls every copy. */

@@ -2,6 +2,7 @@
 export {Herald} from './client.js';
 export type {
   CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, ResubscribeOptions, Selection, StatsFilter, TimelineFilter,
+  UpdateOptions,
 } from './client.js';
 export type {DiscardSelection} from './discard.js';
 export {HeraldError} from './error.js';

@@ -1,8 +1,12 @@
 import type { DiscardSelection } from './discard.js';
 import type { NotifyOptions } from './publish.js';
-import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
+import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
 import type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
 import type { CallOptions, Options } from './transport.js';
+export interface UpdateOptions extends CallOptions {
+    /** The e-mail's new body and subject. An edit drops what it leaves out. */
+    email?: Pick<Email, 'html' | 'text' | 'subject'>;
+}
 export interface Selection {
     /** This workspace, and notifications without one. */
     workspace?: string | number;
@@ -115,7 +119,7 @@ export declare class Herald {
      */
     discardMessages(selection: DiscardSelection, options?: CallOptions): Promise<DiscardResult>;
     /** Replaces a notification's message. */
-    updateNotification(userId: UserId, id: number, message: unknown, options?: CallOptions): Promise<void>;
+    updateNotification(userId: UserId, id: number, message: unknown, options?: UpdateOptions): Promise<void>;
     /** Sends a notification again. It is not retried once the gateway may have received it. */
     resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
     /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
@@ -133,7 +137,7 @@ export declare class Herald {
     /** Like `recallAbout`, for one user. */
     recallAboutForUser(userId: UserId, about: Name, filter?: RecallFilter, options?: CallOptions): Promise<number>;
     /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
-    updateAbout(about: Name, ref: Name, message: unknown, filter?: UpdateFilter, options?: CallOptions): Promise<number>;
+    updateAbout(about: Name, ref: Name, message: unknown, filter?: UpdateFilter, options?: UpdateOptions): Promise<number>;
     /** Makes the gateway skip a user's notifications about a thing. */
     mute(userId: UserId, about: Name, { workspace }?: MuteOptions, options?: CallOptions): Promise<void>;
     unmute(userId: UserId, about: Name, { workspace }?: MuteOptions, options?: CallOptions): Promise<void>;
@@ -195,7 +199,7 @@ export declare class Herald {
     listAllBroadcasts(options?: CallOptions): AsyncGenerator<Broadcast, void>;
     getBroadcast(id: string, options?: CallOptions): Promise<Broadcast>;
     /** Replaces the message of every copy. */
-    updateBroadcast(id: string, message: unknown, options?: CallOptions): Promise<void>;
+    updateBroadcast(id: string, message: unknown, options?: UpdateOptions): Promise<void>;
     /** Stops a broadcast, and recalls every copy. */
     recallBroadcast(id: string, options?: CallOptions): Promise<void>;
     /** Like `recallBroadcast`, but leaves the other events of the copies' groups. */

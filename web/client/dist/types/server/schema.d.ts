@@ -26,6 +26,7 @@ export interface Notification {
     collapseKey?: string | number;
     group?: GroupEvent;
     fallback?: Fallback;
+    email?: Email;
     urgency?: 'low' | 'normal' | 'high';
     deliverAt?: Date | string;
     delay?: Duration;
@@ -61,6 +62,24 @@ export interface PushOptions {
     sound?: string | false;
     /** The id of a channel that the Android app has created. */
     androidChannel?: string;
+}
+/** The values of an e-mail that may differ by reader. */
+export interface EmailReader {
+    subject?: string;
+    /** The author. */
+    fromName?: string;
+    replyTo?: string;
+    /** `List-Id`, `List-Archive`, `List-Post`, and names with one of `HERALD_EMAIL_HEADER_PREFIXES`. */
+    headers?: Record<string, string | number>;
+}
+/** The content of a notification's e-mail. None of it reaches a page or a push. */
+export interface Email extends EmailReader {
+    /** A fragment of up to 256 KiB, which the gateway cleans. */
+    html?: string;
+    /** Up to 64 KiB. By default it is written from `html`. */
+    text?: string;
+    /** By user id. The only place for personal tokens. */
+    readers?: Record<string, EmailReader>;
 }
 /** How to reach a user who does not have a notification in time. */
 export interface Fallback {
@@ -120,6 +139,8 @@ export interface InboxItem {
     rev?: number;
     action?: string;
     collapseKey?: string;
+    /** Opaque. It was published with `email`. */
+    emailId?: string;
     workspace?: string;
     about?: string;
     ref?: string;
