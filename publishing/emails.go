@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"herald/broker"
-	"herald/internal/channel/email"
-	"herald/internal/feature/broadcast"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/emails"
+	"herald/internal/store/recipients"
 	"herald/internal/store/schedule"
 	"herald/notify"
 	"herald/patterns/idempotent"
@@ -129,14 +128,14 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 	}
 
 	if err := p.Emails.Put(ctx, publishes); err != nil {
-		isReplay := redisx.Full(err) && p.Broker.Single() && r.scheduled == 0 && p.isRetry(ctx, r) // it needs no memory
-		if !isReplay {
+		isAtomic := r.scheduled == 0 && (p.Broker.Single() || len(r.drafts) == 1) // so a retry has nothing left to store
+		if !isAtomic || !p.isRetry(ctx, r) {
 			return nil, false, err
 		}
 	}
 
 	body, replayed, err = p.store(ctx, r)
-	if (replayed && err == nil) || isRejection(err) {
+	if (replayed && err == nil) || r.isRejection(err) {
 		_ = p.Emails.Discard(ctx, publishes) // or they expire
 	}
 
@@ -144,11 +143,15 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 }
 
 // isRejection reports whether a request has certainly stored nothing.
-func isRejection(err error) bool {
+func (r *Request) isRejection(err error) bool {
+	if r.broadcast() { // one script decides
+		return err != nil && !errors.Is(err, redisx.ErrUnavailable)
+	}
+
 	_, full := errors.AsType[*schedule.FullError](err)
 	_, running := errors.AsType[*idempotent.RunningError](err)
 
-	return full || running || errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch) || errors.Is(err, broadcast.ErrBacklog)
+	return full || running || errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch)
 }
 
 // warnOfEmail returns what goes wrong with an item's e-mail. f is its fallback or rule, and may be nil.
@@ -158,7 +161,7 @@ func (p *Publisher) warnOfEmail(item *notify.BatchItem, f *notify.Fallback) []st
 	}
 
 	warnings := p.Emails.Warnings(item.Email, item.Message)
-	if f == nil || !slices.Contains(f.Via, email.Via.Name) {
+	if f == nil || !slices.Contains(f.Via, recipients.Email) {
 		warnings = append(warnings, `email is set, but no e-mail is sent: add a fallback with "via":["email"], or a rule in HERALD_FALLBACK`)
 	}
 

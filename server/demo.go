@@ -160,7 +160,7 @@ func (s *Server) demoMessage(userID string, page inbox.Listing, count int) (deli
 }
 
 // previewEmail uses the deployment's templates and look, or the defaults if no module has them.
-func (s *Server) previewEmail(m delivery.Message, contents map[string]email.Content, app *url.URL) (email.Preview, error) {
+func (s *Server) previewEmail(m delivery.Message, contents map[string]email.Content, app *url.URL) (delivery.EmailPreview, error) {
 	for _, feature := range s.Modules {
 		if feature.PreviewEmail != nil {
 			return feature.PreviewEmail(s.ctx, m, contents, app)
@@ -172,5 +172,5 @@ func (s *Server) previewEmail(m delivery.Message, contents map[string]email.Cont
 		Sender: "Example Team", AppURL: app, Contents: contents,
 	})
 
-	return email.Preview{From: "Example Team", Rendered: mail}, err
+	return mail.Preview("Example Team"), err
 }

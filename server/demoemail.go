@@ -26,7 +26,7 @@ const demoComment = `{"title":"Login fails on Safari","text":"This is message.te
 // emailPreviewPage is what web/email.html gets.
 type emailPreviewPage struct {
 	Given    email.Content
-	Mail     email.Preview
+	Mail     delivery.EmailPreview
 	Warnings []string
 }
 

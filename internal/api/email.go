@@ -3,6 +3,7 @@ package api
 import (
 	"herald/internal/api/module"
 	"herald/internal/channel/email"
+	"herald/internal/store/emails"
 )
 
 var (
@@ -21,3 +22,6 @@ func Email(channel *email.Channel) module.Module {
 		},
 	}
 }
+
+// EmailContents erases a user from the e-mails of publishes.
+func EmailContents(store *emails.Store) module.Module { return module.Module{Erase: store.Erase} }

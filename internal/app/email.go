@@ -283,10 +283,14 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	}
 
 	g.emails = emails.New(g.commands, emails.Options{
-		Keys: g.keys, Budget: g.budget, HeaderPrefixes: s.prefixes, AppURL: o.AppURL,
+		Keys: g.keys, Budget: g.budget,
+		Validate: func(e *notify.Email) error { return email.Validate(e, s.prefixes) },
+		Warnings: func(e *notify.Email, message []byte) []string {
+			return email.BodyWarnings(e.HTML, e.Text, message, o.AppURL)
+		},
 		CheckNodes: g.members.Requirement(emails.Ability), AwaitReplicas: g.broker.AwaitReplicas,
 	})
-	g.add(module.Module{Erase: g.emails.Erase, EraseStage: module.Remains})
+	g.add(api.EmailContents(g.emails))
 
 	g.sender = from.Address
 	g.bounces = g.newBounces(tagged)

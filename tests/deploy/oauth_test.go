@@ -156,6 +156,10 @@ func TestOAuthAfterPasswordsAreTurnedOff(t *testing.T) {
 	s.follow("OAuth")
 	awaitEmails(1)
 
+	if limits := s.shell(`. etc/herald.env; echo "$HERALD_SMTP_CONNECTIONS at $HERALD_EMAIL_RATE"`); !strings.Contains(limits, "3 at 30/1m") {
+		t.Errorf("the recipe exceeds the limits of Microsoft 365: %s", limits)
+	}
+
 	// Without a renewal the e-mail waits, and the timer's next run lets it go.
 	p.advance(tokenLife)
 	publish()

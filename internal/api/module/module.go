@@ -8,7 +8,6 @@ import (
 	"net/url"
 
 	"herald/internal/base/ceiling"
-	"herald/internal/channel/email"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/janitor"
@@ -51,7 +50,7 @@ type Module struct {
 	// Delivery is a channel on which fallbacks reach users.
 	Delivery delivery.Channel
 	// PreviewEmail returns a message's e-mail for the demo, which is the app at that URL.
-	PreviewEmail func(ctx context.Context, m delivery.Message, contents map[string]email.Content, app *url.URL) (email.Preview, error)
+	PreviewEmail func(ctx context.Context, m delivery.Message, contents map[string]delivery.EmailContent, app *url.URL) (delivery.EmailPreview, error)
 
 	// Contact is called before the inboxes of users are read, for a connect, a poll or a request. It may
 	// store notifications for them, and must handle its own failures.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
+	"herald/notify"
 )
 
 var headerPrefix = regexp.MustCompile(`^[Xx]-\w[\w.-]{0,60}$`)
@@ -27,8 +28,40 @@ func ParseHeaderPrefixes(text string) ([]string, error) {
 	return prefixes, nil
 }
 
-// AllowsHeader reports whether a publisher may set a header.
-func AllowsHeader(name string, prefixes []string) bool {
+// Validate checks the reply addresses and the names of the headers in a publish. Its error is a *notify.FieldError.
+func Validate(e *notify.Email, prefixes []string) error {
+	if err := validateFields("email", e.EmailFields, prefixes); err != nil {
+		return err
+	}
+
+	for _, userID := range slices.Sorted(maps.Keys(e.Readers)) {
+		if err := validateFields(fmt.Sprintf("email.readers.%.128s", userID), e.Readers[userID], prefixes); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func validateFields(path string, f notify.EmailFields, prefixes []string) error {
+	if _, err := ParseReplyTo(f.ReplyTo); f.ReplyTo != "" && err != nil {
+		return &notify.FieldError{Field: path + ".replyTo", Problem: err.Error()}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(f.Headers)) {
+		if !allowsHeader(name, prefixes) {
+			return &notify.FieldError{
+				Field:   path + ".headers." + name,
+				Problem: "must be List-Id, List-Archive or List-Post, or begin with one of HERALD_EMAIL_HEADER_PREFIXES, such as X-App-",
+			}
+		}
+	}
+
+	return nil
+}
+
+// allowsHeader reports whether a publisher may set a header.
+func allowsHeader(name string, prefixes []string) bool {
 	name = strings.ToLower(name)
 	begins := func(prefix string) bool { return strings.HasPrefix(name, strings.ToLower(prefix)) }
 
@@ -68,6 +101,7 @@ const maxHeaderValue = 900
 
 var (
 	outsideASCII   = regexp.MustCompile(`[^ -~]+`)
+	unbracketed    = regexp.MustCompile(`^[^<> ]+[.:][^<> ]+$`)
 	listIdentifier = regexp.MustCompile(`<[^<>]{1,255}>$`)
 )
 
@@ -76,6 +110,10 @@ var (
 func encodeHeader(name, value string) string {
 	value = display.OneLine(value, maxHeaderValue)
 	identifier := ""
+
+	if strings.HasPrefix(strings.ToLower(name), "list-") && unbracketed.MatchString(value) {
+		value = "<" + value + ">"
+	}
 
 	switch strings.ToLower(name) {
 	case "list-archive", "list-post":

@@ -33,16 +33,19 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		return e, err
 	}
 
-	if b < onlyMessages {
-		l.Contents, err = c.readContents(ctx, m.UserID, l)
-		if err != nil {
-			return e, fmt.Errorf("%w: %w", errUnavailable, err)
-		}
+	l.Contents, err = c.readContents(ctx, m.UserID, l)
+	if err != nil {
+		return e, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 
-	e.app = b.applyToFields(l.fields())
-	e.private = l.privateValues()
+	e.app = l.fields()
+	e.private = l.privateValues(e.from, e.to)
 	e.missing = l.missingBodies()
+
+	app := b.applyToFields(e.app)
+	if b >= onlyMessages {
+		l.Contents = nil
+	}
 
 	e.workspaces = brandedIDs(workspaces)
 	for id, w := range workspaces {
@@ -68,8 +71,8 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		listID = c.listID(notify.LabelsOf(l.Frames[0]).Workspace, workspace, b)
 	}
 
-	headers := c.extraHeaders(e.app.Headers, listID, l.Essential)
-	if len(l.Contents) > 0 {
+	headers := c.extraHeaders(app.Headers, listID, l.Essential)
+	if len(e.private) > 0 {
 		l.reserved = len(headers) + 2*maxNamedAddress
 	}
 
@@ -85,7 +88,7 @@ func (c *Channel) composeWith(ctx context.Context, m delivery.Message, to Contac
 		workspace = Workspace{}
 	}
 
-	from, replyTo := c.senders(workspace, e.app)
+	from, replyTo := c.senders(workspace, app)
 	if replyTo != nil {
 		msg.ReplyToMailAddress(replyTo)
 	}

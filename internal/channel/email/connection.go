@@ -35,7 +35,7 @@ type envelope struct {
 
 	workspaces []string // the ids of those that have a name or a look to show
 
-	app     notify.EmailFields // those that it was composed with
+	app     notify.EmailFields // also those that it leaves out
 	private privateValues
 	missing string // see Letter.missingBodies
 

@@ -8,23 +8,17 @@ import (
 	"slices"
 
 	"herald/internal/channel/email/body"
+	"herald/internal/delivery"
 	"herald/internal/delivery/display"
 	"herald/internal/message/translation"
 	"herald/notify"
 )
 
-// Content is the field email of a publish, as one reader gets it. None of it is clean.
-type Content struct {
-	HTML, Text string
-	notify.EmailFields
+// Content is the field email of a publish, as one reader gets it.
+type Content = delivery.EmailContent
 
-	Gone  bool // it has expired, or was lost
-	Stale bool // the message was edited without its body, which is therefore left out
-}
-
-func (c Content) hasBody() bool { return c.HTML != "" || c.Text != "" }
-
-// Contents returns a reader's Content for frames that have an emailId, by that id.
+// Contents returns a reader's Content for frames that have an emailId, by that id. They are newest first, and it may
+// stop when it has more than an e-mail can show.
 type Contents func(ctx context.Context, userID string, frames []string) (map[string]Content, error)
 
 // readContents returns Letter.Contents. A digest about several things shows only messages, and has none.
@@ -38,6 +32,8 @@ func (c *Channel) readContents(ctx context.Context, userID string, l Letter) (ma
 	if len(frames) == 0 || c.o.Contents == nil || (l.Count > 1 && !l.aboutOneThing()) {
 		return nil, nil
 	}
+
+	slices.SortFunc(frames, func(a, b string) int { return compareAge(b, a) })
 
 	return c.o.Contents(ctx, userID, frames)
 }

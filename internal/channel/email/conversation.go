@@ -4,6 +4,7 @@ import (
 	"cmp"
 	htmltemplate "html/template"
 	"slices"
+	"strings"
 
 	"herald/internal/channel/email/body"
 )
@@ -12,7 +13,8 @@ import (
 type Body struct {
 	HTML htmltemplate.HTML
 	Text string
-	Cut  bool // its end is missing
+
+	Cut, TextCut bool // the end of HTML or of Text is missing
 
 	preview string
 }
@@ -53,11 +55,11 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 
 		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
 		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
-		if parts.Text == "" || (parts.Cut && !isNewest) {
+		if parts.Text == "" || (!parts.Whole() && !isNewest) {
 			break
 		}
 
-		it.Body = &Body{HTML: htmltemplate.HTML(parts.HTML), Text: parts.Text, Cut: parts.Cut, preview: parts.Preview}
+		it.Body = &Body{HTML: htmltemplate.HTML(parts.HTML), Text: parts.Text, Cut: parts.Cut, TextCut: parts.TextCut, preview: parts.Preview}
 		room -= parts.Size
 		isNewest = false
 	}
@@ -105,7 +107,7 @@ func (p Page) asConversation() Page {
 	}
 
 	if unlisted > 0 {
-		p.More = p.count(p.more, unlisted)
+		p.More = p.count(p.more, unlisted) + " (" + strings.ToLower(p.EarlierLabel) + ")"
 	}
 
 	return p

@@ -15,7 +15,8 @@ import (
 // which must pause the channel. Only another attempt without them tells the two apart. Nothing is remembered, so a
 // corrected workspace has its look in the next e-mail.
 
-// branding is how much an e-mail has of those values. Each level also leaves out what those before it do.
+// branding is how much an e-mail has of those values. Each level also leaves out what those before it do, except
+// that replies matter most, so the levels after noAppHeaders try with the headers again.
 type branding int
 
 const (
@@ -25,6 +26,7 @@ const (
 	noAppHeaders          // nor the app's Reply-To
 	noBranding            // the name, logo and accent in the subject and body are the deployment's; links keep the workspace's appUrl
 	onlyMessages          // without the app's subject and bodies
+	bare                  // and without its Reply-To and headers
 )
 
 const changeWorkspace = ", so the deployment's name was used; change that with PUT /workspaces/<id>"
@@ -35,21 +37,25 @@ var rejected = map[branding]string{
 	bodyBranding: "the workspace's name or replyTo" + changeWorkspace,
 	noAppHeaders: "the replyTo or headers of the publish, so the e-mail went without that Reply-To, those headers and the author's name",
 	noBranding:   "the workspace's name or logoUrl" + changeWorkspace,
-	onlyMessages: "the subject or body of the publish, so the e-mail showed the notification's message, without its Reply-To and headers",
+	onlyMessages: "the subject or body of the publish, so the e-mail showed the notification's message",
+	bare:         "the values of the publish, so the e-mail showed the notification's message, without its Reply-To and headers",
 }
 
 // nextBranding returns the next level that changes an e-mail in a way that may end its failure.
 func (c *Channel) nextBranding(b branding, e envelope, f *Failure) (_ branding, ok bool) {
 	branded := f.mayBeBranding()
+	hasHeaders := e.app.ReplyTo != "" || len(e.app.Headers) > 0
+
 	helps := map[branding]bool{
 		noAuthor:     branded && e.app.FromName != "" && !c.o.NoAuthorNames,
 		bodyBranding: branded && len(e.workspaces) > 0,
-		noAppHeaders: branded && (e.app.ReplyTo != "" || len(e.app.Headers) > 0),
+		noAppHeaders: branded && hasHeaders,
 		noBranding:   branded && len(e.workspaces) > 0,
 		onlyMessages: (branded || f.isTooLarge()) && len(e.private) > 0,
+		bare:         branded && hasHeaders,
 	}
 
-	for next := b + 1; next <= onlyMessages; next++ {
+	for next := b + 1; next <= bare; next++ {
 		if helps[next] {
 			return next, true
 		}
@@ -59,12 +65,12 @@ func (c *Channel) nextBranding(b branding, e envelope, f *Failure) (_ branding, 
 }
 
 func (f *Failure) isTooLarge() bool {
-	return f.step == sendingContent && f.Status >= 500 && sizeSigns.MatchString(strings.ToLower(f.text))
+	return f.step == sendingContent && f.Status >= 500 && sizeSigns.MatchString(strings.ToLower(f.reply))
 }
 
 // applyToFields returns what the headers have of the app's values.
 func (b branding) applyToFields(app notify.EmailFields) notify.EmailFields {
-	if b >= noAppHeaders {
+	if b == noAppHeaders || b == bare {
 		return notify.EmailFields{}
 	}
 
@@ -107,7 +113,7 @@ var (
 // mayBeBranding reports whether a workspace or a publish can have caused the failure. A server sees neither before
 // the content.
 func (f *Failure) mayBeBranding() bool {
-	reply := names.ReplaceAllString(strings.ToLower(f.text), "")
+	reply := names.ReplaceAllString(strings.ToLower(f.reply), "")
 
 	switch {
 	case f.step != sendingContent, quotaSigns.MatchString(reply):
@@ -127,8 +133,6 @@ func (f *Failure) mayBeBranding() bool {
 // began.
 func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, known *Failure) delivery.Outcome {
 	var rejection *Failure // of the attempt before
-	droppedHeaders := false
-
 	for b := fullBranding; ; {
 		if ctx.Err() != nil {
 			return interrupted
@@ -148,7 +152,6 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 			if next, ok := c.nextBranding(b, e, f); ok {
 				b = next
 				rejection = f
-				droppedHeaders = droppedHeaders || b == noAppHeaders
 
 				continue
 			}
@@ -161,15 +164,10 @@ func (c *Channel) attempt(ctx context.Context, m delivery.Message, to Contact, k
 			return o
 		}
 
-		details := []string{e.missing}
+		o.Detail = e.missing
 		if rejection != nil {
-			details = append(details, c.reportDebranding(e, b, rejection))
+			o.Detail = strings.TrimPrefix(o.Detail+"; "+c.reportDebranding(e, b, rejection), "; ")
 		}
-		if droppedHeaders && b == noBranding {
-			details = append(details, "it also went without the Reply-To and headers of the publish")
-		}
-
-		o.Detail = strings.TrimPrefix(strings.Join(details, "; "), "; ")
 
 		return o
 	}

@@ -17,9 +17,10 @@ var printedField = regexp.MustCompile(`\.(About|Ref|Kind|Message)\b(?:\.([\pL\pN
 func (t *Template) distinction(frame string, l Letter) string {
 	var parts []any
 
-	if id, _ := notify.EmailOf(frame); len(l.Contents) > 0 && t.showsBodies {
+	if len(l.Contents) > 0 && !t.ignoresBodies {
+		id, _ := notify.EmailOf(frame)
 		content, isRead := l.Contents[id]
-		if content.hasBody() || (id != "" && !isRead) {
+		if content.HasBody() || (id != "" && !isRead) {
 			parts = append(parts, id)
 		} else if !strings.Contains(frame, `"group":{`) { // a group names its actors itself
 			parts = append(parts, content.FromName)

@@ -8,19 +8,13 @@ import (
 	"herald/internal/delivery"
 )
 
-// Preview is an e-mail that is not sent.
-type Preview struct {
-	From string // as a mail program shows it
-	Rendered
-}
-
 // Preview returns what the user would get for a message, with links that lead to app. It sends nothing, needs no
 // address or Server, and has no link to unsubscribe. It reads no stored Content, which no route may show, but takes
 // that of the caller.
-func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[string]Content, app *url.URL) (Preview, error) {
+func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[string]Content, app *url.URL) (delivery.EmailPreview, error) {
 	to, err := c.contacts(ctx, m.UserID)
 	if err != nil {
-		return Preview{}, err
+		return delivery.EmailPreview{}, err
 	}
 
 	l := c.letter(ctx, m, to)
@@ -29,7 +23,7 @@ func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[
 
 	workspaces, workspace, err := c.readWorkspaces(ctx, l.Frames)
 	if err != nil {
-		return Preview{}, err
+		return delivery.EmailPreview{}, err
 	}
 
 	l.Workspaces = workspaces
@@ -39,5 +33,10 @@ func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[
 	from, _ := c.senders(workspace, l.fields())
 	r, err := c.render(l)
 
-	return Preview{From: from.Name + " <" + cmp.Or(from.Address, "notify@example.com") + ">", Rendered: r}, err
+	return r.Preview(from.Name + " <" + cmp.Or(from.Address, "notify@example.com") + ">"), err
+}
+
+// Preview returns the e-mail with a sender.
+func (r Rendered) Preview(from string) delivery.EmailPreview {
+	return delivery.EmailPreview{From: from, Subject: r.Subject, Text: r.Text, HTML: r.HTML}
 }

@@ -12,13 +12,16 @@ import (
 // timelines, and whose words decide whether the channel pauses.
 type privateValues []string
 
-func (l Letter) privateValues() (values privateValues) {
+// privateValues leaves out the envelope's addresses, by which a reply is understood, and which are masked anyway.
+func (l Letter) privateValues(from, to string) (values privateValues) {
 	for _, c := range l.Contents {
 		values = append(values, c.Subject, c.FromName, c.ReplyTo, c.HTML, c.Text)
 		values = slices.AppendSeq(values, maps.Values(c.Headers))
 	}
 
-	return slices.DeleteFunc(values, func(value string) bool { return value == "" })
+	return slices.DeleteFunc(values, func(value string) bool {
+		return value == "" || strings.EqualFold(value, from) || strings.EqualFold(value, to)
+	})
 }
 
 // tellingLength is the number of bytes from which a match is hardly by chance.
@@ -26,16 +29,24 @@ const tellingLength = 4
 
 var encodedWord = regexp.MustCompile(`=\?\S+`)
 
-// withoutValues removes whole values from a reply, which leaves the server's own words.
+// withoutValues removes values and their beginnings from a reply, which leaves the server's own words.
 func (values privateValues) withoutValues(reply string) string {
 	if len(values) == 0 {
 		return reply
 	}
 
 	for _, value := range values {
-		if len(value) >= tellingLength {
-			reply = strings.ReplaceAll(reply, value, "***")
+		start := strings.Index(reply, value[:min(len(value), 3*tellingLength)])
+		if start < 0 || len(value) < tellingLength {
+			continue
 		}
+
+		length := 0
+		for length < len(value) && start+length < len(reply) && value[length] == reply[start+length] {
+			length++
+		}
+
+		reply = strings.ReplaceAll(reply, value[:length], "***")
 	}
 
 	return encodedWord.ReplaceAllString(reply, "***")

@@ -13,11 +13,9 @@ var templateNames = []string{"subject.txt", "body.txt", "body.html"}
 // laterField matches an action with a field that templates did not get in 0.7.0. template/README.md lists them.
 // Comments, and text such as a style sheet's selectors, do not count.
 var laterField = regexp.MustCompile(fieldPrefix + `(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
-	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle|Repeats|Body|Conversation|ReadMore)\b`)
+	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle|Repeats)\b`)
 
 var repeatsField = regexp.MustCompile(fieldPrefix + `Repeats\b`)
-
-var bodyField = regexp.MustCompile(fieldPrefix + `Body\b`)
 
 // fieldPrefix matches an action up to the name of a field.
 const fieldPrefix = `\{\{([^}/]*[\s(|])?(\$\w*)?\.`

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -83,6 +82,7 @@ type Page struct {
 
 	SettingsURL, Settings, EarlierLabel string
 
+	// forContent chooses the defaults for these, so they are not in laterField.
 	Conversation bool   // Items are single events, oldest first, and may have a Body
 	ReadMore     string // the link after a Body that is cut
 
@@ -101,14 +101,20 @@ type Template struct {
 
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
 
-	showsBodies bool            // both show Item.Body
-	own         map[string]bool // the names of the operator's files
-	printed     [][]string      // their matches of printedField
+	ignoresBodies bool
+	own           map[string]bool // the names of the operator's files
+	printed       [][]string      // their matches of printedField
 }
 
-// IgnoresBodies reports whether e-mails show only messages, because the operator's body templates lack Item.Body.
-func (t *Template) IgnoresBodies() bool {
-	return !t.showsBodies && (t.own["body.txt"] || t.own["body.html"])
+// IgnoresBodies reports whether e-mails show only messages, because one of the operator's templates lacks Item.Body.
+func (t *Template) IgnoresBodies() bool { return t.ignoresBodies }
+
+// printsBodies tries both parts on an example.
+func (t *Template) printsBodies() bool {
+	content := Content{HTML: "<b>example body</b>", Text: "example body"}
+	r, err := t.Render(Letter{Frames: []string{example}, Contents: map[string]Content{"f": content}})
+
+	return err == nil && strings.Contains(r.HTML, content.HTML) && strings.Contains(r.Text, content.Text)
 }
 
 // forContent returns the template for an e-mail with the app's own values, which the defaults of 0.7.0 cannot show.
@@ -119,10 +125,11 @@ func (t *Template) forContent(hasSubject, hasBodies bool) *Template {
 		current.subject = standard.subject
 	}
 
-	if hasBodies && !t.showsBodies && !t.IgnoresBodies() {
-		subject := current.subject
-		current = *standard
-		current.subject = subject
+	if hasBodies && !t.own["body.txt"] {
+		current.text = standard.text
+	}
+	if hasBodies && !t.own["body.html"] {
+		current.html = standard.html
 	}
 
 	return &current
@@ -171,15 +178,18 @@ func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	t.ignoresBodies = !t.printsBodies()
+
 	return t, nil
 }
 
+const example = `{"kind":"example","ts":1,"emailId":"f","message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
+	`"severity":"info","actions":[{"label":"c"}]},"group":{"actorCount":1,"actors":[{"name":"d"}]}}`
+
 func (t *Template) tryExamples() error {
-	const example = `{"kind":"example","ts":1,"emailId":"f","message":{"title":"a","text":"b","url":"https://example.com/","avatar":"https://example.com/a.png",` +
-		`"severity":"info","actions":[{"label":"c"}]},"group":{"actorCount":1,"actors":[{"name":"d"}]}}`
 	earlier := map[int][]GroupEvent{0: {{Frame: strings.Replace(example, `"b"`, `"e"`, 1), HasActor: true}}}
-	withBody := Letter{Frames: []string{example}, Contents: map[string]Content{"f": {HTML: "g"}}}
-	for _, l := range []Letter{{Frames: []string{example}, Earlier: earlier}, withBody, {Frames: []string{example, example}, Count: 3}} {
+	for _, l := range []Letter{{Frames: []string{example}, Earlier: earlier}, {Frames: []string{example, example}, Count: 3}} {
 		if _, err := t.Render(l); err != nil {
 			return err
 		}
@@ -226,14 +236,10 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 		}
 	}
 
-	bothShow := func(field *regexp.Regexp) bool {
-		return field.MatchString(sources["body.txt"]) && field.MatchString(sources["body.html"])
-	}
-
 	return &Template{
 		subject: subject, text: text, html: html, own: own,
-		condenses: bothShow(repeatsField), showsBodies: bothShow(bodyField),
-		printed: printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
+		condenses: repeatsField.MatchString(sources["body.txt"]) && repeatsField.MatchString(sources["body.html"]),
+		printed:   printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
 	}, nil
 }
 
@@ -265,10 +271,9 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	}
 
 	subject := display.OneLine(l.fields().Subject, maxSubject)
-	hasBodies := slices.ContainsFunc(slices.Collect(maps.Values(l.Contents)), Content.hasBody)
-	t = t.forContent(subject != "", hasBodies)
+	p.Conversation = !t.ignoresBodies && slices.ContainsFunc(slices.Collect(maps.Values(l.Contents)), Content.HasBody)
+	t = t.forContent(subject != "", p.Conversation)
 
-	p.Conversation = hasBodies && t.showsBodies
 	p.ReadMore = mailWordsOf[w.Lang].readMore
 	p.room = maxBody - l.reserved
 

@@ -44,6 +44,7 @@ type Failure struct {
 	step            step
 	quotesRecipient bool   // the reply has the recipient's address
 	text            string // one line, without addresses or credentials
+	reply           string // like text, but it may have words of privateValues, so it is never shown
 
 	// Connecting is the error of the dial or the TLS handshake. It is nil after a reply, and for later steps.
 	Connecting error
@@ -132,6 +133,7 @@ func failure(at step, err error, e envelope) *Failure {
 	}
 	what := [...]string{"the connection failed", "the login failed", "the sender is not accepted", "the recipient is not accepted", "the message is not accepted"}
 	text = display.OneLine(mask(text, e.to), maxReply)
+	f.reply = text
 	if at == sendingContent && f.Status != 0 {
 		text = e.private.withoutWords(text)
 	}

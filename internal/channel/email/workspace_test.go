@@ -33,7 +33,7 @@ func TestAWorkspacesNameStaysTextInFrom(t *testing.T) {
 		"A\r\nBcc: b":                    "A Bcc: b",
 		"\u202eemcA":                     "emcA",
 		"\u2068\u2069":                   "Product",
-		strings.Repeat("\U0001F600", 64): strings.Repeat("\U0001F600", 50),
+		strings.Repeat("\U00020BB7", 64): strings.Repeat("\U00020BB7", 50),
 	} {
 		c := withWorkspace(Workspace{Name: name}, nil)
 		e, err := c.compose(t.Context(), delivery.Message{UserID: "ana", Frame: inAcme}, Contact{Email: "ana@example.com"})

@@ -15,30 +15,26 @@ func (s *Store) Edit(ctx context.Context, edit notify.Edit, userID string, ids .
 	var v version
 	if e := edit.Email; e != nil {
 		v = version{Subject: e.Subject, HTML: e.HTML, Text: e.Text}
+		v.Edited = v != version{}
 	}
 
-	var found, replaced bool
-	encoded := v.encode(edit.Message)
-
-	for _, id := range ids {
-		if id == "" || s == nil {
-			continue
-		}
-
-		result, err := s.replace(ctx, id, userID, encoded)
-		if err != nil {
-			return nil, err
-		}
-
-		found = found || result != "missing"
-		replaced = replaced || result == "replaced"
+	results, err := s.replace(ctx, withoutEmpty(ids), userID, v.encode(edit.Message))
+	if err != nil {
+		return nil, err
 	}
+
+	replaced := slices.Contains(results, "replaced")
+	found := replaced || slices.Contains(results, "added")
 
 	if warning := notify.MessageWarning(edit.Message); warning != "" {
 		warnings = append(warnings, warning)
 	}
 
 	return append(warnings, s.editWarnings(edit, found, replaced)...), nil
+}
+
+func withoutEmpty(ids []string) []string {
+	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 }
 
 func (s *Store) editWarnings(edit notify.Edit, found, replaced bool) []string {
@@ -55,40 +51,58 @@ func (s *Store) editWarnings(edit notify.Edit, found, replaced bool) []string {
 
 	warnings := s.Warnings(e, edit.Message)
 	if e.FromName != "" || e.ReplyTo != "" || len(e.Headers)+len(e.Readers) > 0 {
-		warnings = append(warnings, "an edit changes only html, text and subject of email: the other values stay as they were published")
+		warnings = append(warnings, "an edit takes only html, text and one subject from email: names, reply addresses and headers stay as they were published")
 	}
 
 	return warnings
 }
 
-// replace returns the result of edit.lua.
-func (s *Store) replace(ctx context.Context, id, userID, version string) (string, error) {
-	const what = "edit an e-mail"
+// replace returns the results of edit.lua.
+func (s *Store) replace(ctx context.Context, ids []string, userID, version string) (results []string, _ error) {
+	const bytesPerTrip = 1 << 20
 
-	if userID != "" {
-		left := plain(ctx, "pttl", s.key(id))
-		if err := s.send(ctx, what, left); err != nil {
-			return "", err
+	if s == nil {
+		return nil, nil
+	}
+
+	var edits []command
+	for _, id := range ids {
+		if err := s.listReader(ctx, id, userID); err != nil {
+			return nil, err
 		}
 
-		life, _ := left.Int64()
-		if life <= 0 {
-			return "missing", nil
-		}
+		edits = append(edits, scripted(ctx, editScript, s.key(id), userID, version))
+	}
 
-		if err := s.send(ctx, what, scripted(ctx, listScript, s.userKey(userID), life, id)); err != nil {
-			return "", err
+	for some := range slices.Chunk(edits, 1+bytesPerTrip/(1+len(version))) {
+		if err := s.send(ctx, "edit an e-mail", some...); err != nil {
+			return nil, err
 		}
 	}
 
-	edit := scripted(ctx, editScript, s.key(id), userID, version)
-	if err := s.send(ctx, what, edit); err != nil {
-		return "", err
+	for _, edit := range edits {
+		result, _ := edit.Text() // send has checked it
+		results = append(results, result)
 	}
 
-	result, _ := edit.Text()
+	return results, s.confirm(ctx, ids)
+}
 
-	return result, s.confirm(ctx, id)
+// listReader lets an erasure find the version that a reader is about to get. userID may be "".
+func (s *Store) listReader(ctx context.Context, id, userID string) error {
+	if userID == "" {
+		return nil
+	}
+
+	left := plain(ctx, "pttl", s.key(id))
+	err := s.send(ctx, "edit an e-mail", left)
+
+	life, _ := left.Int64()
+	if life <= 0 {
+		return err
+	}
+
+	return s.send(ctx, "edit an e-mail", scripted(ctx, listScript, s.userKey(userID), life, id))
 }
 
 // Find returns the ids of the e-mails that an exact selection of a thing matches. Some may be gone.
@@ -119,20 +133,18 @@ func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, 
 
 // Delete removes e-mails, and ignores an id that is "". It works in a full Redis.
 func (s *Store) Delete(ctx context.Context, ids ...string) error {
-	for _, id := range ids {
-		if id == "" {
-			continue
-		}
+	ids = withoutEmpty(ids)
 
-		if err := s.send(ctx, "delete an e-mail", plain(ctx, "unlink", s.key(id))); err != nil {
-			return err
-		}
-		if err := s.confirm(ctx, id); err != nil {
-			return err
-		}
+	var hashes []command
+	for _, id := range ids {
+		hashes = append(hashes, plain(ctx, "unlink", s.key(id)))
 	}
 
-	return nil
+	if err := s.remove(ctx, hashes, nil); err != nil {
+		return err
+	}
+
+	return s.confirm(ctx, ids)
 }
 
 // Erase removes a user's values, and the e-mails that had no other recipient. It is safe to retry, and works in a full

@@ -12,12 +12,12 @@ end
 
 local forAll = reader == '' or redis.call('HGET', hash, 'owner') == reader
 local field = forAll and 'v' or 'v:' .. reader
-local replaced = redis.call('HSTRLEN', hash, redis.call('HEXISTS', hash, field) == 1 and field or 'v')
+local replaced = #(redis.call('HGET', hash, field) or redis.call('HGET', hash, 'v'))
 redis.call('HSET', hash, field, ARGV[2])
 
 for _, name in ipairs(forAll and redis.call('HKEYS', hash) or {}) do
   if string.sub(name, 1, 2) == 'v:' then
-    replaced = replaced + redis.call('HSTRLEN', hash, name)
+    replaced = replaced > 0 and replaced or #redis.call('HGET', hash, name)
     redis.call('HDEL', hash, name)
   end
 end

@@ -11,7 +11,6 @@ package emails
 import (
 	"context"
 	"embed"
-	"net/url"
 	"slices"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 
 	"herald/internal/redis/redisx"
 	"herald/internal/store/inbox"
+	"herald/notify"
 )
 
 //go:embed *.lua
@@ -41,8 +41,9 @@ type Options struct {
 	Keys   redisx.Keyspace
 	Budget time.Duration // the timeout of one call to Redis
 
-	HeaderPrefixes []string // of the headers that publishers may set
-	AppURL         *url.URL // the usual base of links, for warnings
+	// Validate and Warnings are the rules of the channel; see the methods of Store.
+	Validate func(*notify.Email) error
+	Warnings func(e *notify.Email, message []byte) []string
 
 	// CheckNodes fails while a node lacks Ability.
 	CheckNodes func(context.Context) error
@@ -99,13 +100,16 @@ func (s *Store) send(ctx context.Context, what string, commands ...command) erro
 	return nil
 }
 
-// confirm waits for the replicas of a hash's shard. On one server, the request's own wait covers it.
-func (s *Store) confirm(ctx context.Context, id string) error {
-	if !redisx.Clustered(s.rdb) {
+// confirm waits for the replicas of some hashes' shards. On one server, the request's own wait covers them.
+func (s *Store) confirm(ctx context.Context, ids []string) error {
+	if len(ids) == 0 || !redisx.Clustered(s.rdb) {
 		return nil
 	}
+	if len(ids) > 1 {
+		return s.o.AwaitReplicas(ctx, redisx.AllSlots)
+	}
 
-	slot := redisx.Slot(s.key(id))
+	slot := redisx.Slot(s.key(ids[0]))
 
 	return s.o.AwaitReplicas(ctx, redisx.SlotRange{First: slot, Last: slot})
 }

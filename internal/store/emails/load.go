@@ -6,15 +6,19 @@ import (
 	"encoding/json"
 	"slices"
 
-	"herald/internal/channel/email"
+	"herald/internal/delivery"
 	"herald/notify"
 )
 
-// Load is an email.Contents. It takes one command for each frame with an emailId.
-func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[string]email.Content, error) {
+// Load returns a reader's content for frames that have an emailId, by that id. It takes one command for each, and stops
+// when it has more than an e-mail can show.
+func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[string]delivery.EmailContent, error) {
 	const perTrip = 8 // each may have 320 KiB
 
-	contents := map[string]email.Content{}
+	const enough = 1 << 20 // bytes of bodies, of which highlighted code keeps a tenth
+
+	size := 0
+	contents := map[string]delivery.EmailContent{}
 
 	for some := range slices.Chunk(frames, perTrip) {
 		reads := make([]command, len(some))
@@ -28,16 +32,21 @@ func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[s
 		}
 
 		for i, frame := range some {
-			id, message := notify.EmailOf(frame)
+			id, _ := notify.EmailOf(frame)
 			fields, _ := reads[i].Slice() // send has checked it
-			contents[id] = contentOf(fields, message)
+			contents[id] = contentOf(fields, frame)
+			size += len(contents[id].HTML) + len(contents[id].Text)
+		}
+
+		if size > enough {
+			break
 		}
 	}
 
 	return contents, nil
 }
 
-func contentOf(fields []any, message string) email.Content {
+func contentOf(fields []any, frame string) delivery.EmailContent {
 	decode := func(field any) (f notify.EmailFields) {
 		text, _ := field.(string)
 		_ = json.Unmarshal([]byte(text), &f) // it may be missing
@@ -49,12 +58,18 @@ func contentOf(fields []any, message string) email.Content {
 	own := decode(fields[1])
 	stored, exists := cmp.Or(fields[3], fields[2]).(string)
 
+	_, message := notify.EmailOf(frame)
 	v, current := decodeVersion(stored, []byte(message))
+	if stored != "" && !v.Edited && wasEdited(frame) {
+		v = version{}
+		current = false
+	}
+
 	if !v.HasOwnSubjects {
 		own.Subject = ""
 	}
 
-	return email.Content{
+	return delivery.EmailContent{
 		HTML: v.HTML,
 		Text: v.Text,
 		EmailFields: notify.EmailFields{
@@ -66,4 +81,17 @@ func contentOf(fields []any, message string) email.Content {
 		Gone:  !exists,
 		Stale: !current,
 	}
+}
+
+// wasEdited reports whether a notification has certainly been edited, even if its message is the same. An action makes
+// a revision too, and so does any recall within a group.
+func wasEdited(frame string) bool {
+	var f struct {
+		Rev    int
+		Action string
+		Group  *struct{}
+	}
+	_ = json.Unmarshal([]byte(frame), &f) // the channel reports a damaged frame
+
+	return f.Group == nil && (f.Rev > 2 || (f.Rev == 2 && f.Action == ""))
 }

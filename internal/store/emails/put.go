@@ -77,8 +77,10 @@ func (p Publish) fields() []any {
 // Put stores the e-mails of publishes.
 func (s *Store) Put(ctx context.Context, publishes []Publish) error {
 	var lists, hashes []command
+	var ids []string
 
 	for _, p := range publishes {
+		ids = append(ids, p.EmailID)
 		life := p.life().Milliseconds()
 		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, p.fields()...)...))
 
@@ -99,11 +101,7 @@ func (s *Store) Put(ctx context.Context, publishes []Publish) error {
 		return err
 	}
 
-	if len(publishes) == 1 {
-		return s.confirm(ctx, publishes[0].EmailID)
-	}
-
-	return s.o.AwaitReplicas(ctx, redisx.AllSlots)
+	return s.confirm(ctx, ids)
 }
 
 // Discard undoes Put for publishes of which no notification was stored.

@@ -22,6 +22,7 @@ type version struct {
 	HTML    string `json:"h,omitempty"`
 	Text    string `json:"t,omitempty"`
 
+	Edited         bool `json:"e,omitempty"`
 	HasOwnSubjects bool `json:"o,omitempty"` // it was published with subjects in readers
 }
 

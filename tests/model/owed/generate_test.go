@@ -79,6 +79,9 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 	}
 
 	g.shareFairly(seed)
+	if *releaseFlag == "" { // none has the field yet
+		g.addEmails(seed)
+	}
 
 	return g.life
 }

@@ -122,6 +122,7 @@ type message struct {
 	User    string
 	To      string
 	Traces  traces
+	Whole   string // with an e-mail's headers
 }
 
 // An item is an entry of GET /inbox.

@@ -89,6 +89,7 @@ func judged(h *history) *judge {
 
 	for i := range h.Messages {
 		j.judgeMessage(i)
+		j.judgeEmailValues(h.Messages[i])
 	}
 
 	j.eachDebt(j.judgeDebt)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"herald/internal/testing/await"
@@ -103,6 +104,10 @@ func requestOf(id int, e event, now time.Time) json.RawMessage {
 
 	if e.Group != "" {
 		body["group"] = object{"key": e.Group, "actor": object{"id": fmt.Sprint("a", id), "name": authorOf(id)}}
+	}
+
+	if e.Email {
+		body["email"] = emailOf(id, e)
 	}
 
 	if e.Ephemeral {
@@ -205,9 +210,13 @@ func (p *player) edit(e *entry) bool {
 		return false
 	}
 
-	message := messageOf(e.Target, e.ID, p.publishOf(e.Target).Event)
+	target := p.publishOf(e.Target).Event
+	body := object{"message": messageOf(e.Target, e.ID, target)}
+	if target.Email && e.ID%3 != 0 {
+		body["email"] = bodyOf(e.Target, e.ID)
+	}
 
-	return p.revise(e, "PATCH", path, string(encode(object{"message": message})))
+	return p.revise(e, "PATCH", path, string(encode(body)))
 }
 
 // followItem aims an edit by id at the event that the item with this id shows, and reports false if it shows none. An
@@ -274,7 +283,7 @@ func (p *player) revise(e *entry, method, path, body string) bool {
 		Changing any
 	}
 	p.decode(response, &result)
-	e.Warned = len(result.Warnings) > 0
+	e.Warned = slices.ContainsFunc(result.Warnings, func(text string) bool { return !strings.Contains(text, "email") })
 	e.Finished = (result.State == "done" || result.State == "recalled") && result.Changing == nil
 
 	return true

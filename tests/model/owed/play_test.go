@@ -305,6 +305,7 @@ func (p *player) collect() {
 		p.received++
 
 		m := message{At: got.At, Channel: got.Channel, To: got.To, User: p.owners[got.To], Traces: tracesIn(got.Text)}
+		m.Whole = fmt.Sprint(got.Header, got.Text)
 		if m.Channel == "webhook" {
 			m.User = m.To
 		}

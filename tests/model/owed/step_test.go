@@ -113,6 +113,7 @@ type event struct {
 	Collapse  string
 	Urgency   string
 	Buttons   bool
+	Email     bool // it has the field email
 	Ephemeral bool
 	TTL       time.Duration
 	Delay     time.Duration

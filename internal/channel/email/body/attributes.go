@@ -2,6 +2,7 @@ package body
 
 import (
 	"cmp"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -69,9 +70,21 @@ func (s *state) readAttributes(a attributes, r role) {
 	s.setDirection(strings.ToLower(a["dir"]), r)
 
 	for class := range strings.FieldsSeq(a["class"]) {
+		if strings.HasSuffix(strings.ToLower(class), "strikethrough") {
+			s.marks |= struck
+		}
+
 		switch class {
-		case "hidden", "sr-only", "visually-hidden", "katex-html":
+		case "hidden", "tw-hidden", "d-none", "sr-only", "visually-hidden", "katex-html", "heading-anchor":
 			s.hidden = true
+		case "meta": // Discourse shows it over a linked image
+			s.hidden = s.hidden || s.href != ""
+		case "line-through", "bbcode-s":
+			s.marks |= struck
+		case "bbcode-b":
+			s.marks |= bold
+		case "bbcode-i":
+			s.marks |= italic
 		case "diff", "language-diff", "lang-diff", "highlight-source-diff":
 			s.diff = true
 		case "ql-code-block-container", "ql-code-block":
@@ -87,6 +100,8 @@ func (s *state) readAttributes(a attributes, r role) {
 }
 
 func (s *state) readStyle(style string, r role) {
+	clips := strings.Contains(style, "overflow") && strings.Contains(style, "hidden")
+
 	for declaration := range strings.SplitSeq(style, ";") {
 		name, value, _ := strings.Cut(declaration, ":")
 		value, _, _ = strings.Cut(value, "!")
@@ -122,9 +137,13 @@ func (s *state) readStyle(style string, r role) {
 		case "opacity", "max-height":
 			s.hidden = s.hidden || isZero(value)
 		case "color":
-			s.hidden = s.hidden || value == "transparent"
+			s.hidden = s.hidden || transparent.MatchString(value)
+		case "height", "width":
+			s.hidden = s.hidden || (clips && (isZero(value) || value == "1px"))
+		case "left", "top", "text-indent":
+			s.hidden = s.hidden || offScreen.MatchString(value)
 		case "font-size":
-			s.invisible = isZero(value) || value == "1px"
+			s.invisible = isZero(value) || value == "1px" || (s.invisible && relativeSize.MatchString(value))
 		}
 	}
 
@@ -133,7 +152,13 @@ func (s *state) readStyle(style string, r role) {
 	}
 }
 
-var verticalMarks = map[string]marks{"super": superscript, "sub": subscript}
+var (
+	verticalMarks = map[string]marks{"super": superscript, "sub": subscript}
+
+	transparent  = regexp.MustCompile(`^(transparent|rgba\(.*, *0\))$`)
+	offScreen    = regexp.MustCompile(`^-\d{4}`)
+	relativeSize = regexp.MustCompile(`^(inherit|[\d.]+(em|%))$`)
+)
 
 func isZero(length string) bool {
 	return strings.Contains(length, "0") && !strings.ContainsAny(length, "123456789(")

@@ -69,8 +69,14 @@ func (b *block) tidy() (shows bool) {
 			b.dir = child.dir
 		}
 
-		return !childShows && !child.isCell()
+		return !childShows && !child.isCell() && child.tag != "tr" // a cell above may span it
 	})
+
+	if b.tag == "ol" && b.list.endsAtOne {
+		for i, child := range b.children {
+			child.number = len(b.children) - i
+		}
+	}
 
 	return shows
 }

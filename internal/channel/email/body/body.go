@@ -50,11 +50,14 @@ func (b *Body) Empty() bool { return len(b.rich.children) == 0 }
 
 // Parts is a body as an e-mail has it.
 type Parts struct {
-	HTML, Text string
-	Preview    string // its first words
-	Cut        bool   // its end is missing
-	Size       int    // of HTML and Text in quoted-printable
+	HTML, Text   string
+	Preview      string // its first words
+	Cut, TextCut bool   // the end of HTML or of Text is missing
+	Size         int    // of HTML and Text in quoted-printable
 }
+
+// Whole reports whether neither part is cut.
+func (p Parts) Whole() bool { return !p.Cut && !p.TextCut }
 
 // Render writes as much of the body as fits into limit bytes of Parts.Size. linkColor is a CSS color.
 func (b *Body) Render(limit int, linkColor string) Parts {
@@ -64,7 +67,8 @@ func (b *Body) Render(limit int, linkColor string) Parts {
 		plain, plainCut := b.plain.head(content)
 
 		p := Parts{HTML: writeHTML(rich, linkColor), Text: writeText(plain), Preview: preview(rich)}
-		p.Cut = b.cut || richCut || plainCut
+		p.Cut = b.cut || richCut
+		p.TextCut = plainCut || (b.cut && b.plain == b.rich)
 		p.Size = len(p.HTML) + len(p.Text)
 		if p.Size <= 2*limit {
 			p.Size = EncodedSize(p.HTML) + EncodedSize(p.Text)
@@ -91,7 +95,7 @@ func (b *Body) Warnings() []string {
 	if b.link {
 		warnings = append(warnings, "email.html has a link without an http, https or mailto URL, of which only the text is kept")
 	}
-	if b.Render(MaxSize, "#000000").Cut {
+	if !b.Render(MaxSize, "#000000").Whole() {
 		warnings = append(warnings, "the body in email is too long or too deeply nested, so it is cut, with a link to the rest")
 	}
 	if b.Empty() {

@@ -42,6 +42,10 @@ var meanings = [][3]string{
 	{`<a href=" java&#10;script:x" onclick=x>a</a><form action=/x><input value=x></form>`, "a", "<p>a</p>"},
 	{`<a href="/h/email/%75nsubscribe?token=x">Stop</a> https://n.example/email/<wbr>unsubscribe?token=x.y b`, "Stop … b", "<p>Stop … b</p>"},
 	{`<a href="https://scan.example/?u=https%3A%2F%2Fn.example%2Femail%2Funsubscribe%3Ftoken%3Dx">Stop</a>`, "Stop", "<p>Stop</p>"},
+	{`<table><tr><td rowspan=2>a<td>b<tr><td class=blob-code-deletion>  c`, "| a | b |\n|  | `-  c` |", "<span>-  c</span>"},
+	{`Hi <mention-component label=Ana></mention-component>, <span class=theme__textStrikethrough>2<sup>n+1</sup></span>`, "Hi @Ana, ~~2^(n+1)~~", "@Ana, <s>2"},
+	{`<ol reversed style="list-style-type:lower-latin"><li data-checked=true><input type=checkbox>x<li>y`, "b. [x] x\na. y", `start="2" type="a"`},
+	{"<p style=white-space:pre-wrap>a\n  b<i style='height:0;overflow:hidden'>x</i><i style=left:-9999px>x", "a\n\u00a0 b", "<br>\u00a0 b</p>"},
 }
 
 func TestBothPartsKeepTheMeaning(t *testing.T) {

@@ -55,7 +55,7 @@ var elements = byName(map[string]element{
 	"script style title template noscript noembed noframes svg select datalist textarea canvas dialog": {role: dropped},
 
 	"area base br col embed frame img input link meta param source track wbr": {role: void},
-	"video audio iframe": {role: media},
+	"video audio iframe oembed": {role: media},
 
 	"p div section article aside header footer main nav address center figure details form fieldset dl dd": {role: division},
 
@@ -103,7 +103,7 @@ var inlineForms = []struct {
 	{underlined, "u", "", "", ""},
 	{highlighted, "span", ` class="marked" style="background-color:#fff3bf;color:#171a21"`, "", ""},
 	{superscript, "sup", ` style="line-height:1"`, "^", ""},
-	{subscript, "sub", ` style="line-height:1"`, "", ""},
+	{subscript, "sub", ` style="line-height:1"`, "_", ""},
 	{code, "code", ` dir="ltr" class="shaded" style="padding:1px 4px;border-radius:4px;` + monospace + ";" + shaded + `"`, "`", "`"},
 }
 

@@ -21,8 +21,11 @@ func (p *parser) beginInline(s *state, a attributes) {
 		}
 	case "a":
 		s.href = p.resolve(a["href"], &p.link, "mailto")
-	case "img":
+	case "img", "image-component":
 		p.addImage(s, a)
+	case "mention-component": // Plane's
+		s.label = "@" + cmp.Or(a["label"], "…")
+		s.labelAt = p.texts
 	case "semantics": // MathML without its layout would misstate a formula, so its source is shown
 		s.invisible = true
 	case "annotation":
@@ -33,7 +36,7 @@ func (p *parser) beginInline(s *state, a attributes) {
 	switch check := a.check(); {
 	case check == "":
 	case s.parent.tag == "li" && len(s.parent.children) == 0:
-		s.parent.check = check
+		s.parent.check = cmp.Or(s.parent.check, check)
 	default:
 		p.addText(s, []byte(check+" "))
 	}
@@ -90,7 +93,7 @@ const maxLabel = 300 // characters
 // addMedia adds a link in place of what an e-mail cannot show.
 func (p *parser) addMedia(s *state, reference, label string) {
 	symbol := "▶"
-	if s.name == "img" {
+	if elements[s.name].role != media {
 		symbol = "🖼"
 	}
 
@@ -106,6 +109,10 @@ func (p *parser) text(text []byte) {
 	}
 
 	text = withoutControls(text)
+	if p.line == nil && s.textTag != "pre" && len(bytes.TrimSpace(text)) == 0 {
+		return
+	}
+
 	if s.textTag == "pre" {
 		text = bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
 	} else {
@@ -137,16 +144,18 @@ func (p *parser) lastByte() byte {
 // collapseSpaces does what a browser does after the byte last. It also lets a line break at a no-break space after a
 // word, because some editors write no other spaces.
 func collapseSpaces(text []byte, last byte, keepsLines bool) []byte {
-	collapsed := text[:0]
+	collapsed := make([]byte, 0, len(text))
 
 	for _, r := range string(text) {
 		afterSpace := last == ' ' || last == '\n'
 		isSpace := r == ' ' || r == '\t' || (r == '\n' && !keepsLines)
 
-		if isSpace && afterSpace {
+		switch {
+		case isSpace && afterSpace && keepsLines:
+			r = '\u00a0'
+		case isSpace && afterSpace:
 			continue
-		}
-		if isSpace || (r == '\u00a0' && !afterSpace) {
+		case isSpace || (r == '\u00a0' && !afterSpace):
 			r = ' '
 		}
 
@@ -184,6 +193,8 @@ func (p *parser) openLine(s *state) *block {
 
 // addText keeps text, which must not be empty.
 func (p *parser) addText(s *state, text []byte) {
+	p.texts++
+
 	f := s.format
 	if s.textTag == "pre" {
 		f.marks &= struck | underlined // the others only highlight syntax

@@ -33,6 +33,8 @@ type state struct {
 	hidden     bool // with all its content
 	invisible  bool // its text, unless a child undoes that
 	keepsLines bool
+	label      string // is shown if the element has no content
+	labelAt    int    // parser.texts when it began
 	diff       bool
 }
 
@@ -43,6 +45,7 @@ type parser struct {
 	open  map[string][]int // indexes in stack, by name
 	line  *block           // gets further runs; nil between paragraphs
 	nodes int
+	texts int // calls of addText
 
 	attributes attributes // reused for each tag
 }
@@ -132,8 +135,9 @@ func (p *parser) start(name string, a attributes) {
 
 	s := *p.top()
 	s.name = name
+	s.label = ""
 	s.marks |= e.marks
-	s.hidden = s.hidden || e.role == dropped
+	s.hidden = s.hidden || e.role == dropped || (name == "button" && p.innermost("form", "pre") > 0)
 	if e.role == table {
 		s.align = ""
 	}
@@ -183,6 +187,10 @@ func (p *parser) closeWithin(index int, barriers ...string) {
 
 	for len(p.stack) > index {
 		s := p.top()
+		if s.label != "" && s.labelAt == p.texts {
+			p.text([]byte(s.label))
+		}
+
 		p.stack = p.stack[:len(p.stack)-1]
 		p.open[s.name] = p.open[s.name][:len(p.open[s.name])-1]
 
@@ -226,11 +234,22 @@ func (p *parser) begin(s *state, r role, a attributes) {
 		p.beginInline(s, a)
 	}
 
+	for class, sign := range diffSigns {
+		if r == cell && a.hasClass(class) {
+			s.textTag = "pre"
+			s.diff = true
+			p.addText(s, []byte(sign))
+		}
+	}
+
 	if r == media {
-		p.addMedia(s, cmp.Or(a["src"], "#"), a["title"])
+		p.addMedia(s, cmp.Or(a["src"], a["url"], "#"), a["title"])
 		s.hidden = true
 	}
 }
+
+// diffSigns are those that a style sheet draws before the lines of a suggested change.
+var diffSigns = map[string]string{"blob-code-deletion": "-", "blob-code-addition": "+"}
 
 func (p *parser) add(parent, child *block) *block {
 	parent.children = append(parent.children, child)

@@ -13,6 +13,7 @@ type list struct {
 	numbering string // a, A, i, I or ""
 	start     int
 	reversed  bool
+	endsAtOne bool // it is reversed, without a start
 }
 
 func (s *state) beginList(a attributes) {
@@ -24,15 +25,27 @@ func (s *state) beginList(a attributes) {
 	if start, ok := a.number("start"); ok {
 		l.start = start
 		l.reversed = a.has("reversed")
+	} else {
+		l.endsAtOne = a.has("reversed")
 	}
+
 	if len(a["type"]) == 1 && strings.Contains("aAiI", a["type"]) {
 		l.numbering = a["type"]
+	}
+	for _, n := range numberings {
+		if strings.Contains(a["style"], n.style) {
+			l.numbering = n.letter
+		}
 	}
 	if s.list != nil {
 		l.level = s.list.level + 1
 	}
 
 	s.list = l
+}
+
+var numberings = []struct{ style, letter string }{
+	{"lower-alpha", "a"}, {"lower-latin", "a"}, {"upper-alpha", "A"}, {"upper-latin", "A"}, {"lower-roman", "i"}, {"upper-roman", "I"},
 }
 
 // strayItems is the list of items that are in none.
@@ -75,6 +88,9 @@ func (b *block) onlyNests() bool {
 	return b.check == "" && len(b.children) == 1 && b.children[0].list != nil
 }
 
+// maxSpan is the most columns or rows that a cell covers.
+const maxSpan = 50
+
 // grid is an open table of the input. Its first row makes the block, so that a caption comes before it.
 type grid struct{ table *block }
 
@@ -98,8 +114,6 @@ func (p *parser) beginRow(s *state) {
 }
 
 func (p *parser) beginCell(s *state, a attributes) {
-	const maxSpan = 100
-
 	if s.grid == nil {
 		s.align = ""
 		return

@@ -12,6 +12,8 @@ import (
 
 var plainChecks = strings.NewReplacer(checked, "[x]", unchecked, "[ ]")
 
+var inCell = strings.NewReplacer("```\n", "`", "\n```", "`", "\n", " ")
+
 func writeText(root *block) string { return blockText(root, 0) }
 
 func blockText(b *block, indents int) string {
@@ -28,12 +30,12 @@ func blockText(b *block, indents int) string {
 		return indent(childrenText(b, indents+1, "\n\n"), "> ", "> ", indents)
 	case "ul", "ol":
 		return listText(b, indents)
-	case "table", "li":
+	case "li":
 		return childrenText(b, indents, "\n")
-	case "tr":
-		return "| " + childrenText(b, indents, " | ") + " |"
+	case "table":
+		return tableText(b, indents)
 	case "td", "th":
-		return strings.ReplaceAll(childrenText(b, indents, " "), "\n", " ")
+		return inCell.Replace(childrenText(b, indents, " "))
 	default:
 		return childrenText(b, indents, "\n\n")
 	}
@@ -46,6 +48,32 @@ func childrenText(b *block, indents int, separator string) string {
 	}
 
 	return strings.Join(texts, separator)
+}
+
+// tableText writes an empty cell where a merged one continues, so that values stay in their columns.
+func tableText(table *block, indents int) string {
+	var coveredUntil [maxSpan]int // the first free row, by column
+	lines := make([]string, len(table.children))
+
+	for y, tr := range table.children {
+		var cells []string
+
+		for _, c := range tr.children {
+			for len(cells) < maxSpan && coveredUntil[len(cells)] > y {
+				cells = append(cells, "")
+			}
+
+			for x := len(cells); x < min(len(cells)+max(1, c.colspan), maxSpan); x++ {
+				coveredUntil[x] = y + max(1, c.rowspan)
+			}
+
+			cells = append(cells, blockText(c, indents))
+		}
+
+		lines[y] = "| " + strings.Join(cells, " | ") + " |"
+	}
+
+	return strings.Join(lines, "\n")
 }
 
 // indent puts first before a text's first line, and others before the rest.
@@ -167,6 +195,10 @@ func markedText(runs []run, index int) string {
 	for stretch := range stretches(runs, func(a, b run) bool { return a.marks&form.mark == b.marks&form.mark }) {
 		inner := markedText(stretch, index+1)
 		if stretch[0].marks&form.mark != 0 {
+			if form.mark&(superscript|subscript) != 0 && strings.ContainsAny(strings.TrimSpace(inner), " +-/") {
+				inner = enclose(inner, "(", ")")
+			}
+
 			inner = enclose(inner, form.before, form.after)
 		}
 

@@ -1,0 +1,84 @@
+package e2e
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"herald/internal/channel/email"
+	"herald/notify"
+	"herald/web"
+)
+
+var moreBodies = flag.String("bodies", "", "a pattern of further HTML files for TestBodiesFitAPhoneInLightAndDark")
+
+func TestBodiesFitAPhoneInLightAndDark(t *testing.T) {
+	t.Parallel()
+
+	pictures := servePictures(t)
+	word := strings.Repeat("W", 90)
+	_, comment := web.EmailPreview()
+
+	bodies := map[string]string{
+		"comment": comment,
+		"wide": fmt.Sprintf(`<h2>%s</h2><pre>%[1]s</pre><p style="color:#000"><mark>%[1]s</mark> <code>%[1]s</code><img alt=a src="%s/1400x300">`, word, pictures) +
+			"<table><tr>" + strings.Repeat("<td>Column", 12) + "</table>" + strings.Repeat("<blockquote><ul><li>שלום", 20),
+	}
+
+	files, _ := filepath.Glob(*moreBodies)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		bodies[filepath.Base(file)] = strings.ReplaceAll(string(source), ` src="`, ` src="`+pictures+`/900x200?`)
+	}
+
+	g, _ := node(t)
+	p := startBrowser(t, g).openAt(pictures)
+
+	for name, source := range bodies {
+		r, err := email.Render(email.Letter{
+			Sender:   "Acme",
+			Frames:   []string{`{"ts":1797712200000,"emailId":"a","message":{"title":"Login fails","url":"` + pictures + `"}}`},
+			Contents: map[string]email.Content{"a": {HTML: source, EmailFields: notify.EmailFields{FromName: "Bo"}}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		page, _ := json.Marshal(r.HTML)
+		p.run(fmt.Sprintf(`document.open(); document.write(%s); document.close()`, page))
+		p.await("the images", `[...document.images].every((image) => image.complete)`)
+
+		for _, scheme := range []string{"light", "dark"} {
+			p.emulate(scheme, 320)
+			p.await(name+" to fit", `document.documentElement.scrollWidth <= 320 && [...document.querySelectorAll(".item")].every((e) => e.scrollWidth <= e.clientWidth)`)
+
+			for _, violation := range p.axe() {
+				if strings.Contains(violation, "color-contrast") {
+					t.Errorf("%s in %s: %s", name, scheme, violation)
+				}
+			}
+		}
+	}
+}
+
+func TestDemoPreviewsPastedHTML(t *testing.T) {
+	t.Parallel()
+
+	g, _ := node(t, "HERALD_DEMO=on")
+	p := startBrowser(t, g).open("/demo/email")
+	p.await("the sender", textOf("from")+`.startsWith("Bo (Example Team)") && `+textOf("subject")+`.startsWith("[shop]")`)
+
+	p.run(`document.getElementById("html").value = "</textarea><del>Pasted</del><img src=cid:1>" + "<span></span>".repeat(9000)`)
+	p.do(click("show"))
+
+	p.await("both parts and the warning", `document.getElementById("warnings")?.textContent.includes("image") && `+
+		`document.getElementById("plain")?.textContent.includes("~~Pasted~~") && frames[0].document.querySelector("s")?.textContent === "Pasted"`)
+}
