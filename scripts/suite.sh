@@ -81,7 +81,7 @@ releases)
 integration)
 	scripts/gotest.sh \
 		"$plain -p 2 -run ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web $gateways" \
-		"$plain -p 2 -skip ARelease ./loadtest ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/deploy ./tests/model ./tests/install ./scripts" \
+		"$plain -p 2 -skip ARelease ./loadtest ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"

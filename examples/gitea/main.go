@@ -1,0 +1,300 @@
+// Command gitea receives Gitea's webhook for comments, and has Herald notify and e-mail their readers.
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"maps"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"herald/sdk"
+)
+
+var (
+	errNotFound = errors.New("not found") // also for what the user may not read
+	mentionLink = regexp.MustCompile(`<a [^>]*>@([\w.-]+)</a>`)
+)
+
+type user struct {
+	ID                     int
+	Login, Email, Language string
+	FullName               string `json:"full_name"`
+	Active                 bool
+	ProhibitLogin          bool `json:"prohibit_login"`
+}
+
+type comment struct {
+	ID   int
+	User user
+	Body string
+	URL  string `json:"html_url"`
+}
+
+type event struct {
+	Action  string
+	Comment comment
+	Issue   struct {
+		ID, Number int
+		Title      string
+		User       user
+		Assignees  []user
+	}
+	Repository struct {
+		Name string `json:"full_name"`
+	}
+}
+
+type bridge struct {
+	herald                       *sdk.Client
+	giteaURL, giteaToken, secret string
+	emailAfter                   time.Duration
+	mu                           sync.Mutex // keeps an edit from overtaking the publish of its comment
+}
+
+func main() {
+	herald, err := sdk.New(setting("GATEWAY_URL"), setting("GATEWAY_KEY"), sdk.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	emailAfter, err := time.ParseDuration(setting("EMAIL_AFTER"))
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	handler := &bridge{
+		herald:     herald,
+		giteaURL:   setting("GITEA_URL"),
+		giteaToken: setting("GITEA_TOKEN"),
+		secret:     setting("WEBHOOK_SECRET"),
+		emailAfter: emailAfter,
+	}
+	server := &http.Server{Addr: setting("LISTEN"), Handler: handler, ReadTimeout: time.Minute}
+	log.Fatal(server.ListenAndServe())
+}
+
+func setting(name string) string {
+	if os.Getenv(name) == "" {
+		log.Fatalf("%s is not set", name)
+	}
+
+	return os.Getenv(name)
+}
+
+func (b *bridge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+
+	mac := hmac.New(sha256.New, []byte(b.secret))
+	mac.Write(body)
+	signature := hex.EncodeToString(mac.Sum(nil))
+	if !hmac.Equal([]byte(signature), []byte(r.Header.Get("X-Gitea-Signature"))) {
+		http.Error(w, "wrong signature", http.StatusUnauthorized)
+		return
+	}
+
+	var e event
+	if json.Unmarshal(body, &e) != nil || e.Comment.ID == 0 {
+		http.Error(w, "expected a comment's event as JSON", http.StatusBadRequest)
+		return
+	}
+
+	// Gitea hangs up after five seconds and does not retry, so the work outlives the request.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 2*time.Minute)
+	defer cancel()
+
+	if err := b.forward(ctx, e); err != nil {
+		log.Printf("comment %d: %v", e.Comment.ID, err)
+		http.Error(w, err.Error(), http.StatusBadGateway)
+	}
+}
+
+// forward publishes, edits or recalls a comment. It reads the comment again, because webhooks can arrive out of order.
+func (b *bridge) forward(ctx context.Context, e event) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	repo := "/repos/" + e.Repository.Name
+	about := fmt.Sprintf("issue:%d", e.Issue.ID)
+	ref := fmt.Sprintf("comment:%d", e.Comment.ID)
+
+	err := b.get(ctx, fmt.Sprintf("%s/issues/comments/%d", repo, e.Comment.ID), &e.Comment)
+	if e.Action == "deleted" || errors.Is(err, errNotFound) {
+		_, err = b.herald.RecallAbout(ctx, about, sdk.RecallFilter{Ref: &ref})
+		return err
+	}
+	if err != nil {
+		return err
+	}
+
+	markup, _ := json.Marshal(map[string]string{"Mode": "comment", "Text": e.Comment.Body}) // strings cannot fail
+	html, err := b.request(ctx, http.MethodPost, repo+"/markup", markup)
+	if err != nil {
+		return err
+	}
+
+	author := cmp.Or(e.Comment.User.FullName, e.Comment.User.Login)
+	text := fmt.Sprintf("%s: %.300s", author, strings.Join(strings.Fields(e.Comment.Body), " "))
+	message := map[string]string{"title": e.Issue.Title, "text": text, "url": e.Comment.URL}
+	subject := fmt.Sprintf("Re: [%s] %s (#%d)", e.Repository.Name, e.Issue.Title, e.Issue.Number)
+	email := sdk.Email{Subject: subject, HTML: string(html)}
+
+	if e.Action == "edited" {
+		edit := sdk.MessageWithEmail{Message: message, Email: email}
+		_, err = b.herald.UpdateAbout(ctx, about, ref, edit, sdk.UpdateFilter{})
+		return err
+	}
+
+	candidates, err := b.candidates(ctx, e, email.HTML)
+	if err != nil {
+		return err
+	}
+
+	readers, err := b.storeReaders(ctx, e, candidates)
+	if err != nil {
+		return err
+	}
+
+	email.FromName = author
+	_, err = b.herald.Notify(ctx, sdk.Notification{
+		UserIDs: readers, About: about, Ref: ref, Message: message, Email: &email,
+		Fallback: &sdk.Fallback{After: sdk.Duration(b.emailAfter), Unless: "read", Via: []string{"email"}},
+	}, sdk.NotifyOptions{IdempotencyKey: "gitea:" + ref})
+
+	return err
+}
+
+func (e event) issuePath() string {
+	return fmt.Sprintf("/repos/%s/issues/%d", e.Repository.Name, e.Issue.Number)
+}
+
+// candidates maps the login of each possible reader to whether the comment mentions that user.
+func (b *bridge) candidates(ctx context.Context, e event, html string) (map[string]bool, error) {
+	users := append([]user{e.Issue.User}, e.Issue.Assignees...)
+
+	for _, path := range []string{"/repos/" + e.Repository.Name + "/subscribers", e.issuePath() + "/subscriptions"} {
+		for page := 1; ; page++ {
+			var watchers []user
+			if err := b.get(ctx, fmt.Sprintf("%s?page=%d", path, page), &watchers); err != nil {
+				return nil, err
+			}
+			if len(watchers) == 0 {
+				break
+			}
+
+			users = append(users, watchers...)
+		}
+	}
+
+	var comments []comment
+	if err := b.get(ctx, e.issuePath()+"/comments", &comments); err != nil {
+		return nil, err
+	}
+	for _, c := range comments {
+		users = append(users, c.User)
+	}
+
+	mentioned := map[string]bool{}
+	for _, u := range users {
+		mentioned[strings.ToLower(u.Login)] = false
+	}
+	for _, match := range mentionLink.FindAllStringSubmatch(html, -1) {
+		mentioned[strings.ToLower(match[1])] = true
+	}
+	delete(mentioned, strings.ToLower(e.Comment.User.Login))
+
+	return mentioned, nil
+}
+
+// storeReaders stores the contacts of the candidates who get the comment, and returns their ids.
+func (b *bridge) storeReaders(ctx context.Context, e event, candidates map[string]bool) ([]string, error) {
+	ids := []string{}
+
+	for _, login := range slices.Sorted(maps.Keys(candidates)) {
+		// Asking as the user lets Gitea decide who may read the issue.
+		_, err := b.request(ctx, http.MethodGet, e.issuePath()+"?sudo="+login, nil)
+		if errors.Is(err, errNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		var watch struct{ Subscribed bool }
+		if err := b.get(ctx, e.issuePath()+"/subscriptions/check?sudo="+login, &watch); err != nil {
+			return nil, err
+		}
+
+		var u user
+		if err := b.get(ctx, "/users/"+login, &u); err != nil {
+			return nil, err
+		}
+
+		assigned := slices.ContainsFunc(e.Issue.Assignees, func(a user) bool { return a.ID == u.ID })
+		wanted := watch.Subscribed || candidates[login] || assigned // Subscribed ignores assignments
+		if !wanted || !u.Active || u.ProhibitLogin || u.Email == "" {
+			continue
+		}
+
+		id := strconv.Itoa(u.ID) // a login can pass to another person
+		if _, err := b.herald.SetContact(ctx, id, sdk.Contact{Email: u.Email, Locale: u.Language}); err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+
+	return ids, nil
+}
+
+func (b *bridge) get(ctx context.Context, path string, result any) error {
+	body, err := b.request(ctx, http.MethodGet, path, nil)
+	if err != nil {
+		return err
+	}
+
+	return json.Unmarshal(body, result)
+}
+
+// request calls Gitea's API as an administrator.
+func (b *bridge) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, b.giteaURL+"/api/v1"+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Authorization", "token "+b.giteaToken)
+	req.Header.Set("Content-Type", "application/json")
+
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+
+	switch res.StatusCode {
+	case http.StatusOK:
+		return io.ReadAll(res.Body)
+	case http.StatusNotFound:
+		return nil, fmt.Errorf("%s: %w", path, errNotFound)
+	default:
+		return nil, fmt.Errorf("%s: %s", path, res.Status)
+	}
+}
