@@ -112,13 +112,13 @@ func (l Letter) missingBodies() string {
 }
 
 // parseBody resolves relative URLs against the notification's link, or else the app's URL, which may be nil.
-func parseBody(html, text, link string, app *url.URL) *body.Body {
+func parseBody(html, text, link string, app *url.URL, lang string) *body.Body {
 	base, err := url.Parse(display.URL(link, app))
 	if err != nil || base.Host == "" {
 		base = app
 	}
 
-	return body.Parse(html, text, base)
+	return body.Parse(html, text, base, mailWordsOf[lang].viewMedia)
 }
 
 // BodyWarnings returns what the e-mail for a message will lack of a body. app may be nil.
@@ -127,5 +127,5 @@ func BodyWarnings(html, text string, message []byte, app *url.URL) []string {
 		return nil
 	}
 
-	return parseBody(html, text, translation.Parse(message).In("").URL, app).Warnings()
+	return parseBody(html, text, translation.Parse(message).In("").URL, app, "en").Warnings()
 }

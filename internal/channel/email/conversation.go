@@ -48,7 +48,7 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 
 	for _, it := range events {
 		content := l.contentOf(it.frame)
-		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL)
+		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL, p.Lang)
 		if parsed.Empty() {
 			continue
 		}

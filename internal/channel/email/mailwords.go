@@ -6,6 +6,7 @@ import "golang.org/x/text/feature/plural"
 type mailWords struct {
 	settings, earlier     string
 	readMore              string // after a body that is cut
+	viewMedia             string // in place of an image or video that an e-mail cannot show
 	quote                 string // around a label
 	turnedOn, turnedOnFor string
 	locked, lockedFor     string
@@ -22,6 +23,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Notification settings",
 		earlier:       "Earlier",
 		readMore:      "Read the rest",
+		viewMedia:     "View attachment",
 		quote:         "“#”",
 		turnedOn:      "You are receiving this because e-mail is turned on in your notification settings.",
 		turnedOnFor:   "You are receiving this because e-mail is turned on for #.",
@@ -37,6 +39,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Benachrichtigungen einstellen",
 		earlier:       "Davor",
 		readMore:      "Weiterlesen",
+		viewMedia:     "Anhang ansehen",
 		quote:         "„#“",
 		turnedOn:      "Sie erhalten diese E-Mail, weil E-Mails in Ihren Einstellungen eingeschaltet sind.",
 		turnedOnFor:   "Sie erhalten diese E-Mail, weil E-Mails für # eingeschaltet sind.",
@@ -52,6 +55,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Paramètres de notification",
 		earlier:       "Plus tôt",
 		readMore:      "Lire la suite",
+		viewMedia:     "Voir la pièce jointe",
 		quote:         "«\u00a0#\u00a0»",
 		turnedOn:      "Vous recevez cet e-mail parce que les e-mails sont activés dans vos paramètres de notification.",
 		turnedOnFor:   "Vous recevez cet e-mail parce que les e-mails sont activés pour #.",
@@ -67,6 +71,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Ajustes de notificaciones",
 		earlier:       "Antes",
 		readMore:      "Leer el resto",
+		viewMedia:     "Ver adjunto",
 		quote:         "«#»",
 		turnedOn:      "Recibes este correo porque el correo está activado en tus ajustes de notificaciones.",
 		turnedOnFor:   "Recibes este correo porque el correo está activado para #.",
@@ -82,6 +87,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "Configurações de notificação",
 		earlier:       "Antes",
 		readMore:      "Ler o restante",
+		viewMedia:     "Ver anexo",
 		quote:         "“#”",
 		turnedOn:      "Você está recebendo este e-mail porque o e-mail está ativado nas suas configurações de notificação.",
 		turnedOnFor:   "Você está recebendo este e-mail porque o e-mail está ativado para #.",
@@ -97,6 +103,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知設定",
 		earlier:       "これより前",
 		readMore:      "続きを読む",
+		viewMedia:     "添付ファイルを表示",
 		quote:         "「#」",
 		turnedOn:      "通知設定でメールがオンになっているため、お送りしています。",
 		turnedOnFor:   "#のメールがオンになっているため、お送りしています。",
@@ -112,6 +119,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知设置",
 		earlier:       "更早",
 		readMore:      "阅读全文",
+		viewMedia:     "查看附件",
 		quote:         "“#”",
 		turnedOn:      "您收到这封邮件是因为您的通知设置已开启邮件。",
 		turnedOnFor:   "您收到这封邮件是因为#的邮件已开启。",
@@ -127,6 +135,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "通知設定",
 		earlier:       "較早",
 		readMore:      "閱讀全文",
+		viewMedia:     "查看附件",
 		quote:         "「#」",
 		turnedOn:      "您收到這封電子郵件是因為您的通知設定已開啟電子郵件。",
 		turnedOnFor:   "您收到這封電子郵件是因為#的電子郵件已開啟。",
@@ -142,6 +151,7 @@ var mailWordsOf = map[string]*mailWords{
 		settings:      "إعدادات الإشعارات",
 		earlier:       "قبل ذلك",
 		readMore:      "قراءة البقية",
+		viewMedia:     "عرض المرفق",
 		quote:         "«#»",
 		turnedOn:      "وصلك هذا البريد الإلكتروني لأنه مفعّل في إعدادات إشعاراتك.",
 		turnedOnFor:   "وصلك هذا البريد الإلكتروني لأنه مفعّل لإشعارات #.",

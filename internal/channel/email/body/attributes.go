@@ -52,6 +52,20 @@ func (a attributes) check() string {
 	}
 }
 
+// boxForm returns the entry of blockForms for an element that is set apart, or "".
+func (a attributes) boxForm(name string) string {
+	isAlert := a.hasClass("markdown-alert") || a.hasClass("attention-header") || a.hasClass("notice-block")
+
+	switch {
+	case name == "details":
+		return name
+	case isAlert && (name == "div" || name == "blockquote"):
+		return "alert"
+	default:
+		return ""
+	}
+}
+
 // indent returns the level of an item in one of Quill's lists, which are flat.
 func (a attributes) indent() int {
 	_, level, _ := strings.Cut(a["class"], "ql-indent-")
@@ -77,6 +91,8 @@ func (s *state) readAttributes(a attributes, r role) {
 		switch class {
 		case "hidden", "tw-hidden", "d-none", "sr-only", "visually-hidden", "katex-html", "heading-anchor":
 			s.hidden = true
+		case "mention", "user-mention":
+			s.marks |= isolated
 		case "meta": // Discourse shows it over a linked image
 			s.hidden = s.hidden || s.href != ""
 		case "line-through", "bbcode-s":

@@ -11,6 +11,7 @@ import (
 // block has either runs or children. Its tag is that of the element which is written for it.
 type block struct {
 	tag      string
+	form     string // in blockForms; default: tag
 	runs     []run
 	children []*block
 

@@ -30,10 +30,11 @@ type losses struct {
 }
 
 // Parse reads HTML and its plain text. Either may be "", and the other then serves both parts. Relative URLs are
-// resolved against base, and left out if that is nil.
-func Parse(html, text string, base *url.URL) *Body {
+// resolved against base, and left out if that is nil. mediaLabel is the text of a link to an image or video that has
+// none and cannot be shown.
+func Parse(html, text string, base *url.URL, mediaLabel string) *Body {
 	b := &Body{plain: parseText(text)}
-	b.rich, b.losses = parseHTML(html, base)
+	b.rich, b.losses = parseHTML(html, base, mediaLabel)
 
 	if len(b.plain.children) == 0 {
 		b.plain = b.rich
@@ -130,7 +131,7 @@ func preview(root *block) string {
 
 	for _, b := range root.children {
 		for _, r := range b.runs {
-			if r.marks&struck == 0 && r.image == nil {
+			if b.tag == "p" && r.marks&struck == 0 && r.image == nil {
 				words.Write(r.text)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 
 var issue, _ = url.Parse("https://app.example/issues/17")
 
-func render(source string) Parts { return Parse(source, "", issue).Render(MaxSize, "#00f") }
+func render(source string) Parts { return Parse(source, "", issue, "View").Render(MaxSize, "#00f") }
 
 var looks = regexp.MustCompile(` (style|class)="[^"]*"|\n`)
 
@@ -42,6 +42,7 @@ var meanings = [][3]string{
 	{`<a href=" java&#10;script:x" onclick=x>a</a><form action=/x><input value=x></form>`, "a", "<p>a</p>"},
 	{`<a href="/h/email/%75nsubscribe?token=x">Stop</a> https://n.example/email/<wbr>unsubscribe?token=x.y b`, "Stop … b", "<p>Stop … b</p>"},
 	{`<a href="https://scan.example/?u=https%3A%2F%2Fn.example%2Femail%2Funsubscribe%3Ftoken%3Dx">Stop</a>`, "Stop", "<p>Stop</p>"},
+	{`<details><summary>Log</summary><video src=/v></video></details>b`, "*Log*\n\n[View] <https://app.example/v>\n\nb", "[View]</a></p></div><p>b"},
 	{`<table><tr><td rowspan=2>a<td>b<tr><td class=blob-code-deletion>  c`, "| a | b |\n|  | `-  c` |", "<span>-  c</span>"},
 	{`Hi <mention-component label=Ana></mention-component>, <span class=theme__textStrikethrough>2<sup>n+1</sup></span>`, "Hi @Ana, ~~2^(n+1)~~", "@Ana, <s>2"},
 	{`<ol reversed style="list-style-type:lower-latin"><li data-checked=true><input type=checkbox>x<li>y`, "b. [x] x\na. y", `start="2" type="a"`},
@@ -63,7 +64,7 @@ func TestTextServesThePlainPartOrBoth(t *testing.T) {
 	const text = "a <b>\n  c\n\nd"
 
 	for source, want := range map[string]string{"": "a &lt;b&gt;<br>  c</p>", "<i>e</i>": "<i>e</i>"} {
-		got := Parse(source, text, nil).Render(MaxSize, "")
+		got := Parse(source, text, nil, "").Render(MaxSize, "")
 		if got.Text != text || !strings.Contains(got.HTML, want) {
 			t.Errorf("%+v", got)
 		}
@@ -75,7 +76,7 @@ func TestLossesGetAWarning(t *testing.T) {
 		"<p>a": "", "<html><title>x</title>a": "whole document", "<img src=cid:1>": "image", "<a href=tel:1>a": "link",
 		"<p> <br>": "shows nothing", "a" + strings.Repeat("<div>", 600) + "b": "is cut",
 	} {
-		got := strings.Join(Parse(source, "", issue).Warnings(), "; ")
+		got := strings.Join(Parse(source, "", issue, "View").Warnings(), "; ")
 		if !strings.Contains(got, want) || (want == "") != (got == "") {
 			t.Errorf("%.30s: %q", source, got)
 		}
@@ -154,7 +155,7 @@ func FuzzOutputIsListedAndBounded(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, source, text string, limit uint16) {
-		got := Parse(source, text, issue).Render(int(limit), "#00f")
+		got := Parse(source, text, issue, "View").Render(int(limit), "#00f")
 		if EncodedSize(got.HTML)+EncodedSize(got.Text) > int(limit) || !utf8.ValidString(got.HTML+got.Text) {
 			t.Fatalf("%+v", got)
 		}

@@ -46,7 +46,7 @@ func (w *htmlWriter) block(b *block, outer position, attributes string) {
 		inner.dir = outer.dir
 		inner.align = outer.align
 	}
-	if blockForms[b.tag].indent != "" {
+	if blockForms[cmp.Or(b.form, b.tag)].indent != "" {
 		inner.indents++
 	}
 	if inner.dir != outer.dir {
@@ -71,7 +71,7 @@ func (w *htmlWriter) block(b *block, outer position, attributes string) {
 }
 
 func ownAttributes(b *block) (attributes string) {
-	if class := blockForms[b.tag].class; class != "" {
+	if class := blockForms[cmp.Or(b.form, b.tag)].class; class != "" {
 		attributes += ` class="` + class + `"`
 	}
 	if b.colspan > 1 {
@@ -91,7 +91,7 @@ func ownAttributes(b *block) (attributes string) {
 }
 
 func styleOf(b *block, outer, inner position) string {
-	form := blockForms[b.tag]
+	form := blockForms[cmp.Or(b.form, b.tag)]
 	start := lineStart[inner.dir]
 	styles := []string{form.style}
 

@@ -92,14 +92,9 @@ const maxLabel = 300 // characters
 
 // addMedia adds a link in place of what an e-mail cannot show.
 func (p *parser) addMedia(s *state, reference, label string) {
-	symbol := "▶"
-	if elements[s.name].role != media {
-		symbol = "🖼"
-	}
-
 	link := *s
 	link.href = cmp.Or(s.href, p.resolve(reference, new(bool)))
-	p.addText(&link, []byte("["+cmp.Or(display.OneLine(label, maxLabel), symbol)+"]"))
+	p.addText(&link, []byte("["+cmp.Or(display.OneLine(label, maxLabel), p.mediaLabel)+"]"))
 }
 
 func (p *parser) text(text []byte) {

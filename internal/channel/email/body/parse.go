@@ -40,19 +40,20 @@ type state struct {
 
 type parser struct {
 	losses
-	base  *url.URL
-	stack []state
-	open  map[string][]int // indexes in stack, by name
-	line  *block           // gets further runs; nil between paragraphs
-	nodes int
-	texts int // calls of addText
+	base       *url.URL
+	mediaLabel string
+	stack      []state
+	open       map[string][]int // indexes in stack, by name
+	line       *block           // gets further runs; nil between paragraphs
+	nodes      int
+	texts      int // calls of addText
 
 	attributes attributes // reused for each tag
 }
 
-func parseHTML(source string, base *url.URL) (*block, losses) {
+func parseHTML(source string, base *url.URL, mediaLabel string) (*block, losses) {
 	root := &block{tag: "div"}
-	p := &parser{base: base, stack: []state{{parent: root, textTag: "p"}}, open: map[string][]int{}, attributes: attributes{}}
+	p := &parser{base: base, mediaLabel: mediaLabel, stack: []state{{parent: root, textTag: "p"}}, open: map[string][]int{}, attributes: attributes{}}
 	tokens := html.NewTokenizer(strings.NewReader(source))
 
 	for !p.cut && p.read(tokens) {
@@ -210,6 +211,11 @@ func (p *parser) begin(s *state, r role, a attributes) {
 	}
 
 	if r > division && p.top().textTag == "pre" {
+		return
+	}
+
+	if form := a.boxForm(s.name); form != "" && s.textTag != "pre" {
+		s.enter(p.add(s.parent, &block{tag: "div", form: form, dir: s.dir}))
 		return
 	}
 
