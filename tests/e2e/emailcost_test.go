@@ -15,7 +15,7 @@ import (
 // BenchmarkEmailContentMemory measures what the field email adds to a publish for 200 readers. Its body is 8 KB of
 // the manual's prose.
 func BenchmarkEmailContentMemory(b *testing.B) {
-	const publishes, readers = 50, 200
+	const publishes, readers = 500, 200 // many, because a log grows in steps of 4 KB
 
 	prose, err := os.ReadFile("../../docs/email.md")
 	if err != nil {

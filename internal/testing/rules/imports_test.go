@@ -37,7 +37,7 @@ var (
 // folders of one row are independent of each other.
 var layers = [][]string{
 	{"tests/model/site"},
-	{"cmd/gateway", "loadtest", "internal/testing"},
+	{"cmd/gateway", "loadtest", "examples/gitea", "internal/testing"},
 	{"internal/app"},
 	{"server"},
 	{"internal/api"},
@@ -131,7 +131,7 @@ var generalRules = []rule{
 	{"the Redis client only in packages that own keys", "the package that owns a key defines its commands and its behaviour during an outage",
 		absent(redisClient, "hub", "auth", "notify", "publishing", "stream", "server", "web", "internal/net/fetch", "internal/net/transport"), []file{imports("server/a.go", "github.com/redis/go-redis/v9")}},
 	{"the environment is read in cmd only", "other packages get their settings as arguments, so tests can set them",
-		environmentIn("cmd/gateway", "internal/testing", "internal/base/failpoint",
+		environmentIn("cmd/gateway", "examples/gitea", "internal/testing", "internal/base/failpoint",
 			"internal/base/zones", // it asks what package time has read
 		), []file{{Path: "broker/a.go", Env: []string{"os.Getenv"}}}},
 }
