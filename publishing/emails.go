@@ -18,6 +18,19 @@ import (
 	"herald/patterns/idempotent"
 )
 
+// Emails stores the field email of requests, once for all recipients (emails.Store).
+type Emails interface {
+	// Validate checks what the parser cannot know. Its error is a *notify.FieldError.
+	Validate(*notify.Email) error
+	// CheckNodes fails while a node would ignore the field.
+	CheckNodes(context.Context) error
+	// Warnings returns what the e-mail for a message will lack.
+	Warnings(e *notify.Email, message []byte) []string
+	// Put stores the e-mails of requests under their EmailID, and Discard undoes that.
+	Put(context.Context, []notify.Request) error
+	Discard(context.Context, []notify.Request) error
+}
+
 func hasEmail(item *notify.BatchItem) bool { return item.Err == nil && item.Email != nil }
 
 func (r *Request) hasEmails() bool {
@@ -72,7 +85,9 @@ func (p *Publisher) publishWithEmails(ctx context.Context, client string, r *Req
 		}
 	}
 
-	r.rejectEmails(p.Emails.Validate)
+	var none *emails.Store // it accepts no e-mail
+
+	r.rejectEmails(cmp.Or[Emails](p.Emails, none).Validate)
 	if !r.hasEmails() {
 		return p.publish(ctx, client, r)
 	}
@@ -111,7 +126,7 @@ func (p *Publisher) publishWithEmails(ctx context.Context, client string, r *Req
 
 // storeWithEmails is store after the request's e-mails. They stay unless it is certain that no notification names them.
 func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byte, replayed bool, err error) {
-	var publishes []emails.Publish
+	var publishes []notify.Request
 
 	for i := range r.Items {
 		item := &r.Items[i]
@@ -119,11 +134,8 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 			continue
 		}
 
-		one := emails.Publish{Request: &item.Request}
-		if f := cmp.Or(item.Fallback, notify.FallbackOf(p.Fallbacks, item.Kind)); f != nil {
-			one.After = f.After
-		}
-
+		one := item.Request
+		one.Fallback = cmp.Or(item.Fallback, notify.FallbackOf(p.Fallbacks, item.Kind))
 		publishes = append(publishes, one)
 	}
 

@@ -25,7 +25,6 @@ import (
 	"herald/broker"
 	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/emails"
 	"herald/internal/store/history"
 	"herald/internal/store/schedule"
 	"herald/limiter"
@@ -66,7 +65,7 @@ type Publisher struct {
 	Broadcasts  Broadcasts                                // nil: requests for topics and everyone are rejected
 	History     *history.Log                              // remembers what users will miss; nil: nothing does
 	Permits     *permits.Pool                             // the pool that is attached to Limit; nil: there is none
-	Emails      *emails.Store                             // nil: the field email is rejected
+	Emails      Emails                                    // nil: the field email is rejected
 	Nodes       Nodes                                     // nil: all nodes are of this release
 
 	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.

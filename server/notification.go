@@ -10,6 +10,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 
+	"herald/internal/store/emails"
 	"herald/internal/store/inbox"
 	"herald/notify"
 )
@@ -134,7 +135,8 @@ func (s *Server) updateNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	edit, err := s.Publisher.Emails.ParseEdit(s.ctx, body)
+	contents, _ := s.Publisher.Emails.(*emails.Store) // nil accepts only a message
+	edit, err := contents.ParseEdit(s.ctx, body)
 	if err != nil {
 		return err
 	}
@@ -145,7 +147,7 @@ func (s *Server) updateNotification(c *fiber.Ctx) error {
 	if revision == 0 {
 		return errNoNotification
 	}
-	warnings, err := s.Publisher.Emails.Edit(s.ctx, edit, userID, emailID)
+	warnings, err := contents.Edit(s.ctx, edit, userID, emailID)
 	if err != nil {
 		return err
 	}

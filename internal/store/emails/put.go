@@ -21,18 +21,17 @@ func NewID() string {
 	return base64.RawURLEncoding.EncodeToString(id)
 }
 
-// Publish is a request with an Email and a new EmailID.
-type Publish struct {
-	*notify.Request
-	After time.Duration // of its fallback or rule
-}
+func lifeOf(p notify.Request) time.Duration {
+	life := max(p.When.Delay, time.Until(p.When.At)) + keptAfterDue
+	if p.Fallback != nil {
+		life += p.Fallback.After
+	}
 
-func (p Publish) life() time.Duration {
-	return max(p.When.Delay, time.Until(p.When.At)) + p.After + keptAfterDue
+	return life
 }
 
 // lists returns the member for each list that leads to a publish's hash, by key.
-func (s *Store) lists(p Publish) map[string]string {
+func (s *Store) lists(p notify.Request) map[string]string {
 	members := map[string]string{}
 	if p.About != "" {
 		members[s.thingKey(p.Labels().Thing())] = p.EmailID + "\n" + p.Kind + "\n" + p.Ref
@@ -49,8 +48,8 @@ func (s *Store) lists(p Publish) map[string]string {
 	return members
 }
 
-// fields returns those of a new hash, each followed by its value.
-func (p Publish) fields() []any {
+// fieldsOf returns the fields of a new hash, each followed by its value.
+func fieldsOf(p notify.Request) []any {
 	encode := func(f notify.EmailFields) string {
 		text, _ := json.Marshal(f) // strings cannot fail
 
@@ -74,15 +73,15 @@ func (p Publish) fields() []any {
 	return append(fields, versionField, v.encode(p.Message))
 }
 
-// Put stores the e-mails of publishes.
-func (s *Store) Put(ctx context.Context, publishes []Publish) error {
+// Put stores the e-mails of publishes. Each needs a new EmailID, and its rule as its Fallback if it has none.
+func (s *Store) Put(ctx context.Context, publishes []notify.Request) error {
 	var lists, hashes []command
 	var ids []string
 
 	for _, p := range publishes {
 		ids = append(ids, p.EmailID)
-		life := p.life().Milliseconds()
-		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, p.fields()...)...))
+		life := lifeOf(p).Milliseconds()
+		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, fieldsOf(p)...)...))
 
 		for key, member := range s.lists(p) {
 			lists = append(lists, scripted(ctx, listScript, key, life, member))
@@ -105,7 +104,7 @@ func (s *Store) Put(ctx context.Context, publishes []Publish) error {
 }
 
 // Discard undoes Put for publishes of which no notification was stored.
-func (s *Store) Discard(ctx context.Context, publishes []Publish) error {
+func (s *Store) Discard(ctx context.Context, publishes []notify.Request) error {
 	var lists, hashes []command
 
 	for _, p := range publishes {
