@@ -26,7 +26,7 @@ type EmailReader struct {
 	Headers  map[string]string `json:"headers,omitempty"`
 }
 
-// MessageWithEmail, as the message of UpdateNotification, UpdateAbout or UpdateBroadcast, also replaces the e-mail's
+// MessageWithEmail is a message for UpdateNotification, UpdateAbout or UpdateBroadcast that also replaces the e-mail's
 // HTML, Text and Subject. Any other message drops them.
 type MessageWithEmail struct {
 	Message any
