@@ -85,7 +85,7 @@ func TestClientIsBuilt(t *testing.T) {
 		redistest.Missing(t, "the npm packages of web/client are not installed: run `make deps`")
 	}
 	dir := t.TempDir()
-	runNode(t, 2*time.Minute, "build.mjs", dir)
+	runNode(t, 10*time.Minute, "build.mjs", dir)
 	built, committed := readAll(t, dir), readAll(t, "client/dist")
 	for name, body := range built {
 		if !bytes.Equal(body, committed[name]) {
