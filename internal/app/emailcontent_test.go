@@ -249,3 +249,18 @@ func TestExamplesOfTheContentGuide(t *testing.T) {
 	s.expect(s.call("PATCH /notifications?about=issue:17&ref=comment:9", examples[1]), "!warnings")
 	s.expect(s.deliver(2)["ana"], "<b>wait</b>", `reply\+k3y@`, "!ship")
 }
+
+func TestProvidersBounceQuotesNoValueOfTheEmail(t *testing.T) {
+	t.Parallel()
+	s := startContentSite(t, redistest.OneServer)
+
+	anas := "/users/ana/notifications/" + firstID.FindString(s.call("POST /notify", commentFor(toBoth, "1", anasValues)))
+	s.deliver(2)
+	s.call("POST /email/events", `{"email":"ana@example.com","type":"bounce","detail":"550 5.1.1 no such user (Subject: Secret hers)"}`)
+
+	for _, path := range []string{anas, "/users/ana/timeline", "/users/ana/contact"} {
+		s.expect(s.call("GET "+path, ""), "![Ss]ecret")
+	}
+
+	s.expect(s.call("GET /users/ana/timeline", ""), "550 5.1.1 no such user")
+}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"slices"
 
 	"herald/internal/channel/email"
 	"herald/internal/channel/email/bounce"
@@ -14,10 +15,11 @@ import (
 
 func (g *Gateway) newBounces(tagged bool) *bounces.Store {
 	return bounces.New(g.shared, g.keys, g.budget, bounces.Deps{
-		Recipients: g.broker.Preferences(),
-		Sender:     g.sender,
-		Tagged:     tagged,
-		Mask:       email.MaskReason,
+		Recipients:  g.broker.Preferences(),
+		Sender:      g.sender,
+		Tagged:      tagged,
+		Mask:        email.MaskReason,
+		MaskContent: g.maskEmailContent,
 		Undelivered: func(ctx context.Context, userID string, id notify.ID, o delivery.Outcome) error {
 			return g.explainer.Journal.WriteThrough(ctx, userID, func() {
 				g.fallback.Undelivered(ctx, email.Via.Name, userID, id, o)
@@ -61,4 +63,23 @@ func (g *Gateway) applyEmailEvents(ctx context.Context, events []bounce.Event) e
 	}
 
 	return g.bounces.Apply(ctx, converted)
+}
+
+// maskEmailContent is bounces.Deps.MaskContent.
+func (g *Gateway) maskEmailContent(ctx context.Context, userID string, id notify.ID, reason string) (string, error) {
+	group, err := g.broker.Boxes().Group(ctx, userID, id)
+	if err != nil {
+		return "", err
+	}
+
+	var frames []string
+	for _, event := range slices.Backward(group.Events) {
+		if emailID, _ := notify.EmailOf(event.JSON); emailID != "" {
+			frames = append(frames, event.JSON)
+		}
+	}
+
+	contents, err := g.emails.Load(ctx, userID, frames)
+
+	return email.MaskContents(reason, contents), err
 }

@@ -37,7 +37,7 @@ var rejected = map[branding]string{
 	bodyBranding: "the workspace's name or replyTo" + changeWorkspace,
 	noAppHeaders: "the replyTo or headers of the publish, so the e-mail went without that Reply-To, those headers and the author's name",
 	noBranding:   "the workspace's name or logoUrl" + changeWorkspace,
-	onlyMessages: "the subject or body of the publish, so the e-mail showed the notification's message",
+	onlyMessages: "the subject or body of the publish, so the e-mail showed the notification's message, under the deployment's name",
 	bare:         "the values of the publish, so the e-mail showed the notification's message, without its Reply-To and headers",
 }
 

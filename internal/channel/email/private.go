@@ -78,3 +78,10 @@ func (values privateValues) withoutWords(reply string) string {
 
 	return strings.Join(words, " ")
 }
+
+// MaskContents hides what a provider's reason for a bounce quotes of an e-mail's contents.
+func MaskContents(reason string, contents map[string]Content) string {
+	values := Letter{Contents: contents}.privateValues("", "")
+
+	return values.withoutWords(values.withoutValues(reason))
+}

@@ -139,25 +139,33 @@ func (s *Store) carryOut(ctx context.Context, userID string, r *report, v verdic
 		return err
 	}
 
+	reason := r.masked()
+	if s.d.MaskContent != nil && reason != "" && v.mail.id != 0 {
+		reason, err = s.d.MaskContent(ctx, userID, v.mail.id, reason)
+		if err != nil {
+			return err
+		}
+	}
+
 	address := r.Address
 	if hashAddress(contact.Email) == r.mailbox.address {
 		address = contact.Email // the provider may spell it differently
 
-		err = s.changeContact(ctx, userID, contact, r, v)
+		err = s.changeContact(ctx, userID, contact, r, v, reason)
 	}
 
 	if v.complain && err == nil {
 		err = s.d.Complained(ctx, userID, v.mail.id)
 	}
 	if v.fail && err == nil {
-		o := delivery.Outcome{Result: delivery.Refused, Detail: r.masked(), Address: delivery.Fingerprint(userID, address)}
+		o := delivery.Outcome{Result: delivery.Refused, Detail: reason, Address: delivery.Fingerprint(userID, address)}
 		err = s.d.Undelivered(ctx, userID, v.mail.id, o)
 	}
 	return err
 }
 
 // changeContact unsubscribes or suppresses a user who still has the event's address.
-func (s *Store) changeContact(ctx context.Context, userID string, contact recipients.Contact, r *report, v verdict) error {
+func (s *Store) changeContact(ctx context.Context, userID string, contact recipients.Contact, r *report, v verdict, reason string) error {
 	if v.unsubscribe {
 		return s.d.Recipients.UnsubscribeBy(ctx, userID, recipients.ByComplaint)
 	}
@@ -168,10 +176,12 @@ func (s *Store) changeContact(ctx context.Context, userID string, contact recipi
 			return err
 		}
 
-		r.mailbox.secondStrike.Store(r)
+		shared := *r
+		shared.Detail = reason
+		r.mailbox.secondStrike.Store(&shared)
 	} else if !v.suppress {
 		return nil
 	}
 
-	return s.suppress(ctx, userID, contact, hash(userID+v.cause), r.masked())
+	return s.suppress(ctx, userID, contact, hash(userID+v.cause), reason)
 }

@@ -51,7 +51,7 @@ const (
 	LastEventTTL = 90 * 24 * time.Hour
 )
 
-// Deps are what a Store acts through. All but Sender and Tagged are required.
+// Deps are what a Store acts through. All but Sender, Tagged and MaskContent are required.
 type Deps struct {
 	Recipients *recipients.Store
 	// Sender is the address from which this node sends, if it has one.
@@ -60,6 +60,8 @@ type Deps struct {
 	Tagged bool
 	// Mask returns a provider's reason as it may be stored. It may be slow.
 	Mask func(reason, recipient string) string
+	// MaskContent hides what a masked reason quotes of the field email of a user's notification.
+	MaskContent func(ctx context.Context, userID string, id notify.ID, reason string) (string, error)
 	// Undelivered records that an accepted e-mail has failed, and returns nil once that is stored.
 	Undelivered func(ctx context.Context, userID string, id notify.ID, o delivery.Outcome) error
 	// Complained records that an e-mail was reported as spam, and returns nil once that is stored.
