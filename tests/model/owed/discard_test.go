@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// spanMargin lies between a discarded span and its first and last publish.
+const spanMargin = time.Second
+
 // discard ends the flow of the step's target, or more. With since, it spares what came before the target.
 func (p *player) discard(e *entry) {
 	body := object{"workspace": nil, "kind": e.Kind}
@@ -20,6 +23,11 @@ func (p *player) discard(e *entry) {
 	case "since":
 		e.Since = p.publishOf(e.Target).From
 		body["since"] = max(0, e.Since.UnixMilli())
+	case "span": // shrinking may have removed either publish
+		e.Since = later(p.Start, p.publishOf(e.Target).From).Add(-spanMargin)
+		e.Before = later(e.Since, p.publishOf(e.Last).To).Add(spanMargin)
+		body["since"] = e.Since.UnixMilli()
+		body["before"] = e.Before.UnixMilli()
 	}
 
 	text, err := json.Marshal(body)
@@ -45,7 +53,13 @@ func (n *notice) learnDiscard(e entry) {
 
 	// The clocks of the test and of Redis may differ a little.
 	const skew = 20 * time.Millisecond
-	if published.From.After(e.To) || published.To.Before(e.Since.Add(-skew)) {
+
+	end := e.span
+	if !e.Before.IsZero() {
+		end = span{earlier(e.From, e.Before.Add(-skew)), earlier(e.To, e.Before.Add(skew))}
+	}
+
+	if published.From.After(end.To) || published.To.Before(e.Since.Add(-skew)) {
 		return
 	}
 
@@ -54,7 +68,7 @@ func (n *notice) learnDiscard(e entry) {
 		what = "discarded"
 	}
 
-	n.learn(what, e.span, published.To.Before(e.From) && published.From.After(e.Since.Add(skew)))
+	n.learn(what, e.span, published.To.Before(end.From) && published.From.After(e.Since.Add(skew)))
 }
 
 // discarded says whether a discard covered n. Locked e-mail needs one that names its kind.

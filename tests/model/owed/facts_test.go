@@ -27,6 +27,7 @@ func learnFacts(h *history, all []*notice) {
 		}
 	}
 
+	learnTrimming(h, all)
 	learnItems(h, all)
 
 	for _, n := range all {

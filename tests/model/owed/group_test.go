@@ -50,7 +50,7 @@ func (n *notice) sharesItem(o *notice) verdict { return max(n.joinedBy(o), o.joi
 
 // admits says whether o joined n's item: that must have been open, the newest of its key, and lose nothing by it.
 func (n *notice) admits(o *notice) verdict {
-	open := yes - n.was(o.born, "read", "archived", "item recalled", "item expired", "erased")
+	open := yes - n.was(o.born, "read", "archived", "item recalled", "item expired", "erased", "trimmed")
 	alive := yes - n.was(o.born, "recalled")
 	v := min(n.before(o), o.stored, open, yes-o.harms(n))
 

@@ -86,6 +86,7 @@ type entry struct {
 	Receipts  map[string]receipt // of a publish to users
 	Broadcast string
 	Since     time.Time // of a discard; zero without one
+	Before    time.Time // likewise
 	Items     []item    // what a mark or an item's recall was aimed at, as the bell listed it just before
 	Warned    bool
 	Finished  bool // the response to a broadcast's edit or recall says that all copies have followed

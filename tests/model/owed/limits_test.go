@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"herald/tests/model/site"
@@ -23,14 +24,24 @@ var limitSettings = []string{fmt.Sprintf("HERALD_FLOOD_LIMIT=%d/%s", floodCount,
 func (g *generator) shareFairly(seed uint64) {
 	g.Rand = rand.New(rand.NewPCG(seed, 1))
 
-	g.Limits = seed%10 == 4
-	if g.Limits && len(g.events) < maxEvents-10 {
-		g.loopScene()
+	g.Limits = seed%2 == 0
+	g.ShortLog = seed%4 == 2
+
+	if g.Limits && len(g.events) < maxEvents-20 {
+		g.insertLoop()
 	}
 
-	for i, s := range g.Steps {
-		if s.Do == throttle && g.chance(40) {
-			g.Steps[i].How = "hold"
+	if g.Limits && g.chance(25) && len(g.events) < maxEvents-20 {
+		g.eveningScene()
+	}
+
+	if g.ShortLog {
+		g.insertAfter(pick(g, g.events...).ID, g.IntN(6), step{Do: fillLog, User: pick(g, g.users...)})
+	}
+
+	for _, s := range slices.Clone(g.Steps) {
+		if s.Do == throttle && g.chance(50) {
+			g.holdInstead(s)
 		}
 	}
 
@@ -39,28 +50,77 @@ func (g *generator) shareFairly(seed uint64) {
 	}
 }
 
-// loopScene sends one reader more e-mails of one flow than the limit allows.
-func (g *generator) loopScene() {
+func (g *generator) indexOf(id int) int {
+	return slices.IndexFunc(g.Steps, func(s step) bool { return s.ID == id })
+}
+
+// insertAfter puts a step behind the one with an ID and so many more, and returns its own ID.
+func (g *generator) insertAfter(id, more int, s step) int {
+	s.ID = len(g.Steps) + 1
+	g.Steps = slices.Insert(g.Steps, min(g.indexOf(id)+1+more, len(g.Steps)), s)
+
+	return s.ID
+}
+
+// holdInstead turns a throttle into the shared pause, which may last for days.
+func (g *generator) holdInstead(s step) {
+	at := g.indexOf(s.ID)
+	g.Steps[at].How = "hold"
+
+	if g.chance(50) {
+		untilRepair := slices.IndexFunc(g.Steps[at+1:], func(s step) bool { return s.Do == repair })
+		g.insertAfter(s.ID, untilRepair, step{Do: wait, Wait: pick(g, 2*day, 4*day)})
+	}
+}
+
+// insertLoop repeats one of the life's events more often than the limit allows. A discard may cover just the loop.
+func (g *generator) insertLoop() {
+	original := pick(g, g.events...)
+	repeat := step{Do: publish, Event: original.Event}
+	pause := step{Do: wait, Wait: 2 * spanMargin}
+
+	first := g.insertAfter(original.ID, 0, repeat)
+	last := first
+
+	for range floodCount + g.IntN(6) {
+		last = g.insertAfter(last, 0, repeat)
+	}
+
+	if g.chance(40) {
+		g.insertAfter(original.ID, 0, pause)
+		later := g.insertAfter(g.insertAfter(last, 0, pause), 0, repeat)
+
+		g.insertAfter(later, g.IntN(6), step{
+			Do: discard, How: "span", Target: first, Last: last, Kind: repeat.Event.Kind, Workspace: repeat.Event.Workspace,
+		})
+	}
+}
+
+// eveningScene has a loop shortly before quiet hours, which outlast some of its events.
+func (g *generator) eveningScene() {
 	g.undo()
 
-	g.base = event{Users: g.users[:1], Kind: kinds[1]}
+	g.base = event{Users: g.users[:1], Kind: kinds[1], TTL: pick(g, 90*time.Minute, 3*time.Hour)}
 	g.base.Fallback = fallback{After: 2 * time.Minute, Unless: "read", Via: []string{"email"}}
+	g.patch(step{Do: prefer, User: g.users[0]}, "quietHours", g.hours(1), g.base)
 
-	for range floodCount + 4 {
+	for range floodCount + 2 {
 		g.publish(g.base)
 	}
+
+	g.add(step{Do: wait, Wait: 3 * time.Minute})
 }
 
 // insertDiscard aims at a publish, some steps after it.
 func (g *generator) insertDiscard() {
 	target := pick(g, g.events...)
 
-	s := step{ID: len(g.Steps) + 1, Do: discard, How: pick(g, "", "", "since", "allKinds", "allWorkspaces")}
+	s := step{Do: discard, How: pick(g, "", "", "since", "allKinds", "allWorkspaces")}
 	s.Target = target.ID
 	s.Kind = target.Event.Kind
 	s.Workspace = target.Event.Workspace
 
-	g.Steps = slices.Insert(g.Steps, min(target.ID+g.IntN(12), len(g.Steps)), s)
+	g.insertAfter(target.ID, g.IntN(12), s)
 }
 
 // publishWithinLimit sends a publish. One that its workspace's limit rejects is then for nobody, so that the judge
@@ -137,5 +197,15 @@ func (j *judge) judgeFloodLimit() {
 		if counts[key] > floodCount+1 {
 			j.blame("flood", n, "came at %s, after %d others of its flow", clock(m.At), counts[key]-1)
 		}
+	}
+}
+
+// judgeFloodWindow checks that the flood limit only delays an e-mail that could go out now, and does not let it expire.
+func (j *judge) judgeFloodWindow(n *notice, o outcome, r *rest) {
+	expires := strings.Contains(o.Detail, "has reached the limit") && strings.Contains(o.Detail, "because it expires")
+	life := span{n.born.From, r.Looked.To}
+
+	if expires && j.quiet(n.user, life) == no && len(j.settings(n.user, life)) == 1 && !j.delayed("email", life) {
+		j.blame("flood window", n, "has at %s: %s", clock(r.To), o.Detail)
 	}
 }

@@ -51,7 +51,7 @@ type revision struct {
 }
 
 // These facts take a notice out of the bell.
-var gone = []string{"recalled", "replaced", "expired", "erased"}
+var gone = []string{"recalled", "replaced", "expired", "erased", "trimmed"}
 
 func (n *notice) String() string { return fmt.Sprintf("%s's note-%d", n.user, n.id) }
 

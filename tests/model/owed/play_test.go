@@ -79,6 +79,10 @@ func (p *player) start(options site.Options) {
 		options.Env = append(options.Env, limitSettings...)
 	}
 
+	if p.ShortLog {
+		options.Env = append(options.Env, fmt.Sprint("HERALD_LOG_LENGTH=", shortLog))
+	}
+
 	if p.App {
 		p.app = startApp(p.t)
 		options.Env = append(options.Env, p.app.settings()...)
@@ -128,6 +132,8 @@ func (p *player) perform(e *entry) bool {
 		return p.browse(e)
 	case outage, throttle, discard, repair, restart, stall, kill:
 		return p.disturb(e)
+	case fillLog:
+		return p.fillLog(e)
 	case followAdvice:
 		return p.followAdvice(e)
 	case checkpoint:

@@ -34,6 +34,7 @@ type setup struct {
 	Rules      bool     // HERALD_FALLBACK is fallbackRules
 	App        bool     // preferences are also fetched from the app
 	Limits     bool     // readers and workspaces have the limits of limits_test.go
+	ShortLog   bool     // inboxes have the length shortLog
 	Registered []string // workspaces
 }
 
@@ -70,7 +71,8 @@ const (
 	endDevice     action = "end device" // How: logout
 	outage        action = "outage"     // How: busy
 	throttle      action = "throttle"   // How: pause, hold, rate
-	discard       action = "discard"    // How: allKinds, allWorkspaces, since
+	discard       action = "discard"    // How: allKinds, allWorkspaces, since, span
+	fillLog       action = "fill log"
 	repair        action = "repair"
 	restart       action = "restart" // after Wait
 	stall         action = "stall"
@@ -89,6 +91,7 @@ type step struct {
 
 	User      string
 	Target    int // the ID of a publish
+	Last      int // that of a span's last publish
 	Kind      string
 	About     string
 	Workspace string

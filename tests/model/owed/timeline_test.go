@@ -47,6 +47,7 @@ func (j *judge) judgeTimelines(r *rest) {
 			}
 
 			j.judgeForecast(n, channel, o, r)
+			j.judgeFloodWindow(n, o, r)
 		}
 	}
 }

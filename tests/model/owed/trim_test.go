@@ -1,0 +1,86 @@
+package owed
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The rule for a full inbox (docs/limits.md), in a life with setup.ShortLog.
+const (
+	shortLog  = 40
+	sparedFor = 16 * day
+
+	fillers = shortLog + 10 // what fillLog publishes
+)
+
+// fillLog floods a reader's inbox with a flow that is not judged itself.
+func (p *player) fillLog(e *entry) bool {
+	one := fmt.Sprintf(`{"userId":%q,"kind":"filler","message":"filler"}`, e.User)
+	body := `{"notifications":[` + strings.Join(slices.Repeat([]string{one}, fillers), ",") + `]}`
+
+	p.backend("POST", "/notify/batch", body, "Idempotency-Key", fmt.Sprint("step-", e.ID))
+
+	return true
+}
+
+// learnTrimming notes from when each notice may be trimmed. None has to be, because a scan may come later.
+func learnTrimming(h *history, all []*notice) {
+	if !h.ShortLog {
+		return
+	}
+
+	for _, n := range all {
+		from := never
+		for _, o := range append([]*notice{n}, n.namesakes...) { // it goes with its item
+			from = earlier(from, o.unprotectedFrom(h, all))
+		}
+
+		if from.Before(never) {
+			n.learn("trimmed", span{from, never}, false)
+		}
+	}
+}
+
+func (n *notice) unprotectedFrom(h *history, all []*notice) time.Time {
+	var hers, newer, newerInFlow []time.Time
+
+	for _, o := range all {
+		if o.user != n.user || o.stored == no {
+			continue
+		}
+
+		hers = append(hers, o.born.From)
+		if o == n || n.before(o) == no {
+			continue
+		}
+
+		newer = append(newer, o.born.From)
+		if o.Kind == n.Kind && o.Workspace == n.Workspace {
+			newerInFlow = append(newerInFlow, o.born.From)
+		}
+	}
+
+	for _, e := range h.Entries {
+		if e.Do == fillLog && e.User == n.user && e.To.After(n.born.From) {
+			newer = append(newer, slices.Repeat([]time.Time{e.From}, fillers)...)
+		}
+	}
+
+	outnumbered := earlier(nth(newerInFlow, shortLog/10), nth(hers, shortLog/2+1))
+	ended := earlier(n.born.From.Add(sparedFor), n.expiry().From)
+
+	return later(nth(newer, shortLog), earlier(outnumbered, ended))
+}
+
+// nth returns the time at which so many had come, or never.
+func nth(times []time.Time, count int) time.Time {
+	if len(times) < count {
+		return never
+	}
+
+	slices.SortFunc(times, time.Time.Compare)
+
+	return times[count-1]
+}
