@@ -1,6 +1,6 @@
 -- Appends to a user's log, and takes that back when a later step fails. ttl is in ms.
 
---#include start.lua upkeep.lua inbox/entry.lua
+--#include start.lua upkeep.lua length.lua inbox/entry.lua
 --#include redisx/lifetime.lua if TTLS
 --#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD KEEP_BESIDE_LOG
 --#keys log state expiring?
@@ -39,7 +39,7 @@ local function undo(n, entry)
   end
 end
 
--- Appends a notification whose frame ends with tail. state has the fields last, seq, NO_RECORD and undone of
+-- Appends a notification whose frame ends with tail. state has the fields last, seq, NO_RECORD, undone and trim1 of
 -- the user's state, and noRecord notes there that the user has no preferences. Returns the entry: its id, frame
 -- and number seq, and the id prev before it.
 local function append(n, tail, state, noRecord)
@@ -62,12 +62,17 @@ local function append(n, tail, state, noRecord)
   local entry, number = { id = id, frame = frame, seq = seq, prev = prev }, string.format('%d', seq)
 
   -- The log can only be too long once seq exceeds its length. A collapse may make room, so it trims afterwards.
-  if seq > LOG_LENGTH and not COLLAPSES then
+  local plan
+  if seq > LOG_LENGTH then
+    plan, entry.cuts = checkLength(n, entry, state[5])
+  end
+  if entry.cuts and not COLLAPSES then
     redis.call('XADD', log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', number, 'x', expires or '0')
   else
     redis.call('XADD', log, id, 'f', frame, 'n', number, 'x', expires or '0')
   end
   local kept = noRecord and redis.pcall('HSET', n.state, 'last', id, 'seq', number, NO_RECORD, '')
+    or plan and redis.pcall('HSET', n.state, 'last', id, 'seq', number, 'trim1', plan)
     or redis.pcall('HSET', n.state, 'last', id, 'seq', number)
   if kept ~= 0 and type(kept) == 'table' then
     if removeEntry(n, entry) then

@@ -140,7 +140,7 @@ func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 	for _, c := range calls {
 		s.settle(c)
 	}
-	if slices.ContainsFunc(all, func(r *request) bool { return redisx.Moving(r.err) }) {
+	if slices.ContainsFunc(all, func(r *request) bool { return redisx.Moving(r.err) || r.trims != nil }) {
 		for _, r := range all {
 			r.split = true
 		}
@@ -150,7 +150,7 @@ func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 // settle gives the requests of a call the errors that callers get, and reports what they have caused.
 func (s *shard) settle(c *call) {
 	for _, r := range c.requests {
-		s.b.reportDecisions(r, c.err == nil && r.err == nil)
+		s.b.reportDecisions(r, c.err == nil && r.err == nil, c.ran)
 		if c.err != nil {
 			r.err = c.err
 		} else if r.err == nil && r.waits() && !r.admission.Denied() {

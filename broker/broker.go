@@ -36,6 +36,7 @@ import (
 	"herald/internal/store/pubsub"
 	"herald/internal/store/recipients"
 	"herald/internal/store/things"
+	"herald/notify"
 )
 
 // ErrMismatch means that an idempotency key was used before with another request.
@@ -87,6 +88,14 @@ type Options struct {
 	// LazyIndex makes readers store a user's index only once it lacks 32 entries, and otherwise read those from the
 	// log. It is for a Redis that syncs every write.
 	LazyIndex bool
+
+	// SparesFlows reports whether a full log may keep the newest notifications of each workspace and kind beyond
+	// LogLength. That needs all nodes to be later than release 0.9.0. Default: it may.
+	SparesFlows func(context.Context) (bool, error)
+
+	// StoredFallback gets each draft that was stored with a fallback, and when, in Unix ms by Redis's clock. It must
+	// neither block nor keep the draft. Optional.
+	StoredFallback func(d *notify.Draft, at int64)
 }
 
 // commitLife is how long a record lives that scheduled entries depend on (Idempotency.First).

@@ -21,6 +21,7 @@ type call struct {
 	deadline    int64 // by the shard's clock
 	cmd         *redis.Cmd
 	sent        time.Time // the first time; zero: never
+	ran         int64     // when, by the shard's clock
 	err         error
 	lost        bool  // there was no reply
 	unconfirmed error // too few replicas have it

@@ -2,7 +2,7 @@
 -- inbox.CollapseName returns it.
 
 --#include start.lua inbox/inbox.lua inbox/edits.lua inbox/changeset.lua inbox/tidy.lua inbox/remove.lua
---#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK LOG_LENGTH MAXLEN
+--#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK MAXLEN
 --#fields user collapseKey?
 
 -- By log, what group.lua has just looked up: { collapseKey, box, old, entry }, where old is the id that had the
@@ -73,7 +73,7 @@ local function collapse(n, entry)
     collapsed, lookedUp[n.log] = true, nil
     pcall(replaceOlder, n, entry.id + 0, known and known.collapseKey == n.collapseKey and known or {}, entry.keepsOlder)
   end
-  if entry == newest[n.log] and entry.seq > LOG_LENGTH and redis.pcall('XTRIM', n.log, 'MAXLEN', MAXLEN) ~= 0 then
+  if entry == newest[n.log] and entry.cuts and redis.pcall('XTRIM', n.log, 'MAXLEN', MAXLEN) ~= 0 then
     forgetTrimmed(n, COLLAPSE)
   end
 end

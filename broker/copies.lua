@@ -9,6 +9,23 @@
 --#keys guard condition?
 --#fields name
 
+-- Forgets the oldest of too many copies, except for those that a full log has spared.
+local function forgetOldest(n)
+  local last = string.format('%d', -LOG_LENGTH - 10001)
+  if redis.call('ZCARD', n.guard) <= 2 * LOG_LENGTH + 11000 then -- so that it is rare
+    return
+  end
+
+  local upTo = redis.call('ZRANGE', n.guard, last, last, 'WITHSCORES')[2]
+  local from = '-inf'
+  for _, entry in ipairs(redis.call('XRANGE', n.log, '-', string.match(upTo, '%d+'))) do
+    local id = '(' .. string.match(entry[1], '%d+')
+    redis.call('ZREMRANGEBYSCORE', n.guard, from, id)
+    from = id
+  end
+  redis.call('ZREMRANGEBYSCORE', n.guard, from, upTo)
+end
+
 -- Records a copy that was just skipped, or stored as entry.
 local function noteCopy(n, entry)
   if not entry then
@@ -19,7 +36,7 @@ local function noteCopy(n, entry)
   -- An announcement, which has no condition, is rarely the first publish of a period, so it always trims.
   if not entry or (entry.prev ~= '0' and (not n.condition or entry.prev - entry.prev % SLACK ~= now - now % SLACK)) then
     redis.pcall('ZREMRANGEBYSCORE', n.guard, '-inf', string.format('%d', now - KEEP_BESIDE_LOG))
-    redis.pcall('ZREMRANGEBYRANK', n.guard, '0', string.format('%d', -LOG_LENGTH - 10001))
+    pcall(forgetOldest, n)
   end
 
   -- Like the log, it is renewed once in each period of SLACK ms.

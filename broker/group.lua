@@ -13,11 +13,12 @@
 --   'u1' and for the last events since the first fallback: ' h' and the id if the urgency is high, ' n' if normal
 --   'p' and the id that 'f' had before, in case the later events are recalled
 --   'h' and the events that it holds (inbox/earlier.lua)
+--   't' and the times of the others, if it has a fallback (times.lua)
 --
 -- inbox/plans.lua keeps the fallbacks before the last.
 
 --#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
---#include inbox/plans.lua hold.lua split.lua
+--#include inbox/plans.lua hold.lua split.lua times.lua
 --#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH
 --#fields eventUrgency? eventDigest? eventKind? eventRule? eventChannels?
 
@@ -182,8 +183,8 @@ local function noteEvent(n, entry)
 end
 
 -- Forgets the events that the group no longer holds. Returns the scores and members that keep the frames which the new
--- events replace.
-local function keepEvents(group)
+-- events replace, and adds to removed the members that are no longer needed.
+local function keepEvents(group, removed)
   local box, events, known, added = group.box, group.events, group.known, {}
   if group.stale then -- release 0.3.0 may also have left events behind, and no group has any that are this old
     redis.call('ZREMRANGEBYSCORE', box.changes, span(EARLIER, 0, now - (RECALLABLE + 1) * RETENTION))
@@ -195,8 +196,13 @@ local function keepEvents(group)
   local forgotten, held = eventsToForget(group), {}
   for i, event in ipairs(events) do
     local id = (i >= known or forgotten[i]) and idIn(event)
-    if (i < known and forgotten[i]) or (i == known and id ~= group.old) then -- it was shown again after a recall
+    local stored = i < known and forgotten[i] and earlierMember(box, id + 0)
+    removed[#removed + 1] = stored or nil
+    if i == known and id ~= group.old then -- it was shown again after a recall
       forgetEvent(box, event)
+    end
+    if forgotten[i] and group.members.f and (stored or i >= known) then
+      noteTime(group.members, event, stored or heldFrame(group, i))
     end
     if not forgotten[i] then
       held[#held + 1] = event
@@ -238,7 +244,8 @@ end
 local function saveGroup(group)
   local box, score, members = group.box, digits(GROUP * WIDTH + group.id), group.members
   members.a, members.o = group.tally.digests, members.o or 'o' .. digits(group.id)
-  local added, removed = (group.tally.count > 1 or members.f) and keepEvents(group) or {}, {}
+  local removed = {}
+  local added = (group.tally.count > 1 or members.f) and keepEvents(group, removed) or {}
   for letter, member in pairs(group.before) do
     removed[#removed + 1] = member ~= members[letter] and member or nil
   end

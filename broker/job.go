@@ -56,7 +56,8 @@ type request struct {
 	replayed  bool
 	admission Admission
 	err       error
-	split     bool // a request of its batch must be sent again, and gets its result later
+	trims     []<-chan struct{} // see startTrims
+	split     bool              // a request of its batch gets its result later
 }
 
 // Do runs a job as Publish describes it.
@@ -80,6 +81,7 @@ func (b *Broker) Do(ctx context.Context, j *Job) error {
 	}
 	requests := b.whole(j)
 	only.publish(ctx, requests, len(j.Drafts) > 1, requests[0].weight)
+	b.awaitTrims(ctx, requests...)
 	return j.finish()
 }
 

@@ -32,6 +32,7 @@ func (b *Broker) doParts(ctx context.Context, j *Job) error {
 		others = parts[1:]
 	}
 	b.run(ctx, j, others)
+	b.awaitTrims(ctx, parts...)
 	return j.collect(parts)
 }
 

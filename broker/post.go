@@ -37,6 +37,13 @@ func (b *Broker) Post(j *Job, done func(err error, last bool)) {
 			}()
 			return
 		}
+		if r.trims != nil {
+			go func() {
+				b.awaitTrims(context.Background(), r)
+				done(j.finish(), true)
+			}()
+			return
+		}
 		done(j.finish(), last || r.split) // no response may wait for a redirected request
 	})
 	b.unflushed.add(s)

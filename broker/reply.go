@@ -32,6 +32,10 @@ func (c *call) read(clock *redisx.Clock, sent time.Time) {
 		return
 	}
 	now, lines, inTime := strings.Cut(text, "\n")
+	now, tooLong, _ := strings.Cut(now, " ")
+	c.ran, _ = strconv.ParseInt(now, 10, 64) // the script has written it
+	c.startTrims(tooLong)
+
 	if clock.LearnText(now, sent); !inTime {
 		c.err = errLate
 	} else if err := c.readLines(lines); err != nil {

@@ -5,7 +5,7 @@
 -- deadline is Redis's time in ms after which the publishers have given up and responded with 503.
 --
 -- The reply is lines of text. The first is Redis's time in ms, and it is the only one if the call
--- came too late.
+-- came too late. After the time come the users whose logs need a scan (length.lua).
 
 --#include announcefirst.lua if ANNOUNCE_FIRST
 --#include inbox/clock.lua

@@ -28,10 +28,10 @@ local function store(n)
   if n.skip then
     return nil
   end
-  local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', NO_WORKSPACES)
-    or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone')
+  local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', 'trim1', NO_WORKSPACES)
+    or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', 'trim1')
   local noRecord = false
-  if not state[3] or n.policy or (WORKSPACES and not state[5]) then
+  if not state[3] or n.policy or (WORKSPACES and not state[6]) then
     noRecord = applyPreferences(n, state)
   end
   if THINGS and n.mute and not n.skip then

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -60,14 +61,19 @@ func (b *Broker) Sweep(ctx context.Context, userIDs []string) (Swept, error) {
 }
 
 func (b *Broker) sweep(ctx context.Context, users ...userKeys) (Swept, error) {
-	ctx, cancel := b.budget(ctx)
+	within, cancel := b.budget(ctx)
 	defer cancel()
-	n, err := redisx.Run(ctx, b.rdb, b.scripts.of(variant{script: sweepScript}), nil, users...).Int64Slice()
-	if err == nil && len(n) != 3 {
+	n, err := redisx.Run(within, b.rdb, b.scripts.of(variant{script: sweepScript}), nil, users...).Int64Slice()
+	if err == nil && len(n) < 3 {
 		err = errors.New("unexpected reply")
 	}
 	if err != nil {
 		return Swept{}, redisx.Unavailable("sweep", err)
 	}
-	return Swept{Logs: int(n[0]), Expiring: int(n[1]), Bounded: int(n[2])}, nil
+
+	for _, row := range n[3:] {
+		err = cmp.Or(err, b.boxes.Trim(ctx, users[row-1].userID))
+	}
+
+	return Swept{Logs: int(n[0]), Expiring: int(n[1]), Bounded: int(n[2])}, err
 }

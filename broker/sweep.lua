@@ -1,15 +1,17 @@
 -- Removes the logs of users who got no notification for longer than the retention. Redis
 -- expires keys; this is for keys with a wrong expiry: the retention was shortened, or the
--- expiry was lost. Other logs lose what exceeds the retention or the length, as they do at a publish.
+-- expiry was lost. Other logs lose what exceeds the retention, as they do at a publish.
 --
 -- A row is a user. The keys that only their declarations name (package family) are in the same slot.
--- Returns {logs removed, lists of expiring ids removed, keys that were given an expiry}.
+-- Returns {logs removed, lists of expiring ids removed, keys that were given an expiry, the number of each row
+-- whose log exceeds the length, …}.
 
 --#include inbox/clock.lua inbox/trimmed.lua outlived.lua
---#settings RETENTION KEY_LIFETIMES MAXLEN
+--#settings RETENTION KEY_LIFETIMES LOG_LENGTH
 --#keys log expiring index
 
 local logs, lists, bounded = 0, 0, 0
+local tooLong = {}
 
 local function bound(key, life)
   if redis.pcall('PTTL', key) == -1 then
@@ -20,7 +22,6 @@ end
 local function trim(user)
   local log = user.log
   local trimmed = redis.call('XTRIM', log, 'MINID', string.format('%d', math.max(0, now - RETENTION)))
-    + redis.call('XTRIM', log, 'MAXLEN', MAXLEN)
 
   local first = redis.call('XRANGE', log, '-', '+', 'COUNT', 1)[1]
   local oldest = tonumber(string.match(first[1], '%d+'))
@@ -47,6 +48,10 @@ for i = 1, rowCount do
     else
       bound(log, RETENTION + ahead)
       trim(user)
+      if redis.call('XLEN', log) > LOG_LENGTH then
+        tooLong[#tooLong + 1] = i
+        redis.pcall('DEL', user.index)
+      end
     end
   end
   if not newest then
@@ -60,4 +65,4 @@ for i = 1, rowCount do
     bound(string.sub(log, 1, -#'log' - 1) .. suffix, life + ahead)
   end
 end
-return {logs, lists, bounded}
+return {logs, lists, bounded, unpack(tooLong)}

@@ -24,6 +24,8 @@ type history struct {
 	o        inbox.Options
 	seeds    [2]maphash.Seed
 	users    map[userHash]userRows
+	flows    map[userHash][]uint32     // in the first pass: a hash of the flow of each row that is young enough to be spared
+	spared   map[userHash]map[int]bool // after it: those rows that are, by how many follow them
 
 	checking bool // during the first pass
 	escapes  escapeCheck
@@ -48,6 +50,8 @@ func newHistory(clock *redisx.Clock, rdb redisx.Commands, o inbox.Options) *hist
 		o:        o,
 		seeds:    [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
 		users:    map[userHash]userRows{},
+		flows:    map[userHash][]uint32{},
+		spared:   map[userHash]map[int]bool{},
 	}
 }
 
@@ -85,7 +89,40 @@ func (h *history) check(row *inbox.ImportRow) error {
 
 	h.users[key] = userRows{previous: row.SentAt, total: user.total + 1}
 
+	if row.SentAt > max(h.horizon(), now-inbox.SparedFor.Milliseconds()) || h.flows[key] != nil {
+		flow := maphash.Comparable(h.seeds[0], [2]string{row.Draft.Workspace, row.Draft.Kind})
+		h.flows[key] = append(h.flows[key], uint32(flow)|1)
+	}
+
 	return nil
+}
+
+// chooseSpared ends the first pass.
+func (h *history) chooseSpared() {
+	for key, flows := range h.flows {
+		if len(flows) <= h.o.LogLength {
+			continue
+		}
+
+		h.spared[key] = map[int]bool{}
+		for i := range inbox.Spared(flows, h.o.LogLength) {
+			h.spared[key][len(flows)-1-i] = true
+		}
+	}
+
+	clear(h.flows)
+}
+
+// keeps returns how many of a user's last rows a log keeps.
+func (h *history) keeps(key userHash, rows int64) int64 {
+	kept := min(rows, int64(h.o.LogLength))
+	for newer := range h.spared[key] {
+		if int64(newer) < rows {
+			kept++
+		}
+	}
+
+	return kept
 }
 
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }
@@ -113,7 +150,7 @@ func (h *history) store(ctx context.Context, records []any) error {
 			return errUnchecked
 		case row.SentAt <= horizon:
 			h.tooOld++
-		case newer >= h.o.LogLength:
+		case newer >= h.o.LogLength && !h.spared[h.hash(row.Draft.UserID)][newer]:
 			h.tooMany++
 		default:
 			rows = append(rows, row)

@@ -71,6 +71,7 @@ func (b *Backup) check(ctx context.Context, r io.Reader, size int64, h *history)
 	for _, n := range plan.Records {
 		plan.OtherBytes += n * (recordBytes + plan.size/progress.Records)
 	}
+	h.chooseSpared()
 	rows.summarize(plan)
 	b.doubts.ofFile = slices.Concat(rows.preview.warnings(), h.escapes.warnings())
 
@@ -169,12 +170,11 @@ func (p *planner) summarize(plan *Plan) {
 	plan.Now = time.UnixMilli(now)
 	plan.Preview = p.preview.lines()
 
-	length := int64(p.h.o.LogLength)
 	var tooOld, tooMany, passed int64
 
-	for _, user := range p.users {
-		sent := min(user.passed+user.fresh, length)
-		stored := min(user.fresh, length)
+	for key, user := range p.users {
+		sent := p.h.keeps(key, user.passed+user.fresh)
+		stored := p.h.keeps(key, user.fresh)
 
 		tooOld += user.tooOld
 		tooMany += user.passed + user.fresh - sent

@@ -29,7 +29,7 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	if err != nil {
 		return Answer{}, err
 	}
-	t.pruned = absent.Oldest == 0 || a.ID < absent.Oldest
+	t.pruned = absent.Pruned
 	switch t.gone = Cause(delivery.Removed); absent.Why {
 	case inbox.Trimmed:
 		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil

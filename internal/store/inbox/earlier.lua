@@ -49,9 +49,8 @@ local function forgetEvent(box, event)
   redis.call('ZREMRANGEBYSCORE', box.changes, span(EARLIER, id, id))
 end
 
--- Forgets the groups whose items have ids in a range.
-local function forgetGroups(box, from, upTo)
-  local members = redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
+-- Forgets what some members of the sort GROUP refer to.
+local function forgetEventsAndPlans(box, members)
   for _, member in ipairs(members) do
     for _, event in ipairs(string.sub(member, 1, 1) == 'h' and eventsIn(member) or {}) do
       forgetEvent(box, event)
@@ -60,7 +59,13 @@ local function forgetGroups(box, from, upTo)
       forgetPlans(box, member)
     end
   end
+end
+
+-- Forgets the groups whose items have ids in a range.
+local function forgetGroups(box, from, upTo)
+  local members = redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
   if members[1] then
+    forgetEventsAndPlans(box, members)
     redis.call('ZREMRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
   end
 end

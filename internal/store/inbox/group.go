@@ -51,6 +51,7 @@ type Group struct {
 
 	forgottenKinds []string  // see headerOf in earlier.lua
 	soonest        notify.ID // likewise
+	runs           []eventRun
 }
 
 // GroupOf returns a group that is known only by its item.
@@ -160,6 +161,7 @@ func ParseGroup(reply []string, asked notify.ID) *Group {
 	g.TTL = time.Duration(idIn(item[4])) * time.Millisecond
 	g.ID, _, _ = notify.ParseStored(g.JSON)
 	g.Plans = parsePlans(g.ID, members)
+	g.runs = parseRuns(members)
 
 	last, details := idIn(item[5]), item[6:]
 	g.addDetails(g.ID, last, details)

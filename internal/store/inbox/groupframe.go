@@ -35,9 +35,12 @@ func (g *Group) FrameOf(shown []*GroupEvent) string {
 		return frame
 	}
 
+	return g.tallyOf(shown).writeTo(frame)
+}
+
+func (t tally) writeTo(frame string) string {
 	before, rest, _ := strings.Cut(frame, `,"count":`)
 	_, after, _ := strings.Cut(rest, `]},`)
-	t := g.tallyOf(shown)
 
 	actors := make([]string, len(t.Actors))
 	for i, actor := range t.Actors {

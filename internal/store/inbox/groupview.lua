@@ -17,7 +17,7 @@ local function viewGroup(op, item)
 
   local box, lines, events = openInbox(op), {}, {}
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', op.changes, span(GROUP, item, item))) do
-    if string.find(member, '^[fu]') then
+    if string.find(member, '^[fut]') then
       lines[#lines + 1] = member
     elseif string.match(member, '^h(%d+)') == digits(item) then
       lines[#lines + 1], events = member, eventsIn(member)

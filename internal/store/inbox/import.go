@@ -56,6 +56,7 @@ type Importer struct {
 	rdb    redisx.Commands
 	o      Options
 	script *redisx.Script
+	boxes  *Boxes // only for Trim
 	users  map[string]importProgress
 }
 
@@ -71,13 +72,23 @@ func NewImporter(rdb redisx.Commands, o Options) *Importer {
 	settings := lasting.Settings()
 	settings["LIFETIME"] = o.LogRetention.Milliseconds()
 
-	return &Importer{rdb: rdb, o: o, script: importScript.With(settings), users: map[string]importProgress{}}
+	return &Importer{rdb: rdb, o: o, script: importScript.With(settings), boxes: New(rdb, Node{}, lasting), users: map[string]importProgress{}}
 }
 
 // Store appends rows, whose ids must ascend for each user. It is safe to retry. After an error the caller must
 // not continue with later rows, which would overtake the failed ones. It fails with ErrImportLost instead of
 // leaving a hole in a log.
 func (im *Importer) Store(ctx context.Context, rows []*ImportRow) error {
+	tooLong, err := im.appendRows(ctx, rows)
+	for _, userID := range tooLong {
+		err = cmp.Or(err, im.boxes.Trim(ctx, userID))
+	}
+
+	return err
+}
+
+// appendRows returns the users whose logs exceed the length.
+func (im *Importer) appendRows(ctx context.Context, rows []*ImportRow) (tooLong []string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, im.o.Budget)
 	defer cancel()
 
@@ -125,9 +136,13 @@ func (im *Importer) Store(ctx context.Context, rows []*ImportRow) error {
 		im.Counts.Stored += counts[0]
 		im.Counts.Present += counts[1]
 		im.Counts.Overtaken += counts[2]
+
+		if counts[3] > int64(im.boxes.kept().LogLength) {
+			tooLong = append(tooLong, userIDs[i])
+		}
 	}
 
-	return failure
+	return tooLong, failure
 }
 
 // verifyBatch is how many users Verify reads in one round trip.

@@ -6,11 +6,11 @@
 -- Only an id above all that the user has ever had is stored, so a retry neither resets a mark nor brings back
 -- what was removed. A full Redis rejects the first write or none.
 --
--- Returns the numbers of {stored, found in the log, older than the user's newest id}. Returns {} and
--- writes nothing if Redis has lost the prior id: after these lines, the lost ones could never be added.
+-- Returns the numbers of {stored, found in the log, older than the user's newest id, entries in the log}.
+-- Returns {} and writes nothing if Redis has lost the prior id: after these lines, the lost ones could never be added.
 
 --#include inbox.lua imported.lua raise.lua
---#settings STORED_HEAD STORED_PREV STORED_TS UNMARKED MAXLEN LIFETIME KEEP_LOG KEEP_STATE
+--#settings STORED_HEAD STORED_PREV STORED_TS UNMARKED LIFETIME KEEP_LOG KEEP_STATE
 --#fields lines prior
 
 local op = rowAt(1)
@@ -66,7 +66,7 @@ for id, ts, mark, rest in string.gmatch(op.lines, '(%d+) (%d+) (%d+) ([^\n]+)') 
   if id + 0 > taken then
     local frame = STORED_HEAD .. id .. STORED_PREV .. digits(box.last) .. ending
     box.last, box.seq = id + 0, box.seq + 1
-    redis.call('XADD', box.log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', digits(box.seq), 'x', '0')
+    redis.call('XADD', box.log, id, 'f', frame, 'n', digits(box.seq), 'x', '0')
     if mark + 0 ~= UNMARKED then
       marks[box.last] = mark + 0
     end
@@ -87,4 +87,4 @@ if next(marks) then
   saveMarks(box)
   redis.call('HSET', box.state, 'changed', digits(nextChange(box)))
 end
-return { stored, present, overtaken }
+return { stored, present, overtaken, redis.call('XLEN', box.log) }

@@ -50,6 +50,7 @@ type Options struct {
 	BelowBadge    func(ctx context.Context, userID string)
 	Recalled      func(userID, frame string)
 	LazyIndex     bool
+	SparesFlows   func(context.Context) (bool, error)
 }
 
 func (o Options) withDefaults() Options {
@@ -84,6 +85,7 @@ type Boxes struct {
 	scripts  scripts
 	expiries *expiries // nil without Options.ExpiryEvents
 
+	scans  scans
 	limits atomic.Pointer[limits]
 	shown  atomic.Int64 // a time.Duration; see Retention
 }
@@ -110,6 +112,7 @@ func New(rdb redisx.Commands, node Node, o Options) *Boxes {
 	b.gatherer.longest = min(maxGather, o.Budget/8)
 	b.reads = newReads(rdb)
 	b.indexing = semaphore.NewWeighted(concurrentIndexing)
+	b.scans.slots = make(chan struct{}, concurrentScans)
 	b.expiries = b.newExpiries()
 	return b
 }

@@ -36,6 +36,7 @@ type Absence struct {
 	Frame  string    // of Expired
 	Newest notify.ID // the user's newest id
 	Oldest notify.ID // the oldest id that the log has; 0: none
+	Pruned bool      // the log has lost later ones, so its receipt may be gone
 }
 
 // Absence finds out why a user's log does not have a notification. It is for people who ask
@@ -51,6 +52,7 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 	if len(r.first) > 0 {
 		a.Oldest = idOf(r.first[0])
 	}
+	a.Pruned = a.Oldest == 0 || id < a.Oldest || id <= r.trimmed
 	if r.removed() {
 		var err error
 		if a.Why, a.By, err = r.remover(ctx); a.Why != "" || err != nil {
@@ -74,7 +76,8 @@ func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, erro
 	return id, nil
 }
 
-// DroppedUpTo returns the newest id that a user's log has lost at its start, and why; 0 and "" if none is known.
+// DroppedUpTo returns the newest id that a user's log has lost to its length or age, and why; 0 and "" if none is
+// known. Older ones may have been spared.
 func (b *Boxes) DroppedUpTo(ctx context.Context, userID string) (notify.ID, Missing, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
@@ -113,6 +116,7 @@ type traces struct {
 	first   []redis.XMessage // the oldest entry
 	next    []redis.XMessage // the entry with the id, or the one behind it
 	last    notify.ID
+	trimmed notify.ID // see trim.lua
 	evicted bool
 	changed int64   // when the notification was last changed, Unix ms; 0: never
 	hole    redis.Z // the next range of removed notifications; see HOLE in inbox.lua
@@ -122,7 +126,7 @@ func (r *traces) read(ctx context.Context) error {
 	log, changes := r.b.keys.Log(r.userID), r.b.keys.Changes(r.userID)
 	id := strconv.FormatInt(int64(r.id), 10)
 	var first, next *redis.XMessageSliceCmd
-	var last, evictedFrom, evictedUpTo *redis.StringCmd
+	var last, trimmed, evictedFrom, evictedUpTo *redis.StringCmd
 	var now *redis.TimeCmd
 	var changed *redis.FloatCmd
 	var holes *redis.ZSliceCmd
@@ -131,11 +135,12 @@ func (r *traces) read(ctx context.Context) error {
 		first = p.XRangeN(ctx, log, "-", "+", 1)
 		next = p.XRangeN(ctx, log, id, "+", 1)
 		last = p.HGet(ctx, r.b.keys.State(r.userID), "last")
+		trimmed = p.HGet(ctx, r.b.keys.State(r.userID), "trimmed")
 		evictedFrom = p.HGet(ctx, r.b.keys.State(r.userID), "evictedFrom")
 		evictedUpTo = p.HGet(ctx, r.b.keys.State(r.userID), "evictedUpTo")
 		changed = p.ZScore(ctx, changes, "c"+id)
 		holes = p.ZRangeByScoreWithScores(ctx, changes, &redis.ZRangeBy{
-			Min: strconv.FormatInt(sortHole<<sortBits+int64(r.id), 10), Max: "(" + strconv.FormatInt((sortHole+1)<<sortBits, 10), Count: 1,
+			Min: strconv.FormatInt(sortHole<<sortBits+int64(r.id), 10), Max: "(" + strconv.FormatInt((sortHole+1)<<sortBits-1, 10), Count: 1, // without that of trim.lua
 		})
 		return nil
 	})
@@ -145,6 +150,7 @@ func (r *traces) read(ctx context.Context) error {
 	r.now, r.first, r.next = now.Val(), first.Val(), next.Val()
 	newest, _ := last.Int64() // 0 without one
 	r.last = notify.ID(newest)
+	r.trimmed = idIn(trimmed.Val())
 
 	from, _ := evictedFrom.Int64()
 	upTo, _ := evictedUpTo.Int64()
@@ -162,7 +168,7 @@ func (r *traces) read(ctx context.Context) error {
 // removed reports whether the notification was there, and was removed.
 func (r *traces) removed() bool {
 	_, inHole := r.beforeHole()
-	return r.changed != 0 && inHole && !r.there()
+	return r.changed != 0 && (inHole || r.id < r.trimmed) && !r.there()
 }
 
 // beforeHole returns the id that precedes the range of removed notifications, if the id is in one.
@@ -207,7 +213,7 @@ func (r *traces) remover(ctx context.Context) (Missing, notify.ID, error) {
 	switch holeEnd := notify.ID(int64(r.hole.Score) - sortHole<<sortBits); {
 	case at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0):
 		return Replaced, at, nil
-	case holeEnd < at && at <= r.beforeFirst():
+	case at <= r.trimmed, holeEnd < at && at <= r.beforeFirst():
 		return "", 0, nil
 	}
 	return Recalled, 0, nil
@@ -242,13 +248,14 @@ func (r *traces) missing(now time.Time) (Missing, time.Time) {
 	return Trimmed, time.Time{}
 }
 
-// beforeFirst returns the id in front of the oldest entry, which may have been trimmed. In an empty log that is the newest id.
+// beforeFirst returns the id in front of the oldest entry that was not merely spared. It may have been trimmed.
+// In an empty log that is the newest id.
 func (r *traces) beforeFirst() notify.ID {
 	if len(r.first) == 0 {
 		return r.last
 	}
 	_, before, _ := notify.ParseStored(frameIn(r.first[0]))
-	return before
+	return max(before, r.trimmed)
 }
 
 func idOf(m redis.XMessage) notify.ID {

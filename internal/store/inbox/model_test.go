@@ -239,12 +239,12 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			if d.Group != nil {
 				key = m.addEvent(&d, r.ID, now, b.o.LogRetention)
 			}
-			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Expires: expires}, key, now)
+			m.Add(inboxmodel.Entry{ID: r.ID, Text: text, Kind: d.Kind, Workspace: d.Workspace, Expires: expires}, key, now)
 		}
 		for _, r := range receipts {
 			m.forgetEvents(r.ID, pass(0).Add(-b.o.LogRetention))
 		}
-		m.Trim()
+		check(m.TrimTo(storedFrames(t, b, user), pass(0)))
 		m.checkGroups(t, b, user, pass(0))
 	case 4:
 		_, err := b.readUpTo(t.Context(), user, "token", id)
@@ -281,7 +281,7 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 		s, err := b.State(t.Context(), user)
 		check(err)
 		want := inbox.State{Last: m.Last, Read: m.Read, Changed: s.Changed, Retention: b.o.LogRetention, ExpiresIn: s.ExpiresIn}
-		want.Room = min(s.Room, m.Limit-len(m.Entries)) // less while outlived entries are stored
+		want.Room = min(s.Room, max(0, m.Limit-len(m.Entries))) // less while outlived entries are stored
 		if len(m.Entries) > 0 {
 			want.Oldest = m.Entries[0].ID
 		}
@@ -390,6 +390,10 @@ func checkPage(t *testing.T, b *node, m *model, user string, after notify.ID, li
 	if known := after == 0 || m.ids[after]; known && gaps > 0 && m.Trimmed <= after {
 		t.Errorf("after %d: %d gaps though nothing is missing: %+v", after, gaps, page.Entries)
 	}
+	spares := len(m.Entries) > 0 && m.Entries[0].ID < m.Trimmed
+	if spares && after < m.Trimmed && position > m.Trimmed && gaps != 1 {
+		t.Errorf("after %d: %d gaps for what was trimmed up to %d: %+v", after, gaps, m.Trimmed, page.Entries)
+	}
 	if page, err = b.Before(t.Context(), user, after, limit, 1<<30); err != nil {
 		t.Fatal(err)
 	}
@@ -409,4 +413,16 @@ func appendItem(list []string, item inbox.Item) []string {
 	}
 	_, text, _ := strings.Cut(item.JSON, `"message":`)
 	return append(list, fmt.Sprint(item.ID, text[:len(text)-1], item.Read, item.Archived))
+}
+
+// storedFrames returns those of a log of up to inbox.MaxPage entries.
+func storedFrames(t *testing.T, b *node, user string) []notify.Frame {
+	t.Helper()
+
+	page, err := b.Before(t.Context(), user, notify.MaxID, inbox.MaxPage, 1<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return page.Entries
 }

@@ -28,6 +28,7 @@ type operation struct {
 	message, action      string
 	deliveries, encoded  string
 	channel, step, value string
+	flow                 string
 	planner, window      notify.ID
 	ended, passed        []notify.ID
 	outbox               Events // that has the key for the events below
@@ -121,6 +122,8 @@ func (op *operation) Value(name string) string {
 		return op.step
 	case "value":
 		return op.value
+	case "flow":
+		return op.flow
 	case "planner":
 		return idText(op.planner)
 	case "window":

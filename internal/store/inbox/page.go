@@ -87,11 +87,16 @@ func (s *snapshot) page(ctx context.Context, c cursor, limit, bytes int) (page P
 }
 
 // bridge puts a frame without content wherever notifications were removed from a page that begins after
-// an id, so that the reader sees no gap there.
+// an id, so that the reader sees no gap there. Between entries that a full log has spared it does so too, which
+// leaves one gap, after the last of them.
 func (s *snapshot) bridge(ctx context.Context, page *Page, after notify.ID) error {
+	defer func() { slices.SortFunc(page.Entries, func(x, y notify.Frame) int { return cmp.Compare(x.ID, y.ID) }) }()
+
 	var gaps []notify.Frame // Prev and ID delimit what is missing
 	for _, m := range page.Entries {
-		if m.Prev > after {
+		if m.Prev > after && m.ID < s.trimmed {
+			page.Entries = append(page.Entries, notify.Frame{Event: "notification", Prev: after, ID: m.Prev})
+		} else if m.Prev > after {
 			gaps = append(gaps, notify.Frame{Prev: after, ID: m.Prev})
 		}
 		after = m.ID
@@ -102,6 +107,7 @@ func (s *snapshot) bridge(ctx context.Context, page *Page, after notify.ID) erro
 	if len(gaps) == 0 {
 		return nil
 	}
+	gaps[0].Prev = max(gaps[0].Prev, s.trimmed) // or a hole would divide that gap
 	holes, err := s.holes(ctx, gaps[0].Prev, gaps[len(gaps)-1].ID)
 	for len(holes) > 0 && len(gaps) > 0 {
 		hole, gap := holes[0], &gaps[0]
@@ -114,7 +120,6 @@ func (s *snapshot) bridge(ctx context.Context, page *Page, after notify.ID) erro
 			gaps = gaps[1:]
 		}
 	}
-	slices.SortFunc(page.Entries, func(x, y notify.Frame) int { return cmp.Compare(x.ID, y.ID) })
 	return err
 }
 

@@ -33,6 +33,7 @@ local function rebuild(box)
   end
   local copy, life = box.log .. ':copy', redis.call('PTTL', box.log) -- undeclared, but in the log's slot
   local expired, kept = {}, {}
+  local trimmed = (redis.call('HGET', box.state, 'trimmed') or 0) + 0 -- up to there, what is missing is no hole
   redis.call('DEL', copy)
   for i, entry in ipairs(entries) do
     local id, fields, later = idOf(entry), entry[2], entries[i + 1]
@@ -42,7 +43,7 @@ local function rebuild(box)
     if i == 1 then
       redis.call('PEXPIRE', copy, digits(life > 0 and life or KEEP_LOG))
     end
-    if upTo > id then
+    if upTo > id and id > trimmed then
       put(box, HOLE, upTo, '-' .. digits(id))
     end
     if ends > 0 and ends <= now then

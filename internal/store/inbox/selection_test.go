@@ -45,14 +45,15 @@ func (m *spacesModel) publish() {
 	d := draft("u", `{"kind":"x","workspace":"x"}`)
 	d.Kind, d.Workspace = m.oneOf("", "a", "a.x", "a.y", "a*", "b"), m.oneOf("", "acme", "acme2", `"ü"`)
 	d.CollapseKey = m.oneOf("", "", "", "k", "l")
-	e := inboxmodel.Entry{Kind: d.Kind}
+	e := inboxmodel.Entry{Kind: d.Kind, Workspace: d.Workspace}
 	if m.rng.IntN(4) == 0 { // it ends between two steps of the clock
 		d.TTL = time.Duration(m.rng.IntN(3))*day + day/2
 		e.Expires = m.now.Add(d.TTL)
 	}
 	e.ID = publish(m.t, m.b, d)[0].ID
 	m.workspaces[e.ID] = d.Workspace
-	m.Publish(e, d.CollapseKey, m.now)
+	m.Add(e, d.CollapseKey, m.now)
+	m.must(nil, m.TrimTo(storedFrames(m.t, m.b, "u"), m.now))
 }
 
 // someSelection returns a selection and the entries that it selects.

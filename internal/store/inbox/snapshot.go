@@ -41,6 +41,8 @@ type snapshot struct {
 	now    int64 // by Redis's clock, Unix ms
 	edited bool  // Keys.Edits exists
 
+	trimmed notify.ID // see trim.lua; as of the last round trip
+
 	grown bool // a notification was published after the script
 	torn  bool // one was changed, so the entries may disagree with the counts
 }
@@ -50,7 +52,7 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 	b := s.b
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	after := redis.NewSliceCmd(ctx, "hmget", b.keys.State(s.userID), "last", "changed")
+	after := redis.NewSliceCmd(ctx, "hmget", b.keys.State(s.userID), "last", "changed", "trimmed")
 	t.cmds = append(t.cmds, after)
 	var entries []entry
 	var err error
@@ -59,7 +61,7 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 	} else if entries, err = s.sendAfter(ctx, b.scripts.snapshot, t); err == errUntidy {
 		entries, err = s.sendAfter(ctx, b.scripts.tidyingSnapshot, t)
 	}
-	if err == nil && len(after.Val()) != 2 {
+	if err == nil && len(after.Val()) != 3 {
 		err = errReply
 	}
 	if err != nil {
@@ -67,6 +69,7 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 		return nil, redisx.Unavailable("read log", err)
 	}
 	s.grown, s.torn = idIn(after.Val()[0]) > s.Last, idIn(after.Val()[1]) > s.Changed
+	s.trimmed = idIn(after.Val()[2])
 	return entries, nil
 }
 

@@ -27,6 +27,7 @@ type Entry struct {
 	ID             notify.ID
 	Text           string // its message
 	Kind           string
+	Workspace      string
 	Expires        time.Time // zero: never
 	Read, Archived bool
 }
@@ -40,7 +41,7 @@ func (m *Inbox) Publish(e Entry, key string, now time.Time) {
 	m.Trim()
 }
 
-// Trim applies Limit.
+// Trim applies Limit to a log of one flow.
 func (m *Inbox) Trim() {
 	if n := len(m.Entries) - m.Limit; n > 0 {
 		m.Trimmed, m.Entries = m.Entries[n-1].ID, m.Entries[n:]
@@ -50,7 +51,7 @@ func (m *Inbox) Trim() {
 // Forget drops what was published up to a time: the present minus the retention.
 func (m *Inbox) Forget(upTo time.Time) {
 	m.Trimmed = max(m.Trimmed, min(m.Last, notify.ID(upTo.UnixMilli())))
-	m.Entries = slices.DeleteFunc(m.Entries, func(e Entry) bool { return e.ID <= m.Trimmed })
+	m.Entries = slices.DeleteFunc(m.Entries, func(e Entry) bool { return int64(e.ID) <= upTo.UnixMilli() })
 }
 
 // Add is Publish for one notification of a batch. Call Trim after the last one.

@@ -1,0 +1,183 @@
+package inbox_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/broker"
+	"herald/internal/store/inbox"
+	"herald/internal/testing/brokertest"
+	"herald/internal/testing/redistest"
+	"herald/notify"
+)
+
+func ofKind(kind string) notify.Draft {
+	return notify.Draft{UserID: "ana", Kind: kind, Message: []byte(`"Bo has assigned the issue to you"`)}
+}
+
+// expectSpared checks that Ana's log begins with the mention, and that her counts and a resume agree with it.
+func expectSpared(t *testing.T, b *node, mention notify.ID) {
+	t.Helper()
+
+	var ids []notify.ID
+	gaps := 0
+
+	for position, more := notify.ID(0), true; more; {
+		page, err := b.After(t.Context(), "ana", position, 7, 1<<30)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, f := range page.Entries {
+			if f.Prev != position {
+				gaps++
+			}
+			if f.JSON != "" {
+				ids = append(ids, f.ID)
+			}
+			position = f.ID
+		}
+		more = page.Full
+	}
+
+	state, _ := b.State(t.Context(), "ana")
+	counts, _ := b.Counts(t.Context(), "ana", nil)
+	if ids[0] != mention || gaps != 1 || state.Unread != len(ids) || counts.Unread != len(ids) || counts.Kinds["mention"] != 1 {
+		t.Fatalf("%d items from %d with %d gaps, for the mention %d: %+v, %+v", len(ids), ids[0], gaps, mention, state, counts)
+	}
+	if len(ids) <= b.o.LogLength || len(ids) > b.o.LogLength*3/2 {
+		t.Fatalf("the log has %d items", len(ids))
+	}
+}
+
+func TestNoWayOfTrimmingTakesTheMention(t *testing.T) {
+	brokertest.OnAllServers(t, func(t *testing.T, rdb redis.UniversalClient) {
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 40})
+		mention := publish(t, b, ofKind("mention"))[0].ID
+
+		var flood []notify.ID
+		for i := range 330 { // enough to renumber the log
+			d := ofKind(fmt.Sprint("flood", i/110))
+			d.CollapseKey = []string{"", fmt.Sprint(i)}[i%2]
+			flood = append(flood, publish(t, b, d)[0].ID)
+		}
+		expectSpared(t, b, mention)
+
+		last := flood[len(flood)-1]
+		if changes, err := b.Changes(t.Context(), "ana", last, mention); err != nil || len(changes.Frames) > 0 {
+			t.Errorf("trimming counts as changes: %+v, %v", changes, err)
+		}
+		for _, id := range []notify.ID{flood[0], flood[150], flood[250]} {
+			if absent, err := b.Absence(t.Context(), "ana", id); absent.Why != inbox.Trimmed {
+				t.Errorf("%+v, %v", absent, err)
+			}
+		}
+
+		var rows []*inbox.ImportRow
+		for i := range notify.ID(70) {
+			rows = append(rows, &inbox.ImportRow{Draft: ofKind("imported"), ID: last + 1 + i, SentAt: int64(last)})
+		}
+		if err := inbox.NewImporter(rdb, inbox.Options{Budget: patience, LogLength: 40, LogRetention: day}).Store(t.Context(), rows); err != nil {
+			t.Fatal(err)
+		}
+		expectSpared(t, b, mention)
+
+		shorter := broker.Options{Budget: patience, LogLength: 20}
+		if _, err := broker.New(rdb, shorter).Sweep(t.Context(), []string{"ana"}); err != nil {
+			t.Fatal(err)
+		}
+		expectSpared(t, newNode(rdb, shorter), mention)
+	})
+}
+
+func TestTrimmedGroupsLeaveNothingBehindAMention(t *testing.T) {
+	t.Parallel()
+	server, clock := redistest.StartWithClock(t)
+	rdb := client(t, server.Addr)
+	b := newNode(rdb, broker.Options{Budget: patience, LogLength: 20, LogRetention: 90 * day})
+	mention := publish(t, b, ofKind("mention"))[0].ID
+
+	var records []int64
+	for i := range 1500 {
+		d := brokertest.GroupEvent("ana", fmt.Sprint(i), "bo")
+		d.TTL = day
+		id := publish(t, b, d, d)[1].ID
+
+		_, _ = b.Update(t.Context(), "ana", id, []byte("2"))
+		_ = b.Reached(t.Context(), "ana", id, inbox.Delivery{Channel: "email", Outcome: inbox.DeliverySent})
+
+		keys := inbox.Keys{}
+		records = append(records, rdb.ZCard(t.Context(), keys.Changes("ana")).Val()+
+			rdb.HLen(t.Context(), keys.Edits("ana")).Val()+rdb.ZCard(t.Context(), keys.Expiring("ana")).Val())
+	}
+
+	expectSpared(t, b, mention)
+	if before, after := slices.Max(records[:700]), slices.Max(records); after > before+400 {
+		t.Errorf("the records have grown from %d to %d", before, after)
+	}
+
+	clock.Set(17 * day)
+	for i := range 50 {
+		publish(t, b, ofKind("later"))
+
+		if n := len(storedFrames(t, b, "ana")); i > 25 && n != 20 {
+			t.Fatalf("a log of one flow has %d items", n)
+		}
+	}
+}
+
+// BenchmarkFullLog reports Redis's commands for a publish, and its longest script.
+func BenchmarkFullLog(b *testing.B) {
+	for _, c := range []struct {
+		name, first string
+		flows, size int
+		length      int
+	}{
+		{"not full", "0", 1, 200, 1e6},
+		{"one flow", "0", 1, 200, 1000},
+		{"a mention", "mention", 1, 200, 1000},
+		{"ten flows", "0", 10, 200, 1000},
+		{"100 flows", "0", 100, 200, 1000},
+		{"a mention and 30 KB", "mention", 1, 30_000, 1000},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			rdb := redistest.StartAlone(b, "--slowlog-log-slower-than", "100", "--slowlog-max-len", "100000").Client()
+			publisher := broker.New(rdb, broker.Options{Budget: patience, LogLength: c.length})
+			random := rand.New(rand.NewPCG(1, 0))
+
+			d := ofKind(c.first)
+			d.Message = []byte(strconv.Quote(strings.Repeat("x", c.size)))
+			publishOne := func() {
+				brokertest.Publish(b, publisher, d)
+				d.Kind = strconv.Itoa(random.IntN(c.flows))
+			}
+
+			for range 1500 {
+				publishOne()
+			}
+
+			rdb.ConfigResetStat(b.Context())
+			rdb.Do(b.Context(), "slowlog", "reset")
+			for b.Loop() {
+				publishOne()
+			}
+
+			commands, _ := strconv.Atoi(regexp.MustCompile(`commands_processed:(\d+)`).FindStringSubmatch(rdb.Info(b.Context()).Val())[1])
+			b.ReportMetric(float64(commands)/float64(b.N), "commands/op")
+
+			var longest time.Duration
+			for _, slow := range rdb.SlowLogGet(b.Context(), 100000).Val() {
+				longest = max(longest, slow.Duration)
+			}
+			b.ReportMetric(longest.Seconds()*1000, "longest-ms")
+		})
+	}
+}

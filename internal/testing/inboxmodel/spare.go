@@ -1,0 +1,57 @@
+package inboxmodel
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/notify"
+)
+
+// TrimTo is Trim for any log. The manual's rule leaves open when a notification goes, so it takes the frames that the
+// log still has, and fails if the rule does not allow that.
+func (m *Inbox) TrimTo(frames []notify.Frame, now time.Time) error {
+	stored := map[notify.ID]bool{}
+	for _, f := range frames {
+		stored[f.ID] = true
+	}
+
+	var owed, lost []int // for each that must be spared, how many newer ones its flow has
+	sizes := map[[2]string]int{}
+	older := len(m.Entries) - m.Limit
+
+	for i, e := range slices.Backward(m.Entries) {
+		if i >= older && !stored[e.ID] {
+			return fmt.Errorf("%+v is among the newest, and gone", e)
+		}
+		if !stored[e.ID] {
+			m.Trimmed = max(m.Trimmed, e.ID)
+		}
+		if e.Expired(now) || now.Sub(time.UnixMilli(int64(e.ID))) > 16*24*time.Hour-time.Minute {
+			continue
+		}
+
+		flow := [2]string{e.Workspace, e.Kind}
+		switch {
+		case i >= older || sizes[flow] >= m.Limit/10:
+		case stored[e.ID]:
+			owed = append(owed, sizes[flow])
+		default:
+			lost = append(lost, sizes[flow])
+		}
+		sizes[flow]++
+	}
+
+	m.Entries = slices.DeleteFunc(m.Entries, func(e Entry) bool { return !stored[e.ID] })
+
+	switch {
+	case len(m.Entries) > m.Limit+m.Limit/2+m.Limit/100:
+		return fmt.Errorf("the log has grown to %d", len(m.Entries))
+	case lost != nil && len(owed)+len(lost) <= m.Limit/2:
+		return fmt.Errorf("%d are not spared, although there is room", len(lost))
+	case lost != nil && (len(owed) < m.Limit*4/10 || slices.Min(lost) < slices.Max(owed)):
+		return fmt.Errorf("the largest flows must lose first: kept %v, lost %v", owed, lost)
+	}
+
+	return nil
+}
