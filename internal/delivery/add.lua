@@ -5,16 +5,36 @@
 -- Returns {the number of items, a member that is claimed or postponed and so was not added, …}.
 
 --#include index.lua score.lua redisx/lifetime.lua
---#settings LIFE INDEXED_LIFE
+--#settings LIFE INDEXED_LIFE FIRST_BUCKET PERIOD_DIGITS
 
+local MOST_PROBES = 16
 local flows = KEYS[3]
 local members, scores, names = {}, {}, {}
+local first = redis.call('EXISTS', items) == 0
+local owners = {} -- by bucket
+
+-- Gives a flow a bucket, and returns false if another flow has it.
+local function claim(flow, bucket)
+  if owners[bucket] == nil then
+    owners[bucket] = flows and not first and redis.call('HGET', flows, bucket)
+  end
+  if not owners[bucket] then
+    owners[bucket] = flow
+    names[#names + 1] = bucket
+    names[#names + 1] = flow
+  end
+  return owners[bucket] == flow
+end
+
 for i = 1, #ARGV, 3 do
   local member, score, name = ARGV[i], ARGV[i + 1], ARGV[i + 2]
   local bucket, flow = string.match(name, '^(%d+)(.*)')
-  if bucket then
-    names[#names + 1] = bucket
-    names[#names + 1] = flow
+  for _ = 1, bucket and MOST_PROBES or 0 do
+    if claim(flow, bucket) then
+      break
+    end
+    bucket = string.format('%d', FIRST_BUCKET + (bucket + 1) % FIRST_BUCKET)
+    score = waitingScore(rankOf(score), bucket, string.sub(score, -PERIOD_DIGITS))
   end
   if not scores[member] then
     members[#members + 1] = member
@@ -44,7 +64,6 @@ if #reply > #members then
   return reply
 end
 
-local first = redis.call('EXISTS', items) == 0
 local indexed = index and (first or complete())
 if added[1] then
   redis.call('ZADD', items, unpack(added))

@@ -54,3 +54,10 @@ func classify(o Outcome) failureKind {
 		return messageFailure
 	}
 }
+
+// isDeferral reports whether the recipient's side has put a message off.
+func isDeferral(o Outcome) bool {
+	kind := classify(o)
+
+	return o.Result == Retry && (kind == messageFailure || (kind == unclearError && o.RetryAfter >= defaultRetryDelay))
+}

@@ -16,7 +16,7 @@ import (
 //
 //   - The time in a score repeats after a period, so each period has other buckets. A backlog that spans its end counts
 //     as two flows.
-//   - Two flows share a bucket with a chance of 1 in 500,000, and then share their turns.
+//   - If another flow has that bucket, add.lua takes the next.
 
 // Flow is the messages of one workspace and kind, or a workspace's digests. "" stands for none.
 type Flow struct {
@@ -48,7 +48,7 @@ func (it Item) name() string {
 		return ""
 	}
 
-	return strconv.Itoa(it.Flow.bucket(it.Added)) + it.Flow.String()
+	return strconv.Itoa(it.Flow.bucket(it.placedAt())) + it.Flow.String()
 }
 
 // rotation says whose turn it is in a lane. Each node has its own, and is fair by itself.

@@ -258,3 +258,56 @@ func TestNamesOfFlowsEndWithTheQueue(t *testing.T) {
 		}
 	})
 }
+
+func TestFlowsWithOneHashKeepTheirNames(t *testing.T) {
+	onBoth(t, func(t *testing.T, rdb redisx.Commands) {
+		owners := map[int]string{}
+		var acme, beta string
+
+		for i := 0; acme == ""; i++ {
+			beta = fmt.Sprint("w", i)
+			bucket := Flow{Workspace: beta}.bucket(periodStart())
+			acme = owners[bucket]
+			owners[bucket] = beta
+		}
+
+		p := newPost(t, rdb, Limits{})
+		p.addFlow(acme, 50, 2)
+		p.addFlow(beta, 2, 2)
+
+		runs, err := p.Survey(t.Context())
+		sizes := map[string]int64{}
+		for _, run := range runs {
+			sizes[run.Flow.Workspace] = run.Waiting
+		}
+
+		if sizes[acme] != 50 || sizes[beta] != 2 {
+			t.Errorf("%v, %v", sizes, err)
+		}
+	})
+}
+
+func TestOnlyADeferredMessageLosesItsPlace(t *testing.T) {
+	onBoth(t, func(t *testing.T, rdb redisx.Commands) {
+		for blame, want := range map[Blame]string{TheMessage: "[a1 a2 a0]", TheService: "[a0 a1 a2]"} {
+			p := newPost(t, rdb, Limits{})
+			rdb.Del(t.Context(), p.itemsKey(MainLane))
+			p.respond = func(string) Outcome { return Outcome{Result: Retry, Status: 452, Blame: blame} }
+			p.addFlow("a", 3, 2)
+
+			jobs, _, _ := p.take(t.Context(), MainLane, 1)
+			_ = jobs[0].Work(t.Context())
+			_, _ = jobs[0].Next(t.Context())
+
+			await.True(t, "its return", func() bool {
+				_, _, _ = p.take(t.Context(), MainLane, 0)
+
+				return rdb.ZCount(t.Context(), p.itemsKey(MainLane), "-inf", waitingEnd).Val() == 3
+			})
+
+			if got := fmt.Sprint(p.order(1)); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	})
+}

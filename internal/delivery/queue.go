@@ -66,6 +66,9 @@ type Item struct {
 	Rank Rank
 	Lane Lane
 	Flow *Flow // for Add; nil if it is not known
+
+	// Ready is the time of its place in its flow, in Unix ms, if it could not have gone before. Default: Added.
+	Ready int64
 }
 
 // Handle checks whether an item is still needed, and sends it with Turn.Send. What it returns replaces
@@ -109,7 +112,7 @@ type Queue struct {
 	uncounted atomic.Int64       // turns that the rate does not know of yet
 	drained   atomic.Bool        // the backlog has ended since the last sample
 	rateWait  atomic.Int64       // until when the rate last kept this node from claiming, Unix ms
-	ours      sync.Map           // the members that this node has claimed
+	ours      sync.Map           // member → *Turn, of those that this node has claimed
 	elsewhere elsewhere
 	rotations [Lanes]rotation
 

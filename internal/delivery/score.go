@@ -1,6 +1,10 @@
 package delivery
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
 
 // An item's score in its queue has one of three forms. Only this file and score.lua know them. They are stored data,
 // which nodes of the last release read and write too.
@@ -10,7 +14,7 @@ import "fmt"
 //	1798761660000.250    <until> + <rank> / ranks         it is claimed or postponed
 //
 // Times are Unix ms. So waiting items sort first, by rank, then by flow, and then by age. The others keep their rank
-// for their return.
+// for their return. Item.Ready, if it is set, takes the place of added.
 //
 // The first form has 16 digits. A double tells those apart only below 8, so there is no room for a further digit or
 // rank. For the same reason it is written and read as a string, never by arithmetic.
@@ -37,10 +41,28 @@ var waitingEnd = fmt.Sprint("(", ranks)
 // score returns a new item's place in line.
 func (it Item) score() string {
 	if it.Flow == nil {
-		return fmt.Sprintf("%d.%0*d", it.Rank, timeDigits, it.Added)
+		return fmt.Sprintf("%d.%0*d", it.Rank, timeDigits, it.placedAt())
 	}
 
-	return fmt.Sprintf("%d.%d%0*d", it.Rank, it.Flow.bucket(it.Added), periodDigits, it.Added%period)
+	return fmt.Sprintf("%d.%d%0*d", it.Rank, it.Flow.bucket(it.placedAt()), periodDigits, it.placedAt()%period)
+}
+
+func (it Item) placedAt() int64 { return max(it.Added, it.Ready) }
+
+// readyOf returns Item.Ready, given a waiting item's score as digitsOf in score.lua returns it.
+func readyOf(score string, added int64) int64 {
+	_, digits, _ := strings.Cut(score, ".")
+	if _, bucket := parseScore(score); bucket == 0 {
+		digits = digits[:min(len(digits), timeDigits)]
+	}
+
+	place, err := strconv.ParseInt(digits, 10, 64)
+	later := (place%period - added%period + period) % period
+	if err != nil || later == 0 {
+		return 0
+	}
+
+	return added + later
 }
 
 var rankAndBucket = fmt.Sprintf("%%d.%%%dd", bucketDigits)

@@ -21,11 +21,11 @@ local function postponedScore(rank, time)
   return string.format('%.3f', time + rank / RANKS)
 end
 
--- added is a string of digits. bucket is nil without a flow.
+-- added is a string of digits. bucket is nil without a flow. If it goes on with a time, that counts instead.
 local function waitingScore(rank, bucket, added)
   local padded = string.rep('0', TIME_DIGITS - #added) .. added
   if bucket then
-    return rank .. '.' .. bucket .. string.sub(padded, -PERIOD_DIGITS)
+    return rank .. '.' .. string.sub(bucket .. string.sub(padded, -PERIOD_DIGITS), 1, BUCKET_DIGITS + PERIOD_DIGITS)
   end
   return rank .. '.' .. padded
 end

@@ -39,6 +39,7 @@ var (
 //
 // In an item that a turn has postponed, "/<bucket>" follows the pauses, so that it returns to its flow. A new member
 // must be as every release writes it, or adding it again would make two. So an item whose lease ends has no flow.
+// The digits of Item.Ready may follow the bucket. Release 0.9.0 takes them for a part of it, which gives the same score.
 //
 // Exists while it has items, at most for longestLife after the last one was added,
 // and for LongestWait more if all are in the index.
@@ -86,6 +87,10 @@ func (t *Turn) encode() string {
 	pauses := strconv.Itoa(t.excused)
 	if t.tagged && t.bucket != 0 {
 		pauses += "/" + strconv.Itoa(t.bucket)
+
+		if t.Ready != 0 {
+			pauses += fmt.Sprintf("%0*d", periodDigits, t.Ready%period)
+		}
 	}
 
 	return fmt.Sprintf("%s %d %d %s %s", redisx.Escape(t.UserID), t.Added, t.Failing.Milliseconds(), pauses, t.Text)
@@ -112,12 +117,13 @@ func (q *Queue) decode(member, score string, now int64) *Turn {
 
 	t.Rank, t.bucket = parseScore(score)
 	t.nextRank = t.Rank
+	t.Ready = readyOf(score, t.Added)
 
 	pauses, bucket, tagged := strings.Cut(fields[3], "/")
 	t.excused = int(number(pauses))
 	t.tagged = tagged
 	if tagged {
-		t.bucket = int(number(bucket))
+		t.bucket = int(number(bucket[:min(len(bucket), bucketDigits)]))
 	}
 
 	return t
@@ -184,9 +190,11 @@ func (q *Queue) take(ctx context.Context, lane Lane, most int) (jobs []due.Job, 
 	q.rotations[lane].setState(v[2])
 
 	for i := 3; i+1 < len(v); i += 2 {
-		if _, again := q.ours.LoadOrStore(v[i], true); !again { // else this node could not extend the lease in time
-			turn := q.decode(v[i], v[i+1], now)
-			turn.Lane = lane
+		turn := q.decode(v[i], v[i+1], now)
+		turn.Lane = lane
+		turn.begun = make(chan struct{})
+
+		if _, again := q.ours.LoadOrStore(v[i], turn); !again { // else this node could not extend the lease in time
 			jobs = append(jobs, &job{Turn: turn})
 		}
 	}

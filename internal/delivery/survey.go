@@ -15,6 +15,7 @@ type Run struct {
 	Flow           *Flow // nil if it is not known, as for what release 0.8.0 has queued
 	Waiting        int64
 	Oldest, Newest delayed.Entry
+	Ready          int64 // of Oldest
 }
 
 // Survey returns the runs of the main lane, at a bounded cost. Beyond 50 it may lack those with under 1% of the waiting
@@ -38,7 +39,7 @@ func (q *Queue) Survey(ctx context.Context) ([]Run, error) {
 		newest := q.decode(row[3], row[0], now)
 		waiting, _ := strconv.ParseInt(row[1], 10, 64)
 
-		runs = append(runs, Run{Waiting: waiting, Oldest: oldest.Entry, Newest: newest.Entry})
+		runs = append(runs, Run{Waiting: waiting, Oldest: oldest.Entry, Newest: newest.Entry, Ready: oldest.Ready})
 		fields = append(fields, strconv.Itoa(oldest.bucket))
 	}
 

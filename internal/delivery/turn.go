@@ -28,8 +28,10 @@ type Turn struct {
 	excused int    // how many of the item's earlier turns were paused or blameless
 
 	result   turnResult
-	nextRank Rank // of the items that replace it
-	counted  bool // it no longer holds a share of the rate
+	nextRank Rank          // of the items that replace it
+	counted  bool          // it no longer holds a share of the rate
+	begun    chan struct{} // closed with that; nil unless it is claimed
+	deferred bool          // the attempt has failed because of its recipient
 }
 
 // turnResult is what came of a turn. With several attempts or receivers, the greatest value counts.
@@ -53,6 +55,8 @@ func (t *Turn) Send(ctx context.Context, m Message) ([]Outcome, error) {
 	}
 
 	for _, o := range outcomes {
+		t.deferred = t.deferred || (isDeferral(o) && !t.q.spec.Queued)
+
 		if o.Result == Pause && o.Blame == ProbablyTheService {
 			t.q.rotations[t.Lane].setSuspect(t.place)
 		} else if o.Result == Pause {
@@ -81,6 +85,26 @@ func (t *Turn) count() {
 	if !t.counted {
 		t.counted = true
 		t.q.uncounted.Add(-1)
+
+		if t.begun != nil {
+			close(t.begun)
+		}
+	}
+}
+
+// AwaitEarlier returns when this node has begun to send the user's earlier items that it has claimed, or has ended them.
+// It gives up after a moment.
+func (t *Turn) AwaitEarlier(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, t.q.o.Budget)
+	defer cancel()
+
+	for _, claimed := range t.q.ours.Range {
+		if other := claimed.(*Turn); other.UserID == t.UserID && other.member < t.member {
+			select {
+			case <-other.begun:
+			case <-ctx.Done():
+			}
+		}
 	}
 }
 
@@ -96,6 +120,12 @@ func (t *Turn) successor(n delayed.Next) (member string, after time.Duration) {
 	case turnTried:
 		next.tagged = true
 		next.Failing += n.After
+
+		if t.deferred { // it rejoins the end of its flow, whose bucket ends with the period
+			lastPlace := t.placedAt() - t.placedAt()%period + period - 2
+			next.Ready = min(t.Added+(t.Age+n.After).Milliseconds(), lastPlace)
+		}
+
 		return next.encode(), n.After
 	case turnBlameless, turnPaused:
 		next.tagged = true

@@ -17,7 +17,7 @@ import (
 //
 //   - 5xx about the address or message, such as 5.1.1: final
 //   - spam, a bare 550: final, but doubtful in a run
-//   - 4xx about the address or message: retried after 1 s, growing to 15 minutes
+//   - 4xx about the address or message: retried after a minute, growing to 15 minutes
 //   - no connection, 421, a quota, a rejected sender: a pause of 1 s, doubling to 30 s
 //   - 535: a pause of 5 s, doubling to 5 minutes
 //   - relaying denied, a broken connection: retried; every fifth in a row pauses for 1 s
@@ -61,6 +61,9 @@ func (f *Failure) AboutTheMessage() bool { return f.final || f.Blame == delivery
 // retryAfter is the first delay of a retry. The queue lengthens it as the message gets older.
 const retryAfter = time.Second
 
+// deferralDelay takes its place if the recipient is the cause. A full mailbox or greylisting does not end sooner.
+const deferralDelay = time.Minute
+
 // Providers lock an account after many wrong passwords, so those pauses are longer.
 var usualPace, passwordPace = delivery.Pace{First: time.Second, Longest: 30 * time.Second}, delivery.Pace{First: 5 * time.Second, Longest: 5 * time.Minute}
 
@@ -75,7 +78,10 @@ func (f *Failure) outcome(password bool) delivery.Outcome {
 	case f.final:
 		o.Result = delivery.Refused
 		o.DeadAddress = f.cause != bounce.Other
-	case f.Blame == delivery.TheMessage || f.Blame == delivery.Unclear:
+	case f.Blame == delivery.TheMessage, f.Blame == delivery.Unclear && f.step == namingRecipient && (f.Status == statusMailboxBusy || f.Status == statusNoStorage):
+		o.Result = delivery.Retry
+		o.RetryAfter = deferralDelay
+	case f.Blame == delivery.Unclear:
 		o.Result, o.RetryAfter = delivery.Retry, retryAfter
 	case f.Login() && f.Status >= 500 && password:
 		o.Pace = passwordPace
@@ -85,6 +91,11 @@ func (f *Failure) outcome(password bool) delivery.Outcome {
 
 // Reply codes (RFC 5321, 4.2.3; RFC 4954, 6).
 const statusOK, statusClosing, statusNeedsLogin, statusTooLarge, statusBadAddress = 250, 421, 530, 552, 553
+
+const (
+	statusMailboxBusy = 450
+	statusNoStorage   = 452
+)
 
 const maxReply = 400 // characters that are logged and shown
 
