@@ -2224,16 +2224,24 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [paused, channels]
+                required: [paused, channels, recent]
                 properties:
                   paused: { type: boolean, description: "The shared pause, not a node's own `HERALD_SENDING`" }
                   channels:
                     description: 'By name: `email`, `webpush` and `mobile`.'
                     type: object
                     additionalProperties: { $ref: '#/components/schemas/SendingQueue' }
+                  recent:
+                    description: |
+                      The ten flows with the most recipients of e-mail or pushes in the last 24 hours, and
+                      the ten of the last ten minutes, largest first. They count when they are published or
+                      come due. The figures are estimates, and up to 10 s late.
+                    type: array
+                    maxItems: 20
+                    items: { $ref: '#/components/schemas/RecentFlow' }
               examples:
                 example:
-                  value: { paused: false, channels: { webpush: { waiting: 0, oldestAgeMs: 0, flows: [] } } }
+                  value: { paused: false, channels: { webpush: { waiting: 0, oldestAgeMs: 0, flows: [] } }, recent: [] }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -4307,11 +4315,11 @@ paths:
                         detail: { type: string }
                         advice: { type: string }
                   sending:
-                    description: Only after `POST /sending/pause`, or while this node runs with `HERALD_SENDING=paused`.
+                    description: Only after `POST /sending/pause`, or while this node runs with `HERALD_SENDING=paused` or cannot read the pause.
                     type: object
                     required: [status, detail]
                     properties:
-                      status: { enum: [paused] }
+                      status: { enum: [paused, failing] }
                       detail: { type: string }
                   data:
                     description: With `--data`, the state of the gateway's own Redis.
@@ -6241,7 +6249,7 @@ components:
       type: integer
       minimum: 0
     QueueAge:
-      description: How long the oldest message that waits for its turn has been due, in ms.
+      description: How long the oldest message that waits for its turn has been free to go, in ms. Quiet hours do not count.
       type: integer
       minimum: 0
     Flow:
@@ -6255,6 +6263,34 @@ components:
         digest: { const: true, description: "These are the workspace's digests, which cannot be discarded as a flow" }
         discarded: { const: true, description: A discard covers its oldest and newest message }
         locked: { const: true, description: "Its kind's e-mail is locked, so a discard must name the kind" }
+        since: { type: integer, description: 'When its first message in line was published, Unix ms' }
+    RecentFlow:
+      type: object
+      required: [workspace, kind, count, course, burst]
+      properties:
+        workspace: { type: [string, 'null'], description: Null for notifications without one }
+        kind: { type: [string, 'null'], description: Null for notifications without one }
+        count: { type: integer, description: Recipients in the last 24 hours }
+        course:
+          description: Oldest first. A span ends where the rate changes.
+          type: array
+          maxItems: 32
+          items: { $ref: '#/components/schemas/FlowSpan' }
+        burst: { $ref: '#/components/schemas/FlowSpan', description: 'The time that stands out most, such as a flood' }
+        surge:
+          const: true
+          description: |
+            The burst has at least 500 recipients, at 500 an hour and ten times the rate of the rest of the
+            day. It ended less than two hours ago, and is not discarded.
+        discarded: { const: true, description: A discard covers the burst }
+        locked: { const: true, description: "Its kind's e-mail is locked" }
+    FlowSpan:
+      type: object
+      required: [from, to, count]
+      properties:
+        from: { type: integer, description: 'Of its first publish, Unix ms' }
+        to: { type: integer, description: 'Of its last publish, Unix ms' }
+        count: { type: integer, description: Recipients }
     PauseResult:
       type: object
       required: [paused]

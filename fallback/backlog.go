@@ -9,6 +9,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/sending"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -16,7 +17,7 @@ import (
 // Survey describes the queue of a channel, for all nodes.
 type Survey struct {
 	Waiting int64         // all its messages, also resends and those that wait for a retry
-	Oldest  time.Duration // for how long the oldest one that waits for its turn has been due
+	Oldest  time.Duration // for how long the oldest one that waits for its turn could have gone
 	Flows   []FlowSurvey  // largest first; of many, the small ones may be missing
 }
 
@@ -26,6 +27,8 @@ type FlowSurvey struct {
 	Digest          bool   // they are the workspace's digests
 	Waiting         int64
 	Oldest, Newest  time.Time // when the first and the last of them were stored
+
+	first *delayed.Entry
 }
 
 // Survey describes a channel's queue. It fails with ErrUnavailable, and panics for an unknown channel.
@@ -45,7 +48,8 @@ func (f *Fallback) Survey(ctx context.Context, channel string) (s Survey, err er
 	flows := map[delivery.Flow]FlowSurvey{}
 	for _, run := range runs {
 		entry, _ := verdict.ParseEntry(run.Oldest.Text) // a timer is due when it is added
-		s.Oldest = max(s.Oldest, run.Oldest.Age-entry.After)
+		held := max(entry.After, time.Duration(run.Ready-run.Oldest.Added)*time.Millisecond)
+		s.Oldest = max(s.Oldest, run.Oldest.Age-held)
 
 		if run.Flow != nil {
 			flows[*run.Flow] = flows[*run.Flow].with(run)
@@ -71,12 +75,31 @@ func (s FlowSurvey) with(run delivery.Run) FlowSurvey {
 
 	if added := time.UnixMilli(run.Oldest.Added); s.Oldest.IsZero() || added.Before(s.Oldest) {
 		s.Oldest = added
+		s.first = &run.Oldest
 	}
 	if added := time.UnixMilli(run.Newest.Added); added.After(s.Newest) {
 		s.Newest = added
 	}
 
 	return s
+}
+
+// Since returns when the first of a flow's messages was published, as a discard judges it. A broadcast's copy is stored
+// later. If the notification cannot be read, it returns s.Oldest.
+func (f *Fallback) Since(ctx context.Context, s FlowSurvey) time.Time {
+	if s.first == nil {
+		return s.Oldest
+	}
+
+	entry, _ := verdict.ParseEntry(s.first.Text)
+	id, _ := f.d.Inbox.FallbackID(ctx, *s.first, entry.Reference) // a known reference needs no lookup
+
+	g, err := f.boxes.Group(ctx, s.first.UserID, id)
+	if err != nil || g.Event(id) == nil {
+		return s.Oldest
+	}
+
+	return time.UnixMilli(sending.PublishedAt(g.Event(id).JSON))
 }
 
 // ageInterval is between two surveys of a queue that has messages.

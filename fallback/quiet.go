@@ -97,7 +97,7 @@ func (p *postponed) ring(ctx context.Context, userID string, now time.Time) erro
 	if !end.IsZero() { // only what is to be given up
 		upTo = strconv.FormatInt(now.UnixMilli(), 10)
 	}
-	left, err := p.release(ctx, userID, upTo)
+	left, err := p.release(ctx, userID, upTo, now)
 	if err != nil || !left {
 		return err
 	}
@@ -127,12 +127,13 @@ func (f *Fallback) quietUntil(ctx context.Context, userID string) (end time.Time
 }
 
 // release moves a user's items up to a score into their queues, and reports whether any are left.
-func (p *postponed) release(ctx context.Context, userID, upTo string) (left bool, _ error) {
+func (p *postponed) release(ctx context.Context, userID, upTo string, now time.Time) (left bool, _ error) {
 	key := p.key(userID)
 	members, err := p.f.rdb.ZRangeByScore(ctx, key, &redis.ZRangeBy{Min: "-inf", Max: upTo}).Result()
 	for i := 0; i < len(members) && err == nil; i++ {
 		name, it := delivery.ParsePostponed(userID, members[i])
 		it.Lane = p.lane
+		it.Ready = now.UnixMilli()
 		if ch := named(p.f.channels, name); ch != nil { // else it is left to a node of a later release
 			it.Flow = p.f.flowOf(ctx, it.Entry)
 

@@ -9,6 +9,26 @@ import (
 type Sending struct {
 	Paused   bool                    `json:"paused"`   // by PauseSending, not by a node's own HERALD_SENDING
 	Channels map[string]SendingQueue `json:"channels"` // by name: "email", "webpush" and "mobile"
+	Recent   []RecentFlow            `json:"recent"`   // the largest of the last day and of the last ten minutes
+}
+
+// RecentFlow estimates what one workspace and kind has published for e-mail and pushes, whether it is sent or not.
+type RecentFlow struct {
+	Workspace *string    `json:"workspace"`          // nil for notifications without one
+	Kind      *string    `json:"kind"`               // likewise
+	Count     int        `json:"count"`              // recipients in the last 24 hours
+	Course    []FlowSpan `json:"course"`             // oldest first
+	Burst     FlowSpan   `json:"burst"`              // the time that stands out most, such as a flood
+	Surge     bool       `json:"surge,omitzero"`     // the burst is recent, large and not discarded
+	Discarded bool       `json:"discarded,omitzero"` // a discard covers the burst
+	Locked    bool       `json:"locked,omitzero"`    // as in Flow
+}
+
+// FlowSpan counts the recipients from one publish to another, in Unix milliseconds.
+type FlowSpan struct {
+	From  int64 `json:"from"`
+	To    int64 `json:"to"`
+	Count int   `json:"count"`
 }
 
 // SendingQueue is one channel's queue.
@@ -26,6 +46,7 @@ type Flow struct {
 	Digest    bool    `json:"digest,omitzero"`    // these are the workspace's digests, which cannot be discarded as a flow
 	Discarded bool    `json:"discarded,omitzero"` // a discard covers its oldest and newest message
 	Locked    bool    `json:"locked,omitzero"`    // its kind's e-mail is locked, so a discard must name the kind
+	Since     int64   `json:"since,omitzero"`     // when its first message in line was published, in Unix milliseconds
 }
 
 // GetSending returns the pause, the queues and their largest flows. It needs the scope sending, timeline or support.

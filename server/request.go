@@ -116,7 +116,12 @@ func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
 // HandleAdmin serves a request that the admin listener has admitted to a module's route, with the audit line, the
 // wait for replicas and the errors of the API.
 func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, error) {
-	body, err := s.handle(m, r)
+	var body any
+
+	err := checkAdminFilters(m, r)
+	if err == nil {
+		body, err = s.handle(m, r)
+	}
 	if err == nil && waitsForReplicas(route{Route: m}) && s.Broker.WaitsForReplicas() {
 		err = s.Broker.AwaitReplicas(r.Context(), s.touchedByAdmin(m, r))
 	}

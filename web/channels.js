@@ -8,7 +8,7 @@ import { showQueues } from './queues.js';
  * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
  *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
- * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, problem?: string}} List
+ * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, surging?: boolean, problem?: string}} List
  */
 
 /** @type {Record<string, string>} */
@@ -105,11 +105,11 @@ function update(table, ...parts) {
  * sendingOf returns what a list says about the queues, in the form of /sending.json.
  * @param {List} list
  */
-function sendingOf({ channels = [], sendingPaused, problem }) {
+function sendingOf({ channels = [], sendingPaused, surging, problem }) {
   if (problem) return { paused: sendingPaused, problem };
 
   const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));
-  return { paused: Boolean(sendingPaused), channels: Object.fromEntries(queues) };
+  return { paused: Boolean(sendingPaused), surging, channels: Object.fromEntries(queues) };
 }
 
 /** @param {List} list */

@@ -1,12 +1,14 @@
-// The dashboard's table of the largest flows. A flow has one row with a bar for each queue, because a discard covers
-// all channels.
+// The dashboard's table of the largest flows. A flow has one row with its course and a bar for each queue, because a
+// discard covers all channels.
+import { burstText, charts, scalesOf } from './course.js';
 import { $, channelName, element, fill } from './format.js';
 
 /**
  * @typedef {{workspace: string | null, kind: string | null, digest?: boolean, discarded?: boolean, locked?: boolean}} Labels
- * @typedef {{name: string, waiting: number, oldestAgeMs: number, flows?: (Labels & {waiting: number})[]}} Queue
- * @typedef {Labels & {id: string, total: number, waiting: Map<string, number>}} Flow waiting is by channel
- * @typedef {{flow: Flow, node: HTMLElement, head: HTMLElement, bars: HTMLElement, button: HTMLButtonElement}} Row
+ * @typedef {{name: string, waiting: number, oldestAgeMs: number, flows?: (Labels & {waiting: number, since?: number})[]}} Queue
+ * @typedef {Labels & import('./course.js').Recent} Recent
+ * @typedef {Labels & {id: string, total: number, waiting: Map<string, number>, since?: number, recent?: Recent}} Flow waiting is by channel
+ * @typedef {{flow: Flow, node: HTMLElement, head: HTMLElement, course: HTMLElement, bars: HTMLElement, button: HTMLButtonElement}} Row
  */
 
 const maxRows = 50; // rows pile up while they are held
@@ -17,26 +19,37 @@ const rows = new Map();
 let isPointedAt = false; // :hover would stay true after a tap
 
 /**
- * flowsOf merges the flows of all queues, largest first.
- * @param {Queue[]} queues @returns {Flow[]}
+ * flowsOf merges the recent flows and those of all queues: surges first, and then the largest.
+ * @param {Queue[]} queues @param {Recent[]} recent @returns {Flow[]}
  */
-export function flowsOf(queues) {
+export function flowsOf(queues, recent = []) {
   /** @type {Map<string, Flow>} */
   const flows = new Map();
 
+  /** @param {Labels} labels */
+  function flowOf({ workspace, kind, digest = false, discarded = false, locked = false }) {
+    const id = JSON.stringify([workspace, kind, digest]);
+    const flow = flows.get(id) ?? { id, workspace, kind, digest, discarded, locked, total: 0, waiting: new Map() };
+    flow.locked ||= locked;
+    flows.set(id, flow);
+    return flow;
+  }
+
   for (const queue of queues) {
-    for (const { workspace, kind, digest = false, discarded = false, locked = false, waiting } of queue.flows ?? []) {
-      const id = JSON.stringify([workspace, kind, digest]);
-      const flow = flows.get(id) ?? { id, workspace, kind, digest, discarded, locked, total: 0, waiting: new Map() };
-      flow.discarded &&= discarded;
-      flow.locked ||= locked;
-      flow.total += waiting;
-      flow.waiting.set(queue.name, waiting);
-      flows.set(id, flow);
+    for (const queued of queue.flows ?? []) {
+      const flow = flowOf(queued);
+      flow.discarded &&= Boolean(queued.discarded);
+      flow.total += queued.waiting;
+      flow.waiting.set(queue.name, queued.waiting);
+      if (queued.since) flow.since = Math.min(flow.since ?? Infinity, queued.since);
     }
   }
 
-  return [...flows.values()].sort((a, b) => b.total - a.total || a.id.localeCompare(b.id));
+  for (const one of recent) flowOf(one).recent = one;
+
+  /** @param {Flow} flow */
+  const sizes = (flow) => [flow.recent?.surge ? flow.recent.burst.count : 0, flow.total, flow.recent?.count ?? 0];
+  return [...flows.values()].sort((a, b) => sizes(b).map((size, i) => size - sizes(a)[i]).find(Boolean) ?? a.id.localeCompare(b.id));
 }
 
 /**
@@ -57,8 +70,9 @@ export function flowName({ workspace, kind, digest }) {
 const badge = (level, text) => element('span', { className: 'level', data: { level } }, text);
 
 /** @param {Flow} flow */
-function badges({ discarded, locked }) {
-  return [...(discarded ? [badge('ok', 'discarded')] : []), ...(locked ? [badge('none', 'locked')] : [])];
+function badges({ discarded, locked, recent }) {
+  const surge = recent?.surge ? [badge('wait', 'surge'), element('small', {}, burstText(recent.burst))] : [];
+  return [...(discarded ? [badge('ok', 'discarded')] : []), ...(locked ? [badge('none', 'locked')] : []), ...surge];
 }
 
 /** @param {string} channel @param {number} waiting @param {number} largest */
@@ -66,18 +80,19 @@ function bar(channel, waiting, largest) {
   const filled = element('div');
   filled.style.width = `${100 * waiting / largest}%`;
 
-  const figure = element('p', {}, element('span', { className: 'soft' }, channelName(channel)), ' ', element('b', {}, waiting ? waiting.toLocaleString() : '–'));
+  const figure = element('p', {}, element('span', { className: 'soft' }, `${channelName(channel)} queued`), ' ', element('b', {}, waiting ? waiting.toLocaleString() : '–'));
   return element('div', { className: waiting ? '' : 'zero' }, figure, element('div', { className: 'bar' }, filled));
 }
 
 /** @param {Flow} flow @param {(flow: Flow) => void} discard @returns {Row} */
 function newRow(flow, discard) {
   const head = element('p', { className: 'head' });
+  const course = element('div', { className: 'course' });
   const bars = element('div', { className: 'bars' });
   const button = element('button', { type: 'button', className: 'action', ariaLabel: `Discard ${flowName(flow).textContent}` }, 'Discard…');
-  const node = element('li', {}, head, bars, flow.digest ? '' : button);
+  const node = element('li', {}, head, course, bars, flow.digest ? '' : button);
 
-  const row = { flow, node, head, bars, button };
+  const row = { flow, node, head, course, bars, button };
   button.onclick = () => discard(row.flow);
   return row;
 }
@@ -88,10 +103,10 @@ const isHeld = () => isPointedAt || list.querySelector(':focus-visible') !== nul
 /**
  * showFlows updates the table. A row belongs to one flow for good. While the rows are held, none moves or goes, and new
  * ones are added below.
- * @param {Queue[]} queues @param {(flow: Flow) => void} discard is called by a row's button
+ * @param {Queue[]} queues @param {Recent[]} recent @param {(flow: Flow) => void} discard is called by a row's button
  */
-export function showFlows(queues, discard) {
-  const flows = new Map(flowsOf(queues).map((flow) => [flow.id, flow]));
+export function showFlows(queues, recent, discard) {
+  const flows = new Map(flowsOf(queues, recent).map((flow) => [flow.id, flow]));
   const isInOrder = [...flows.keys()].join() === [...rows.keys()].join();
   if (!isInOrder && !isHeld()) {
     rows.clear();
@@ -106,13 +121,17 @@ export function showFlows(queues, discard) {
     list.append(row.node);
   }
 
+  const scales = scalesOf(recent);
+  const busy = queues.filter((queue) => queue.flows?.length);
   const largest = Math.max(1, ...[...flows.values()].flatMap((flow) => [...flow.waiting.values()]));
   for (const [id, row] of rows) {
-    row.flow = flows.get(id) ?? { ...row.flow, total: 0, waiting: new Map() };
+    row.flow = flows.get(id) ?? { ...row.flow, total: 0, waiting: new Map(), recent: undefined };
     row.node.classList.toggle('discarded', row.flow.discarded);
-    row.button.disabled = !row.flow.total;
+    row.button.disabled = !row.flow.total && !row.flow.recent;
+    row.node.classList.toggle('surge', Boolean(row.flow.recent?.surge));
+    fill(row.course, ...(row.flow.recent ? charts(row.flow.recent, scales) : []));
     fill(row.head, flowName(row.flow), ...badges(row.flow));
-    fill(row.bars, ...queues.map(({ name }) => bar(name, row.flow.waiting.get(name) ?? 0, largest)));
+    fill(row.bars, ...busy.map(({ name }) => bar(name, row.flow.waiting.get(name) ?? 0, largest)));
   }
 
   list.hidden = rows.size === 0;

@@ -1,7 +1,8 @@
 // The dashboard's section about the queues of e-mails and pushes. Their ages and the pause need no key. The flows name
 // workspaces and kinds, so they do.
 import { progress } from './confirm.js';
-import { flowsOf, showFlows } from './flows.js';
+import { burstText } from './course.js';
+import { flowName, flowsOf, showFlows } from './flows.js';
 import { $, channelName, channelOrder, element, fill, span } from './format.js';
 import { hasKey, may, onKey } from './key.js';
 import { load } from './load.js';
@@ -10,7 +11,8 @@ import { discard, offerResume, pause, resume } from './sending.js';
 
 /**
  * @typedef {import('./flows.js').Queue} Queue
- * @typedef {{paused?: boolean, channels?: Record<string, Omit<Queue, 'name'>>, problem?: string}} Sending
+ * @typedef {import('./flows.js').Recent} Recent
+ * @typedef {{paused?: boolean, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
  */
 
 const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
@@ -19,6 +21,8 @@ const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
 let withoutFlows;
 /** @type {Queue[]} */
 let queues = [];
+/** @type {Recent[]} */
+let recent = [];
 let paused = false; // as last known
 let requests = 0;
 let shownRequest = 0;
@@ -49,10 +53,28 @@ function summary(queue) {
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return `The queues cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}`;
-  if (!queues.some((queue) => queue.waiting)) return '';
+  if (recent.length) return 'A flow is one workspace and kind. The charts count its recipients of e-mail and pushes when they are published, whether the messages are sent, queued, in a digest or not due yet.';
+  if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
   if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by flow.';
   return 'Each queue’s ten largest flows. A flow is the messages of one workspace and kind, and flows take turns.';
+}
+
+function surges() {
+  if (!maySeeFlows() && withoutFlows?.surging) return [['A possible flood:', 'one flow has far more recipients than usual. Enter your key to see it under Queues.', 'warn']];
+
+  return recent.filter((flow) => flow.surge).map((flow) =>
+    ['A possible flood:', `${flowName(flow).textContent} has ${burstText(flow.burst)}. If that is a mistake, discard it under Queues.`, 'warn']);
+}
+
+/** cause names the flow that fills the queues, before any advice to send faster. */
+function cause() {
+  const [first] = flowsOf(queues).filter((flow) => !flow.discarded && !flow.digest);
+  const waiting = queues.reduce((sum, queue) => sum + queue.waiting, 0);
+
+  if (!$('rates').textContent) return '';
+  if (!maySeeFlows()) return 'Before you raise a rate, enter your key to see whether one flow has caused the backlog.';
+  return first && 2 * first.total > waiting ? `Most of the backlog is ${flowName(first).textContent}. If that is a flood, discard it instead of raising the rate.` : '';
 }
 
 function problems() {
@@ -60,23 +82,25 @@ function problems() {
     [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood under Queues.`, 'warn']);
   if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an e-mail or a push until you click “Resume sending” under Queues.', 'warn']);
 
-  return found;
+  return [...surges(), ...found];
 }
 
 /**
  * show keeps what could not be read, because a gateway may be slow just when there is a flood to discard.
  * @param {Sending} sending
  */
-function show({ paused: isPaused = paused, channels, problem }) {
+function show({ paused: isPaused = paused, channels, recent: counted = [], problem }) {
   if (isPaused !== paused && !isBusy()) progress('none', ''); // somebody else has acted, so the last result is outdated
   paused = isPaused;
   if (channels) queues = Object.entries(channels).map(([name, queue]) => ({ name, ...queue })).filter(isInUse);
+  if (!problem) recent = counted;
   queues.sort((a, b) => channelOrder(a.name, b.name));
 
   $('pause').toggleAttribute('disabled', paused);
   $('resume').hidden = !paused;
   fill($('queues'), ...queues.map(summary));
-  showFlows(queues, (flow) => act(() => discardAndOfferResume(flow)));
+  $('backlog-cause').textContent = cause();
+  showFlows(queues, recent, (flow) => act(() => discardAndOfferResume(flow)));
   $('queues-note').textContent = note(problem);
   report('queues', problems());
 }

@@ -76,7 +76,7 @@ async function resubscribe(u, call) {
 function preview(list) {
   if (!list.length) return [paragraph('Nothing has failed. The user has only missed what they had declined, so there is nothing to resend unless you tick the box.')];
 
-  const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : ''));
+  const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : '', m.reason === 'discarded' ? ' (discarded by the operator)' : ''));
   const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}; resend again for any older ones.`;
   return [paragraph(`This sends ${plural(list.length, 'unread notification')} by e-mail, one e-mail each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
 }

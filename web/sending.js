@@ -1,7 +1,8 @@
 // What the dashboard's buttons do to sending: pause, resume and discard. Each action says how it went.
 import { confirm, progress } from './confirm.js';
+import { spanChooser } from './discard-span.js';
 import { flowName } from './flows.js';
-import { channelName, element } from './format.js';
+import { $, channelName, element, plural } from './format.js';
 import { load } from './load.js';
 
 /** @typedef {import('./flows.js').Flow} Flow */
@@ -43,13 +44,14 @@ export async function resume(done = '') {
   else progress('ok', `${done} Sending has resumed.`);
 }
 
-/** @param {Flow} flow */
-function discardPlan(flow) {
+/** @param {Flow} flow @param {Node} chooser */
+function discardPlan(flow, chooser) {
   const locked = element('b', {}, 'This kind’s e-mail is locked, so users cannot turn it off. It is discarded too.');
 
   return [
-    element('p', { className: 'target' }, flowName(flow), element('br'), `Queued: ${counts(flow)}`),
-    paragraph('This flow’s e-mails and pushes will not be sent, including those that are not due yet. You cannot undo that.'),
+    element('p', { className: 'target' }, flowName(flow), element('br'), flow.total ? `Queued: ${counts(flow)}` : ''),
+    chooser,
+    paragraph('The unsent e-mails and pushes of that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s e-mails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
     paragraph('Inbox items and webhooks stay, and other flows are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
@@ -61,13 +63,16 @@ function discardPlan(flow) {
  * @param {Flow} flow
  */
 export async function discard(flow) {
-  const question = `Discard about ${flow.total.toLocaleString()} ${flow.total === 1 ? 'message' : 'messages'}?`;
-  if (!await confirm(question, 'Discard', discardPlan(flow))) return false;
+  const { node, span, count } = spanChooser(flow);
+  const question = () => (span().since ? `Discard about ${plural(count(), 'message')}?` : 'Discard all messages of this flow?');
+  node.oninput = () => { $('question').textContent = question(); };
 
-  const response = await post('discard', { workspace: flow.workspace, kind: flow.kind });
+  if (!await confirm(question(), 'Discard', discardPlan(flow, node))) return false;
+
+  const response = await post('discard', { workspace: flow.workspace, kind: flow.kind, ...span() });
   if (!response) return false;
 
-  progress('ok', `${discarded(flow)} Its messages leave the queues unsent.`);
+  progress('ok', `${discarded(flow)} Those messages will not be sent.`);
   return true;
 }
 
@@ -81,7 +86,7 @@ const discarded = (flow) => `Discarded: ${flowName(flow).textContent}.`;
 export async function offerResume(flow, flows) {
   progress('wait', `${discarded(flow)} Sending is still paused for everybody, so resume it when you are done.`);
 
-  const others = flows.filter((other) => other.id !== flow.id && !other.discarded).slice(0, namedFlows);
+  const others = flows.filter((other) => other.id !== flow.id && other.total && !other.discarded).slice(0, namedFlows);
   const items = others.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`));
   const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
     paragraph('Sending is still paused, so nobody gets an e-mail or a push until you resume.'),

@@ -20,7 +20,7 @@ type sendingCommand struct {
 
 // Help implements kong.HelpProvider.
 func (sendingCommand) Help() string {
-	return `Without an action it shows each queue's length and age, and its largest flows. A flow is the messages of one workspace and kind. Showing needs a key with the scope sending, timeline or support, and the other actions need the scope sending.
+	return `Without an action it shows the largest flows of the last day, and each queue's length, age and flows. A flow is the messages of one workspace and kind. Showing needs a key with the scope sending, timeline or support, and the other actions need the scope sending.
 
   gateway sending pause
   gateway sending discard --workspace acme --kind assigned --since 2h

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,12 +26,61 @@ func sendingText(state sdk.Sending) string {
 		s.line("Sending is not paused.")
 	}
 
+	writeRecent(&s, state.Recent, time.Now())
+
 	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {
 		s.line("")
 		writeQueue(&s, channel, state.Channels[channel])
 	}
 
 	return s.String()
+}
+
+func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
+	if len(recent) == 0 {
+		return
+	}
+
+	s.line("")
+	s.line("Recipients of e-mail and pushes in the last 24 hours, sent or not:")
+
+	digits := len(strconv.Itoa(recent[0].Count))
+	for _, flow := range recent {
+		name := flowText(sdk.Flow{Workspace: flow.Workspace, Kind: flow.Kind, Locked: flow.Locked, Discarded: flow.Discarded})
+		s.line("  %s  %*d  %s", sparkline(flow.Course, now), digits, flow.Count, name)
+
+		if flow.Surge {
+			since := time.UnixMilli(flow.Burst.From).UTC().Format(time.RFC3339)
+			s.line("    A surge of %d. If it is a flood, discard this flow with --since %s", flow.Burst.Count, since)
+		}
+	}
+}
+
+// sparkline has a character for each of the last 24 hours.
+func sparkline(course []sdk.FlowSpan, now time.Time) string {
+	var hours [24]float64
+
+	hourOf := func(ms int64) int {
+		return len(hours) - 1 - min(max(int(now.Sub(time.UnixMilli(ms)).Hours()), 0), len(hours)-1)
+	}
+	for _, span := range course {
+		first := hourOf(span.From)
+		last := hourOf(span.To)
+
+		for hour := first; hour <= last; hour++ {
+			hours[hour] += float64(span.Count) / float64(last-first+1)
+		}
+	}
+
+	levels := []rune("·▁▂▃▄▅▆▇█")
+	highest := max(1, slices.Max(hours[:]))
+
+	var line []rune
+	for _, count := range hours {
+		line = append(line, levels[int(math.Ceil(max(0, count)/highest*float64(len(levels)-1)))])
+	}
+
+	return string(line)
 }
 
 func writeQueue(s *screen, channel string, queue sdk.SendingQueue) {

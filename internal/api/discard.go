@@ -28,6 +28,8 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 		return nil, err
 	}
 
+	known := d.knowsFlow(r.Context(), discard.Selector) // before the discard empties the queues
+
 	before, err := d.Store.Discard(r.Context(), discard)
 	switch {
 	case errors.Is(err, sending.ErrEmptyRange):
@@ -43,6 +45,9 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 
 	view := discardView{Before: before}
 	view.Warnings = discardWarnings(discard.Selector)
+	if !known && view.Warnings == nil && !d.knowsFlow(r.Context(), discard.Selector) { // Tell has made the nodes save their counts
+		view.Warnings = []string{"the discard is stored, but matches no flow that is known to be queued or recent; compare its workspace and kind with GET /sending"}
+	}
 
 	return view, nil
 }

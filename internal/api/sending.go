@@ -1,14 +1,17 @@
 package api
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"log/slog"
+	"strings"
 
 	"herald/auth"
 	"herald/fallback"
 	"herald/internal/api/module"
 	"herald/internal/message/via"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/flows"
 	"herald/internal/store/recipients"
 	"herald/internal/store/sending"
 	"herald/notify"
@@ -26,6 +29,7 @@ var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is
 type SendingDeps struct {
 	NodePaused bool // this node runs with HERALD_SENDING=paused
 	Store      *sending.Store
+	Flows      *flows.Counter
 	Fallback   *fallback.Fallback
 	Catalogue  func() *recipients.Catalogue
 	Log        *slog.Logger
@@ -36,10 +40,12 @@ type SendingDeps struct {
 
 // Sending lets the operator see the queues, pause them and discard a flood.
 func Sending(d SendingDeps) module.Module {
+	slots := func(module.Request) redisx.SlotRange { return d.Store.Slots() }
+
 	change := func(action string, handle module.Handler, narrow string) module.Route {
 		return module.Route{
 			Pattern: "POST /sending/" + action, Admin: "sending/" + action, Guard: module.Backend(auth.ScopeSending), Handle: handle,
-			Audit: action, Confirm: true, Slots: module.AllSlots, Rejects: module.DryRun | module.Subset | module.Workspaces, Narrow: narrow,
+			Audit: action, Confirm: true, Slots: slots, Rejects: module.DryRun | module.Subset | module.Workspaces, Narrow: narrow,
 		}
 	}
 
@@ -50,12 +56,15 @@ func Sending(d SendingDeps) module.Module {
 			withoutBody(change("resume", d.resume, pauseIsForAll)),
 			change("discard", d.discard, "select with workspace, kind, since and before in the body"),
 		},
+		Run: d.watchFlows,
 		Health: func(fields map[string]any) {
 			switch {
 			case d.NodePaused:
 				fields["sending"] = map[string]string{"status": "paused", "detail": SendingPaused}
 			case d.Store.Paused():
-				fields["sending"] = map[string]string{"status": "paused", "detail": SharedPause}
+				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(SharedPause+"; "+d.Store.Trouble(), "; ")}
+			case d.Store.Trouble() != "":
+				fields["sending"] = map[string]string{"status": "failing", "detail": d.Store.Trouble()}
 			}
 		},
 		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused())) },
@@ -75,9 +84,7 @@ func withoutBody(route module.Route) module.Route {
 			return nil, err
 		}
 
-		var fields map[string]any
-		_ = json.Unmarshal(body, &fields) // anything but an object selects nothing
-		if len(fields) > 0 {
+		if bytes.ContainsAny(body, ":=") { // in JSON, a form, or what was meant as either
 			return nil, &notify.FieldError{Problem: "must have no fields, and nothing was changed: " + pauseIsForAll}
 		}
 
@@ -103,6 +110,7 @@ type flowView struct {
 	Digest    bool    `json:"digest,omitempty"`
 	Discarded bool    `json:"discarded,omitempty"`
 	Locked    bool    `json:"locked,omitempty"`
+	Since     int64   `json:"since,omitempty"`
 }
 
 func (d SendingDeps) show(r module.Request) (any, error) {
@@ -124,25 +132,31 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 
 		view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Flows: []flowView{}}
 		for _, flow := range survey.Flows[:min(len(survey.Flows), shownFlows)] {
-			view.Flows = append(view.Flows, d.viewOf(flow, channel.Name, state))
+			view.Flows = append(view.Flows, d.viewOf(r.Context(), flow, channel.Name, state))
 		}
 
 		channels[channel.Name] = view
 	}
 
-	return map[string]any{"paused": state.Paused, "channels": channels}, nil
+	all, now, err := d.Flows.Read(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	return map[string]any{"paused": state.Paused, "channels": channels, "recent": d.recent(all, now)}, nil
 }
 
-func (d SendingDeps) viewOf(flow fallback.FlowSurvey, channel string, state *sending.State) flowView {
+func (d SendingDeps) viewOf(ctx context.Context, flow fallback.FlowSurvey, channel string, state *sending.State) flowView {
 	view := flowView{Workspace: orNull(flow.Workspace), Kind: orNull(flow.Kind), Waiting: flow.Waiting, Digest: flow.Digest}
 	if flow.Digest {
 		return view
 	}
 
+	view.Since = d.Fallback.Since(ctx, flow).UnixMilli()
 	view.Locked = channel == recipients.Email && d.Catalogue().Locks(flow.Kind, channel)
 
 	labels := notify.Labels{Workspace: flow.Workspace, Kind: flow.Kind}
-	view.Discarded = state.Discards(labels, flow.Oldest.UnixMilli(), view.Locked) && state.Discards(labels, flow.Newest.UnixMilli(), view.Locked)
+	view.Discarded = state.Discards(labels, view.Since, view.Locked) && state.Discards(labels, flow.Newest.UnixMilli(), view.Locked)
 
 	return view
 }

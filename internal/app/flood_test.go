@@ -148,7 +148,8 @@ func TestDiscardExcusesOneFlowWhereverItWaits_Race(t *testing.T) {
 	kept := []string{m.publish("Mention", `"workspace":"acme","kind":"mention"`), m.publish("Plain", `"kind":"assigned"`), m.publish("Locked", acmeSecurity)}
 
 	const largest = `"flows":[{"workspace":"acme","kind":"assigned","waiting":2},{"workspace":null,"kind":"assigned","waiting":1}`
-	if body := m.awaitWaiting(5); !strings.Contains(body, largest) || !strings.Contains(body, `"paused":true`) {
+	body := regexp.MustCompile(`,"since":\d+`).ReplaceAllString(m.awaitWaiting(5), "")
+	if !strings.Contains(body, largest) || !strings.Contains(body, `"paused":true`) {
 		t.Errorf("GET /sending: %s", body)
 	}
 	if step := m.awaitEmail(queued, "paused"); !strings.Contains(step.Detail, "operator has paused") {

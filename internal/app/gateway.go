@@ -41,6 +41,7 @@ import (
 	"herald/internal/redis/redisx"
 	"herald/internal/store/bounces"
 	"herald/internal/store/emails"
+	"herald/internal/store/flows"
 	"herald/internal/store/history"
 	"herald/internal/store/recipients"
 	"herald/internal/store/retention"
@@ -105,6 +106,7 @@ type Gateway struct {
 	broker        *broker.Broker
 	workspaces    *workspaces.Store
 	sending       *sending.Store
+	flows         *flows.Counter
 	topics        *topics.Store
 	things        *things.Store
 	emails        *emails.Store

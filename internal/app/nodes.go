@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"herald/internal/feature/rebalance"
 	"herald/internal/redis/membership"
 	"herald/internal/store/emails"
+	"herald/internal/store/inbox"
 	"herald/internal/store/retention"
 )
 
@@ -40,6 +42,7 @@ func (g *Gateway) abilities() []string {
 		g.cfg.permitsAbility(),
 		rebalance.BystandersAbility,
 		emails.Ability,
+		inbox.SparingAbility,
 
 		// Only release 0.9.0 asks for these.
 		"sending1", // obeys the shared pause and the discards
@@ -101,4 +104,18 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 
 func variableOf(flag string) string {
 	return "HERALD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// allHave returns a cheap check of whether all other nodes have an ability.
+func (g *Gateway) allHave(ability string) func(context.Context) (bool, error) {
+	check := g.members.Requirement(ability)
+
+	return func(ctx context.Context) (bool, error) {
+		err := check(ctx)
+		if _, outdated := errors.AsType[*membership.OutdatedError](err); outdated {
+			return false, nil
+		}
+
+		return err == nil, err
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/flows"
 	"herald/internal/store/sending"
 )
 
@@ -39,6 +40,7 @@ const sendingQuestion = "sending"
 
 // sendingState keeps this node's copy of the shared pause and the discards.
 func sendingState(g *Gateway) module.Module {
+	g.flows = flows.New(g.commands, g.keys, g.budget)
 	g.sending = sending.New(g.commands, g.keys, g.budget, func(paused bool) {
 		if paused {
 			g.log.Warn(api.SharedPause + "; " + resumeAdvice)
@@ -50,6 +52,7 @@ func sendingState(g *Gateway) module.Module {
 	g.members.Answer(sendingQuestion, func(ctx context.Context, _ []byte) ([]byte, error) {
 		_, err := g.sending.Refresh(ctx)
 		g.notify(func(m module.Module) func() { return m.Wake })
+		_, _, _ = g.flows.Save(ctx) // or a discard would not know this node's newest flows
 
 		return nil, err
 	})
@@ -75,16 +78,19 @@ func (g *Gateway) tellSendingChanged(ctx context.Context) (pausedNodes string) {
 
 // Module implements Feature.
 func (s *sendingSettings) Module(g *Gateway) (module.Module, error) {
-	m := api.Sending(api.SendingDeps{
-		NodePaused: s.sendingPaused(), Store: g.sending, Fallback: g.fallback, Catalogue: g.broker.Preferences().Catalogue, Log: g.log,
-		Tell: g.tellSendingChanged,
-	})
 	if s.sendingPaused() {
 		g.log.Warn(api.SendingPaused + "; " + queueLifetimes)
-		m.Run = g.logSenders
+		g.add(module.Module{Run: g.logSenders})
 	}
 
-	return m, nil
+	return api.Sending(g.sendingDeps()), nil
+}
+
+func (g *Gateway) sendingDeps() api.SendingDeps {
+	return api.SendingDeps{
+		NodePaused: g.cfg.sendingPaused(), Store: g.sending, Flows: g.flows, Fallback: g.fallback, Catalogue: g.broker.Preferences().Catalogue,
+		Log: g.log, Tell: g.tellSendingChanged,
+	}
 }
 
 // logSenders logs which nodes still send, after each change and as a reminder, until ctx ends.

@@ -64,11 +64,33 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 		return
 	}
 
-	life := due.ends.Sub(now)
-	life -= min(expiryMargin, life/2)
+	ends := due.ends
+	for _, it := range v.Ended {
+		if it.ends.Before(ends) {
+			ends = it.ends
+		}
+	}
 
 	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 	v.Flooded = true
 	v.Lane.Workspace = c.workspace
-	v.Digest = max(time.Second, min(c.recent.Limit.Per, life).Truncate(time.Second))
+	v.Digest = max(time.Second, due.longestDelay(c.recent.Limit.Per, ends).Truncate(time.Second))
+}
+
+// longestDelay returns how long a message that could go now may wait, up to a limit, and still go before it ends.
+// Quiet hours may begin meanwhile, and outlast it.
+func (it *Item) longestDelay(limit time.Duration, ends time.Time) time.Duration {
+	now := it.Reader.now()
+	life := ends.Sub(now)
+	delay := min(limit, life-min(expiryMargin, life/2))
+
+	tooLate := func(delay time.Duration) bool {
+		return it.at(now.Add(delay)).Reader.QuietUntil().After(ends.Add(-expiryMargin))
+	}
+
+	for delay > 0 && (tooLate(delay) || tooLate(delay+expiryMargin)) {
+		delay -= time.Minute
+	}
+
+	return delay
 }

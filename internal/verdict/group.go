@@ -87,7 +87,7 @@ func (c *Case) message(due []*Item) *Verdict {
 	}
 
 	v.Item = new(*v.Shown[len(v.Shown)-1])
-	v.Frame = c.group.FrameOf(events)
+	v.Frame = c.group.FrameWithout(c.discarded, events)
 	v.Earlier = c.earlierLines(v.Shown)
 	v.Urgency = c.urgency(v.Shown, v.LeftOut)
 	if v.Urgency == notify.UrgencyHigh {

@@ -83,6 +83,12 @@ func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 		}
 	}
 
+	for _, c := range cases {
+		if err := s.loadForgotten(ctx, c); err != nil {
+			return err
+		}
+	}
+
 	if err := s.loadRecent(ctx, cases); err != nil {
 		return err
 	}
@@ -137,6 +143,38 @@ func (s *Sources) loadDiscards(ctx context.Context, items []*Item) (err error) {
 	}
 
 	return nil
+}
+
+// loadForgotten finds what discards take from the count of a group that has forgotten events.
+func (s *Sources) loadForgotten(ctx context.Context, c *Case) (failed error) {
+	if s.Discarded == nil || !c.Channel.Personal || c.Trigger == Resent || c.group == nil || c.group.Forgotten == 0 {
+		return nil
+	}
+
+	c.discarded = inbox.Discarded{Forgotten: map[string]int{}}
+	counted := map[string]bool{}
+
+	for _, it := range c.items {
+		if it.Discarded {
+			c.discarded.Held = append(c.discarded.Held, it.Event)
+		}
+		if counted[it.Kind] || (!it.Discarded && !it.needed()) {
+			continue
+		}
+		counted[it.Kind] = true
+
+		n := c.group.CountForgotten(it.Kind, func(published int64) bool {
+			discarded, err := s.Discarded(ctx, sending.FrameAt(it.Labels, published), it.lockedEmail)
+			failed = cmp.Or(failed, err)
+
+			return discarded
+		})
+		if n > 0 {
+			c.discarded.Forgotten[it.Kind] = n
+		}
+	}
+
+	return failed
 }
 
 func (s *Sources) loadAudience(ctx context.Context, items []*Item) (err error) {

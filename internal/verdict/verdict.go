@@ -91,6 +91,7 @@ type Case struct {
 
 	workspace string          // that has its own windows; set by Sources.Load
 	recent    *sending.Recent // nil unless the flood limit applies; likewise
+	discarded inbox.Discarded // of the group; likewise
 
 	// Set by Sources.Forecast.
 	dueAt   time.Time // see Pending.Due

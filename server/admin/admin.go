@@ -105,7 +105,8 @@ type Deps struct {
 	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
-	SendingPaused func() bool // reports the pause of all nodes; optional
+	SendingPaused func() bool                // reports the pause of all nodes; optional
+	Surging       func(context.Context) bool // reports that a flow has far more recipients than usual; optional
 
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
 	Handle func(module.Route, module.Request) (any, error)

@@ -38,6 +38,7 @@ type channelList struct {
 	Problem    string         `json:"problem,omitempty"` // why waiting is null, or a queue is missing
 
 	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
+	Surging       bool `json:"surging,omitempty"`
 }
 
 // reports returns those of this node's channels, by name.
@@ -77,6 +78,7 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 		list.Problem = problem(err)
 	} else {
 		a.addListed(r.Context(), &list)
+		list.Surging = a.Surging != nil && a.Surging(r.Context())
 	}
 
 	a.answerJSON(w, r, list)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -135,6 +136,7 @@ func (r request) Context() context.Context { return r.ctx }
 
 func (r request) Principal() auth.Principal   { return r.key }
 func (r request) Query(name string) []string  { return r.http.URL.Query()[name] }
+func (r request) QueryValues() url.Values     { return r.http.URL.Query() }
 func (r request) Header(name string) []string { return r.http.Header.Values(name) }
 func (request) SessionCookies() []string      { return nil }
 

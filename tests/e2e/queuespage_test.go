@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
@@ -21,7 +23,7 @@ func flowRow(name string) string {
 func (p *tab) awaitFlows(rows ...string) {
 	p.t.Helper()
 	p.await(jsonText(rows), `JSON.stringify([...document.querySelectorAll("#flows li")].map((row) =>
-		row.querySelector(".flow").textContent + ": " + row.querySelector(".bars b").textContent)) === JSON.stringify(`+jsonText(rows)+`)`)
+		row.querySelector(".flow").textContent + ": " + row.querySelector(".bars b")?.textContent)) === JSON.stringify(`+jsonText(rows)+`)`)
 }
 
 // fakeNextPost gives the page's next POST a response that would otherwise need a second gateway.
@@ -110,5 +112,51 @@ func TestDashboardEndsAFlood(t *testing.T) {
 	messages := mock.Messages()
 	if len(messages) != 6 || strings.Contains(strings.Join(messages, ""), "unwanted") {
 		t.Errorf("sent %d e-mails, want the 6 of the other flows:\n%s", len(messages), messages)
+	}
+}
+
+// TestDashboardEndsAFloodBeforeItIsDue uses the guides' delay, digest and flood limit.
+func TestDashboardEndsAFloodBeforeItIsDue(t *testing.T) {
+	t.Parallel()
+	const flood = "workspace “acme”, kind “comment”"
+
+	server, clock := redistest.StartWithClock(t)
+	clock.Set(-20 * time.Hour)
+
+	mock := mailtest.StartMock(t, mailtest.MockOptions{})
+	g := gatewaytest.Start(t, gatewaytest.Settings(server.URL(), patientWithRedis, "HERALD_SMTP_URL=smtp://"+mock.Addr,
+		"HERALD_EMAIL_FROM=notify@example.com", "HERALD_FLOOD_LIMIT=20/1h", "HERALD_FALLBACK=*=10m:read:email:1h")...)
+	responds(t, g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`), 200, "")
+
+	for range 30 {
+		g.PublishBody(`{"userId":"ana","workspace":"acme","kind":"comment","message":"Real","fallback":{"after":"1d","via":["email"],"digest":1}}`)
+	}
+
+	clock.Set(0)
+	g.PublishBody(`{"userId":"bo","workspace":"beta","kind":"mention","message":"Real"}`)
+	for range 600 {
+		g.PublishBody(`{"userId":"ana","workspace":"acme","kind":"comment","message":"Unwanted"}`)
+	}
+
+	p := startBrowser(t, g).openFocused(g.AdminURL + "/")
+	p.awaitShown("verdict", "A possible flood")
+	p.submit("key", gatewaytest.Key)
+	p.awaitShown("verdict", flood+" has 600 recipients since")
+	await.True(t, "the log line", func() bool { return strings.Contains(g.Log(), "far more recipients than usual") })
+	p.lookAtAdmin("surge-phone", "dark", 360)
+	p.lookAtAdmin("surge", "light", 1280)
+
+	p.run(flowRow(flood) + `.querySelector("button").click()`)
+	p.awaitShown("question", "Discard about 600 messages?")
+	p.awaitShown("plan", "digests")
+	p.lookAtAdmin("discard", "dark", 360)
+	p.press("proceed")
+	p.await("the end of the warning", `!`+textOf("verdict")+`.includes("flood")`)
+
+	clock.Set(5 * time.Hour)
+	await.True(t, "the real comments", func() bool { return len(mock.Messages()) > 0 })
+
+	if mail := mock.Messages()[0]; !strings.Contains(mail, "Real") || strings.Contains(mail, "Unwanted") {
+		t.Error(mail)
 	}
 }

@@ -156,6 +156,8 @@ func shapes() map[string]shape {
 		"KindCounts":            of(sdk.KindCounts{}, "", response("getKindStats", props, "kinds", "items")),
 		"StatsWorkspace":        of(sdk.StatsWorkspace{}, "", response("getKindStats", props, "workspaces", "items")),
 		"Sending":               of(sdk.Sending{}, "", response("getSending")),
+		"RecentFlow":            of(sdk.RecentFlow{}, "", schema("RecentFlow")),
+		"FlowSpan":              of(sdk.FlowSpan{}, "", schema("FlowSpan")),
 		"SendingQueue":          of(sdk.SendingQueue{}, "", schema("SendingQueue")),
 		"Flow":                  of(sdk.Flow{}, "", schema("Flow")),
 		"PauseResult":           of(sdk.PauseResult{}, "", schema("PauseResult")),

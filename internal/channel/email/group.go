@@ -34,10 +34,10 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words, t *Template)
 		}
 		earlier = append(earlier, e)
 	}
-	if len(events) == 0 {
+	if len(events) == 0 && it.Actors != it.Author { // "and 11 others" stands for the events that it only counts
 		return nil
 	}
-	if !differs {
+	if len(events) > 0 && !differs {
 		it.Author, it.AuthorAvatar = it.Actors, it.Avatar
 		return nil
 	}

@@ -113,6 +113,7 @@ type Answer struct {
 	Channels    *Steps `json:"channels"`        // those of its fallback; a pointer keeps Answer comparable
 
 	resendAs notify.ID // see trail.resendAs
+	shows    notify.ID // the earlier event that a group's item shows since its own was recalled
 
 	stored  bool           // the log has it
 	planned bool           // At is when it is or was to be published
@@ -178,7 +179,7 @@ func (e *Explainer) referenced(ctx context.Context, f *facts, reference string) 
 		return e.scheduled(ctx, f, reference, at, owner)
 	}
 	if id, err := notify.ParseID(reference); err == nil {
-		return e.notification(ctx, f, id)
+		return e.event(ctx, f, id)
 	}
 	when, _ := parseTime(reference)
 	return e.around(ctx, f, when)

@@ -74,6 +74,12 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 		return t.noted(channel, history.Event{Why: fc.Reason, Detail: string(fc.By)}, c)
 	}
 
+	joinsAtItsTurn := fc.Flooded && fc.Due.IsZero()
+	if joinsAtItsTurn {
+		fc.Closes = time.Time{}
+		s = awaited(channel, fc, c)
+	}
+
 	// An event keeps the record of a message that it has headed, also if that has ended and its own is still to come.
 	// And what the flood limit leads to a window keeps the record of its turn.
 	notDue := fc.Closes.After(c.now) || fc.Due.After(c.now.Add(time.Second))
@@ -95,7 +101,10 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 	}
 
 	noted := t.notes[channel].Detail == verdict.FloodNote && fc.Closes.After(c.now)
-	if fc.Flooded || noted {
+	if joinsAtItsTurn {
+		s.flooded = true
+		s.Detail += " It will probably then wait for a digest, because more such e-mails are due than HERALD_FLOOD_LIMIT allows."
+	} else if fc.Flooded || noted {
 		s.flooded = true
 		s.Detail += " That is because the user has reached the limit for e-mails of this kind and workspace (HERALD_FLOOD_LIMIT)."
 	} else if fc.MayFlood {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -229,6 +230,9 @@ func (e *Explainer) groupAfter(ctx context.Context, f *facts, id notify.ID, look
 	if g.ID == 0 && lookups > 0 {
 		absent, err := e.Broker.Boxes().Absence(ctx, f.userID, id)
 		f.lastGoneAt[id] = absent.At
+		if absent.Why == inbox.Trimmed { // nobody knows when
+			f.lastGoneAt[id] = f.choice.Now().Add(time.Second)
+		}
 
 		if err == nil && absent.Why == inbox.Replaced {
 			g, err = e.groupAfter(ctx, f, absent.By, lookups-1)
@@ -241,4 +245,29 @@ func (e *Explainer) groupAfter(ctx context.Context, f *facts, id notify.ID, look
 	f.groups[id] = g
 
 	return g, nil
+}
+
+// event is notification for the id that a publish has returned. If that event was recalled, its item may still have the id.
+func (e *Explainer) event(ctx context.Context, f *facts, id notify.ID) (Answer, error) {
+	item, err := e.notification(ctx, f, id)
+	if err != nil || item.shows == 0 {
+		return item, err
+	}
+
+	a := Answer{UserID: f.userID, ID: id, At: time.UnixMilli(int64(id)), Workspace: item.Workspace, About: item.About, Group: item.Group}
+	a = a.because(Recalled, "A backend recalled it from its group.")
+	a = a.noting(fmt.Sprintf("The inbox item with its id now shows the notification %d.", item.shows))
+
+	a.Channels, _, err = e.channels(ctx, f, &trail{id: id, gone: Recalled})
+	if err != nil {
+		return a, err
+	}
+
+	for channel := range *item.Channels { // a message that has shown it would have left a record
+		if _, known := (*a.Channels)[channel]; !known && a.At.After(f.journalSince) {
+			(*a.Channels)[channel] = skipped(channel, time.Time{}, string(Recalled), "")
+		}
+	}
+
+	return a, nil
 }

@@ -26,7 +26,7 @@ type Missed struct {
 
 // MissedEmail is what can be resent to a user. Each list has the newest first.
 type MissedEmail struct {
-	Missed       []Missed `json:"missed"`       // it failed, or lacked a working address
+	Missed       []Missed `json:"missed"`       // it failed, was discarded, or lacked a working address
 	WithDeclined []Missed `json:"withDeclined"` // likewise, or it was declined
 	StillOff     int      `json:"stillOff"`     // further ones, which the preferences would stop again
 
@@ -89,7 +89,7 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 	s := a.email()
 	declined := s.State == Skipped && s.Reason == delivery.TurnedOff && s.by != delivery.Catalogue
 	noAddress := s.State == Skipped && (s.Reason == delivery.NoReceiver || s.Reason == delivery.Suppressed)
-	if s.State != Failed && !noAddress && !declined {
+	if s.State != Failed && !noAddress && !declined && s.Reason != delivery.Discarded {
 		return
 	}
 

@@ -86,6 +86,10 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	t := trail{Notification: n, id: id, forecasts: f.forecasts[id], group: group}
 	if event := t.event(); event != nil {
 		t.forecasts = f.forecasts[event.ID]
+
+		if event.ID != id {
+			a.shows = event.ID
+		}
 	}
 
 	if found {
@@ -120,6 +124,10 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		}
 	}
 
+	if a.Cause == "" && n.Seen && n.UnreadBy == "" {
+		a = a.because(Delivered, "It was seen: the user has opened the inbox since.")
+		a.Advice = ""
+	}
 	if a.Cause == "" && fr.Quiet {
 		imported, err := e.Broker.Boxes().WasImported(ctx, f.userID, id)
 		if err != nil {

@@ -142,6 +142,10 @@ func (e *Explainer) forecast(ctx context.Context, f *facts) error {
 	entries, err := delivery.Waiting(within, e.Redis, e.Keys, f.userID)
 	f.incomplete = f.incomplete || err != nil || len(entries) >= delivery.MaxWaiting
 
+	slices.SortStableFunc(entries, func(a, b delayed.Entry) int { // in the order of their turns
+		return cmp.Or(cmp.Compare(a.Added, b.Added), cmp.Compare(a.Text, b.Text))
+	})
+
 	waiting, err := e.pendingEntries(ctx, f, entries, verdict.EntryTurn)
 	if err != nil {
 		return err

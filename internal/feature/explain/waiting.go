@@ -53,7 +53,7 @@ func (m *mailbox) scheduled() Finding {
 			found.Text += " Nothing is waiting for the next one."
 		}
 
-		found.Text = sentences(found.Text, m.lostText())
+		found.Text = sentences(m.lostText(), found.Text)
 		found.partial = true
 
 		return found
@@ -67,7 +67,7 @@ func (m *mailbox) scheduled() Finding {
 		count = "At least " + count
 	}
 
-	found.Text = sentences(found.Text, m.nextText(waiting[0], complete), count, m.floodText(), m.lostText())
+	found.Text = sentences(m.lostText(), found.Text, m.nextText(waiting[0], complete), count, m.floodText())
 
 	return found
 }

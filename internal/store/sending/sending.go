@@ -7,6 +7,7 @@
 package sending
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"embed"
@@ -171,15 +172,11 @@ func (s *Store) Discarded(ctx context.Context, frame string, locked bool) (bool,
 		return false, err
 	}
 
-	return state.Discards(notify.LabelsOf(frame), publishedAt(frame), locked), nil
+	return state.Discards(notify.LabelsOf(frame), PublishedAt(frame), locked), nil
 }
 
 // Paused reports whether this node's copy has a pause. It never waits.
-func (s *Store) Paused() bool {
-	state := s.state.Load()
-
-	return state != nil && state.Paused
-}
+func (s *Store) Paused() bool { return s.Known().Paused }
 
 // SetPaused begins or ends the pause.
 func (s *Store) SetPaused(ctx context.Context, paused bool) error {
@@ -211,4 +208,26 @@ func (s *Store) Discard(ctx context.Context, d Discard) (before int64, _ error) 
 	redisx.Sleep(ctx, time.Millisecond) // what the caller publishes next is not covered
 
 	return before, nil
+}
+
+// Known returns this node's copy, or an empty state. It never waits.
+func (s *Store) Known() *State { return cmp.Or(s.state.Load(), &State{}) }
+
+// Trouble says what it means for this node that it cannot read the state, or is "" if it can.
+func (s *Store) Trouble() string {
+	switch {
+	case !s.failing.Load():
+		return ""
+	case s.state.Load() == nil:
+		return "this node cannot read the pause from Redis, so it sends no e-mail or push"
+	default:
+		return "this node cannot read the pause from Redis, so it goes by what it last knew"
+	}
+}
+
+// Slots returns the slot of the state's key in a Redis Cluster.
+func (s *Store) Slots() redisx.SlotRange {
+	slot := redisx.Slot(s.key)
+
+	return redisx.SlotRange{First: slot, Last: slot}
 }

@@ -73,12 +73,19 @@ func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
 	return false
 }
 
-// publishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
-func publishedAt(frame string) int64 {
+// PublishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.
+func PublishedAt(frame string) int64 {
 	envelope, _, _ := strings.Cut(frame, `,"message":`)
 
 	var times struct{ TS, SentAt int64 }
 	_ = json.Unmarshal([]byte(envelope+"}"), &times) // it is ours
 
 	return cmp.Or(times.SentAt, times.TS)
+}
+
+// FrameAt returns as much of a frame as Store.Discarded reads.
+func FrameAt(l notify.Labels, published int64) string {
+	draft := notify.Draft{Kind: l.Kind, Workspace: l.Workspace, SentAt: published, Message: []byte("null")}
+
+	return string(notify.AppendTail([]byte("{"), &draft))
 }

@@ -695,6 +695,33 @@ class Flow(_Flow, total=False):
     """A discard covers its oldest and newest message."""
     locked: bool
     """Its kind's e-mail is locked, so a discard must name the kind."""
+    since: int
+    """When its first message in line was published, in Unix milliseconds."""
+
+
+FlowSpan = TypedDict("FlowSpan", {"from": int, "to": int, "count": int})
+"""The recipients from one publish to another, in Unix milliseconds."""
+
+
+class _RecentFlow(TypedDict):
+    workspace: Optional[str]
+    kind: Optional[str]
+    count: int
+    """Recipients in the last 24 hours."""
+    course: list[FlowSpan]
+    """Oldest first."""
+    burst: FlowSpan
+    """The time that stands out most, such as a flood."""
+
+
+class RecentFlow(_RecentFlow, total=False):
+    """An estimate of what a workspace and kind has published for e-mail and pushes."""
+
+    surge: bool
+    """The burst is recent, large and not discarded."""
+    discarded: bool
+    """A discard covers the burst."""
+    locked: bool
 
 
 class SendingQueue(TypedDict):
@@ -715,6 +742,8 @@ class Sending(TypedDict):
     """By pause_sending, not by a node's own HERALD_SENDING."""
     channels: dict[str, SendingQueue]
     """By name: email, webpush and mobile."""
+    recent: list[RecentFlow]
+    """The largest flows of the last day and of the last ten minutes."""
 
 
 class _PauseResult(TypedDict):

@@ -1,0 +1,68 @@
+// Package flows counts the recipients of e-mail and pushes by workspace and kind, when they are published. So a flood
+// shows before its messages are due, wherever they then wait.
+//
+// Each node counts in memory, and merges that into one key now and then. While Redis fails it keeps its counts, and
+// a crash loses the last seconds. Of many flows only the largest are kept, so all figures are estimates.
+package flows
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"herald/notify"
+)
+
+// Kept is how far the counts reach back.
+const Kept = 24 * time.Hour
+
+// Flow is the notifications of one workspace and kind. "" stands for none.
+type Flow struct{ Workspace, Kind string }
+
+// Labels returns those that the flow's notifications share.
+func (f Flow) Labels() notify.Labels { return notify.Labels{Workspace: f.Workspace, Kind: f.Kind} }
+
+// Counts are the courses of flows.
+type Counts map[Flow]Course
+
+// add leaves other as it is.
+func (c Counts) add(other Counts) {
+	for flow, course := range other {
+		c[flow] = slices.Concat(c[flow], course).compacted()
+	}
+}
+
+// Leaders returns the n largest flows of each period that ends now, in that order and without repeats.
+func (c Counts) Leaders(now int64, n int, periods ...time.Duration) (leaders []Flow) {
+	for _, period := range periods {
+		sizes := map[Flow]int64{}
+		for flow, course := range c {
+			if size := course.Since(now - period.Milliseconds()); size > 0 {
+				sizes[flow] = size
+			}
+		}
+
+		largest := slices.SortedFunc(maps.Keys(sizes), func(a, b Flow) int {
+			return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a.Workspace, b.Workspace), cmp.Compare(a.Kind, b.Kind))
+		})
+
+		for _, flow := range largest[:min(n, len(largest))] {
+			if !slices.Contains(leaders, flow) {
+				leaders = append(leaders, flow)
+			}
+		}
+	}
+
+	return leaders
+}
+
+// pruned returns at most 96 flows, without their old spans. The shortest period lets a new flow in.
+func (c Counts) pruned(now int64) Counts {
+	kept := Counts{}
+	for _, flow := range c.Leaders(now, 32, Kept, 10*time.Minute, 2*saveInterval) {
+		kept[flow] = slices.DeleteFunc(c[flow], func(s Span) bool { return s.To < now-Kept.Milliseconds() })
+	}
+
+	return kept
+}

@@ -1,0 +1,124 @@
+package flows
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"embed"
+	"encoding/json"
+	"errors"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+)
+
+// countsFamily: hash; "version" → a random word that each change replaces; a workspace, a line feed and a kind → its
+// Course in JSON.
+var countsFamily = family.Declare(family.Family{
+	Name: "flows1", Type: family.Hash, Ends: family.AfterTime, Life: Kept, Housekeeping: true,
+	Doc: "the recipients of the largest flows over the last day, for `GET /sending`; safe to delete",
+})
+
+//go:embed save.lua
+var luaFiles embed.FS
+
+var (
+	lua = &redisx.Lua{Name: "flows", Files: luaFiles, Defaults: redisx.Settings{"KEPT": Kept.Milliseconds()}}
+
+	saveScript = lua.Script("eval", "save.lua")
+
+	errBusy = errors.New("other nodes keep changing them")
+)
+
+type store struct {
+	rdb    redisx.Commands
+	key    string
+	budget time.Duration
+}
+
+type snapshot struct {
+	counts  Counts
+	version string
+	now     int64
+}
+
+func (s store) read(ctx context.Context) (snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	var fields *redis.MapStringStringCmd
+	var now *redis.TimeCmd
+
+	redisx.PipelineEach(ctx, s.rdb, []string{s.key}, func(p redis.Pipeliner, _ int) {
+		fields = p.HGetAll(ctx, s.key)
+		now = p.Time(ctx)
+	})
+	if err := fields.Err(); err != nil {
+		return snapshot{}, redisx.Unavailable("read the recent flows", err)
+	}
+
+	found := snapshot{counts: Counts{}, version: fields.Val()["version"], now: cmp.Or(now.Val(), time.Now()).UnixMilli()}
+	for field, value := range fields.Val() {
+		if workspace, kind, isFlow := strings.Cut(field, "\n"); isFlow {
+			var course Course
+			_ = json.Unmarshal([]byte(value), &course) // a damaged one is empty
+			found.counts[Flow{workspace, kind}] = course
+		}
+	}
+
+	return found, nil
+}
+
+// add merges counts into the stored ones, with optimistic locking.
+func (s store) add(ctx context.Context, counts Counts) (all Counts, now int64, _ error) {
+	const attempts = 5
+
+	for range attempts {
+		stored, err := s.read(ctx)
+		if err != nil {
+			return nil, 0, err
+		}
+
+		all = maps.Clone(stored.counts)
+		all.add(counts)
+		all = all.pruned(stored.now)
+
+		args := []any{stored.version, rand.Text()}
+		for flow := range stored.counts {
+			if all[flow] == nil {
+				args = append(args, flow.field(), "")
+			}
+		}
+		for flow := range counts {
+			if all[flow] != nil {
+				course, _ := json.Marshal(all[flow]) // numbers cannot fail
+				args = append(args, flow.field(), course)
+			}
+		}
+
+		if saved, err := s.write(ctx, args); saved || err != nil {
+			return all, stored.now, err
+		}
+	}
+
+	return nil, 0, redisx.Unavailable("store the recent flows", errBusy)
+}
+
+func (f Flow) field() string { return f.Workspace + "\n" + f.Kind }
+
+func (s store) write(ctx context.Context, args []any) (saved bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	saved, err := saveScript.Run(ctx, s.rdb, []string{s.key}, args...).Bool()
+	if err != nil {
+		return false, redisx.Unavailable("store the recent flows", err)
+	}
+
+	return saved, nil
+}
