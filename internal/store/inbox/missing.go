@@ -211,9 +211,9 @@ func (r *traces) remover(ctx context.Context) (Missing, notify.ID, error) {
 		return Recalled, 0, nil
 	}
 	switch holeEnd := notify.ID(int64(r.hole.Score) - sortHole<<sortBits); {
-	case at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0):
+	case at != r.id && (gone.Val() != 0 || len(entry.Val()) > 0 || at <= r.trimmed):
 		return Replaced, at, nil
-	case at <= r.trimmed, holeEnd < at && at <= r.beforeFirst():
+	case holeEnd < at && at <= r.beforeFirst():
 		return "", 0, nil
 	}
 	return Recalled, 0, nil
