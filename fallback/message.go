@@ -282,6 +282,12 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	}
 	m.f.record(ctx, m.items, o)
 
+	if o.Reason == delivery.NoReceiver && receiver != "" && len(decisive) > 0 { // a group's earlier events have no record of it
+		if has, err := m.ch.queue.HasReceiver(ctx, m.entry.UserID); err == nil && !has {
+			m.f.record(ctx, decisive, outcome{Decision: o.Decision, receivers: everyReceiver})
+		}
+	}
+
 	for _, a := range o.attempts {
 		r.reached = r.reached || a.Result == delivery.Sent || a.Result == delivery.Refused
 		if a.Result.Pending() {
