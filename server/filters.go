@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -120,29 +119,6 @@ func (r route) checkFilters(c *fiber.Ctx) (warnings []string, _ error) {
 	}
 
 	return warnings, nil
-}
-
-// checkAdminFilters is filterGuards for the admin listener, where the query also has the parameters of the path.
-func checkAdminFilters(m module.Route, r module.Request) error {
-	queried, ok := r.(interface{ QueryValues() url.Values })
-	if !ok || strings.HasPrefix(m.Pattern, fiber.MethodGet) {
-		return nil
-	}
-
-	for name, values := range queried.QueryValues() {
-		if slices.Contains(m.Filters, name) || strings.Contains(m.Pattern+"/", "/:"+name+"/") {
-			continue
-		}
-
-		for _, value := range values {
-			p := newParameter(name, value, "query")
-			if filters, suspect := p.meaning(); suspect && filters&(m.Rejects|module.DryRun) != 0 {
-				return unsupportedFilter(p, cmp.Or(m.Narrow, "this route has no dry run"))
-			}
-		}
-	}
-
-	return nil
 }
 
 func unsupportedFilter(p parameter, advice string) error {

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"net/url"
+	"slices"
+	"strings"
 
 	"github.com/gofiber/fiber/v2"
 
@@ -150,4 +153,27 @@ func (s *Server) touchedByAdmin(m module.Route, r module.Request) redisx.SlotRan
 	}
 
 	return redisx.AllSlots
+}
+
+// checkAdminFilters is filterGuards for the admin listener, where the query also has the parameters of the path.
+func checkAdminFilters(m module.Route, r module.Request) error {
+	queried, ok := r.(interface{ QueryValues() url.Values })
+	if !ok || strings.HasPrefix(m.Pattern, fiber.MethodGet) {
+		return nil
+	}
+
+	for name, values := range queried.QueryValues() {
+		if slices.Contains(m.Filters, name) || strings.Contains(m.Pattern+"/", "/:"+name+"/") {
+			continue
+		}
+
+		for _, value := range values {
+			p := newParameter(name, value, "query")
+			if filters, suspect := p.meaning(); suspect && filters&(m.Rejects|module.DryRun) != 0 {
+				return unsupportedFilter(p, cmp.Or(m.Narrow, "this route has no dry run"))
+			}
+		}
+	}
+
+	return nil
 }
