@@ -1,7 +1,7 @@
 -- Appends to a user's log, and takes that back when a later step fails. ttl is in ms.
 
 --#include start.lua upkeep.lua length.lua inbox/entry.lua
---#include redisx/lifetime.lua if TTLS
+--#include redisx/lifetime.lua expiring.lua if TTLS
 --#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD KEEP_BESIDE_LOG
 --#keys log state expiring?
 --#fields ttl?

@@ -18,7 +18,7 @@
 -- inbox/plans.lua keeps the fallbacks before the last.
 
 --#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
---#include inbox/plans.lua hold.lua split.lua times.lua
+--#include inbox/plans.lua inbox/flow.lua hold.lua split.lua times.lua
 --#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH
 --#fields eventUrgency? eventDigest? eventKind? eventRule? eventChannels?
 
@@ -79,7 +79,8 @@ local function loadGroup(n)
   else -- it has one event, or release 0.3.0 has added the last
     local single = group.tally.count == 1
     local sign = single and group.tally.actors[1] and '+' or '-'
-    group.stale, group.events = group.events, { sign .. group.old .. (before.f and '' or ' ?') }
+    local kind = flowOf(frame) == flowOf(',' .. n.tail) and n.eventKind or '?'
+    group.stale, group.events = group.events, { sign .. group.old .. (before.f and '' or ' ' .. kind) }
     group.forgottenKinds = single and '.' or '?'
   end
   group.known = #group.events

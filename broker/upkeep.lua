@@ -1,8 +1,8 @@
 -- What a publish does only now and then to keep a log small. If Redis rejects a step, the publish still counts.
 
 --#include inbox/clock.lua inbox/raise.lua
---#settings RETENTION KEEP_LOG KEEP_STATE LOG_LENGTH BESIDE_LOG
---#keys log state expiring?
+--#settings RETENTION KEEP_LOG KEEP_STATE BESIDE_LOG
+--#keys log state
 
 -- Trims what is older than the retention, renews the expiries of a log and its state, and shrinks a new
 -- log. before is the id before the newest one, false if the user had no state.
@@ -32,20 +32,6 @@ local function renew(n, before, ahead)
     local copy = log .. ':copy'
     if redis.pcall('COPY', log, copy, 'REPLACE') == 1 and redis.pcall('RENAME', copy, log).err then
       redis.pcall('DEL', copy)
-    end
-  end
-end
-
--- Drops the expiry times of what was trimmed, once for each length of a log that was added.
-local function pruneExpiring(n)
-  local count = redis.pcall('ZCARD', n.expiring)
-  if type(count) ~= 'number' or count % LOG_LENGTH ~= 0 then
-    return
-  end
-  local first = redis.pcall('XRANGE', n.log, '-', '+', 'COUNT', '1')[1]
-  for _, old in ipairs(first and redis.pcall('ZRANGE', n.expiring, '0', '-1') or {}) do
-    if tonumber(old) < tonumber(string.match(first[1], '%d+')) then
-      redis.pcall('ZREM', n.expiring, old)
     end
   end
 end

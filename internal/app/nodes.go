@@ -112,7 +112,7 @@ func (g *Gateway) allHave(ability string) func(context.Context) (bool, error) {
 
 	return func(ctx context.Context) (bool, error) {
 		err := check(ctx)
-		if _, outdated := errors.AsType[*membership.OutdatedError](err); outdated {
+		if outdated, ok := errors.AsType[*membership.OutdatedError](err); ok && !outdated.Unsure {
 			return false, nil
 		}
 

@@ -17,11 +17,11 @@ func (m *Membership) AllHave(ctx context.Context, ability string) bool {
 func (m *Membership) CheckAllHave(ctx context.Context, ability string) (bool, error) {
 	lacking, err := m.lacking(ctx, ability)
 
-	return err == nil && len(lacking) == 0, err
+	return err == nil && lacking == nil, err
 }
 
-// lacking describes the other living nodes that lack an ability.
-func (m *Membership) lacking(ctx context.Context, ability string) (nodes []string, _ error) {
+// lacking describes the other living nodes that lack an ability. It returns nil if there are none.
+func (m *Membership) lacking(ctx context.Context, ability string) (*OutdatedError, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 
@@ -49,13 +49,21 @@ func (m *Membership) lacking(ctx context.Context, ability string) (nodes []strin
 	}
 
 	living := m.livingIn(counts)
+	outdated := &OutdatedError{Unsure: true}
+
 	for _, name := range slices.Sorted(slices.Values(lacking)) {
 		if slices.ContainsFunc(living, func(other string) bool { return identity(other) == identity(name) }) {
-			nodes = append(nodes, describeNode(name, records[name].About))
+			record, isKnown := records[name]
+			outdated.Nodes = append(outdated.Nodes, describeNode(name, record.About))
+			outdated.Unsure = outdated.Unsure && !isKnown
 		}
 	}
 
-	return nodes, nil
+	if len(outdated.Nodes) == 0 {
+		return nil, nil
+	}
+
+	return outdated, nil
 }
 
 // livingIn returns the other nodes in the hash of heartbeats that are not known to be dead, by their latest names.

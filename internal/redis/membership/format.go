@@ -16,7 +16,8 @@ const Format = 5
 
 // OutdatedError means that living nodes would ignore what a request stores.
 type OutdatedError struct {
-	Nodes []string // each with its name, version and address
+	Unsure bool     // Redis has no record of any of them, as right after a failover
+	Nodes  []string // each with its name, version and address
 }
 
 func (e *OutdatedError) Error() string {
@@ -53,7 +54,7 @@ func (m *Membership) Require(ctx context.Context, format int) error {
 		}
 	}
 	if slices.Sort(old); old != nil {
-		return &OutdatedError{old}
+		return &OutdatedError{Nodes: old}
 	}
 	return nil
 }

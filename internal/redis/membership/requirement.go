@@ -35,8 +35,8 @@ func (m *Membership) Requirement(ability string) func(context.Context) error {
 			return err
 		case err != nil:
 			err = known.err
-		case len(lacking) > 0:
-			err = &OutdatedError{lacking}
+		case lacking != nil:
+			err = lacking
 		}
 
 		last.Store(&result{err, time.Now()})

@@ -43,7 +43,7 @@ func (g *Group) CountForgotten(kind string, covers func(published int64) bool) (
 		ends := covers(r.from + r.width*last/max(1, r.count-1))
 
 		switch {
-		case begins != ends && first < last:
+		case (begins != ends && first < last) || last-first > r.count/128: // a discard may lie between the ends
 			return count(r, first, (first+last)/2) + count(r, (first+last)/2+1, last)
 		case begins:
 			return last - first + 1

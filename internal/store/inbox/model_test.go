@@ -387,11 +387,12 @@ func checkPage(t *testing.T, b *node, m *model, user string, after notify.ID, li
 	if !slices.Equal(got, want) || page.Last != m.Last {
 		t.Errorf("after %d: %q, want %q; last %d, want %d", after, got, want, page.Last, m.Last)
 	}
-	if known := after == 0 || m.ids[after]; known && gaps > 0 && m.Trimmed <= after {
+	known := after == 0 || m.ids[after] // any other position is a gap of its own
+	if known && gaps > 0 && m.Trimmed <= after {
 		t.Errorf("after %d: %d gaps though nothing is missing: %+v", after, gaps, page.Entries)
 	}
 	spares := len(m.Entries) > 0 && m.Entries[0].ID < m.Trimmed
-	if spares && after < m.Trimmed && position > m.Trimmed && gaps != 1 {
+	if known && spares && after < m.Trimmed && position > m.Trimmed && gaps != 1 {
 		t.Errorf("after %d: %d gaps for what was trimmed up to %d: %+v", after, gaps, m.Trimmed, page.Entries)
 	}
 	if page, err = b.Before(t.Context(), user, after, limit, 1<<30); err != nil {

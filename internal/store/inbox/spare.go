@@ -51,7 +51,7 @@ func nextScan(entries, length int) int {
 
 // flowOf names a frame's flow as flow.lua does. Decoding it would take most of a scan's time.
 func flowOf(frame string) string {
-	head := frame[:min(len(frame), strings.Index(frame, `,"message":`)+len(`,"`))]
+	head := headOf(frame)
 
 	value := func(name string) string {
 		_, rest, _ := strings.Cut(head, name)
@@ -61,4 +61,9 @@ func flowOf(frame string) string {
 	}
 
 	return "=" + value(`,"workspace":"`) + "\n" + value(`,"kind":"`)
+}
+
+// headOf returns the fields before a frame's message.
+func headOf(frame string) string {
+	return frame[:min(len(frame), strings.Index(frame, `,"message":`)+len(`,"`))]
 }

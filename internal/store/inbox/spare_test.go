@@ -146,6 +146,7 @@ func BenchmarkFullLog(b *testing.B) {
 		{"a mention", "mention", 1, 200, 1000},
 		{"ten flows", "0", 10, 200, 1000},
 		{"100 flows", "0", 100, 200, 1000},
+		{"a mention and 7 KB", "mention", 1, 7000, 1000},
 		{"a mention and 30 KB", "mention", 1, 30_000, 1000},
 	} {
 		b.Run(c.name, func(b *testing.B) {
@@ -180,4 +181,25 @@ func BenchmarkFullLog(b *testing.B) {
 			b.ReportMetric(longest.Seconds()*1000, "longest-ms")
 		})
 	}
+}
+
+func TestAMentionIsSparedInsideAGroupOfComments(t *testing.T) {
+	brokertest.OnAllServers(t, func(t *testing.T, rdb redis.UniversalClient) {
+		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 20})
+
+		var group notify.ID
+		for _, kind := range []string{"mention", "comment"} {
+			d := brokertest.GroupEvent("ana", "issue", "bo")
+			d.Kind = kind
+			group = publish(t, b, d)[0].ID
+		}
+
+		for range 60 {
+			publish(t, b, ofKind("comment"))
+		}
+
+		if frames := storedFrames(t, b, "ana"); frames[len(frames)-1].ID != group {
+			t.Errorf("the group %d is gone", group)
+		}
+	})
 }

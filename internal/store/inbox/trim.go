@@ -1,16 +1,12 @@
 package inbox
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strconv"
 	"sync"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 // A publish cuts a log only if that is known to have one flow. Otherwise it reports that the log is too long
@@ -33,7 +29,7 @@ type scans struct {
 	failures redisx.Throttle
 }
 
-// StartTrim runs Trim in the background, unless it is running, and returns a channel that is closed at its end.
+// StartTrim scans a log in the background, unless that is running, and returns a channel that is closed at the end.
 func (b *Boxes) StartTrim(userID string) <-chan struct{} {
 	done := make(chan struct{})
 	if earlier, running := b.scans.running.LoadOrStore(userID, done); running {
@@ -42,34 +38,39 @@ func (b *Boxes) StartTrim(userID string) <-chan struct{} {
 
 	go func() { // each of its calls has a timeout
 		defer close(done)
-		defer b.scans.running.Delete(userID)
 
-		if err := b.Trim(context.Background(), userID); err != nil && b.scans.failures.Allow() {
+		again, err := b.trimOnce(context.Background(), userID)
+		b.scans.running.Delete(userID)
+
+		if err != nil && b.scans.failures.Allow() {
 			b.o.Log.Warn("a full inbox stays longer until a later publish", "error", err)
+		}
+		if again {
+			b.StartTrim(userID)
 		}
 	}()
 
 	return done
 }
 
-// Trim removes what a user's log has beyond its length and does not spare.
+// Trim removes what a user's log has beyond its length and does not spare. It does not wait for a flood to end.
 func (b *Boxes) Trim(ctx context.Context, userID string) error {
-	for {
-		b.scans.slots <- struct{}{}
-		again, err := b.trimOnce(ctx, userID)
-		<-b.scans.slots
-
-		if err != nil {
-			return redisx.Unavailable("trim a log", err)
-		}
-		if !again {
-			return nil
-		}
+	again, err := b.trimOnce(ctx, userID)
+	if err != nil {
+		return redisx.Unavailable("trim a log", err)
 	}
+	if again {
+		b.StartTrim(userID)
+	}
+
+	return nil
 }
 
 // trimOnce reports whether publishes have made the log too long again meanwhile.
 func (b *Boxes) trimOnce(ctx context.Context, userID string) (again bool, _ error) {
+	b.scans.slots <- struct{}{}
+	defer func() { <-b.scans.slots }()
+
 	if b.o.SparesFlows != nil {
 		spares, err := b.o.SparesFlows(ctx)
 		if err != nil {
@@ -112,91 +113,4 @@ func (b *Boxes) runTrim(ctx context.Context, script *redisx.Script, op *operatio
 	defer cancel()
 
 	return redisx.Run(ctx, b.writes, script, nil, op).Bool()
-}
-
-// scannedLog is a log as it was when its newest id was last.
-type scannedLog struct {
-	entries       []scannedEntry // oldest first
-	last, changed notify.ID
-}
-
-type scannedEntry struct {
-	id      notify.ID
-	flow    string
-	current bool // it is young enough to be spared, and has not expired
-}
-
-func (b *Boxes) scan(ctx context.Context, userID string) (log scannedLog, _ error) {
-	state := redis.NewSliceCmd(ctx, "hmget", b.keys.State(userID), "last", "changed")
-	first := &trip{cmds: []redis.Cmder{state}, timed: true}
-	if _, err := b.read(ctx, userID, first); err != nil {
-		return log, err
-	}
-	if len(state.Val()) != 2 {
-		return log, errReply
-	}
-
-	now := notify.ID(first.now.Val().UnixMilli())
-	log.last = cmp.Or(idIn(state.Val()[0]), now) // the state may be lost
-	log.changed = idIn(state.Val()[1])
-
-	for from := notify.ID(0); ; {
-		count := b.reads.fitting(userID, listBytes)
-		t := &trip{bytes: count * b.reads.frameSize(userID)}
-		t.addRange(ctx, "xrange", b.keys.Log(userID), int64(from), int64(log.last), "count", count)
-
-		entries, err := b.read(ctx, userID, t)
-		b.reads.learn(userID, entries)
-
-		for _, e := range entries {
-			ends := idIn(e.ends)
-			current := int64(now-e.id) < SparedFor.Milliseconds() && (ends == 0 || ends > now)
-			log.entries = append(log.entries, scannedEntry{e.id, flowOf(e.frame), current})
-			from = e.id + 1
-		}
-
-		if len(entries) < count {
-			return log, err
-		}
-	}
-}
-
-// divide returns the entries that stay, and the ids of the others.
-func (log scannedLog) divide(length int) (kept []scannedEntry, excess []notify.ID) {
-	flows := make([]string, len(log.entries))
-	for i, e := range log.entries {
-		if e.current {
-			flows[i] = e.flow
-		}
-	}
-
-	spared := Spared(flows, length)
-	for i, e := range log.entries {
-		if spared[i] || i >= len(log.entries)-length {
-			kept = append(kept, e)
-		} else {
-			excess = append(excess, e.id)
-		}
-	}
-
-	return kept, excess
-}
-
-func idsBetween(entries []scannedEntry, from, upTo notify.ID) (ids []notify.ID) {
-	for _, e := range entries {
-		if from <= e.id && e.id <= upTo {
-			ids = append(ids, e.id)
-		}
-	}
-
-	return ids
-}
-
-// onlyFlow returns the flow of all entries, or "".
-func onlyFlow(entries []scannedEntry) string {
-	if len(entries) == 0 || slices.ContainsFunc(entries, func(e scannedEntry) bool { return e.flow != entries[0].flow }) {
-		return ""
-	}
-
-	return entries[0].flow
 }

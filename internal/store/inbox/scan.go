@@ -1,0 +1,138 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/notify"
+)
+
+// scannedLog is a log as it was when its newest id was last.
+type scannedLog struct {
+	entries       []scannedEntry // oldest first
+	last, changed notify.ID
+}
+
+type scannedEntry struct {
+	id      notify.ID
+	flow    string
+	kinds   string // of a group whose events have other kinds than its frame; such groups are a flow of their own
+	current bool   // it is young enough to be spared, and has not expired
+}
+
+func (b *Boxes) scan(ctx context.Context, userID string) (log scannedLog, _ error) {
+	state := redis.NewSliceCmd(ctx, "hmget", b.keys.State(userID), "last", "changed")
+	first := &trip{cmds: []redis.Cmder{state}, timed: true}
+	if _, err := b.read(ctx, userID, first); err != nil {
+		return log, err
+	}
+	if len(state.Val()) != 2 {
+		return log, errReply
+	}
+
+	now := notify.ID(first.now.Val().UnixMilli())
+	log.last = cmp.Or(idIn(state.Val()[0]), now) // the state may be lost
+	log.changed = idIn(state.Val()[1])
+
+	hasGroups := false
+
+	for from := notify.ID(0); ; {
+		count := b.reads.fitting(userID, listBytes)
+		t := &trip{bytes: count * b.reads.frameSize(userID)}
+		t.addRange(ctx, "xrange", b.keys.Log(userID), int64(from), int64(log.last), "count", count)
+
+		entries, err := b.read(ctx, userID, t)
+		b.reads.learn(userID, entries)
+
+		for _, e := range entries {
+			ends := idIn(e.ends)
+			current := int64(now-e.id) < SparedFor.Milliseconds() && (ends == 0 || ends > now)
+			log.entries = append(log.entries, scannedEntry{id: e.id, flow: flowOf(e.frame), current: current})
+			hasGroups = hasGroups || strings.Contains(headOf(e.frame), `,"group":{`)
+			from = e.id + 1
+		}
+
+		if len(entries) == count {
+			continue
+		}
+		if err == nil && hasGroups {
+			err = b.scanGroups(ctx, userID, log)
+		}
+
+		return log, err
+	}
+}
+
+// scanGroups sets the entries' kinds, so that a comment which joins a mention does not expose it to a flood of comments.
+func (b *Boxes) scanGroups(ctx context.Context, userID string, log scannedLog) error {
+	members := redis.NewStringSliceCmd(ctx, "zrangebyscore", b.keys.Changes(userID), GroupScore(0), GroupScore(log.last))
+	if _, err := b.read(ctx, userID, &trip{cmds: []redis.Cmder{members}}); err != nil {
+		return err
+	}
+
+	histories := map[string]string{} // earlier.lua
+	for _, member := range members.Val() {
+		item, events, _ := strings.Cut(member, " ")
+		histories[item] = events
+	}
+
+	for i, e := range log.entries {
+		_, own, _ := strings.Cut(e.flow, "\n")
+		others := map[string]bool{}
+
+		for _, event := range eventPattern.FindAllStringSubmatch(histories["h"+idText(e.id)], -1) {
+			if note := strings.Fields(event[3]); len(note) > 0 && note[0] != shortDigest([]byte(own)) {
+				others[note[0]] = true
+			}
+		}
+
+		log.entries[i].kinds = strings.Join(slices.Sorted(maps.Keys(others)), " ")
+	}
+
+	return nil
+}
+
+// divide returns the entries that stay, and the ids of the others.
+func (log scannedLog) divide(length int) (kept []scannedEntry, excess []notify.ID) {
+	flows := make([][2]string, len(log.entries))
+	for i, e := range log.entries {
+		if e.current {
+			flows[i] = [2]string{e.flow, e.kinds}
+		}
+	}
+
+	spared := Spared(flows, length)
+	for i, e := range log.entries {
+		if spared[i] || i >= len(log.entries)-length {
+			kept = append(kept, e)
+		} else {
+			excess = append(excess, e.id)
+		}
+	}
+
+	return kept, excess
+}
+
+func idsBetween(entries []scannedEntry, from, upTo notify.ID) (ids []notify.ID) {
+	for _, e := range entries {
+		if from <= e.id && e.id <= upTo {
+			ids = append(ids, e.id)
+		}
+	}
+
+	return ids
+}
+
+// onlyFlow returns the flow of all entries, or "".
+func onlyFlow(entries []scannedEntry) string {
+	if len(entries) == 0 || slices.ContainsFunc(entries, func(e scannedEntry) bool { return e.flow != entries[0].flow || e.kinds != "" }) {
+		return ""
+	}
+
+	return entries[0].flow
+}
