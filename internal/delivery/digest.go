@@ -81,7 +81,7 @@ func Prioritize(items []DigestItem) []DigestItem {
 }
 
 // PriorityOrder returns the indexes of items in the order for a message that may have to stop after any of them:
-// important items, the others, and last the duplicates of both. In each part the kinds take turns.
+// important items, the others, and last the duplicates of both. In each part the flows take turns.
 func PriorityOrder(items []DigestItem) []int {
 	var important, ordinary, duplicates []int
 	for i, original := range Originals(items) {
@@ -96,14 +96,14 @@ func PriorityOrder(items []DigestItem) []int {
 	}
 
 	turns := make([]int, len(items))
-	taken := map[string]int{} // turns, by kind
+	taken := map[Flow]int{} // turns
 
 	for _, part := range [][]int{important, ordinary, duplicates} {
 		for _, i := range part {
 			turns[i] = len(items)
-			for kind := range items[i].kinds() { // a group has the turn of its rarest kind
-				turns[i] = min(turns[i], taken[kind])
-				taken[kind]++
+			for flow := range items[i].flows() { // a group has the turn of its rarest kind
+				turns[i] = min(turns[i], taken[flow])
+				taken[flow]++
 			}
 		}
 
@@ -117,13 +117,13 @@ func (it DigestItem) hasImportant() bool {
 	return it.Important || slices.ContainsFunc(it.Earlier, func(e GroupEvent) bool { return e.Important })
 }
 
-func (it DigestItem) kinds() map[string]bool {
-	kinds := map[string]bool{notify.LabelsOf(it.Frame).Kind: true}
+func (it DigestItem) flows() map[Flow]bool {
+	flows := map[Flow]bool{FlowOf(notify.LabelsOf(it.Frame)): true}
 	for _, event := range it.Earlier {
-		kinds[notify.LabelsOf(event.Frame).Kind] = true
+		flows[FlowOf(notify.LabelsOf(event.Frame))] = true
 	}
 
-	return kinds
+	return flows
 }
 
 // Originals returns for each item the index of the first that is identical to it, which may be its own. A reader can

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"context"
+	"slices"
 
 	"herald/internal/delivery"
 	"herald/internal/store/recipients"
@@ -10,7 +11,7 @@ import (
 
 const (
 	maxMissed      = 20   // in one resend
-	searchedMissed = 1000 // rows of the timeline
+	searchedMissed = 1600 // rows of the timeline: a full log of the default length, with what it spares
 	missedPage     = 100
 )
 
@@ -66,7 +67,7 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool
 			}
 
 			m.consider(f, a)
-			if len(m.Missed) == maxMissed {
+			if len(m.Missed) == maxMissed && oldestDiscarded(m.Missed) < 0 {
 				return m, nil
 			}
 		}
@@ -101,9 +102,29 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 
 	missed := Missed{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
 	if !declined {
-		m.Missed = append(m.Missed, missed)
+		m.Missed = withOlder(m.Missed, missed)
 	}
-	if len(m.WithDeclined) < maxMissed {
-		m.WithDeclined = append(m.WithDeclined, missed)
+	m.WithDeclined = withOlder(m.WithDeclined, missed)
+}
+
+// withOlder adds to a list while it has room. A discarded flood gives way to what was missed for another reason.
+func withOlder(list []Missed, missed Missed) []Missed {
+	if i := oldestDiscarded(list); len(list) == maxMissed && i >= 0 && missed.Reason != delivery.Discarded {
+		list = slices.Delete(list, i, i+1)
 	}
+	if len(list) == maxMissed {
+		return list
+	}
+
+	return append(list, missed)
+}
+
+func oldestDiscarded(list []Missed) int {
+	for i, missed := range slices.Backward(list) {
+		if missed.Reason == delivery.Discarded {
+			return i
+		}
+	}
+
+	return -1
 }
