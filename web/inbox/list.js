@@ -18,7 +18,7 @@ const results = () => import('./results.js');
  * @typedef {'inbox'|'unread'|'archived'} View
  */
 
-/** @typedef {{last?: number, oldest?: number, room?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
+/** @typedef {{last?: number, oldest?: number, room?: number, unread?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
 
 /** @typedef {import('./filter.js').Filter} Filter */
 
@@ -418,12 +418,25 @@ export class List {
   }
 
   /**
+   * A full inbox also trims behind an old item that it spares. Only the count reveals that.
+   *
+   * @param {Bounds} bounds
+   */
+  #hasTrimmed({last = 0, room, unread = Infinity}) {
+    const {items, readUpTo, view} = this.snapshot;
+    const counted = items.filter((n) => n.id <= last && !n.expiresAt && !(n.read ?? n.id <= readUpTo));
+    return room === 0 && view !== 'archived' && counted.length > Math.max(unread, this.pageSize);
+  }
+
+  /**
    * Drops what has ended.
    *
    * @param {Bounds} bounds
    */
   async #expire(bounds) {
     this.#trim(bounds);
+    if (this.#hasTrimmed(bounds)) this.#restart();
+
     this.#unchecked ||= bounds.expired !== false;
     if (this.#checking) return;
     this.#checking = true;

@@ -3,6 +3,7 @@ export type Bounds = {
     last?: number;
     oldest?: number;
     room?: number;
+    unread?: number;
     expired?: boolean;
 };
 export type Filter = import('./filter.js').Filter;
@@ -85,7 +86,7 @@ export type Selection = {
  *
  * @typedef {'inbox'|'unread'|'archived'} View
  */
-/** @typedef {{last?: number, oldest?: number, room?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
+/** @typedef {{last?: number, oldest?: number, room?: number, unread?: number, expired?: boolean}} Bounds of hello, a page or a `counts` frame */
 /** @typedef {import('./filter.js').Filter} Filter */
 /**
  * A stored notification.

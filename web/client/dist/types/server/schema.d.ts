@@ -338,6 +338,30 @@ export interface Sending {
     paused: boolean;
     /** By name: `email`, `webpush` and `mobile`. */
     channels: Record<string, SendingQueue>;
+    /** The largest flows of the last day and of the last ten minutes. */
+    recent: RecentFlow[];
+}
+/** An estimate of what one workspace and kind has published for e-mail and pushes, whether it is sent or not. */
+export interface RecentFlow {
+    workspace: string | null;
+    kind: string | null;
+    /** Recipients in the last 24 hours. */
+    count: number;
+    /** Oldest first. */
+    course: FlowSpan[];
+    /** The time that stands out most, such as a flood. */
+    burst: FlowSpan;
+    /** The burst is recent, large and not discarded. */
+    surge?: boolean;
+    /** A discard covers the burst. */
+    discarded?: boolean;
+    locked?: boolean;
+}
+/** The recipients from one publish to another, in Unix milliseconds. */
+export interface FlowSpan {
+    from: number;
+    to: number;
+    count: number;
 }
 /** One channel's queue. */
 export interface SendingQueue {
@@ -360,6 +384,8 @@ export interface Flow {
     discarded?: boolean;
     /** Its kind's e-mail is locked, so a discard must name the kind. */
     locked?: boolean;
+    /** When its first message in line was published, in Unix milliseconds. */
+    since?: number;
 }
 export interface PauseResult {
     paused: boolean;
