@@ -6276,12 +6276,12 @@ components:
           type: array
           maxItems: 32
           items: { $ref: '#/components/schemas/FlowSpan' }
-        burst: { $ref: '#/components/schemas/FlowSpan', description: 'The time that stands out most, such as a flood' }
+        burst: { $ref: '#/components/schemas/FlowSpan', description: 'The surge, or else the time that stands out most since the last silence of ten minutes' }
         surge:
           const: true
           description: |
             The burst has at least 500 recipients, at 500 an hour and ten times the rate of the rest of the
-            day. It ended less than two hours ago, and is not discarded.
+            day. It lasted under four hours, ended less than two hours ago, and is not discarded.
         discarded: { const: true, description: A discard covers the burst }
         locked: { const: true, description: "Its kind's e-mail is locked" }
     FlowSpan:

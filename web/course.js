@@ -56,4 +56,4 @@ export function charts({ course }, scales) {
 }
 
 /** @param {Span} burst */
-export const burstText = ({ from, count }) => `${plural(count, 'recipient')} since ${moment(from)}`;
+export const burstText = ({ from, count }) => `${plural(count, 'message')} since ${moment(from)}`;

@@ -71,8 +71,9 @@ const badge = (level, text) => element('span', { className: 'level', data: { lev
 
 /** @param {Flow} flow */
 function badges({ discarded, locked, recent }) {
-  const surge = recent?.surge ? [badge('wait', 'surge'), element('small', {}, burstText(recent.burst))] : [];
-  return [...(discarded ? [badge('ok', 'discarded')] : []), ...(locked ? [badge('none', 'locked')] : []), ...surge];
+  const surge = recent?.surge ? [badge('wait', 'surge')] : [];
+  const burst = recent?.surge || (discarded && recent?.discarded) ? [element('small', {}, burstText(recent.burst))] : [];
+  return [...(discarded ? [badge('ok', 'discarded')] : []), ...(locked ? [badge('none', 'locked')] : []), ...surge, ...burst];
 }
 
 /** @param {string} channel @param {number} waiting @param {number} largest */

@@ -53,7 +53,7 @@ function summary(queue) {
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return `The queues cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}`;
-  if (recent.length) return 'A flow is one workspace and kind. The charts count its recipients of e-mail and pushes when they are published, whether the messages are sent, queued, in a digest or not due yet.';
+  if (recent.length) return 'Only the largest flows are listed. A flow is one workspace and kind. The charts end now, and count its e-mails and pushes when they are published, whether they are sent, queued, in a digest or not due yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
   if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by flow.';

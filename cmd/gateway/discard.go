@@ -66,7 +66,7 @@ func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
 	s.line("  %s, %s", workspace, kind)
 	s.line("  published %s", periodText(selection))
 	s.line("%s", matchesText(selection, state))
-	s.line("Messages that are not due yet, or in a flow too small to be listed, are discarded too.")
+	s.line("Messages that are not due yet, in a digest, or in a flow too small to be listed, are discarded too.")
 
 	if selection.AllKinds {
 		s.line("Locked e-mail still goes out, unless --kind names it.")
@@ -99,7 +99,7 @@ func periodText(selection sdk.DiscardSelection) string {
 	return text
 }
 
-const noMatch = `No listed flow matches: compare the names with "gateway sending". It does not list what is not due yet, or waits for a digest.`
+const noMatch = `No listed flow matches: compare the names with "gateway sending".`
 
 // matchesText estimates from the listed flows how many queued messages a discard covers.
 func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
@@ -117,7 +117,16 @@ func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 		}
 	}
 
+	published := 0
+	for _, flow := range state.Recent {
+		if covers(selection, sdk.Flow{Workspace: flow.Workspace, Kind: flow.Kind, Locked: flow.Locked}) {
+			published += flow.Count
+		}
+	}
+
 	switch {
+	case len(counts) == 0 && published > 0:
+		return fmt.Sprintf("None is queued now. In all, about %d were published in the last 24 hours.", published)
 	case len(counts) == 0:
 		return noMatch
 	case selection.Since != nil || selection.Before != nil:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"herald/internal/app"
+	"herald/sdk"
 )
 
 const floodedQueues = `{"paused":true,"channels":{
@@ -191,5 +192,22 @@ func TestDiscardTimes(t *testing.T) {
 		if _, err := pastTime(text, now); err == nil {
 			t.Errorf("%q is accepted", text)
 		}
+	}
+}
+
+func TestTheAdviceForASurgeDiscardsIt(t *testing.T) {
+	state := sdk.Sending{Recent: []sdk.RecentFlow{{Workspace: new("acme"), Count: 603, Surge: true, Burst: sdk.FlowSpan{From: 1577836800123, Count: 600}}}}
+
+	var s screen
+	writeRecent(&s, state.Recent, time.Now())
+	_, advice, _ := strings.Cut(s.String(), "gateway sending ")
+
+	r := new(sendingRun).run(t, strings.ReplaceAll(strings.TrimSpace(advice), "'", "")+" --yes")
+	if !slices.Equal(r.posts, []string{`/sending/discard{"kind":null,"since":1577836800123,"workspace":"acme"}`}) {
+		t.Errorf("%q sends %q: %s", advice, r.posts, &r.err)
+	}
+
+	if text := matchesText(sdk.DiscardSelection{Workspace: "acme", NoKind: true}, state); !strings.Contains(text, "603") {
+		t.Errorf("what is not due yet: %s", text)
 	}
 }

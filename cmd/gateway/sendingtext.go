@@ -42,7 +42,7 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 	}
 
 	s.line("")
-	s.line("Recipients of e-mail and pushes in the last 24 hours, sent or not:")
+	s.line("The flows with the most e-mails and pushes in the last 24 hours, sent or not:")
 
 	digits := len(strconv.Itoa(recent[0].Count))
 	for _, flow := range recent {
@@ -50,10 +50,19 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 		s.line("  %s  %*d  %s", sparkline(flow.Course, now), digits, flow.Count, name)
 
 		if flow.Surge {
-			since := time.UnixMilli(flow.Burst.From).UTC().Format(time.RFC3339)
-			s.line("    A surge of %d. If it is a flood, discard this flow with --since %s", flow.Burst.Count, since)
+			s.line("    A surge of %d since %s. If it is a flood:", flow.Burst.Count, stamp(time.UnixMilli(flow.Burst.From)))
+			s.line("    gateway sending discard %s %s --since %d", flagFor("workspace", flow.Workspace), flagFor("kind", flow.Kind), flow.Burst.From)
 		}
 	}
+}
+
+// flagFor returns the flag that selects a label, quoted for a POSIX shell.
+func flagFor(label string, name *string) string {
+	if name == nil {
+		return "--no-" + label
+	}
+
+	return "--" + label + "='" + strings.ReplaceAll(*name, "'", `'\''`) + "'"
 }
 
 // sparkline has a character for each of the last 24 hours.

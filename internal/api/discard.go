@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"herald/internal/api/module"
 	"herald/internal/store/sending"
@@ -41,7 +42,8 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 	}
 
 	d.Tell(r.Context())
-	d.Log.Warn("e-mails and pushes are discarded", "selection", discard.Selector, "since", discard.Since, "before", before)
+	d.Log.Warn("e-mails and pushes are discarded", "selection", discard.Describe(),
+		"since", time.UnixMilli(discard.Since).UTC(), "before", time.UnixMilli(before).UTC())
 
 	view := discardView{Before: before}
 	view.Warnings = discardWarnings(discard.Selector)

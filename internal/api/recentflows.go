@@ -36,11 +36,20 @@ func (d SendingDeps) recent(all flows.Counts, now int64) []recentView {
 
 		view := recentView{Workspace: orNull(flow.Workspace), Kind: orNull(flow.Kind), Count: course.Since(dayBegan), Course: course, flow: flow}
 		view.Locked = d.Catalogue().Locks(flow.Kind, recipients.Email)
-		view.Burst = course.Burst(now)
 
-		discards := func(at int64) bool { return state.Discards(flow.Labels(), at, view.Locked) }
-		view.Discarded = discards((view.Burst.From+view.Burst.To)/2) && discards(view.Burst.To)
-		view.Surge = !view.Discarded && course.IsSurge(view.Burst, now)
+		isDiscarded := func(s flows.Span) bool {
+			return state.Discards(flow.Labels(), (s.From+s.To)/2, view.Locked) && state.Discards(flow.Labels(), s.To, view.Locked)
+		}
+
+		// A discarded flood must not hide the next one.
+		left := slices.DeleteFunc(slices.Clone(course), isDiscarded)
+		view.Burst = left.Burst(now)
+		view.Surge = left.IsSurge(view.Burst, now)
+
+		if !view.Surge {
+			view.Burst = course.Latest().Burst(now)
+			view.Discarded = isDiscarded(view.Burst)
+		}
 
 		views = append(views, view)
 	}

@@ -226,3 +226,32 @@ func TestTimelineTellsTheTruthDuringAPause(t *testing.T) {
 		t.Errorf("%+v", row)
 	}
 }
+
+func TestASecondFloodShowsAfterTheFirstIsDiscarded(t *testing.T) {
+	t.Parallel()
+	server, clock := redistest.StartWithClock(t)
+	m := newMailroom(t, "REDIS_URL="+server.URL(), "HERALD_PUBLISH_LIMIT=off")
+
+	publishAfter := func(ahead time.Duration, batches, size int) sdk.RecentFlow {
+		clock.Set(ahead)
+		await.True(t, "the new time", func() bool { return m.g.Backend("POST", "/notify", `{"userId":"bo","message":1}`).Status == 200 })
+
+		for range batches {
+			m.publishMany(size, acmeAssigned+`,"fallback":{"after":"10h","via":["email"]}`)
+		}
+
+		return m.sending().Recent[0]
+	}
+
+	publishAfter(0, 1, 30)
+	if flow := publishAfter(2*time.Hour, 1, 5); flow.Burst.Count != 5 {
+		t.Errorf("the real comments are proposed: %+v", flow)
+	}
+
+	first := publishAfter(4*time.Hour, 60, 100)
+	succeed(t, m.g, "POST", "/sending/discard", fmt.Sprintf(`{%s,"since":%d}`, acmeAssigned, first.Burst.From))
+
+	if flow := publishAfter(5*time.Hour, 6, 100); !flow.Surge || flow.Discarded || flow.Burst.Count != 600 {
+		t.Errorf("%+v", flow)
+	}
+}

@@ -141,7 +141,7 @@ func TestDashboardEndsAFloodBeforeItIsDue(t *testing.T) {
 	p := startBrowser(t, g).openFocused(g.AdminURL + "/")
 	p.awaitShown("verdict", "A possible flood")
 	p.submit("key", gatewaytest.Key)
-	p.awaitShown("verdict", flood+" has 600 recipients since")
+	p.awaitShown("verdict", flood+" has 600 messages since")
 	await.True(t, "the log line", func() bool { return strings.Contains(g.Log(), "far more recipients than usual") })
 	p.lookAtAdmin("surge-phone", "dark", 360)
 	p.lookAtAdmin("surge", "light", 1280)

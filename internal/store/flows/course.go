@@ -115,12 +115,23 @@ func (c Course) Burst(now int64) (burst Span) {
 	return burst
 }
 
+// Latest returns the spans after the last silence of ten minutes.
+func (c Course) Latest() Course {
+	for i := len(c) - 1; i > 0; i-- {
+		if c[i].From-c[i-1].To > (10 * time.Minute).Milliseconds() {
+			return c[i:]
+		}
+	}
+
+	return c
+}
+
 // A surge is a burst that the operator should look at.
 const (
 	surgeCount  = 500
 	surgeFactor = 10            // times the rate of the rest of the day
 	surgeLasts  = 2 * time.Hour // after its end, which outlasts the usual delay and digest
-	surgeLength = Kept / 2      // anything longer is the flow's usual rate
+	surgeLength = 4 * time.Hour // anything longer is the flow's usual rate, as in office hours
 )
 
 // IsSurge reports whether a burst of the course is one.

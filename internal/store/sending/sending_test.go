@@ -139,10 +139,10 @@ func TestFloodLimitCountsEachEmailOnce(t *testing.T) {
 func TestACopyIsPublishedWithItsBroadcast(t *testing.T) {
 	const head = `{"type":"notification","id":30,"prev":0,"ts":30,`
 
-	if got := publishedAt(head + `"sentAt":10,"message":{"sentAt":5}}`); got != 10 {
+	if got := PublishedAt(head + `"sentAt":10,"message":{"sentAt":5}}`); got != 10 {
 		t.Errorf("a copy: %d", got)
 	}
-	if got := publishedAt(head + `"message":{"sentAt":5}}`); got != 30 {
+	if got := PublishedAt(head + `"message":{"sentAt":5}}`); got != 30 {
 		t.Errorf("a direct notification: %d", got)
 	}
 }

@@ -17,6 +17,22 @@ type Selector struct {
 	AllKinds      bool   `json:"allKinds,omitempty"`
 }
 
+// Describe names the selection for a person.
+func (s Selector) Describe() string {
+	describe := func(noun, name string, all bool) string {
+		switch {
+		case all:
+			return "all " + noun + "s"
+		case name == "":
+			return "no " + noun
+		default:
+			return noun + " " + strconv.Quote(name)
+		}
+	}
+
+	return describe("workspace", s.Workspace, s.AllWorkspaces) + ", " + describe("kind", s.Kind, s.AllKinds)
+}
+
 // Discard excuses the e-mails and pushes of the notifications that were published from Since until just before Before,
 // in Unix ms.
 type Discard struct {
