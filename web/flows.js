@@ -29,6 +29,7 @@ export function flowsOf(queues, recent = []) {
   /** @param {Labels} labels */
   function flowOf({ workspace, kind, digest = false, discarded = false, locked = false }) {
     const id = JSON.stringify([workspace, kind, digest]);
+    /** @type {Flow} */
     const flow = flows.get(id) ?? { id, workspace, kind, digest, discarded, locked, total: 0, waiting: new Map() };
     flow.locked ||= locked;
     flows.set(id, flow);

@@ -8,7 +8,7 @@ import { kindLabel } from './timeline.js';
 
 /**
  * @typedef {{workspace?: string, kind: string, at?: number, how: string}} Unsubscribe
- * @typedef {{id: number, kind?: string, title?: string, declined: boolean}} Missed
+ * @typedef {{id: number, kind?: string, title?: string, reason: string, declined: boolean}} Missed
  * @typedef {{resubscribe: {ends: Unsubscribe[], needsConsent: boolean},
  *   resend: {missed: Missed[], withDeclined: Missed[], suppressed: boolean, noAddress: boolean, stillOff?: number}}} Plan
  * @typedef {import('./profile.js').User & {userId: string, summary?: {email: {reason: string}},
