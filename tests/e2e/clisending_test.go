@@ -24,7 +24,10 @@ func TestCLISendingEndsAFlood(t *testing.T) {
 
 	g.Do("POST", "/push/subscriptions", pushtest.Start(t).Subscribe().Subscription, bearer("ana"))
 	g.PublishBody(`{"userId":"ana","message":1,"workspace":"acme","kind":"assigned","fallback":{"after":1,"via":["webpush"]}}`)
-	eventually(t, "the push is queued", func() bool { return strings.Contains(g.Backend("GET", "/sending", "").Body, `"acme"`) })
+	hasWaiting := func(n string) bool {
+		return strings.Contains(g.Backend("GET", "/sending", "").Body, `"webpush":{"waiting":`+n)
+	}
+	eventually(t, "the push is queued", func() bool { return hasWaiting("1") })
 
 	discard := []string{"discard", "--workspace", "acme", "--kind", "assigned"}
 	piped := sending(discard...)
@@ -57,5 +60,5 @@ func TestCLISendingEndsAFlood(t *testing.T) {
 	if out := sending("resume", "--json").start().exits(0); out != `{"paused":false}`+"\n" {
 		t.Errorf("resume prints %s", out)
 	}
-	eventually(t, "the queue is empty", func() bool { return !strings.Contains(g.Backend("GET", "/sending", "").Body, `"acme"`) })
+	eventually(t, "the queue is empty", func() bool { return hasWaiting("0") })
 }
