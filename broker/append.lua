@@ -1,10 +1,10 @@
--- Appends to a user's log, and takes that back when a later step fails. ttl is in ms.
+-- Appends to a user's log, and takes that back when a later step fails. ttl is in ms. For noBell see inbox/nobell.go.
 
 --#include start.lua upkeep.lua length.lua inbox/entry.lua
---#include redisx/lifetime.lua expiring.lua if TTLS
---#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD KEEP_BESIDE_LOG
+--#include expiring.lua if TTLS
+--#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD
 --#keys log state expiring?
---#fields ttl?
+--#fields ttl? noBell:bool?
 
 local lastTTL, lastExpires -- the notifications of a call often have the same ttl
 
@@ -29,7 +29,7 @@ end
 -- Reverts the user's last append. What MAXLEN has trimmed for it stays trimmed.
 local function undo(n, entry)
   removeEntry(n, entry)
-  if n.ttl then
+  if n.ttl or n.noBell then
     redis.pcall('ZREM', n.expiring, entry.id)
   end
   if entry.seq > 1 then
@@ -62,14 +62,14 @@ local function append(n, tail, state, noRecord)
   local entry, number = { id = id, frame = frame, seq = seq, prev = prev }, string.format('%d', seq)
 
   -- The log can only be too long once seq exceeds its length. A collapse may make room, so it trims afterwards.
-  local plan
+  local plan, ends = nil, TTLS and n.noBell and '1' or expires
   if seq > LOG_LENGTH then
     plan, entry.cuts = checkLength(n, entry, state[5])
   end
   if entry.cuts and not COLLAPSES then
-    redis.call('XADD', log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', number, 'x', expires or '0')
+    redis.call('XADD', log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', number, 'x', ends or '0')
   else
-    redis.call('XADD', log, id, 'f', frame, 'n', number, 'x', expires or '0')
+    redis.call('XADD', log, id, 'f', frame, 'n', number, 'x', ends or '0')
   end
   local kept = noRecord and redis.pcall('HSET', n.state, 'last', id, 'seq', number, NO_RECORD, '')
     or plan and redis.pcall('HSET', n.state, 'last', id, 'seq', number, 'trim1', plan)
@@ -85,12 +85,8 @@ local function append(n, tail, state, noRecord)
   if not hadState or taken > before or before - before % SLACK ~= now - now % SLACK then
     renew(n, hadState and before, id - now)
   end
-  if TTLS and expires then
-    redis.pcall('ZADD', n.expiring, expires, id)
-    redis.pcall('PEXPIRE', n.expiring, longerLife(n.expiring, KEEP_BESIDE_LOG))
-    if seq >= LOG_LENGTH then
-      pruneExpiring(n)
-    end
+  if TTLS and ends then
+    noteExpiry(n, entry, ends)
   end
   return entry
 end

@@ -10,7 +10,7 @@
 
 -- Is called before an entry is appended, with that field. Returns its new value, and whether the log can simply be cut.
 local function checkLength(n, entry, plan)
-  if LOG_LENGTH < 10 then -- a tenth spares nothing
+  if LOG_LENGTH < 10 and not plan and not n.noBell then -- a tenth spares nothing
     return nil, true
   end
 

@@ -54,7 +54,7 @@ func (f *features) add(r *request) {
 	f.limited = r.admitKey != ""
 	for i := range r.drafts {
 		d := &r.drafts[i]
-		f.ttls = f.ttls || d.TTL != 0
+		f.ttls = f.ttls || d.TTL != 0 || d.NoBell
 		f.fallbacks = f.fallbacks || planned(d)
 		f.collapses = f.collapses || d.CollapseKey != "" || d.Group != nil
 		f.groups = f.groups || d.Group != nil

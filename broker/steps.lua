@@ -88,6 +88,8 @@ local function announce(n, entry, othersStored)
   local online = (not n.presence or n.here or nodes > 0) and '1' or '0'
   if n.skip then
     return SKIPPED .. ' ' .. n.skip, online
+  elseif n.noBell then
+    return entry.id .. ' 0', online
   elseif n.quiet then
     -- On a Cluster a PUBLISH goes to every server, so it needs a listener.
     if not SHARDED or online == '1' or redis.pcall('PUBSUB', 'SHARDNUMSUB', SHARDED_PREFIX .. n.user .. SHARDED_SUFFIX)[2] ~= 0 then

@@ -47,7 +47,7 @@ func (n row) Value(name string) string {
 	switch name {
 	// Keys.
 	case "expiring":
-		if d.TTL == 0 && !n.features.collapses {
+		if d.TTL == 0 && !d.NoBell && !n.features.collapses {
 			return ""
 		}
 		return b.keys.Expiring(d.UserID)
@@ -86,6 +86,8 @@ func (n row) Value(name string) string {
 		return string(notify.AppendTail(make([]byte, 0, 128+len(d.Message)), d))
 	case "quiet":
 		return redisx.Flag(d.Quiet)
+	case "noBell":
+		return redisx.Flag(d.NoBell)
 	case "ephemeral":
 		return redisx.Flag(d.Ephemeral)
 	case "skip":

@@ -681,7 +681,8 @@ paths:
       description: |
         The body is an optional form, URL-encoded or multipart. Its field `only` overrides the parameter.
         Without either, all e-mail stops; but `List-Unsubscribe=One-Click` stops only a registered
-        workspace. `undo`, with the resulting page's token, takes a change back within ten minutes.
+        workspace, or what the catalogue's `oneClick` said when the e-mail was sent. With that, `kind` and `entry`
+        stay within a registered workspace too. `undo`, with the resulting page's token, takes a change back within ten minutes.
 
         A choice must fit all of the e-mail's notifications. `about` mutes the thing, unless the kind
         is locked or ignores mutes. `kind` stops that kind in all workspaces. `daily` collects the
@@ -689,7 +690,8 @@ paths:
         and gets 400 for an urgent e-mail, or where it cannot make e-mail daily.
 
         `entry` and `entry_daily` do the same for a kind's closest catalogue entry, if that is a prefix
-        other than `*`. Nested entries keep what they had, under their own patterns; one without a
+        other than `*`. Nested entries keep what they had, under their own patterns, and follow later
+        choices for wider ones until a write chooses for them. One without a
         schedule reads `immediate`, but keeps its fallback's digest.
 
         The link works until the contact is deleted, even if the address changes, and alone can never turn
@@ -1056,9 +1058,11 @@ paths:
                           required: [after, unless, via]
                           properties:
                             after: { type: string, description: 'Seconds with the unit: `600s`' }
-                            unless: { enum: [acked, seen, read] }
+                            unless: { enum: [acked, seen, read, never] }
                             via: { type: array, items: { enum: [webpush, webhook, email, mobile] } }
                             digest: { type: string, description: As `after` }
+                            digestBy: { const: about }
+                        inbox: { const: false }
                         traceparent: { type: string }
                         broadcast: { $ref: '#/components/schemas/BroadcastId' }
                         message: { description: As it was sent }
@@ -1462,6 +1466,8 @@ paths:
                   action: { $ref: '#/components/schemas/Action' }
                   collapseKey: { type: string }
                   emailId: { type: string, description: 'Opaque. It was published with `email`.' }
+                  unless: { const: never, description: Its fallback is sent even if it is read }
+                  inbox: { const: false, description: It is only e-mailed }
                   workspace: { type: string }
                   about: { type: string }
                   ref: { type: string }
@@ -2068,7 +2074,7 @@ paths:
               additionalProperties: false
               properties:
                 workspace: { type: [string, 'null'], description: Only this workspace's }
-                kind: { type: [string, 'null'], description: 'Only that from this kind, or with `*` that from all e-mail. It excludes `workspace`.' }
+                kind: { type: [string, 'null'], description: 'Only that from this kind, or with `*` that from all e-mail. With `workspace`, only that in the workspace.' }
                 userAsked:
                   type: boolean
                   default: false
@@ -3873,7 +3879,7 @@ paths:
         content:
           application/json:
             schema:
-              description: Exactly one of the fields. At most 4 KiB.
+              description: At least one of the fields. At most 4 KiB.
               type: object
               additionalProperties: false
               properties:
@@ -5966,6 +5972,7 @@ components:
               lockedChannels: { type: array, items: { type: string }, description: Further channels that users cannot turn off }
               ignoreMutes: { type: boolean, description: It reaches users who have muted its thing }
               channels: { type: array, items: { type: string }, description: The only channels that a settings page offers for it }
+              oneClick: { enum: [thing, entry], description: What a mail program's Unsubscribe stops }
               default: { $ref: '#/components/schemas/Switches' }
         warnings: { $ref: '#/components/schemas/Warnings', description: In the response to a write; ignored in requests }
     WorkspacePreferences:
@@ -6180,6 +6187,7 @@ components:
             Its state in the inbox:
 
             - the user has it: `delivered`, `read`, `archived`
+            - published without a bell item: `email_only`
             - not stored: `muted`, `rate_limited`, `publish_failed`, `scheduled`, `cancelled`,
               `ephemeral`, `other_user`, `never_published`
             - no copy of a broadcast: `excepted`, `not_member`, `left_out`, `announcement_ended`,
@@ -6512,6 +6520,11 @@ components:
           maxLength: 64
         group: { $ref: '#/components/schemas/GroupEvent' }
         email: { $ref: '#/components/schemas/Email' }
+        inbox:
+          description: |
+            `false` sends [only an e-mail](fallbacks.md#e-mail-that-is-no-reminder). That cannot be combined with `group`,
+            `collapseKey`, `ephemeral`, `everyone`, `wait=ack`, or another channel in `fallback.via`.
+          type: [boolean, 'null']
         fallback:
           description: How to reach a user who does not have it in time.
           type: [object, 'null']
@@ -6522,9 +6535,12 @@ components:
             digest:
               type: [number, string, 'null']
               description: How long it may wait to be sent in one message with others, `1s` to `7d`.
+            digestBy:
+              description: With `digest`, each thing gets [its own e-mail](fallbacks.md#an-e-mail-for-each-thing).
+              enum: [about, null]
             unless:
-              description: Then nothing is sent. Default `acked`.
-              enum: [acked, seen, read, null]
+              description: Then nothing is sent; with `never`, no ack or mark stops it. Default `acked`.
+              enum: [acked, seen, read, never, null]
             via:
               description: By default `webpush`, `webhook` and, with mobile apps, `mobile`.
               type: [array, 'null']
@@ -6758,6 +6774,7 @@ components:
         action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
         emailId: { type: string, description: 'Opaque. It was published with `email`.' }
+        unless: { const: never, description: Its fallback is sent even if it is read }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }
@@ -6868,6 +6885,7 @@ components:
         action: { $ref: '#/components/schemas/Action' }
         collapseKey: { type: string }
         emailId: { type: string, description: 'Opaque. It was published with `email`.' }
+        unless: { const: never, description: Its fallback is sent even if it is read }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }
@@ -6924,6 +6942,7 @@ components:
         expiresAt: { type: integer, description: 'When its ttl ends, Unix ms' }
         collapseKey: { type: string }
         emailId: { type: string, description: 'Opaque. It was published with `email`.' }
+        unless: { const: never, description: Its fallback is sent even if it is read }
         workspace: { type: string }
         about: { type: string }
         ref: { type: string }

@@ -251,7 +251,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 
 	o := outcome{receivers: []string{receiver}, failing: m.ch.failingTime(m.overdue)}
 
-	if email := m.items[0].Counted; email != "" && !m.empty {
+	if email := verdict.CountedAs(m.items); email != "" && !m.empty {
 		if m.ch.turn != nil { // so the oldest go first, as the timeline has forecast
 			m.ch.turn.AwaitEarlier(ctx)
 		}

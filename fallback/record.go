@@ -251,7 +251,7 @@ func (o outcome) unsent(ch *channel, it *verdict.Item, receiver string) inbox.De
 		d.Outcome = inbox.DeliveryOutcome(o.Reason)
 	case withheld && !it.OnlyShown():
 		return ch.forAll(inbox.DeliveryOutcome(o.Reason))
-	case waiting:
+	case waiting, notify.NoBell(it.Frame): // a full log must know that it has ended
 		d.Outcome = deliveryCancelled
 	default:
 		return inbox.Delivery{}
@@ -291,7 +291,9 @@ func (ch *channel) forAll(outcome inbox.DeliveryOutcome) inbox.Delivery {
 func (o outcome) needsNote(list []inbox.Delivery) bool {
 	switch o.Reason {
 	case delivery.Queued, delivery.GivenUp, delivery.NoReceiver:
-		return len(list) == 0 && slices.Equal(o.receivers, everyReceiver)
+		explained := slices.ContainsFunc(list, func(d inbox.Delivery) bool { return d.Outcome != deliveryCancelled })
+
+		return !explained && slices.Equal(o.receivers, everyReceiver)
 	}
 	return o.Action != delivery.Send
 }

@@ -63,6 +63,10 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 	}
 
 	n := g.Notification
+	if notify.NoBell(n.JSON) && slices.ContainsFunc(channels, func(name string) bool { return name != recipients.Email }) {
+		return true, &notify.FieldError{Field: "via", Problem: `must be ["email"], because it was published with "inbox":false`}
+	}
+
 	if g.ID != id {
 		event := g.Event(id)
 		if event == nil || event.Gone || event.ReceiptID != id || !g.NewestOfKind(event) { // the newest stands for the others

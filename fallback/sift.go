@@ -8,6 +8,7 @@ import (
 	"herald/internal/queue/delayed"
 	"herald/internal/store/inbox"
 	"herald/internal/verdict"
+	"herald/notify"
 )
 
 // sift is delayed.Options.Sift. Most users have the notification by the time its fallback is due, and their
@@ -19,9 +20,9 @@ func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) 
 	var places []int
 
 	for i, e := range entries {
-		// A group outlives its first item, and a retry has a receipt to end.
+		// A group outlives its first item, and a retry has a receipt to end. What has no bell would look as if it were gone.
 		t, ok := newTask(e, f.channels)
-		if ok && !t.Grouped && t.Receiver == "" && !t.tooLate() && !t.foreign() {
+		if ok && t.Unless != notify.FallbackNever && !t.Grouped && t.Receiver == "" && !t.tooLate() && !t.foreign() {
 			usual = append(usual, e)
 			references = append(references, t.Reference)
 			tasks = append(tasks, t)

@@ -1,6 +1,7 @@
 package fallback
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -111,6 +112,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		return 0, f.addTimer(ctx, timerOf(w, state))
 	}
 
+	s.ofThing = state.OfThing
 	s.scheduled = !state.Hour.IsZero()
 	if s.scheduled && state.Open && s.ch.turn == nil {
 		if moved, err := f.moveIfEarly(ctx, w, state.Hour); moved || err != nil {
@@ -133,7 +135,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	}
 	tooLate := s.ch.givesUp(s.overdue)
 	if !tooLate && verdict.MustWait(s.items) { // the window stays open, so that one message follows the quiet hours
-		return s.postpone(ctx)
+		return s.wait(ctx)
 	}
 	if !tooLate && !s.ready() {
 		if queued, err := s.queue(ctx); queued || err != nil {
@@ -160,7 +162,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		s.record(ctx, givenUpOn)
 		f.endSkipped(ctx, s.entry, s.items)
 	case verdict.MustWait(s.items):
-		return s.postpone(ctx)
+		return s.wait(ctx)
 	case !s.ready():
 		return retryPause, nil
 	default:
@@ -174,4 +176,24 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		f.counts[needless].Add(uint64(len(s.skipped)))
 	}
 	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting) }) // or the message is sent again
+}
+
+// wait is postpone, except that a thing's window which is over the flood limit joins the ordinary one.
+func (s *summary) wait(ctx context.Context) (again time.Duration, _ error) {
+	if slices.ContainsFunc(s.items, func(v *verdict.Verdict) bool { return !v.Flooded }) {
+		return s.postpone(ctx)
+	}
+
+	soonest := slices.MinFunc(s.items, func(a, b *verdict.Verdict) int { return cmp.Compare(a.Digest, b.Digest) })
+
+	timer, err := s.f.windows.Merge(ctx, s.stored(), soonest.Digest)
+	if err != nil {
+		return 0, err
+	}
+
+	for _, v := range s.items {
+		s.f.noteFlooded(v)
+	}
+
+	return 0, s.f.addTimer(ctx, timer)
 }

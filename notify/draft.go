@@ -29,6 +29,7 @@ type Draft struct {
 	TTL         time.Duration // time to live; 0: as long as the log retains it
 	Fallback    *Fallback     // nil: none of its own
 	Ephemeral   bool          // delivered to the sockets that are open now, never stored
+	NoBell      bool          // "inbox":false: it is only e-mailed, and no client gets it
 	TraceParent string        // W3C Trace Context; "" if none
 	Span        string        // traceparent of the span that publishes it, which is not in the frame; "" if it is not traced
 	Urgency     Urgency       // set by the publisher
@@ -112,7 +113,7 @@ func (r *Request) complete() error {
 	if r.UserID != "" {
 		r.Users = []string{r.UserID}
 	}
-	return cmp.Or(r.When.complete(), r.completeEmail())
+	return cmp.Or(r.When.complete(), r.completeEmail(), r.completeNoBell())
 }
 
 func checkMessage(value []byte) error {

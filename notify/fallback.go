@@ -2,6 +2,7 @@ package notify
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -15,12 +16,14 @@ import (
 // published. A scheduled notification stores it as JSON, so the tags must not change.
 type Fallback struct {
 	After  time.Duration `json:"After"`  // 1 s to MaxFallback
-	Unless string        `json:"Unless"` // FallbackAcked, FallbackSeen or FallbackRead: then nothing is sent
+	Unless string        `json:"Unless"` // FallbackAcked, FallbackSeen or FallbackRead: then nothing is sent; or FallbackNever
 	Via    []string      `json:"Via"`    // names of channels, such as ViaWebPush and ViaWebhook
 
 	// Digest, if not 0, is 1 s to MaxFallback: how long the fallback may wait for others of its user, to be
 	// sent in one message with them.
 	Digest time.Duration `json:"Digest,omitempty"`
+	// DigestBy is "", or with a Digest DigestByAbout.
+	DigestBy string `json:"DigestBy,omitempty"`
 
 	defaultVia bool // the request had no via
 }
@@ -35,13 +38,22 @@ const (
 	FallbackRead  = "read"
 )
 
+// FallbackNever is the Unless of a message that is sent whatever the user has done with its notification.
+const FallbackNever = "never"
+
+// DigestByAbout gives each thing its own digest of e-mail.
+const DigestByAbout = "about"
+
+// byThingMark ends the code of a fallback with DigestByAbout.
+const byThingMark = "t"
+
 // Ways to reach a user who is away.
 const (
 	ViaWebPush = "webpush"
 	ViaWebhook = "webhook"
 )
 
-var conditions = []string{FallbackAcked, FallbackSeen, FallbackRead}
+var conditions = []string{FallbackAcked, FallbackSeen, FallbackRead, FallbackNever}
 
 const fieldFallback = "fallback"
 
@@ -49,7 +61,7 @@ const fieldFallback = "fallback"
 // after is required.
 func parseFallback(value []byte) (*Fallback, error) {
 	f := Fallback{Unless: FallbackAcked, Via: via.Original, defaultVia: true}
-	var seen [4]bool
+	var seen [5]bool
 	err := members(value, 2, func(name string, v []byte) (err error) {
 		if isNull(v) {
 			return nil
@@ -68,9 +80,15 @@ func parseFallback(value []byte) (*Fallback, error) {
 		case "digest":
 			f.Digest, err = parseDuration(scalar(v), MaxFallback)
 			return once(&seen[3], name, err)
+		case "digestBy":
+			f.DigestBy, err = parseWord(v, []string{DigestByAbout})
+			return once(&seen[4], name, err)
 		}
-		return unknownField("", name, "after", "unless", "via", "digest")
+		return unknownField("", name, "after", "unless", "via", "digest", "digestBy")
 	})
+	if err == nil && f.DigestBy != "" && f.Digest == 0 {
+		err = &FieldError{Field: "digestBy", Problem: `needs a digest, such as "digest":"10m"`}
+	}
 	if err == nil && f.After == 0 {
 		err = &FieldError{Field: "after", Problem: "is required"}
 	}
@@ -133,13 +151,13 @@ func (r FallbackRule) matches(kind string) bool {
 }
 
 // ParseFallbackRules reads a comma-separated list of kind=after:unless:via+via, such as
-// order.*=60s:acked:webpush. A fourth part is the digest. The first rule that matches counts.
+// order.*=60s:acked:webpush. A fourth part is the digest, and a fifth digestBy. The first rule that matches counts.
 func ParseFallbackRules(text string) (rules []FallbackRule, _ error) {
 	for entry := range strings.SplitSeq(text, ",") {
 		entry = strings.TrimSpace(entry)
 		kind, how, ok := strings.Cut(entry, "=")
 		parts := strings.Split(how, ":")
-		if !ok || len(parts) != 3 && len(parts) != 4 {
+		if !ok || len(parts) < 3 || len(parts) > 5 {
 			return nil, fmt.Errorf("%q must be kind=after:unless:via or kind=after:unless:via:digest, such as order.*=60s:acked:webpush", entry)
 		}
 		r := FallbackRule{Kind: kind, Fallback: Fallback{Unless: parts[1], Via: strings.Split(parts[2], "+")}}
@@ -149,9 +167,15 @@ func ParseFallbackRules(text string) (rules []FallbackRule, _ error) {
 		for _, way := range r.Via {
 			err = cmp.Or(err, checkWord(way, via.Names()))
 		}
-		if len(parts) == 4 && err == nil {
+		if len(parts) >= 4 && err == nil {
 			if r.Digest, err = parseDuration(parts[3], MaxFallback); err != nil {
 				err = fmt.Errorf("the digest %w", err)
+			}
+		}
+		if len(parts) == 5 && err == nil {
+			r.DigestBy = parts[4]
+			if r.DigestBy != DigestByAbout {
+				err = errors.New("only :about may follow the digest")
 			}
 		}
 		if err != nil {
@@ -187,6 +211,9 @@ func (f *Fallback) AppendCode(dst []byte, u Urgency) []byte {
 	if f.Digest > 0 {
 		dst = appendSeconds(append(dst, '/'), f.Digest)
 	}
+	if f.Digest > 0 && f.DigestBy != "" {
+		dst = append(dst, byThingMark...)
+	}
 	return dst
 }
 
@@ -197,6 +224,10 @@ func appendSeconds(dst []byte, d time.Duration) []byte {
 // ParseFallbackCode reads what AppendCode has written. Via may name a channel of a later release.
 func ParseFallbackCode(code string) (f Fallback, u Urgency, ok bool) {
 	code, digest, anyDigest := strings.Cut(code, "/")
+	digest, byThing := strings.CutSuffix(digest, byThingMark)
+	if byThing {
+		f.DigestBy = DigestByAbout
+	}
 	if anyDigest {
 		seconds, err := strconv.Atoi(digest)
 		if err != nil || seconds < 1 || seconds > int(MaxFallback/time.Second) {

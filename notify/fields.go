@@ -166,6 +166,16 @@ var fields = [...]field{
 		listed: func(*Draft) any { return nil },
 		framed: func(d Draft) string { return d.EmailID },
 	},
+	{
+		name: fieldInbox, // AppendTail writes it into frames
+		parse: func(r *parser, v []byte) error {
+			flag, err := parseFlag(v)
+			r.NoBell = err == nil && !*flag
+			return err
+		},
+		stored: func(d *Draft) any { return (*negated)(&d.NoBell) },
+	},
+	{name: "unless", framed: framedUnless},
 }
 
 func parseKind(r *parser, value []byte) (err error) {
@@ -202,11 +212,12 @@ func listedFallback(d *Draft) any {
 		digest = strconv.FormatFloat(f.Digest.Seconds(), 'f', -1, 64) + "s"
 	}
 	return struct {
-		After  string   `json:"after"`
-		Unless string   `json:"unless"`
-		Via    []string `json:"via"`
-		Digest string   `json:"digest,omitempty"`
-	}{strconv.FormatFloat(f.After.Seconds(), 'f', -1, 64) + "s", f.Unless, f.Via, digest}
+		After    string   `json:"after"`
+		Unless   string   `json:"unless"`
+		Via      []string `json:"via"`
+		Digest   string   `json:"digest,omitempty"`
+		DigestBy string   `json:"digestBy,omitempty"`
+	}{strconv.FormatFloat(f.After.Seconds(), 'f', -1, 64) + "s", f.Unless, f.Via, digest, f.DigestBy}
 }
 
 // fieldIndex returns the position of a name in fields, or -1.

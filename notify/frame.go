@@ -31,10 +31,7 @@ const (
 const QuietField = `"quiet":true,`
 
 // IsQuiet reports whether a frame has QuietField.
-func IsQuiet(frame string) bool {
-	head, _, _ := strings.Cut(frame, `"message":`)
-	return strings.Contains(head, ","+QuietField)
-}
+func IsQuiet(frame string) bool { return hasField(frame, QuietField) }
 
 // Subject returns the notification that a recall or state frame is about, and the quiet one that has replaced
 // it, if any. The counts in that recall end just before the replacement.
@@ -63,6 +60,9 @@ func AppendTail(dst []byte, d *Draft) []byte {
 	if d.Group != nil {
 		dst = appendGroup(dst, d.Group)
 	}
+	if d.NoBell {
+		dst = append(dst, noBellField...)
+	}
 	if d.SentAt != 0 {
 		dst = append(strconv.AppendInt(appendName(dst, "sentAt"), d.SentAt, 10), ',')
 	}
@@ -87,7 +87,7 @@ func SameTail(a, b *Draft) bool {
 			return false
 		}
 	}
-	return a.CollapseKey == b.CollapseKey && a.SentAt == b.SentAt && sameGroup(a.Group, b.Group)
+	return a.CollapseKey == b.CollapseKey && a.SentAt == b.SentAt && a.NoBell == b.NoBell && sameGroup(a.Group, b.Group)
 }
 
 // appendName appends a field's name, which needs no escapes, and the colon.

@@ -101,8 +101,8 @@ type Outcome struct {
 // idempotency records.
 func (p *Publisher) Publish(ctx context.Context, client string, r *Request) (Outcome, error) {
 	publish := p.publish
-	if r.hasEmails() {
-		publish = p.publishWithEmails
+	if r.has(isNew) {
+		publish = p.publishNew
 	}
 
 	out, err := publish(ctx, client, r)
@@ -154,7 +154,7 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 	}
 
 	store := p.store
-	if r.hasEmails() {
+	if r.has(hasEmail) {
 		store = p.storeWithEmails
 	}
 
@@ -230,7 +230,7 @@ func (p *Publisher) Plain(r *Request) bool {
 // simple reports whether a request is one notification for now, with no lookup or expiry check before it.
 func (p *Publisher) simple(r *Request) bool {
 	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
-		r.Items[0].Email == nil && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
+		!isNew(&r.Items[0]) && !p.hasNewRule(&r.drafts[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
 // errNoDecision means that the limiter's part of the script failed.
@@ -292,12 +292,9 @@ func (p *Publisher) extendDefaults(r *Request) {
 
 // plan gives each draft that names no fallback the one of its kind, if there is a rule.
 func (p *Publisher) plan(drafts []notify.Draft) {
-	if len(p.Fallbacks) == 0 {
-		return
-	}
 	for i := range drafts {
 		if d := &drafts[i]; d.Fallback == nil {
-			d.Fallback = notify.FallbackOf(p.Fallbacks, d.Kind)
+			d.Fallback = p.FallbackOf(d)
 		}
 	}
 }

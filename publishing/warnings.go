@@ -73,8 +73,11 @@ func (p *Publisher) warnOfItems(r *Request, receipts []Receipt) {
 		}
 		warnings, fallback := item.Warnings(retention), item.Fallback
 		if item.Fallback == nil && !item.Ephemeral && (item.Audience == nil || !item.Audience.Everyone) {
-			fallback = notify.FallbackOf(p.Fallbacks, item.Kind) // a scheduled notification gets its rule when it is due
+			fallback = item.FallbackUnder(p.Fallbacks) // a scheduled notification gets its rule when it is due
 			warnings = append(warnings, ruleWarnings(fallback, item.TTL, retention)...)
+			if p.ruleIsTooNew(&item.Draft) {
+				warnings = append(warnings, outdatedRule)
+			}
 		}
 		warnings = append(warnings, p.warnOfChannels(r, &drafts[0], fallback)...)
 		warnings = append(warnings, p.warnOfEmail(item, fallback)...)

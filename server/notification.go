@@ -50,7 +50,7 @@ func (s *Server) showNotification(c *fiber.Ctx) error {
 		return errNoNotification
 	}
 	r := newReceipt(n)
-	if s.Written != nil {
+	if s.Written != nil && !notify.NoBell(n.JSON) {
 		r.addWritten(s.Written(s.ctx, userID, id))
 	}
 	b, err := json.Marshal(r)

@@ -61,6 +61,9 @@ func (s *Server) notifyOne(c *fiber.Ctx) error {
 		if r := items[0]; err == nil && wait > 0 && (r.UserID == "" || r.Ephemeral || r.When.Scheduled()) {
 			err = &notify.FieldError{Field: "wait", Problem: "needs one userId, and a notification that is stored now"}
 		}
+		if err == nil && wait > 0 && items[0].NoBell {
+			err = &notify.FieldError{Field: "wait", Problem: `cannot be combined with "inbox":false, which no device gets`}
+		}
 		return items, err
 	})
 	if (err == nil || isOverload(err)) && wait == 0 {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -70,11 +71,10 @@ func readResubscription(r module.Request, byUser bool) (recipients.Resubscriptio
 	}
 
 	switch {
-	case workspace != nil && kind != nil:
-		err = &notify.FieldError{Field: "kind", Problem: "cannot be combined with workspace: an unsubscribe from a kind holds in all workspaces"}
 	case kind != nil && recipients.PatternFor(*kind) != *kind:
 		err = &notify.FieldError{Field: "kind", Problem: `must be a kind, or "*" for the unsubscribe from all e-mail`}
 	case workspace != nil:
+		request.Kind = *cmp.Or(kind, new(""))
 		request.Workspace, err = *workspace, notify.CheckWorkspace(*workspace)
 	case kind != nil:
 		request.Kind = *kind

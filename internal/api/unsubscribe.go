@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -21,7 +22,9 @@ type UnsubscribeDeps struct {
 	Store      *recipients.Store
 	Boxes      *inbox.Boxes
 	Workspaces email.Workspaces
-	Sender     string // optional
+	Sender     string                 // optional
+	Domain     string                 // of the sender's address; optional
+	Template   func() *email.Template // its result may be nil
 	Brand      email.Brand
 	AppURL     *url.URL // nil unless the operator has set it
 }
@@ -101,6 +104,8 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 // open verifies the link, and returns what each step of its page shows. The view is usable even with an error.
 func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeView, error) {
 	view := email.UnsubscribeView{Sender: a.Sender, Brand: a.Brand, AppURL: email.AppURL(email.Workspace{}, a.AppURL)}
+	view.Template = a.Template()
+	view.Product = cmp.Or(a.Sender, a.Domain)
 	token, scope := linkParameters(r)
 
 	link, err := ContactLookup(a.Store).Verify(r.Context(), token, scope)
@@ -117,9 +122,12 @@ func (a unsubscribeAPI) open(r module.Request) (email.Link, email.UnsubscribeVie
 
 	kinds := a.Store.Catalogue()
 	view.Locale = link.Locale
-	view.Main = oneClickChoice(link)
+	view.Address = link.Address
+	view.NoBell = link.NoBell
+	view.StaysHere = staysInWorkspace(link)
 	view.Labels, view.Entries = entriesOf(link, kinds)
 	view.Offers = offers(link, kinds, view.Entries)
+	view.Main = oneClickChoices(link, view.Offers)[0]
 	view.Unmutable = unmutableLabels(kinds, link)
 	view.InWorkspace = link.Workspace != ""
 	view.SomeLocked = slices.ContainsFunc(kinds.Kinds(), func(k recipients.Kind) bool {
@@ -154,40 +162,65 @@ func (a unsubscribeAPI) unsubscribe(ctx context.Context, link email.Link, form u
 		return errNotOffered
 	}
 
-	oneClick := !form.Has(fieldOnly) && form.Has(fieldOneClick)
-	if oneClick {
-		choice = oneClickChoice(link)
+	choices := []email.Choice{choice}
+	if !form.Has(fieldOnly) && form.Has(fieldOneClick) { // nobody would see a page that asks again
+		choices = oneClickChoices(link, view.Offers)
 	}
 
-	if choice != email.Everything {
+	for i, choice := range choices {
 		token, err := a.stop(ctx, link, choice, view)
 		view.Stopped, view.UndoToken = choice, token
-		_, overLimit := errors.AsType[*notify.FieldError](err)
+		view.Widened = i > 0 && choice == email.Everything
 
-		switch {
-		case overLimit && oneClick: // nobody would see the page that asks again
-			view.Widened = true
-		case overLimit:
-			view.Offers = slices.DeleteFunc(view.Offers, func(c email.Choice) bool { return c == choice })
-			return errNotOffered
-		default:
+		if _, overLimit := errors.AsType[*notify.FieldError](err); !overLimit {
 			return err
 		}
 	}
 
-	token, err := a.stop(ctx, link, email.Everything, view)
-	view.Stopped, view.UndoToken = email.Everything, token
+	view.Offers = slices.DeleteFunc(view.Offers, func(c email.Choice) bool { return c == choice })
 
-	return err
+	return errNotOffered
 }
 
-// oneClickChoice returns what a mail program's button stops. The page's main action does the same.
-func oneClickChoice(link email.Link) email.Choice {
-	if link.Registered {
-		return email.OnlyWorkspace
+// OneClick is email.Options.OneClick. The widest setting among the kinds counts.
+func OneClick(catalogue *recipients.Catalogue, kinds []string) email.Choice {
+	choice := email.OnlyThing
+
+	for _, kind := range kinds {
+		switch catalogue.OneClick(kind) {
+		case recipients.OneClickThing:
+		case recipients.OneClickEntry:
+			choice = email.OnlyEntry
+		default:
+			return email.Everything
+		}
 	}
 
-	return email.Everything
+	return choice
+}
+
+// oneClickChoices returns what a mail program's button and the page's main action stop: the first that can be stored.
+// Each of the offers stops further e-mail like the link's.
+func oneClickChoices(link email.Link, offers []email.Choice) []email.Choice {
+	var choices []email.Choice
+	if link.OneClick == email.OnlyThing {
+		choices = append(choices, email.OnlyThing)
+	}
+	if link.OneClick != email.Everything {
+		choices = append(choices, email.OnlyEntry, email.OnlyKind)
+	}
+	if link.Registered {
+		choices = append(choices, email.OnlyWorkspace)
+	}
+
+	choices = slices.DeleteFunc(choices, func(c email.Choice) bool { return !slices.Contains(offers, c) })
+
+	return append(choices, email.Everything)
+}
+
+// staysInWorkspace reports whether a link stops an entry or a kind only in its own workspace.
+func staysInWorkspace(link email.Link) bool {
+	return link.Registered && link.OneClick != email.Everything
 }
 
 // stop stores a choice. Every change by a link, except an undo, passes through here.
@@ -195,13 +228,18 @@ func (a unsubscribeAPI) stop(ctx context.Context, link email.Link, choice email.
 	if choice == email.Daily || choice == email.DailyEntries {
 		return a.sendDaily(ctx, link.UserID, mailingOf(link, view.Registered), choice.CoversEntries())
 	}
+
+	within := ""
+	if view.StaysHere {
+		within = link.Workspace
+	}
 	if choice == email.OnlyEntry {
-		return a.Store.UnsubscribeFrom(ctx, link.UserID, recipients.Scope{Kind: view.Entries[0]})
+		return a.Store.UnsubscribeFrom(ctx, link.UserID, recipients.Scope{Kind: view.Entries[0], Workspace: within})
 	}
 
 	scopes := map[email.Choice]recipients.Scope{
 		email.OnlyThing:     {Thing: notify.Thing{About: link.About, Workspace: link.Workspace}},
-		email.OnlyKind:      {Kind: link.Kind},
+		email.OnlyKind:      {Kind: link.Kind, Workspace: within},
 		email.OnlyWorkspace: {Workspace: link.Workspace},
 		email.Everything:    {},
 	}

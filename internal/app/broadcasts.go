@@ -38,7 +38,7 @@ func (s *broadcastSettings) Module(g *Gateway) (module.Module, error) {
 
 	b := broadcast.New(g.commands, g.broker, g.hub, g.publisher.Copier(), g.members, broadcast.Options{
 		Keys: g.keys, Budget: g.budget, KeyLife: g.cfg.IdempotencyTTL, Backlog: s.BroadcastBacklog,
-		AnnouncementTTL: ttl, Fallbacks: g.cfg.fallback, Log: g.log,
+		AnnouncementTTL: ttl, FallbackOf: g.publisher.FallbackOf, Log: g.log,
 		Announced: func(ctx context.Context) { g.members.Ask(ctx, announcedQuestion, nil) },
 		Recalled:  g.phones.Badges().Check,
 	})

@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/mail"
@@ -45,7 +46,7 @@ type emailSettings struct {
 	EmailReplyTo    string `placeholder:"ADDRESS" help:"Address that gets replies to e-mails (default: the sender)."`
 	EmailHeaders    string `placeholder:"HEADERS" help:"Your provider's X- headers for every e-mail, separated by commas or line breaks, such as X-PM-Message-Stream: outbound."`
 	EmailRate       string `default:"50/s" help:"E-mails of all nodes together in a sliding window, or off."`
-	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default e-mail. Reloaded on change."`
+	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default e-mail, and whose words.TAG.json add or change languages. Reloaded on change."`
 	EmailAppURL     string `name:"email-app-url" basic:"" placeholder:"URL" help:"Your app's URL: the default link in e-mails, and the base of relative links (default: the origin of HERALD_PUBLIC_URL)."`
 	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Image at the top of e-mails, shown up to 32 pixels high (default: the sender's name)."`
 	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in e-mails (default: #2b5fde)."`
@@ -177,7 +178,10 @@ func (s *emailSettings) readTemplate(read module.ReadFile) (*email.Template, err
 	} else if err == nil && !info.IsDir() {
 		return nil, errors.New("must be a directory, not a file")
 	}
-	return email.ParseTemplate(func(name string) ([]byte, error) { return read(filepath.Join(s.EmailTemplates, name)) })
+
+	wordFiles, _ := fs.Glob(os.DirFS(s.EmailTemplates), email.WordFiles) // the pattern is valid
+
+	return email.ParseTemplate(func(name string) ([]byte, error) { return read(filepath.Join(s.EmailTemplates, name)) }, wordFiles...)
 }
 
 // linkFinding says whether one-click unsubscribe can work.
@@ -292,6 +296,9 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	})
 	g.add(api.EmailContents(g.emails))
 
+	var template atomic.Pointer[email.Template]
+	template.Store(s.template)
+
 	g.sender = from.Address
 	g.bounces = g.newBounces(tagged)
 	g.add(api.Bounces(g.bounces))
@@ -299,10 +306,11 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	g.add(api.Unsubscribes(api.UnsubscribeDeps{
 		Store: store, Boxes: g.broker.Boxes(), Workspaces: g.workspaceLook,
 		Sender: from.Name, Brand: s.mailer.Brand, AppURL: s.mailer.ConfiguredAppURL,
+		Domain: from.Address[strings.LastIndex(from.Address, "@")+1:], Template: template.Load,
 	}))
 
 	if s.SMTPURL == "" && !g.cfg.demo {
-		return module.Module{}, nil
+		return module.Module{Reloads: s.reloads(template.Store)}, nil
 	}
 
 	o.From = cmp.Or(o.From, &mail.Address{Name: "Example Team"}) // only the demo may have none
@@ -314,6 +322,7 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	o.Log, o.Zone = g.log, store.Zone
 	o.Locked = func(kind string) bool { return store.Catalogue().Locks(kind, email.Via.Name) }
 	o.Mutable = func(l notify.Labels) bool { return api.Mutable(store.Catalogue(), l) }
+	o.OneClick = func(kinds []string) email.Choice { return api.OneClick(store.Catalogue(), kinds) }
 	o.Workspaces = g.workspaceLook
 	channel := email.New(api.ContactLookup(store), o)
 	if s.template != nil {
@@ -325,14 +334,22 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 		m = api.Email(channel)
 	}
 	m.PreviewEmail = channel.Preview
-	m.Reloads = []module.Reload{{
+	m.Reloads = s.reloads(func(t *email.Template) {
+		template.Store(t)
+		channel.SetTemplate(t)
+	})
+
+	return m, nil
+}
+
+func (s *emailSettings) reloads(use func(*email.Template)) []module.Reload {
+	return []module.Reload{{
 		Setting: "HERALD_EMAIL_TEMPLATES", OtherFiles: s.template != nil,
 		Parse: func(_ []string, read module.ReadFile) (func(), error) {
 			t, err := s.readTemplate(read)
-			return func() { channel.SetTemplate(t) }, err
+			return func() { use(t) }, err
 		},
 	}}
-	return m, nil
 }
 
 // sendsEmail reports whether a module that has been built so far is the e-mail channel.

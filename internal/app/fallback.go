@@ -18,7 +18,7 @@ import (
 )
 
 type fallbackSettings struct {
-	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest], such as order.*=60s:acked:webpush."`
+	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest[:about]], such as order.*=60s:acked:webpush."`
 	FloodLimit string `default:"off" help:"E-mails that one reader gets from one workspace and kind in a sliding window, such as 20/1h (at most 1000 and 24h), or off. The rest join a digest."`
 
 	flood    limiter.Limit

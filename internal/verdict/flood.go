@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -20,12 +21,12 @@ const FloodNote = "flood_limit"
 // expiryMargin is the most time that a window leaves for its digest's turn, before an item expires.
 const expiryMargin = time.Minute
 
-// loadRecent gives all cases of single e-mails the same Recent, to which a forecast adds.
+// loadRecent gives all cases of single e-mails, and of things' own digests, the same Recent, to which a forecast adds.
 func (s *Sources) loadRecent(ctx context.Context, cases []*Case) (err error) {
 	var recent *sending.Recent
 
 	for _, c := range cases {
-		single := c.Trigger == EntryDue || c.Trigger == EntryTurn
+		single := c.Trigger == EntryDue || c.Trigger == EntryTurn || c.OfThing
 		if s.Flood == nil || !single || !slices.ContainsFunc(neededItems(c), (*Item).IsEmail) {
 			continue
 		}
@@ -56,7 +57,7 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 		return
 	}
 
-	email := sending.EmailOf(v.Flow(), v.ID)
+	email := sending.EmailOf(v.Flow(), cmp.Or(c.Window, v.ID))
 	now := due.Reader.now()
 
 	v.Counted = email
@@ -75,6 +76,23 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 	v.Flooded = true
 	v.Lane.Workspace = c.workspace
 	v.Digest = max(time.Second, due.longestDelay(c.recent.Limit.Per, ends).Truncate(time.Second))
+	if c.OfThing {
+		v.Digest = min(v.Digest, c.Entry.Digest)
+	}
+}
+
+// CountedAs returns what the flood limit counts for a message with these verdicts, or "" if one of them is exempt.
+func CountedAs(needed []*Verdict) (email sending.Email) {
+	for _, v := range needed {
+		if v.Counted == "" {
+			return ""
+		}
+		if !v.Flooded {
+			email = cmp.Or(email, v.Counted)
+		}
+	}
+
+	return email
 }
 
 // longestDelay returns how long a message that could go now may wait, up to a limit, and still go before it ends.

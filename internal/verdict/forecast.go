@@ -64,6 +64,7 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		m.next = m.first(now)
 		for _, c := range m.Cases {
 			c.dueAt = m.Due
+			c.OfThing = m.Window != nil && m.Window.OfThing
 			cases = append(cases, c)
 		}
 	}
@@ -140,8 +141,10 @@ func (p *player) play(m *Pending) (ended bool) {
 	waits := MustWait(needed)
 
 	switch {
-	case first.Reason == InDigest:
-		p.join(m, first)
+	case waits && first.Reason == InDigest:
+		for _, v := range needed {
+			p.join(m, caseOf[v], v)
+		}
 		return true
 
 	case retry.After(m.next) && m.first(p.now).Equal(p.now):
@@ -161,10 +164,10 @@ func (p *player) play(m *Pending) (ended bool) {
 		}
 
 		p.conclude(m, caseOf[v], v)
+	}
 
-		if v.Counted != "" && !waits {
-			caseOf[v].recent.Emails[v.Counted] = m.next
-		}
+	if email := CountedAs(needed); email != "" && !waits {
+		caseOf[first].recent.Emails[email] = m.next
 	}
 
 	return true
@@ -263,15 +266,31 @@ func (c *Case) failedAttempt() inbox.Delivery {
 	return d
 }
 
-// join moves an entry's case into the open window of its lane, as digests/join.lua does.
-func (p *player) join(m *Pending, v *Verdict) {
-	c := m.Cases[0]
-	c.Entry.Digest = v.Digest
-	c.recent = nil
+// join moves a case into the open window of its lane, as join.lua and merge.lua in package digests do.
+func (p *player) join(m *Pending, c *Case, v *Verdict) {
+	var windows []*digests.LiveWindow
+	for _, other := range p.pending {
+		if other.Window != nil {
+			windows = append(windows, other.Window)
+		}
+	}
+
+	v.Lane = v.Lane.Beside(windows)
 
 	if v.Flooded {
-		c.flooded = true
+		c.flooded = !c.OfThing
 		p.flooded = append(p.flooded, Forecast{At: m.next, counted: v.Counted})
+	}
+
+	if c.OfThing { // it has waited in its own window before
+		c.Entry.Digest += v.Digest
+	} else {
+		c.Entry.Digest = v.Digest
+	}
+
+	c.OfThing = v.Lane.Thing.About != ""
+	if !c.OfThing {
+		c.recent = nil
 	}
 
 	closes := m.next.Add(v.Digest).UnixMilli()

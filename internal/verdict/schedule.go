@@ -31,6 +31,8 @@ func (c *Case) applyDigest(v *Verdict, due *Item, urgency notify.Urgency) {
 		v.Lane.Hour = due.nextDigest(schedule)
 		v.Until = recipients.InZone(v.Lane.Hour, due.Reader.Zone())
 		v.Lane.Closes = v.Until.UnixMilli()
+	} else if c.Entry.DigestBy != "" && due.IsEmail() {
+		v.Lane.Thing = due.Labels.Thing()
 	}
 }
 

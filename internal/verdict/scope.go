@@ -33,6 +33,7 @@ type Scope struct {
 
 	// With WindowCloses.
 	Window   notify.ID
+	OfThing  bool // the window is one thing's own
 	Repeated bool // the digest has been sent before, or stored by its channel
 	whole    bool // release 0.7.0 has added the group, without noting which events have joined
 }
@@ -92,6 +93,10 @@ func (s Scope) Grouped(g *inbox.Group) *Case {
 }
 
 func (s Scope) item(n inbox.Notification, unless string) *Item {
+	if notify.SentAnyway(n.JSON) {
+		unless = notify.FallbackNever
+	}
+
 	it := &Item{ID: s.ID, InboxID: s.ID, Receipt: n, Labels: notify.LabelsOf(n.JSON), Resend: s.Entry.Resend, unless: unless}
 	it.Facts = delivery.Facts{Channel: s.Channel, UserID: s.UserID, Frame: n.JSON, Kind: it.Labels.Kind, Urgency: s.Entry.Urgency}
 	it.Met, it.Visibly = n.Meets(unless)
@@ -139,7 +144,7 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 
 	// A page that has shown an event has shown the earlier ones only if they are of the same kind.
 	for _, later := range g.Events {
-		met, visibly := later.Meets(unless)
+		met, visibly := later.Meets(it.unless)
 		if met != "" && !it.Visibly && later.ID > e.ID && later.Kind == e.Kind {
 			it.Met = met
 			it.Visibly = visibly

@@ -166,7 +166,7 @@ func TestResubscribeOfAWorkspaceLeavesTheUnsubscribeFromAll(t *testing.T) {
 
 	for body, field := range map[string]string{
 		`{"workspace":""}`: "workspace", `{"workspaces":"acme"}`: "workspaces", `{"userAsked":"yes"}`: "userAsked",
-		`{"kind":""}`: "kind", `{"kind":"a","workspace":"b"}`: "kind", `[]`: "object",
+		`{"kind":""}`: "kind", `{"kind":"","workspace":"b"}`: "kind", `[]`: "object",
 	} {
 		s.expect(r.resubscribe(body), 400, field)
 	}

@@ -141,7 +141,10 @@ func (c *Channel) render(l Letter) (Rendered, error) {
 		c.o.Log.Warn("the e-mail template failed, so the default is used", "error", err)
 	}
 
-	return Render(l)
+	plain := *standard
+	plain.languages = c.template.Load().languages
+
+	return plain.Render(l)
 }
 
 // MessageID returns the Message-ID without its angle brackets.
@@ -166,6 +169,17 @@ func (c *Channel) locked(l Letter) bool {
 		return false
 	}
 
+	return !slices.ContainsFunc(l.countedFrames(), func(frame string) bool {
+		content, err := delivery.Message{Frame: frame}.Content()
+		return err != nil || !c.o.Locked(content.Kind)
+	})
+}
+
+// sentAnyway reports whether the reader may have read some of a letter, or could not.
+func (l Letter) sentAnyway() bool { return slices.ContainsFunc(l.countedFrames(), notify.SentAnyway) }
+
+// countedFrames is allFrames with what a digest only counts. It may repeat some.
+func (l Letter) countedFrames() []string {
 	frames := l.allFrames()
 	for _, it := range l.Items {
 		frames = append(frames, it.Frame)
@@ -174,10 +188,7 @@ func (c *Channel) locked(l Letter) bool {
 		}
 	}
 
-	return !slices.ContainsFunc(frames, func(frame string) bool {
-		content, err := delivery.Message{Frame: frame}.Content()
-		return err != nil || !c.o.Locked(content.Kind)
-	})
+	return frames
 }
 
 // allFrames returns those of the items, and of their groups' earlier events.

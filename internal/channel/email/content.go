@@ -21,15 +21,16 @@ type Content = delivery.EmailContent
 // stop when it has more than an e-mail can show.
 type Contents func(ctx context.Context, userID string, frames []string) (map[string]Content, error)
 
-// readContents returns Letter.Contents. A digest about several things shows only messages, and has none.
+// readContents returns Letter.Contents. A digest about several things has only those of items without a bell.
 func (c *Channel) readContents(ctx context.Context, userID string, l Letter) (map[string]Content, error) {
+	mixed := l.mixed()
 	frames := slices.DeleteFunc(l.allFrames(), func(frame string) bool {
 		id, _ := notify.EmailOf(frame)
 
-		return id == ""
+		return id == "" || (mixed && !notify.NoBell(frame))
 	})
 
-	if len(frames) == 0 || c.o.Contents == nil || (l.Count > 1 && !l.aboutOneThing()) {
+	if len(frames) == 0 || c.o.Contents == nil {
 		return nil, nil
 	}
 
@@ -37,6 +38,9 @@ func (c *Channel) readContents(ctx context.Context, userID string, l Letter) (ma
 
 	return c.o.Contents(ctx, userID, frames)
 }
+
+// mixed reports whether the letter is a digest about several things.
+func (l Letter) mixed() bool { return l.Count > 1 && !l.aboutOneThing() }
 
 func (l Letter) contentOf(frame string) Content {
 	id, _ := notify.EmailOf(frame)
@@ -56,7 +60,7 @@ func compareAge(a, b string) int {
 
 // fields returns the app's values for the whole e-mail.
 func (l Letter) fields() notify.EmailFields {
-	if len(l.Contents) == 0 {
+	if len(l.Contents) == 0 || l.mixed() {
 		return notify.EmailFields{}
 	}
 
@@ -112,13 +116,13 @@ func (l Letter) missingBodies() string {
 }
 
 // parseBody resolves relative URLs against the notification's link, or else the app's URL, which may be nil.
-func parseBody(html, text, link string, app *url.URL, lang string) *body.Body {
+func parseBody(html, text, link string, app *url.URL, w *Words) *body.Body {
 	base, err := url.Parse(display.URL(link, app))
 	if err != nil || base.Host == "" {
 		base = app
 	}
 
-	return body.Parse(html, text, base, mailWordsOf[lang].viewMedia)
+	return body.Parse(html, text, base, w.Email.ViewMedia)
 }
 
 // BodyWarnings returns what the e-mail for a message will lack of a body. app may be nil.
@@ -127,5 +131,5 @@ func BodyWarnings(html, text string, message []byte, app *url.URL) []string {
 		return nil
 	}
 
-	return parseBody(html, text, translation.Parse(message).In("").URL, app, "en").Warnings()
+	return parseBody(html, text, translation.Parse(message).In("").URL, app, english).Warnings()
 }

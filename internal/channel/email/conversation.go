@@ -43,23 +43,33 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 		return err
 	}
 
-	room := max(p.room-bare.size(), minNewestBody)
-	isNewest := true
+	room := p.room - bare.size()
+	isNewest := !p.mixed // then no body displaces a message
+	if isNewest {
+		room = max(room, minNewestBody)
+	}
 
 	for _, it := range events {
 		content := l.contentOf(it.frame)
-		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL, p.Lang)
+		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL, p.Words)
 		if parsed.Empty() {
 			continue
 		}
 
 		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
 		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
+		if p.mixed && !parts.Whole() && room > 0 { // a shorter one may fit
+			continue
+		}
 		if parts.Text == "" || (!parts.Whole() && !isNewest) {
 			break
 		}
 
 		it.Body = &Body{HTML: htmltemplate.HTML(parts.HTML), Text: parts.Text, Cut: parts.Cut, TextCut: parts.TextCut, preview: parts.Preview}
+		if p.mixed && strings.Contains(parts.Text, it.Text) {
+			it.Text = ""
+		}
+
 		room -= parts.Size
 		isNewest = false
 	}
@@ -99,7 +109,7 @@ func (p Page) asConversation() Page {
 	newest := events[len(events)-1]
 	p.SharedTitle = newest.Title != "" && !slices.ContainsFunc(events, func(it Item) bool { return it.Title != newest.Title })
 	p.SharedLink = newest.Link
-	p.Summary = p.count(mailWordsOf[p.Lang].notifications, p.Count)
+	p.Summary = p.count(p.Email.Notifications, p.Count)
 
 	p.Headline = p.Subject
 	if p.SharedTitle {
@@ -107,7 +117,7 @@ func (p Page) asConversation() Page {
 	}
 
 	if unlisted > 0 {
-		p.More = p.count(p.more, unlisted) + " (" + strings.ToLower(p.EarlierLabel) + ")"
+		p.More = p.count(p.Email.More, unlisted) + " (" + strings.ToLower(p.EarlierLabel) + ")"
 	}
 
 	return p

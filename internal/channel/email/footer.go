@@ -42,22 +42,26 @@ func (l Letter) why(words *Words) string {
 		return testReason
 	}
 
-	w := mailWordsOf[words.Lang]
-	plain, labelled := w.turnedOn, w.turnedOnFor
+	w := words.Email
+	plain, labelled := w.TurnedOn, w.TurnedOnFor
 	if l.Essential {
-		plain, labelled = w.locked, w.lockedFor
+		plain, labelled = w.Locked, w.LockedFor
 	}
 
 	var quoted []notify.Actor // labels are joined like names
 	for _, label := range l.KindLabels {
-		quoted = append(quoted, notify.Actor{Name: strings.Replace(w.quote, "#", label, 1)})
+		quoted = append(quoted, notify.Actor{Name: strings.Replace(w.Quote, "#", label, 1)})
 	}
 
 	reason := plain
 	if len(quoted) > 0 {
-		list := display.Actors(quoted, len(quoted), words.Lang, strings.TrimSpace)
+		list := w.Names.Actors(quoted, len(quoted), strings.TrimSpace)
 		reason = strings.Replace(labelled, "#", list, 1)
 	}
 
-	return reason + w.schedules[l.Schedule].reason
+	if !strings.HasSuffix(reason, "。") { // which has its own space
+		reason += " "
+	}
+
+	return strings.TrimSpace(reason + w.schedule(l.Schedule).Reason)
 }

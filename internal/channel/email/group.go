@@ -44,7 +44,7 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words, t *Template)
 
 	it.Earlier = earlier
 	if rest := it.events - 1 - len(earlier); rest > 0 {
-		it.MoreEarlier = w.count(w.more, rest)
+		it.MoreEarlier = w.count(w.Email.More, rest)
 	}
 
 	return nil

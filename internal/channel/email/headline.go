@@ -35,16 +35,16 @@ func (p *Page) introduce(l Letter) {
 		return
 	}
 
-	w := mailWordsOf[p.Lang]
-	count := p.count(p.unread, p.Count)
-	if l.Essential {
-		count = p.count(w.notifications, p.Count)
+	w := p.Email
+	count := p.count(p.Email.Unread, p.Count)
+	if l.Essential || l.sentAnyway() {
+		count = p.count(w.Notifications, p.Count)
 	}
 
 	p.Subject = p.digestSubject()
 	p.Headline = count
-	if schedule, ok := w.schedules[l.Schedule]; ok {
-		p.Headline = schedule.headline
+	if schedule := w.schedule(l.Schedule); schedule.Headline != "" {
+		p.Headline = schedule.Headline
 		p.Summary = count
 	}
 
@@ -81,7 +81,7 @@ func (p *Page) digestSubject() string {
 
 	subject := strings.Join(names, " · ")
 	if rest := p.Count - len(names); rest > 0 {
-		subject += " (" + p.count(p.more, rest) + ")"
+		subject += " (" + p.count(p.Email.More, rest) + ")"
 	}
 
 	return subject

@@ -32,7 +32,7 @@ func TestASingleEmailLeadsWithItsTitle(t *testing.T) {
 				r := mustRender(t, Letter{Frames: []string{frame}, Locale: w.Lang, Essential: essential})
 				all := r.Text + r.HTML
 
-				counts := strings.Contains(all, w.count(w.unread, 1)) || strings.Contains(all, w.count(w.important, 1))
+				counts := strings.Contains(all, w.count(w.Email.Unread, 1)) || strings.Contains(all, w.count(w.Email.Important, 1))
 				if counts || !heading.MatchString(r.HTML) || !strings.HasPrefix(r.Text, "Join Apollo\n") {
 					t.Errorf("%s: %s", w.Lang, r.Text)
 				}
@@ -123,8 +123,8 @@ func TestTheFooterSaysWhy(t *testing.T) {
 	}
 
 	for _, w := range languages {
-		words := mailWordsOf[w.Lang]
-		for field, value := range reflect.ValueOf(*words).Fields() {
+		words := w.Email
+		for field, value := range reflect.ValueOf(words).Fields() {
 			if value.IsZero() {
 				t.Errorf("%s has no %s", w.Lang, field.Name)
 			}

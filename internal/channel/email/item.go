@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -122,8 +121,8 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 		it.SentAt = time.UnixMilli(at).In(cmp.Or(l.Zone, time.UTC))
 		it.Time = w.time(it.SentAt, l.Locale)
 	}
-	if i := slices.Index(severities, stringIn(m["severity"])); i >= 0 {
-		it.Severity, it.SeverityLabel = severities[i], w.severities[i]
+	if severity := stringIn(m["severity"]); w.Email.Severities[severity] != "" {
+		it.Severity, it.SeverityLabel = severity, w.Email.Severities[severity]
 	}
 	if number, ok := m["progress"].(json.Number); ok {
 		done, _ := number.Float64()
@@ -148,7 +147,7 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 		it.AuthorAvatar = cmp.Or(it.ownAvatar, display.URL(f.Group.Actors[0].Avatar, base))
 		it.Author = direction.Isolate(display.OneLine(f.Group.Actors[0].Name, maxName), w.Dir)
 	}
-	it.Actors = display.Actors(f.Group.Actors, f.Group.ActorCount, w.Lang, func(name string) string { return display.OneLine(name, maxName) })
+	it.Actors = w.Email.Names.Actors(f.Group.Actors, f.Group.ActorCount, func(name string) string { return display.OneLine(name, maxName) })
 
 	it.frame = frame
 	it.fromName = direction.Isolate(display.OneLine(l.contentOf(frame).FromName, maxName), w.Dir)

@@ -66,10 +66,13 @@ func readersTexts(t *testing.T, w *Words) map[string][]string {
 		return texts
 	}
 
+	mail := w.Email
+	mail.Severities, mail.Important, mail.EssentialReason = nil, nil, ""
+
 	texts := map[string][]string{
-		"language.go":  append(valuesOf(w.unread), w.Untitled, w.Question, w.Explanation, w.Done, w.Essential),
-		"pagewords.go": valuesOf(pageWordsOf[w.Lang]),
-		"mailwords.go": valuesOf(mailWordsOf[w.Lang]),
+		"top":   {w.Untitled, w.Question, w.Explanation, w.Done, w.Essential},
+		"page":  valuesOf(w.Page),
+		"email": valuesOf(mail),
 	}
 
 	bell := []string{"lang/" + w.Lang + ".js"}

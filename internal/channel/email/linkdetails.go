@@ -17,6 +17,8 @@ import (
 type Details struct {
 	Urgent     bool      // a schedule would not hold it back
 	LongDigest bool      // it has collected for a day or more
+	NoBell     bool      // the app does not show all of it
+	OneClick   Choice    // the least that a click stops: OnlyThing or OnlyEntry; Everything: as in release 0.9.0
 	Titled     notify.ID // the notification whose title names the thing; 0: none
 
 	// A link never expires and may be forwarded, so it has only a keyed digest of the title. That keeps its page from
@@ -35,7 +37,8 @@ func detailsOf(m delivery.Message, l Letter, s Scope, key string) Details {
 		d.LongDigest = time.Since(time.UnixMilli(int64(m.Digest.Window))) >= 24*time.Hour
 	}
 
-	for _, frame := range l.allFrames() {
+	for _, frame := range l.countedFrames() {
+		d.NoBell = d.NoBell || notify.NoBell(frame)
 		d.kinds = append(d.kinds, notify.LabelsOf(frame).Kind)
 	}
 	slices.Sort(d.kinds)
@@ -84,14 +87,34 @@ func (l Link) Kinds() []string {
 	return l.kinds
 }
 
-// append adds a byte for each flag, Titled as a varint, and the strings. It adds nothing for the zero value.
+// The second byte of the details. Release 0.9.0 knows only the first bit, and takes any other value for 0.
+const (
+	bitLongDigest = 1 << iota
+	bitNoBell
+	bitThing
+	bitEntry
+)
+
+func (d Details) bits() byte {
+	bits := map[Choice]byte{OnlyThing: bitThing, OnlyEntry: bitEntry}[d.OneClick]
+	if d.LongDigest {
+		bits |= bitLongDigest
+	}
+	if d.NoBell {
+		bits |= bitNoBell
+	}
+
+	return bits
+}
+
+// append adds two bytes of flags, Titled as a varint, and the strings. It adds nothing for the zero value.
 func (d Details) append(data []byte) []byte {
-	if !d.Urgent && !d.LongDigest && d.Titled == 0 && len(d.kinds) == 0 {
+	if !d.Urgent && d.bits() == 0 && d.Titled == 0 && len(d.kinds) == 0 {
 		return data
 	}
 
 	data = appendFlag(data, d.Urgent)
-	data = appendFlag(data, d.LongDigest)
+	data = append(data, d.bits())
 	data = binary.AppendUvarint(data, uint64(d.Titled))
 	data = appendNames(data, d.titleLocale, d.titleDigest)
 
@@ -113,7 +136,9 @@ func decodeDetails(data []byte) (d Details, _ error) {
 		return Details{}, ErrToken
 	}
 	d.Urgent = data[0] == 1
-	d.LongDigest = data[1] == 1
+	d.LongDigest = data[1]&bitLongDigest != 0
+	d.NoBell = data[1]&bitNoBell != 0
+	d.OneClick = map[byte]Choice{bitThing: OnlyThing, bitEntry: OnlyEntry}[data[1]&(bitThing|bitEntry)]
 	d.Titled = notify.ID(id)
 
 	data, err := cutNames(data[flags+size:], &d.titleLocale, &d.titleDigest)

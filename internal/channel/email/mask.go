@@ -42,3 +42,15 @@ func anyEncoding(s string) string {
 	}
 	return pattern.String()
 }
+
+// hint returns enough of an address for its owner to recognize it: a***@example.com.
+func hint(address string) string {
+	if address == "" {
+		return ""
+	}
+
+	local, domain := splitAddress(address)
+	letters := []rune(local)
+
+	return string(letters[:min(1, len(letters)/2)]) + "***@" + domain
+}

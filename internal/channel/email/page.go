@@ -1,6 +1,7 @@
 package email
 
 import (
+	"cmp"
 	"html/template"
 	"net/url"
 	"regexp"
@@ -54,6 +55,11 @@ type UnsubscribeView struct {
 	AppURL string // the page links to the app, and to the settings in it
 	Action string // where the forms post to; default: the page's own URL
 
+	Template *Template // has the languages; default: the built-in ones
+	Product  string    // where the reader has the account; Sender may be a workspace
+	Address  string    // see Link
+	NoBell   bool      // see Details
+
 	Offers        []Choice // those that are not made yet
 	Main          Choice   // the one that the page leads with
 	Title         string   // that the e-mail had, and that names its thing
@@ -62,6 +68,7 @@ type UnsubscribeView struct {
 	InWorkspace   bool
 	WorkspaceName string
 	Registered    bool     // Daily is limited to the workspace
+	StaysHere     bool     // so are OnlyKind and OnlyEntry
 	SomeLocked    bool     // some kinds are sent in spite of an unsubscribe
 	Unmutable     []string // the labels of the kinds that are sent in spite of a mute
 	Nested        []string // those that are sent in spite of OnlyEntry
@@ -117,14 +124,14 @@ func (v UnsubscribeView) quotedLabels(choice Choice, w *Words) (quoted []string)
 	}
 
 	for _, label := range v.Labels {
-		quoted = append(quoted, strings.Replace(mailWordsOf[w.Lang].quote, "#", display.OneLine(label, maxName), 1))
+		quoted = append(quoted, strings.Replace(w.Email.Quote, "#", display.OneLine(label, maxName), 1))
 	}
 
 	return quoted
 }
 
 func (v UnsubscribeView) option(choice Choice, w *Words) option {
-	p := pageWordsOf[w.Lang]
+	p := w.Page
 	say := p.sentence
 	labels := v.quotedLabels(choice, w)
 
@@ -163,6 +170,9 @@ func (v UnsubscribeView) option(choice Choice, w *Words) option {
 			o.Label = say(p.Labelled, labels...)
 			o.Done = say(p.LabelledDone, labels...)
 			o.Undone = say(p.LabelledUndone, labels...)
+		}
+		if v.StaysHere {
+			o.Reach = p.OnlyHere
 		}
 		if choice == OnlyEntry && len(v.Nested) > 0 {
 			o.Except = say(p.StillArrive, v.Nested...)
@@ -203,11 +213,11 @@ func (v UnsubscribeView) menu(w *Words) menu {
 		return menu{}
 	}
 
-	p := pageWordsOf[w.Lang]
+	p := w.Page
 	leads := slices.Contains(v.Offers, v.Main) && !v.Off && !v.unsubscribed()
 
 	m := menu{Heading: p.Others}
-	if leads {
+	if leads && (v.Main == OnlyWorkspace || v.Main == Everything) {
 		m.Heading = p.Fewer
 	}
 
@@ -234,7 +244,7 @@ func (v UnsubscribeView) unsubscribed() bool {
 
 // facts returns the sentences about what is set already, in the field Done.
 func (v UnsubscribeView) facts(w *Words) (facts []option) {
-	p := pageWordsOf[w.Lang]
+	p := w.Page
 
 	for _, choice := range v.Already {
 		o := v.option(choice, w)
@@ -258,7 +268,7 @@ func (v UnsubscribeView) facts(w *Words) (facts []option) {
 }
 
 func (v UnsubscribeView) heading(w *Words) string {
-	p := pageWordsOf[w.Lang]
+	p := w.Page
 
 	switch {
 	case v.Step == Ask && v.unsubscribed():
@@ -291,7 +301,7 @@ var page = template.Must(
 
 // UnsubscribePage returns HTML that loads only the logo, and has no script.
 func UnsubscribePage(v UnsubscribeView) (string, error) {
-	w := wordsFor(v.Locale)
+	w := cmp.Or(v.Template, standard).languages.closest(v.Locale)
 
 	// An undo must not promise e-mail that something else still stops.
 	stillOff := v.Off || v.unsubscribed()
@@ -299,10 +309,11 @@ func UnsubscribePage(v UnsubscribeView) (string, error) {
 
 	var html strings.Builder
 	err := page.Execute(&html, map[string]any{
-		"View": v, "Words": w, "Page": pageWordsOf[w.Lang], "Heading": v.heading(w), "Colors": v.Brand.palette(),
+		"View": v, "Words": w, "Page": w.Page, "Heading": v.heading(w), "Colors": v.Brand.palette(),
 		"Menu": v.menu(w), "Entries": strings.Join(v.Entries, " "), "Facts": v.facts(w), "Stopped": v.option(v.Stopped, w),
 		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": namesUndone, "CanRetry": v.Retry != nil,
-		"SettingsURL": settingsURL(v.AppURL), "Settings": mailWordsOf[w.Lang].settings,
+		"SentTo": w.Page.sentence(w.Page.SentTo, v.Address), "StaysInApp": !v.NoBell && (v.Main != OnlyThing || v.Step == Done),
+		"SettingsURL": settingsURL(v.AppURL), "Settings": w.Email.Settings,
 	})
 
 	return html.String(), err

@@ -27,7 +27,12 @@ func defaultsFor(read func(name string) ([]byte, error)) string {
 
 		return laterField.Match(text)
 	}
-	if slices.ContainsFunc(templateNames, usesLaterField) {
+	exists := func(name string) bool {
+		_, err := read(name)
+
+		return err == nil
+	}
+	if slices.ContainsFunc(templateNames, usesLaterField) || !slices.ContainsFunc(templateNames, exists) {
 		return "template"
 	}
 

@@ -90,6 +90,7 @@ type Page struct {
 	Heading string // "3 unread notifications"
 	Reason  string // the same for all kinds
 
+	mixed    bool // it is about several things, so its Items stay as they are in any digest
 	listing  *delivery.Listing
 	unlisted int // the number in More
 	room     int // for both encoded parts, in bytes
@@ -98,6 +99,7 @@ type Page struct {
 // Template makes e-mails. It is safe for concurrent use.
 type Template struct {
 	subject, text, html executor
+	languages           languageSet
 
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
 
@@ -154,9 +156,9 @@ var standard = func() *Template {
 func Render(l Letter) (Rendered, error) { return standard.Render(l) }
 
 // ParseTemplate reads subject.txt, body.txt and body.html, and tries them on examples. Where read fails
-// with fs.ErrNotExist it uses a default (see defaultsFor), but one of them must exist.
-func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
-	found := false
+// with fs.ErrNotExist it uses a default (see defaultsFor), but one of them must exist, or one of wordFiles.
+func ParseTemplate(read func(name string) ([]byte, error), wordFiles ...string) (*Template, error) {
+	found := len(wordFiles) > 0
 	defaults := defaultsFor(read)
 	try := func(conditionals bool) (*Template, error) {
 		t, err := parseTemplate(func(name string) ([]byte, error) {
@@ -167,7 +169,7 @@ func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 		if err != nil {
 			return nil, err
 		} else if !found {
-			return nil, errors.New("has none of subject.txt, body.txt and body.html")
+			return nil, errors.New("has none of subject.txt, body.txt and body.html, and no words.<tag>.json")
 		}
 		return t, t.tryExamples()
 	}
@@ -180,6 +182,10 @@ func ParseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 	}
 
 	t.ignoresBodies = !t.printsBodies()
+	t.languages, err = languages.with(wordFiles, read)
+	if err != nil {
+		return nil, err
+	}
 
 	return t, nil
 }
@@ -237,7 +243,7 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 	}
 
 	return &Template{
-		subject: subject, text: text, html: html, own: own,
+		subject: subject, text: text, html: html, own: own, languages: languages,
 		condenses: repeatsField.MatchString(sources["body.txt"]) && repeatsField.MatchString(sources["body.html"]),
 		printed:   printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
 	}, nil
@@ -260,12 +266,12 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	if len(l.Frames) == 0 {
 		return Rendered{}, errors.New("an e-mail needs a notification")
 	}
-	w := wordsFor(l.Locale)
+	w := t.languages.closest(l.Locale)
 	p := Page{Words: w, Palette: l.Brand.palette(), Logo: l.Brand.Logo, Locale: cmp.Or(l.Locale, w.Lang), Sender: l.Sender, UnsubscribeURL: l.UnsubscribeURL, Count: max(l.Count, len(l.Frames))}
 	p.WorkspaceName, p.SharedLogo = l.WorkspaceName, l.SharedLogo
 	p.Heading, p.Reason = l.purpose(w, p.Count)
-	p.Why, p.EarlierLabel = l.why(w), mailWordsOf[w.Lang].earlier
-	p.SettingsURL, p.Settings = l.SettingsURL, mailWordsOf[w.Lang].settings
+	p.Why, p.EarlierLabel = l.why(w), w.Email.Earlier
+	p.SettingsURL, p.Settings = l.SettingsURL, w.Email.Settings
 	if l.AppURL != nil {
 		p.AppURL = l.AppURL.String()
 	}
@@ -274,7 +280,8 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	p.Conversation = !t.ignoresBodies && slices.ContainsFunc(slices.Collect(maps.Values(l.Contents)), Content.HasBody)
 	t = t.forContent(subject != "", p.Conversation)
 
-	p.ReadMore = mailWordsOf[w.Lang].readMore
+	p.ReadMore = w.Email.ReadMore
+	p.mixed = l.mixed()
 	p.room = maxBody - l.reserved
 
 	for i, frame := range l.Frames {
@@ -312,14 +319,16 @@ func (l Letter) purpose(w *Words, count int) (heading, reason string) {
 	case l.Test:
 		return "Test message", testReason
 	case l.Essential:
-		return w.count(w.important, count), w.essentialReason
+		return w.count(w.Email.Important, count), w.Email.EssentialReason
+	case l.sentAnyway():
+		return w.count(w.Email.Notifications, count), w.Email.TurnedOn
 	}
 
-	return w.count(w.unread, count), w.Reason
+	return w.count(w.Email.Unread, count), w.Reason
 }
 
 func (t *Template) execute(p Page) (Rendered, error) {
-	if p.Conversation {
+	if p.Conversation && !p.mixed {
 		p = p.asConversation()
 	}
 

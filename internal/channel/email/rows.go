@@ -127,7 +127,7 @@ func (p Page) withEntries(rows []row, entries []entry) Page {
 		}
 
 		if len(r.item.Earlier) < len(earlier) {
-			r.item.MoreEarlier = p.count(p.more, max(r.item.events-1, len(earlier))-len(r.item.Earlier))
+			r.item.MoreEarlier = p.count(p.Email.More, max(r.item.events-1, len(earlier))-len(r.item.Earlier))
 		}
 
 		kept = append(kept, r)
@@ -143,7 +143,7 @@ func (p Page) withRows(rows []row, droppedEvents []string) Page {
 
 	for _, r := range rows {
 		if len(r.frames) > 1 {
-			r.item.Repeats = p.count(mailWordsOf[p.Lang].notifications, len(r.frames))
+			r.item.Repeats = p.count(p.Email.Notifications, len(r.frames))
 		}
 
 		p.Items = append(p.Items, r.item)
@@ -153,7 +153,7 @@ func (p Page) withRows(rows []row, droppedEvents []string) Page {
 	rest := p.Count - len(listed)
 	if rest > 0 {
 		p.unlisted = rest
-		p.More = p.count(p.more, rest)
+		p.More = p.count(p.Email.More, rest)
 	}
 
 	if rest > 0 || len(droppedEvents) > 0 {

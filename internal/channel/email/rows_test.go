@@ -41,12 +41,13 @@ func TestIdenticalItemsShareARow(t *testing.T) {
 		items = append(items, delivery.DigestItem{Frame: storedFrame(i+1, "job", `{"title":"Failed",`+field+`}`)})
 	}
 
-	for locale, words := range mailWordsOf {
+	for _, words := range languages {
+		locale := words.Lang
 		l := letterOfItems(items)
 		l.Locale = locale
 		r := mustRender(t, l)
 
-		want := words.notifications.Count(locale, 55)
+		want := words.Email.Notifications.Count(locale, 55)
 		if strings.Count(r.Text, "Failed") != 4 || !strings.Contains(r.Text, want) || !strings.Contains(r.HTML, want) || r.listing != nil {
 			t.Errorf("%s: %s", locale, r.Text)
 		}

@@ -29,6 +29,7 @@ type Scope struct {
 // Link is a verified unsubscribe link.
 type Link struct {
 	UserID, Locale string
+	Address        string // masked, because a link gets quoted
 	Scope
 	Details
 
@@ -38,7 +39,7 @@ type Link struct {
 // scopeOf returns the scope of a letter. registered says that it has a workspace's look.
 func (c *Channel) scopeOf(l Letter, registered bool) Scope {
 	first := notify.LabelsOf(l.Frames[0])
-	if l.Count > len(l.Frames) { // what a digest does not list may be about anything
+	if l.Count > max(len(l.Frames), len(l.Items)) { // what a digest does not list may be about anything
 		if !registered {
 			return Scope{}
 		}
@@ -47,7 +48,7 @@ func (c *Channel) scopeOf(l Letter, registered bool) Scope {
 	}
 
 	s := Scope{About: first.About, Kind: first.Kind, Workspace: first.Workspace, Registered: registered}
-	for _, frame := range l.allFrames() {
+	for _, frame := range l.countedFrames() {
 		labels := notify.LabelsOf(frame)
 		if labels.Thing() != first.Thing() || (c.o.Mutable != nil && !c.o.Mutable(labels)) {
 			s.About = ""
@@ -69,8 +70,12 @@ const maxLink = 900
 // unsubscribeLink returns the link for a letter. registered says that it has a workspace's look.
 func (c *Channel) unsubscribeLink(m delivery.Message, to Contact, l Letter, registered bool) string {
 	s := c.scopeOf(l, registered)
+	d := detailsOf(m, l, s, to.LinkKey)
+	if c.o.OneClick != nil {
+		d.OneClick = c.o.OneClick(Link{Scope: s, Details: d}.Kinds())
+	}
 
-	return unsubscribeURL(c.o.PublicURL, m.UserID, to.LinkKey, s, detailsOf(m, l, s, to.LinkKey))
+	return unsubscribeURL(c.o.PublicURL, m.UserID, to.LinkKey, s, d)
 }
 
 // unsubscribeURL returns a link. The scope is a parameter of its own, because nodes of 0.6.0 must accept the token.
@@ -80,7 +85,7 @@ func unsubscribeURL(public *url.URL, userID, key string, s Scope, d Details) str
 
 	withoutKinds := d
 	withoutKinds.kinds = nil
-	flags := Details{Urgent: d.Urgent, LongDigest: d.LongDigest}
+	flags := Details{Urgent: d.Urgent, LongDigest: d.LongDigest, NoBell: d.NoBell, OneClick: d.OneClick}
 	withoutThing := Scope{Kind: s.Kind, Workspace: s.Workspace, Registered: s.Registered}
 	onlyWorkspace := Scope{Workspace: s.Workspace, Registered: s.Registered}
 
@@ -190,7 +195,7 @@ func (contacts Contacts) Verify(ctx context.Context, givenToken, givenScope stri
 		return Link{}, ErrToken
 	}
 
-	link := Link{UserID: userID, Locale: c.Locale, key: c.LinkKey}
+	link := Link{UserID: userID, Locale: c.Locale, Address: hint(c.Email), key: c.LinkKey}
 	if givenScope == "" {
 		return link, nil
 	}

@@ -102,8 +102,8 @@ func TestTheLongestLinkFitsAndIsBoundToItsUser(t *testing.T) {
 
 func TestEveryLanguageHasThePageAndEssentialEmail(t *testing.T) {
 	for _, w := range languages {
-		english := reflect.ValueOf(*pageWordsOf["en"])
-		for field, value := range reflect.ValueOf(*pageWordsOf[w.Lang]).Fields() {
+		english := reflect.ValueOf(english.Page)
+		for field, value := range reflect.ValueOf(w.Page).Fields() {
 			if value.IsZero() || strings.Count(value.String(), "#") != strings.Count(english.FieldByName(field.Name).String(), "#") {
 				t.Errorf("%s: %s is %q", w.Lang, field.Name, value)
 			}
@@ -112,7 +112,7 @@ func TestEveryLanguageHasThePageAndEssentialEmail(t *testing.T) {
 		for count := 1; count <= 3; count++ {
 			r := mustRender(t, Letter{Frames: []string{inAcme}, Count: count, Locale: w.Lang, Essential: true})
 			all := r.Subject + r.Text + r.HTML
-			if strings.Contains(all, w.count(w.unread, count)) || strings.Contains(all, w.Reason) || !strings.Contains(r.Text, mailWordsOf[w.Lang].locked) {
+			if strings.Contains(all, w.count(w.Email.Unread, count)) || strings.Contains(all, w.Reason) || !strings.Contains(r.Text, w.Email.Locked) {
 				t.Errorf("%s: %s", w.Lang, r.Text)
 			}
 		}

@@ -1,6 +1,8 @@
 package display
 
 import (
+	"encoding/json"
+	"maps"
 	"strconv"
 	"strings"
 
@@ -27,14 +29,25 @@ func (f Forms) Count(lang string, n int) string {
 	return strings.Replace(phrase, "#", strconv.Itoa(n), 1)
 }
 
-// listWords joins names in one language.
-type listWords struct {
-	lang, comma, and string
-	others           Forms
+// UnmarshalJSON replaces all forms by those of an object with CLDR's names, such as "one" and "few".
+func (f *Forms) UnmarshalJSON(text []byte) error {
+	var named struct{ Zero, One, Two, Few, Many, Other string }
+	err := json.Unmarshal(text, &named)
+
+	*f = Forms{plural.Zero: named.Zero, plural.One: named.One, plural.Two: named.Two, plural.Few: named.Few, plural.Many: named.Many, plural.Other: named.Other}
+	maps.DeleteFunc(*f, func(_ plural.Form, phrase string) bool { return phrase == "" })
+
+	return err
+}
+
+// List joins names in one language.
+type List struct {
+	Lang, Comma, And string
+	Others           Forms
 }
 
 // lists has the words of web/inbox/lang. All but English are model-translated.
-var lists = []listWords{
+var lists = []List{
 	{"en", ", ", " and ", Forms{plural.One: "# other", plural.Other: "# others"}},
 	{"de", ", ", " und ", Forms{plural.One: "# weitere Person", plural.Other: "# weitere"}},
 	{"fr", ", ", " et ", Forms{plural.One: "# autre personne", plural.Other: "# autres personnes"}},
@@ -46,10 +59,10 @@ var lists = []listWords{
 	{"ar", "، ", " و", Forms{plural.One: "شخص آخر", plural.Two: "شخصان آخران", plural.Few: "# أشخاص آخرين", plural.Many: "# شخصًا آخر", plural.Other: "# شخص آخر"}},
 }
 
-func listWordsFor(locale string) listWords {
+func listWordsFor(locale string) List {
 	var tags []string
 	for _, w := range lists {
-		tags = append(tags, w.lang)
+		tags = append(tags, w.Lang)
 	}
 
 	return lists[translation.Closest(locale, tags)]
@@ -59,12 +72,15 @@ func listWordsFor(locale string) listWords {
 // two of more. Those without a name count among the others, and if none has one it returns "". shorten makes one
 // safe line of a name.
 func Actors(actors []notify.Actor, total int, locale string, shorten func(name string) string) string {
-	w := listWordsFor(locale)
+	return listWordsFor(locale).Actors(actors, total, shorten)
+}
 
+// Actors is the function Actors with these words.
+func (w List) Actors(actors []notify.Actor, total int, shorten func(name string) string) string {
 	var names []string
 	for _, actor := range actors {
 		if name := shorten(actor.Name); name != "" {
-			names = append(names, direction.Isolate(name, direction.Of("", w.lang)))
+			names = append(names, direction.Isolate(name, direction.Of("", w.Lang)))
 		}
 	}
 	if len(names) == 0 {
@@ -74,7 +90,7 @@ func Actors(actors []notify.Actor, total int, locale string, shorten func(name s
 	if total > len(names) {
 		names = names[:min(len(names), 2)]
 		rest := total - len(names)
-		others := w.others.Count(w.lang, rest)
+		others := w.Others.Count(w.Lang, rest)
 		if total >= maxActors {
 			others = strings.Replace(others, strconv.Itoa(rest), strconv.Itoa(rest)+"+", 1)
 		}
@@ -86,5 +102,5 @@ func Actors(actors []notify.Actor, total int, locale string, shorten func(name s
 		return names[0]
 	}
 
-	return strings.Join(names[:last], w.comma) + w.and + names[last]
+	return strings.Join(names[:last], w.Comma) + w.And + names[last]
 }

@@ -66,8 +66,8 @@ type Options struct {
 
 	// AnnouncementTTL returns how long an announcement without a ttl lasts. Default, for 0, and at most: the retention.
 	AnnouncementTTL func() time.Duration
-	// Fallbacks are for copies from topics that name none. Announcements get none: their users are here.
-	Fallbacks []notify.FallbackRule
+	// FallbackOf returns that of the copies from topics. Announcements get none: their users are here.
+	FallbackOf func(*notify.Draft) *notify.Fallback
 	// Announced makes all nodes call Changed, and waits for them. Default: they hear of it a moment later.
 	Announced func(ctx context.Context)
 	// Recalled is called in the background with users whose badges may count a recalled announcement. Their copies stay

@@ -14,7 +14,6 @@ import (
 	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/topics"
-	"herald/notify"
 )
 
 // Every stored copy goes through the publish script, which also notes it in the user's slot. That makes each step
@@ -123,8 +122,8 @@ func (j *job) load(fields map[string]string) error {
 }
 
 func (b *Broadcasts) withDefaultFallback(r *record) *record {
-	if r.draft.Fallback == nil {
-		r.draft.Fallback = notify.FallbackOf(b.o.Fallbacks, r.draft.Kind)
+	if b.o.FallbackOf != nil {
+		r.draft.Fallback = b.o.FallbackOf(&r.draft)
 	}
 
 	return r

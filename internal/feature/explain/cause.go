@@ -21,6 +21,9 @@ const (
 	Archived  Cause = "archived"
 )
 
+// EmailOnly means that it was published without a bell item.
+const EmailOnly Cause = "email_only"
+
 // It was never stored for the user, or not yet.
 const (
 	Muted          Cause = "muted"

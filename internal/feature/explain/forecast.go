@@ -10,6 +10,7 @@ import (
 	"herald/internal/store/history"
 	"herald/internal/store/recipients"
 	"herald/internal/verdict"
+	"herald/notify"
 )
 
 // This file puts a forecast into words.
@@ -37,6 +38,9 @@ func awaited(channel string, fc verdict.Forecast, c channelFacts) Step {
 
 func planned(fc verdict.Forecast, c channelFacts) Step {
 	s := step(Pending, fc.Due, "planned", "%s at %s, %s by then.", fallbackDue, clock(fc.Due), unlessItIs(fc.Unless))
+	if fc.Unless == notify.FallbackNever {
+		s.Detail = fallbackDue + " at " + clock(fc.Due) + "."
+	}
 
 	if fc.Scheduled {
 		s.Detail += " It then waits for " + digestWords(fc, c.zone)

@@ -28,10 +28,12 @@ func RecordRecall(log *history.Log, userID, frame string) {
 		remnant
 		ID        notify.ID
 		Broadcast string
+		Inbox     *bool // without a bell, nothing else tells of its recall
 	}
 	_ = json.Unmarshal([]byte(frame), &fields) // what is not ours has no labels
 
-	if log == nil || log.Keep == nil || fields.Workspace+fields.About == "" || fields.Broadcast != "" {
+	needed := fields.Inbox != nil || (fields.Workspace+fields.About != "" && fields.Broadcast == "")
+	if log == nil || log.Keep == nil || !needed {
 		return
 	}
 

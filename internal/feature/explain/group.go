@@ -26,7 +26,7 @@ func (t *trail) event() *inbox.GroupEvent {
 // resendAs returns the id whose resend would send the notification, or 0 if none would. In a group, the newest event of
 // a kind stands for the others.
 func (t *trail) resendAs() notify.ID {
-	if t.gone != "" || t.Read || t.Archived {
+	if t.gone != "" || ((t.Read || t.Archived) && !notify.SentAnyway(t.JSON)) {
 		return 0
 	}
 

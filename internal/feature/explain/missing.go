@@ -33,6 +33,8 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	switch t.gone = Cause(delivery.Removed); absent.Why {
 	case inbox.Trimmed:
 		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil
+	case inbox.Unlisted:
+		return f.unlisted(a, t), nil
 	case inbox.Outlived:
 		return a.because(TooOld, "It is older than %s.", e.retention()), nil
 	case inbox.Evicted:
@@ -46,6 +48,10 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	var unsure bool
 	if t.Notification, unsure, err = e.Broker.Boxes().Remains(ctx, f.userID, a.ID, absent.At); err != nil {
 		return Answer{}, err
+	}
+	if notify.NoBell(absent.Frame) { // acks cover ranges of ids
+		t.Notification = inbox.Notification{Deliveries: t.Deliveries}
+		unsure = false
 	}
 	if absent.Frame != "" {
 		a = f.describe(a, parseFrame(absent.Frame))
@@ -115,6 +121,21 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	}
 
 	return e.replaced(ctx, a, absent)
+}
+
+// unlisted explains a notification without a bell that is gone.
+func (f *facts) unlisted(a Answer, t *trail) Answer {
+	for _, event := range f.journal {
+		if event.What == wasRecalled && event.ID == a.ID {
+			t.gone = Recalled
+			t.goneAt = event.At
+
+			return recalled(a, event.At, broadcast.Fate{})
+		}
+	}
+
+	return a.because(Trimmed, "Newer ones have pushed it out. Of notifications that are only e-mailed, a user keeps "+
+		"HERALD_LOG_LENGTH pending ones, and the last 100 others.")
 }
 
 const ownGroupKey = "Use another group key for events that need an item of their own."

@@ -137,9 +137,14 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 			a = a.because(Imported, "It was imported, so it is in the inbox but was not announced.")
 		}
 	}
-	if a.Cause == "" {
+	switch {
+	case notify.NoBell(n.JSON):
+		a = e.withFallback(ctx, f, a.because(EmailOnly, "It was published only as an e-mail, so the inbox does not show it."))
+	case a.Cause == "":
 		a = e.withFallback(ctx, f, f.undelivered(a, fr.Quiet))
-	} else {
+	case notify.SentAnyway(n.JSON):
+		a = e.withFallback(ctx, f, a)
+	default:
 		a = a.withObstacles()
 	}
 	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {

@@ -25,7 +25,7 @@ const searchedNewest = 200
 
 // findNewest is findPlans for the newest notifications, whose fallbacks can change those that a request asks about.
 func (e *Explainer) findNewest(ctx context.Context, f *facts) error {
-	log, err := e.Broker.Boxes().Before(ctx, f.userID, notify.MaxID, searchedNewest, listed*pageBytes)
+	log, err := e.Broker.Boxes().StoredBefore(ctx, f.userID, notify.MaxID, searchedNewest, listed*pageBytes)
 	if err != nil {
 		return err
 	}

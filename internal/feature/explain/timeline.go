@@ -171,7 +171,7 @@ type row struct {
 
 // page merges the log with what was removed from it, or never reached it.
 func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit int) (rows []row, next *int64, _ error) {
-	log, err := e.Broker.Boxes().Before(ctx, f.userID, before, limit+1, (limit+1)*pageBytes)
+	log, err := e.Broker.Boxes().StoredBefore(ctx, f.userID, before, limit+1, (limit+1)*pageBytes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -184,7 +184,7 @@ func (e *Explainer) page(ctx context.Context, f *facts, before notify.ID, limit 
 		published[id] = int64(id)
 	}
 	for _, event := range f.journal { // the log may have trimmed it since
-		if event.What == history.Outcome {
+		if event.What == history.Outcome || event.What == wasRecalled {
 			published[event.ID] = int64(event.ID)
 		}
 	}

@@ -20,10 +20,10 @@ const (
 	concurrentReads = 4
 )
 
-// notifications returns those that the inbox shows, oldest first. It avoids Boxes.List, which may tidy the inbox.
+// notifications returns those that the inbox shows or that have no bell, oldest first. It avoids Boxes.List, which may tidy the inbox.
 func (e *Exporter) notifications(ctx context.Context, userID string) (all []any, _ error) {
 	for after := notify.ID(0); ; {
-		page, err := e.d.Boxes.After(ctx, userID, after, logPage, logPageBytes)
+		page, err := e.d.Boxes.StoredAfter(ctx, userID, after, logPage, logPageBytes)
 		if err != nil {
 			return nil, err
 		}

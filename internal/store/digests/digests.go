@@ -42,7 +42,7 @@ var luaFiles embed.FS
 
 var (
 	lua = &redisx.Lua{Name: "digests", Files: luaFiles, Uses: []*redisx.Lua{inbox.Lua}, Defaults: redisx.Settings{
-		"MOST_FIELDS": mostFields, "STALE_AFTER": staleAfter.Milliseconds(), "WIDTH": inbox.Lua.Defaults["WIDTH"],
+		"MOST_FIELDS": mostFields, "MOST_THINGS": mostThings, "STALE_AFTER": staleAfter.Milliseconds(), "WIDTH": inbox.Lua.Defaults["WIDTH"],
 	}}
 
 	joinScript   = lua.Script("digest", "join.lua")
@@ -79,7 +79,7 @@ func (s *Store) membersKey(userID string) string { return membersFamily.Of(s.key
 // run runs a script on a user's keys.
 func (s *Store) run(ctx context.Context, script *redisx.Script, userID string, args redisx.Values) *redis.Cmd {
 	keys := redisx.Values{"windows": s.windowsKey(userID), "members": s.membersKey(userID), "log": s.keys.Log(userID), "changes": ""}
-	if args["events"] != "" {
+	if args["events"] != "" || script == mergeScript {
 		keys["changes"] = s.keys.Changes(userID)
 	}
 
@@ -169,7 +169,8 @@ type State struct {
 
 	Groups map[string]Member // by collapse key
 
-	Hour time.Time // as in Lane
+	Hour    time.Time // as in Lane
+	OfThing bool      // its lane has a thing
 }
 
 // State returns the state of a window.
@@ -186,7 +187,7 @@ func stateIn(fields map[string]string, w Window) State {
 	lane := fields[name+" l"]
 	open := fields[strings.TrimSuffix(w.Channel+"/"+lane, "/")]
 
-	state := State{Open: w.Channel+" "+open == name, Groups: map[string]Member{}, Hour: hourOf(lane)}
+	state := State{Open: w.Channel+" "+open == name, Groups: map[string]Member{}, Hour: hourOf(lane), OfThing: strings.Contains(lane, thingMark)}
 	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
 	if receivers, ok := fields[name+" r"]; ok {
 		state.Waiting = strings.Split(receivers, " ")

@@ -17,12 +17,22 @@
 -- Returns {window, when it closes, 1 if its lane has an hour or else 0}, or {} if the notification is gone or its window has ended.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua
---#settings MOST_FIELDS STALE_AFTER WIDTH
+--#settings MOST_FIELDS MOST_THINGS STALE_AFTER WIDTH
 --#keys windows members log changes?
 --#args channel id code length:number keep:number group origin:number events opener only lane at:number
 
 local keys = rowAt(1)
 local call, windows, members, log = redis.call, keys.windows, keys.members, keys.log
+
+local ordinary = string.match(lane, '^(.*)#') -- as in Lane.Beside
+if ordinary and call('HEXISTS', windows, channel .. '/' .. lane) == 0 then
+  local prefix, others = channel .. '/' .. ordinary .. '#', 0
+  for _, field in ipairs(call('HKEYS', windows)) do
+    others = others + (string.sub(field, 1, #prefix) == prefix and 1 or 0)
+  end
+  lane = others < MOST_THINGS and lane or ordinary
+end
+
 local open = lane == '' and channel or channel .. '/' .. lane -- the field that names the open window
 local function stored(which) return call('XRANGE', log, which .. '-0', which .. '-0')[1] end
 
@@ -31,7 +41,7 @@ local function strongest(new, old)
   local function later(order, a, b) return (string.find(order, a, 1, true) or 0) > (string.find(order, b, 1, true) or 0) and a or b end
   local after, unless, via, urgency, rest = string.match(new, '^(%d+)(.)(.)(.)(.*)')
   local oldUnless, oldUrgency = string.match(old, '^%d+(.).(.)')
-  return after .. later('asr', oldUnless, unless) .. via .. later('102', oldUrgency, urgency) .. rest
+  return after .. later('asrn', oldUnless, unless) .. via .. later('102', oldUrgency, urgency) .. rest
 end
 
 local function timerOf(window, closes)

@@ -20,6 +20,8 @@ const longestSchedule = 9 * 24 * time.Hour
 type Lane struct {
 	Workspace string // a registered one, or ""
 
+	Thing notify.Thing // with an About: it has a window of its own (thing.go)
+
 	// Hour is what the user's clock shows when the window closes, written as UTC. So it stays the same if the user
 	// changes the time zone. Zero: the members' fallbacks decide.
 	Hour   time.Time
@@ -28,11 +30,15 @@ type Lane struct {
 
 const hourLayout = "200601021504"
 
-// name returns a word: a hash of the workspace, and '@' with the hour.
+// name returns a word: a hash of the workspace, and '#' with that of the thing or '@' with the hour.
 func (l Lane) name() (name string) {
 	if l.Workspace != "" {
 		sum := sha256.Sum256([]byte(l.Workspace))
 		name = hex.EncodeToString(sum[:12])
+	}
+	if l.Thing.About != "" {
+		sum := sha256.Sum256([]byte(l.Thing.Workspace + "\n" + l.Thing.About))
+		name += thingMark + hex.EncodeToString(sum[:12])
 	}
 	if !l.Hour.IsZero() {
 		name += "@" + l.Hour.Format(hourLayout)

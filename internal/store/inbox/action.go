@@ -89,7 +89,7 @@ func (b *Boxes) Act(ctx context.Context, userID, device string, id notify.ID, ac
 	if err != nil {
 		return State{}, err
 	}
-	if !found {
+	if !found || notify.NoBell(n.JSON) {
 		return State{}, ErrGone
 	}
 	o := offerOf(n.JSON)

@@ -69,7 +69,7 @@ func (b *Boxes) candidates(ctx context.Context, userID, about string) (_ []index
 
 	at.redis = t.now.Val().UnixMilli()
 	ended := func(e indexEntry) bool {
-		return int64(e.id) <= at.redis-b.Stored().Milliseconds() || (e.ends != 0 && e.ends <= at.redis)
+		return int64(e.id) <= at.redis-b.Stored().Milliseconds() || (e.ends > noBellEnds && e.ends <= at.redis)
 	}
 
 	return slices.DeleteFunc(found, ended), at, nil
@@ -90,7 +90,7 @@ func (b *Boxes) allStoredInTurn(ctx context.Context, userID string) (_ []indexEn
 // allStored is candidates from a snapshot, which also brings the stored index up to date.
 func (b *Boxes) allStored(ctx context.Context, userID string) (entries []indexEntry, at readTime, _ error) {
 	at.sent = time.Now()
-	s, stored, err := b.indexed(ctx, userID)
+	s, stored, err := b.indexed(ctx, userID, true)
 	if err != nil {
 		return nil, at, err
 	}

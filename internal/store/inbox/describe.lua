@@ -10,18 +10,18 @@
 -- of reached.lua.
 local function describe(op, id)
   local box = openInbox(op)
-  local frame, ends = frameOf(box, id)
+  local frame, ends, bell = frameOf(box, id)
   if not frame then
     return {}
   end
   local read, archived = standing(box, id, markOf(box, id))
-  local seen = id <= math.max(box.read, box.seen)
+  local seen = bell and id <= math.max(box.read, box.seen)
   local left = ends > 0 and ends - now or 0
-  local reply = { frame, read and '1' or '0', archived and '1' or '0', seen and '1' or '0', digits(left), digits(box.last) }
+  local reply = { frame, bell and read and '1' or '0', archived and '1' or '0', seen and '1' or '0', digits(left), digits(box.last) }
   local function add(name, value)
     reply[#reply + 1], reply[#reply + 2] = name, value
   end
-  for kind, key in pairs({ r = op.reads, a = op.acks, p = op.ranges }) do
+  for kind, key in pairs(bell and { r = op.reads, a = op.acks, p = op.ranges } or {}) do
     local devices = redis.call('HGETALL', key)
     for i = 1, #devices, 2 do
       add(kind .. devices[i], devices[i + 1])

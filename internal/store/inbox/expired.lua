@@ -5,7 +5,8 @@
 
 -- Returns whether the backend must be told that a notification has expired.
 local function isReported(box, id)
-  if not REPORT_EXPIRED or #redis.call('XRANGE', box.log, digits(id), digits(id)) == 0 then
+  local entry = REPORT_EXPIRED and redis.call('XRANGE', box.log, digits(id), digits(id))[1]
+  if not entry or not hasBell(entry) then
     return false
   end
   local read, archived = standing(box, id, markOf(box, id))

@@ -87,7 +87,7 @@ func (b *Boxes) ForgetExpiries(ctx context.Context, userID string) error {
 
 // PlansExpiry reports whether a draft needs PlanExpiry before it is published.
 func (b *Boxes) PlansExpiry(d *notify.Draft) bool {
-	return b.expiries != nil && !d.Ephemeral && d.Skip == 0 && (b.endsByTTL(d) || !b.expiries.planned.has(d.UserID, b.period()))
+	return b.expiries != nil && !d.Ephemeral && !d.NoBell && d.Skip == 0 && (b.endsByTTL(d) || !b.expiries.planned.has(d.UserID, b.period()))
 }
 
 // endsByTTL reports whether a draft expires before the log's retention ends it.

@@ -18,8 +18,9 @@ type storedEntry struct {
 	read bool
 }
 
-// indexed returns all of a user's stored notifications, oldest first: archived and hidden ones too.
-func (b *Boxes) indexed(ctx context.Context, userID string) (*snapshot, []storedEntry, error) {
+// indexed returns all of a user's stored notifications, oldest first: archived and hidden ones too. With noBells it
+// adds those without a bell, of which some may be gone.
+func (b *Boxes) indexed(ctx context.Context, userID string, noBells bool) (*snapshot, []storedEntry, error) {
 	s := &snapshot{b: b, userID: userID, counts: true, hidden: true}
 	if _, err := s.send(ctx, &trip{}); err != nil {
 		return nil, nil, err
@@ -32,7 +33,7 @@ func (b *Boxes) indexed(ctx context.Context, userID string) (*snapshot, []stored
 
 	var entries []storedEntry
 	for _, e := range x.entries {
-		if item, there := s.item(e, &marks); there {
+		if item, there := s.item(e, &marks); there || (noBells && e.ends == noBellEnds) {
 			entries = append(entries, storedEntry{indexEntry: e, read: item.Read})
 		}
 	}
@@ -157,7 +158,7 @@ func (b *Boxes) Edit(ctx context.Context, userID string, m Match, message []byte
 
 // NewestAbout returns the frame of the newest notification about each of some things, as far as about 512 KiB go.
 func (b *Boxes) NewestAbout(ctx context.Context, userID string, things []notify.Thing) (map[notify.Thing]string, error) {
-	s, entries, err := b.indexed(ctx, userID)
+	s, entries, err := b.indexed(ctx, userID, false)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
--- Names a frame's flow as flowOf in spare.go does.
+-- Names a frame's flow as flowOf in spare.go does. One without a bell never has the flow of a whole log.
 local function flowOf(frame)
   local head = string.sub(frame, 1, string.find(frame, ',"message":', 1, true) + 1)
   local workspace = string.match(head, ',"workspace":"(.-)","') or ''
   local kind = string.match(head, ',"kind":"(.-)","') or ''
-  return '=' .. workspace .. '\n' .. kind
+  return (string.find(head, ',"inbox":false,', 1, true) and '-' or '=') .. workspace .. '\n' .. kind
 end

@@ -96,7 +96,7 @@ var (
 	eventPattern = regexp.MustCompile(`([+-])(\d+)([^+-]*)`)
 	statePattern = regexp.MustCompile(`([a-z]+)@?(\d*)(\??)([,;])`)
 
-	conditions = map[byte]string{'a': notify.FallbackAcked, 's': notify.FallbackSeen, 'r': notify.FallbackRead}
+	conditions = map[byte]string{'a': notify.FallbackAcked, 's': notify.FallbackSeen, 'r': notify.FallbackRead, 'n': notify.FallbackNever}
 )
 
 // parseEvent reads a match of eventPattern.

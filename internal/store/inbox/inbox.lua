@@ -246,6 +246,8 @@ local function tail(last, unread, unseen)
   return ',"last":' .. digits(last) .. ',"unread":' .. digits(unread) .. ',"unseen":' .. digits(unseen) .. '}'
 end
 
+local function hasBell(entry) return entry[2][ENDS] ~= '1' end -- see nobell.go
+
 -- Returns a notification's entry, and when it expires, 0 for never. Returns nil if it is gone.
 local function entryOf(box, id)
   local entry = id == box.oldest and box.first
@@ -254,6 +256,9 @@ local function entryOf(box, id)
     entry = redis.call('XRANGE', box.log, text, text)[1]
   end
   local ends = entry and (entry[2][ENDS] or 0) + 0
+  if ends == 1 then -- its own end is the fifth field
+    ends = (string.match(entry[2][FRAME], '^[^,]+,[^,]+,[^,]+,[^,]+,"expiresAt":(%d+)') or 0) + 0
+  end
   if entry and (ends == 0 or ends > now) then
     return entry, ends
   end

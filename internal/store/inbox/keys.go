@@ -22,7 +22,8 @@ func (k Keys) Log(userID string) string { return logKey.Of(k.Keyspace, userID) }
 // (seen up to), readAt and seenAt (when these last moved, Unix ms), changed (time of the last change
 // of a notification, Unix ms, or the newest id if that is later), and references of fallbacks on a
 // Redis Cluster (broker/fallback.go), rebuildAt (rebuild.lua), evictedFrom and evictedUpTo (evict.lua),
-// imported (imported.lua), trimmed (trim.lua), trim1 (broker/length.lua) and BadgeField. Outlives the log by StateAfterLog.
+// imported (imported.lua), trimmed (trim.lua), unlisted (unlist.lua), trim1 (broker/length.lua) and BadgeField.
+// Outlives the log by StateAfterLog.
 func (k Keys) State(userID string) string { return stateKey.Of(k.Keyspace, userID) }
 
 // BadgeField is a field of State that package badges writes. It begins with the highest badge that the user's

@@ -25,6 +25,7 @@ const (
 	Outlived    Missing = "outlived"     // it is older than Options.LogRetention
 	Evicted     Missing = "evicted"      // Redis was short of memory (Evictor)
 	Recalled    Missing = "recalled"     // a backend has removed it
+	Unlisted    Missing = "unlisted"     // it had no bell, and was trimmed or recalled
 	Replaced    Missing = "replaced"     // a newer one with the same collapse key has removed it
 )
 
@@ -59,6 +60,12 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 			a.At = time.UnixMilli(r.changed)
 			return a, err
 		}
+	}
+	if _, inHole := r.beforeHole(); inHole && id <= r.unlisted && !r.there() {
+		a.Why = Unlisted
+		a.Pruned = true
+
+		return a, nil
 	}
 	if a.Why, a.At = r.missing(r.now); a.Why == Expired {
 		a.Frame = frameIn(r.next[0])
@@ -113,20 +120,21 @@ type traces struct {
 	id     notify.ID
 	now    time.Time // of Redis
 
-	first   []redis.XMessage // the oldest entry
-	next    []redis.XMessage // the entry with the id, or the one behind it
-	last    notify.ID
-	trimmed notify.ID // see trim.lua
-	evicted bool
-	changed int64   // when the notification was last changed, Unix ms; 0: never
-	hole    redis.Z // the next range of removed notifications; see HOLE in inbox.lua
+	first    []redis.XMessage // the oldest entry
+	next     []redis.XMessage // the entry with the id, or the one behind it
+	last     notify.ID
+	trimmed  notify.ID // see trim.lua
+	unlisted notify.ID // see unlist.lua
+	evicted  bool
+	changed  int64   // when the notification was last changed, Unix ms; 0: never
+	hole     redis.Z // the next range of removed notifications; see HOLE in inbox.lua
 }
 
 func (r *traces) read(ctx context.Context) error {
 	log, changes := r.b.keys.Log(r.userID), r.b.keys.Changes(r.userID)
 	id := strconv.FormatInt(int64(r.id), 10)
 	var first, next *redis.XMessageSliceCmd
-	var last, trimmed, evictedFrom, evictedUpTo *redis.StringCmd
+	var last, trimmed, unlisted, evictedFrom, evictedUpTo *redis.StringCmd
 	var now *redis.TimeCmd
 	var changed *redis.FloatCmd
 	var holes *redis.ZSliceCmd
@@ -136,6 +144,7 @@ func (r *traces) read(ctx context.Context) error {
 		next = p.XRangeN(ctx, log, id, "+", 1)
 		last = p.HGet(ctx, r.b.keys.State(r.userID), "last")
 		trimmed = p.HGet(ctx, r.b.keys.State(r.userID), "trimmed")
+		unlisted = p.HGet(ctx, r.b.keys.State(r.userID), "unlisted")
 		evictedFrom = p.HGet(ctx, r.b.keys.State(r.userID), "evictedFrom")
 		evictedUpTo = p.HGet(ctx, r.b.keys.State(r.userID), "evictedUpTo")
 		changed = p.ZScore(ctx, changes, "c"+id)
@@ -151,6 +160,7 @@ func (r *traces) read(ctx context.Context) error {
 	newest, _ := last.Int64() // 0 without one
 	r.last = notify.ID(newest)
 	r.trimmed = idIn(trimmed.Val())
+	r.unlisted = idIn(unlisted.Val())
 
 	from, _ := evictedFrom.Int64()
 	upTo, _ := evictedUpTo.Int64()
@@ -225,6 +235,9 @@ func (r *traces) missing(now time.Time) (Missing, time.Time) {
 	switch {
 	case r.there():
 		ms := endOf(r.next[0])
+		if ms == noBellEnds {
+			ms = int64(idIn(expiresAt(frameIn(r.next[0]))))
+		}
 		if at := time.UnixMilli(ms); ms != 0 && !at.After(now) {
 			return Expired, at
 		}

@@ -64,6 +64,9 @@ func (s *snapshot) page(ctx context.Context, c cursor, limit, bytes int) (page P
 			if 2*n < len(entries) { // a slow client must not hold the memory of the whole reply
 				e.frame = strings.Clone(e.frame)
 			}
+			if s.noBells && idIn(e.ends) == noBellEnds {
+				e.ends = expiresAt(e.frame)
+			}
 			if m, ok := parseEntry(e.frame, e.ends, s.now); ok {
 				page.Entries, page.Last = append(page.Entries, m), max(page.Last, m.ID)
 			} else {

@@ -10,7 +10,7 @@
 -- message follows. If a fallback has lost all of its events, it returns {'1', the item's id, that of the
 -- newest event that is left, the collapse key}. badge.lua may put a value in front.
 
---#include reviseeach.lua edits.lua changeset.lua tidy.lua remove.lua earlier.lua regroup.lua forgotten.lua badge.lua
+--#include reviseeach.lua edits.lua changeset.lua tidy.lua unlist.lua earlier.lua regroup.lua forgotten.lua badge.lua
 --#fields id:number onlyEvent:bool isCopy:bool wholeGroup:bool message
 
 local function recallItem(box, id, entry)
@@ -18,7 +18,13 @@ local function recallItem(box, id, entry)
   local edit = not untouched and redis.call('HGET', box.edits, digits(id))
   local frame = edit or entry[2][FRAME]
   local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
+  local reply = { '1', string.gsub(head, '[\t\n]', ' ') .. '}' }
   box.unedited = not edit
+
+  if not hasBell(entry) then
+    unlist(box, { id })
+    return reply
+  end
 
   local unread, unseen = remove(box, id, entry, 0)
   if mayBeGroup(head) then
@@ -27,7 +33,7 @@ local function recallItem(box, id, entry)
   keepChanges(box)
 
   tell(box, '{"type":"recall","id":' .. digits(id) .. tail(box.last, unread, unseen))
-  return withBadge(box, unread, { '1', string.gsub(head, '[\t\n]', ' ') .. '}' })
+  return withBadge(box, unread, reply)
 end
 
 local function recall(box, op)

@@ -52,6 +52,8 @@ func (n Notification) Acknowledged() (devices []string) {
 // and "" if not. visibly reports whether that also holds without the acks of hidden pages.
 func (n Notification) Meets(unless string) (how string, visibly bool) {
 	switch {
+	case unless == notify.FallbackNever:
+		return "", false
 	case n.Read:
 		return notify.FallbackRead, true
 	case n.Archived:

@@ -26,6 +26,11 @@ local function revise(box, fields, rest, ts)
   redis.call('HSET', box.edits, digits(fields.id), frame)
   redis.call('PEXPIRE', box.edits, lifeOf(box))
   prune(box)
+  if fields.inbox == false then -- no client has it
+    redis.call('HSET', box.state, 'changed', digits(nextChange(box)))
+    return frame
+  end
+
   recordChange(box, nextChange(box), fields.id, 'u')
   keepChanges(box)
   tell(box, updateFrame(fields.id, fields.rev, ts or now, rest))

@@ -15,6 +15,7 @@ import (
 // scannedLog is a log as it was when its newest id was last.
 type scannedLog struct {
 	entries       []scannedEntry // oldest first
+	noBells       []scannedEntry // likewise; they are not among entries
 	last, changed notify.ID
 }
 
@@ -50,15 +51,25 @@ func (b *Boxes) scan(ctx context.Context, userID string) (log scannedLog, _ erro
 		b.reads.learn(userID, entries)
 
 		for _, e := range entries {
+			from = e.id + 1
+
 			ends := idIn(e.ends)
+			if ends == noBellEnds {
+				ends = idIn(expiresAt(e.frame))
+				log.noBells = append(log.noBells, scannedEntry{id: e.id, flow: flowOf(e.frame), current: ends == 0 || ends > now})
+				continue
+			}
+
 			current := int64(now-e.id) < SparedFor.Milliseconds() && (ends == 0 || ends > now)
 			log.entries = append(log.entries, scannedEntry{id: e.id, flow: flowOf(e.frame), current: current})
 			hasGroups = hasGroups || strings.Contains(headOf(e.frame), `,"group":{`)
-			from = e.id + 1
 		}
 
 		if len(entries) == count {
 			continue
+		}
+		if err == nil && len(log.noBells) > 0 {
+			err = b.scanOutcomes(ctx, userID, log)
 		}
 		if err == nil && hasGroups {
 			err = b.scanGroups(ctx, userID, log)

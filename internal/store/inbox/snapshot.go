@@ -31,10 +31,11 @@ import (
 //   - An entry is left out if it was removed before its edit was read, because the edit is gone too.
 //   - Changed is the script's, so a removal or update that a page already shows is sent again.
 type snapshot struct {
-	b      *Boxes
-	userID string
-	counts bool // the summary has the whole State
-	hidden bool // its index has the notifications that are stored but not shown (Boxes.Keep)
+	b       *Boxes
+	userID  string
+	counts  bool // the summary has the whole State
+	hidden  bool // its index has the notifications that are stored but not shown (Boxes.Keep)
+	noBells bool // its pages have the frames of the notifications without a bell
 
 	// Set by the first round trip.
 	summary

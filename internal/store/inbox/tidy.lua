@@ -67,5 +67,10 @@ end
 -- Returns whether a notification that is not marked as GONE is there. Call tidy before. The newest one
 -- needs no lookup: its removal would have set changed, and tidy has marked it if it has expired.
 local function exists(box, id)
-  return box.first and id == box.last and id > box.changed and id > box.read or entryOf(box, id) ~= nil
+  if box.first and id == box.last and id > box.changed and id > box.read then
+    return true
+  end
+
+  local entry = entryOf(box, id)
+  return entry and hasBell(entry)
 end

@@ -94,16 +94,29 @@ func (b *Boxes) trimOnce(ctx context.Context, userID string) (again bool, _ erro
 		op.marks.IDs = ids
 		op.from = op.upTo + 1
 		op.upTo = ids[len(ids)-1]
-		op.passed = idsBetween(kept, op.from, op.upTo)
+		op.passed = idsBetween(slices.Concat(kept, log.noBells), op.from, op.upTo)
 
 		if _, err := b.runTrim(ctx, b.scripts.trim, op); err != nil {
 			return false, err
 		}
 	}
 
+	dropped, pending := log.excessNoBells(length)
+	for ids := range slices.Chunk(dropped, trimStep) {
+		op.marks.IDs = ids
+
+		if _, err := b.runTrim(ctx, b.scripts.drop, op); err != nil {
+			return false, err
+		}
+	}
+
+	limit := min(nextScan(len(kept), length), len(kept)+max(length-pending, length/10))
+
 	op.upTo = log.last
-	op.value = strconv.Itoa(nextScan(len(kept), length))
-	op.flow = onlyFlow(kept)
+	op.value = strconv.Itoa(limit + len(log.noBells) - len(dropped))
+	if len(log.noBells) == 0 {
+		op.flow = onlyFlow(kept)
+	}
 
 	return b.runTrim(ctx, b.scripts.replan, op)
 }

@@ -28,7 +28,15 @@ type Kind struct {
 	IgnoreMutes *bool `json:"ignoreMutes,omitempty"` // it reaches a user who has muted its thing
 
 	Channels []string `json:"channels,omitzero"` // the only ones on which it is ever sent, besides the inbox
+
+	OneClick string `json:"oneClick,omitempty"` // what a mail program's Unsubscribe stops
 }
+
+// The values of Kind.OneClick.
+const (
+	OneClickThing = "thing"
+	OneClickEntry = "entry"
+)
 
 // Catalogue is the operator's list of kinds. It never changes. A nil Catalogue is empty.
 type Catalogue struct {
@@ -116,6 +124,10 @@ func parseKind(entry []byte, at string) (k Kind, err error) {
 					k.Default[channel] = *on
 				}
 			})
+		case name == "oneClick":
+			if json.Unmarshal(value, &k.OneClick) != nil || (k.OneClick != OneClickThing && k.OneClick != OneClickEntry) {
+				err = errors.New(`must be "thing" or "entry"`)
+			}
 		case name == "ignoreMutes":
 			k.IgnoreMutes, err = parseBool(value)
 		default:
@@ -152,7 +164,7 @@ func parseChannels(value []byte, at string) (channels []string, _ error) {
 	return channels, nil
 }
 
-var kindFields = []string{"kind", "label", "locked", "lockedChannels", "default", "ignoreMutes", "channels"}
+var kindFields = []string{"kind", "label", "locked", "lockedChannels", "default", "ignoreMutes", "channels", "oneClick"}
 
 var errLabel = fmt.Errorf(`must be a string of at most %d bytes, or such strings by language: {"en":"Billing"}`, maxLabelBytes)
 
@@ -200,6 +212,18 @@ func (c *Catalogue) SendsOn(kind, channel string) bool {
 	}
 
 	return listed || channel == Inbox
+}
+
+// OneClick returns that of the closest entry which has one for a kind, or "".
+func (c *Catalogue) OneClick(kind string) (choice string) {
+	best := 0
+	for _, k := range c.Kinds() {
+		if r := rank(k.Kind, kind); r > best && k.OneClick != "" {
+			best, choice = r, k.OneClick
+		}
+	}
+
+	return choice
 }
 
 // ObeysMutes reports whether a notification is about a thing, and is skipped if its user has muted that.

@@ -31,6 +31,7 @@ type Document struct {
 	// asPublished has the patterns whose Immediate only exempts them from a wider schedule, so that their fallback's
 	// digest still applies. Release 0.8.0 ignores it.
 	asPublished []string
+	spared      []spared // release 0.9.0 drops it, so that their values count as chosen
 
 	// Whether the last patch has named these fields. A replacement keeps those that it leaves out.
 	namesSchedule, namesDigestAt bool

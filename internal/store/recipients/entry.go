@@ -12,7 +12,7 @@ import (
 
 // A reader knows kinds by the catalogue's entries, so the unsubscribe page's choices cover a whole entry. They are
 // stored under the entry's pattern, which all releases obey. That pattern also matches the entries that are nested in
-// it, so each of those gets what it had under its own pattern.
+// it, so each of those gets what it had under its own pattern (spared.go).
 
 // EntryOf returns the closest entry that covers a kind or a pattern, other than "*". It is zero if there is none.
 func (c *Catalogue) EntryOf(kind string) (entry Kind) {
@@ -74,7 +74,7 @@ func stopEntry(d *Document, workspace, entry string, before, after *Choice) erro
 		d.unset(pattern, Email)
 	}
 
-	if workspace == "" {
+	if d.intent.repeats == entry || workspace == "" { // the unsubscribe is this document's own
 		d.unsubscribeFrom(entry)
 	} else if on, _ := d.switchFor(entry, Email); on { // release 0.8.0 lets a wider opt-in beat the unsubscribe
 		d.set(entry, Email, false)
@@ -85,6 +85,7 @@ func stopEntry(d *Document, workspace, entry string, before, after *Choice) erro
 		was := before.forbids(l, Email) == ""
 		is := after.with(workspace, d).forbids(l, Email) == ""
 
+		d.spare(spared{Pattern: nested, Entry: entry})
 		if is != was {
 			d.set(nested, Email, was)
 		}
@@ -142,6 +143,22 @@ func (s *Store) unsubscribeFromEntry(ctx context.Context, userID, entry string) 
 	return d.intent.changes, err
 }
 
+// unsubscribeFromEntryIn is unsubscribeFromEntry for one workspace.
+func (s *Store) unsubscribeFromEntryIn(ctx context.Context, userID, entry, workspace string) (changes, error) {
+	c, err := s.choiceFor(ctx, userID, Mailing{Workspace: workspace})
+	if err != nil {
+		return nil, err
+	}
+
+	d, err := s.updateWorkspace(ctx, userID, workspace, optingOut, func(d *Document) error {
+		d.intent = intent{origin: ByLink, repeats: entry}
+
+		return stopEntry(d, workspace, entry, &c, &c)
+	})
+
+	return d.intent.changes, err
+}
+
 // keepExceptions carries over the switches inside an entry from which the user has unsubscribed, unless the
 // replacement decides otherwise. Without them the unsubscribe would spread to the nested entries.
 func (d *Document) keepExceptions(before *Document) {
@@ -179,6 +196,10 @@ func (c *Choice) collectEntry(d *Document, m Mailing, entry string) {
 		want := before.chosenSchedule(l)
 		if c.catalogue.EntryOf(pattern).Kind == entry && m.oftenerThanDaily(want) {
 			want = Daily
+		}
+
+		if c.catalogue.EntryOf(pattern).Kind != entry {
+			d.spare(spared{Pattern: pattern, Entry: entry, Schedule: true})
 		}
 
 		switch {

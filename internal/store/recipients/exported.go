@@ -24,6 +24,7 @@ type Exported struct {
 type exportedOptions struct {
 	Unsubscribes map[string]originRecord `json:"unsubscribes,omitempty"` // by pattern
 	AsPublished  []string                `json:"asPublished,omitempty"`
+	Spared       []spared                `json:"spared,omitempty"`
 }
 
 // Export adds the records to a workspace's document, or for "" the general one. It leaves out those that the next
@@ -38,7 +39,7 @@ func (s *Store) Export(ctx context.Context, userID, workspace string, d Document
 		}
 	}
 
-	exported := Exported{Document: d}
+	exported := Exported{Document: d, Options: exportedOptions{Spared: d.spared}}
 	if len(records) > 0 {
 		exported.Options.Unsubscribes = records
 	}
@@ -94,6 +95,15 @@ func (d *Document) parseOptions(value []byte) error {
 
 	if list := fields["asPublished"]; list != nil && json.Unmarshal(list, &d.intent.asPublished) != nil {
 		return errors.New("has an asPublished that is not a list of patterns")
+	}
+
+	if list := fields["spared"]; list != nil {
+		err := json.Unmarshal(list, &d.spared)
+		isInvalid := func(s spared) bool { return checkPattern(s.Pattern) != nil || checkPattern(s.Entry) != nil }
+
+		if err != nil || len(d.spared) > 2*maxKinds || slices.ContainsFunc(d.spared, isInvalid) {
+			return errors.New("has a spared that is not a list of objects with pattern and entry")
+		}
 	}
 
 	return d.parseOrigins(fields["unsubscribes"])

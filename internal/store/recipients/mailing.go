@@ -64,11 +64,15 @@ func (s *Store) StandingOf(ctx context.Context, userID string, m Mailing, retent
 		Off:           len(sent) == 0 && c.turnedOff(m),
 		CanDaily:      len(c.dailyChanges(m)) > 0,
 	}
-	standing.FromKind = standing.Off && len(m.Kinds) == 1 && slices.Contains(c.Unsubscribed, m.Kinds[0])
+	unsubscribed := slices.Concat(c.Unsubscribed, workspace.Unsubscribed)
+	standing.FromKind = standing.Off && len(m.Kinds) == 1 && slices.Contains(unsubscribed, m.Kinds[0])
 
 	entry := c.catalogue.EntryOf(m.Kinds[0]).Kind
-	optIns := slices.Concat(c.catalogue.optInsOf(&c.Document, entry), c.catalogue.optInsOf(workspace, entry))
-	standing.FromEntry = standing.Off && slices.Contains(c.Unsubscribed, entry) && len(optIns) == 0
+	optIns := c.catalogue.optInsOf(workspace, entry)
+	if !slices.Contains(workspace.Unsubscribed, entry) {
+		optIns = append(optIns, c.catalogue.optInsOf(&c.Document, entry)...)
+	}
+	standing.FromEntry = standing.Off && slices.Contains(unsubscribed, entry) && len(optIns) == 0
 
 	for _, nested := range c.catalogue.nestedIn(entry) {
 		if c.sends(notify.Labels{Kind: nested, Workspace: m.Workspace}) {

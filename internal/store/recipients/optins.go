@@ -83,7 +83,8 @@ func (d *Document) clearOptIn(off turnedOff) (changed bool) {
 	onInBoth := slices.DeleteFunc(slices.Clone(off.stillOn), func(pattern string) bool { return !isOn(pattern) })
 
 	for pattern, switches := range d.Channels {
-		if switches[off.channel] && covers(off.pattern, pattern) {
+		staysSpared := off.channel == Email && d.isSpared(pattern, false) && slices.ContainsFunc(off.stillOn, func(on string) bool { return covers(on, pattern) })
+		if switches[off.channel] && covers(off.pattern, pattern) && !staysSpared {
 			d.unset(pattern, off.channel)
 			changed = true
 		}

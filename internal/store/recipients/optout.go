@@ -31,6 +31,9 @@ func (s *Store) UnsubscribeBy(ctx context.Context, userID string, how Origin) er
 
 // unsubscribe returns what it has changed. The scope must have no Thing.
 func (s *Store) unsubscribe(ctx context.Context, userID string, scope Scope, how Origin, from ...string) (changes, error) {
+	if strings.HasSuffix(scope.Kind, "*") && scope.Workspace != "" {
+		return s.unsubscribeFromEntryIn(ctx, userID, scope.Kind, scope.Workspace)
+	}
 	if strings.HasSuffix(scope.Kind, "*") {
 		return s.unsubscribeFromEntry(ctx, userID, scope.Kind)
 	}
@@ -122,7 +125,7 @@ func (d *Document) keepUnsubscribe(before *Document) {
 // general is the stored document too, unless that is a workspace's.
 func (d *Document) dropOptIns(stored, general *Document) {
 	for pattern, switches := range d.Channels {
-		blocked := stored.unsubscribed() || general.unsubscribed() || general.UnsubscribedFrom(pattern) != ""
+		blocked := stored.unsubscribed() || general.unsubscribed() || general.UnsubscribedFrom(pattern)+stored.UnsubscribedFrom(pattern) != ""
 		if blocked && switches[Email] && !stored.Channels[pattern][Email] {
 			d.unset(pattern, Email)
 		}

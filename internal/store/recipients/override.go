@@ -100,6 +100,8 @@ func (c *Choice) unsubscribesFrom(l notify.Labels) (list []string) {
 
 	if c.Workspace(l.Workspace).unsubscribed() {
 		list = append(list, "unsubscribed from this workspace")
+	} else if pattern := c.Workspace(l.Workspace).UnsubscribedFrom(l.Kind); pattern != "" {
+		list = append(list, fmt.Sprintf("unsubscribed from the kind %q in this workspace", pattern))
 	}
 
 	return list

@@ -76,6 +76,10 @@ func (d *Document) keepUnnamed(before *Document) {
 		d.asPublished = slices.Compact(slices.Sorted(slices.Values(d.intent.asPublished)))
 	}
 
+	if d.spared == nil {
+		d.spared = slices.Clone(before.spared)
+	}
+
 	d.keepExceptions(before)
 }
 
@@ -209,6 +213,9 @@ func (d *Document) patchChannels(value []byte) error {
 			} else {
 				d.set(pattern, channel, *on)
 			}
+			if on != nil && channel == Email {
+				d.choose(pattern, false)
+			}
 		})
 	})
 }
@@ -271,6 +278,7 @@ func (d *Document) patchSchedule(value []byte) error {
 
 		d.setSchedule(pattern, schedule)
 		d.asPublished = without(d.asPublished, pattern)
+		d.choose(pattern, true)
 
 		return nil
 	})

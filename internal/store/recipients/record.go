@@ -139,11 +139,12 @@ var ErrDamaged = errors.New("the stored preferences are damaged")
 type storedDocument struct {
 	*Document
 	AsPublished []string `json:"asPublished,omitempty"`
+	Spared      []spared `json:"spared,omitempty"`
 }
 
 func (d *Document) storedJSON() []byte {
 	removed := func(pattern string) bool { return d.EmailSchedule[pattern] == "" }
-	text, _ := json.Marshal(storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed)}) // strings and booleans cannot fail
+	text, _ := json.Marshal(storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared}) // strings and booleans cannot fail
 
 	return text
 }
@@ -156,6 +157,7 @@ func documentOf(record string) (d Document, _ error) {
 		return Document{}, ErrDamaged
 	}
 	d.asPublished = stored.AsPublished
+	d.spared = stored.Spared
 	d.revocable = end > 0 && record[end-1] == revocableByte
 	return d, nil
 }

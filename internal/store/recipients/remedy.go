@@ -48,7 +48,7 @@ func (c *Choice) Remedy(l notify.Labels, channel string, unsubscribes []Unsubscr
 		}
 
 		request := Resubscription{Workspace: e.workspace}
-		if e.workspace == "" {
+		if e.workspace == "" || !slices.Equal(e.document.Unsubscribed, []string{everyKind}) {
 			request.Kind = pattern
 		}
 

@@ -12,7 +12,7 @@ import (
 // Resubscription selects the unsubscribes to end. The zero value selects all.
 type Resubscription struct {
 	Workspace string `json:"workspace,omitempty"` // only this workspace's
-	Kind      string `json:"kind,omitempty"`      // only the general one from this pattern
+	Kind      string `json:"kind,omitempty"`      // only that from this pattern; without Workspace the general one
 	UserAsked bool   `json:"userAsked,omitempty"`
 
 	// ByUser means that the user is making the request. That is consent, and also turns on more: a switch for every

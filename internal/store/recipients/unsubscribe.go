@@ -17,10 +17,10 @@ import (
 	"herald/notify"
 )
 
-// Scope is what a reader unsubscribes from. At most one field is set; the zero value is all e-mail.
+// Scope is what a reader unsubscribes from. The zero value is all e-mail.
 type Scope struct {
 	Thing     notify.Thing // it is muted, which also silences the inbox
-	Kind      string       // in all workspaces; see CanUnsubscribe. A prefix is an entry of the catalogue (entry.go).
+	Kind      string       // in Workspace, or in all; see CanUnsubscribe. A prefix is an entry of the catalogue (entry.go).
 	Workspace string
 }
 

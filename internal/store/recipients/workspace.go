@@ -185,6 +185,9 @@ func (s *Store) updateWorkspace(ctx context.Context, userID, workspace string, w
 		if why != restoring {
 			d.keepUnsubscribe(&before)
 		}
+		if err := s.followInWorkspace(ctx, userID, workspace, &before, &d, why); err != nil {
+			return "", false, err
+		}
 
 		origins, err := s.originEdits(ctx, userID, workspace, &before, &d)
 		if err != nil {

@@ -48,7 +48,12 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 
 		if why != restoring {
 			d.keepUnsubscribe(&before)
+		}
 
+		was := s.choiceOf(before)
+		d.follow(&before, "", was, was, why)
+
+		if why != restoring {
 			// First, because after a failure a retry finds the difference only while the old document is there.
 			more, err := s.clearOptIns(ctx, userID, d.turnedOffSince(&before))
 			if err != nil {
@@ -57,6 +62,10 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 
 			cleared = cleared.followedBy(more)
 			d.intent.changes = d.intent.changes.followedBy(cleared)
+		}
+
+		if err := s.followInWorkspaces(ctx, userID, was, s.choiceOf(d)); err != nil {
+			return "", false, err
 		}
 
 		origins, err := s.originEdits(ctx, userID, "", &before, &d)
@@ -173,6 +182,7 @@ func (d *Document) clone() Document {
 	c.Muted, c.Channels = slices.Clone(d.Muted), maps.Clone(d.Channels)
 	c.EmailSchedule, c.Unsubscribed = maps.Clone(d.EmailSchedule), slices.Clone(d.Unsubscribed)
 	c.asPublished = slices.Clone(d.asPublished)
+	c.spared = slices.Clone(d.spared)
 	for pattern, switches := range c.Channels {
 		c.Channels[pattern] = maps.Clone(switches)
 	}

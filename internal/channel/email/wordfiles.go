@@ -1,0 +1,222 @@
+package email
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/language"
+
+	"herald/internal/base/input"
+	"herald/internal/delivery/display"
+	"herald/internal/message/translation"
+	"herald/internal/message/translation/direction"
+	"herald/notify"
+)
+
+// WordFiles matches the names of the files that add or change a language.
+const WordFiles = "words.*.json"
+
+const maxWordBytes = 1000 // of one text
+
+// languageSet has English first.
+type languageSet []*Words
+
+// languages are the built-in ones. All but English are model-translated.
+var languages = func() languageSet {
+	dir, _ := fs.Sub(files, "template") // both arguments are valid
+	names, _ := fs.Glob(dir, WordFiles)
+
+	set, err := languageSet{{Lang: "en"}}.with(names, func(name string) ([]byte, error) { return fs.ReadFile(dir, name) })
+	if err != nil {
+		panic(err)
+	}
+
+	return set
+}()
+
+var english = languages[0]
+
+// closest returns the texts that suit a locale best, or the English ones.
+func (set languageSet) closest(locale string) *Words {
+	tags := make([]string, len(set))
+	for i, w := range set {
+		tags[i] = w.Lang
+	}
+
+	return set[translation.Closest(language.Make(locale).String(), tags)]
+}
+
+// with returns the set after reading some files. What a file lacks comes from the closest language.
+func (set languageSet) with(names []string, read func(name string) ([]byte, error)) (languageSet, error) {
+	byTag := map[string]string{}
+
+	for _, name := range names {
+		tag, err := language.Parse(strings.TrimSuffix(strings.TrimPrefix(name, "words."), ".json"))
+		if err != nil || tag.IsRoot() {
+			return nil, fmt.Errorf("%s needs a language tag in its name, as words.pl.json and words.pt-BR.json have", name)
+		}
+		if other := byTag[tag.String()]; other != "" {
+			return nil, fmt.Errorf("%s and %s are for the same language", other, name)
+		}
+
+		byTag[tag.String()] = name
+	}
+
+	set = slices.Clone(set)
+
+	for _, tag := range slices.SortedFunc(maps.Keys(byTag), parentsFirst) {
+		text, err := read(byTag[tag])
+		if err != nil {
+			return nil, err
+		}
+
+		nearest := set.closest(tag)
+
+		w, err := nearest.changedBy(input.Text(text), tag)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", byTag[tag], err)
+		}
+
+		if nearest.Lang == tag {
+			set[slices.Index(set, nearest)] = w
+		} else {
+			set = append(set, w)
+		}
+	}
+
+	return set, nil
+}
+
+// parentsFirst orders tags so that English comes first, and pt before pt-BR.
+func parentsFirst(a, b string) int {
+	key := func(tag string) string {
+		if tag == "en" {
+			return ""
+		}
+
+		return tag
+	}
+
+	return cmp.Compare(key(a), key(b))
+}
+
+// changedBy returns the words of a file, with w's for those that it lacks.
+func (w *Words) changedBy(text []byte, tag string) (*Words, error) {
+	if !utf8.Valid(text) {
+		return nil, errors.New("the file is not UTF-8")
+	}
+	if err := notify.CheckJSON(text); err != nil {
+		return nil, fmt.Errorf("the file %w", err)
+	}
+
+	changed := &Words{Lang: tag, Dir: direction.Of("", tag), sources: append(slices.Clip(w.sources), text)}
+
+	var model any
+	_ = json.Unmarshal(changed.sources[0], &model) // the built-in English file
+
+	if err := checkWords(text, model, "", tag); err != nil {
+		return nil, err
+	}
+
+	for _, source := range changed.sources {
+		if err := json.Unmarshal(source, changed); err != nil {
+			return nil, err
+		}
+	}
+
+	changed.Email.Names.Lang = tag
+
+	return changed, nil
+}
+
+// checkWords compares the value of a key with the English one.
+func checkWords(value []byte, model any, key, tag string) error {
+	members, isObject := model.(map[string]any)
+	if !isObject {
+		return checkText(value, model, key)
+	}
+
+	isPlural := members["other"] != nil
+	if isPlural {
+		members = map[string]any{"zero": nil, "one": nil, "two": nil, "few": nil, "many": nil, "other": nil}
+	}
+
+	known := strings.Join(slices.Sorted(maps.Keys(members)), ", ")
+	if !strings.HasPrefix(strings.TrimSpace(string(value)), "{") {
+		return fmt.Errorf("%s must be an object with some of these keys: %s", cmp.Or(key, "the file"), known)
+	}
+
+	seen := map[string]bool{}
+
+	err := notify.Members(value, func(name string, value []byte) error {
+		inner := strings.TrimPrefix(key+"."+name, ".")
+		if _, ok := members[name]; !ok {
+			return fmt.Errorf("%.80q is not a known key (known: %s)", inner, known)
+		}
+		if seen[name] {
+			return fmt.Errorf("%s appears twice", inner)
+		}
+		seen[name] = true
+
+		return checkWords(value, members[name], inner, tag)
+	})
+	if err != nil || !isPlural {
+		return err
+	}
+
+	return checkForms(value, key, tag)
+}
+
+func checkForms(value []byte, key, tag string) error {
+	var forms display.Forms
+	_ = json.Unmarshal(value, &forms) // checkWords has accepted it
+
+	for n := 1; n <= 200; n++ { // whole numbers have no further categories
+		if forms.Count(tag, n) == "" {
+			return fmt.Errorf(`%s has no form for the number %d: add its category, or "other"`, key, n)
+		}
+	}
+
+	return nil
+}
+
+// checkText is checkWords for a text. model is nil for a plural's form, which may spell its number out.
+func checkText(value []byte, model any, key string) error {
+	var text string
+	if json.Unmarshal(value, &text) != nil || text == "" || len(text) > maxWordBytes || strings.ContainsFunc(text, unicode.IsControl) {
+		return fmt.Errorf("%s must be a text of 1 to %d bytes on one line; leave out what is not translated", key, maxWordBytes)
+	}
+
+	original, isFixed := model.(string)
+	marks := strings.Count(text, "#")
+
+	if isFixed && marks != strings.Count(original, "#") {
+		return fmt.Errorf("%s must have # as often as the English text: %q", key, original)
+	}
+	if marks > 1 {
+		return fmt.Errorf("%s must have # at most once", key)
+	}
+
+	fields := timeField.FindAllString(text, -1)
+	if !timeField.MatchString(original) {
+		if len(fields) > 0 {
+			return fmt.Errorf("%s has %s, but the only placeholder is #", key, fields[0])
+		}
+
+		return nil
+	}
+
+	if len(fields) == 0 || slices.ContainsFunc(fields, func(field string) bool { return timeLayouts[field] == "" }) {
+		return fmt.Errorf("%s must be made of text and these: %s", key, strings.Join(slices.Sorted(maps.Keys(timeLayouts)), " "))
+	}
+
+	return nil
+}

@@ -1,0 +1,74 @@
+-- Moves the members of a thing's window to the open one of the ordinary lane. Without one, it becomes that. It works in
+-- a full Redis. length and keep are as in join.lua.
+--
+-- Returns {window, when it closes}, or {} if the window has ended or was merged before.
+
+--#include inbox/clock.lua inbox/digits.lua inbox/owed.lua redisx/lifetime.lua
+--#settings STALE_AFTER
+--#keys windows members changes
+--#args channel window length:number keep
+
+local keys = rowAt(1)
+local call, windows, members = redis.call, keys.windows, keys.members
+local name = channel .. ' ' .. window
+local own = call('HGET', windows, name .. ' l') or ''
+local lane = string.match(own, '^(.*)#')
+if not lane then
+  return {}
+end
+
+-- Notes the new window for the events of a member's group.
+local function moveEvents(member, target)
+  local origin = string.match(member, '^%d+ %S+ (%d+)$')
+  if origin then
+    rewriteEvents(keys.changes, origin, function(event)
+      return (string.gsub(event, channel .. '@' .. window, channel .. '@' .. target))
+    end)
+  end
+end
+
+local function moveMembers(target)
+  local from, to = name .. ' ', channel .. ' ' .. target .. ' '
+  for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
+    if string.sub(member, 1, #from) == from then
+      local rest = string.sub(member, #from + 1)
+      call('ZADD', members, string.match(rest, '%d+'), to .. rest)
+      call('ZREM', members, member)
+      moveEvents(rest, target)
+    end
+  end
+
+  for _, field in ipairs(call('HKEYS', windows)) do
+    if string.sub(field, 1, #from) == from then -- a group
+      local member = call('HGET', windows, field)
+      call('HSETNX', windows, to .. string.sub(field, #from + 1), member)
+      call('HDEL', windows, field)
+      moveEvents(member, target)
+    end
+  end
+  call('HDEL', windows, name)
+end
+
+call('HDEL', windows, name .. ' l', name .. ' r')
+if call('HGET', windows, channel .. '/' .. own) == window then
+  call('HDEL', windows, channel .. '/' .. own)
+end
+
+local open = lane == '' and channel or channel .. '/' .. lane
+local target = call('HGET', windows, open)
+local closes = target and tonumber(call('HGET', windows, channel .. ' ' .. target) or '')
+
+if closes and now <= closes + STALE_AFTER then
+  moveMembers(target)
+else
+  target, closes = window, math.huge
+  if lane ~= '' then
+    call('HSET', windows, name .. ' l', lane)
+  end
+end
+
+closes = digits(math.min(closes, now + length))
+call('HSET', windows, open, target, channel .. ' ' .. target, closes)
+call('PEXPIRE', windows, longerLife(windows, keep))
+call('PEXPIRE', members, longerLife(members, keep))
+return { target, closes }

@@ -1,0 +1,15 @@
+-- Is trim.lua for notifications without a bell. ids are ascending. Returns 0.
+
+--#include unlist.lua
+--#fields ids
+
+local op = rowAt(1)
+local box, ids = openInbox(op), {}
+for id in string.gmatch(op.ids, '%d+') do
+  ids[#ids + 1] = id + 0
+end
+
+loadMarks(box)
+unlist(box, ids)
+pcall(tidy, box)
+return 0

@@ -1,0 +1,177 @@
+package recipients
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strconv"
+
+	"herald/notify"
+)
+
+// spared is a nested entry that a choice for its wider entry has left alone. The reader has not chosen for it, so it
+// follows her later, wider choices. Its value is stored under its own pattern, where every release and the settings
+// panel find it, and each write keeps that current.
+type spared struct {
+	Pattern  string `json:"pattern"`
+	Entry    string `json:"entry"`
+	Schedule bool   `json:"schedule,omitempty"` // otherwise it is about the switch for e-mail
+}
+
+// spare notes one, unless the document has a choice for it.
+func (d *Document) spare(s spared) {
+	if (d.isSpared(s.Pattern, s.Schedule) || s.stored(d, s.Pattern) == "") && !slices.Contains(d.spared, s) {
+		d.spared = append(d.spared, s)
+	}
+}
+
+func (d *Document) isSpared(pattern string, schedule bool) bool {
+	return slices.ContainsFunc(d.spared, func(s spared) bool { return s.Pattern == pattern && s.Schedule == schedule })
+}
+
+// choose notes that a pattern has a choice of its own from now on.
+func (d *Document) choose(pattern string, schedule bool) {
+	d.spared = slices.DeleteFunc(d.spared, func(s spared) bool { return s.Pattern == pattern && s.Schedule == schedule })
+}
+
+// stored returns a pattern's schedule or switch, or "".
+func (s spared) stored(d *Document, pattern string) string {
+	if s.Schedule {
+		return d.EmailSchedule[pattern]
+	}
+	if on := d.emailSwitch(pattern); on != nil {
+		return strconv.FormatBool(*on)
+	}
+
+	return ""
+}
+
+func (s spared) unset(d *Document, pattern string) {
+	if !s.Schedule {
+		d.unset(pattern, Email)
+		return
+	}
+
+	d.setSchedule(pattern, "")
+	d.asPublished = without(d.asPublished, pattern)
+}
+
+// effect returns what applies to it, given a workspace's document or for "" the general one.
+func (s spared) effect(c *Choice, workspace string, d *Document) string {
+	l := notify.Labels{Kind: s.Pattern, Workspace: workspace}
+	if s.Schedule {
+		return c.with(workspace, d).chosenSchedule(l)
+	}
+
+	return strconv.FormatBool(c.with(workspace, d).forbids(l, Email) == "")
+}
+
+// inherited returns the effect without the choices that have spared it, which are among all.
+func (s spared) inherited(c *Choice, workspace string, d Document, all []spared) string {
+	d = d.clone()
+
+	for _, other := range all {
+		other.unset(&d, other.Pattern)
+		if other.Pattern == s.Pattern {
+			other.unset(&d, other.Entry)
+		}
+	}
+
+	return s.effect(c, workspace, &d)
+}
+
+// pin gives it an effect, with a value of its own only if that is needed.
+func (s spared) pin(c *Choice, workspace string, d *Document, effect string) {
+	s.unset(d, s.Pattern)
+
+	switch {
+	case s.effect(c, workspace, d) == effect:
+	case !s.Schedule:
+		d.set(s.Pattern, Email, effect == "true")
+	case effect == "":
+		d.keepAsPublished(s.Pattern)
+	default:
+		d.setSchedule(s.Pattern, effect)
+	}
+}
+
+// follow brings what d has spared up to date. It replaces old, and was and is have the general preferences before and
+// after the write.
+func (d *Document) follow(old *Document, workspace string, was, is *Choice, why purpose) {
+	for _, s := range old.spared {
+		value := s.stored(d, s.Pattern)
+		isChosen := why != restoring && value != "" && value != s.stored(old, s.Pattern)
+
+		if isChosen || (!s.Schedule && slices.Contains(d.Unsubscribed, s.Pattern)) {
+			d.choose(s.Pattern, s.Schedule)
+		}
+	}
+
+	all := slices.SortedStableFunc(slices.Values(d.spared), func(a, b spared) int { return patternRank(a.Pattern) - patternRank(b.Pattern) })
+	d.spared = nil
+
+	for _, s := range all {
+		inherited := s.inherited(is, workspace, *d, all)
+		if inherited != s.inherited(was, workspace, *old, all) {
+			s.pin(is, workspace, d, inherited)
+		}
+
+		if choice := s.stored(d, s.Entry); choice != "" && choice != "true" {
+			d.spared = append(d.spared, s)
+		} else if slices.Contains(old.spared, s) { // the choice has ended
+			s.pin(is, workspace, d, s.effect(is, workspace, d))
+		}
+	}
+}
+
+func (s *Store) choiceOf(general Document) *Choice {
+	return &Choice{Document: general, catalogue: s.Catalogue()}
+}
+
+// followInWorkspaces is follow for the workspaces' documents, before the general one is replaced.
+func (s *Store) followInWorkspaces(ctx context.Context, userID string, was, is *Choice) error {
+	if !slices.ContainsFunc(s.Catalogue().Kinds(), func(k Kind) bool { return k.IsPrefix() && k.Kind != everyKind }) {
+		return nil
+	}
+
+	documents, err := s.GetWorkspaces(ctx, userID)
+	if err != nil {
+		return err
+	}
+
+	for workspace, stored := range documents {
+		follow := func(d *Document) error {
+			d.follow(new(d.clone()), workspace, was, is, restoring)
+			return nil
+		}
+
+		before := stored.storedJSON()
+		_ = follow(&stored)
+		if bytes.Equal(before, stored.storedJSON()) {
+			continue
+		}
+
+		if _, err := s.updateWorkspace(ctx, userID, workspace, restoring, follow); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// followInWorkspace is follow for a write of a workspace's document.
+func (s *Store) followInWorkspace(ctx context.Context, userID, workspace string, old, d *Document, why purpose) error {
+	if len(d.spared) == 0 {
+		return nil
+	}
+
+	record, err := s.read(ctx, userID)
+	if err != nil {
+		return err
+	}
+
+	general, _ := documentOf(record) // a damaged one has no choices
+	d.follow(old, workspace, s.choiceOf(general), s.choiceOf(general), why)
+
+	return nil
+}

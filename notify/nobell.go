@@ -1,0 +1,91 @@
+package notify
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	fieldInbox  = "inbox"
+	noBellField = `"inbox":false,`
+	viaEmail    = "email"
+)
+
+// NoBell reports whether a stored frame is that of a notification which is only e-mailed.
+func NoBell(frame string) bool { return hasField(frame, noBellField) }
+
+// SentAnyway reports whether a stored frame's fallback has FallbackNever.
+func SentAnyway(frame string) bool { return hasField(frame, `"unless":"never",`) }
+
+func hasField(frame, field string) bool {
+	head, _, _ := strings.Cut(frame, `"message":`)
+
+	return strings.Contains(head, ","+field)
+}
+
+// framedUnless keeps FallbackNever with the notification, for retries and resends.
+func framedUnless(d Draft) string {
+	if d.Ephemeral || d.Fallback == nil || d.Fallback.Unless != FallbackNever {
+		return ""
+	}
+
+	return FallbackNever
+}
+
+// FallbackUnder returns the draft's own fallback, or else that of its rule, or nil. A draft without a bell always has
+// one, which is only for e-mail.
+func (d *Draft) FallbackUnder(rules []FallbackRule) *Fallback {
+	f := d.Fallback
+	if f == nil {
+		f = FallbackOf(rules, d.Kind)
+	}
+	if !d.NoBell {
+		return f
+	}
+
+	if d.Fallback == nil && !f.Names(viaEmail) {
+		f = &Fallback{}
+	}
+
+	return &Fallback{After: cmp.Or(f.After, time.Second), Unless: FallbackNever, Via: []string{viaEmail}, Digest: f.Digest, DigestBy: f.DigestBy}
+}
+
+func (r *Request) completeNoBell() error {
+	conflict := ""
+
+	switch f := r.Fallback; {
+	case !r.NoBell:
+		return nil
+	case r.Group != nil:
+		conflict = fieldGroup
+	case r.CollapseKey != "":
+		conflict = "collapseKey"
+	case r.Ephemeral:
+		conflict = "ephemeral"
+	case r.Audience != nil && r.Audience.Everyone:
+		conflict = fieldEveryone
+	case f == nil:
+		return nil
+	case !f.defaultVia && !slices.Equal(f.Via, []string{viaEmail}):
+		conflict = "another channel in fallback.via"
+	default:
+		r.Fallback = r.FallbackUnder(nil)
+		return nil
+	}
+
+	return &FieldError{Field: fieldInbox, Problem: "is false, which sends only an e-mail, and cannot be combined with " + conflict}
+}
+
+// negated is a flag of which JSON has the opposite.
+type negated bool
+
+func (n negated) MarshalJSON() ([]byte, error) { return strconv.AppendBool(nil, !bool(n)), nil }
+
+func (n *negated) UnmarshalJSON(text []byte) error {
+	*n = string(text) == "false"
+
+	return nil
+}
