@@ -19,6 +19,8 @@ type InboxItem struct {
 	Rev         int             `json:"rev,omitzero"`
 	Action      string          `json:"action,omitzero"`
 	EmailID     string          `json:"emailId,omitzero"` // opaque; it was published with an Email
+	Unless      string          `json:"unless,omitzero"`  // "never" if its fallback has that
+	Inbox       *bool           `json:"inbox,omitzero"`   // false in the receipt of what is only e-mailed
 	CollapseKey string          `json:"collapseKey,omitzero"`
 	Workspace   string          `json:"workspace,omitzero"`
 	About       string          `json:"about,omitzero"`
@@ -143,6 +145,7 @@ type ScheduledNotification struct {
 	Kind        string          `json:"kind,omitzero"`
 	TTL         Duration        `json:"ttl,omitzero"`
 	Ephemeral   bool            `json:"ephemeral,omitzero"`
+	Inbox       *bool           `json:"inbox,omitzero"`
 	CollapseKey string          `json:"collapseKey,omitzero"`
 	Workspace   string          `json:"workspace,omitzero"`
 	About       string          `json:"about,omitzero"`

@@ -31,6 +31,7 @@ type Notification struct {
 	Group       *GroupEvent `json:"group,omitzero"`
 	Fallback    *Fallback   `json:"fallback,omitzero"`
 	Email       *Email      `json:"email,omitzero"`
+	Inbox       *bool       `json:"inbox,omitzero"`   // false: it is only e-mailed
 	Urgency     string      `json:"urgency,omitzero"` // "low", "normal" or "high"
 	DeliverAt   time.Time   `json:"deliverAt,omitzero"`
 	Delay       Duration    `json:"delay,omitzero"`
@@ -39,9 +40,11 @@ type Notification struct {
 // Fallback says how to reach a user who does not have a notification in time.
 type Fallback struct {
 	After  Duration `json:"after"`
-	Unless string   `json:"unless,omitzero"` // "acked" (default), "seen" or "read"
+	Unless string   `json:"unless,omitzero"` // "acked" (default), "seen", "read" or "never"
 	Via    []string `json:"via,omitzero"`    // "webpush", "mobile", "webhook" or "email"
 	Digest Duration `json:"digest,omitzero"`
+
+	DigestBy string `json:"digestBy,omitzero"` // "about": an e-mail for each thing
 }
 
 // GroupEvent counts a notification in the user's unread item with the same key.

@@ -36,6 +36,7 @@ type Kind struct {
 
 	LockedChannels []string `json:"lockedChannels,omitzero"` // further channels that users cannot turn off
 	IgnoreMutes    bool     `json:"ignoreMutes,omitzero"`    // it reaches users who have muted its thing
+	OneClick       string   `json:"oneClick,omitzero"`       // "thing" or "entry": what a mail program's Unsubscribe stops
 	Channels       []string `json:"channels,omitzero"`       // the only ones that a settings page offers for it
 }
 

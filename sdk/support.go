@@ -22,7 +22,7 @@ func (c *Client) SearchContacts(ctx context.Context, email string) (ContactMatch
 // ResubscribeOptions selects the unsubscribes to end. The zero value selects all.
 type ResubscribeOptions struct {
 	Workspace string `json:"workspace,omitzero"` // only this workspace's
-	Kind      string `json:"kind,omitzero"`      // only that from this kind; it excludes Workspace
+	Kind      string `json:"kind,omitzero"`      // only that from this kind, in Workspace or else in general
 	UserAsked bool   `json:"userAsked,omitzero"` // needed after a spam complaint, or if an origin is unknown
 }
 

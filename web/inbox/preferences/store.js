@@ -187,10 +187,8 @@ export class Store {
   async resubscribe(kind = ALL) {
     if (kind === ALL) return this.#request(this.#ending(kind));
 
-    const imported = this.general && this.snapshot.preferences.unsubscribed?.includes(kind); // nothing else makes such a one
-    if (imported) return this.setChannel(kind, 'email', true);
-
-    const general = this.general ?? this;
+    const isOwn = this.snapshot.preferences.unsubscribed?.includes(kind);
+    const general = isOwn ? this : this.general ?? this;
     if (!await general.#request(general.#ending(kind))) return false;
     if (this.general && !await this.#request()) return false;
 
@@ -206,7 +204,13 @@ export class Store {
    * @param {string} kind
    * @returns {Change}
    */
-  #ending(kind) { return {ends: this.general ? {workspace: String(this.#workspace)} : {kind}}; }
+  #ending(kind) {
+    if (!this.general) return {ends: {kind}};
+
+    // Release 0.9.0 rejects a kind beside a workspace, and makes no such unsubscribes.
+    const hasKinds = this.snapshot.preferences.unsubscribed?.some((pattern) => pattern !== ALL);
+    return {ends: {workspace: String(this.#workspace), ...(hasKinds && {kind})}};
+  }
 
   /**
    * Whether a workspace turns on a kind's e-mail. One that cannot be read may do so. A workspace's store knows none.

@@ -47,9 +47,10 @@ class _Fallback(TypedDict):
 class Fallback(_Fallback, total=False):
     """How to reach a user who does not have a notification in time."""
 
-    unless: Literal["acked", "seen", "read"]
+    unless: Literal["acked", "seen", "read", "never"]
     via: Sequence[Literal["webpush", "mobile", "webhook", "email"]]
     digest: Duration
+    digestBy: Literal["about"]
 
 
 class Translation(TypedDict, total=False):
@@ -121,6 +122,7 @@ class Notification(_Message, _Except, total=False):
     kind: str
     ttl: Duration
     ephemeral: bool
+    inbox: bool
     workspace: Union[str, int]
     about: Union[str, int]
     """Your name for the thing, such as "issue:17"."""
@@ -173,6 +175,8 @@ class InboxItem(_InboxItem, total=False):
     action: str
     collapseKey: str
     emailId: str
+    unless: Literal["never"]
+    inbox: bool
     workspace: str
     about: str
     ref: str
@@ -242,6 +246,7 @@ class ScheduledNotification(_ScheduledNotification, total=False):
     kind: str
     ttl: int
     ephemeral: bool
+    inbox: bool
     collapseKey: str
     workspace: str
     about: str
@@ -326,6 +331,7 @@ class Kind(_Kind, total=False):
     channels: list[str]
     """The only channels that a settings page offers for it."""
     ignoreMutes: bool
+    oneClick: Literal["thing", "entry"]
     default: dict[str, bool]
 
 

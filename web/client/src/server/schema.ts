@@ -20,6 +20,8 @@ export interface Notification {
   ttl?: Duration;
   /** Only for open connections, and not stored. */
   ephemeral?: boolean;
+  /** With `false` it is only e-mailed. */
+  inbox?: boolean;
   workspace?: string | number;
   /** Your name for the thing, such as `issue:17`. */
   about?: string | number | bigint;
@@ -88,9 +90,11 @@ export interface Email extends EmailReader {
 /** How to reach a user who does not have a notification in time. */
 export interface Fallback {
   after: Duration;
-  unless?: 'acked' | 'seen' | 'read';
+  unless?: 'acked' | 'seen' | 'read' | 'never';
   via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email')[];
   digest?: Duration;
+  /** With `digest`: an e-mail for each thing. */
+  digestBy?: 'about';
 }
 
 /** Counts a notification in the user's unread item with the same key. */
@@ -148,6 +152,9 @@ export interface InboxItem {
   collapseKey?: string;
   /** Opaque. It was published with `email`. */
   emailId?: string;
+  unless?: 'never';
+  /** In the receipt of what is only e-mailed. */
+  inbox?: false;
   workspace?: string;
   about?: string;
   ref?: string;
@@ -453,14 +460,16 @@ export interface ScheduledNotification {
   kind?: string;
   ttl?: number;
   ephemeral?: boolean;
+  /** With `false` it is only e-mailed. */
+  inbox?: boolean;
   collapseKey?: string;
   workspace?: string;
   about?: string;
   ref?: string;
   group?: GroupEvent & {key: string; actor?: {id: string}};
   urgency?: 'low' | 'high';
-  /** `via` has names of channels. Releases add some, so no union would stay true. */
-  fallback?: Omit<Fallback, 'via'> & {via?: readonly any[]};
+  /** Releases add values to `via` and `unless`, so no union would stay true. */
+  fallback?: Omit<Fallback, 'via' | 'unless'> & {via?: readonly any[]; unless?: any};
   traceparent?: string;
   broadcast?: string;
 }
@@ -612,6 +621,7 @@ export interface Kind {
   lockedChannels?: string[];
   /** It reaches users who have muted its thing. */
   ignoreMutes?: boolean;
+  oneClick?: 'thing' | 'entry';
   /** The only channels that a settings page offers for it. */
   channels?: string[];
   default?: Record<string, boolean>;

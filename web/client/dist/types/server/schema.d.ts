@@ -17,6 +17,8 @@ export interface Notification {
     ttl?: Duration;
     /** Only for open connections, and not stored. */
     ephemeral?: boolean;
+    /** With `false` it is only e-mailed. */
+    inbox?: boolean;
     workspace?: string | number;
     /** Your name for the thing, such as `issue:17`. */
     about?: string | number | bigint;
@@ -84,9 +86,11 @@ export interface Email extends EmailReader {
 /** How to reach a user who does not have a notification in time. */
 export interface Fallback {
     after: Duration;
-    unless?: 'acked' | 'seen' | 'read';
+    unless?: 'acked' | 'seen' | 'read' | 'never';
     via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email')[];
     digest?: Duration;
+    /** With `digest`: an e-mail for each thing. */
+    digestBy?: 'about';
 }
 /** Counts a notification in the user's unread item with the same key. */
 export interface GroupEvent {
@@ -141,6 +145,9 @@ export interface InboxItem {
     collapseKey?: string;
     /** Opaque. It was published with `email`. */
     emailId?: string;
+    unless?: 'never';
+    /** In the receipt of what is only e-mailed. */
+    inbox?: false;
     workspace?: string;
     about?: string;
     ref?: string;
@@ -421,6 +428,8 @@ export interface ScheduledNotification {
     kind?: string;
     ttl?: number;
     ephemeral?: boolean;
+    /** With `false` it is only e-mailed. */
+    inbox?: boolean;
     collapseKey?: string;
     workspace?: string;
     about?: string;
@@ -572,6 +581,7 @@ export interface Kind {
     lockedChannels?: string[];
     /** It reaches users who have muted its thing. */
     ignoreMutes?: boolean;
+    oneClick?: 'thing' | 'entry';
     /** The only channels that a settings page offers for it. */
     channels?: string[];
     default?: Record<string, boolean>;
