@@ -35,6 +35,7 @@ type user struct {
 	ID                     int
 	Login, Email, Language string
 	FullName               string `json:"full_name"`
+	Avatar                 string `json:"avatar_url"`
 	Active                 bool
 	ProhibitLogin          bool `json:"prohibit_login"`
 }
@@ -63,7 +64,6 @@ type event struct {
 type bridge struct {
 	herald                       *sdk.Client
 	giteaURL, giteaToken, secret string
-	emailAfter                   time.Duration
 	mu                           sync.Mutex // keeps an edit from overtaking the publish of its comment
 }
 
@@ -73,17 +73,11 @@ func main() {
 		log.Fatal(err)
 	}
 
-	emailAfter, err := time.ParseDuration(setting("EMAIL_AFTER"))
-	if err != nil {
-		log.Fatal(err)
-	}
-
 	handler := &bridge{
 		herald:     herald,
 		giteaURL:   setting("GITEA_URL"),
 		giteaToken: setting("GITEA_TOKEN"),
 		secret:     setting("WEBHOOK_SECRET"),
-		emailAfter: emailAfter,
 	}
 	server := &http.Server{Addr: setting("LISTEN"), Handler: handler, ReadTimeout: time.Minute}
 	log.Fatal(server.ListenAndServe())
@@ -154,7 +148,7 @@ func (b *bridge) forward(ctx context.Context, e event) error {
 
 	author := cmp.Or(e.Comment.User.FullName, e.Comment.User.Login)
 	text := fmt.Sprintf("%s: %.300s", author, strings.Join(strings.Fields(e.Comment.Body), " "))
-	message := map[string]string{"title": e.Issue.Title, "text": text, "url": e.Comment.URL}
+	message := map[string]string{"title": e.Issue.Title, "text": text, "url": e.Comment.URL, "avatar": e.Comment.User.Avatar}
 	subject := fmt.Sprintf("Re: [%s] %s (#%d)", e.Repository.Name, e.Issue.Title, e.Issue.Number)
 	email := sdk.Email{Subject: subject, HTML: string(html)}
 
@@ -175,10 +169,11 @@ func (b *bridge) forward(ctx context.Context, e event) error {
 	}
 
 	email.FromName = author
-	_, err = b.herald.Notify(ctx, sdk.Notification{
-		UserIDs: readers, About: about, Ref: ref, Message: message, Email: &email,
-		Fallback: &sdk.Fallback{After: sdk.Duration(b.emailAfter), Unless: "read", Via: []string{"email"}},
-	}, sdk.NotifyOptions{IdempotencyKey: "gitea:" + ref})
+	for kind, ids := range readers { // HERALD_FALLBACK says when they are e-mailed
+		n := sdk.Notification{UserIDs: ids, Kind: kind, About: about, Ref: ref, Message: message, Email: &email}
+		_, failed := b.herald.Notify(ctx, n, sdk.NotifyOptions{IdempotencyKey: "gitea:" + ref + ":" + kind})
+		err = errors.Join(err, failed)
+	}
 
 	return err
 }
@@ -187,8 +182,8 @@ func (e event) issuePath() string {
 	return fmt.Sprintf("/repos/%s/issues/%d", e.Repository.Name, e.Issue.Number)
 }
 
-// candidates maps the login of each possible reader to whether the comment mentions that user.
-func (b *bridge) candidates(ctx context.Context, e event, html string) (map[string]bool, error) {
+// candidates maps the login of each possible reader to the kind of her notification.
+func (b *bridge) candidates(ctx context.Context, e event, html string) (map[string]string, error) {
 	users := append([]user{e.Issue.User}, e.Issue.Assignees...)
 
 	for _, path := range []string{"/repos/" + e.Repository.Name + "/subscribers", e.issuePath() + "/subscriptions"} {
@@ -213,21 +208,21 @@ func (b *bridge) candidates(ctx context.Context, e event, html string) (map[stri
 		users = append(users, c.User)
 	}
 
-	mentioned := map[string]bool{}
+	kinds := map[string]string{}
 	for _, u := range users {
-		mentioned[strings.ToLower(u.Login)] = false
+		kinds[strings.ToLower(u.Login)] = "comment"
 	}
 	for _, match := range mentionLink.FindAllStringSubmatch(html, -1) {
-		mentioned[strings.ToLower(match[1])] = true
+		kinds[strings.ToLower(match[1])] = "mention"
 	}
-	delete(mentioned, strings.ToLower(e.Comment.User.Login))
+	delete(kinds, strings.ToLower(e.Comment.User.Login))
 
-	return mentioned, nil
+	return kinds, nil
 }
 
-// storeReaders stores the contacts of the candidates who get the comment, and returns their ids.
-func (b *bridge) storeReaders(ctx context.Context, e event, candidates map[string]bool) ([]string, error) {
-	ids := []string{}
+// storeReaders stores the contacts of the candidates who get the comment, and returns their ids by kind.
+func (b *bridge) storeReaders(ctx context.Context, e event, candidates map[string]string) (map[string][]string, error) {
+	ids := map[string][]string{}
 
 	for _, login := range slices.Sorted(maps.Keys(candidates)) {
 		// Asking as the user lets Gitea decide who may read the issue.
@@ -250,7 +245,7 @@ func (b *bridge) storeReaders(ctx context.Context, e event, candidates map[strin
 		}
 
 		assigned := slices.ContainsFunc(e.Issue.Assignees, func(a user) bool { return a.ID == u.ID })
-		wanted := watch.Subscribed || candidates[login] || assigned // Subscribed ignores assignments
+		wanted := watch.Subscribed || candidates[login] == "mention" || assigned // Subscribed ignores assignments
 		if !wanted || !u.Active || u.ProhibitLogin || u.Email == "" {
 			continue
 		}
@@ -259,7 +254,7 @@ func (b *bridge) storeReaders(ctx context.Context, e event, candidates map[strin
 		if _, err := b.herald.SetContact(ctx, id, sdk.Contact{Email: u.Email, Locale: u.Language}); err != nil {
 			return nil, err
 		}
-		ids = append(ids, id)
+		ids[candidates[login]] = append(ids[candidates[login]], id)
 	}
 
 	return ids, nil

@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")"
 
 : "${GITEA_PORT:=4100}" "${GATEWAY_PORT:=4101}" "${SMTP_PORT:=4102}" "${MAILBOX_PORT:=4103}" "${BRIDGE_PORT:=4104}"
-: "${GITEA:=gitea}" "${MAILPIT:=mailpit}" "${EMAIL_AFTER:=30s}"
+: "${GITEA:=gitea}" "${MAILPIT:=mailpit}" "${EMAIL_AFTER:=30s}" "${GITEA_MAIL:=false}"
 PATH=$PATH:${XDG_CACHE_HOME:-$HOME/.cache}/herald/bin # see scripts/deps.sh
 gitea_url=http://127.0.0.1:$GITEA_PORT
 gateway_url=http://127.0.0.1:$GATEWAY_PORT
@@ -83,8 +83,8 @@ ENABLED = false
 ALLOWED_HOST_LIST = loopback
 [service]
 DISABLE_REGISTRATION = true
-; Gitea's own e-mail is on only for comparison.
-ENABLE_NOTIFY_MAIL = true
+; The mailer stays on for password resets.
+ENABLE_NOTIFY_MAIL = $GITEA_MAIL
 [mailer]
 ENABLED = true
 PROTOCOL = smtp
@@ -92,6 +92,20 @@ SMTP_ADDR = 127.0.0.1
 SMTP_PORT = $SMTP_PORT
 FROM = gitea@example.com
 END
+
+# The bell, and the gateway's "who am I" route. Gitea's API takes no cookies, and a template cannot add a route, so
+# that takes the place of the API's help page.
+templates=$dir/home/custom/templates
+mkdir -p "$templates/custom" "$templates/swagger"
+echo '{"userId": {{if .IsSigned}}{{.SignedUserID}}{{else}}null{{end}}}' >"$templates/swagger/ui.tmpl"
+cat >"$templates/custom/extra_links.tmpl" <<END
+{{if .IsSigned}}
+<script type="module" src="$gateway_url/inbox.js"></script>
+<herald-inbox src="$gateway_url" stack push="off" channels="inbox email"
+  {{if .Issue}}viewing="issue:{{.Issue.ID}}"{{end}}></herald-inbox>
+{{end}}
+END
+cp kinds.json "$dir"
 
 # From here on, "$@" runs Gitea. It does not run as root, and other users may be unable to read root's programs.
 set -- "$GITEA"
@@ -119,11 +133,13 @@ await -f "http://127.0.0.1:$MAILBOX_PORT/readyz"
 
 REDIS_URL='' HERALD_API_KEYS=gitea:$GATEWAY_KEY HERALD_LOG_LEVEL=warn \
 	HERALD_SMTP_URL=smtp://127.0.0.1:$SMTP_PORT HERALD_EMAIL_FROM='Herald <herald@example.com>' \
+	HERALD_FALLBACK="*=1s:never:email:$EMAIL_AFTER:about" HERALD_KINDS_FILE=kinds.json \
+	HERALD_AUTH_URL=$gitea_url/api/swagger HERALD_ALLOWED_ORIGINS=$gitea_url \
 	HERALD_EMAIL_APP_URL=$gitea_url HERALD_PUBLIC_URL=$gateway_url \
 	"${GATEWAY:-$dir/gateway}" serve --listen "127.0.0.1:$GATEWAY_PORT" --admin-listen off --demo off >/dev/null &
 pids="$pids $!"
 
-export GATEWAY_KEY WEBHOOK_SECRET EMAIL_AFTER
+export GATEWAY_KEY WEBHOOK_SECRET
 LISTEN=127.0.0.1:$BRIDGE_PORT GATEWAY_URL=$gateway_url GITEA_URL=$gitea_url GITEA_TOKEN=$token \
 	"${BRIDGE:-$dir/bridge}" &
 pids="$pids $!"
@@ -149,7 +165,7 @@ api ana POST /repos/ana/shop/hooks "{\"type\": \"gitea\", \"active\": true, \"ev
 
 echo "Log in as bo with the password $PASSWORD, and write a comment:"
 echo "  $gitea_url/user/login?redirect_to=/ana/shop/issues/1"
-echo "Gitea's e-mails arrive at once, and Herald's after $EMAIL_AFTER:"
+echo "Log in as ana to see it in the bell. The e-mails arrive after $EMAIL_AFTER:"
 echo "  http://127.0.0.1:$MAILBOX_PORT/"
 echo "Ready. Ctrl-C stops everything."
 

@@ -44,7 +44,7 @@ func start(t *testing.T) example {
 		"GITEA="+redistest.Require(t, "gitea"), "MAILPIT="+redistest.Require(t, "mailpit"),
 		"GATEWAY="+gatewaytest.Build(t), "BRIDGE="+gatewaytest.BuildProgram(t, "examples/gitea"),
 		"PASSWORD="+password, "GATEWAY_KEY="+gatewaytest.Key, "WEBHOOK_SECRET="+webhookSecret,
-		"EMAIL_AFTER=1s", gatewaytest.PatientWithRedis)
+		"EMAIL_AFTER=1s", "GITEA_MAIL=true", gatewaytest.PatientWithRedis)
 
 	reserve := func(name string) string {
 		port := redistest.FreePort(t)

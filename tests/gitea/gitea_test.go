@@ -7,8 +7,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"html"
+	"io"
 	"mime"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -24,6 +27,8 @@ func TestIntegrationGitea(t *testing.T) {
 	t.Run("EmailsMatchGiteas", e.emailsMatch)
 	t.Run("EditAndDeletionReachPendingEmail", e.editAndDelete)
 	t.Run("WebhookIsVerifiedAndPublishesOnce", e.redeliver)
+	t.Run("BellKnowsGiteasLogin", e.bell)
+	t.Run("OneClickMutesTheIssueButNoMention", e.oneClick)
 }
 
 func (e example) emailsMatch(t *testing.T) {
@@ -121,7 +126,9 @@ func (e example) editAndDelete(t *testing.T) {
 	e.gateway(t, "POST", "/sending/pause")
 	deleted := e.comment(t, "bo", 1, "The password is swordfish.")
 	edited := e.comment(t, "bo", 1, "We ship on **Fryday**.")
-	await.True(t, "both comments are queued", func() bool { return e.queued(t) == 2*len(readers) })
+	await.True(t, "both comments are queued", func() bool {
+		return strings.Count(string(e.gateway(t, "GET", "/users/2/timeline?limit=2")), `"reason":"paused"`) >= 2 && e.queued(t) >= len(readers)
+	})
 
 	e.gitea(t, "bo", "DELETE", deleted.path(), nil)
 	e.gitea(t, "bo", "PATCH", edited.path(), object{"body": "We ship on **Friday**."})
@@ -177,4 +184,48 @@ func (e example) redeliver(t *testing.T) {
 			t.Errorf("%+v: want the comment once in %s", delivery, inbox)
 		}
 	}
+}
+
+func (e example) bell(t *testing.T) {
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+
+	browser := &http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}
+	read := func(res *http.Response, err error) string {
+		must(t, err)
+		defer res.Body.Close()
+
+		body, err := io.ReadAll(res.Body)
+		must(t, err)
+
+		return string(body)
+	}
+
+	read(browser.Get(e.giteaURL + "/user/login"))
+	if inbox := read(browser.Get(e.gatewayURL + "/inbox")); !strings.Contains(inbox, "401") {
+		t.Errorf("a visitor gets %s", inbox)
+	}
+
+	read(browser.PostForm(e.giteaURL+"/user/login", url.Values{"user_name": {"ana"}, "password": {password}}))
+	if page := read(browser.Get(e.giteaURL + "/ana/shop/issues/1")); !strings.Contains(page, `viewing="issue:1"`) {
+		t.Errorf("the issue has no bell: %.2000s", page)
+	}
+	if inbox := read(browser.Get(e.gatewayURL + "/inbox")); !strings.Contains(inbox, "has lost access") {
+		t.Errorf("Ana's bell has %s", inbox)
+	}
+}
+
+func (e example) oneClick(t *testing.T) {
+	hers := e.emails(t, "herald", e.comment(t, "bo", 1, "One too many."), "ana", "cy")[0]
+	link := decode[http.Header](t, e.mailbox(t, "/message/"+hers.ID+"/headers")).Get("List-Unsubscribe")
+
+	res, err := http.PostForm(strings.Trim(link, "<>"), url.Values{"List-Unsubscribe": {"One-Click"}})
+	must(t, err)
+	must(t, res.Body.Close())
+	http.DefaultClient.CloseIdleConnections()
+
+	muted := e.comment(t, "bo", 1, "Ana has muted this.")
+	e.emails(t, "herald", e.comment(t, "bo", 1, "But not this, @ana."), "ana", "cy")
+	e.emails(t, "herald", e.comment(t, "bo", 2, "Nor another issue."), "ana")
+	e.emails(t, "herald", muted, "cy")
 }
