@@ -11,7 +11,7 @@ func (j *judge) judgeBells(r *rest) {
 		}
 
 		at := clock(r.Looked.To)
-		present := n.inBell(r.Looked)
+		present := min(n.inBell(r.Looked), verdictOf(!n.NoBell))
 		shown := 0
 
 		for _, i := range bell {

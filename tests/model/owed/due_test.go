@@ -173,6 +173,10 @@ func (h *history) closes(n *notice, delay string, t time.Time) span {
 			return span{t, t.Add(max(n.plan.Digest, floodPeriod))}
 		}
 
+		if h.mayFlood(n) && n.plan.DigestBy != "" { // its own window, and then the ordinary one
+			return span{t, t.Add(n.plan.Digest)}.add(n.plan.Digest)
+		}
+
 		return span{t, t}.add(n.plan.Digest)
 	}
 
@@ -329,6 +333,9 @@ func (j *judge) findDeadline(n *notice, channel string) *rest {
 
 	// The flood limit is asked only when an e-mail could go out.
 	turn := j.firstChance(n, channel, n.due().To)
+	if n.plan.DigestBy != "" {
+		turn = r
+	}
 
 	return j.firstChance(n, channel, later(r.From, turn.To.Add(floodPeriod+lateSlack)))
 }

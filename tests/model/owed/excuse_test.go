@@ -46,6 +46,10 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["acked"] = h.acked(n, channel, s)
 	}
 
+	if n.plan.Unless == "never" {
+		found["read"], found["archived"], found["seen"] = no, no, no
+	}
+
 	if channel == "email" {
 		found["rejected"] = min(maybe, held(func(p person) bool { return p.Rejected }))
 	}

@@ -81,6 +81,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 	g.shareFairly(seed)
 	if *releaseFlag == "" { // none has the field yet
 		g.addEmails(seed)
+		g.replaceMailer(seed)
 	}
 
 	return g.life

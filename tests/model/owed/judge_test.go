@@ -316,6 +316,8 @@ func (j *judge) judgeMessage(index int) {
 			j.judgeLine(m, n, j.onItsWay(m, since))
 		}
 
+		j.judgeOwnDigest(m, item[0], items)
+
 		if j.window(item[0]) != j.window(items[0][0]) {
 			j.blame("mixed workspaces", item[0], "came by %s in one message with %s", m.Channel, items[0][0])
 		}

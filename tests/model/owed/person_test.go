@@ -44,6 +44,10 @@ func (s setup) fallbackOf(e event) fallback {
 		f = fallbackByKind[e.Kind]
 	}
 
+	if e.NoBell {
+		return f.withoutBell()
+	}
+
 	if f.After > 0 && f.Via == nil {
 		f.Via = []string{"webpush", "mobile", "webhook"}
 	}

@@ -73,10 +73,11 @@ func requestOf(id int, e event, now time.Time) json.RawMessage {
 		"ttl":         e.TTL.String(),
 		"message":     messageOf(id, 0, e),
 		"fallback": encode(object{
-			"after":  e.Fallback.After.String(),
-			"digest": e.Fallback.Digest.String(),
-			"unless": e.Fallback.Unless,
-			"via":    e.Fallback.Via,
+			"after":    e.Fallback.After.String(),
+			"digest":   e.Fallback.Digest.String(),
+			"digestBy": e.Fallback.DigestBy,
+			"unless":   e.Fallback.Unless,
+			"via":      e.Fallback.Via,
 		}),
 	}
 
@@ -108,6 +109,10 @@ func requestOf(id int, e event, now time.Time) json.RawMessage {
 
 	if e.Email {
 		body["email"] = emailOf(id, e)
+	}
+
+	if e.NoBell {
+		body["inbox"] = false
 	}
 
 	if e.Ephemeral {

@@ -92,7 +92,7 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 			p.forUser(e, "POST", "/preferences/resubscribe", string(encode(object{"workspace": e.Workspace})))
 		}
 
-		next.Unsubscribes = slices.DeleteFunc(next.Unsubscribes, func(s scope) bool { return only == scope{} || only == s })
+		next.Unsubscribes = slices.DeleteFunc(next.Unsubscribes, func(s scope) bool { return only == scope{} || only == s || only == scope{Workspace: s.Workspace} })
 
 	case preferInApp:
 		if p.app == nil {
@@ -273,26 +273,31 @@ func (p *player) unsubscribe(e *entry, next *person) bool {
 	}
 
 	// The page offers only what all of the e-mail's events have in common.
+	var events []event
 	for _, o := range p.Entries {
 		if o.Do == publish && shown.shows(o.ID) {
-			p.stop(e.How, o.Event, next)
-			e.Event = o.Event
+			events = append(events, o.Event)
 		}
+	}
+
+	choice, within := p.narrowed(e.How, events)
+	for _, e.Event = range events {
+		p.stop(choice, within, e.Event, next)
 	}
 
 	return true
 }
 
 // stop notes what an unsubscribe from an e-mail with this event stops.
-func (p *player) stop(choice string, e event, next *person) {
+func (p *player) stop(choice, within string, e event, next *person) {
 	switch {
 	case choice == "daily", choice == "entry_daily":
 	case choice == "about":
 		next.Mutes[thingOf(e.Workspace, e.About)] = true
 	case choice == "kind":
-		next.Unsubscribes = append(next.Unsubscribes, scope{Kind: e.Kind})
+		next.Unsubscribes = append(next.Unsubscribes, scope{e.Kind, within})
 	case choice == "entry":
-		next.Unsubscribes = append(next.Unsubscribes, scope{Kind: patternsOf(e.Kind)[1]})
+		next.Unsubscribes = append(next.Unsubscribes, scope{patternsOf(e.Kind)[1], within})
 	case choice == "workspace", choice == "click" && slices.Contains(p.Registered, e.Workspace):
 		next.Unsubscribes = append(next.Unsubscribes, scope{Workspace: e.Workspace})
 	default:

@@ -68,7 +68,7 @@ func (p *player) start(options site.Options) {
 	options.Env = append(slices.Clip(options.Env), "HERALD_LOG_RETENTION=90d")
 
 	if p.Catalogue {
-		options.Catalogue = catalogue
+		options.Catalogue = p.catalogue()
 	}
 
 	if p.Rules {

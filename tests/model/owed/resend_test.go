@@ -62,6 +62,9 @@ func (n *notice) asResend(channel string, requested span) *notice {
 	again.resends = nil
 	again.born = requested
 	again.plan = fallback{Unless: "read", Via: []string{channel}}
+	if n.plan.Unless == "never" {
+		again.plan.Unless = "never"
+	}
 
 	return &again
 }

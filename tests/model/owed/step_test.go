@@ -34,6 +34,7 @@ type setup struct {
 	Rules      bool     // HERALD_FALLBACK is fallbackRules
 	App        bool     // preferences are also fetched from the app
 	Limits     bool     // readers and workspaces have the limits of limits_test.go
+	OneClick   bool     // the catalogue narrows it to the thing for comments and mentions
 	ShortLog   bool     // inboxes have the length shortLog
 	Registered []string // workspaces
 }
@@ -117,6 +118,7 @@ type event struct {
 	Urgency   string
 	Buttons   bool
 	Email     bool // it has the field email
+	NoBell    bool
 	Ephemeral bool
 	TTL       time.Duration
 	Delay     time.Duration
@@ -129,10 +131,11 @@ type event struct {
 
 // A fallback without After is none.
 type fallback struct {
-	After  time.Duration
-	Digest time.Duration
-	Unless string
-	Via    []string
+	After    time.Duration
+	Digest   time.Duration
+	DigestBy string
+	Unless   string
+	Via      []string
 }
 
 // Each version of an event's text, and its author, has a name that occurs nowhere else. Version 0 is

@@ -94,6 +94,10 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 		return n.was(s, cause) != no
 	}
 
+	if n.NoBell {
+		return cause == "email_only" && n.inBell(s) != no
+	}
+
 	// Of one that has expired, it is still true that she had it.
 	had := slices.Contains([]string{"delivered", "read", "archived"}, cause)
 	if n.inBell(s) == no && (!had || n.was(s, "expired") == no) {

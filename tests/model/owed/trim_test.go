@@ -47,7 +47,7 @@ func (n *notice) unprotectedFrom(h *history, all []*notice) time.Time {
 	var hers, newer, newerInFlow []time.Time
 
 	for _, o := range all {
-		if o.user != n.user || o.stored == no {
+		if o.user != n.user || o.stored == no || o.NoBell != n.NoBell {
 			continue
 		}
 
@@ -63,7 +63,7 @@ func (n *notice) unprotectedFrom(h *history, all []*notice) time.Time {
 	}
 
 	for _, e := range h.Entries {
-		if e.Do == fillLog && e.User == n.user && e.To.After(n.born.From) {
+		if e.Do == fillLog && !n.NoBell && e.User == n.user && e.To.After(n.born.From) {
 			newer = append(newer, slices.Repeat([]time.Time{e.From}, fillers)...)
 		}
 	}
