@@ -30,6 +30,10 @@ func TestTheSizingTableAndTheDoctorMatchMeasuredMixes(t *testing.T) {
 				measured -= footprint.BounceNote
 			}
 
+			if mix.Name == "topics, with bodies" && measured > 1400 {
+				t.Error("the recommended comment keeps more than 1,400 bytes for each reader")
+			}
+
 			table := mix.ByFormula()
 			t.Logf("bytes per notification: %.0f measured, %.0f in the table, %.0f by the doctor", measured, table, forecast)
 
@@ -60,10 +64,14 @@ func measureMix(t *testing.T, builder *target.Builder, mix scenario.SizingMix) (
 	}
 	defer env.Close()
 
-	bytes, notifications, err := scenario.NewTracker(env, s.defaults).Measure(t.Context(), mix)
+	tracker := scenario.NewTracker(env, s.defaults)
+
+	bytes, notifications, err := tracker.Measure(t.Context(), mix)
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	t.Logf("commands per notification: %.0f", tracker.Commands/notifications)
 
 	rdb := redis.NewClient(&redis.Options{Addr: server.Redis, ReadTimeout: time.Minute})
 	defer rdb.Close()

@@ -71,6 +71,7 @@ func writeNeeds(w io.Writer, l Load, needs []Need) {
 	row("    contacts and preferences", func(n Need) string { return bytes(n.RedisProfiles) })
 	row("    idempotency records", func(n Need) string { return bytes(n.RedisRecords) })
 	row("    publishes to topics", func(n Need) string { return bytes(n.RedisJobs) })
+	row("    bodies of e-mails", func(n Need) string { return bytes(n.RedisBodies) })
 
 	row("to clients", func(n Need) string { return bytes(n.ToClients) + "/s" })
 	row("from Redis to gateways", func(n Need) string { return bytes(n.FromRedis) + "/s" })

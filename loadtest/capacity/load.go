@@ -26,6 +26,7 @@ type Load struct {
 	Emailed        float64       `placeholder:"SHARE" help:"Share of stored notifications that were also e-mailed (default 0)."`
 	Things         float64       `placeholder:"SHARE" help:"Share of stored notifications with about, ref and workspace (default 0)."`
 	Grouped        float64       `placeholder:"SHARE" help:"Share of stored notifications that are events of groups. Count each event in --stored (default 0)."`
+	Body           int           `placeholder:"BYTES" help:"Size of the HTML in each e-mailed publish (default: none has a body)."`
 	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of publishes with an Idempotency-Key (default 1)."`
 	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL (default 24h)."`
 
@@ -65,6 +66,7 @@ func (l Load) Check() error {
 		{"emailed", l.Emailed, 0, 1},
 		{"things", l.Things, 0, 1},
 		{"grouped", l.Grouped, 0, 1},
+		{"body", float64(l.Body), 0, 256 << 10},
 		{"keyed", l.Keyed, 0, 1},
 		{"idempotency-ttl, in hours,", l.IdempotencyTTL.Hours(), 0, 720},
 		{"broadcasts", l.Broadcasts, 0, most},

@@ -45,6 +45,10 @@ func features(l Load) float64 {
 	stored := l.stored()
 	emails := l.Emailed * stored
 	email := footprint.MixedEmail(emails, l.Grouped)
+	if l.Body > 0 {
+		email += footprint.BodyMark
+	}
+
 	notes := emails * float64(week) / float64(max(week, l.Retention))
 
 	return stored*(l.Things*footprint.Thing+l.Grouped*footprint.GroupEvent) + emails*email + notes*footprint.BounceNote
@@ -59,6 +63,17 @@ func jobs(l Load) float64 {
 	return count*footprint.Job(l.Grouped) + copies*(footprint.CopyFrame+footprint.Copy(perUser))
 }
 
+// bodies returns the memory of the e-mails' HTML, which a publish stores once for all its readers.
+func bodies(l Load) float64 {
+	if l.Body == 0 {
+		return 0
+	}
+
+	const kept = footprint.BodyDays * 24 * time.Hour
+
+	return l.requests() * l.Emailed * kept.Seconds() * footprint.Body(l.Body)
+}
+
 // addRedisMemory sets the memory of Redis in n.
 func (c Costs) addRedisMemory(n *Need, l Load, r Routing) {
 	record := c.RedisRecord
@@ -71,5 +86,6 @@ func (c Costs) addRedisMemory(n *Need, l Load, r Routing) {
 	n.RedisInboxes = float64(l.Users+l.Offline) * (c.inbox(l) + features(l))
 	n.RedisRecords = l.requests() * l.Keyed * l.IdempotencyTTL.Seconds() * record
 	n.RedisJobs = jobs(l)
-	n.RedisRAM = n.RedisUsers + n.RedisProfiles + n.RedisInboxes + n.RedisRecords + n.RedisJobs
+	n.RedisBodies = bodies(l)
+	n.RedisRAM = n.RedisUsers + n.RedisProfiles + n.RedisInboxes + n.RedisRecords + n.RedisJobs + n.RedisBodies
 }

@@ -60,14 +60,18 @@ func TestThePlanAgreesWithEachMixOfTheSizingTable(t *testing.T) {
 	const users, days = 10_000, 90
 	share := map[bool]float64{true: 1}
 
+	mixes := []footprint.Mix{footprint.Comments}
 	for bits := range 8 {
-		mix := footprint.Mix{Topics: bits&1 != 0, Groups: bits&2 != 0, Emailed: bits&4 != 0}
+		mixes = append(mixes, footprint.Mix{Topics: bits&1 != 0, Groups: bits&2 != 0, Emailed: bits&4 != 0})
+	}
 
+	for _, mix := range mixes {
 		for _, daily := range []float64{0.5, 1, 5} {
 			l := Load{
 				Users: users, Cores: 2, Busy: 0.5, Acked: 1,
 				Message: footprint.TypicalMessage, Stored: int(daily * days), Retention: days * 24 * time.Hour,
 				Things: share[mix.Topics], Grouped: share[mix.Groups], Emailed: share[mix.Emailed],
+				Body:       int(share[mix.Bodies]) * footprint.TypicalBody,
 				Broadcasts: share[mix.Topics] * users * daily / footprint.Watchers / 86400, Members: footprint.Watchers,
 			}
 

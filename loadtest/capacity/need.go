@@ -18,6 +18,7 @@ type Need struct {
 	RedisProfiles float64 // for contacts and preferences
 	RedisInboxes  float64 // for stored notifications
 	RedisRecords  float64 // for idempotency records
+	RedisBodies   float64 // of e-mails
 	RedisJobs     float64 // for editing and recalling publishes to topics
 	ToClients     float64 // bytes per second
 	FromRedis     float64 // bytes per second, to all gateways

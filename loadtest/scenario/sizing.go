@@ -35,6 +35,7 @@ var SizingMixes = []SizingMix{
 	{"topics", UsualHistory, footprint.Mix{Topics: true}},
 	{"topics, e-mailed", UsualHistory, footprint.Mix{Topics: true, Emailed: true}},
 	{"topics, 450 per user", LongHistory, footprint.Mix{Topics: true}},
+	{"topics, with bodies", UsualHistory, footprint.Comments},
 	{"groups", UsualHistory, footprint.Mix{Topics: true, Groups: true}},
 	{"groups, e-mailed", UsualHistory, footprint.Mix{Topics: true, Groups: true, Emailed: true}},
 }
@@ -52,6 +53,7 @@ func Sizing(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 		}
 
 		run.Add(mix.Name, measure.Bytes, bytes/notifications)
+		run.Add(mix.Name+", commands", measure.Plain, tracker.Commands/notifications)
 	}
 
 	return run, nil
@@ -60,6 +62,9 @@ func Sizing(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 // Tracker publishes as an issue tracker does. Its messages have from half to one and a half times Options.Message
 // bytes, and its users read their inboxes after every second comment on an issue.
 type Tracker struct {
+	// Commands is how many Redis has run for the last Measure, including those in scripts.
+	Commands float64
+
 	env    *Env
 	o      Options
 	random *rand.Rand
@@ -94,12 +99,23 @@ func (t *Tracker) Measure(ctx context.Context, mix SizingMix) (bytes, notificati
 		return 0, 0, err
 	}
 
+	before, err := t.env.Server.CommandsByShard(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+
 	teams := max(1, t.o.Users*UsualHistory/mix.Stored/footprint.Watchers)
 	if err := t.fill(ctx, mix.mix, teams, mix.Stored/footprint.Events); err != nil {
 		return 0, 0, err
 	}
 
-	bytes, err := m.grown(ctx)
+	after, err := t.env.Server.CommandsByShard(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+
+	t.Commands = after[0] - before[0]
+	bytes, err = m.grown(ctx)
 
 	return bytes, float64(teams * footprint.Watchers * mix.Stored), err
 }
@@ -114,8 +130,10 @@ func (t *Tracker) fill(ctx context.Context, mix footprint.Mix, teams, each int) 
 	}
 
 	for event := range footprint.Events {
-		if err := t.commentOnAll(ctx, mix, issues, event); err != nil {
-			return err
+		for _, some := range inTurns(mix, issues, each) {
+			if err := t.commentOnAll(ctx, mix, some, event); err != nil {
+				return err
+			}
 		}
 		if event%2 == 0 {
 			continue
@@ -126,7 +144,24 @@ func (t *Tracker) fill(ctx context.Context, mix footprint.Mix, teams, each int) 
 		}
 	}
 
-	return nil
+	return t.env.Server.DeleteKeys(ctx, "email1:*") // bodies expire long before the history
+}
+
+// inTurns divides the issues so that each gets its own e-mail. each is the number of a reader's issues.
+func inTurns(mix footprint.Mix, issues []issue, each int) [][]issue {
+	const openWindows = 10 // the gateway's limit for a reader
+
+	if !mix.Bodies {
+		return [][]issue{issues}
+	}
+
+	turns := make([][]issue, (each-1)/openWindows+1)
+	for i, one := range issues {
+		turn := i % each / openWindows
+		turns[turn] = append(turns[turn], one)
+	}
+
+	return turns
 }
 
 func (t *Tracker) newIssues(teams, each int) (issues []issue) {
@@ -191,7 +226,10 @@ func (t *Tracker) comment(mix footprint.Mix, i issue, event int) []byte {
 	if mix.Groups {
 		fields += fmt.Sprintf(`"group":{"key":"comments","actor":{"id":"author-%d","name":"Ana Author %[1]d"}},`, event)
 	}
-	if mix.Emailed {
+	if mix.Bodies {
+		fields += `"fallback":{"after":"1s","unless":"read","via":["email"],"digest":"1s","digestBy":"about"},`
+		fields += `"email":{"fromName":"Ana Author","html":"<p>Shall we <b>ship</b>?</p>"},`
+	} else if mix.Emailed {
 		fields += `"fallback":{"after":"1s","unless":"read","via":["email"]},`
 	}
 	if !mix.Topics {

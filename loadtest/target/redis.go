@@ -132,6 +132,19 @@ func command(ctx context.Context, addr string, args ...any) (string, error) {
 	return rdb.Do(ctx, args...).Text()
 }
 
+// DeleteKeys deletes the keys that match a pattern.
+func (s *Server) DeleteKeys(ctx context.Context, pattern string) error {
+	const script = `for _, key in ipairs(redis.call('KEYS', ARGV[1])) do redis.call('DEL', key) end return 'OK'`
+
+	for _, addr := range s.redisAddrs() {
+		if _, err := command(ctx, addr, "EVAL", script, 0, pattern); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
 // RedisMemory returns the sum of MemoryByShard.
 func (s *Server) RedisMemory(ctx context.Context) (sum float64, _ error) {
 	all, err := s.MemoryByShard(ctx)

@@ -3,6 +3,7 @@ package footprint
 // The sizing table assumes messages of TypicalMessage bytes, and things with Watchers users and Events events.
 const (
 	TypicalMessage = 440
+	TypicalBody    = 2000
 	Watchers       = 5
 	Events         = 5
 )
@@ -43,6 +44,17 @@ const (
 	groupEmail = 600
 )
 
+// What a publish with a body and "digestBy" takes.
+const (
+	// BodyMark is what each notification keeps for the retention.
+	BodyMark = 130
+	// BodyDays is how long the body itself stays.
+	BodyDays = 16
+)
+
+// Body returns the bytes of a body with so many bytes of HTML, for all its readers together.
+func Body(html int) float64 { return 300 + 1.15*float64(html) }
+
 // Job returns the bytes of a publish to topics without its copies, if such a share of the publishes has a group.
 func Job(grouped float64) float64 { return job + grouped*(groupedJob-job) }
 
@@ -65,10 +77,14 @@ type Mix struct {
 	Topics  bool // about a thing in a workspace, to the topic of its Watchers; otherwise to user ids
 	Groups  bool
 	Emailed bool
+	Bodies  bool // as the manual recommends for comments: each has a body, and each thing its own digest
 }
 
+// Comments is the Mix that docs/concepts.md recommends.
+var Comments = Mix{Topics: true, Emailed: true, Bodies: true}
+
 // Bytes returns what each notification takes for the retention, for a user whose history has so many. Each event of a
-// group counts as one. BounceNote is not included.
+// group counts as one. BounceNote and Body are not included.
 func (m Mix) Bytes(message int, stored float64) float64 {
 	bytes := Notification(message)
 
@@ -84,6 +100,9 @@ func (m Mix) Bytes(message int, stored float64) float64 {
 	if m.Emailed {
 		bytes += MixedEmail(stored, grouped)
 	}
+	if m.Bodies {
+		bytes += BodyMark
+	}
 
 	return bytes
 }
@@ -95,6 +114,9 @@ func (m Mix) Data(daily, days float64) float64 {
 
 	if m.Emailed {
 		bytes += 7 * daily * BounceNote
+	}
+	if m.Bodies {
+		bytes += BodyDays * daily * Body(TypicalBody) / Watchers
 	}
 
 	return bytes
