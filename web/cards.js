@@ -1,5 +1,6 @@
 // The cards of the demo's board. Each is a thing that can be opened, commented on and muted. Both workspaces have
 // cards of the same names, which are different things.
+import {avatarOf, emailPerTask} from './scenes.js';
 
 /**
  * @typedef {object} App what the cards work with
@@ -135,8 +136,11 @@ export class Cards {
 
     this.#app.publish('The notification names its card. It is read at once while that card is open, and skipped if it is muted.', {
       userId, workspace, kind: 'comment', about: aboutOf(card), ref: `comment:${Date.now()}`,
-      group: {key: `${workspace}:${aboutOf(card)}`, actor: {id: author, name: author}},
-      message: {title: `Comments on “${titleOf(card)}”`, text, url: `${location.origin}${location.pathname}#${card.id}`},
+      fallback: emailPerTask,
+      message: {
+        title: `Comments on “${titleOf(card)}”`, text: `${author}: ${text}`,
+        avatar: avatarOf(author), url: `${location.origin}${location.pathname}#${card.id}`,
+      },
     });
   }
 }

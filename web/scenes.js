@@ -26,6 +26,11 @@ const link = (task) => `${location.origin}${location.pathname}#${task}`;
  */
 export const notificationPath = (userId, id) => `users/${encodeURIComponent(userId)}/notifications/${id}`;
 
+/** @param {string} name its initial chooses one of five pictures */
+export const avatarOf = (name) => `${location.origin}/assets/avatar.svg#v${name.toUpperCase().charCodeAt(0) % 5}`;
+
+export const emailPerTask = {after: '10m', unless: 'read', via: ['email'], digest: '1h', digestBy: 'about'};
+
 const LOCALES = ['de', 'pt-BR', 'ja'];
 
 /** The sample texts in those languages, translated by a model. @type {Record<string, string[]>} */
@@ -61,12 +66,14 @@ export const phrase = (english, locale) => phrases[english][LOCALES.indexOf(loca
  * Returns a message with its `lang` and `translations`.
  *
  * @param {{title: string, text?: string, actions?: {id: string, label: string}[], [field: string]: unknown}} message
+ * @param {string} [author] is named before the text
  */
-function multilingual(message) {
+function multilingual(message, author) {
   const {title, text, actions} = message;
-  return {...message, lang: 'en', translations: Object.fromEntries(LOCALES.map((locale) => [locale, {
+  const by = author ? `${author}: ` : '';
+  return {...message, ...text && {text: by + text}, lang: 'en', translations: Object.fromEntries(LOCALES.map((locale) => [locale, {
     title: phrase(title, locale),
-    ...text && {text: phrase(text, locale)},
+    ...text && {text: by + phrase(text, locale)},
     ...actions && {actions: Object.fromEntries(actions.map(({id, label}) => [id, phrase(label, locale)]))},
   }]))};
 }
@@ -85,18 +92,18 @@ export const scenes = {
     about: 'One POST. The inbox draws the title, text, avatar and link without a renderer.',
     play: ({userId, here, request}) => request('POST', 'notify', {userId, workspace: here.id, kind: 'mention', about: 'task:post', message: multilingual({
       title: 'Bob mentioned you', text: 'Could you check the launch post?',
-      avatar: `${location.origin}/assets/avatar.svg`, url: link('post'),
+      avatar: avatarOf('Bob'), url: link('post'),
     })}),
   },
 
   comments: {
-    about: 'Five requests with the same group key become one item. It shares its row with a mention about the same task.',
+    about: 'Five requests about the same task share one row, and would share one e-mail.',
     async play({userId, here, request}) {
       for (const [name, text] of Object.entries(comments)) {
         await request('POST', 'notify', {
           userId, workspace: here.id, kind: 'comment', about: 'task:post',
-          group: {key: 'comments', actor: {id: name.toLowerCase(), name}},
-          message: multilingual({title: 'Comments on “Launch post”', text, url: link('post')}),
+          fallback: emailPerTask,
+          message: multilingual({title: 'Comments on “Launch post”', text, avatar: avatarOf(name), url: link('post')}, name),
         });
         await pause();
       }

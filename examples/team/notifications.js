@@ -26,16 +26,18 @@ const thing = (project) => ({ about: aboutOf(project), workspace: project.worksp
 /** @param {Comment} comment */
 const refOf = (comment) => `comment:${comment.id}`;
 /** @param {Project} project @param {Comment} comment */
-const messageOf = ({ id, name }, { text }) =>
-  ({ title: `Comments on ${name}`, text, url: `/projects/${id}` });
+const messageOf = ({ id, name }, { author, text }) => ({
+  title: `Comments on ${name}`, text: `${author.name}: ${text}`,
+  avatar: `/avatars/${author.id}`, url: `/projects/${id}`,
+});
 /** The SDK would wait a minute longer for a change that concerns all users. */
 const soon = () => ({ signal: AbortSignal.timeout(timeoutMs + 2000) });
 
 /** @param {Project} project @param {Comment} comment */
 export const commented = (project, comment) => herald.notify({
-  topics: [project.id], except: [comment.author.id], kind: 'comment', fallback,
+  topics: [project.id], except: [comment.author.id], kind: 'comment',
   ...thing(project), ref: refOf(comment), message: messageOf(project, comment),
-  group: { key: 'comments', actor: { id: comment.author.id, name: comment.author.name } },
+  fallback: { ...fallback, digestBy: 'about' },
 });
 
 /** @param {Project} project @param {Comment} comment */

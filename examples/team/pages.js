@@ -28,6 +28,12 @@ function notice(key) {
 const avatar = (user) => html`<span class="avatar hue-${[...users.values()].indexOf(user) % 6}"
   aria-hidden="true">${[...user.name][0]}</span>`;
 
+/** The same as a picture, for notifications. @param {User} user */
+export const avatarImage = (user) => html`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
+  <rect width="32" height="32" fill="#dbe4f5"/>
+  <text x="16" y="21" text-anchor="middle" font-family="sans-serif" font-size="14">${[...user.name][0]}</text>
+</svg>`;
+
 /** @param {number} n @param {string} noun */
 const count = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`;
 

@@ -137,6 +137,11 @@ async function route(request) {
     const file = await readFile(new URL(`public${url.pathname}`, import.meta.url));
     return { status: 200, headers: { 'Content-Type': type }, body: file };
   }
+  const pictured = users.get(route.replace('GET /avatars/', ''));
+  if (pictured) {
+    const image = pages.avatarImage(pictured).source;
+    return { status: 200, headers: { 'Content-Type': 'image/svg+xml' }, body: image };
+  }
   if (route === 'GET /me') { // "who am I", which is also the gateway's HERALD_AUTH_URL
     if (!user) return { status: 401 };
     const me = JSON.stringify({ userId: user.id, name: user.name });

@@ -60,13 +60,12 @@ func TestScenesOfTheDemo(t *testing.T) {
 	p.await("the same from the shell", items(id, "Bob mentioned you")+`[0]?.textContent.includes("2 unread")`)
 
 	p.play("comments", 5)
-	p.awaitItem(id, "Frank, Erin")
-	p.await("the mention in the comments' row", items(id, "Frank, Erin")+`[0].textContent.includes("Mentions")`)
-	p.awaitUnread(id, 4)
+	p.await("the mention in the comments' row", items(id, "7 unread")+`[0]?.textContent.includes("Mentions")`)
+	p.awaitUnread(id, 8)
 
 	p.play("export", 4)
 	p.awaitItem(id, "Your export is ready")
-	p.awaitUnread(id, 5)
+	p.awaitUnread(id, 9)
 
 	p.play("invitation", 1)
 	p.awaitItem(id, "Design review")
@@ -81,7 +80,7 @@ func TestScenesOfTheDemo(t *testing.T) {
 
 	p.play("digest", 1)
 	p.awaitDigest("Dave assigned you")
-	p.awaitDigest("5 unread") // without the invitation, and "Hello", which has no workspace
+	p.awaitDigest("9 unread") // without the invitation, and "Hello", which has no workspace
 	p.do(click("mail-close"))
 
 	// An announcement expires soon, so its frames are the evidence.

@@ -221,10 +221,10 @@ func TestTeamApp(t *testing.T) {
 	p := teamPage{startBrowser(t, nil).openAt(app.url)}
 	p.look("login", "light", 1100)
 	p.follow("[value=ana]")
-	p.awaitText("badge", "2")
+	p.awaitText("badge", "5")
 
-	// Grouped comments. The other workspace's comment is only counted in the switcher.
-	p.item("Ben, Cleo and 2 others")
+	// Stacked comments. The other workspace's comment is only counted in the switcher.
+	p.item("Ben: I can do that")
 	p.awaitIn("nav", "1 unread")
 	p.await("Acme's two items", part("item")+`.length === 2`)
 	p.await("that the page claims to show only Acme", theInbox+`.herald.shows({workspace: "acme"}) && !`+theInbox+`.herald.shows({workspace: "orbit"})`)
@@ -232,7 +232,7 @@ func TestTeamApp(t *testing.T) {
 	p.follow(`nav [href$=orbit]`)
 	p.item("five interviews")
 	p.await("Orbit's one item", part("item")+`.length === 1`)
-	p.awaitIn("nav", "2 unread")
+	p.awaitIn("nav", "5 unread")
 	p.follow(`nav [href$=acme]`)
 
 	// Accept reaches the app only through the webhook.
@@ -344,7 +344,7 @@ func TestTeamAppChangesNotificationsByItsOwnNames(t *testing.T) {
 	ana.item("launch on Thursday")
 
 	// Opening the project reads its item, and leaves the invitation.
-	ana.awaitText("badge", "2")
+	ana.awaitText("badge", "5")
 	ana.follow(`#projects [href="/projects/launch"]`)
 	ana.do(chromedp.Click(chromedp.CSS("h1")))
 	eventually(t, "only the invitation to be unread", func() bool {
@@ -482,18 +482,22 @@ func TestIntegrationTeamAppSendsADigest(t *testing.T) {
 	mail := mailtest.Start(t, mailtest.Plain)
 	app := startTeamApp(t, "HERALD_SMTP_URL="+mail.URL, "EMAIL_AFTER=1s", "EMAIL_DIGEST=10s")
 	// Ana has not logged in, so what the sample data has sent her is unread.
-	var digest mailtest.Message
-	eventually(t, "Ana's digest", func() bool {
-		list := mail.List()
-		i := slices.IndexFunc(list, func(m mailtest.Summary) bool { return m.To[0].Address == "ana@example.com" })
-		if i >= 0 {
-			digest = mail.Read(list[i])
-		}
-		return i >= 0
-	})
-	for _, want := range []string{"Ben invited you to Roadmap", "launch on Thursday", "five interviews", app.url + "/projects/launch"} {
-		if !strings.Contains(digest.HTML, want) {
-			t.Errorf("the digest lacks %q:\n%s", want, digest.Text)
-		}
+	for _, wanted := range [][]string{
+		{"Ben invited you to Roadmap"},
+		{"Ben: I can do that", "Eli: The new photos", app.url + "/projects/launch"},
+		{"five interviews"},
+	} {
+		eventually(t, fmt.Sprint("an e-mail to Ana with ", wanted), func() bool {
+			return slices.ContainsFunc(mail.List(), func(m mailtest.Summary) bool {
+				html := mail.Read(m).HTML
+				lacks := func(want string) bool { return !strings.Contains(html, want) }
+
+				if !lacks("five interviews") && !lacks("new photos") {
+					t.Fatal("two projects share an e-mail")
+				}
+
+				return m.To[0].Address == "ana@example.com" && !slices.ContainsFunc(wanted, lacks)
+			})
+		})
 	}
 }

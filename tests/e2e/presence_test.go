@@ -73,7 +73,8 @@ func TestIntegrationIdleNodesCostRedisNearlyNothing(t *testing.T) {
 	}
 	rdb := r.Client()
 	elapsed := uptimeOf(t, g).start()
-	eventually(t, "the end of the start, which is not idle", func() bool { return elapsed() >= 5*time.Second })
+	// A node stores the counts of its publishes after ten seconds.
+	eventually(t, "the end of the start, which is not idle", func() bool { return elapsed() >= 11*time.Second })
 	began, before := time.Now(), processed(t, rdb)
 	eventually(t, "ten idle seconds", func() bool { return time.Since(began) >= 10*time.Second })
 	sent, length := processed(t, rdb)-before-1, time.Since(began) // without INFO

@@ -135,6 +135,19 @@ func TestIntegrationScreenshotsOfADigest(t *testing.T) {
 	s.openEmail().screenshotOf("email-digest", 640, "body > table")
 }
 
+func TestIntegrationScreenshotsOfAComment(t *testing.T) {
+	s := newSampleApp(t, kindsFile(t, sampleKinds))
+
+	const html = `<p>Found it: the session is read <b>before</b> the redirect.</p>` +
+		`<pre><code class='language-diff'>- redirect(next)\n+ await save(session)\n+ redirect(next)</code></pre>` +
+		`<ul><li><input type=checkbox checked> Add a test<li><input type=checkbox> Ship on <del>Monday</del> Friday</ul>`
+
+	s.notify("ana", `"kind":"comment","about":"issue:17","message":{"title":"Login fails (#17)","url":"/issues/17"},
+		"email":{"fromName":"Bo","html":"`+html+`"},`+emailFallback)
+
+	s.openEmail().screenshotOf("email-comment", 520, "body > table")
+}
+
 func TestIntegrationScreenshotsOfUnsubscribingAndABounce(t *testing.T) {
 	s := newSampleApp(t, kindsFile(t, sampleKinds))
 	id := s.g.PublishBody(`{"userId":"ana",` + sampleMention(s.g) + `,` + emailFallback + `}`).ID

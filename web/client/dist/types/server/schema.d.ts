@@ -441,9 +441,10 @@ export interface ScheduledNotification {
         };
     };
     urgency?: 'low' | 'high';
-    /** `via` has names of channels. Releases add some, so no union would stay true. */
-    fallback?: Omit<Fallback, 'via'> & {
+    /** Releases add values to `via` and `unless`, so no union would stay true. */
+    fallback?: Omit<Fallback, 'via' | 'unless'> & {
         via?: readonly any[];
+        unless?: any;
     };
     traceparent?: string;
     broadcast?: string;
