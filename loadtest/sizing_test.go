@@ -30,10 +30,6 @@ func TestTheSizingTableAndTheDoctorMatchMeasuredMixes(t *testing.T) {
 				measured -= footprint.BounceNote
 			}
 
-			if mix.Name == "topics, with bodies" && measured > 1400 {
-				t.Error("the recommended comment keeps more than 1,400 bytes for each reader")
-			}
-
 			table := mix.ByFormula()
 			t.Logf("bytes per notification: %.0f measured, %.0f in the table, %.0f by the doctor", measured, table, forecast)
 

@@ -13,6 +13,7 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 
 	want := []string{
 		fmt.Sprintf("users × %.1f KB", User/1e3),
+		fmt.Sprintf("`digestBy` | | %s |", typical(Comments)),
 		fmt.Sprintf("messages of %d bytes", TypicalMessage),
 		fmt.Sprintf("message of %d bytes, a kind and a ttl | %d bytes", MeasuredMessage, notification),
 		fmt.Sprintf("| its e-mail | %d bytes, or %d ", packedEmail, unpackedEmail),
@@ -38,7 +39,7 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 		{"50,000 | one a day | a year", 50_000, 1, 365},
 	} {
 		topics := row.users * Mix{Topics: true}.Data(row.daily, row.days)
-		all := row.users * Mix{Topics: true, Groups: true, Emailed: true}.Data(row.daily, row.days)
+		all := row.users * Comments.Data(row.daily, row.days)
 
 		cells := []string{row.name, gigabytes(topics), gigabytes(topics / machineShare), gigabytes(all), gigabytes(all / machineShare)}
 		want = append(want, "| "+strings.Join(cells, " | ")+" |")
@@ -48,8 +49,8 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 }
 
 func TestTheReadmeUsesTheFigures(t *testing.T) {
-	wantOnPage(t, "README.md", fmt.Sprintf("about %s bytes, %s through a topic, or %s if also grouped and e-mailed",
-		typical(Mix{}), typical(Mix{Topics: true}), typical(Mix{Topics: true, Groups: true, Emailed: true})))
+	wantOnPage(t, "README.md", fmt.Sprintf("about %s bytes, %s through a topic, or %s as an e-mailed comment",
+		typical(Mix{}), typical(Mix{Topics: true}), typical(Comments)))
 }
 
 func wantOnPage(t *testing.T, name string, want ...string) {

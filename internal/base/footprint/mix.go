@@ -47,7 +47,7 @@ const (
 // What a publish with a body and "digestBy" takes.
 const (
 	// BodyMark is what each notification keeps for the retention.
-	BodyMark = 130
+	BodyMark = 115
 	// BodyDays is how long the body itself stays.
 	BodyDays = 16
 )
