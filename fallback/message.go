@@ -21,6 +21,7 @@ type message struct {
 	window    notify.ID          // of a digest
 	receivers []string           // that have not got it yet; everyReceiver before the first attempt
 	items     []*verdict.Verdict // those that are needed, newest first
+	unlisted  []notify.ID        // see setAsideUnlisted
 
 	empty bool // the user has no receiver, so the channel need not be asked
 
@@ -280,6 +281,8 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	if len(o.attempts) == 0 {
 		o.Decision = delivery.Decision{Action: delivery.Skip, Reason: delivery.NoReceiver}
 	}
+
+	m.setAsideUnlisted(o.attempts)
 	m.f.record(ctx, m.items, o)
 
 	if o.Reason == delivery.NoReceiver && receiver != "" && len(decisive) > 0 { // a group's earlier events have no record of it

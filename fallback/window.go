@@ -169,6 +169,9 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		if waiting, again, err = s.sendToEach(ctx, first); err != nil {
 			return 0, err
 		}
+		if err := s.carryUnlisted(ctx); err != nil {
+			return 0, err
+		}
 	}
 	f.recordSkipped(ctx, s.skipped, s.receivers)
 	f.endSkipped(ctx, s.entry, s.skipped)

@@ -21,6 +21,7 @@ var everyField = []string{
 	`"message":{"a":1},"kind":"order.shipped","ttl":60,"urgency":"high","collapseKey":"order:7","workspace":"acme","about":"order:7","ref":"parcel:2",` +
 		`"fallback":{"after":"600s","unless":"read","via":["webpush"]}`,
 	`"message":1,"ephemeral":true`,
+	`"message":3,"inbox":false`,
 	`"message":2,"group":{"key":"post:9","actor":{"id":"ana","name":"Ana","avatar":"/ana.png"}}`,
 }
 
@@ -80,7 +81,7 @@ func TestEveryFieldSurvivesParseScheduleListAndFrame(t *testing.T) {
 				t.Errorf("the list has %s: %s, want %s", name, listed[name], value)
 			}
 		}
-		if entry.Draft.Ephemeral {
+		if entry.Draft.Ephemeral || entry.Draft.NoBell {
 			continue
 		}
 

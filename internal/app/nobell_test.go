@@ -3,6 +3,7 @@ package app_test
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -183,6 +184,40 @@ func TestEachThingHasItsOwnDigestWithinBothBounds(t *testing.T) {
 			// What is over the flood limit may miss the ordinary digest that closes at the same time.
 			if own, all := m.count("In-Reply-To"), len(m.mock.Messages()); own < c.own || all <= c.own || all > c.own+2 {
 				t.Errorf("%d of %d e-mails are about one thing", own, all)
+			}
+		})
+	}
+}
+
+func TestADigestLosesNothingThatHasNoBell(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		count, words int
+		about        string
+	}{
+		"many":                   {count: 60},
+		"long":                   {count: 3, words: 5000},
+		"long, about one thing":  {count: 3, words: 5000, about: `"about":"a",`},
+		"longer than any e-mail": {count: 2, words: 30000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMailroom(t)
+
+			var ids []string
+			for i := range c.count {
+				ids = append(ids, m.notify(fmt.Sprintf(`%s"inbox":false,"fallback":{"after":1,"digest":2},"message":"Report %d","email":{"html":"Body-%[2]d. %s"}`,
+					c.about, i, strings.Repeat("word ", c.words))))
+			}
+
+			for i, id := range ids {
+				m.awaitEmail(id, "sent")
+
+				lacks := func(text string) bool { return !strings.Contains(text, fmt.Sprintf("Body-%d.", i)) }
+				if with := slices.DeleteFunc(slices.Clone(m.mock.Messages()), lacks); len(with) != 1 {
+					t.Errorf("%d e-mails have report %d", len(with), i)
+				}
 			}
 		})
 	}

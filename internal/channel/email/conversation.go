@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"herald/internal/channel/email/body"
+	"herald/notify"
 )
 
 // Body is the app's own content for an event, which takes the place of its text.
@@ -26,6 +27,29 @@ const (
 	bodyMarkup = 700
 )
 
+// withBodies is addBodies, but leaves out the rows that have no bell and no room for their body. Those follow in
+// another e-mail.
+func (t *Template) withBodies(p Page, rows []row, l Letter) ([]row, error) {
+	if err := t.addBodies(p, rows, l); err != nil {
+		return nil, err
+	}
+
+	kept := slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
+		if r.item.Body != nil || !notify.NoBell(r.item.frame) {
+			return false
+		}
+
+		content := l.contentOf(r.item.frame)
+
+		return !parseBody(content.HTML, content.Text, r.item.URL, l.AppURL, p.Words).Empty()
+	})
+	if len(kept) > 0 {
+		return kept, nil
+	}
+
+	return rows[:1], t.addBodies(p, rows[:1], l)
+}
+
 // addBodies gives the events of rows their bodies, newest first, until the room ends. Only the newest may be cut.
 func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 	var events []*Item
@@ -44,7 +68,7 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 	}
 
 	room := p.room - bare.size()
-	isNewest := !p.mixed // then no body displaces a message
+	isNewest := !p.mixed || len(rows) == 1 // then no body displaces a message
 	if isNewest {
 		room = max(room, minNewestBody)
 	}
@@ -58,7 +82,7 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 
 		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
 		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
-		if p.mixed && !parts.Whole() && room > 0 { // a shorter one may fit
+		if p.mixed && !isNewest && !parts.Whole() && room > 0 { // a shorter one may fit
 			continue
 		}
 		if parts.Text == "" || (!parts.Whole() && !isNewest) {

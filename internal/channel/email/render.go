@@ -303,7 +303,8 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 
 	rows := l.rows(p.Items, t)
 	if p.Conversation {
-		if err := t.addBodies(p, rows, l); err != nil {
+		var err error
+		if rows, err = t.withBodies(p, rows, l); err != nil {
 			return Rendered{}, err
 		}
 	}

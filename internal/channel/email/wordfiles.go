@@ -192,7 +192,7 @@ func checkForms(value []byte, key, tag string) error {
 func checkText(value []byte, model any, key string) error {
 	var text string
 	if json.Unmarshal(value, &text) != nil || text == "" || len(text) > maxWordBytes || strings.ContainsFunc(text, unicode.IsControl) {
-		return fmt.Errorf("%s must be a text of 1 to %d bytes on one line; leave out what is not translated", key, maxWordBytes)
+		return fmt.Errorf("%s must be a text of 1 to %d bytes on one line, without tabs or control characters; leave out what is not translated", key, maxWordBytes)
 	}
 
 	original, isFixed := model.(string)

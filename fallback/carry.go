@@ -1,0 +1,54 @@
+package fallback
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/digests"
+	"herald/internal/verdict"
+	"herald/notify"
+)
+
+// carryPause is the time between the parts of a digest.
+const carryPause = 5 * time.Second
+
+// setAsideUnlisted takes out the items without a bell for which a digest had no room. The app does not have them, so
+// to count them would be to lose them.
+func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
+	if m.window == 0 || len(attempts) != 1 || attempts[0].Result != delivery.Sent {
+		return
+	}
+
+	m.items = slices.DeleteFunc(m.items, func(v *verdict.Verdict) bool {
+		unlisted := notify.NoBell(v.Frame) && attempts[0].Listing.OmitsItem(v.ID)
+		if unlisted {
+			m.unlisted = append(m.unlisted, v.ID)
+		}
+
+		return unlisted
+	})
+}
+
+// carryUnlisted gives them a window of their own. Its timer is added first in case the node dies, and again in case
+// it came before the window.
+func (s *summary) carryUnlisted(ctx context.Context) error {
+	if len(s.unlisted) == 0 {
+		return nil
+	}
+
+	next := digests.Timer{Window: s.stored(), Closes: time.Now().Add(carryPause).UnixMilli()}
+	next.ID = max(notify.ID(next.Closes), s.window+1)
+
+	return s.f.persist(ctx, func() error {
+		if err := s.f.addTimer(ctx, next); err != nil {
+			return err
+		}
+		if err := s.f.windows.Carry(ctx, s.stored(), s.unlisted, next); err != nil {
+			return err
+		}
+
+		return s.f.addTimer(ctx, next)
+	})
+}

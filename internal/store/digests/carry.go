@@ -1,0 +1,31 @@
+package digests
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"herald/internal/redis/redisx"
+	"herald/notify"
+)
+
+var carryScript = lua.Script("digest", "carry.lua")
+
+// Carry moves some members of w to the window of next, which it creates. It can be repeated.
+func (s *Store) Carry(ctx context.Context, w Window, members []notify.ID, next Timer) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	var ids []string
+	for _, id := range members {
+		ids = append(ids, decimal(id))
+	}
+
+	keep := longestWait + MaxFailingTime + time.Hour
+	args := redisx.Values{
+		"channel": w.Channel, "window": decimal(w.ID), "target": decimal(next.ID), "ids": " " + strings.Join(ids, " ") + " ",
+		"closes": decimal(next.Closes), "keep": decimal(keep.Milliseconds()),
+	}
+
+	return failure("continue a digest", s.run(ctx, carryScript, w.UserID, args).Err())
+}
