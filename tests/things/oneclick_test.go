@@ -99,6 +99,11 @@ func checkSparedEntry(t *testing.T, workspace string) {
 	s.importRecords(records...)
 	s.call("PUT", anasGeneral, s.call("GET", anasGeneral, ""))
 
+	if workspace == "unregistered" { // so the unsubscribe is in the general preferences
+		s.call("PUT", anasGeneral, `{"channels":{"comment.*":{"email":false}}}`)
+		patch(`{}`, "off", "")
+	}
+
 	patch(`{"channels":{"*":{"email":false}}}`, "off", "off")
 	patch(`{"channels":{"*":{"email":true}}}`, "off", "")
 

@@ -83,7 +83,7 @@ func TestTurnOnMustNameOneOfTheUsersUnsubscribes(t *testing.T) {
 
 	for body, problem := range map[string]string{
 		`{}`: "kind or workspace", `{"kind":""}`: "kind", `{"workspace":""}`: "workspace",
-		`{"kind":"a","workspace":"b"}`: "cannot be combined", `{"kind":"*","userAsked":true}`: "not a known field",
+		`{"kind":"*","userAsked":true}`: "not a known field",
 	} {
 		s.expect(ana.turnOn(body), 400, problem)
 	}

@@ -74,7 +74,7 @@ func TestThePageShowsWhatIsOff(t *testing.T) {
 	_, beta := s.mail(`"workspace":"beta","kind":"comment"`)
 
 	s.expect(s.post(acme, "List-Unsubscribe=One-Click"), 200)
-	s.page(acme, "You are unsubscribed", "no longer get e-mails from <bdi>Acme", "only in this workspace", "your other workspaces",
+	s.page(acme, "You are unsubscribed", "no longer get e-mails from <bdi>Acme", "Only in this workspace", "all your workspaces",
 		`!value="workspace"`, `!value="daily"`, `!name="undo"`, "!Beta", "!<img")
 	s.page(beta, "Unsubscribe from these e-mails?", `src="https://beta.example/logo.png"`, "<bdi>Beta</bdi>", "!Acme", "!<a ")
 	if policy := s.Do("GET", beta, "").Header.Get("Content-Security-Policy"); !strings.Contains(policy, "img-src https:") {

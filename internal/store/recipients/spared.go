@@ -112,7 +112,9 @@ func (d *Document) follow(old *Document, workspace string, was, is *Choice, why 
 
 	for _, s := range all {
 		inherited := s.inherited(is, workspace, *d, all)
-		if inherited != s.inherited(was, workspace, *old, all) {
+		dropped := why != restoring && s.stored(old, s.Pattern) != "" && s.stored(d, s.Pattern) == "" // by a PUT that does not know it
+
+		if dropped || inherited != s.inherited(was, workspace, *old, all) {
 			s.pin(is, workspace, d, inherited)
 		}
 
