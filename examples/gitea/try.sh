@@ -133,7 +133,7 @@ await -f "http://127.0.0.1:$MAILBOX_PORT/readyz"
 
 REDIS_URL='' HERALD_API_KEYS=gitea:$GATEWAY_KEY HERALD_LOG_LEVEL=warn \
 	HERALD_SMTP_URL=smtp://127.0.0.1:$SMTP_PORT HERALD_EMAIL_FROM='Herald <herald@example.com>' \
-	HERALD_FALLBACK="*=1s:never:email:$EMAIL_AFTER:about" HERALD_KINDS_FILE=kinds.json \
+	HERALD_FALLBACK="mention=$EMAIL_AFTER:never:email,*=1s:never:email:$EMAIL_AFTER:about" HERALD_KINDS_FILE=kinds.json \
 	HERALD_AUTH_URL=$gitea_url/api/swagger HERALD_ALLOWED_ORIGINS=$gitea_url \
 	HERALD_EMAIL_APP_URL=$gitea_url HERALD_PUBLIC_URL=$gateway_url \
 	"${GATEWAY:-$dir/gateway}" serve --listen "127.0.0.1:$GATEWAY_PORT" --admin-listen off --demo off >/dev/null &
