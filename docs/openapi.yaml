@@ -5211,6 +5211,14 @@ components:
                 type: [string, integer]
                 minimum: 0
                 minLength: 1
+              shownKinds:
+                description: |
+                  Reads a row of a stacked inbox, which showed the labels of these kinds. It needs `about`, and
+                  selects exactly `workspace`. Archived notifications and those with unanswered buttons stay
+                  unread, and so do those of other kinds that are locked or ignore mutes.
+                type: array
+                maxItems: 100
+                items: { type: string, minLength: 1 }
           examples:
             upTo:
               value: { upTo: 1764000000018 }
@@ -6038,6 +6046,7 @@ components:
         id: { type: string }
         name: { type: string, description: If the workspace is registered and the user has a notification in it }
         schedules: { type: array, items: { type: string }, description: The distinct values of its `emailSchedule` }
+        emailSchedule: { type: object, additionalProperties: { type: string }, description: Those schedules by pattern }
         switches: { type: boolean, description: It has `muted` or `channels` }
     WorkspaceOff:
       description: A workspace whose preferences turn the user's e-mail off.

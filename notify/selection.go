@@ -16,6 +16,10 @@ type Selection struct {
 
 	// Exact selects only those whose workspace equals Workspace, also if that is "".
 	Exact bool
+
+	// ShownKinds is not nil if a user reads a thing's row. It has the kinds whose labels the row showed.
+	// Matches ignores it.
+	ShownKinds []string
 }
 
 // Matches reports whether a notification is selected.
@@ -51,8 +55,9 @@ func (s *Selection) Includes(workspace, kind string) bool {
 }
 
 const (
-	fieldKinds = "kinds"
-	maxKinds   = 100 // of a Selection
+	fieldKinds      = "kinds"
+	fieldShownKinds = "shownKinds"
+	maxKinds        = 100 // of a Selection
 )
 
 // ParseSelection reads the values of the query parameters workspace and kind. Empty values are ignored,
@@ -122,7 +127,7 @@ func (s *Selection) orNil() *Selection {
 // upTo defaults to MaxID. An error is a *FieldError.
 func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 	var s Selection
-	var seen [5]bool
+	var seen [6]bool
 	upTo = MaxID
 	err := document(body, clientDepth, func(name string, value []byte) (err error) {
 		if isNull(value) && (name == ackUpTo || name == fieldWorkspace || name == fieldKinds) {
@@ -148,15 +153,21 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 		case fieldRef:
 			s.Ref, err = parseKey(value, MaxAboutBytes)
 			return once(&seen[4], name, err)
+		case fieldShownKinds:
+			s.Exact = true
+			s.ShownKinds, err = parseShownKinds(value)
+			return once(&seen[5], name, err)
 		}
-		return unknownField("", name, ackUpTo, fieldWorkspace, fieldKinds, fieldAbout, fieldRef)
+		return unknownField("", name, ackUpTo, fieldWorkspace, fieldKinds, fieldAbout, fieldRef, fieldShownKinds)
 	})
 
 	switch {
 	case err != nil:
 	case s.Ref != "" && s.About == "":
 		err = errRefWithoutAbout
-	case seen == [5]bool{}:
+	case s.Exact && s.About == "":
+		err = &FieldError{Field: fieldShownKinds, Problem: "needs about"}
+	case seen == [6]bool{}:
 		err = &FieldError{Field: ackUpTo, Problem: "is required"}
 	}
 	if err != nil {
@@ -184,4 +195,21 @@ func parseKinds(value []byte) (kinds []string, _ error) {
 		err = errCount
 	}
 	return kinds, err
+}
+
+func parseShownKinds(value []byte) ([]string, error) {
+	errKinds := fmt.Errorf("must be an array of up to %d kinds", maxKinds)
+	kinds := []string{}
+
+	err := elements(value, 1, func(_ int, v []byte) error {
+		kind, err := parseName(v, MaxKindBytes)
+		kinds = append(kinds, kind)
+
+		return err
+	})
+	if err != nil || len(kinds) > maxKinds {
+		return nil, errKinds
+	}
+
+	return kinds, nil
 }

@@ -279,6 +279,9 @@ type ReadSelection struct {
 	// About and Ref are pointers, so that an empty name is rejected instead of marking more. Ref needs About.
 	About *string `json:"about,omitzero"`
 	Ref   *string `json:"ref,omitzero"`
+
+	// ShownKinds, if not nil, reads About as a stacked row does that showed the labels of these kinds.
+	ShownKinds []string `json:"shownKinds,omitzero"`
 }
 
 // MarkRead marks a user's notifications as read.

@@ -79,6 +79,8 @@ type WorkspaceChanged struct {
 	Name      string   `json:"name,omitzero"`      // if it is registered, and the user has a notification in it
 	Schedules []string `json:"schedules,omitzero"` // the distinct values of its EmailSchedule
 	Switches  bool     `json:"switches,omitzero"`  // it has Muted or Channels
+
+	EmailSchedule map[string]string `json:"emailSchedule,omitzero"` // Schedules by pattern
 }
 
 // WorkspaceOff is a workspace whose preferences turn a user's e-mail off.

@@ -56,7 +56,7 @@ const demoNotification = "/demo/as/:caller/users/:user/notifications/:id"
 
 // demoKinds is the catalogue of what the demo page publishes. It has no defaults and no locks, because
 // publishes do not consult it.
-const demoKinds = `[{"kind":"mention","label":"Mentions"},{"kind":"comment","label":"Comments"},` +
+const demoKinds = `[{"kind":"mention","label":"Mentions","ignoreMutes":true},{"kind":"comment","label":"Comments"},` +
 	`{"kind":"task","label":"Assigned tasks"},{"kind":"invitation","label":"Invitations"},` +
 	`{"kind":"export","label":"Exports"},{"kind":"announcement","label":"Announcements"},` +
 	`{"kind":"account","label":"Your account"}]`

@@ -2,6 +2,7 @@ package server
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -246,11 +247,24 @@ func (s *Server) markRead(r reader, device string, body []byte) (inbox.State, er
 	if sel == nil {
 		return s.Broker.Boxes().Apply(s.ctx, change)
 	}
-	state, n, err := s.Broker.Boxes().MarkSelectedRead(s.ctx, change, sel)
+	state, n, err := s.readSelected(change, sel)
 	if !r.backend {
 		s.chargeMarks(r.userID, n)
 	}
 	return state, err
+}
+
+func (s *Server) readSelected(change inbox.Change, sel *notify.Selection) (inbox.State, int, error) {
+	if sel.ShownKinds == nil {
+		return s.Broker.Boxes().MarkSelectedRead(s.ctx, change, sel)
+	}
+
+	catalogue := s.Broker.Preferences().Catalogue()
+	unseen := func(l notify.Labels) bool {
+		return !catalogue.ObeysMutes(l) && !slices.Contains(sel.ShownKinds, l.Kind)
+	}
+
+	return s.Broker.Boxes().MarkRowRead(s.ctx, change, sel, unseen)
 }
 
 // markSeen is POST /inbox/seen.

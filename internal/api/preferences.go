@@ -43,6 +43,8 @@ type WorkspaceChanged struct {
 	Name      string   `json:"name,omitempty"`      // as PanelOptions.WorkspaceName
 	Schedules []string `json:"schedules,omitempty"` // the distinct values of its emailSchedule
 	Switches  bool     `json:"switches,omitempty"`  // it has muted or channels
+
+	EmailSchedule map[string]string `json:"emailSchedule,omitempty"` // Schedules by pattern
 }
 
 // WorkspaceOff is a workspace whose preferences turn a user's e-mail off.

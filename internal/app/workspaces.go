@@ -92,11 +92,13 @@ func (g *Gateway) listWorkspaces(ctx context.Context, userID string, o *api.Pane
 			o.WorkspacesOff = append(o.WorkspacesOff, api.WorkspaceOff{ID: id, Name: name, Partly: !all})
 		}
 
+		chosen := document.ChosenSchedules()
 		o.WorkspacesChanged = append(o.WorkspacesChanged, api.WorkspaceChanged{
-			ID:        id,
-			Name:      name,
-			Schedules: document.ChosenSchedules(),
-			Switches:  len(document.Muted)+len(document.Channels) > 0,
+			ID:            id,
+			Name:          name,
+			Schedules:     slices.Compact(slices.Sorted(maps.Values(chosen))),
+			EmailSchedule: chosen,
+			Switches:      len(document.Muted)+len(document.Channels) > 0,
 		})
 	}
 

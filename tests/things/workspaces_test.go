@@ -103,7 +103,8 @@ func TestOptionsSayWhyNoEmailComes(t *testing.T) {
 			`"workspacesOff":[{"id":"acme","name":"Acme"},{"id":"secret"},{"id":"beta","partly":true}]`)
 
 		s.call("PATCH", anasGeneral+"/workspaces/acme", `{"emailSchedule":{"a":"weekly","b":"daily","c":"daily"}}`)
-		s.expect(s.as("ana", "GET", options, ""), 200, `"workspacesChanged":[{"id":"acme","name":"Acme","schedules":["daily","weekly"],"switches":true},`+
+		s.expect(s.as("ana", "GET", options, ""), 200, `"workspacesChanged":[{"id":"acme","name":"Acme","schedules":["daily","weekly"],"switches":true,`+
+			`"emailSchedule":{"a":"weekly","b":"daily","c":"daily"}},`+
 			`{"id":"beta","switches":true},{"id":"calm","switches":true},{"id":"secret","switches":true}]`)
 	})
 }

@@ -46,6 +46,8 @@ type offer struct {
 	actions  []string // the ids in the message
 }
 
+func (o offer) unanswered() bool { return o.taken == "" && len(o.actions) > 0 }
+
 // offerOf reads a frame as a browser would: names are case-sensitive, and of two equal ones the last counts.
 func offerOf(frame string) offer {
 	type object map[string]json.RawMessage

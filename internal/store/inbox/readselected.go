@@ -39,7 +39,41 @@ func (b *Boxes) MarkSelectedRead(ctx context.Context, c Change, sel *notify.Sele
 		ids = append(ids, e.id)
 	}
 
-	state, moved := s.State, false
+	return b.markEachRead(ctx, c, s.State, ids)
+}
+
+// MarkRowRead is MarkSelectedRead for a row of a stacked inbox. It leaves out archived notifications, those that wait
+// for an action, and those for which spared returns true.
+func (b *Boxes) MarkRowRead(ctx context.Context, c Change, sel *notify.Selection, spared func(notify.Labels) bool) (State, int, error) {
+	q := Query{Filter: Filter{Unread: new(true), Archived: new(false), Selection: sel}, Limit: MaxPage}
+
+	var ids []notify.ID
+
+	for {
+		page, err := b.List(ctx, c.UserID, q)
+		if err != nil {
+			return State{}, 0, err
+		}
+
+		c.UpTo = min(c.UpTo, page.State.Last)
+
+		for _, item := range page.Items {
+			if item.ID <= c.UpTo && !offerOf(item.JSON).unanswered() && !spared(notify.LabelsOf(item.JSON)) {
+				ids = append(ids, item.ID)
+			}
+		}
+
+		if page.Next == 0 || page.Next >= c.UpTo {
+			return b.markEachRead(ctx, c, page.State, ids)
+		}
+
+		q.From = page.Next
+	}
+}
+
+// markEachRead returns state if there are no ids.
+func (b *Boxes) markEachRead(ctx context.Context, c Change, state State, ids []notify.ID) (_ State, n int, err error) {
+	moved := false
 	for some := range slices.Chunk(ids, notify.MaxMarked) {
 		n += len(some)
 		c.Kind, c.Marks = MarkEach, notify.MarkRequest{IDs: some, Read: new(true)}

@@ -55,14 +55,14 @@ func (d *Document) AsPublished() []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(d.asPublished)), func(pattern string) bool { return d.EmailSchedule[pattern] != Immediate })
 }
 
-// ChosenSchedules returns the distinct values of EmailSchedule, apart from those of AsPublished.
-func (d *Document) ChosenSchedules() []string {
+// ChosenSchedules returns EmailSchedule without the patterns of AsPublished.
+func (d *Document) ChosenSchedules() map[string]string {
 	chosen := maps.Clone(d.EmailSchedule)
 	for _, pattern := range d.AsPublished() {
 		delete(chosen, pattern)
 	}
 
-	return slices.Compact(slices.Sorted(maps.Values(chosen)))
+	return chosen
 }
 
 // keepAsPublished exempts a pattern from wider schedules.

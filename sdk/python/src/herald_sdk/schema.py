@@ -288,6 +288,8 @@ class ReadSelection(TypedDict, total=False):
     """What to mark as read. It needs at least one field."""
 
     upTo: int
+    shownKinds: Sequence[str]
+    """Reads `about` as a stacked row does that showed the labels of these kinds."""
     workspace: Union[str, int]
     kinds: Sequence[str]
     about: Union[str, int]
@@ -390,6 +392,8 @@ class WorkspaceChanged(_WorkspaceChanged, total=False):
     """If the workspace is registered, and the user has a notification in it."""
     schedules: list[EmailSchedule]
     """The distinct values of its `emailSchedule`."""
+    emailSchedule: dict[str, EmailSchedule]
+    """Those schedules by pattern."""
     switches: bool
     """It has `muted` or `channels`."""
 
