@@ -292,7 +292,17 @@ function play(name) {
   const list = present(name, scenes[name].about);
   const {id: userId, switcher: {current: here, other}} = users[0];
   const show = (title, ...shown) => list(showCode(title, curl(...shown)));
-  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview}).catch(fail);
+  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage}).catch(fail);
+}
+
+function openPage() {
+  const [{look, herald}] = users;
+  const inbox = Object.assign(el('herald-inbox', {...look, inline: ''}), {herald});
+  inbox.addEventListener('notificationclick', ({url}) => url && $('page').close());
+
+  $('page-body').replaceChildren(inbox);
+  $('page').showModal();
+  inbox.shadowRoot.querySelector('[part~="panel"]').focus();
 }
 
 function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
@@ -336,7 +346,7 @@ function keepPanelOpen(node) {
 function offerScenes(userId) {
   $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
   for (const name of Object.keys(scenes)) {
-    if (name !== 'digest') keepPanelOpen($(name)); // the e-mail replaces the app
+    if (name !== 'digest' && name !== 'monday') keepPanelOpen($(name)); // those replace the app
     $(name).addEventListener('click', () => busy($(name), () => play(name)));
   }
   let pointed = false; // opening the panel takes the focus, which a keyboard needs for the next option
@@ -346,6 +356,8 @@ function offerScenes(userId) {
     if (pointed && users[0].loggedIn) bell().show();
   });
   $('app').addEventListener('notificationaction', showAction);
+  $('page-close').addEventListener('click', () => $('page').close());
+  $('page').addEventListener('close', () => $('page-body').replaceChildren());
   $('mail-close').addEventListener('click', () => $('mail').close());
   $('mail').addEventListener('keydown', closeOnEscape);
 }

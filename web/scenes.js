@@ -8,6 +8,7 @@
  * @property {(method: string, path: string, body?: object) => Promise<any>} request calls the HTTP API
  * @property {(title: string, method: string, path: string, body?: object) => void} show lists a request without sending it
  * @property {() => Promise<void>} preview shows the digest e-mail
+ * @property {() => void} openPage shows the inbox as a full page
  *
  * @typedef {{about: string, play: (stage: Stage) => Promise<unknown>}} Scene
  */
@@ -27,7 +28,7 @@ const link = (task) => `${location.origin}${location.pathname}#${task}`;
 export const notificationPath = (userId, id) => `users/${encodeURIComponent(userId)}/notifications/${id}`;
 
 /** @param {string} name its initial chooses one of five pictures */
-export const avatarOf = (name) => `${location.origin}/assets/avatar.svg#v${name.toUpperCase().charCodeAt(0) % 5}`;
+export const avatarOf = (name) => `/assets/avatar.svg#v${name.toUpperCase().charCodeAt(0) % 5}`;
 
 export const emailPerTask = {after: '10m', unless: 'read', via: ['email'], digest: '1h', digestBy: 'about'};
 
@@ -85,6 +86,29 @@ const comments = {
   Erin: 'I added the screenshots.',
   Frank: 'Looks good. Ship it!',
 };
+
+const PAGES = ['Pricing page', 'Help articles', 'Sign-up form', 'Release plan', 'Launch post', 'New logo'];
+const CHORES = ['first draft', 'translations', 'phone layout', 'legal review', 'final check'];
+const MENTIONED = [6, 19, 28];
+const TO_APPROVE = 25;
+
+/**
+ * One notification for each of 30 tasks. The second round has what must not get lost.
+ *
+ * @param {number} round from 0 to 4
+ */
+function weekend(round) {
+  return CHORES.flatMap((chore) => PAGES.map((page) => `${page}: ${chore}`)).map((title, i) => {
+    const [name, remark] = Object.entries(comments)[(i + round) % 5];
+    const say = (/** @type {string} */ kind, /** @type {string} */ text, more = {}) =>
+      ({kind, about: `chore:${i}`, message: {title, text: `${name}: ${text}`, avatar: avatarOf(name), ...more}});
+
+    if (round === 1 && MENTIONED.includes(i)) return say('mention', 'Could you decide this today?');
+    if (round !== 1 || i !== TO_APPROVE) return say('comment', remark);
+
+    return say('task', 'May I publish it?', {actions: [{id: 'approve', label: 'Approve'}, {id: 'reject', label: 'Reject'}]});
+  });
+}
 
 /** @type {Record<string, Scene>} */
 export const scenes = {
@@ -153,6 +177,16 @@ export const scenes = {
         fallback: {after: '10m', unless: 'read', via: ['email'], digest: '1h'},
       });
       await preview();
+    },
+  },
+
+  monday: {
+    about: 'Five batches, with 150 notifications about 30 tasks. Each row leads with what needs you.',
+    async play({userId, here, request, openPage}) {
+      for (let round = 0; round < 5; round++) {
+        await request('POST', 'notify/batch', {notifications: weekend(round).map((n) => ({userId, workspace: here.id, ...n}))});
+      }
+      openPage();
     },
   },
 

@@ -202,3 +202,21 @@ func TestRoutesOfTheDemo(t *testing.T) {
 	g, cookie = start("HERALD_KINDS_FILE=" + kinds)
 	check("/demo/as/alice/preferences", `"kinds":[{"kind":"tips","label":"Tips"}]`, true)
 }
+
+func TestDemoMakesAMondayWithOneClick(t *testing.T) {
+	t.Parallel()
+	p := startBrowser(t, gatewaytest.Start(t)).openDemo("alice")
+	p.do(chromedp.EmulateViewport(1280, 800))
+
+	p.play("monday", 5)
+	count := func(name string) string {
+		return `document.querySelector("#page herald-inbox")?.shadowRoot.querySelectorAll("[part~=` + name + `]").length`
+	}
+	p.await("30 rows, three mentions and a request", count("stack")+` === 30 && `+count("urgent")+` === 3 && `+count("primary")+` === 1`)
+	p.await("all items", `document.querySelector("#page herald-inbox").shadowRoot.textContent.split("4 more").length === 31`)
+	p.picture("aim-demo-monday.png")
+
+	p.do(click("page-close"))
+	p.awaitUnread("alice", 150)
+	p.picture("aim-demo.png")
+}

@@ -191,7 +191,7 @@ func TestFullPageShowsARowForEachThing(t *testing.T) {
 
 	p.run(part("item") + `[1].focus()`)
 	p.do(chromedp.KeyEvent("x"))
-	p.await("the row's items", part("nested")+`.length === 5 && `+part("nested")+`[3].textContent.includes("mentioned you in #2 ")`)
+	p.await("the row's items", part("nested")+`.length === 4 && `+focused+`.textContent.includes("mentioned you in #2 ")`)
 
 	p.do(chromedp.KeyEvent("ju"))
 	p.await("one item read", part("stack-count")+`[1].textContent === "4" && `+focused+` === `+part("nested")+`[1]`)
@@ -199,23 +199,27 @@ func TestFullPageShowsARowForEachThing(t *testing.T) {
 	p.await("the closed row", part("nested")+`.length === 0 && `+focused+` === `+part("item")+`[1]`)
 
 	publishToAlice(t, s.g, `"kind":"status","about":"issue:2","message":{"title":"Closed","url":"#closed"}`)
-	p.await("that the focused row keeps its place", focused+` === `+part("item")+`[1] && `+focused+`.textContent.includes("Closed")`)
+	p.await("that the focused row keeps its place", focused+` === `+part("item")+`[1] && `+focused+`.textContent.includes("5 more")`)
 
 	p.do(chromedp.KeyEvent("o"))
-	p.await("its link", `location.hash === "#closed"`)
+	p.await("its link", `location.hash === "#issue-2"`)
 	awaitListed(t, s.g, "about=issue:2&unread=true")
 	awaitListedCount(t, s.g, "unread=true", 145)
 }
 
-// holdOlderPages makes the page's requests for older notifications wait until it calls release().
-const holdOlderPages = `{
-	const real = fetch;
-	const released = new Promise((resolve) => { window.release = resolve; });
-	window.fetch = async (url, init) => {
-		if (/before=\d/.test(url)) await released;
-		return real(url, init);
-	};
-}`
+// holdRequests makes the page's requests whose URLs match a pattern wait until it calls release().
+func holdRequests(pattern string) string {
+	return `{
+		const real = fetch;
+		const released = new Promise((resolve) => { window.release = resolve; });
+		window.fetch = async (url, init) => {
+			if (/` + pattern + `/.test(url)) await released;
+			return real(url, init);
+		};
+	}`
+}
+
+var holdOlderPages = holdRequests(`before=\d`)
 
 func TestRowCoversWhatIsNotLoadedButNothingNewer(t *testing.T) {
 	t.Parallel()
@@ -327,7 +331,7 @@ func TestRowMarksItsTabButMutesTheWholeThing(t *testing.T) {
 		`"about":"issue:1","kind":"comment.reply","message":"second"`)
 
 	p := startBrowser(t, s.g).openFullPage(s)
-	p.await("the rows", rowsAre("second", "elsewhere"))
+	p.await("the rows", rowsAre("mention", "elsewhere"))
 	p.run(theInbox + `.tabs = [{label: "Comments", kinds: ["comment.*"]}]`)
 	p.await("the tab's items", texts("stack-count", "2")+` && `+part("mute")+`.length === 2`)
 
@@ -496,7 +500,7 @@ func TestIntegrationLooksOfAStack(t *testing.T) {
 
 		p.run(`document.documentElement.style.colorScheme = "dark"; ` + part("item") + `[3].focus()`)
 		p.do(chromedp.KeyEvent("x"))
-		p.await("an open row", part("nested")+`.length === 5`)
+		p.await("an open row", part("nested")+`.length === 4`)
 		look("dark-open")
 
 		p.run(`document.documentElement.style.colorScheme = "light"; document.documentElement.lang = "de"`)

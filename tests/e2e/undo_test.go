@@ -52,7 +52,7 @@ func TestUndoRestoresExactlyTheChangedMarks(t *testing.T) {
 			p.run(holdOlderPages + part("read-all") + `[0].click()`)
 			publish("after the click")
 			p.run(`release()`)
-			p.await("the count", notice("132 marked as read"))
+			p.await("the count", notice("131 marked as read"))
 			awaitListed(t, s.g, "unread=true", "after the click")
 
 			p.run(part("archive-read") + `[0].click()`)

@@ -12,6 +12,7 @@ import {LARGEST_PAGE, NO_WORKSPACE, pages, post} from './requests.js';
  * @property {(n: Item) => boolean} matches `n.read` is always set
  * @property {Query[]} queries find those that the list has not loaded
  * @property {string} [about] the thing, if they are all about one
+ * @property {Promise<unknown>} [informed] once it resolves, `matches` may select more
  */
 
 const KEPT_ALIVE = 20; // requests that outlive the page; browsers allow 64 KiB in all
@@ -22,6 +23,9 @@ const running = /** @type {Set<Change>} */ (new Set());
 export class Change {
   /** The notifications whose mark has changed, or is about to. */
   ids = /** @type {Set<number>} */ (new Set());
+
+  /** How many of them "Mark all read" has found in the archive, which no tab counts. */
+  archived = 0;
 
   failed = false;
 
@@ -66,8 +70,14 @@ export class Change {
     this.#show(target);
 
     return this.#run(async () => {
-      await this.#store([...this.ids], !target.queries.length);
-      for await (const ids of this.#unlisted(target)) await this.#store(ids);
+      await this.#store([...this.ids], !target.queries.length && !target.informed);
+
+      if (target.informed) {
+        await target.informed;
+        await this.#store(this.#show(target));
+      }
+
+      for await (const items of this.#unlisted(target)) await this.#store(items.map((n) => n.id));
     });
   }
 
@@ -76,9 +86,9 @@ export class Change {
    * which the gateway no longer knows what was unread. So the ids are fetched first, unless the user leaves the page.
    */
   readAll() {
-    const {query, filtered} = this.#selection;
+    const {query, filtered, upTo} = this.#selection;
     const unread = {...query, unread: true, ...(!filtered && {workspace: NO_WORKSPACE})};
-    const target = {matches: (/** @type {Item} */ n) => !n.read, queries: [unread, {...unread, archived: true}]};
+    const target = {matches: (/** @type {Item} */ n) => !n.read && n.id <= upTo, queries: [unread, {...unread, archived: true}]};
 
     const leaving = new AbortController();
     let request = /** @type {Promise<void>|undefined} */ (undefined);
@@ -89,7 +99,10 @@ export class Change {
 
     return this.#run(async () => {
       try {
-        for await (const ids of this.#unlisted(target)) for (const id of ids) this.ids.add(id);
+        for await (const items of this.#unlisted(target)) {
+          for (const {id} of items) this.ids.add(id);
+          this.archived += items.filter((n) => n.archived).length;
+        }
       } catch {
         this.#undoable = false; // an undo would restore only some
         this.ids.clear();
@@ -118,12 +131,20 @@ export class Change {
     return change.#run(() => change.#store([...change.ids], true));
   }
 
-  /** @param {Target} target */
+  /**
+   * Marks the listed notifications in the list. Returns the ids that this adds.
+   *
+   * @param {Target} target
+   */
   #show(target) {
+    const added = this.#selection.items.filter((n) => !this.ids.has(n.id) && target.matches(n));
+    for (const {id} of added) this.ids.add(id);
+
     this.#target = target;
-    this.#listed = this.#selection.items.filter(target.matches);
-    this.ids = new Set(this.#listed.map((n) => n.id));
-    this.#selection.assume(this.#listed, this.#mark);
+    this.#listed.push(...added);
+    this.#selection.assume(added, this.#mark);
+
+    return added.map((n) => n.id);
   }
 
   /**
@@ -147,11 +168,11 @@ export class Change {
     const [a, b] = [this.#target, other.#target];
     if (a.about && b.about && a.about !== b.about) return false;
 
-    return a.queries.length > 0 || b.queries.length > 0 || [...this.ids].some((id) => other.ids.has(id));
+    return [a, b].some((target) => target.queries.length || target.informed) || [...this.ids].some((id) => other.ids.has(id));
   }
 
   /**
-   * The target's other ids, page by page. For a listed notification, the list knows best: its newest mark may still
+   * The target's other notifications, page by page. For a listed notification, the list knows best: its newest mark may still
    * be on its way.
    *
    * @param {Target} target
@@ -164,7 +185,7 @@ export class Change {
       for await (const page of pages(herald, query, upTo)) {
         const found = /** @type {Item[]} */ (page.items).map((n) => ({...n, read: n.read ?? n.id <= page.read}));
 
-        yield found.filter((n) => !listed.has(n.id) && matches(n)).map((n) => n.id);
+        yield found.filter((n) => !listed.has(n.id) && matches(n));
       }
     }
   }

@@ -6,13 +6,15 @@ import {times} from './words.js';
  * @typedef {import('./list.js').Item} Item
  *
  * @typedef {object} Row An item, or with `stack` a thing's items.
- * @property {number|string} key the item's id, or the thing
+ * @property {number|string} key the thing, or the id of the first item that it showed
  * @property {Item} n the item that it shows
  * @property {boolean} read all of its items are
  * @property {string} [part] beside `item`
  * @property {Row[]} [members] with `stack`: the rows of its items
  * @property {boolean} [stacked] it stands for a thing
- * @property {boolean} [open] its members follow it
+ * @property {boolean} [open] its other members follow it
+ * @property {number[]} [nested] the ids of those that are drawn
+ * @property {import('./stack.js').Chip[]} [chips] the labels of its kinds
  * @property {Row['key']} [parent] the open row that it belongs to
  *
  * @typedef {object} Drawn

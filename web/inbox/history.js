@@ -15,10 +15,11 @@ const FAILURES = /** @type {Record<string, string>} */ ({
 /** The user's last steps, and the notice that says what the newest did and offers to undo it. */
 export class History {
   #said = h('p', '', {role: 'status', dir: 'auto'}); // always there, because screen readers announce only changes
+  #subject = h('bdi', 'undo-subject', {ariaLive: 'polite'});
   #problem = h('p', 'action-said', {role: 'alert', dir: 'auto'});
   #undo = h('button', 'undo', {ariaKeyShortcuts: 'z', onclick: (/** @type {MouseEvent} */ e) => e.detail > 1 || this.undo()});
   #dismiss = h('button', 'dismiss', {onclick: () => this.#hide()}, icon(CROSS));
-  node = h('div', 'undo-notice', {}, this.#said, this.#undo, this.#dismiss);
+  node = h('div', 'undo-notice', {}, this.#said, this.#subject, this.#undo, this.#dismiss);
 
   #changed;
   #focus;
@@ -29,7 +30,7 @@ export class History {
   #announced = this.#notice;
 
   /**
-   * @param {() => void} changed draws the inbox at once
+   * @param {(acted?: boolean) => void} changed draws the inbox at once; `acted`: the user has just changed rows
    * @param {(key?: Step['key']) => void} focus gives the focus to a row, or keeps it in the panel
    */
   constructor(changed, focus) {
@@ -43,12 +44,12 @@ export class History {
     const notice = {step};
     this.#steps = [...this.#steps.slice(1 - MOST), step];
     this.#notice = notice;
-    this.#changed();
+    this.#changed(true);
 
     const stored = await step.outcome;
     if (!step.count()) {
       this.#steps = this.#steps.filter((other) => other !== step);
-      if (this.#notice === notice) this.#notice = step.name === 'did-archive' ? {name: 'did-nothing'} : before;
+      if (this.#notice === notice) this.#notice = step.name === 'did-archive' && !step.key ? {name: 'did-nothing'} : before;
     }
 
     // A failure is told even if the user has gone on.
@@ -99,6 +100,7 @@ export class History {
     if (said.textContent !== this.#said.textContent || this.#notice !== this.#announced) this.#said.replaceChildren(...said.childNodes);
     this.#announced = this.#notice;
 
+    say(this.#subject, (count && !isMute && !failed && step?.subject) || '');
     say(this.#problem, failed ? text(failed) : '');
     if (!failed) this.#problem.remove();
     else if (!this.#problem.parentNode) this.#said.after(this.#problem);
@@ -120,7 +122,7 @@ export class History {
     await step.outcome;
 
     const outcome = step.undo(this.#outdated);
-    this.#changed();
+    this.#changed(true);
     this.#focus(step.key);
 
     if (await outcome) {

@@ -9,7 +9,7 @@ const LISTED = /** @type {[string[], string][]} */ ([
   [['E'], 'archive'], [['M'], 'mute'], [['Z'], 'undo'], [['?'], 'keys'],
 ]);
 
-const FIELDS = 'input, select, textarea, [contenteditable]';
+const FIELDS = 'input:not([type="checkbox"]), select, textarea, [contenteditable]';
 
 /**
  * The shortcut that a key press stands for; '' if it is a field's, the page's or the browser's.
@@ -17,21 +17,19 @@ const FIELDS = 'input, select, textarea, [contenteditable]';
  * @param {KeyboardEvent} e
  */
 export function shortcutOf(e) {
-  const target = /** @type {HTMLElement} */ (e.composedPath()[0]);
-  const inList = target === e.currentTarget || target.matches('[part~="scroller"]');
-  const onControl = hit(e, '[part~="status"], [part~="older"], [part~="bulk"]');
-
-  // A renderer's nodes are the page's, except its links.
-  const inRow = hit(e, 'article[part~="item"]') && (!hit(e, 'slot') || hit(e, 'a'));
-  if (!(inList || onControl || inRow) || hit(e, FIELDS) || e.defaultPrevented || e.isComposing || e.metaKey) return '';
+  // The nodes in slots are the page's, except a renderer's links.
+  const foreign = hit(e, 'slot') && !(hit(e, 'a') && hit(e, 'article[part~="item"]'));
+  if (foreign || hit(e, FIELDS) || e.defaultPrevented || e.isComposing) return '';
 
   // Windows reports AltGr as Ctrl and Alt.
-  if ((e.key === '?' || e.key === '؟') && e.ctrlKey === e.altKey) return '?';
-  if (e.ctrlKey || e.altKey || e.shiftKey) return '';
+  if ((e.key === '?' || e.key === '؟') && e.ctrlKey === e.altKey && !e.metaKey) return '?';
+  if (e.altKey || e.shiftKey || e.getModifierState('AltGraph')) return '';
 
   // On a keyboard without Latin letters, the key's place decides.
-  const otherScript = /^[^\p{Script=Latin}\p{ASCII}]{1,2}$/u.test(e.key);
-  return (otherScript ? e.code.replace('Key', '') : e.key).toLowerCase();
+  const otherScript = /^(?!\p{Script=Latin}|µ)[\p{L}\p{M}]{1,2}$/u.test(e.key);
+  const key = (otherScript ? e.code.replace('Key', '') : e.key).toLowerCase();
+
+  return (e.ctrlKey || e.metaKey) && key !== 'z' ? '' : key;
 }
 
 /** The list of the keys, and the button that shows it. */

@@ -59,6 +59,9 @@ export class MutableKinds {
    */
   has(kind) { return this.#entries !== undefined && obeysMutes(this.#entries, kind); }
 
+  /** Whether a request has succeeded. */
+  get known() { return this.#fetched; }
+
   /** Whether the first request has ended. */
   get ready() { return this.#entries !== undefined; }
 

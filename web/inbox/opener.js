@@ -82,7 +82,7 @@ export class Opener {
     if (elsewhere) {
       if (!link?.href) openTab(elsewhere);
       this.#fire('notificationopen', {notification}, elsewhere);
-    } else if (!this.#fire('notificationclick', notification, url)) {
+    } else if (!this.#fire('notificationclick', notification, url, markRead)) {
       e.preventDefault();
       return;
     }
@@ -93,12 +93,13 @@ export class Opener {
 
   /**
    * @param {string} type
-   * @param {object} detail
+   * @param {{id?: number, notification?: Notification}} detail
    * @param {string|undefined} url
+   * @param {(id: number) => void} [markRead]
    * @returns {boolean} false if the page has prevented the default
    */
-  #fire(type, detail, url) {
+  #fire(type, detail, url, markRead = this.#markRead) {
     const event = new CustomEvent(type, {detail, bubbles: true, composed: true, cancelable: type !== 'notificationopen'});
-    return this.#host.dispatchEvent(Object.assign(event, {url}));
+    return this.#host.dispatchEvent(Object.assign(event, {url, markRead() { if (detail.id) markRead(detail.id); }}));
   }
 }

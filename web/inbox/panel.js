@@ -93,7 +93,7 @@ export class Panel {
   select() {
     this.#readAllFailed = false;
     this.#position.reset();
-    this.#stack?.collapse();
+    this.#triage?.restart();
     this.#view.binding?.select();
     this.#view.later();
   }
@@ -110,6 +110,7 @@ export class Panel {
     const settings = this.settings.shown;
     const stack = this.#stack;
     const single = items.map((n) => ({key: n.id, n, read: n.read ?? n.id <= readUpTo}));
+    const rows = this.#triage?.rows(single, this.#herald) ?? single;
 
     this.#title.className = settings ? 'settings' : 'title';
     this.#older.className = loading ? 'loading' : 'older';
@@ -139,7 +140,6 @@ export class Panel {
     this.#hint.hidden = archived || Boolean(q);
     this.feed.node.hidden = empty;
     this.feed.node.ariaBusy = String(loading);
-    const rows = (stack && this.#triage?.rows(single)) ?? single;
     this.feed.draw(rows, view, format);
 
     this.#older.hidden = !more && !stack?.hasMore;
@@ -218,7 +218,10 @@ export class Panel {
   /** @param {string} q */
   #find(q) {
     this.#searchedAt = this.#herald?.lastId;
-    if (q.trim() !== (this.#list?.snapshot.q ?? '')) this.#position.reset();
+    if (q.trim() !== (this.#list?.snapshot.q ?? '')) {
+      this.#position.reset();
+      this.#triage?.restart();
+    }
     this.#list?.search(q);
   }
 

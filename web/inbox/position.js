@@ -19,7 +19,7 @@ export class Position {
     panel.addEventListener('keydown', (e) => {
       const inHeader = e.composedPath().includes(panel.children[0]);
       beforeTab = e.key === 'Tab' && inHeader ? scroller.scrollTop : 0;
-      if (e.target !== panel || (e.key !== 'ArrowDown' && e.key !== 'PageDown')) return;
+      if ((e.target !== panel && /** @type {Element} */ (e.target).role !== 'tab') || (e.key !== 'ArrowDown' && e.key !== 'PageDown')) return;
 
       e.preventDefault();
       this.enter();

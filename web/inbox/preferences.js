@@ -224,7 +224,7 @@ export class HeraldPreferences extends Base {
     this.#table.node.hidden = !channels.length;
     this.#table.draw(this.#edited, channels, this.#lang, scoped);
     this.#schedules.draw(mailed ? this.#edited : undefined, this.#lang);
-    this.#notes.draw(inWorkspace ? undefined : options, this.#lang, {id: this.workspace, name: ownName});
+    this.#notes.draw(inWorkspace ? undefined : options, this.#lang, {id: this.workspace, name: ownName}, edited.kinds);
     this.#quiet.draw(preferences.quietHours, loaded);
     this.#mutes?.draw(this.#lang, kinds);
     if (this.#mutes && !loaded) this.#mutes.node.hidden = true; // the panel's notice says why

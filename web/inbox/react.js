@@ -384,8 +384,8 @@ export function usePreferences(herald, {workspace} = {}) {
  *
  * @param {ElementProps & {
  *   renderers?: Record<string, import('./react-slots.js').Renderer>,
- *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification> & {url?: string}) => void,
- *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}> & {url?: string}) => void,
+ *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification> & {url?: string, markRead(): void}) => void,
+ *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}> & {url?: string, markRead(): void}) => void,
  *   onNotificationOpen?: (event: CustomEvent<{notification: import('herald-client').Notification, action?: string}> & {url: string}) => void,
  *   tabs?: import('./tabs.js').Tab[]|string,
  *   stack?: boolean,

@@ -23,8 +23,12 @@ const TIMEOUT = 10_000; // ms for a change
  */
 export async function post(herald, path, body, keepalive) {
   const init = {method: 'POST', body: JSON.stringify(body), keepalive, signal: AbortSignal.timeout(TIMEOUT)};
-  const {ok, status} = await herald.request(path, init);
-  if (!ok) throw new Error(`The gateway returned HTTP ${status}.`);
+
+  // The page may be gone before a new token arrives, so the last one is tried first.
+  let response = await herald.request(path, /** @type {RequestInit} */ ({...init, leaving: keepalive}));
+  if (keepalive && response.status === 401) response = await herald.request(path, init);
+
+  if (!response.ok) throw new Error(`The gateway returned HTTP ${response.status}.`);
 }
 
 /**

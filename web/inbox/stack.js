@@ -1,13 +1,14 @@
-import {h, icon, say} from './dom.js';
 import {keyOf} from './mutes.js';
 import {labelOf} from './preferences/label.js';
+import {leadOf} from './sight.js';
 
 /**
- * @typedef {import('./list.js').Item} Item
+ * @typedef {import('./mutable-kinds.js').MutableKinds} MutableKinds
  * @typedef {import('./feed.js').Row} Row
+ * @typedef {{label: string, kinds: string[], count: number, unread: boolean, urgent: boolean}} Chip a label; without
+ *   `kinds` if the row only counts it
  */
 
-const CHEVRON = 'M8 10l4 4 4-4';
 const WINDOW = 40; // rows that are drawn at first, and added at the end of the list
 const NAMED = 3; // kinds that a row names
 
@@ -32,13 +33,30 @@ export class Stack {
   toggle(key) { if (!this.#open.delete(key)) this.#open.add(key); }
 
   /**
-   * The rows to draw, in the order of their newest items. An open row is followed by its items.
+   * Sorts rows by their newest items.
    *
-   * @param {Row[]} single a row for each item
-   * @param {Row['key']} [focused] keeps its place, or a new item would take the user to the top in the middle of a list
-   * @param {number} [editing] the id of an item that stays in front, because the user is in its renderer's field
+   * @param {Row[]} rows
+   * @param {(key: Row['key']) => boolean} stays whether a row keeps its place, although it has a new item
    */
-  rows(single, focused, editing) {
+  sort(rows, stays) {
+    const ranked = rows.map((row) => ({row, rank: (stays(row.key) && this.#ranks.get(row.key)) || (row.members?.[0] ?? row).n.id}));
+    ranked.sort((a, b) => b.rank - a.rank);
+    this.#ranks = new Map(ranked.map(({row, rank}) => [row.key, rank]));
+
+    return ranked.map(({row}) => row);
+  }
+
+  /**
+   * The rows to draw. An open row is followed by its other items.
+   *
+   * @param {Row[]} single a row for each item, newest first
+   * @param {object} state
+   * @param {MutableKinds} state.catalogue
+   * @param {string} state.lang
+   * @param {(key: Row['key']) => boolean} state.stays as for `sort`
+   * @param {number} [state.pinned] the id of an item that stays in front, because the user is in its field or below it
+   */
+  rows(single, {catalogue, lang, stays, pinned}) {
     const byThing = /** @type {Map<Row['key'], Row[]>} */ (new Map());
     for (const row of single) {
       const {about, workspace} = row.n;
@@ -48,17 +66,22 @@ export class Stack {
       byThing.get(key)?.push(row);
     }
 
-    const ranked = [...byThing].map(([key, members]) => ({key, members, rank: (key === focused && this.#ranks.get(key)) || members[0].n.id}));
-    ranked.sort((a, b) => b.rank - a.rank);
-    this.#ranks = new Map(ranked.map(({key, rank}) => [key, rank]));
-
+    const things = [...byThing].map(([key, members]) => ({key, members, n: members[0].n, read: members.every((row) => row.read)}));
     const rows = /** @type {Row[]} */ ([]);
-    for (const {key, members} of ranked) {
-      const {n} = members.find((row) => row.n.id === editing) ?? members[0];
-      const open = members.length > 1 && this.#open.has(key);
 
-      rows.push({key, n, members, open, stacked: Boolean(n.about), read: members.every((row) => row.read), part: 'stack'});
-      if (open) rows.push(...members.map((row) => ({...row, members: [row], parent: key, part: 'nested'})));
+    for (const {key, members = [], read} of this.sort(things, stays)) {
+      if (rows.length > this.#limit) break;
+
+      const {n} = members.find((row) => row.n.id === pinned) ?? leadOf(members, catalogue);
+      const open = members.length > 1 && this.#open.has(key);
+      const others = open ? members.filter((row) => row.n !== n).slice(0, this.#limit - rows.length) : [];
+      const nested = others.slice(0, this.#limit - rows.length - 1).map((row) => row.n.id);
+      const chips = chipsOf(members, catalogue, lang);
+
+      rows.push({key, n, members, open, nested, chips, read, stacked: Boolean(n.about), part: 'stack'});
+      for (const row of others) {
+        rows.push({...row, members: [row], chips: chips.length > 1 ? chipsOf([row], catalogue, lang) : [], parent: key, part: 'nested'});
+      }
     }
 
     for (const key of this.#open) if (!byThing.has(key)) this.#open.delete(key);
@@ -70,21 +93,27 @@ export class Stack {
 
 /**
  * The labels of a row's kinds. The unread ones come first, among them those that ignore mutes, and then the rarest.
- * So many comments cannot push a mention out.
+ * So many comments cannot push a mention out. The name of a kind without a label serves only to tell it from others.
  *
  * @param {Row[]} members
- * @param {import('./mutable-kinds.js').MutableKinds} catalogue
+ * @param {MutableKinds} catalogue
  * @param {string} lang
  */
-export function kindsIn(members, catalogue, lang) {
+function chipsOf(members, catalogue, lang) {
+  const first = members[0].n.kind;
+  const nameless = members.every(({n}) => n.kind === first) && !catalogue.entryFor(first ?? '').label;
+  if (nameless || !catalogue.ready) return [];
+
   const byKind = new Map();
-  const byLabel = /** @type {Map<string, {label: string, count: number, unread: boolean, urgent: boolean}>} */ (new Map());
+  const byLabel = /** @type {Map<string, Chip>} */ (new Map());
 
   for (const {n: {kind}, read} of members) {
     if (!kind) continue;
 
     const label = byKind.get(kind) ?? labelOf(catalogue.entryFor(kind), lang);
-    const found = byLabel.get(label) ?? {label, count: 0, unread: false, urgent: false};
+    /** @type {Chip} */
+    const found = byLabel.get(label) ?? {label, kinds: [], count: 0, unread: false, urgent: false};
+    if (!byKind.has(kind)) found.kinds.push(kind);
     byKind.set(kind, label);
     byLabel.set(label, found);
 
@@ -93,67 +122,7 @@ export function kindsIn(members, catalogue, lang) {
     found.urgent ||= !read && !catalogue.has(kind);
   }
 
-  return [...byLabel.values()].sort((a, b) => Number(b.unread) - Number(a.unread) || Number(b.urgent) - Number(a.urgent) || a.count - b.count);
-}
-
-/** What a row adds to its newest item: the kinds, the unread count, and the button that opens it. */
-export class Summary {
-  #kinds = h('span', 'kinds');
-  #others = h('span', '');
-  #toggle = h('button', 'stack-toggle', {ariaKeyShortcuts: 'x'}, this.#others, icon(CHEVRON));
-  #unread = h('span', 'said');
-  #count = h('span', 'stack-count', {ariaHidden: 'true'});
-  #drawnKinds = '';
-
-  /**
-   * @param {import('./feed.js').Drawn} article
-   * @param {() => void} toggle
-   */
-  constructor(article, toggle) {
-    const node = h('span', 'stack-summary', {}, this.#kinds, this.#unread, this.#toggle);
-    this.#toggle.onclick = toggle;
-
-    article.extras.push(node);
-    article.time.before(node);
-    article.node.querySelector('[part~="read"]')?.append(this.#count);
-  }
-
-  /**
-   * @param {Row} row
-   * @param {ReturnType<typeof kindsIn>} kinds
-   * @param {(name: string, count: number) => string} text
-   * @param {(count: number) => string} figure
-   * @param {boolean} partial the row may have more items than are loaded
-   */
-  draw({members = [], open}, kinds, text, figure, partial) {
-    const unread = members.filter((row) => !row.read).length;
-    const several = members.length > 1;
-
-    this.#count.hidden = !several || !unread;
-    say(this.#count, partial ? figure(unread).replace(/\+?$/, '+') : figure(unread));
-    say(this.#unread, several && unread ? text('stack-unread', unread) : '');
-
-    this.#toggle.hidden = !several;
-    this.#toggle.ariaExpanded = String(open);
-    this.#toggle.title = text('stack-items', members.length);
-    say(this.#others, several ? text('stack-more', members.length - 1) : '');
-
-    this.#drawKinds(kinds, figure);
-  }
-
-  /**
-   * @param {ReturnType<typeof kindsIn>} kinds
-   * @param {(count: number) => string} figure
-   */
-  #drawKinds(kinds, figure) {
-    const wanted = JSON.stringify([kinds, figure(kinds.length)]);
-    if (wanted === this.#drawnKinds) return;
-
-    const named = kinds.slice(0, NAMED).map(({label, urgent}) => h('bdi', urgent ? 'kind urgent' : 'kind', {title: label}, label));
-    const others = kinds.slice(NAMED).map(({label}) => label);
-    if (others.length) named.push(h('bdi', 'kind', {title: others.join('\n')}, `+${figure(others.length)}`));
-
-    this.#drawnKinds = wanted;
-    this.#kinds.replaceChildren(...named.flatMap((node) => [node, ' ']));
-  }
+  return [...byLabel.values()]
+    .sort((a, b) => Number(b.unread) - Number(a.unread) || Number(b.urgent) - Number(a.urgent) || a.count - b.count)
+    .map((chip, i) => (i < NAMED ? chip : {...chip, kinds: []}));
 }

@@ -2,7 +2,8 @@
 import {Change} from './change.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {Mutes} from './mutes.js';
-import {NO_WORKSPACE} from './requests.js';
+import {NO_WORKSPACE, post} from './requests.js';
+import {kindsShownBy, spares} from './sight.js';
 
 /**
  * @typedef {import('./list.js').Item} Item
@@ -14,9 +15,12 @@ import {NO_WORKSPACE} from './requests.js';
  * @property {() => number} count how many marks and mutes it has changed so far
  * @property {Promise<boolean>} outcome resolves to whether all of it was stored
  * @property {(outdated: Set<number>) => Promise<boolean>} undo call it after `outcome`; likewise resolves to whether it was stored
+ * @property {string} [subject] the title of its row
  * @property {Row['key']} [key] of the row that gets the focus after an undo
  * @property {() => boolean} [holds] false if another device has taken it back
  */
+
+const BY_SOCKET = 10; // marks of an opened row that also go through the connection
 
 /**
  * Whether two notifications are about the same thing, which belongs to exactly one workspace, or to none.
@@ -38,31 +42,66 @@ const stored = (change) => change.finished.then(() => !change.failed);
  * @returns {Step}
  */
 function stepOf(name, change) {
-  return {name, count: () => change.ids.size, outcome: stored(change), undo: (outdated) => stored(change.undo(outdated))};
+  return {name, count: () => Math.max(0, change.ids.size - change.archived), outcome: stored(change), undo: (outdated) => stored(change.undo(outdated))};
 }
 
+/** @param {Row} row */
+const oldestIn = (row) => (row.members?.at(-1) ?? row).n.id;
+
 /**
- * Marks a row. That of a thing covers the thing's items in the tab, up to the one that it shows. "Unread" marks only
- * that one, which is enough to bring the user back.
+ * Marks a row. That of a thing covers the items that it had when it was drawn and the older ones in the tab, except
+ * those that it spares. "Unread" marks only the one that it shows, which is enough to bring the user back.
  *
  * @param {Selection} selection
  * @param {Row} row
  * @param {import('./change.js').Mark} mark
  * @returns {Step}
  */
-export function markRow(selection, {key, n: newest, stacked}, mark) {
+export function markRow(selection, row, mark) {
+  const {key, n: lead, stacked, members = []} = row;
+  const kinds = MutableKinds.of(selection.herald);
   const whole = stacked && mark.read !== false;
-  const inRow = (/** @type {Item} */ n) => (whole ? sameThing(n, newest) && n.id <= newest.id : n.id === newest.id);
-  const query = {...selection.query, ...thingQuery(newest), ...(mark.read && {unread: true})};
+  const ids = new Set(members.map(({n}) => n.id));
+
+  const ofThing = (/** @type {Item} */ n) => sameThing(n, lead) && (ids.has(n.id) || n.id < oldestIn(row));
+  const covered = (/** @type {Item} */ n) => (whole ? ofThing(n) && (mark.archived === false || !spares(row, n, kinds)) : n.id === lead.id);
+  const query = {...selection.query, ...thingQuery(lead), ...(mark.read && {unread: true})};
 
   const change = new Change(selection, mark).markEach({
-    matches: (n) => inRow(n) && n.read !== mark.read,
+    matches: (n) => covered(n) && n.read !== mark.read,
     queries: whole && !selection.complete ? [query] : [],
-    about: newest.about,
+    about: lead.about,
+    informed: whole && !kinds.known ? kinds.load() : undefined,
   });
 
   const names = mark.read === undefined ? ['did-restore', 'did-archive'] : ['did-unread', 'did-read'];
   return {...stepOf(names[Number(mark.read ?? mark.archived)], change), key};
+}
+
+/**
+ * Reads a thing's row that the user has opened. The page may end at once, so nothing here waits for a response: the
+ * gateway selects what the list has not loaded.
+ *
+ * @param {Selection} selection
+ * @param {Row} row
+ */
+export function openRow(selection, row) {
+  const {herald, query, complete} = selection;
+  const {n: {about, workspace}, members = [row]} = row;
+  const kinds = MutableKinds.of(herald);
+
+  // The connection needs no token.
+  const unread = members.filter(({n, read}) => !read && n !== row.n && !spares(row, {...n, read}, kinds));
+  for (const {n} of unread.slice(0, BY_SOCKET)) herald.mark(n.id, {read: true});
+
+  if (!(complete && kinds.known) && !query.q && !query.archived) {
+    const upTo = kinds.known ? oldestIn(row) : members[0].n.id;
+    const body = {about, workspace, kinds: query.kind, upTo, shownKinds: kindsShownBy(row)};
+
+    post(herald, 'inbox/read', body, true).catch(() => {}); // release 0.9.0 rejects it
+  }
+
+  return markRow(selection, row, {read: true});
 }
 
 /** @param {Selection} selection */
@@ -97,10 +136,11 @@ export function archiveRead(selection) {
  * @param {boolean} muted
  * @returns {Step}
  */
-export function muteRow(selection, {key, n: newest, stacked}, muted) {
+export function muteRow(selection, row, muted) {
+  const {key, n: lead, stacked} = row;
   const mutes = Mutes.of(selection.herald);
   const kinds = MutableKinds.of(selection.herald);
-  const thing = {about: String(newest.about), workspace: newest.workspace};
+  const thing = {about: String(lead.about), workspace: lead.workspace};
   const change = new Change(selection, {read: true});
   let saved = false;
 
@@ -109,11 +149,11 @@ export function muteRow(selection, {key, n: newest, stacked}, muted) {
     if (!saved || !muted || !stacked) return saved;
     if (!await kinds.load()) return false; // without the catalogue, a mention would be read too
 
-    const unread = {...thingQuery(newest), unread: true};
+    const unread = {...thingQuery(lead), unread: true};
     return stored(change.markEach({
-      matches: (n) => sameThing(n, newest) && !n.read && kinds.has(n.kind),
+      matches: (n) => sameThing(n, lead) && !n.read && kinds.has(n.kind) && !spares(row, n, kinds),
       queries: [unread, {...unread, archived: true}],
-      about: newest.about,
+      about: lead.about,
     }));
   };
 

@@ -1,5 +1,7 @@
+import {Arrivals} from './arrivals.js';
 import {Change} from './change.js';
-import {h} from './dom.js';
+import {h, say} from './dom.js';
+import {offerExits} from './exits.js';
 import {History} from './history.js';
 import {KeyList, shortcutOf} from './keys.js';
 import {languageOf} from './language.js';
@@ -7,8 +9,11 @@ import {linkIn} from './links.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {drawMuteButtons, exceptions} from './mute-buttons.js';
 import {Mutes} from './mutes.js';
-import {kindsIn, Stack, Summary} from './stack.js';
-import {archiveRead, markRow, muteRow, readAll} from './steps.js';
+import {Pointer} from './pointer.js';
+import {Stack} from './stack.js';
+import {archiveRead, markRow, muteRow, openRow, readAll} from './steps.js';
+import {drawDetails, titleOf} from './summary.js';
+import {WorkspaceTags} from './workspace-tags.js';
 import stackCSS from './stack.css';
 
 /**
@@ -19,7 +24,7 @@ import stackCSS from './stack.css';
  * @typedef {object} Owner What it needs of the panel. This crosses bundles, so the build must not shorten the names.
  * @property {HTMLElement} host
  * @property {HTMLElement} node the panel
- * @property {(name: string, count?: number) => string} text
+ * @property {(name: string, count?: number|string) => string} text
  * @property {(count: number) => string} figure
  * @property {() => Selection|undefined} selection
  * @property {() => Drawn[]} drawnRows
@@ -27,6 +32,8 @@ import stackCSS from './stack.css';
  * @property {() => void} drawNow
  * @property {() => void} drawSoon
  */
+
+const REACTION = 500; // ms in which a key was still meant for the row that has lost the focus
 
 const stackStyle = new CSSStyleSheet();
 stackStyle.replaceSync(stackCSS);
@@ -41,7 +48,15 @@ export class Triage {
   #owner;
   #history;
   #keys;
-  #summaries = /** @type {WeakMap<Drawn, Summary>} */ (new WeakMap());
+  #scroller;
+  #pointer;
+  #arrivals = new Arrivals();
+  #tags = new WorkspaceTags();
+  #toArrivals = h('button', 'arrivals', {hidden: true, onclick: () => this.#showArrivals()});
+  #unread = h('span', '', {id: 'unread', hidden: true}); // a part of the names of rows
+  #cause = /** @type {'user'|'arrivals'|undefined} */ (undefined); // of the current draw, if the user has asked for it
+  #hadFocus = /** @type {Drawn|undefined} */ (undefined); // before the current draw
+  #lostFocusAt = -Infinity; // performance.now()
   #herald = /** @type {import('herald-client').Herald|undefined} */ (undefined);
   #offs = /** @type {(() => void)[]} */ ([]);
   #refocused = /** @type {Drawn|undefined} */ (undefined); // was given the focus, and the user has done nothing since
@@ -49,15 +64,21 @@ export class Triage {
   /** @param {Owner} owner */
   constructor(owner) {
     this.#owner = owner;
-    this.#history = new History(owner.drawNow, (key) => this.#focus(key));
+    this.#history = new History((acted) => this.#drawFor(acted ? 'user' : undefined), (key) => this.#focus(key));
     this.#keys = new KeyList(owner.drawNow);
     this.node = h('div', 'status', {}, this.#keys.node, this.#history.node, this.#keys.button);
+
+    this.#scroller = /** @type {HTMLElement} */ (owner.node.querySelector('[part~="scroller"]'));
+    this.#scroller.before(h('div', '', {className: 'edge'}, this.#toArrivals, this.#unread));
+    this.#scroller.addEventListener('scroll', () => this.#arrivals.count && !this.#pointer.scrolled && owner.drawSoon());
+    this.#pointer = new Pointer(owner.node, this.#scroller, owner.drawSoon);
 
     for (const type of ['keydown', 'pointerdown']) owner.node.addEventListener(type, () => { this.#refocused = undefined; });
     owner.node.addEventListener('keydown', (e) => this.#press(e));
     owner.node.addEventListener('focusin', ({target}) => {
       if (/** @type {Element} */ (target).matches('article:focus-visible')) this.node.classList.add('keyboard');
     });
+    offerExits(owner.node, this.#scroller);
   }
 
   /**
@@ -67,36 +88,66 @@ export class Triage {
    * @param {boolean} [opened] the user has opened the row, which needs no undo
    */
   mark(selection, row, mark, opened) {
-    const step = markRow(selection, row, mark);
-    if (!opened) this.#history.add(step);
+    if (opened) {
+      openRow(selection, row);
+      return;
+    }
+
+    const article = this.#owner.drawnRows().find((drawn) => drawn.row.key === row.key);
+    const step = {...markRow(selection, row, mark), subject: article && titleOf(article)};
+
+    if (mark.read && row.stacked && !row.open && !step.count()) this.stack.toggle(row.key); // it spares all that is unread
+    this.#history.add(step);
   }
 
   /** @param {Selection} selection */
-  readAll(selection) { this.#history.add(readAll(selection)); }
+  readAll(selection) { this.#history.add(readAll(this.#admitted(selection))); }
 
   /** @param {Selection} selection */
-  archiveRead(selection) { this.#history.add(archiveRead(selection)); }
+  archiveRead(selection) { this.#history.add(archiveRead(this.#admitted(selection))); }
 
   /**
-   * The rows with `stack`.
+   * The rows to draw. Call it before anything in the panel changes.
    *
    * @param {Row[]} single a row for each item
+   * @param {import('herald-client').Herald|undefined} herald
    */
-  rows(single) {
+  rows(single, herald) {
+    const {host, drawnRows} = this.#owner;
+    const focused = this.#focused;
+    const free = this.#cause === 'arrivals' || !this.#herald; // or the panel opens
+    const held = {pointed: !free && this.#pointer.resting, scrolled: !free && this.#pointer.scrolled};
+
+    this.#hadFocus = this.#cause ? undefined : focused;
+    if (free || !single.length) this.#pointer.release();
+    if (!this.#cause && (held.pointed || held.scrolled)) this.#pointer.measure();
+
+    const {row, node} = focused ?? {};
+    const stays = (/** @type {Row['key']} */ key) => held.pointed || held.scrolled || (!free && key === (row?.parent ?? row?.key));
+    const admitted = this.#arrivals.admit(single.filter((one) => !Change.moves(herald, one)), held);
+    if (!herald || !host.hasAttribute('stack')) return this.stack.sort(admitted, stays);
+
     // Only now, because each rule slows a long list down.
-    const {adoptedStyleSheets} = /** @type {ShadowRoot} */ (this.#owner.host.shadowRoot);
+    const {adoptedStyleSheets} = /** @type {ShadowRoot} */ (host.shadowRoot);
     if (!adoptedStyleSheets.includes(stackStyle)) adoptedStyleSheets.push(stackStyle);
 
-    const staying = single.filter((row) => !Change.moves(this.#herald, row));
-    const {row, node} = this.#focused ?? {};
-    const editing = !row?.parent && node?.querySelector('slot:focus-within');
+    const busy = row?.parent ?? (node?.querySelector('slot:focus-within') && row?.key);
+    const pinned = drawnRows().find((drawn) => drawn.row.key === busy)?.row.n.id;
 
-    return this.stack.rows(staying, row?.parent ?? row?.key, editing ? row?.n.id : undefined);
+    return this.stack.rows(admitted, {catalogue: MutableKinds.of(herald), lang: languageOf(host), stays, pinned});
+  }
+
+  /** The list now shows another tab or search, from the top. */
+  restart() {
+    this.stack.collapse();
+    this.#arrivals = new Arrivals();
   }
 
   /** Forgets the steps, because the user has left the list, or it now shows something else. */
   clear() {
     this.#history.clear();
+    this.#arrivals = new Arrivals();
+    this.#tags = new WorkspaceTags();
     this.#keys.open = false;
     this.#refocused = undefined;
     this.node.classList.remove('keyboard');
@@ -112,8 +163,12 @@ export class Triage {
    * @param {boolean} state.partial things may have items that are not loaded, and are not being loaded
    */
   draw(herald, {hidden, partial}) {
-    const {host, text, drawnRows, drawSoon} = this.#owner;
+    const {host, text, figure, drawnRows, drawSoon} = this.#owner;
     this.#follow(herald);
+
+    this.#toArrivals.hidden = hidden || !this.#arrivals.count;
+    say(this.#toArrivals, this.#arrivals.count ? text('new', figure(this.#arrivals.count)) : '');
+    say(this.#unread, text('stack-unread', 1));
 
     this.node.hidden = hidden;
     this.#keys.draw(text, host.hasAttribute('stack'));
@@ -124,34 +179,38 @@ export class Triage {
 
     // The frames of an archive may arrive after its undo, and take the row away once more.
     if (this.#refocused && !this.#refocused.node.isConnected) this.#focusRow(this.#refocused.row.key);
+    else if (this.#hadFocus && !this.#hadFocus.node.isConnected) this.#lostFocusAt = performance.now();
 
-    this.#drawSummaries(articles, MutableKinds.of(herald), partial);
+    if (articles[0]?.row.members) MutableKinds.of(herald).watch(drawSoon);
+    drawDetails(articles, {text, figure, partial}, (key) => this.#toggle(key));
     drawMuteButtons(herald, articles, text, drawSoon, (row, muted) => this.#mute(row, muted));
+    this.#tags.draw(herald, articles, drawSoon);
+    this.#pointer.settle();
   }
 
   get #focused() { return this.#owner.drawnRows().find(({node}) => node.matches(':focus-within')); }
 
   /**
-   * @param {Drawn[]} articles
-   * @param {MutableKinds} catalogue
-   * @param {boolean} partial
+   * Leaves out the arrivals that are held back.
+   *
+   * @param {Selection} selection
    */
-  #drawSummaries(articles, catalogue, partial) {
-    const {host, text, figure, drawSoon} = this.#owner;
-    const heads = articles.filter(({row}) => row.members);
-    if (!heads.length) return;
+  #admitted(selection) {
+    const upTo = Math.min(selection.upTo, this.#arrivals.upTo);
+    return {...selection, upTo, items: selection.items.filter((n) => n.id <= upTo)};
+  }
 
-    const lang = languageOf(host);
-    catalogue.watch(drawSoon);
+  /** @param {'user'|'arrivals'} [cause] */
+  #drawFor(cause) {
+    this.#cause = cause;
+    this.#owner.drawNow();
+    this.#cause = undefined;
+  }
 
-    for (const article of heads) {
-      const {row} = article;
-      const summary = this.#summaries.get(article) ?? new Summary(article, () => this.#toggle(row.key));
-      const kinds = catalogue.ready ? kindsIn(row.members ?? [], catalogue, lang) : [];
-
-      this.#summaries.set(article, summary);
-      summary.draw(row, kinds, text, figure, partial);
-    }
+  #showArrivals() {
+    this.#drawFor('arrivals');
+    this.#scroller.scrollTop = 0;
+    this.#owner.enter();
   }
 
   /** @param {import('herald-client').Herald|undefined} herald */
@@ -168,7 +227,10 @@ export class Triage {
 
     this.#offs = [
       () => listeners.delete(drawSoon),
-      herald.on('frame', ({type, id}) => { if (type === 'recall' || type === 'update') this.#history.outdate(id); }),
+      herald.on('frame', ({type, id}) => {
+        if (type === 'recall' || type === 'update') this.#history.outdate(id);
+        if (type === 'recall') this.#arrivals.recalled(id);
+      }),
     ];
   }
 
@@ -178,13 +240,13 @@ export class Triage {
    */
   #mute(row, muted) {
     const selection = this.#owner.selection();
-    if (selection) this.#history.add(muteRow(selection, row, muted));
+    if (selection) this.#history.add(muteRow(this.#admitted(selection), row, muted));
   }
 
   /** @param {Row['key']} key */
   #toggle(key) {
     this.stack.toggle(key);
-    this.#owner.drawNow();
+    this.#drawFor('user');
   }
 
   /**
@@ -212,32 +274,29 @@ export class Triage {
   /** @param {KeyboardEvent} e */
   #press(e) {
     const key = this.node.hidden ? '' : shortcutOf(e);
-    const ignored = e.repeat && /^[oxuemz?]$/.test(key); // a key that is held down would clear rows unseen
-    if (!key || !(ignored || this.#run(key))) return;
+    if (e.ctrlKey && e.key === 'End') this.node.classList.add('keyboard'); // so that a control follows the list
+    if (/^([jk]|Arrow.*)$/.test(key || e.key)) this.#lostFocusAt = -Infinity;
+    if (!/^[jkoxuemz?]$/.test(key) && !(key === 'escape' && this.#keys.open)) return;
+
+    // Either would clear a row unseen.
+    const held = e.repeat && key !== 'j' && key !== 'k';
+    const late = /^[ouem]$/.test(key) && performance.now() - this.#lostFocusAt < REACTION;
+    if (!held && !late) this.#run(key);
 
     // The page may have the same shortcut.
     e.preventDefault();
     e.stopPropagation();
   }
 
-  /**
-   * @param {string} key
-   * @returns {boolean} whether the key did something
-   */
+  /** @param {string} key */
   #run(key) {
-    if (key === 'z') return this.#history.undo();
-
-    if (key === '?' || (key === 'escape' && this.#keys.open)) {
-      this.#keys.toggle();
-      return true;
-    }
-
     const article = this.#focused;
-    if (article) return this.#runOnRow(key, article);
-    if (key !== 'j' && key !== 'k') return false;
 
-    this.#owner.enter();
-    return true;
+    if (key === 'z') this.#history.undo();
+    else if (key === '?' || key === 'escape') this.#keys.toggle();
+    else if (key === 'k' && this.#arrivals.count && !article?.node.previousSibling) this.#showArrivals();
+    else if (article) this.#runOnRow(key, article);
+    else if (key === 'j' || key === 'k') this.#owner.enter();
   }
 
   /**
@@ -259,19 +318,13 @@ export class Triage {
       this.#focus(row.parent);
       this.#toggle(row.parent);
     } else if (key === 'x') {
-      const toggle = button('stack-toggle') ?? button('more');
-      toggle?.click();
-      return Boolean(toggle);
+      (button('stack-toggle') ?? button('more'))?.click();
     } else if (rowButton && button(rowButton)) {
       let next = node.nextElementSibling;
       while (row.open && next?.part.contains('nested')) next = next.nextElementSibling;
 
       button(rowButton)?.click();
       focus(next?.isConnected ? next : undefined);
-    } else {
-      return false;
     }
-
-    return true;
   }
 }

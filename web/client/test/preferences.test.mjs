@@ -431,3 +431,18 @@ test('an entry that a daily e-mail has spared is automatic until the user choose
   assert.deepEqual(await respond({emailSchedule}), {emailSchedule: {'a.b*': 'immediate'}});
   assert.deepEqual(shown(store), ['daily', 'immediate', 'immediate']);
 });
+
+test('a kind that is only e-mailed can be turned on, whatever has muted it', () => {
+  const kinds = [{kind: 'export', channels: ['email']}, {kind: 'tips'}];
+  const mailed = (stored) => rowsOf(stored, kinds, ['email']).slice(1).map(({channels: {email}}) => [email.on, email.disabled]);
+
+  for (const stored of [{muted: ['*']}, {channels: {'*': {inbox: false, email: false}}}]) {
+    assert.deepEqual(mailed(stored), [[false, false], [false, true]]);
+
+    for (const row of ['export', '*']) {
+      const on = merge(stored, switchPatch(stored, kinds, row, 'email', true));
+      assert.deepEqual(mailed(on), [[true, false], [false, true]]);
+      assert.deepEqual(mailed(merge(on, switchPatch(on, kinds, row, 'email', false))), mailed(stored));
+    }
+  }
+});

@@ -15,7 +15,7 @@
  * @property {'missing'|'suppressed'} [address] if e-mail cannot reach the user
  * @property {number} [browsers] that have subscribed to Web Push
  * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
- * @property {{id: string, name?: string, schedules?: Schedule[], switches?: boolean}[]} [workspacesChanged] those that have preferences
+ * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
  *
  * @typedef {object} Context
@@ -125,6 +125,9 @@ export function wishes(stored, kinds, {general, options, generalOptions} = {}) {
     return channel === 'inbox' || (listed && (options?.channels.includes(channel) ?? true));
   };
 
+  /** @type {(kind: string, channel: string) => boolean} whether it is e-mail, and the catalogue lists no other channel */
+  const onlyBy = (kind, channel) => channel === 'email' && String(closest(kind, (pattern) => catalogue.get(pattern)?.channels)) === channel;
+
   /** @type {(kind: string, channel: string) => boolean|undefined} */
   const inWorkspace = (kind, channel) => {
     const on = workspace.switchFor(kind, channel);
@@ -184,7 +187,7 @@ export function wishes(stored, kinds, {general, options, generalOptions} = {}) {
   /** @type {(kind: string) => string[]} the unsubscribes that end when a row's e-mail is turned on */
   const unsubscribesOf = (kind) => unsubscribed.filter((pattern) => [ALL, pattern, entryOf(pattern)].includes(kind));
 
-  return {catalogue, own, patterns, locks, offers, inWorkspace, offBy, timing, schedule, unsubscribed, unsubscribesOf};
+  return {catalogue, own, patterns, locks, offers, onlyBy, inWorkspace, offBy, timing, schedule, unsubscribed, unsubscribesOf};
 }
 
 /**
@@ -195,7 +198,7 @@ export function wishes(stored, kinds, {general, options, generalOptions} = {}) {
  * @returns {Row[]} `*`, the catalogue, and the other stored patterns
  */
 export function rowsOf(stored, kinds, names = USUAL, context = {}) {
-  const {catalogue, own, patterns, locks, offers, inWorkspace, offBy, timing, unsubscribed, unsubscribesOf} = wishes(stored, kinds, context);
+  const {catalogue, own, patterns, locks, offers, onlyBy, inWorkspace, offBy, timing, unsubscribed, unsubscribesOf} = wishes(stored, kinds, context);
   const scoped = Boolean(context.general);
 
   /** @type {(kind: string, channel: string) => Switch} */
@@ -208,7 +211,7 @@ export function rowsOf(stored, kinds, names = USUAL, context = {}) {
 
     return {
       on: on && !mixed, mixed, offered,
-      disabled: !offered || locked || (channel !== 'inbox' && !stores),
+      disabled: !offered || locked || (channel !== 'inbox' && !stores && !onlyBy(kind, channel)),
       inherited: scoped && (locked || inWorkspace(kind, channel) === undefined),
     };
   };
@@ -299,6 +302,15 @@ export function resetPatch({muted}, kind) {
  */
 export function switchPatch(stored, kinds, kind, channel, on, context) {
   const before = wishes(stored, kinds, context);
+
+  // A mute stops all channels, and such a kind has no other.
+  const muted = channel === 'email' && on && before.patterns.find((pattern) =>
+    [ALL, pattern].includes(kind) && before.onlyBy(pattern, channel) && before.offBy(pattern, 'inbox'));
+  if (muted) {
+    const unmute = switchPatch(stored, kinds, muted, 'inbox', true, context);
+    return compose(stored, unmute, switchPatch(merge(stored, unmute), kinds, kind, channel, on, context));
+  }
+
   const values = /** @type {Map<string, boolean|null>} */ (new Map());
   // `muted` overrides `channels`, so a pattern in the way moves there, where a closer one can win.
   const lifted = (channel === 'inbox' && on && stored.muted?.filter((pattern) => kind === ALL || covering(kind).includes(pattern))) || [];

@@ -1,6 +1,7 @@
 import {h, say} from '../dom.js';
 import {arrange} from './arrange.js';
 import {withName} from './label.js';
+import {nameOf} from './row-name.js';
 
 function newNote() {
   const sentence = h('p', 'workspace-note-text');
@@ -30,21 +31,29 @@ export class WorkspaceNotes {
    * @param {import('./rules.js').Options|undefined} options if the general preferences are shown
    * @param {string} lang
    * @param {{id?: string, name?: string|null}} own the workspace of the page, whose users go elsewhere to see others
+   * @param {import('./rules.js').Kind[]} kinds
    */
-  draw(options, lang, own) {
+  draw(options, lang, own, kinds) {
     const text = this.#text;
     const before = this.#drawn;
     this.#drawn = new Map();
 
-    for (const {id, name, schedules, switches} of options?.workspacesChanged ?? []) {
+    for (const {id, name, schedules, emailSchedule = {}, switches} of options?.workspacesChanged ?? []) {
       const visitable = switches && !own.id;
       if (!schedules && !visitable) continue;
 
       const note = before.get(id) ?? newNote();
       this.#drawn.set(id, note);
 
-      const effective = new Set(schedules?.map((schedule) => (options?.schedules.includes(schedule) ? schedule : 'daily')));
-      const words = new Intl.ListFormat(lang).format([...effective].map(text));
+      const effective = (/** @type {import('./rules.js').Schedule} */ schedule) => (options?.schedules.includes(schedule) ? schedule : 'daily');
+      const list = new Intl.ListFormat(lang);
+
+      const words = list.format([...new Set(schedules?.map(effective))].map((schedule) => {
+        const patterns = Object.keys(emailSchedule).filter((pattern) => effective(emailSchedule[pattern]) === schedule);
+        const names = patterns.map((kind) => nameOf(kinds.find((entry) => entry.kind === kind) ?? {kind}, kinds, lang));
+
+        return names.length && !patterns.includes('*') ? `${text(schedule)} (${list.format(names)})` : text(schedule);
+      }));
       const sentence = text(schedules && visitable ? 'workspace-both' : schedules ? 'workspace-schedule' : 'workspace-switches');
       const shownName = name || (id === own.id && own.name) || id;
       note.sentence.replaceChildren(...withName(sentence.replace('{schedule}', () => words), shownName));

@@ -496,6 +496,8 @@ export interface Mute {
 /** What to mark as read. It needs at least one field. */
 export interface ReadSelection {
   upTo?: number;
+  /** Reads `about` as a stacked row does that showed the labels of these kinds. */
+  shownKinds?: readonly string[];
   workspace?: string | number;
   kinds?: readonly string[];
   /** `undefined` is rejected, here and in `ref`. */
@@ -574,6 +576,8 @@ export interface WorkspaceChanged {
   name?: string;
   /** The distinct values of its `emailSchedule`. */
   schedules?: EmailSchedule[];
+  /** Those schedules by pattern. */
+  emailSchedule?: Record<string, EmailSchedule>;
   /** It has `muted` or `channels`. */
   switches?: boolean;
 }

@@ -23,7 +23,7 @@ declare const Base: typeof HTMLElement;
  * @attr src the gateway's address or its `/ws`. Default: `/ws`.
  * @attr token-url returns the user's JWT, as text or `{"token":…}`. Default: the page's cookies decide.
  * @attr inline shows the panel in the page, without a bell
- * @attr stack shows one row for each thing, with its newest item, its unread count and its kinds. It loads up to 2,000
+ * @attr stack shows one row for each thing, with one of its items, its unread count and its kinds. It loads up to 2,000
  *   notifications while the panel is open, and others on scrolling.
  * @attr search shows a search field, which takes 85 characters. Escape clears it. A user who opens a result finds the
  *   search again when the panel reopens, unless a notification has arrived since.
@@ -42,7 +42,8 @@ declare const Base: typeof HTMLElement;
  *   `others-…` and `events-…` take every category of `Intl.PluralRules`, such as `text-others-few`.
  * @fires notificationclick the user clicked an item, a toast or a push, or pressed Enter. `detail` is the
  *   notification. `url` is the absolute URL of the clicked link or button, or else the message's. It is undefined if
- *   there is none, and for a plain click on a link with `target="_blank"` or `download`.
+ *   there is none, and for a plain click on a link with `target="_blank"` or `download`. After `preventDefault()`,
+ *   `markRead()` marks what the click would have, which with `stack` is the row.
  * @fires notificationaction the gateway has stored an action. `detail` is `{notification, action}`.
  * @fires notificationopen instead of either, if there is a URL and the user used the middle button, Ctrl, ⌘, Shift or
  *   Alt. The panel stays open, and the event cannot be cancelled. `detail` is `{notification}`, with `action` for a
@@ -71,7 +72,8 @@ declare const Base: typeof HTMLElement;
  * @csspart progress,progress-bar,time,events,read,archive,mute,muted an item's details
  * @csspart stack,nested with `stack`: a row, and an item of an open row; both are also an `item`
  * @csspart stack-summary,stack-count,stack-toggle,kinds,kind,urgent a row's details; `urgent` is an unread kind that ignores mutes
- * @csspart status,undo-notice,undo,dismiss below the list: what the user has just done, and its buttons
+ * @csspart arrivals,workspace the button "2 new"; a row's workspace, if another has a thing of the same name
+ * @csspart status,undo-notice,undo-subject,undo,dismiss below the list: what the user has just done, and its buttons
  * @csspart mute-notice,mute-undo the same notice and its button, after a mute
  * @csspart keys,keys-button,key the list of the keys
  * @csspart figure,avatar,picture,severity,info,success,warning,error the picture

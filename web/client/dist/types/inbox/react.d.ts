@@ -264,8 +264,8 @@ export type ElementProps = {
  *
  * @param {ElementProps & {
  *   renderers?: Record<string, import('./react-slots.js').Renderer>,
- *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification> & {url?: string}) => void,
- *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}> & {url?: string}) => void,
+ *   onNotificationClick?: (event: CustomEvent<import('herald-client').Notification> & {url?: string, markRead(): void}) => void,
+ *   onNotificationAction?: (event: CustomEvent<{notification: import('herald-client').Notification, action: string}> & {url?: string, markRead(): void}) => void,
  *   onNotificationOpen?: (event: CustomEvent<{notification: import('herald-client').Notification, action?: string}> & {url: string}) => void,
  *   tabs?: import('./tabs.js').Tab[]|string,
  *   stack?: boolean,
@@ -276,12 +276,14 @@ export declare function HeraldInbox(props: ElementProps & {
     renderers?: Record<string, import('./react-slots.js').Renderer>;
     onNotificationClick?: (event: CustomEvent<import('herald-client').Notification> & {
         url?: string;
+        markRead(): void;
     }) => void;
     onNotificationAction?: (event: CustomEvent<{
         notification: import('herald-client').Notification;
         action: string;
     }> & {
         url?: string;
+        markRead(): void;
     }) => void;
     onNotificationOpen?: (event: CustomEvent<{
         notification: import('herald-client').Notification;

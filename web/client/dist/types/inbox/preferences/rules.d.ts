@@ -42,6 +42,7 @@ export type Options = {
         id: string;
         name?: string;
         schedules?: Schedule[];
+        emailSchedule?: Record<string, Schedule>;
         switches?: boolean;
     }[];
     /**
@@ -134,7 +135,7 @@ export type Row = {
  * @property {'missing'|'suppressed'} [address] if e-mail cannot reach the user
  * @property {number} [browsers] that have subscribed to Web Push
  * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
- * @property {{id: string, name?: string, schedules?: Schedule[], switches?: boolean}[]} [workspacesChanged] those that have preferences
+ * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
  *
  * @typedef {object} Context
@@ -199,6 +200,7 @@ export declare function wishes(stored: Stored, kinds: Kind[], { general, options
     patterns: string[];
     locks: (kind: string, channel: string) => boolean;
     offers: (kind: string, channel: string) => boolean;
+    onlyBy: (kind: string, channel: string) => boolean;
     inWorkspace: (kind: string, channel: string) => boolean | undefined;
     offBy: (kind: string, channel: string) => '' | 'workspace' | 'user' | 'catalogue';
     timing: (kind: string) => Timing;
