@@ -2,6 +2,7 @@ package fallback
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -38,8 +39,10 @@ func (s *summary) carryUnlisted(ctx context.Context) error {
 		return nil
 	}
 
-	next := digests.Timer{Window: s.stored(), Closes: time.Now().Add(carryPause).UnixMilli()}
-	next.ID = max(notify.ID(next.Closes), s.window+1)
+	next := digests.Timer{Window: s.stored(), Closes: time.Now().Add(carryPause).UnixMilli(), Scheduled: s.scheduled}
+
+	// Other windows are named after notifications, whose ids are times. Several may be continued at once.
+	next.ID = notify.ID(time.Now().Add(time.Hour + rand.N(time.Hour)).UnixMilli())
 
 	return s.f.persist(ctx, func() error {
 		if err := s.f.addTimer(ctx, next); err != nil {

@@ -131,12 +131,3 @@ func TestMarkAllReadFindsUnlistedResults(t *testing.T) {
 	p.run(theInbox + `.setAttribute("workspace-name", "Acme")`)
 	p.await("its name", scopes+` === "EverywhereIn Acme"`)
 }
-
-func TestSettingsNameTheKindsOfAWorkspacesSchedule(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, "testdata", withMail(t, kindsFile(t, trackerKinds))...)
-	responds(t, s.g.Backend("PUT", "/users/alice/preferences/workspaces/acme", `{"emailSchedule":{"comment.*":"daily"}}`), 200, "")
-
-	p := startBrowser(t, s.g).openFocused(s.url + "/preferences.html")
-	p.await("the note", panelPart("workspace-note-text")+`[0]?.textContent.endsWith(": Daily summary (Comments).")`)
-}

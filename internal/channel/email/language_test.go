@@ -67,7 +67,9 @@ func readersTexts(t *testing.T, w *Words) map[string][]string {
 	}
 
 	mail := w.Email
-	mail.Severities, mail.Important, mail.EssentialReason = nil, nil, ""
+	mail.Severities = nil
+	mail.Important = nil
+	mail.EssentialReason = ""
 
 	texts := map[string][]string{
 		"top":   {w.Untitled, w.Question, w.Explanation, w.Done, w.Essential},

@@ -302,11 +302,18 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	p.Subject = cmp.Or(subject, p.Subject)
 
 	rows := l.rows(p.Items, t)
+	listed := len(rows)
+
 	if p.Conversation {
 		var err error
 		if rows, err = t.withBodies(p, rows, l); err != nil {
 			return Rendered{}, err
 		}
+	}
+
+	if p.mixed && len(rows) < listed {
+		kept := p.withRows(rows, nil)
+		p.Subject = kept.digestSubject()
 	}
 
 	return t.fit(p, rows)

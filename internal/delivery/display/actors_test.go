@@ -43,8 +43,8 @@ func TestTheWordsAreThoseOfTheInbox(t *testing.T) {
 		}
 
 		w := listWordsFor(strings.TrimSuffix(filepath.Base(file), ".js"))
-		want := []string{"comma: '" + w.comma + "'", "and: '" + w.and + "'"}
-		for _, phrase := range w.others {
+		want := []string{"comma: '" + w.Comma + "'", "and: '" + w.And + "'"}
+		for _, phrase := range w.Others {
 			want = append(want, "'"+strings.Replace(phrase, "#", "{n}", 1)+"'")
 		}
 		for _, text := range want {

@@ -20,6 +20,11 @@ for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
   end
 end
 
+local lane = call('HGET', windows, from .. ' l')
+if lane and call('HEXISTS', windows, to) == 1 then
+  call('HSET', windows, to .. ' l', lane)
+end
+
 call('PEXPIRE', windows, longerLife(windows, keep))
 call('PEXPIRE', members, longerLife(members, keep))
 return 1
