@@ -47,7 +47,9 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	}
 
 	if n.plan.Unless == "never" {
-		found["read"], found["archived"], found["seen"] = no, no, no
+		found["read"] = no
+		found["archived"] = no
+		found["seen"] = no
 	}
 
 	if channel == "email" {

@@ -108,7 +108,9 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 	case "read", "archived":
 		return n.was(s, cause) != no
 	case "delivered":
-		return n.was(s, "acked", "received", "seen", "read", "unread") != no && n.was(s, "read", "archived") != yes
+		unmarked := n.was(s, "read", "archived") != yes || n.was(s, "expired") != no // its marks end with it
+
+		return n.was(s, "acked", "received", "seen", "read", "unread") != no && unmarked
 	case "offline", "quiet_hours", "opened_later", "unacknowledged", "connection_lost", "gateway_restarted":
 		return n.was(s, "acked", "received", "read", "archived") != yes
 	default:
