@@ -31,6 +31,9 @@ func (p *tab) pointAt(element string) (x, y float64) {
 	return at[0], at[1]
 }
 
+// pointAway takes the mouse off the list, which then shows what arrives.
+func (p *tab) pointAway() { p.do(chromedp.MouseEvent("mouseMoved", 0, 0)) }
+
 // withAndWithoutStack runs a test in the open panel of an inbox that has these notifications, each in a row of its own.
 func withAndWithoutStack(t *testing.T, all []string, test func(*testing.T, site, *tab)) {
 	t.Helper()
@@ -89,6 +92,45 @@ func TestFocusFollowsAReplacedItem(t *testing.T) {
 		p.do(chromedp.KeyEvent("e"))
 		awaitListed(t, s.g, "archived=true", "liked again")
 	})
+}
+
+func TestARequestThatHasJustComeToTheFrontTakesNoClickOrKey(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata")
+	publishToAlice(t, s.g, `"about":"a",`+requestForApproval, `"about":"a","ref":"second",`+requestForApproval)
+
+	p := startBrowser(t, s.g).openFullPage(s)
+	p.await("the row", texts("stack-count", "2"))
+	p.run(`window.clock = 0; performance.now = () => clock; ` + part("item") + `[0].focus()`)
+
+	x, y := p.pointAt(part("action") + `[0]`)
+	responds(t, s.g.Backend("DELETE", "/users/alice/notifications?about=a&ref=second", ""), 200, "")
+	p.await("the other request", texts("stack-count"))
+	p.do(chromedp.MouseClickXY(x, y), chromedp.KeyEvent("e"))
+
+	p.run(`clock += 1000`)
+	p.do(chromedp.MouseClickXY(p.pointAt(part("action") + `[1]`)))
+	p.await("only her later choice", texts("action-taken", "Reject"))
+}
+
+func TestAScrolledListLeadsToItsArrivals(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata")
+	publishToAlice(t, s.g, slices.Repeat([]string{`"message":"old"`}, 20)...)
+
+	p := openPlainInbox(t, s)
+	p.run(part("scroller") + `[0].scrollTop = 400`)
+	publishToAlice(t, s.g, `"message":"while open"`)
+	p.await("the hint", texts("arrivals", "1 new"))
+
+	p.run(theInbox + `.hide()`)
+	publishToAlice(t, s.g, `"message":"while closed"`)
+	p.await("the arrival", theInbox+`.herald.unread === 22`)
+	p.run(theInbox + `.show()`)
+	p.await("the hint for both", texts("arrivals", "2 new")+` && !`+part("panel")+`[0].getAnimations().length && `+part("scroller")+`[0].scrollTop > 0`)
+
+	p.run(part("arrivals") + `[0].click()`)
+	p.await("the newest", focused+`.textContent.includes("while closed") && `+texts("arrivals"))
 }
 
 func TestKeysOfTheFeed(t *testing.T) {

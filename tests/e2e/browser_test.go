@@ -306,6 +306,7 @@ func TestPageWithoutTheDemo(t *testing.T) {
 	p.run(fmt.Sprintf(`document.getElementById("connect-token").value = %q`, gatewaytest.UserToken("alice")))
 	p.do(click("connect-submit"))
 	p.awaitItem("alice", "one")
+	p.pointAway()
 	g.Publish("alice", `{"text":"two"}`)
 	p.awaitItem("alice", "two")
 }

@@ -124,6 +124,7 @@ func openRoutingApp(t *testing.T) *tab {
 // publishLink publishes a notification and a button that lead to a path, and waits until the page shows them.
 func (p *tab) publishLink(kind, path string) {
 	p.t.Helper()
+	p.pointAway()
 	p.g.PublishBody(fmt.Sprintf(`{"userId":"alice","kind":%q,"message":{"title":%q,"url":%[2]q,
 		"actions":[{"id":"view","label":"View","url":"%[2]s-view"},{"id":"skip","label":"Skip"}]}}`, kind, path))
 	p.await(path, fmt.Sprintf(`(%s.textContent + %[1]s.shadowRoot.querySelector(':popover-open').textContent).includes(%q)`, theInbox, path))

@@ -113,7 +113,7 @@ func TestSettingsNameAWorkspaceWithChoicesOfItsOwn(t *testing.T) {
 	s.g.PublishBody(`{"userId":"alice","workspace":"org_1","message":"Welcome"}`)
 
 	s.g.Backend("PUT", "/users/alice/preferences/workspaces/org_1", `{"channels":{"tips":{"email":true}},"emailSchedule":{"comment.*":"daily"}}`)
-	s.await("Acme", inSettings(texts("workspace-note-text", "Acme has its own settings and e-mail schedule: Daily summary.")))
+	s.await("Acme", inSettings(texts("workspace-note-text", "Acme has its own settings and e-mail schedule: Daily summary (Comments).")))
 	s.await("the time of its summary", inSettings(part("digest-at"))+`.length === 1`)
 	s.run(inSettings(part("workspace-note")) + `[0].scrollIntoView()`)
 	s.lookAtSettings("workspace-notes")

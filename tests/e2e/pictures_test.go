@@ -49,6 +49,7 @@ func TestIntegrationPicturesOfThePages(t *testing.T) {
 			demo.play("mention", 1)
 			demo.play("invitation", 1)
 			demo.awaitItem("alice", "Design review")
+			demo.awaitBadges("8", "1", "8")
 			dashboard.await("the first rates", `document.querySelector("#messages .now b").textContent !== "–"`)
 			dashboard.await("figures for people", legible)
 			dashboard.await("nothing about the embedded Redis", `[...document.querySelectorAll(".of-redis")].every((e) => e.getClientRects().length === 0)`)

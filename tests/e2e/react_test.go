@@ -72,6 +72,7 @@ func TestIntegrationReactInStrictMode(t *testing.T) {
 func checkLinksOfTheHook(p *tab) {
 	const link = `document.querySelector("nav a")`
 	p.run(`document.getElementById("inbox").click()`)
+	p.await("the list, which moves the links", `document.querySelector("ul").textContent === "first"`)
 
 	for name, press := range map[string]gesture{"middle": middleClick, "ctrl": ctrlClick, "plain": plainClick} {
 		path := "/opened?" + name

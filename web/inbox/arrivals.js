@@ -55,6 +55,16 @@ export class Arrivals {
     return rows;
   }
 
+  /**
+   * Leaves out what is held back, so that no action covers it.
+   *
+   * @param {import('./list.js').Selection} selection
+   */
+  limit(selection) {
+    const upTo = Math.min(selection.upTo, this.upTo);
+    return {...selection, upTo, items: selection.items.filter((n) => n.id <= upTo || this.#drawn.has(n.id))};
+  }
+
   /** @param {Row} row */
   #inherit({n}) {
     const lineage = lineageOf(n) ?? '';

@@ -12,7 +12,7 @@ import {LARGEST_PAGE, NO_WORKSPACE, pages, post} from './requests.js';
  * @property {(n: Item) => boolean} matches `n.read` is always set
  * @property {Query[]} queries find those that the list has not loaded
  * @property {string} [about] the thing, if they are all about one
- * @property {Promise<unknown>} [informed] once it resolves, `matches` may select more
+ * @property {Promise<boolean>} [informed] once it resolves to true, `matches` may select more
  */
 
 const KEPT_ALIVE = 20; // requests that outlive the page; browsers allow 64 KiB in all
@@ -73,7 +73,7 @@ export class Change {
       await this.#store([...this.ids], !target.queries.length && !target.informed);
 
       if (target.informed) {
-        await target.informed;
+        this.failed = !await target.informed;
         await this.#store(this.#show(target));
       }
 

@@ -19,7 +19,7 @@ export class History {
   #problem = h('p', 'action-said', {role: 'alert', dir: 'auto'});
   #undo = h('button', 'undo', {ariaKeyShortcuts: 'z', onclick: (/** @type {MouseEvent} */ e) => e.detail > 1 || this.undo()});
   #dismiss = h('button', 'dismiss', {onclick: () => this.#hide()}, icon(CROSS));
-  node = h('div', 'undo-notice', {}, this.#said, this.#subject, this.#undo, this.#dismiss);
+  node = h('div', 'undo-notice', {}, h('div', '', {}, this.#said, this.#subject), this.#undo, this.#dismiss);
 
   #changed;
   #focus;

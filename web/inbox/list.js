@@ -556,7 +556,7 @@ export class List {
     if (group?.count === old?.group?.count) delete members.ts; // the time of an edit, not of an earlier event
     if (leaves) this.#set({items: items.filter((n) => n !== old)});
     else if (old) this.#set({items: items.map((n) => (n === old && !(rev <= (old.rev ?? 0)) ? {...n, ...members} : n))});
-    else return (type === 'state' || Boolean(group && (this.#filter.kinds || this.#filter.ref))) && !loading && !(read && view === 'unread') && !(more && id < (items.at(-1)?.id ?? 0));
+    else return (type === 'state' || Boolean(group && (this.#filter.kinds || this.#filter.ref))) && !loading && !(read && view === 'unread') && !(more && id < (items.at(-1)?.id ?? Infinity));
   }
 
   /** @param {Partial<Snapshot<Message>>} change */

@@ -6,7 +6,7 @@ import {Mutes} from './mutes.js';
 import {labelsOf, withName} from './preferences/label.js';
 
 const CROSSED_BELL = 'M9.7 5.5A5 5 0 0 1 17 10c0 1 .1 2 .3 2.8M7.2 8.7C7 9.1 7 9.5 7 10c0 4.5-1.5 6-1.5 6H15M10.5 19a1.8 1.8 0 0 0 3 0M5 5l14 14';
-const SOLID_CROSSED_BELL = 'M10.5 5.3A5 5 0 0 1 17 10l.1 1.9zM7 11.5C6.7 14.8 5.5 16 5.5 16h6zM10.5 19a1.8 1.8 0 0 0 3 0M5 5l14 14';
+const BELL_WITH_MINUS = 'M7 10a5 5 0 0 1 10 0c0 4.5 1.5 6 1.5 6h-13S7 14.5 7 10M10.5 19a1.8 1.8 0 0 0 3 0M10.3 11h3.4';
 
 /** What a mute does not stop. It is not in lang/, which a first visit loads. `text-muted-except` replaces it. */
 const exceptWords = /** @type {Record<string, string>} */ ({
@@ -43,7 +43,7 @@ export function exceptions(host, {exempt}) {
  */
 function drawButton(button, {muted, saving, failed}, text) {
   say(/** @type {Element} */ (button.lastChild), text(muted ? 'unmute' : 'mute'));
-  button.querySelector('path')?.setAttribute('d', muted ? SOLID_CROSSED_BELL : CROSSED_BELL);
+  button.querySelector('path')?.setAttribute('d', muted ? CROSSED_BELL : BELL_WITH_MINUS);
 
   button.title = text(muted ? 'unmute' : 'mute-hint');
   button.part.toggle('muted', Boolean(muted));

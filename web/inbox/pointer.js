@@ -5,7 +5,7 @@ const topOf = (node) => node.getBoundingClientRect().top;
 
 /** Keeps rows where they are on the screen, so that a click hits what the user aimed at. */
 export class Pointer {
-  /** Whether it is in the panel, below the header. */
+  /** Whether it is in the panel, below the tabs. */
   resting;
 
   #scroller;
@@ -25,7 +25,7 @@ export class Pointer {
     this.resting = scroller.matches(':hover');
 
     const follow = (/** @type {PointerEvent} */ e) => {
-      const resting = e.type !== 'pointerleave' && !hit(e, '[part~="header"]');
+      const resting = e.type !== 'pointerleave' && !hit(e, '[part~="header"], [part~="bulk"], .edge')?.part.contains('header');
       if (this.resting && !resting) left();
 
       this.resting = resting;
@@ -33,7 +33,7 @@ export class Pointer {
     };
 
     for (const type of /** @type {const} */ (['pointerover', 'pointermove', 'pointerleave'])) panel.addEventListener(type, follow);
-    ignoreDoubleClicks(scroller);
+    for (const type of ['wheel', 'keydown']) panel.addEventListener(type, () => this.release(), {passive: true});
   }
 
   get scrolled() { return this.#scroller.scrollTop > 0; }
@@ -65,7 +65,10 @@ export class Pointer {
 
     // A row above may have grown.
     const pointed = rows.find(({bottom}) => bottom > this.#y);
-    if (pointed) this.#move(this.#list, pointed.top - topOf(pointed.node), -Infinity);
+    if (!pointed) return;
+
+    this.#scroller.scrollTop += topOf(pointed.node) - pointed.top;
+    this.#move(this.#list, pointed.top - topOf(pointed.node), -Infinity);
   }
 
   /** Closes the gaps. */
@@ -85,22 +88,4 @@ export class Pointer {
     node.style.marginTop = `${Math.max(least, parseFloat(getComputedStyle(node).marginTop) + down)}px`;
     this.#moved.add(node);
   }
-}
-
-/**
- * The second click of a double click on a button would hit whatever has taken its place.
- *
- * @param {HTMLElement} scroller
- */
-function ignoreDoubleClicks(scroller) {
-  let onButton = false;
-
-  scroller.addEventListener('click', (e) => {
-    if (e.detail === 2 && onButton) {
-      e.preventDefault();
-      e.stopPropagation();
-    }
-
-    onButton = Boolean(hit(e, 'button[part]'));
-  }, {capture: true});
 }

@@ -46,3 +46,14 @@ export function spares(row, n, catalogue) {
 
   return !n.read && !labelled && !(catalogue.known && catalogue.has(n.kind));
 }
+
+/**
+ * Whether a request or mention has come to the front of a row.
+ *
+ * @param {Row} was
+ * @param {Row} is
+ * @param {MutableKinds} catalogue
+ */
+export function surprises(was, is, catalogue) {
+  return was.n.id !== is.n.id && (isRequest(is.n) || (catalogue.ready && !catalogue.has(is.n.kind)));
+}

@@ -69,7 +69,12 @@ export class Stack {
     const things = [...byThing].map(([key, members]) => ({key, members, n: members[0].n, read: members.every((row) => row.read)}));
     const rows = /** @type {Row[]} */ ([]);
 
-    for (const {key, members = [], read} of this.sort(things, stays)) {
+    // Arrivals must not push the user's row out of the window.
+    const before = this.#ranks;
+    const sorted = this.sort(things, stays);
+    if (sorted.some(({key}) => stays(key))) this.#limit += Math.max(0, sorted.findIndex(({key}) => before.has(key) && before.get(key) === this.#ranks.get(key)));
+
+    for (const {key, members = [], read} of sorted) {
       if (rows.length > this.#limit) break;
 
       const {n} = members.find((row) => row.n.id === pinned) ?? leadOf(members, catalogue);

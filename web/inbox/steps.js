@@ -71,7 +71,7 @@ export function markRow(selection, row, mark) {
     matches: (n) => covered(n) && n.read !== mark.read,
     queries: whole && !selection.complete ? [query] : [],
     about: lead.about,
-    informed: whole && !kinds.known ? kinds.load() : undefined,
+    informed: whole && !kinds.known && (members.length > 1 || !selection.complete) ? kinds.load() : undefined,
   });
 
   const names = mark.read === undefined ? ['did-restore', 'did-archive'] : ['did-unread', 'did-read'];
@@ -95,7 +95,7 @@ export function openRow(selection, row) {
   for (const {n} of unread.slice(0, BY_SOCKET)) herald.mark(n.id, {read: true});
 
   if (!(complete && kinds.known) && !query.q && !query.archived) {
-    const upTo = kinds.known ? oldestIn(row) : members[0].n.id;
+    const upTo = Math.min(selection.upTo, kinds.known ? oldestIn(row) : members[0].n.id);
     const body = {about, workspace, kinds: query.kind, upTo, shownKinds: kindsShownBy(row)};
 
     post(herald, 'inbox/read', body, true).catch(() => {}); // release 0.9.0 rejects it

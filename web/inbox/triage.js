@@ -10,6 +10,7 @@ import {MutableKinds} from './mutable-kinds.js';
 import {drawMuteButtons, exceptions} from './mute-buttons.js';
 import {Mutes} from './mutes.js';
 import {Pointer} from './pointer.js';
+import {Reaction} from './reaction.js';
 import {Stack} from './stack.js';
 import {archiveRead, markRow, muteRow, openRow, readAll} from './steps.js';
 import {drawDetails, titleOf} from './summary.js';
@@ -33,8 +34,6 @@ import stackCSS from './stack.css';
  * @property {() => void} drawSoon
  */
 
-const REACTION = 500; // ms in which a key was still meant for the row that has lost the focus
-
 const stackStyle = new CSSStyleSheet();
 stackStyle.replaceSync(stackCSS);
 
@@ -55,8 +54,8 @@ export class Triage {
   #toArrivals = h('button', 'arrivals', {hidden: true, onclick: () => this.#showArrivals()});
   #unread = h('span', '', {id: 'unread', hidden: true}); // a part of the names of rows
   #cause = /** @type {'user'|'arrivals'|undefined} */ (undefined); // of the current draw, if the user has asked for it
-  #hadFocus = /** @type {Drawn|undefined} */ (undefined); // before the current draw
-  #lostFocusAt = -Infinity; // performance.now()
+  #reaction;
+  #reopensScrolled = false; // until the panel has restored its position
   #herald = /** @type {import('herald-client').Herald|undefined} */ (undefined);
   #offs = /** @type {(() => void)[]} */ ([]);
   #refocused = /** @type {Drawn|undefined} */ (undefined); // was given the focus, and the user has done nothing since
@@ -69,8 +68,9 @@ export class Triage {
     this.node = h('div', 'status', {}, this.#keys.node, this.#history.node, this.#keys.button);
 
     this.#scroller = /** @type {HTMLElement} */ (owner.node.querySelector('[part~="scroller"]'));
-    this.#scroller.before(h('div', '', {className: 'edge'}, this.#toArrivals, this.#unread));
+    owner.node.querySelector('[part~="bulk"]')?.after(h('div', '', {className: 'edge'}, this.#toArrivals, this.#unread));
     this.#scroller.addEventListener('scroll', () => this.#arrivals.count && !this.#pointer.scrolled && owner.drawSoon());
+    this.#reaction = new Reaction(this.#scroller);
     this.#pointer = new Pointer(owner.node, this.#scroller, owner.drawSoon);
 
     for (const type of ['keydown', 'pointerdown']) owner.node.addEventListener(type, () => { this.#refocused = undefined; });
@@ -89,22 +89,22 @@ export class Triage {
    */
   mark(selection, row, mark, opened) {
     if (opened) {
-      openRow(selection, row);
+      openRow(this.#arrivals.limit(selection), row);
       return;
     }
 
     const article = this.#owner.drawnRows().find((drawn) => drawn.row.key === row.key);
-    const step = {...markRow(selection, row, mark), subject: article && titleOf(article)};
+    const step = {...markRow(this.#arrivals.limit(selection), row, mark), subject: article && titleOf(article)};
 
     if (mark.read && row.stacked && !row.open && !step.count()) this.stack.toggle(row.key); // it spares all that is unread
     this.#history.add(step);
   }
 
   /** @param {Selection} selection */
-  readAll(selection) { this.#history.add(readAll(this.#admitted(selection))); }
+  readAll(selection) { this.#history.add(readAll(this.#arrivals.limit(selection))); }
 
   /** @param {Selection} selection */
-  archiveRead(selection) { this.#history.add(archiveRead(this.#admitted(selection))); }
+  archiveRead(selection) { this.#history.add(archiveRead(this.#arrivals.limit(selection))); }
 
   /**
    * The rows to draw. Call it before anything in the panel changes.
@@ -116,9 +116,10 @@ export class Triage {
     const {host, drawnRows} = this.#owner;
     const focused = this.#focused;
     const free = this.#cause === 'arrivals' || !this.#herald; // or the panel opens
-    const held = {pointed: !free && this.#pointer.resting, scrolled: !free && this.#pointer.scrolled};
+    const held = {pointed: !free && this.#pointer.resting, scrolled: this.#reopensScrolled || (!free && this.#pointer.scrolled)};
 
-    this.#hadFocus = this.#cause ? undefined : focused;
+    if (this.#reopensScrolled) requestAnimationFrame(() => { this.#reopensScrolled = false; });
+    if (!this.#cause) this.#reaction.note(drawnRows(), focused);
     if (free || !single.length) this.#pointer.release();
     if (!this.#cause && (held.pointed || held.scrolled)) this.#pointer.measure();
 
@@ -146,7 +147,8 @@ export class Triage {
   /** Forgets the steps, because the user has left the list, or it now shows something else. */
   clear() {
     this.#history.clear();
-    this.#arrivals = new Arrivals();
+    this.#reopensScrolled = this.#pointer.scrolled;
+    if (!this.#reopensScrolled) this.#arrivals = new Arrivals();
     this.#tags = new WorkspaceTags();
     this.#keys.open = false;
     this.#refocused = undefined;
@@ -179,7 +181,7 @@ export class Triage {
 
     // The frames of an archive may arrive after its undo, and take the row away once more.
     if (this.#refocused && !this.#refocused.node.isConnected) this.#focusRow(this.#refocused.row.key);
-    else if (this.#hadFocus && !this.#hadFocus.node.isConnected) this.#lostFocusAt = performance.now();
+    this.#reaction.compare(MutableKinds.of(herald));
 
     if (articles[0]?.row.members) MutableKinds.of(herald).watch(drawSoon);
     drawDetails(articles, {text, figure, partial}, (key) => this.#toggle(key));
@@ -189,16 +191,6 @@ export class Triage {
   }
 
   get #focused() { return this.#owner.drawnRows().find(({node}) => node.matches(':focus-within')); }
-
-  /**
-   * Leaves out the arrivals that are held back.
-   *
-   * @param {Selection} selection
-   */
-  #admitted(selection) {
-    const upTo = Math.min(selection.upTo, this.#arrivals.upTo);
-    return {...selection, upTo, items: selection.items.filter((n) => n.id <= upTo)};
-  }
 
   /** @param {'user'|'arrivals'} [cause] */
   #drawFor(cause) {
@@ -240,7 +232,7 @@ export class Triage {
    */
   #mute(row, muted) {
     const selection = this.#owner.selection();
-    if (selection) this.#history.add(muteRow(this.#admitted(selection), row, muted));
+    if (selection) this.#history.add(muteRow(this.#arrivals.limit(selection), row, muted));
   }
 
   /** @param {Row['key']} key */
@@ -267,6 +259,7 @@ export class Triage {
 
     article.node.focus();
     this.#refocused = article;
+    this.#reaction.navigated();
 
     return true;
   }
@@ -275,12 +268,12 @@ export class Triage {
   #press(e) {
     const key = this.node.hidden ? '' : shortcutOf(e);
     if (e.ctrlKey && e.key === 'End') this.node.classList.add('keyboard'); // so that a control follows the list
-    if (/^([jk]|Arrow.*)$/.test(key || e.key)) this.#lostFocusAt = -Infinity;
+    if (/^([jk]|Arrow.*)$/.test(key || e.key)) this.#reaction.navigated();
     if (!/^[jkoxuemz?]$/.test(key) && !(key === 'escape' && this.#keys.open)) return;
 
     // Either would clear a row unseen.
     const held = e.repeat && key !== 'j' && key !== 'k';
-    const late = /^[ouem]$/.test(key) && performance.now() - this.#lostFocusAt < REACTION;
+    const late = /^[ouem]$/.test(key) && this.#reaction.tooSoonForKey(this.#focused);
     if (!held && !late) this.#run(key);
 
     // The page may have the same shortcut.

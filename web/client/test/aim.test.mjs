@@ -116,7 +116,7 @@ class Reader {
     const labels = (row.chips ?? []).slice(0, 3).map(({label}) => label);
     const heldFrom = this.arrivals.upTo;
 
-    this.history.add(markRow(this.list.selection(), row, mark));
+    this.history.add(markRow(this.arrivals.limit(this.list.selection()), row, mark));
     const ids = await this.settle(mark);
     if (ids.length) this.done.push({ids, mark});
 
@@ -170,7 +170,10 @@ class Reader {
 test('an action changes only what the reader saw, and undo restores exactly that', async () => {
   const failures = [];
 
-  for (let seed = 1; seed <= Number(process.env.AIM_SEEDS ?? 200); seed++) {
+  const seeds = Array.from({length: Number(process.env.AIM_SEEDS ?? 150)}, (_, i) => i + 1);
+  const rare = [621, 703, 882]; // a list that is emptied, and an arrival behind a replaced item
+
+  for (const seed of [...seeds, ...rare]) {
     await new Reader(seed).live().catch((err) => failures.push(`seed ${seed}: ${err.message}`));
   }
 

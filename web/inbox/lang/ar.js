@@ -19,7 +19,7 @@ export default {
   'undo-earlier': 'تراجع عن الخطوة السابقة',
   undone: 'تم التراجع',
   'archive-read': 'أرشفة كل المقروءة',
-  'did-archive-other': 'تمت أرشفة {n}',
+  'did-archive-other': 'الإشعارات المؤرشفة: {n}',
   'did-restore-other': 'تم نقل {n} إلى الوارد',
   'did-read-other': 'تم تحديد {n} كمقروء',
   'did-unread-other': 'تم تحديد {n} كغير مقروء',
