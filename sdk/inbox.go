@@ -20,7 +20,6 @@ type InboxItem struct {
 	Action      string          `json:"action,omitzero"`
 	EmailID     string          `json:"emailId,omitzero"` // opaque; it was published with an Email
 	Unless      string          `json:"unless,omitzero"`  // "never" if its fallback has that
-	Inbox       *bool           `json:"inbox,omitzero"`   // false in the receipt of what is only e-mailed
 	CollapseKey string          `json:"collapseKey,omitzero"`
 	Workspace   string          `json:"workspace,omitzero"`
 	About       string          `json:"about,omitzero"`
@@ -48,6 +47,7 @@ type Group struct {
 // NotificationStatus is a notification, and who has it.
 type NotificationStatus struct {
 	InboxItem
+	Inbox        *bool                 `json:"inbox,omitzero"` // false if it is only e-mailed
 	Acknowledged bool                  `json:"acknowledged"`
 	Devices      []DeviceReceipt       `json:"devices"`
 	Push         []Delivery            `json:"push"`

@@ -21,6 +21,8 @@ func thingRoutes(s *scene, user string) {
 
 	s.ok("listInbox", user, with{"about": about, "ref": "b"}).is(list{obj{"about": about, "ref": "b"}})
 	s.ok("markRead", user, obj{"about": about, "ref": "a"}).is(obj{"unread": 3})
+	s.ok("markRead", user, obj{"about": about, "shownKinds": list{}}).is(obj{"unread": 3}) // a row has exactly one workspace
+	s.ok("notify", obj{"userId": user, "message": "only mailed", "inbox": false})
 	s.ok("countInbox", user, with{"about": list{about, "absent"}}).is(obj{"unread": 3, "about": obj{about: 2, "absent": nil}})
 
 	s.ok("updateAbout", about, "b", "edited", with{"workspace": "acme", "kinds": list{"comm*"}}).is(2)

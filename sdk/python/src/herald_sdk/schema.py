@@ -176,7 +176,6 @@ class InboxItem(_InboxItem, total=False):
     collapseKey: str
     emailId: str
     unless: Literal["never"]
-    inbox: bool
     workspace: str
     about: str
     ref: str
@@ -234,6 +233,7 @@ class _NotificationStatus(InboxItem):
 class NotificationStatus(_NotificationStatus, total=False):
     """A notification, and who has it."""
 
+    inbox: bool
     channels: dict[str, list[Delivery]]
 
 

@@ -153,8 +153,6 @@ export interface InboxItem {
   /** Opaque. It was published with `email`. */
   emailId?: string;
   unless?: 'never';
-  /** In the receipt of what is only e-mailed. */
-  inbox?: false;
   workspace?: string;
   about?: string;
   ref?: string;
@@ -174,6 +172,8 @@ export interface InboxItem {
 
 /** A notification, and who has it. */
 export interface NotificationStatus extends InboxItem {
+  /** It is only e-mailed. */
+  inbox?: false;
   acknowledged: boolean;
   devices: DeviceReceipt[];
   push: Delivery[];
