@@ -12,9 +12,6 @@ import (
 	"herald/notify"
 )
 
-// carryPause is the time between the parts of a digest.
-const carryPause = 5 * time.Second
-
 // setAsideUnlisted takes out the items without a bell for which a digest had no room. The app does not have them, so
 // to count them would be to lose them.
 func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
@@ -32,20 +29,23 @@ func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
 	})
 }
 
-// carryUnlisted gives them a window of their own. Its timer is added first in case the node dies, and again in case
-// it came before the window.
+// carryUnlisted gives them a window of their own, which is due at once.
 func (s *summary) carryUnlisted(ctx context.Context) error {
 	if len(s.unlisted) == 0 {
 		return nil
 	}
 
-	next := digests.Timer{Window: s.stored(), Closes: time.Now().Add(carryPause).UnixMilli(), Scheduled: s.scheduled}
+	next := digests.Timer{Window: s.stored(), Closes: nowOf(s.entry).UnixMilli(), Scheduled: s.scheduled}
 
 	// Other windows are named after notifications, whose ids are times. Several may be continued at once.
 	next.ID = notify.ID(time.Now().Add(time.Hour + rand.N(time.Hour)).UnixMilli())
 
+	// If the node dies before it has added the timer, this one adds it.
+	spare := next
+	spare.Closes = time.Now().Add(time.Minute).UnixMilli()
+
 	return s.f.persist(ctx, func() error {
-		if err := s.f.addTimer(ctx, next); err != nil {
+		if err := s.f.addTimer(ctx, spare); err != nil {
 			return err
 		}
 		if err := s.f.windows.Carry(ctx, s.stored(), s.unlisted, next); err != nil {
