@@ -16,8 +16,8 @@ import (
 var storedScenes = []scene{
 	{"log", "0.1.0", func(p *player) func() {
 		var ids []string
-		for n := range 12 { // two more than the log holds
-			ids = append(ids, p.publish(fmt.Sprint(n), `"type":"a"`, fmt.Sprintf(`"urgency":%q`, []string{"low", "high"}[n%2])))
+		for n := range 12 { // two more than the log holds; only a log of one flow is cut exactly
+			ids = append(ids, p.publish(fmt.Sprint(n), fmt.Sprintf(`"urgency":%q`, []string{"low", "high"}[n%2])))
 		}
 		p.publish("expiring", `"ttl":3600`)
 		p.call("read", "POST /inbox/read", `{"upTo":`+ids[6]+`}`, p.token())
