@@ -32,7 +32,7 @@ var storedScenes = []scene{
 	{"marks", "0.2.0", func(p *player) func() {
 		var ids []string
 		for n := range 7 {
-			ids = append(ids, p.publish(fmt.Sprint(n), `"kind":"`+[]string{"a", "b"}[n%2]+`"`))
+			ids = append(ids, p.publish(fmt.Sprint(n), []string{`"kind":"a"`, `"type":"b"`}[n%2]))
 		}
 		p.publish("collapsing", `"collapseKey":"k"`)
 		p.call("read", "POST /inbox/read", `{"upTo":`+ids[1]+`}`, p.token())
