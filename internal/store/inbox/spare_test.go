@@ -105,7 +105,6 @@ func TestTrimmedGroupsLeaveNothingBehindAMention(t *testing.T) {
 	b := newNode(rdb, broker.Options{Budget: patience, LogLength: 20, LogRetention: 90 * day})
 	mention := publish(t, b, ofKind("mention"))[0].ID
 
-	var records []int64
 	for i := range 1500 {
 		d := brokertest.GroupEvent("ana", fmt.Sprint(i), "bo")
 		d.TTL = day
@@ -113,15 +112,29 @@ func TestTrimmedGroupsLeaveNothingBehindAMention(t *testing.T) {
 
 		_, _ = b.Update(t.Context(), "ana", id, []byte("2"))
 		_ = b.Reached(t.Context(), "ana", id, inbox.Delivery{Channel: "email", Outcome: inbox.DeliverySent})
-
-		keys := inbox.Keys{}
-		records = append(records, rdb.ZCard(t.Context(), keys.Changes("ana")).Val()+
-			rdb.HLen(t.Context(), keys.Edits("ana")).Val()+rdb.ZCard(t.Context(), keys.Expiring("ana")).Val())
 	}
 
 	expectSpared(t, b, mention)
-	if before, after := slices.Max(records[:700]), slices.Max(records); after > before+400 {
-		t.Errorf("the records have grown from %d to %d", before, after)
+
+	keys := inbox.Keys{}
+	records := map[string]int64{
+		"edits":    rdb.HLen(t.Context(), keys.Edits("ana")).Val(),
+		"expiries": rdb.ZCard(t.Context(), keys.Expiring("ana")).Val(),
+	}
+	for _, member := range rdb.ZRange(t.Context(), keys.Changes("ana"), 0, -1).Val() {
+		records[member[:1]]++
+	}
+
+	// The last 1,000 removals and updates stay for clients that come back. A removal may name what has replaced its item.
+	if records["c"]+records["u"] > 1000 || records["b"] > records["c"] {
+		t.Errorf("more than the last changes are left: %v", records)
+	}
+
+	items := rdb.XLen(t.Context(), keys.Log("ana")).Val()
+	for sort, n := range records {
+		if n > items && !slices.Contains([]string{"b", "c", "u"}, sort) {
+			t.Errorf("%d records of the sort %q describe %d items", n, sort, items)
+		}
 	}
 
 	clock.Set(17 * day)
