@@ -98,9 +98,10 @@ func (s *summary) add(ctx context.Context, cases []*verdict.Case) error {
 func (s *summary) sendToEach(ctx context.Context, first bool) (waiting []string, again time.Duration, _ error) {
 	for _, receiver := range s.receivers {
 		r, err := s.send(ctx, receiver)
-		if err != nil && len(s.receivers) == 1 {
+		if err != nil && first {
 			return nil, 0, err
-		} else if err != nil { // the other receivers must not get it twice
+		} else if err != nil { // the other receivers must not get it twice, and the lock must be released
+			s.f.warnDelayed(err)
 			r.later = []retry{{s.ch.Name, receiver, retryPause}}
 		}
 		for _, later := range r.later {

@@ -166,6 +166,11 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	case !s.ready():
 		return retryPause, nil
 	default:
+		if !first {
+			if locked, err := s.lockRetry(ctx); !locked {
+				return retryPause, err
+			}
+		}
 		if waiting, again, err = s.sendToEach(ctx, first); err != nil {
 			return 0, err
 		}
@@ -179,6 +184,17 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		f.counts[needless].Add(uint64(len(s.skipped)))
 	}
 	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting) }) // or the message is sent again
+}
+
+// lockRetry keeps the window's other timers from sending at the same time. A queue holds equal timers once, but one that
+// has failed differs from one that an urgent event or the end of quiet hours adds.
+func (s *summary) lockRetry(ctx context.Context) (locked bool, _ error) {
+	holder := ""
+	if s.ch.turn != nil {
+		holder = s.ch.turn.ID()
+	}
+
+	return s.f.windows.LockRetry(ctx, s.stored(), s.receivers, holder)
 }
 
 // wait is postpone, except that a thing's window which is over the flood limit joins the ordinary one.

@@ -17,6 +17,7 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/digests"
 	"herald/internal/store/recipients"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -321,6 +322,51 @@ func TestOnlyABusyReceiverGetsADigestAgain(t *testing.T) {
 		o.expectReceipt(a, "belt:sent desk:given_up")
 		o.expectReceipt(b, "belt:sent desk:given_up")
 		o.expectCounts("given_up=1 pager_sent=1")
+	})
+}
+
+// An urgent event adds a second timer to a window whose first one waits for the end of quiet hours.
+func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
+	inOffices(t, func(o *office) {
+		o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) {
+			return []delivery.Outcome{{Receiver: "desk", Result: delivery.Retry, RetryAfter: time.Hour}}, nil
+		}
+		id := o.join("a")
+		timer := o.timer()
+		o.fire(timer, time.Hour, "a")
+
+		window, _, err := o.f.windows.WindowOf(o.Context(), "alice", "pager", id)
+		o.must(err)
+
+		w := digests.Window{UserID: "alice", Channel: "pager", ID: window}
+		lock := func(holder string, waiting ...string) bool {
+			locked, err := o.f.windows.LockRetry(o.Context(), w, waiting, holder)
+			o.must(err)
+			return locked
+		}
+
+		if lock("other", "desk", "belt") {
+			o.Error("a timer would send to a receiver that no longer waits")
+		}
+		for range 2 { // the second time after a crash
+			if !lock("other", "desk") {
+				o.Fatal("the other timer cannot retry")
+			}
+		}
+		o.fire(timer, retryPause)
+		o.must(o.f.windows.Settle(o.Context(), w, []string{"desk"}))
+
+		o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) {
+			if lock("other", "desk") {
+				o.Error("the other timer would send at the same time")
+			}
+			return []delivery.Outcome{{Receiver: "desk", Result: delivery.Sent}}, nil
+		}
+		o.fire(timer, 0, "a")
+
+		if lock("other", "desk") {
+			o.Error("the other timer would send afterwards")
+		}
 	})
 }
 

@@ -45,6 +45,9 @@ const (
 	turnPaused                      // the attempt has caused a pause, or has met one
 )
 
+// ID tells the item from others with the same entry. It stays the same if a node dies during the turn.
+func (t *Turn) ID() string { return t.member }
+
 // Send is Queue.Send for the item's message.
 func (t *Turn) Send(ctx context.Context, m Message) ([]Outcome, error) {
 	outcomes, err := t.q.send(ctx, m, t.count)

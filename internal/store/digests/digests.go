@@ -65,7 +65,8 @@ func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Store
 // windowsKey: hash; "<channel>", or "<channel>/<lane>" → its open window; "<channel> <window> l" → that lane;
 // "<channel> <window>" → when it closes, Unix ms;
 // "<channel> <window> g<collapse key>" → the id and code of a group's member; "<channel> <window> r" → the
-// receivers that wait for another attempt. A window's fields exist until it ends.
+// receivers that wait for another attempt; "<channel> <window> s" → the end and holder of that attempt's lock.
+// A window's fields exist until it ends.
 func (s *Store) windowsKey(userID string) string { return WindowsKey(s.keys.Keyspace, userID) }
 
 // WindowsKey returns the key that exists while a user has a pending digest.

@@ -49,7 +49,7 @@ local function moveMembers(target)
   call('HDEL', windows, name)
 end
 
-call('HDEL', windows, name .. ' l', name .. ' r')
+call('HDEL', windows, name .. ' l', name .. ' r', name .. ' s')
 if call('HGET', windows, channel .. '/' .. own) == window then
   call('HDEL', windows, channel .. '/' .. own)
 end

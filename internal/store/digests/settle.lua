@@ -16,7 +16,7 @@ elseif ends then
     end
   end
 elseif redis.call('HEXISTS', windows, name) == 1 then
-  redis.call('HDEL', windows, name .. ' r') -- a full Redis accepts HSET only after a deletion
+  redis.call('HDEL', windows, name .. ' r', name .. ' s') -- a full Redis accepts HSET only after a deletion
   redis.call('HSET', windows, name .. ' r', waiting)
 end
 return 1
