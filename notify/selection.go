@@ -145,7 +145,7 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 			s.Workspace, err = parseKey(value, MaxWorkspaceBytes)
 			return once(&seen[1], name, err)
 		case fieldKinds:
-			s.Kinds, err = parseKinds(value)
+			s.Kinds, err = parseKinds(fieldKinds, value, 1, MaxKindBytes+len("*")) // an empty array could mean all or none
 			return once(&seen[2], name, err)
 		case fieldAbout:
 			s.About, err = parseKey(value, MaxAboutBytes)
@@ -155,7 +155,7 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 			return once(&seen[4], name, err)
 		case fieldShownKinds:
 			s.Exact = true
-			s.ShownKinds, err = parseShownKinds(value)
+			s.ShownKinds, err = parseKinds(fieldShownKinds, value, 0, MaxKindBytes)
 			return once(&seen[5], name, err)
 		}
 		return unknownField("", name, ackUpTo, fieldWorkspace, fieldKinds, fieldAbout, fieldRef, fieldShownKinds)
@@ -177,39 +177,24 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 	return upTo, s.orNil(), nil
 }
 
-// parseKinds rejects an empty array, which could mean all kinds or none.
-func parseKinds(value []byte) (kinds []string, _ error) {
-	errCount := fmt.Errorf("must be an array of 1 to %d kinds", maxKinds)
+// parseKinds reads a field's array of at least minCount kinds, each of up to maxBytes.
+func parseKinds(field string, value []byte, minCount, maxBytes int) ([]string, error) {
+	errCount := fmt.Errorf("must be an array of %d to %d kinds", minCount, maxKinds)
+	kinds := []string{}
+
 	err := elements(value, 1, func(i int, v []byte) error {
 		if i >= maxKinds {
 			return errCount
 		}
-		kind, err := parseName(v, MaxKindBytes+len("*"))
+		kind, err := parseName(v, maxBytes)
 		if err != nil {
-			return asFieldError(fmt.Sprintf("%s[%d]", fieldKinds, i), err)
+			return asFieldError(fmt.Sprintf("%s[%d]", field, i), err)
 		}
 		kinds = append(kinds, kind)
 		return nil
 	})
-	if err == nil && len(kinds) == 0 || errors.Is(err, errArray) || errors.Is(err, errDepth) {
+	if err == nil && len(kinds) < minCount || errors.Is(err, errArray) || errors.Is(err, errDepth) {
 		err = errCount
 	}
 	return kinds, err
-}
-
-func parseShownKinds(value []byte) ([]string, error) {
-	errKinds := fmt.Errorf("must be an array of up to %d kinds", maxKinds)
-	kinds := []string{}
-
-	err := elements(value, 1, func(_ int, v []byte) error {
-		kind, err := parseName(v, MaxKindBytes)
-		kinds = append(kinds, kind)
-
-		return err
-	})
-	if err != nil || len(kinds) > maxKinds {
-		return nil, errKinds
-	}
-
-	return kinds, nil
 }
