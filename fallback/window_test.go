@@ -386,6 +386,31 @@ func TestTheAttemptsOfAQueuedDigestAreInEachReceipt(t *testing.T) {
 	})
 }
 
+func TestAStoredDigestKeepsAGroupWhoseItemIsReplaced(t *testing.T) {
+	inOffices(t, func(o *office) {
+		const fallback = `"fallback":{"after":"1h","unless":"read","via":["webhook"],"digest":"1h"}`
+		const code = "3600r20/3600"
+
+		for _, key := range []string{"before the log's start", "within the log"} {
+			group := `"group":{"key":"` + key + `"},` + fallback
+			o.due(code+via.GroupMark, o.publish("alice", "owed", group))
+			o.fire(o.timer(), 0)
+			stored := o.hook.take()[0]
+
+			o.publish("alice", "later", group)
+			for range 200 {
+				o.due(hourlyCode, o.publish("alice", "progress", `"collapseKey":"k",`+hourly))
+			}
+			o.fire(o.timer(), 0, "progress")
+
+			m, ok, err := o.f.Refresh(o.Context(), "webhook", "alice", stored.EventID(), stored.Frame)
+			if !ok || listing(m) != "owed" {
+				o.Errorf("%s: the retry is %+v, %v", key, m, err)
+			}
+		}
+	})
+}
+
 func TestADigestsStateIsBoundedAndErased(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t, redistest.Start(t).Client())

@@ -16,7 +16,7 @@
 --
 -- Returns {window, when it closes, 1 if its lane has an hour or else 0}, or {} if the notification is gone or its window has ended.
 
---#include inbox/clock.lua inbox/digits.lua inbox/owed.lua
+--#include inbox/clock.lua inbox/digits.lua inbox/owed.lua prune.lua
 --#settings MOST_FIELDS MOST_THINGS STALE_AFTER WIDTH
 --#keys windows members log changes?
 --#args channel id code length:number keep:number group origin:number events opener only lane at:number
@@ -34,7 +34,6 @@ if ordinary and call('HEXISTS', windows, channel .. '/' .. lane) == 0 then
 end
 
 local open = lane == '' and channel or channel .. '/' .. lane -- the field that names the open window
-local function stored(which) return call('XRANGE', log, which .. '-0', which .. '-0')[1] end
 
 -- Returns a code with the stricter condition and the higher urgency of two.
 local function strongest(new, old)
@@ -69,7 +68,7 @@ for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
 end
 local window = only ~= '' and only or call('HGET', windows, open)
 local closes = window and tonumber(call('HGET', windows, channel .. ' ' .. window) or '')
-local exists = events == '' and stored(id) or (events ~= '' and call('XLEN', log) > 0) -- an event may have replaced the item
+local exists = events == '' and isStored(log, id) or (events ~= '' and call('XLEN', log) > 0) -- an event may have replaced the item
 if only ~= '' and not closes or not exists then
   return {}
 end
@@ -117,18 +116,5 @@ for _, key in ipairs({ windows, members }) do
   end
 end
 
--- A member is needed only while its notification is in the log. Most leave at the log's start. Those that were
--- recalled or replaced are found by sampling more members than a call adds.
-call('ZREMRANGEBYSCORE', members, '-inf', '(' .. string.match(call('XRANGE', log, '-', '+', 'COUNT', '1')[1][1], '^%d+'))
-local count = call('ZCARD', members)
-if count > 64 then
-  local hash = redis.sha1hex(name .. id)
-  for i = 0, 2 do
-    local rank = digits(tonumber(string.sub(hash, 6 * i + 1, 6 * i + 6), 16) % count)
-    local member = call('ZRANGE', members, rank, rank)[1]
-    if member and not stored(string.match(member, '^%S+ %d+ (%d+)')) then
-      call('ZREM', members, member)
-    end
-  end
-end
+pruneMembers(members, log, name .. id)
 return { window, closes, at > 0 and 1 or 0 }
