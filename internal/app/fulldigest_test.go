@@ -65,6 +65,31 @@ func TestTimelineSaysWhatAFullDigestOnlyCounted(t *testing.T) {
 	}
 }
 
+func TestTimelineSaysWhichEventsAGroupsEmailOnlyCounted(t *testing.T) {
+	t.Parallel()
+
+	server := mailtest.Start(t, mailtest.Plain)
+	g := apptest.Start(t, mailSettings(server.URL)...)
+	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+	succeed(t, g, "POST", "/sending/pause", "")
+
+	var ids []string
+	for i := range 7 {
+		body := fmt.Sprintf(`{"userId":"ana","message":"Comment %d","group":{"key":"thread"},"fallback":{"after":1,"via":["email"]}}`, i)
+		ids = append(ids, regexp.MustCompile(`\d{13,}`).FindString(succeed(t, g, "POST", "/notify", body).Body))
+	}
+
+	succeed(t, g, "POST", "/sending/resume", "")
+	text := server.Read(server.Await(1)[0]).Text
+
+	for i, id := range ids {
+		detail := awaitSentDetail(t, g, id, "email")
+		if strings.Contains(detail, "only counted") == strings.Contains(text, fmt.Sprint("Comment ", i)) {
+			t.Errorf("comment %d has %q, and the e-mail is:\n%s", i, detail, text)
+		}
+	}
+}
+
 func awaitSentDetail(t *testing.T, g *apptest.Gateway, id, channel string) string {
 	t.Helper()
 

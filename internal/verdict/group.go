@@ -124,7 +124,8 @@ func (c *Case) urgency(shown, leftOut []*Item) notify.Urgency {
 }
 
 // earlierLines returns the events that an e-mail lists below the newest, newest first. Those before the last six are
-// listed only if they are owed or resent, and would vanish among unlike ones, as a mention would among comments.
+// listed only if they are owed or resent, and would vanish among unlike ones, as a mention would among comments. It
+// marks the others as unquoted.
 func (c *Case) earlierLines(shown []*Item) []delivery.GroupEvent {
 	newest := shown[len(shown)-1]
 	mixed := slices.ContainsFunc(shown, func(it *Item) bool { return it.Kind != newest.Kind })
@@ -134,6 +135,8 @@ func (c *Case) earlierLines(shown []*Item) []delivery.GroupEvent {
 		standsOut := mixed || !newest.Event.Recent || (it.Important() && !newest.Important())
 		if it.Event.Recent || (standsOut && (it.owed || c.Trigger == Resent)) {
 			lines = append(lines, delivery.GroupEvent{Frame: it.Event.JSON, HasActor: it.Event.HasActor, Important: it.Important()})
+		} else {
+			it.unquoted = true
 		}
 	}
 
