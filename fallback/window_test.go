@@ -345,7 +345,8 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 			return locked
 		}
 
-		if lock("other", "desk", "belt") {
+		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver)) // a timer that has lost the first attempt
+		if lock("other", everyReceiver...) {
 			o.Error("a timer would send to a receiver that no longer waits")
 		}
 		for range 2 { // the second time after a crash
@@ -423,6 +424,14 @@ func TestADigestsStateIsBoundedAndErased(t *testing.T) {
 		t.Errorf("%d members for two notifications, or the keys do not expire as they should", n)
 	}
 	o.fire(o.timer(), 0, "progress oldest")
+
+	for range 300 {
+		o.due(hourlyCode+via.GroupMark, o.publish("alice", "like", `"group":{"key":"g"},`+hourly))
+	}
+	if n := o.rdb.ZCard(ctx, keys[1]).Val(); n > 70 {
+		t.Errorf("%d members with a group", n)
+	}
+	o.fire(o.timer(), 0, "like")
 
 	o.join("a")
 	o.must(o.f.Forget(ctx, "alice"))

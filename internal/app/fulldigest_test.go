@@ -81,6 +81,9 @@ func TestTimelineSaysWhichEventsAGroupsEmailOnlyCounted(t *testing.T) {
 
 	succeed(t, g, "POST", "/sending/resume", "")
 	text := server.Read(server.Await(1)[0]).Text
+	if !strings.Contains(text, "and 1 more") {
+		t.Fatal(text)
+	}
 
 	for i, id := range ids {
 		detail := awaitSentDetail(t, g, id, "email")

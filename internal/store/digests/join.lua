@@ -116,5 +116,6 @@ for _, key in ipairs({ windows, members }) do
   end
 end
 
-pruneMembers(members, log, name .. id)
+local replaces = before and before ~= id and followed == origin
+pruneMembers(members, log, name .. id, replaces and name .. ' ' .. before .. ' ' .. itsCode)
 return { window, closes, at > 0 and 1 or 0 }

@@ -6,7 +6,7 @@
 --#keys windows
 --#args name waiting holder
 
-local LOCK_LIFE = 120000 -- ms; longer than any attempt. A holder that was interrupted need not wait for it
+local LOCK_LIFE = 120000 -- ms; longer than an attempt takes, unless it hangs. A holder that was interrupted need not wait for it
 
 local windows = rowAt(1).windows
 local stored = redis.call('HMGET', windows, name .. ' r', name .. ' s')

@@ -16,6 +16,9 @@ elseif ends then
     end
   end
 elseif redis.call('HEXISTS', windows, name) == 1 then
+  if waiting == '' then -- all receivers, unless another timer has reached some meanwhile
+    waiting = redis.call('HGET', windows, name .. ' r') or ''
+  end
   redis.call('HDEL', windows, name .. ' r', name .. ' s') -- a full Redis accepts HSET only after a deletion
   redis.call('HSET', windows, name .. ' r', waiting)
 end
