@@ -260,7 +260,7 @@ func (r Release) Go(t testing.TB, command string, args ...string) *exec.Cmd {
 var requirement = regexp.MustCompile(`(?m)^\t(\S+) v\S+`)
 
 // useTodaysModules gives the release the checkout's versions of its dependencies, which are compiled
-// already. It keeps its own version of those that the checkout no longer needs.
+// already. It keeps its own version of those that the checkout no longer needs, unless the others need a later one.
 func (r Release) useTodaysModules(dir string) error {
 	oldMod, err1 := os.ReadFile(filepath.Join(dir, "go.mod"))
 	oldSum, err2 := os.ReadFile(filepath.Join(dir, "go.sum"))
@@ -274,8 +274,17 @@ func (r Release) useTodaysModules(dir string) error {
 			mod = fmt.Appendf(mod, "require %s\n", m[0])
 		}
 	}
-	return errors.Join(os.WriteFile(filepath.Join(dir, "go.mod"), mod, 0o600),
+
+	err := errors.Join(os.WriteFile(filepath.Join(dir, "go.mod"), mod, 0o600),
 		os.WriteFile(filepath.Join(dir, "go.sum"), append(sum, oldSum...), 0o600))
+	if err != nil {
+		return err
+	}
+
+	resolve := exec.Command("go", "list", "-mod=mod", "-buildvcs=false", "-deps", "./cmd/gateway")
+	resolve.Dir = dir
+
+	return runGo(resolve)
 }
 
 // untar returns the regular files of an archive by path.
