@@ -22,7 +22,7 @@ type scannedLog struct {
 type scannedEntry struct {
 	id      notify.ID
 	flow    string
-	kinds   string // of a group whose events have other kinds than its frame; such groups are a flow of their own
+	kinds   string // of a group whose events have other kinds than its frame
 	current bool   // it is young enough to be spared, and has not expired
 }
 
@@ -108,16 +108,28 @@ func (b *Boxes) scanGroups(ctx context.Context, userID string, log scannedLog) e
 	return nil
 }
 
-// divide returns the entries that stay, and the ids of the others.
+// divide returns the entries that stay, and the ids of the others. Groups of several kinds also count as flows of
+// their own, in the room that the real flows leave.
 func (log scannedLog) divide(length int) (kept []scannedEntry, excess []notify.ID) {
-	flows := make([][2]string, len(log.entries))
+	flows := make([]string, len(log.entries))
+	mixed := make([][2]string, len(log.entries))
+
 	for i, e := range log.entries {
 		if e.current {
-			flows[i] = [2]string{e.flow, e.kinds}
+			flows[i] = e.flow
+		}
+		if e.current && e.kinds != "" {
+			mixed[i] = [2]string{e.flow, e.kinds}
 		}
 	}
 
 	spared := Spared(flows, length)
+	for _, c := range candidatesIn(mixed, length) {
+		if len(spared) < length/2 {
+			spared[c.index] = true
+		}
+	}
+
 	for i, e := range log.entries {
 		if spared[i] || i >= len(log.entries)-length {
 			kept = append(kept, e)

@@ -16,21 +16,8 @@ const SparedFor = 16 * 24 * time.Hour
 // Those are the newest tenth of the length in each flow, up to half of the length in all. If there are more, the
 // largest flows lose their oldest, and a little room is left so that the next publish needs no scan.
 func Spared[F comparable](flows []F, length int) map[int]bool {
-	type candidate struct{ index, newerInFlow int }
-
-	var none F
-	var candidates []candidate
-	counts := map[F]int{}
-
-	for i, flow := range slices.Backward(flows) {
-		if i < len(flows)-length && flow != none && counts[flow] < length/10 {
-			candidates = append(candidates, candidate{i, counts[flow]})
-		}
-		counts[flow]++
-	}
-
+	candidates := candidatesIn(flows, length)
 	if len(candidates) > length/2 {
-		slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(a.newerInFlow, b.newerInFlow) })
 		candidates = candidates[:length/2-length/20]
 	}
 
@@ -40,6 +27,26 @@ func Spared[F comparable](flows []F, length int) map[int]bool {
 	}
 
 	return spared
+}
+
+type spareCandidate struct{ index, newerInFlow int }
+
+// candidatesIn returns what Spared would keep if there were room for all, with those that go first at the end.
+func candidatesIn[F comparable](flows []F, length int) []spareCandidate {
+	var none F
+	var candidates []spareCandidate
+	counts := map[F]int{}
+
+	for i, flow := range slices.Backward(flows) {
+		if i < len(flows)-length && flow != none && counts[flow] < length/10 {
+			candidates = append(candidates, spareCandidate{i, counts[flow]})
+		}
+		counts[flow]++
+	}
+
+	slices.SortStableFunc(candidates, func(a, b spareCandidate) int { return cmp.Compare(a.newerInFlow, b.newerInFlow) })
+
+	return candidates
 }
 
 // nextScan returns the number of entries beyond which a log of several flows is scanned again.

@@ -98,6 +98,32 @@ func TestNoWayOfTrimmingTakesTheMention(t *testing.T) {
 	})
 }
 
+func TestGroupsOfSeveralKindsDisplaceNothingThatIsSpared(t *testing.T) {
+	t.Parallel()
+	b := newNode(redistest.Start(t).Client(), broker.Options{Budget: patience, LogLength: 20})
+	mentions := publish(t, b, ofKind("mention"), ofKind("mention"))
+
+	for i := range 12 {
+		for _, kind := range []string{"comment", fmt.Sprint("other", i), "comment"} {
+			d := brokertest.GroupEvent("ana", fmt.Sprint(i), "bo")
+			d.Kind = kind
+			publish(t, b, d)
+		}
+	}
+	for range 30 {
+		publish(t, b, ofKind("comment"))
+	}
+
+	for _, mention := range mentions {
+		if _, found, err := b.Notification(t.Context(), "ana", mention.ID); !found {
+			t.Errorf("a mention is gone: %v", err)
+		}
+	}
+	if n := len(storedFrames(t, b, "ana")); n != 30 {
+		t.Errorf("the log has %d items, so the groups have not got the remaining room", n)
+	}
+}
+
 func TestTrimmedGroupsLeaveNothingBehindAMention(t *testing.T) {
 	t.Parallel()
 	server, clock := redistest.StartWithClock(t)
