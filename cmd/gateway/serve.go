@@ -110,11 +110,26 @@ func reloadOn(ctx context.Context, g *app.Gateway, hangups <-chan os.Signal) {
 // untilSignal returns a context that ends with the first SIGTERM or SIGINT. A second signal
 // ends the process at once.
 func untilSignal() (_ context.Context, stop func()) {
-	terminated, stopTerm := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	interrupted, stopInt := signal.NotifyContext(context.Background(), os.Interrupt)
-	ctx, cancel := context.WithCancelCause(terminated)
-	context.AfterFunc(interrupted, func() { cancel(app.ErrInterrupted) })
-	stop = func() { stopTerm(); stopInt() }
-	context.AfterFunc(ctx, stop)
-	return ctx, stop
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM, os.Interrupt)
+
+	ctx, cancel := context.WithCancelCause(context.Background())
+
+	go func() {
+		var cause error
+
+		select {
+		case <-ctx.Done():
+		case first := <-signals:
+			if first == os.Interrupt {
+				cause = app.ErrInterrupted
+			}
+		}
+
+		// In this order, or a signal that answers the start of the drain could be caught and lost.
+		signal.Stop(signals)
+		cancel(cause)
+	}()
+
+	return ctx, func() { cancel(nil) }
 }
