@@ -66,7 +66,14 @@ func (sendOnce) DialHook(next redis.DialHook) redis.DialHook {
 func (h sendOnce) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		if suitsAnyServer(cmd) {
-			return h.askAnyPrimary(ctx, cmd)
+			switch cmd := cmd.(type) {
+			case *redis.TimeCmd:
+				return askAnyPrimary(ctx, h, cmd)
+			case *redis.StatusCmd:
+				return askAnyPrimary(ctx, h, cmd)
+			case *redis.Cmd:
+				return askAnyPrimary(ctx, h, cmd)
+			}
 		}
 
 		cmd = h.wrap(ctx, cmd)

@@ -3,6 +3,7 @@ package redisx
 import (
 	"context"
 	"math/rand/v2"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -16,25 +17,64 @@ func suitsAnyServer(cmd redis.Cmder) bool {
 // keylessAttempts is the number of evenly spaced slots whose primaries askAnyPrimary tries.
 const keylessAttempts = 4
 
-// askAnyPrimary tries primaries until one succeeds. It begins at random, so that one that hangs does not
-// take every call. It goes by slots, because Primaries would read the topology first.
-func (h sendOnce) askAnyPrimary(ctx context.Context, cmd redis.Cmder) error {
-	first := rand.N(Slots)
+// hedgeDelay is how long askAnyPrimary waits for one primary before it also asks the next.
+const hedgeDelay = 25 * time.Millisecond
 
-	for attempt := range keylessAttempts {
-		slot := (first + attempt*Slots/keylessAttempts) % Slots
-		primary, err := h.cluster.MasterForKey(ctx, SlotTag(slot))
-		if err != nil {
-			return err
+// valued is a command whose reply is a T.
+type valued[T any] interface {
+	redis.Cmder
+	Val() T
+	SetVal(T)
+}
+
+// askAnyPrimary gives cmd the first good reply, so that a primary that hangs fails only its own users.
+// It goes by slots, because Primaries would read the topology first. An attempt that is overtaken ends
+// with the deadline of ctx, or the read timeout.
+func askAnyPrimary[T any](ctx context.Context, h sendOnce, cmd valued[T]) error {
+	first := rand.N(Slots)
+	replies := make(chan valued[T], keylessAttempts)
+
+	var err error
+
+	for sent, failed := 0, 0; failed < keylessAttempts; {
+		var hedge <-chan time.Time
+
+		if sent < keylessAttempts {
+			slot := (first + sent*Slots/keylessAttempts) % Slots
+			attempt := cmd.Clone().(valued[T])
+
+			go func() {
+				attempt.SetErr(h.askPrimary(ctx, slot, attempt))
+				replies <- attempt
+			}()
+
+			sent++
+			hedge = time.After(hedgeDelay)
 		}
 
-		err = primary.Process(ctx, cmd)
-		if h.see(err) == nil {
-			return nil
+		select {
+		case <-hedge:
+		case reply := <-replies:
+			err = h.see(reply.Err())
+			if err == nil {
+				cmd.SetVal(reply.Val())
+				return nil
+			}
+
+			failed++
 		}
 	}
 
-	return cmd.Err()
+	return err
+}
+
+func (h sendOnce) askPrimary(ctx context.Context, slot int, cmd redis.Cmder) error {
+	primary, err := h.cluster.MasterForKey(ctx, SlotTag(slot))
+	if err != nil {
+		return err
+	}
+
+	return primary.Process(ctx, cmd)
 }
 
 // firstServer returns the server of the first key in a pipeline, or nil.

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -39,6 +40,35 @@ func TestIntegrationKeylessCommandsAvoidDeadServers(t *testing.T) {
 			if cmd.Err() != nil {
 				t.Fatal(cmd)
 			}
+		}
+	}
+}
+
+// An unsubscribe, an erasure and a node's first publish read the time, and need only their user's shard.
+func TestIntegrationKeylessCommandsDoNotWaitForAServerThatHangs(t *testing.T) {
+	t.Parallel()
+
+	cluster := redistest.StartCluster(t, 3, false)
+	rdb := NewCluster(&redis.ClusterOptions{Addrs: []string{cluster.Primaries[0].Addr}}, time.Minute)
+	defer rdb.Close()
+
+	if err := rdb.Exists(t.Context(), "key").Err(); err != nil { // learns of all servers
+		t.Fatal(err)
+	}
+
+	cluster.Primaries[1].Stop()
+	defer cluster.Primaries[1].Continue()
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	for range 20 {
+		if now, err := rdb.Time(ctx).Result(); err != nil || now.IsZero() {
+			t.Fatalf("TIME: %v, %v", now, err)
+		}
+
+		if pong, err := rdb.Ping(ctx).Result(); err != nil || pong != "PONG" {
+			t.Fatalf("PING: %q, %v", pong, err)
 		}
 	}
 }
