@@ -286,8 +286,10 @@ export class Group {
 
     env.clearTimeout(this.#timer);
     this.#timer = env.setTimeout(() => {
+      // The checks go on until this tab leads, because another one may take the lock at the same moment.
+      this.#timer = env.setTimeout(() => this.#checkLeader(), this.#channel.visible ? CHECK : CHECK_HIDDEN);
+
       if (!this.#responded || this.#hiddenResponses > 1) this.#role.ask(true);
-      else this.#timer = env.setTimeout(() => this.#checkLeader(), this.#channel.visible ? CHECK : CHECK_HIDDEN);
     }, RESPONSE_TIME * (1 + Math.random()));
   }
 

@@ -608,6 +608,33 @@ for (const [name, end] of Object.entries(ENDINGS)) {
   });
 }
 
+inBrowser('a tab that loses a race for the lock still replaces a frozen leader', async (browser, gateway, clock) => {
+  const first = open(browser);
+  await clock.pass(5_000);
+
+  const [{name}] = browser.channels;
+  const frozen = new Tab(browser);
+  first.client.close();
+  frozen.env.navigator.locks.request(name, {}, () => new Promise(() => {})).catch(() => {});
+  await clock.pass(1_000);
+
+  // All that the loser hears in WebKit, if two tabs take the lock at once.
+  const request = browser.request.bind(browser);
+  browser.request = (tab, lock, options, callback) => {
+    if (!options.steal) return request(tab, lock, options, callback);
+
+    browser.request = request;
+    return Promise.reject(new DOMException('', 'AbortError'));
+  };
+
+  const {states} = open(browser);
+  await clock.pass(60_000);
+
+  assert.equal(browser.request, request, 'it has lost a race');
+  assert.equal(states.at(-1)?.state, 'open');
+  assert.equal(gateway.open.size, 1);
+});
+
 inBrowser('what the leader said before a logout is no new login', async (browser, gateway, clock) => {
   const first = open(browser);
   await clock.pass(1_000);
