@@ -163,7 +163,8 @@ func visitors(t *testing.T, url string, first, n int) (stop func()) {
 	return stop
 }
 
-func TestIntegrationLateLogoutsEndWithTheAdvisedConcurrency_Race(t *testing.T) {
+// Not named _Race: with the race detector, a busy machine cannot keep the rate, and the node rightly says so.
+func TestIntegrationLateLogoutsEndWithTheAdvisedConcurrency(t *testing.T) {
 	t.Parallel()
 
 	const connections = 20 // one slot checks 5 of them a second
