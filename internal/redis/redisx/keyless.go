@@ -55,7 +55,7 @@ func askAnyPrimary[T any](ctx context.Context, h sendOnce, cmd valued[T]) error 
 		select {
 		case <-hedge:
 		case reply := <-replies:
-			err = h.see(reply.Err())
+			err = reply.Err()
 			if err == nil {
 				cmd.SetVal(reply.Val())
 				return nil
@@ -74,7 +74,7 @@ func (h sendOnce) askPrimary(ctx context.Context, slot int, cmd redis.Cmder) err
 		return err
 	}
 
-	return primary.Process(ctx, cmd)
+	return h.see(primary.Process(ctx, cmd))
 }
 
 // firstServer returns the server of the first key in a pipeline, or nil.
