@@ -125,7 +125,7 @@ func (log scannedLog) divide(length int) (kept []scannedEntry, excess []notify.I
 
 	spared := Spared(flows, length)
 	for _, c := range candidatesIn(mixed, length) {
-		if len(spared) < length/2 {
+		if len(spared) < sparedWhenCrowded(length) {
 			spared[c.index] = true
 		}
 	}

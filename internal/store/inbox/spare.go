@@ -14,11 +14,11 @@ const SparedFor = 16 * 24 * time.Hour
 // notification, oldest first, or the zero value for one that is too old or has expired.
 //
 // Those are the newest tenth of the length in each flow, up to half of the length in all. If there are more, the
-// largest flows lose their oldest, and a little room is left so that the next publish needs no scan.
+// largest flows lose their oldest.
 func Spared[F comparable](flows []F, length int) map[int]bool {
 	candidates := candidatesIn(flows, length)
 	if len(candidates) > length/2 {
-		candidates = candidates[:length/2-length/20]
+		candidates = candidates[:sparedWhenCrowded(length)]
 	}
 
 	spared := map[int]bool{}
@@ -28,6 +28,9 @@ func Spared[F comparable](flows []F, length int) map[int]bool {
 
 	return spared
 }
+
+// sparedWhenCrowded leaves a little room, so that the next publish needs no scan.
+func sparedWhenCrowded(length int) int { return length/2 - length/20 }
 
 type spareCandidate struct{ index, newerInFlow int }
 
