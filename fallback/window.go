@@ -183,18 +183,22 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	if first {
 		f.counts[needless].Add(uint64(len(s.skipped)))
 	}
-	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting) }) // or the message is sent again
+	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting, s.holder()) }) // or the message is sent again
 }
 
 // lockRetry keeps the window's other timers from sending at the same time. A queue holds equal timers once, but one that
 // has failed differs from one that an urgent event or the end of quiet hours adds.
 func (s *summary) lockRetry(ctx context.Context) (locked bool, _ error) {
-	holder := ""
-	if s.ch.turn != nil {
-		holder = s.ch.turn.ID()
+	return s.f.windows.LockRetry(ctx, s.stored(), s.receivers, s.holder())
+}
+
+// holder names this timer in the window's lock.
+func (s *summary) holder() string {
+	if s.ch.turn == nil {
+		return ""
 	}
 
-	return s.f.windows.LockRetry(ctx, s.stored(), s.receivers, holder)
+	return s.ch.turn.ID()
 }
 
 // wait is postpone, except that a thing's window which is over the flood limit joins the ordinary one.

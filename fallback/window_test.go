@@ -345,7 +345,7 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 			return locked
 		}
 
-		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver)) // a timer that has lost the first attempt
+		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver, "loser")) // a timer that has lost the first attempt
 		if lock("other", everyReceiver...) {
 			o.Error("a timer would send to a receiver that no longer waits")
 		}
@@ -354,8 +354,9 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 				o.Fatal("the other timer cannot retry")
 			}
 		}
+		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver, "loser")) // even if it says so late
 		o.fire(timer, retryPause)
-		o.must(o.f.windows.Settle(o.Context(), w, []string{"desk"}))
+		o.must(o.f.windows.Settle(o.Context(), w, []string{"desk"}, "other"))
 
 		o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) {
 			if lock("other", "desk") {
@@ -385,6 +386,51 @@ func TestTheAttemptsOfAQueuedDigestAreInEachReceipt(t *testing.T) {
 			o.expectReceipt(ids[i], want)
 		}
 	})
+}
+
+func TestADigestIsRetriedInAFullRedis(t *testing.T) {
+	t.Parallel()
+
+	o := newOffice(t, redistest.StartAlone(t).Client())
+	outcome := delivery.Outcome{Receiver: "desk", Result: delivery.Retry, RetryAfter: time.Hour}
+	o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) { return []delivery.Outcome{outcome}, nil }
+
+	o.join("a")
+	timer := o.timer()
+	o.fire(timer, time.Hour, "a")
+
+	o.must(o.rdb.ConfigSet(t.Context(), "maxmemory", "1").Err())
+	if err := o.rdb.Set(t.Context(), "key", 1, 0).Err(); !redis.HasErrorPrefix(err, "OOM") {
+		t.Fatalf("Redis is not full: %v", err)
+	}
+
+	o.fire(timer, time.Hour, "a")
+
+	outcome.Result = delivery.Sent
+	o.fire(timer, 0, "a")
+	o.fire(timer, 0)
+}
+
+func TestADigestWithTooManyGroupsToFollowIsBounded(t *testing.T) {
+	t.Parallel()
+
+	o := newOffice(t, redistest.Start(t).Client())
+	like := func(key string) {
+		o.due(hourlyCode+via.GroupMark, o.publish("alice", "like", `"group":{"key":"`+key+`"},`+hourly))
+	}
+
+	const quiet, busy = 1000, 5
+
+	for i := range quiet {
+		like(fmt.Sprint("quiet", i))
+	}
+	for i := range 200 {
+		like(fmt.Sprint("busy", i%busy))
+	}
+
+	if n := o.rdb.ZCard(t.Context(), redisx.UserKey("alice", "digested")).Val(); n > quiet+busy {
+		t.Errorf("%d members for %d groups", n, quiet+busy)
+	}
 }
 
 func TestAStoredDigestKeepsAGroupWhoseItemIsReplaced(t *testing.T) {

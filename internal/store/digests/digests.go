@@ -326,10 +326,11 @@ func (s *Store) Seal(ctx context.Context, w Window) error {
 }
 
 // Settle records which receivers of a sealed window get another attempt. Without any the window ends.
-func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
+// It releases the lock of LockRetry if holder has it.
+func (s *Store) Settle(ctx context.Context, w Window, waiting []string, holder string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	args := redisx.Values{"name": w.name(), "ends": redisx.Flag(len(waiting) == 0), "waiting": strings.Join(waiting, " ")}
+	args := redisx.Values{"name": w.name(), "ends": redisx.Flag(len(waiting) == 0), "waiting": strings.Join(waiting, " "), "holder": holder}
 	return failure("settle a digest", s.run(ctx, settleScript, w.UserID, args).Err())
 }
 

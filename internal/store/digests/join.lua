@@ -107,15 +107,19 @@ call('ZADD', members, id, entry)
 if joined and joined ~= entry then
   call('ZREM', members, joined)
 end
+
+local previous = before and before ~= id and followed == origin and name .. ' ' .. before .. ' ' .. itsCode
 if followed <= origin and (before or (group ~= '' and call('HLEN', windows) < MOST_FIELDS)) then
   call('HSET', windows, name .. ' g' .. group, id .. ' ' .. merged)
+elseif not before and origin > 0 then -- the window follows too many groups
+  previous = findPrevious(members, name, id, digits(origin))
 end
+
 for _, key in ipairs({ windows, members }) do
   if call('PTTL', key) < keep then
     call('PEXPIRE', key, digits(keep))
   end
 end
 
-local replaces = before and before ~= id and followed == origin
-pruneMembers(members, log, name .. id, replaces and name .. ' ' .. before .. ' ' .. itsCode)
+pruneMembers(members, log, name .. id, previous)
 return { window, closes, at > 0 and 1 or 0 }

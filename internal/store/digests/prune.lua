@@ -23,6 +23,18 @@ local function hasEventInWindow(log, member)
   return string.find(records, channel .. '@' .. window .. '%D') ~= nil
 end
 
+-- Returns a group's newest member before id in the window of that name, if any.
+local function findPrevious(members, name, id, origin)
+  local newest
+  for _, member in ipairs(redis.call('ZRANGEBYSCORE', members, origin, '(' .. id)) do
+    local itsName, itsOrigin = string.match(member, '^(%S+ %d+) %d+ %S+ (%d+)$')
+    if itsName == name and itsOrigin == origin then
+      newest = member
+    end
+  end
+  return newest
+end
+
 -- Most members leave at the log's start. Those that were recalled or replaced are found by sampling more members than a
 -- call adds. previous is the member that has stood for the new one's group until now, if any.
 local function pruneMembers(members, log, seed, previous)

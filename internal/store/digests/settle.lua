@@ -1,9 +1,10 @@
 -- Stores what is left of a window after an attempt: the receivers that are still waiting, or nothing.
 --
 -- name is "<channel> <window>". Unless the window ends, waiting has the receivers. One may be ''.
+-- It releases the lock of retry.lua if holder has it.
 
 --#keys windows members log
---#args name ends:bool waiting
+--#args name ends:bool waiting holder
 
 local keys = rowAt(1)
 local windows = keys.windows
@@ -19,7 +20,11 @@ elseif redis.call('HEXISTS', windows, name) == 1 then
   if waiting == '' then -- all receivers, unless another timer has reached some meanwhile
     waiting = redis.call('HGET', windows, name .. ' r') or ''
   end
-  redis.call('HDEL', windows, name .. ' r', name .. ' s') -- a full Redis accepts HSET only after a deletion
+  redis.call('HDEL', windows, name .. ' r') -- a full Redis accepts HSET only after a deletion
   redis.call('HSET', windows, name .. ' r', waiting)
+
+  if string.match(redis.call('HGET', windows, name .. ' s') or '', '^%d+ (.*)') == holder then
+    redis.call('HDEL', windows, name .. ' s')
+  end
 end
 return 1
