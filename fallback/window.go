@@ -183,7 +183,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	if first {
 		f.counts[needless].Add(uint64(len(s.skipped)))
 	}
-	return again, f.persist(ctx, func() error { return f.windows.Settle(ctx, w, waiting, s.holder()) }) // or the message is sent again
+	return again, f.persist(ctx, func() error { return f.windows.SettleAs(ctx, w, waiting, s.holder()) }) // or the message is sent again
 }
 
 // lockRetry keeps the window's other timers from sending at the same time. A queue holds equal timers once, but one that

@@ -345,7 +345,7 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 			return locked
 		}
 
-		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver, "loser")) // a timer that has lost the first attempt
+		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver)) // a timer that has lost the first attempt
 		if lock("other", everyReceiver...) {
 			o.Error("a timer would send to a receiver that no longer waits")
 		}
@@ -354,9 +354,9 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 				o.Fatal("the other timer cannot retry")
 			}
 		}
-		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver, "loser")) // even if it says so late
+		o.must(o.f.windows.SettleAs(o.Context(), w, everyReceiver, "loser")) // even if it says so late
 		o.fire(timer, retryPause)
-		o.must(o.f.windows.Settle(o.Context(), w, []string{"desk"}, "other"))
+		o.must(o.f.windows.SettleAs(o.Context(), w, []string{"desk"}, "other"))
 
 		o.pager.respond = func(delivery.Message) ([]delivery.Outcome, error) {
 			if lock("other", "desk") {

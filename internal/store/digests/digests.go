@@ -326,8 +326,12 @@ func (s *Store) Seal(ctx context.Context, w Window) error {
 }
 
 // Settle records which receivers of a sealed window get another attempt. Without any the window ends.
-// It releases the lock of LockRetry if holder has it.
-func (s *Store) Settle(ctx context.Context, w Window, waiting []string, holder string) error {
+func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
+	return s.SettleAs(ctx, w, waiting, "")
+}
+
+// SettleAs is Settle, and releases the lock of LockRetry if holder has it.
+func (s *Store) SettleAs(ctx context.Context, w Window, waiting []string, holder string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	args := redisx.Values{"name": w.name(), "ends": redisx.Flag(len(waiting) == 0), "waiting": strings.Join(waiting, " "), "holder": holder}
