@@ -3,6 +3,7 @@
 -- Besides the first and the last ones, those are the oldest and the newest owed event of each class (inbox/owed.lua). The
 -- oldest may be excused by the time it is due, as by an ack or a recall. The newest then stands for those in between.
 -- A few of those stay too if their class is rare among the last ones, as mentions are among comments.
+-- So does the newest that shares the oldest one's planner.
 
 --#include inbox/earlier.lua
 --#settings RECALLABLE
@@ -63,6 +64,9 @@ local function eventsToForget(group)
     local class = hasRoom and isOwed(event) and string.match(event, ' %S+ %S+ ')
     local between = class and classes[class] and not (held < MOST_RARE and isRare(events, class))
     local successor = between and nextOfClass(events, i, class)
+    if successor and plannerOf(event) == classes[class] and plannerOf(events[successor]) ~= classes[class] then
+      successor = nil -- it has a later clock
+    end
 
     local mayBeOwed = not kind and group.members.f -- an earlier release has left at most six such events
     local needed = i == 1 or mayBeOwed or (class and not successor)
@@ -76,7 +80,8 @@ local function eventsToForget(group)
     if successor then
       events[successor] = standingFor(events[successor], event)
     elseif class and not forgotten[i] then
-      classes[class], kinds[kind] = true, true
+      classes[class] = classes[class] or plannerOf(event) -- that of the oldest
+      kinds[kind] = true
     end
   end
 

@@ -103,11 +103,17 @@ func (o *office) acknowledge(upTo notify.ID) {
 
 // dropNotes leaves only the ids in the list of a group's events.
 func (o *office) dropNotes() {
+	o.rewriteNotes(func(notes string) string {
+		return strings.Join(regexp.MustCompile(`[h+-]\d{13}`).FindAllString(notes, -1), "")
+	})
+}
+
+func (o *office) rewriteNotes(rewrite func(string) string) {
 	key := redisx.UserKey("alice", "changes")
 	for _, z := range o.rdb.ZRangeWithScores(o.Context(), key, 0, -1).Val() {
 		if member := fmt.Sprint(z.Member); strings.HasPrefix(member, "h") {
 			o.must(o.rdb.ZRem(o.Context(), key, member).Err())
-			z.Member = strings.Join(regexp.MustCompile(`[h+-]\d{13}`).FindAllString(member, -1), "")
+			z.Member = rewrite(member)
 			o.must(o.rdb.ZAdd(o.Context(), key, z).Err())
 		}
 	}
@@ -157,6 +163,16 @@ var eventScenes = map[string]func(o *office){
 		o.comments(7)
 		first.entry.Age = time.Hour + time.Minute
 		o.shows(first.entry, "m3 m2 (2 by 2: m3 m2)")
+	},
+	"the oldest is excused, and many come while its entry is due": func(o *office) {
+		first := o.eventOf("comment", "first", inAnHour)
+		o.acknowledge(first.id)
+		o.eventOf("comment", "owed", inAnHour)
+		o.rewriteNotes(func(notes string) string { return strings.ReplaceAll(notes, "!", "") }) // see owed.lua
+		o.comments(6)
+
+		first.entry.Age = time.Hour + time.Minute
+		o.shows(first.entry, "c5 c4 c3 c2 c1 c0 (7 by 7: c5 c4 c3)")
 	},
 	"a frequent kind is counted": func(o *office) {
 		o.prefer("alice", noComments)
