@@ -25,14 +25,12 @@ end
 
 -- Returns a group's newest member before id in the window of that name, if any.
 local function findPrevious(members, name, id, origin)
-  local newest
-  for _, member in ipairs(redis.call('ZRANGEBYSCORE', members, origin, '(' .. id)) do
+  for _, member in ipairs(redis.call('ZREVRANGEBYSCORE', members, '(' .. id, origin)) do
     local itsName, itsOrigin = string.match(member, '^(%S+ %d+) %d+ %S+ (%d+)$')
     if itsName == name and itsOrigin == origin then
-      newest = member
+      return member
     end
   end
-  return newest
 end
 
 -- Most members leave at the log's start. Those that were recalled or replaced are found by sampling more members than a

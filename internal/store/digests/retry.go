@@ -9,7 +9,7 @@ import (
 
 var retryScript = lua.Script("digest", "retry.lua")
 
-// LockRetry must precede each attempt after a window's first, and Settle releases the lock. It reports false if another
+// LockRetry must precede each attempt after a window's first, and SettleAs releases the lock. It reports false if another
 // holder is sending, or if waiting is no longer State.Waiting.
 func (s *Store) LockRetry(ctx context.Context, w Window, waiting []string, holder string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
