@@ -121,6 +121,42 @@ func (o *office) rewriteNotes(rewrite func(string) string) {
 
 const noComments = `{"channels":{"comment":{"pager":false}}}`
 
+// onlyTheNewestIsOwed has two events of each kind in a digest, and a third on a later clock.
+func onlyTheNewestIsOwed(kinds int) func(*office) {
+	return func(o *office) {
+		oneOfEach := func(text string) (list []event) {
+			for i := range kinds {
+				list = append(list, o.eventOf(fmt.Sprint("kind", i), fmt.Sprint(text, i), inAnHour+`,"digest":"1h"`))
+			}
+
+			return list
+		}
+
+		early := oneOfEach("first")
+		oneOfEach("second")
+		for _, e := range early {
+			o.shows(e.entry, "")
+		}
+
+		late := oneOfEach("third")
+		for range 6 {
+			o.eventOf("like", "like", "")
+		}
+
+		o.acknowledge(late[kinds-2].id)
+		for _, e := range late {
+			o.shows(e.entry, "")
+		}
+
+		o.f.handle(o.Context(), o.timer())
+
+		got := o.pager.take()
+		if len(got) != 1 || !strings.Contains(describeGroup(got[0]), fmt.Sprint("third", kinds-1)) {
+			o.Errorf("the newest event is not sent: %+v", got)
+		}
+	}
+}
+
 var eventScenes = map[string]func(o *office){
 	"an excused event follows": func(o *office) {
 		o.prefer("alice", noComments)
@@ -174,6 +210,32 @@ var eventScenes = map[string]func(o *office){
 		first.entry.Age = time.Hour + time.Minute
 		o.shows(first.entry, "c5 c4 c3 c2 c1 c0 (7 by 7: c5 c4 c3)")
 	},
+	"the oldest waits on another channel, and many come while the next is due": func(o *office) {
+		const onBoth = inAnHour + `,"via":["pager","webhook"]`
+
+		for range 4 {
+			o.f.handle(o.Context(), o.eventOf("comment", "sent", onBoth).entry)
+		}
+		o.pager.take()
+		o.rewriteNotes(func(notes string) string {
+			return regexp.MustCompile(`webhook@\d+;`).ReplaceAllString(notes, "webhook,")
+		})
+
+		owed := o.eventOf("comment", "owed", onBoth)
+		_, err := o.b.Boxes().FollowGroup(o.Context(), "alice", owed.id)
+		o.must(err)
+
+		for range 6 {
+			o.eventOf("comment", "c", onBoth)
+		}
+
+		o.f.handle(o.Context(), owed.entry)
+		if got := o.pager.take(); len(got) != 1 {
+			o.Errorf("%d messages, want 1", len(got))
+		}
+	},
+	"only the newest of six kinds is owed":    onlyTheNewestIsOwed(6),
+	"only the newest of twenty kinds is owed": onlyTheNewestIsOwed(20),
 	"a frequent kind is counted": func(o *office) {
 		o.prefer("alice", noComments)
 		first := o.eventOf("mention", "m0", inAnHour)

@@ -17,7 +17,7 @@ import (
 	"herald/notify"
 )
 
-// Limit: A group holds the oldest and the newest owed event of up to 100 kinds, besides its last six. If both are
+// Limit: A group holds the oldest and the newest owed event of up to 80 kinds, besides its last six. If both are
 // recalled or acknowledged, the forgotten events between them get no message.
 
 // A group has an entry for each kind and fallback among its events, and later events like the first share that entry
