@@ -25,7 +25,9 @@ end
 
 -- Returns a group's newest member before id in the window of that name, if any.
 local function findPrevious(members, name, id, origin)
-  for _, member in ipairs(redis.call('ZREVRANGEBYSCORE', members, '(' .. id, origin)) do
+  local since = redis.call('ZRANGEBYSCORE', members, origin, '(' .. id)
+  for i = #since, 1, -1 do
+    local member = since[i]
     local itsName, itsOrigin = string.match(member, '^(%S+ %d+) %d+ %S+ (%d+)$')
     if itsName == name and itsOrigin == origin then
       return member
