@@ -11,8 +11,8 @@
 --#settings RECALLABLE
 
 local MOST_RARE = 8 -- with so many before the last ones, it holds no further event in between
-local MOST_OWED = 16 -- beyond these, it holds one for each further kind
-local MOST_HELD = 100
+local MOST_OWED = 16 -- beyond these, only a further kind gets a place
+local MOST_PLACES = 100
 local MOST_CLOCKS = 2 -- for each class and channel; more are running only while messages are late anyway
 local MOST_KIND_BYTES = 64
 
@@ -37,7 +37,7 @@ end
 -- Returns what an event waits for on each channel on which it is owed: its window, or else its planner.
 local function clocksOf(event)
   local clocks = {}
-  for channel, window in string.gmatch(event, '([^ ,;@?]+)(@?%d*)%??,') do
+  for channel, window in string.gmatch(string.match(event, '^.* (.*)'), '(%l+)(@?%d*)%??,') do
     clocks[channel] = window ~= '' and window or plannerOf(event)
   end
   return clocks
@@ -55,12 +55,15 @@ local function endsClock(event, successor, ended)
   return ends
 end
 
--- Returns an event that also stands for an earlier one, and for those that the earlier one stood for.
-local function standingFor(event, earlier)
-  local FORGOTTEN = '^(.*) (%d+) (%S*)$'
-  local head, own, channels = string.match(event, FORGOTTEN)
-  local _, others = string.match(earlier, FORGOTTEN)
-  return head .. ' ' .. digits(own + others + 1) .. ' ' .. channels
+-- Returns the index of the newest owed event of each kind.
+local function newestByKind(events)
+  local newest = {}
+  for i, event in ipairs(events) do
+    if isOwed(event) then
+      newest[string.match(event, ' (%S+)')] = i
+    end
+  end
+  return newest
 end
 
 local function noteForgotten(group, kind)
@@ -79,30 +82,31 @@ end
 -- Returns a set of indexes of group.events.
 local function eventsToForget(group)
   local events, forgotten = group.events, {}
-  local held, classes, kinds = 0, {}, {}
+  local places, classes, kinds = 0, {}, {}
+  local newest = #events > MOST_OWED and newestByKind(events) or {}
 
   for i = 1, #events - RECALLABLE - 1 do
     local event = events[i]
     local kind = string.match(event, ' (%S+)')
-    local hasRoom = held < MOST_OWED or (held < MOST_HELD and not kinds[kind or ''])
-    local class = hasRoom and isOwed(event) and string.match(event, ' %S+ %S+ ')
-    local between = class and classes[class] and not (held < MOST_RARE and isRare(events, class))
-    local successor = between and nextOfClass(events, i, class)
+    local hasRoom = places < MOST_OWED or (places < MOST_PLACES and not kinds[kind or ''])
+    local class = hasRoom and isOwed(event) and classOf(event)
+    local successor = class and classes[class] and nextOfClass(events, i, class)
 
-    local mayBeOwed = not kind and group.members.f -- an earlier release has left at most six such events
-    local needed = i == 1 or mayBeOwed or (class and not successor)
     local lastOnClock = successor and endsClock(event, events[successor], classes[class])
-    local lastOfKind = not hasRoom and isOwed(event) and kinds[kind] and not nextOfClass(events, i, ' ' .. kind .. ' ')
+    local lastOfKind = kind and kinds[kind] and newest[kind] == i
+    local rare = successor and not lastOnClock and places < MOST_RARE and isRare(events, class)
+    local mayBeOwed = not kind and group.members.f -- an earlier release has left at most six such events
+    local takesPlace = i == 1 or mayBeOwed or rare or (class and not successor)
 
-    if not (needed or lastOnClock or lastOfKind) or idIn(event) + 0 < group.box.horizon then
+    if not (takesPlace or lastOnClock or lastOfKind) or idIn(event) + 0 < group.box.horizon then
       forgotten[i] = true
       noteForgotten(group, kind)
-    elseif needed then
-      held = held + 1
+    elseif takesPlace then
+      places = places + 1
     end
 
     if successor and forgotten[i] then
-      events[successor] = standingFor(events[successor], event)
+      events[successor] = standingFor(events[successor], forgottenIn(event) + 1)
     elseif class and not forgotten[i] then
       classes[class] = classes[class] or {} -- see endsClock
       kinds[kind] = true

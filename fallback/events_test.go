@@ -20,7 +20,10 @@ import (
 func (o *office) eventOf(kind, text, options string, more ...string) event {
 	o.Helper()
 
-	fields := fmt.Sprintf(`"kind":%q,"about":"issue","ref":%q,"group":{"key":"g","actor":{"id":%[2]q}}`, kind, text)
+	fields := fmt.Sprintf(`"about":"issue","ref":%q,"group":{"key":"g","actor":{"id":%[1]q}}`, text)
+	if kind != "" {
+		fields += fmt.Sprintf(`,"kind":%q`, kind)
+	}
 	fields += strings.Join(more, "")
 	if options == "" {
 		return event{id: o.publish("alice", text, fields)}
@@ -121,42 +124,6 @@ func (o *office) rewriteNotes(rewrite func(string) string) {
 
 const noComments = `{"channels":{"comment":{"pager":false}}}`
 
-// onlyTheNewestIsOwed has two events of each kind in a digest, and a third on a later clock.
-func onlyTheNewestIsOwed(kinds int) func(*office) {
-	return func(o *office) {
-		oneOfEach := func(text string) (list []event) {
-			for i := range kinds {
-				list = append(list, o.eventOf(fmt.Sprint("kind", i), fmt.Sprint(text, i), inAnHour+`,"digest":"1h"`))
-			}
-
-			return list
-		}
-
-		early := oneOfEach("first")
-		oneOfEach("second")
-		for _, e := range early {
-			o.shows(e.entry, "")
-		}
-
-		late := oneOfEach("third")
-		for range 6 {
-			o.eventOf("like", "like", "")
-		}
-
-		o.acknowledge(late[kinds-2].id)
-		for _, e := range late {
-			o.shows(e.entry, "")
-		}
-
-		o.f.handle(o.Context(), o.timer())
-
-		got := o.pager.take()
-		if len(got) != 1 || !strings.Contains(describeGroup(got[0]), fmt.Sprint("third", kinds-1)) {
-			o.Errorf("the newest event is not sent: %+v", got)
-		}
-	}
-}
-
 var eventScenes = map[string]func(o *office){
 	"an excused event follows": func(o *office) {
 		o.prefer("alice", noComments)
@@ -200,42 +167,6 @@ var eventScenes = map[string]func(o *office){
 		first.entry.Age = time.Hour + time.Minute
 		o.shows(first.entry, "m3 m2 (2 by 2: m3 m2)")
 	},
-	"the oldest is excused, and many come while its entry is due": func(o *office) {
-		first := o.eventOf("comment", "first", inAnHour)
-		o.acknowledge(first.id)
-		o.eventOf("comment", "owed", inAnHour)
-		o.rewriteNotes(func(notes string) string { return strings.ReplaceAll(notes, "!", "") }) // see owed.lua
-		o.comments(6)
-
-		first.entry.Age = time.Hour + time.Minute
-		o.shows(first.entry, "c5 c4 c3 c2 c1 c0 (7 by 7: c5 c4 c3)")
-	},
-	"the oldest waits on another channel, and many come while the next is due": func(o *office) {
-		const onBoth = inAnHour + `,"via":["pager","webhook"]`
-
-		for range 4 {
-			o.f.handle(o.Context(), o.eventOf("comment", "sent", onBoth).entry)
-		}
-		o.pager.take()
-		o.rewriteNotes(func(notes string) string {
-			return regexp.MustCompile(`webhook@\d+;`).ReplaceAllString(notes, "webhook,")
-		})
-
-		owed := o.eventOf("comment", "owed", onBoth)
-		_, err := o.b.Boxes().FollowGroup(o.Context(), "alice", owed.id)
-		o.must(err)
-
-		for range 6 {
-			o.eventOf("comment", "c", onBoth)
-		}
-
-		o.f.handle(o.Context(), owed.entry)
-		if got := o.pager.take(); len(got) != 1 {
-			o.Errorf("%d messages, want 1", len(got))
-		}
-	},
-	"only the newest of six kinds is owed":    onlyTheNewestIsOwed(6),
-	"only the newest of twenty kinds is owed": onlyTheNewestIsOwed(20),
 	"a frequent kind is counted": func(o *office) {
 		o.prefer("alice", noComments)
 		first := o.eventOf("mention", "m0", inAnHour)
@@ -428,8 +359,12 @@ var eventScenes = map[string]func(o *office){
 }
 
 func TestAGroupsEventsAreJudgedOneByOne(t *testing.T) {
+	playEventScenes(t, eventScenes)
+}
+
+func playEventScenes(t *testing.T, scenes map[string]func(*office)) {
 	inOffices(t, func(o *office) {
-		for name, scene := range eventScenes {
+		for name, scene := range scenes {
 			o.Run(name, func(t *testing.T) {
 				fresh := newOffice(t, o.rdb)
 				fresh.must(o.rdb.FlushAll(t.Context()).Err())

@@ -26,6 +26,18 @@ local function plannerOf(event)
   return id and id - offset
 end
 
+-- The next three take an event that has a fallback, or its note.
+
+local function classOf(event) return string.match(event, ' %S+ %S+ ') end
+
+local function forgottenIn(event) return string.match(event, ' (%d+) %S*$') + 0 end
+
+-- Returns an event that stands for some more forgotten ones.
+local function standingFor(event, more)
+  local head, own, channels = string.match(event, '^(.*) (%d+) (%S*)$')
+  return head .. ' ' .. (own + more) .. ' ' .. channels
+end
+
 -- Replaces each event of the group with an origin by what rewrite returns. Returns false if there is no such group.
 local function rewriteEvents(changes, origin, rewrite)
   local score = redis.call('ZSCORE', changes, 'o' .. origin)

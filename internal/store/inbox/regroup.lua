@@ -126,6 +126,24 @@ local function unname(box, group, event, actor)
   end
 end
 
+-- Passes the owed events that a removed one stood for to the next of its class, or else to the one before.
+local function passOnForgotten(events, removed)
+  if not isOwed(removed.note) then
+    return
+  end
+
+  local heir
+  for _, other in ipairs(events) do
+    if isOwed(other.note) and classOf(other.note) == classOf(removed.note) and not (heir and heir.id > removed.id) then
+      heir = other
+    end
+  end
+
+  if heir then
+    heir.note = standingFor(heir.note, forgottenIn(removed.note))
+  end
+end
+
 -- Takes an event out of the list, and counts the later ones again. If it was the last, the forgotten events before it
 -- pass to the event that is now last, or else to group.blank.
 local function dropEvent(box, group, at)
@@ -138,6 +156,7 @@ local function dropEvent(box, group, at)
   end
 
   table.remove(events, at)
+  passOnForgotten(events, event)
   forgetEvent(box, digits(event.id))
   if event.forgotten or fieldsOf(event.frame).broadcast then
     put(box, PLANS, string.sub(group.members.o, 2) + 0, '1r' .. digits(event.id))
