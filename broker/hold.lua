@@ -3,23 +3,22 @@
 -- Besides the first and the last ones, those are the oldest and the newest owed event of each class (inbox/owed.lua). The
 -- oldest may be excused by the time it is due, as by an ack or a recall. The newest then stands for those in between.
 -- A few of those stay too if their class is rare among the last ones, as mentions are among comments.
---
--- Two sorts of event are held besides, and take no other's place: the newest on a clock, whose message would otherwise
--- wait for the next clock, and in a crowded group the newest of a kind.
+-- So does the newest on a clock, whose message would otherwise wait for the next clock.
 
 --#include inbox/earlier.lua
 --#settings RECALLABLE
 
 local MOST_RARE = 8 -- with so many before the last ones, it holds no further event in between
-local MOST_OWED = 16 -- beyond these, only a further kind gets a place
-local MOST_PLACES = 100
+local MANY_CLASSES = 16 -- beyond these, it follows one for each further kind
+local MOST_CLASSES = 100
+local MOST_CLOCK_ENDS = 16
 local MOST_CLOCKS = 2 -- for each class and channel; more are running only while messages are late anyway
 local MOST_KIND_BYTES = 64
 
 -- Returns the index of the next owed event of a class, or nil.
 local function nextOfClass(events, after, class)
   for i = after + 1, #events do
-    if isOwed(events[i]) and string.find(events[i], class, 1, true) then
+    if string.find(events[i], class, 1, true) and isOwed(events[i]) then
       return i
     end
   end
@@ -55,17 +54,6 @@ local function endsClock(event, successor, ended)
   return ends
 end
 
--- Returns the index of the newest owed event of each kind.
-local function newestByKind(events)
-  local newest = {}
-  for i, event in ipairs(events) do
-    if isOwed(event) then
-      newest[string.match(event, ' (%S+)')] = i
-    end
-  end
-  return newest
-end
-
 local function noteForgotten(group, kind)
   local kinds = group.forgottenKinds
   if kinds == '?' or kinds == '*' then
@@ -82,34 +70,39 @@ end
 -- Returns a set of indexes of group.events.
 local function eventsToForget(group)
   local events, forgotten = group.events, {}
-  local places, classes, kinds = 0, {}, {}
-  local newest = #events > MOST_OWED and newestByKind(events) or {}
+  local classes, kinds = {}, {}
+  local held, clockEnds, classCount = 0, 0, 0
 
   for i = 1, #events - RECALLABLE - 1 do
     local event = events[i]
     local kind = string.match(event, ' (%S+)')
-    local hasRoom = places < MOST_OWED or (places < MOST_PLACES and not kinds[kind or ''])
-    local class = hasRoom and isOwed(event) and classOf(event)
-    local successor = class and classes[class] and nextOfClass(events, i, class)
+    local class = isOwed(event) and classOf(event)
+    local followed = classes[class]
+    local successor = followed and nextOfClass(events, i, class)
 
-    local lastOnClock = successor and endsClock(event, events[successor], classes[class])
-    local lastOfKind = kind and kinds[kind] and newest[kind] == i
-    local rare = successor and not lastOnClock and places < MOST_RARE and isRare(events, class)
+    local hasRoom = classCount < MANY_CLASSES or (classCount < MOST_CLASSES and not kinds[kind or ''])
+    local oldest = class and not followed and hasRoom
+    local newest = followed and not successor
+    local clockEnd = successor and clockEnds < MOST_CLOCK_ENDS and endsClock(event, events[successor], followed)
+    local rare = successor and held < MOST_RARE and isRare(events, class)
     local mayBeOwed = not kind and group.members.f -- an earlier release has left at most six such events
-    local takesPlace = i == 1 or mayBeOwed or rare or (class and not successor)
+    local needed = i == 1 or oldest or newest or clockEnd or rare or mayBeOwed
 
-    if not (takesPlace or lastOnClock or lastOfKind) or idIn(event) + 0 < group.box.horizon then
+    if not needed or idIn(event) + 0 < group.box.horizon then
       forgotten[i] = true
       noteForgotten(group, kind)
-    elseif takesPlace then
-      places = places + 1
+    elseif clockEnd then
+      clockEnds = clockEnds + 1
+    else
+      held = held + 1
     end
 
     if successor and forgotten[i] then
       events[successor] = standingFor(events[successor], forgottenIn(event) + 1)
-    elseif class and not forgotten[i] then
-      classes[class] = classes[class] or {} -- see endsClock
+    elseif oldest and not forgotten[i] then
+      classes[class] = {} -- see endsClock
       kinds[kind] = true
+      classCount = classCount + 1
     end
   end
 

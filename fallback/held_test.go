@@ -136,6 +136,38 @@ var heldScenes = map[string]func(o *office){
 
 		o.includes(first, "wanted")
 	},
+	"a kind with two rules stays in a crowd": func(o *office) {
+		o.prefer("alice", noComments)
+		first := o.eventOf("m", "first", inAnHour)
+		o.crowd(16)
+		o.eventOf("m", "wanted", inAnHour)
+		o.eventOf("m", "hook", inADay+`,"via":["webhook"]`)
+		o.comments(6)
+
+		o.includes(first, "wanted")
+	},
+	"a kind is counted in a crowd": func(o *office) {
+		o.prefer("alice", noComments)
+		o.crowd(40)
+		mentions := o.series(10, "m", inAnHour)
+		o.comments(9)
+
+		o.includes(mentions[0], "(10 by 1: m)")
+	},
+	"a recall of acknowledged events adds none to the count": func(o *office) {
+		o.prefer("alice", noComments)
+		o.comments(9)
+		mentions := o.series(10, "m", inAnHour)
+		o.comments(7)
+		o.acknowledge(mentions[9].id)
+		o.eventOf("m", "new", inAnHour)
+
+		for _, e := range mentions[7:] {
+			o.recall(e)
+		}
+
+		o.includes(mentions[0], "new (1 by 1: new)")
+	},
 	"a recall of a clock's newest event lowers the count by one": func(o *office) {
 		o.prefer("alice", noComments)
 		o.comments(9)

@@ -126,21 +126,19 @@ local function unname(box, group, event, actor)
   end
 end
 
--- Passes the owed events that a removed one stood for to the next of its class, or else to the one before.
-local function passOnForgotten(events, removed)
-  if not isOwed(removed.note) then
+-- Passes the forgotten events that one stands for to the one of its class before it. A later one would count them
+-- even if they have been read.
+local function passOnForgotten(events, at)
+  local note = events[at].note
+  if not isOwed(note) then
     return
   end
 
-  local heir
-  for _, other in ipairs(events) do
-    if isOwed(other.note) and classOf(other.note) == classOf(removed.note) and not (heir and heir.id > removed.id) then
-      heir = other
+  for i = at - 1, 1, -1 do
+    if isOwed(events[i].note) and classOf(events[i].note) == classOf(note) then
+      events[i].note = standingFor(events[i].note, forgottenIn(note))
+      return
     end
-  end
-
-  if heir then
-    heir.note = standingFor(heir.note, forgottenIn(removed.note))
   end
 end
 
@@ -155,8 +153,8 @@ local function dropEvent(box, group, at)
     counted, named = releaseActor(box, group, actor, total)
   end
 
+  passOnForgotten(events, at)
   table.remove(events, at)
-  passOnForgotten(events, event)
   forgetEvent(box, digits(event.id))
   if event.forgotten or fieldsOf(event.frame).broadcast then
     put(box, PLANS, string.sub(group.members.o, 2) + 0, '1r' .. digits(event.id))
