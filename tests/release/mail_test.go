@@ -2,8 +2,11 @@ package release
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"maps"
+	"mime"
+	"mime/multipart"
 	"net"
 	"net/mail"
 	"net/textproto"
@@ -19,8 +22,26 @@ import (
 // sends them is tested with a real server, in internal/channel/email.
 type mailbox struct {
 	URL      string
-	newest   sync.Map // mail.Header by recipient
+	newest   sync.Map // receivedEmail by recipient
 	failures sync.Map // the reply to RCPT, by recipient
+}
+
+// receivedEmail is an email with its decoded parts, one after the other.
+type receivedEmail struct {
+	header mail.Header
+	parts  string
+}
+
+func partsOf(message *mail.Message) string {
+	_, params, _ := mime.ParseMediaType(message.Header.Get("Content-Type")) // without a boundary there are no parts
+	reader := multipart.NewReader(message.Body, params["boundary"])
+
+	var all strings.Builder
+	for part, err := reader.NextPart(); err == nil; part, err = reader.NextPart() {
+		_, _ = io.Copy(&all, part)
+	}
+
+	return all.String()
 }
 
 func startMailbox(t *testing.T) *mailbox {
@@ -61,7 +82,7 @@ func (m *mailbox) serve(c *textproto.Conn) {
 			if err != nil {
 				return
 			}
-			m.newest.Store(to, message.Header)
+			m.newest.Store(to, receivedEmail{message.Header, partsOf(message)})
 		}
 	}
 }
@@ -72,15 +93,22 @@ func (p *player) contact() {
 	p.call("set the contact", "PUT /users/$user/contact", `{"email":"$user@example.com","locale":"de"}`, key)
 }
 
-// email records the user's next e-mail, and returns the path and query of its unsubscribe link.
-func (p *player) email(step string) (link string) {
+// email records the user's next e-mail, and returns the path and query of its unsubscribe link. Its headers or parts must
+// have the given strings.
+func (p *player) email(step string, contents ...string) (link string) {
 	p.t.Helper()
 	var found any
 	await.True(p.t, p.user+" > "+step, func() (ok bool) {
 		found, ok = p.backend.mail.newest.LoadAndDelete(p.user + "@example.com")
 		return ok
 	})
-	h := found.(mail.Header)
+
+	received := found.(receivedEmail)
+	if whole := fmt.Sprint(received); !containsAll(whole, contents) {
+		p.t.Errorf("%s > %s: want %q in %s", p.user, step, contents, whole)
+	}
+
+	h := received.header
 	p.record(step, map[string]any{"headers": set(slices.Collect(maps.Keys(h))...), "subject": h.Get("Subject"), "from": h.Get("From")})
 	return strings.TrimPrefix(strings.Trim(h.Get("List-Unsubscribe"), "<> "), publicURL)
 }

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/testing/await"
 	"herald/internal/testing/chromiumtest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
@@ -23,7 +22,7 @@ func TestIntegrationTheClientOfRelease090SeesNothingWithoutABell(t *testing.T) {
 		t.Cleanup(site.Close)
 
 		settings := gatewaytest.Settings(redistest.StartAlone(t).URL(), gatewaytest.PatientWithRedis,
-			"HERALD_ALLOWED_ORIGINS="+site.URL, "HERALD_PUBLISH_LIMIT=off", "HERALD_FALLBACK=ruled=1h:never:webpush:1h:about")
+			"HERALD_ALLOWED_ORIGINS="+site.URL, "HERALD_PUBLISH_LIMIT=off")
 		g := gatewaytest.Start(t, settings...)
 
 		reports := make(chan string, 1)
@@ -49,25 +48,6 @@ func TestIntegrationTheClientOfRelease090SeesNothingWithoutABell(t *testing.T) {
 			}
 		case <-time.After(2 * patience):
 			t.Fatal("the page has reported nothing")
-		}
-
-		old := gatewaytest.Launch(t, r.Build(t, "cmd/gateway"), append(settings, "HERALD_FALLBACK=")...)
-		old.AwaitReady()
-
-		if inbox := old.Backend("GET", "/users/user0/inbox", "").Body; !strings.Contains(inbox, `"unread":51,`) || strings.Contains(inbox, "Hidden") {
-			t.Errorf("the release lists %s", inbox)
-		}
-
-		for _, field := range []string{`"inbox":false`, `"fallback":{"after":1,"unless":"never"}`, `"fallback":{"after":1,"digest":1,"digestBy":"about"}`} {
-			await.True(t, "409 for "+field, func() bool {
-				return g.Backend("POST", "/notify", `{"userId":"bo","message":1,`+field+`}`).Status == 409
-			})
-		}
-
-		response := g.Backend("POST", "/notify", `{"userId":"cy","kind":"ruled","message":1}`).Body
-		timeline := old.Backend("GET", "/users/cy/timeline", "").Body
-		if !strings.Contains(response, "takes never as read") || !strings.Contains(timeline, "unless the notification is read") {
-			t.Errorf("with a rule: %s, %s", response, timeline)
 		}
 	})
 }

@@ -138,7 +138,7 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 // scenes returns those that the run can play with a release.
 func (run run) scenes(r gatewaytest.Release) []scene {
 	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
-		supportScenes, floodScenes, storedScenes)
+		supportScenes, floodScenes, emailScenes(), storedScenes)
 	if run.all {
 		scenes = slices.Concat(wireScenes, operatingScenes, programScenes, scenes)
 	}
@@ -172,6 +172,7 @@ const (
 	presenceKey = "0123456789abcdef-presence"
 	supportKey  = "0123456789abcdef-support"
 	sendingKey  = "0123456789abcdef-sending"
+	loopKey     = "0123456789abcdef-loop"
 	noExitDelay = "GORACE=atexit_sleep_ms=0"
 	otherSite   = "https://app.example.com"
 	publicURL   = "https://herald.example.com"
@@ -186,6 +187,10 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 	}
 	if !r.Before("0.9.0") {
 		keys += ",oncall:" + sendingKey + ":sending"
+	}
+
+	if !r.Before("0.10.0") {
+		keys += ",loop:" + loopKey
 	}
 
 	list := []string{
@@ -214,6 +219,12 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 	if !r.Before("0.9.0") {
 		kinds, _ := filepath.Abs("testdata/kinds.json") // a gateway names a file that it cannot find
 		list = append(list, "HERALD_KINDS_FILE="+kinds, fmt.Sprintf("HERALD_FLOOD_LIMIT=%d/1h", floodLimit), "HERALD_REBALANCE=on")
+	}
+	if !r.Before("0.10.0") {
+		kinds, _ := filepath.Abs("testdata/kinds-0.10.0.json")
+		templates, _ := filepath.Abs("testdata/templates")
+		list = append(list, "HERALD_KINDS_FILE="+kinds, "HERALD_EMAIL_TEMPLATES="+templates,
+			"HERALD_EMAIL_HEADER_PREFIXES=X-App-", "HERALD_EMAIL_AUTHOR_NAMES=on")
 	}
 	return append(list, "HERALD_USER_CONNECT_LIMIT=off", "HERALD_USER_REQUEST_LIMIT=off",
 		"HERALD_PUSH_HOSTS=127.0.0.1", "HERALD_VAPID_SUBJECT=mailto:ops@example.com", "HERALD_FALLBACK=order.*=2s:acked:webhook",

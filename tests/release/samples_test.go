@@ -218,6 +218,13 @@ var samples = []sample{
 	floodWindowSample,
 	entrySample("entry"),
 	entrySample("entry_daily"),
+	bodySample,
+	emailOnlySample,
+	neverSample,
+	conversationSample,
+	oneClickSample("thing"),
+	oneClickSample("entry"),
+	sparedSample,
 	{"outbox", "0.2.0", func(p *player, _ map[string]string) {
 		id := p.publish("rejected", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)
