@@ -89,8 +89,7 @@ type Options struct {
 	// log. It is for a Redis that syncs every write.
 	LazyIndex bool
 
-	// SparesFlows reports whether a full log may keep the newest notifications of each workspace and kind beyond
-	// LogLength. That needs all nodes to be later than release 0.9.0. Default: it may.
+	// SparesFlows is ignored: a full log always keeps the newest notifications of each workspace and kind.
 	SparesFlows func(context.Context) (bool, error)
 
 	// StoredFallback gets each draft that was stored with a fallback, and when, in Unix ms by Redis's clock. It must

@@ -127,27 +127,25 @@ type Options struct {
 	// FloodLimit bounds the e-mails that a reader gets of one workspace and kind. The rest join a digest. Default: none.
 	FloodLimit limiter.Limit
 
-	// AllUpdated fails while a node of an older release runs. When it succeeds, sent messages are recorded compactly,
-	// and such a node would lack their host, status and address. nil: they never are.
+	// AllUpdated is ignored: every node that may run beside this version reads compact records.
 	AllUpdated func(context.Context) error
 }
 
 // Fallback is safe for concurrent use. A nil Fallback has nothing to forget.
 type Fallback struct {
 	// Static after construction.
-	d          Deps
-	log        *slog.Logger
-	past       *history.Log
-	rdb        redisx.Commands
-	keys       redisx.Keyspace
-	budget     time.Duration
-	channels   []*channel // all that are registered
-	postponed  [delivery.Lanes]*postponed
-	queues     []*delayed.Queue // one for each of via.Lanes, and then scheduledQueue
-	windows    *digests.Store
-	sources    verdict.Sources
-	counts     map[string]*atomic.Uint64 // by outcome
-	allUpdated func(context.Context) error
+	d         Deps
+	log       *slog.Logger
+	past      *history.Log
+	rdb       redisx.Commands
+	keys      redisx.Keyspace
+	budget    time.Duration
+	channels  []*channel // all that are registered
+	postponed [delivery.Lanes]*postponed
+	queues    []*delayed.Queue // one for each of via.Lanes, and then scheduledQueue
+	windows   *digests.Store
+	sources   verdict.Sources
+	counts    map[string]*atomic.Uint64 // by outcome
 
 	// Set by adapt.
 	boxes       boxes
@@ -190,7 +188,6 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	f := &Fallback{d: d, log: o.Log, past: o.History, rdb: rdb, keys: o.Keys, budget: cmp.Or(o.Queue.Budget, delayed.DefaultBudget)}
-	f.allUpdated = o.AllUpdated
 	f.dropped.Life = droppedFor
 	f.changed.wake, f.changed.users = make(chan struct{}, 1), map[string]bool{}
 	f.adapt(d.Inbox, &o)

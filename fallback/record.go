@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"herald/internal/delivery"
@@ -59,8 +58,6 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 		defer f.removeResend(ctx, first)
 	}
 
-	mayCompact := sync.OnceValue(func() bool { return f.allUpdated != nil && f.allUpdated(ctx) == nil })
-
 	var items []*verdict.Item
 	for _, v := range verdicts {
 		f.noteAlsoShown(v, o)
@@ -79,9 +76,8 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 	for i, it := range items {
 		list := o.deliveries(f.channelOf(it), it)
 		for j, d := range list {
-			// Release 0.6.0 skips a compact line, and needs those of pushes and resends to explain others.
-			plain := d.Outcome == inbox.DeliverySent && d.Detail == "" && d.Subscription == "" && it.Resend == 0
-			list[j].Compact = plain && mayCompact()
+			// The lines of pushes and resends stay whole, because the timeline needs them to explain others.
+			list[j].Compact = d.Outcome == inbox.DeliverySent && d.Detail == "" && d.Subscription == "" && it.Resend == 0
 		}
 
 		f.journal(it, o, list)

@@ -1,12 +1,14 @@
 package publishing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"herald/broker"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
 	"herald/internal/store/recipients"
 	"herald/internal/store/schedule"
 	"herald/notify"
@@ -17,7 +19,7 @@ import (
 type Emails interface {
 	// Validate checks what the parser cannot know. Its error is a *notify.FieldError.
 	Validate(*notify.Email) error
-	// CheckNodes fails while a node would ignore the field, or another one of its release.
+	// CheckNodes is not called, because every node that may run beside this version knows the field.
 	CheckNodes(context.Context) error
 	// Warnings returns what the e-mail for a message will lack.
 	Warnings(e *notify.Email, message []byte) []string
@@ -27,6 +29,47 @@ type Emails interface {
 }
 
 func hasEmail(item *notify.BatchItem) bool { return item.Err == nil && item.Email != nil }
+
+// isEmailFeature reports whether an item has email, "inbox":false, never or digestBy.
+func isEmailFeature(item *notify.BatchItem) bool {
+	if item.Err != nil {
+		return false
+	}
+
+	f := item.Fallback
+	if f != nil && (f.Unless == notify.FallbackNever || f.DigestBy != "") {
+		return true
+	}
+
+	return item.Email != nil || item.NoBell
+}
+
+// publishWithEmails is publish for a request with such items. It first checks their emails, and gives each an id.
+func (p *Publisher) publishWithEmails(ctx context.Context, client string, r *Request) (Outcome, error) {
+	for i := range r.Items {
+		if hasEmail(&r.Items[i]) {
+			r.Items[i].EmailID = emails.NewID()
+		}
+	}
+
+	var none *emails.Store // it accepts no email
+	validator := cmp.Or[Emails](p.Emails, none)
+
+	r.rejectItems(func(item *notify.BatchItem) error {
+		if item.Email == nil {
+			return nil
+		}
+
+		return validator.Validate(item.Email)
+	})
+
+	// Release 0.10.0 stores such a batch under this fingerprint, and a retry may reach a node of either version.
+	if r.Batch && r.Idempotency.Key != "" && p.Emails != nil && r.has(isEmailFeature) {
+		r.Idempotency.Print = idempotent.Fingerprint(emails.Ability, []byte(r.Idempotency.Print))
+	}
+
+	return p.publish(ctx, client, r)
+}
 
 // storeWithEmails is store after the request's e-mails. They stay unless it is certain that no notification names them.
 func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byte, replayed bool, err error) {

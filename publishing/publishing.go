@@ -101,8 +101,8 @@ type Outcome struct {
 // idempotency records.
 func (p *Publisher) Publish(ctx context.Context, client string, r *Request) (Outcome, error) {
 	publish := p.publish
-	if r.has(isNew) {
-		publish = p.publishNew
+	if r.has(isEmailFeature) {
+		publish = p.publishWithEmails
 	}
 
 	out, err := publish(ctx, client, r)
@@ -230,7 +230,7 @@ func (p *Publisher) Plain(r *Request) bool {
 // simple reports whether a request is one notification for now, with no lookup or expiry check before it.
 func (p *Publisher) simple(r *Request) bool {
 	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
-		!isNew(&r.Items[0]) && !p.hasNewRule(&r.drafts[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
+		!hasEmail(&r.Items[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
 // errNoDecision means that the limiter's part of the script failed.
@@ -298,6 +298,9 @@ func (p *Publisher) plan(drafts []notify.Draft) {
 		}
 	}
 }
+
+// FallbackOf returns the fallback with which a draft is published now, or nil.
+func (p *Publisher) FallbackOf(d *notify.Draft) *notify.Fallback { return d.FallbackUnder(p.Fallbacks) }
 
 // publishNow publishes drafts that are marked. Those that a recipient does not want go to the
 // broker too: their receipts are part of the answer that it stores with the idempotency key.

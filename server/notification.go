@@ -136,7 +136,7 @@ func (s *Server) updateNotification(c *fiber.Ctx) error {
 		return err
 	}
 	contents, _ := s.Publisher.Emails.(*emails.Store) // nil accepts only a message
-	edit, err := contents.ParseEdit(s.ctx, body)
+	edit, err := contents.ParseEdit(body)
 	if err != nil {
 		return err
 	}

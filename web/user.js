@@ -42,8 +42,7 @@ function showNotifications({ userId, next, note, problem, kindLabels }, list, re
 const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: 'wait', no_receiver: 'bad', suppressed: 'bad', failed: 'bad' };
 
 // headline begins with the sentence about e-mail. Other failures and the connections come second.
-// A node of release 0.9.0 has only the developers’ words.
-function headline({ summary, known, problem, text, plainText = text, newestFailure }) {
+function headline({ summary, known, problem, text, plainText, newestFailure }) {
   if (problem) return verdict('bad', text);
   if (!known) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
 
@@ -51,7 +50,7 @@ function headline({ summary, known, problem, text, plainText = text, newestFailu
   const failure = ['failed', 'suppressed'].includes(email.reason) ? null : newestFailure;
   const second = [failure?.plainText ?? failure?.text, failure?.plainAdvice, plainText].filter(Boolean).map((line, i) => element('p', { className: i ? '' : 'second' }, line));
   const level = emailLevels[email.reason] ?? 'none';
-  return verdict(failure && level === 'ok' ? 'wait' : level, email.plainText ?? email.text, email.plainAdvice ?? email.advice ?? '', ...second);
+  return verdict(failure && level === 'ok' ? 'wait' : level, email.plainText, email.plainAdvice ?? email.advice ?? '', ...second);
 }
 
 // whyNoAddress is for a report without one.

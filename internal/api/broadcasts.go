@@ -139,7 +139,7 @@ func (a broadcastChanges) edit(r module.Request, id string) (s broadcast.Status,
 		return s, err
 	}
 
-	edit, err := a.emails.ParseEdit(r.Context(), body)
+	edit, err := a.emails.ParseEdit(body)
 	if err != nil {
 		return s, err
 	}

@@ -106,7 +106,7 @@ func (a thingsAPI) edit(r module.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	edit, err := a.reviser.Emails.ParseEdit(r.Context(), body)
+	edit, err := a.reviser.Emails.ParseEdit(body)
 	if err != nil {
 		return nil, err
 	}

@@ -292,7 +292,7 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 		Warnings: func(e *notify.Email, message []byte) []string {
 			return email.BodyWarnings(e.HTML, e.Text, message, o.AppURL)
 		},
-		CheckNodes: g.members.Requirement(emails.Ability), AwaitReplicas: g.broker.AwaitReplicas,
+		AwaitReplicas: g.broker.AwaitReplicas,
 	})
 	g.add(api.EmailContents(g.emails))
 

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"context"
 	"fmt"
 
 	"herald/fallback"
@@ -53,8 +52,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
 		Held: g.sending.Holds, Discarded: g.sending.Discarded, FloodLimit: s.flood,
-		AllUpdated: func(context.Context) error { return nil }, // the last release reads compact records
-		Queue:      delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
+		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
 
 	m := api.Fallback(g.fallback)

@@ -9,7 +9,6 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/feature/explain"
-	"herald/internal/store/inbox"
 	"herald/internal/store/pubsub"
 	"herald/internal/store/retention"
 	"herald/internal/store/things"
@@ -45,7 +44,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		Admit:     g.limits.publishes.Lua(),
 		Keys:      g.keys,
 		States:    g.shared,
-		LazyIndex: g.alone(), SparesFlows: g.allHave(inbox.SparingAbility), StoredFallback: g.flows.Count,
+		LazyIndex: g.alone(), StoredFallback: g.flows.Count,
 		LogLength: g.retention().Length, LogRetention: g.retention().Duration, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
 		WaitReplicas: cfg.WaitReplicas, WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),
 		ReadEvents: g.scriptEvents(webhook.Read), ExpiryEvents: g.scriptEvents(webhook.Expired), Turn: g.members.Turn,

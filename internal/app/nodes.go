@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -11,10 +10,8 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/base/zones"
-	"herald/internal/feature/rebalance"
 	"herald/internal/redis/membership"
 	"herald/internal/store/emails"
-	"herald/internal/store/inbox"
 	"herald/internal/store/retention"
 )
 
@@ -35,18 +32,16 @@ func nodes(g *Gateway) module.Module {
 	return module.Module{Run: g.members.Run, Channels: g.members.Channels()}
 }
 
-// abilities returns what other nodes may ask for with membership.AllHave. Keep an ability for as long as the last
+// abilities returns what other nodes may ask for with membership.Requirement. Keep an ability for as long as the last
 // release asks for it, or its nodes take this one for an old node.
 func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
-		rebalance.BystandersAbility,
-		emails.Ability,
-		inbox.SparingAbility,
 
-		// Only release 0.9.0 asks for these.
-		"sending1", // obeys the shared pause and the discards
-		"spread1",  // finds a broadcast outside the common slot
+		// Only release 0.10.0 asks for these.
+		emails.Ability,
+		"bystanders1", // knows the status of a node without HERALD_REBALANCE
+		"spare1",      // keeps what a full inbox has spared
 	}
 }
 
@@ -95,7 +90,7 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 
 	shared.Set("HERALD_LOG_LENGTH", fmt.Sprint(policy.Length))
 	shared.Set("HERALD_LOG_RETENTION", policy.Duration.String())
-	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of release 0.9.0 compare it
+	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of the last release compare it
 		shared.Set("HERALD_LOG_RETENTION=auto", fmt.Sprint(policy.Auto))
 	}
 
@@ -104,18 +99,4 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 
 func variableOf(flag string) string {
 	return "HERALD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-}
-
-// allHave returns a cheap check of whether all other nodes have an ability.
-func (g *Gateway) allHave(ability string) func(context.Context) (bool, error) {
-	check := g.members.Requirement(ability)
-
-	return func(ctx context.Context) (bool, error) {
-		err := check(ctx)
-		if outdated, ok := errors.AsType[*membership.OutdatedError](err); ok && !outdated.Unsure {
-			return false, nil
-		}
-
-		return err == nil, err
-	}
 }

@@ -9,7 +9,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// Beside a node that lacks one of these, release 0.9.0 turns the feature off.
+// Beside a node that lacks one of these, release 0.10.0 turns the feature off.
 func TestNodeAnnouncesTheAbilitiesThatTheLastReleaseAsksFor(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
@@ -27,7 +27,7 @@ func TestNodeAnnouncesTheAbilitiesThatTheLastReleaseAsksFor(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, ability := range []string{"sending1", "spread1"} {
+	for _, ability := range []string{"email1", "bystanders1", "spare1"} {
 		if !slices.Contains(node.Abilities, ability) {
 			t.Errorf("%s is not among %q", ability, node.Abilities)
 		}

@@ -98,7 +98,7 @@ export function openRow(selection, row) {
     const upTo = Math.min(selection.upTo, kinds.known ? oldestIn(row) : members[0].n.id);
     const body = {about, workspace, kinds: query.kind, upTo, shownKinds: kindsShownBy(row)};
 
-    post(herald, 'inbox/read', body, true).catch(() => {}); // release 0.9.0 rejects it
+    post(herald, 'inbox/read', body, true).catch(() => {}); // the marks below still read what is loaded
   }
 
   return markRow(selection, row, {read: true});

@@ -7,17 +7,12 @@ import (
 
 // AllHave reports whether every other living node has one of Options.Abilities. It asks Redis, so it sees a
 // node that has just started. It is false if Redis does not respond, or a node has not described itself.
+//
+// To wait until all nodes are updated, use Requirement instead.
 func (m *Membership) AllHave(ctx context.Context, ability string) bool {
-	all, _ := m.CheckAllHave(ctx, ability)
-
-	return all
-}
-
-// CheckAllHave is AllHave for a caller that must not take an outage for an old node. It fails with redisx.ErrUnavailable.
-func (m *Membership) CheckAllHave(ctx context.Context, ability string) (bool, error) {
 	lacking, err := m.lacking(ctx, ability)
 
-	return err == nil && lacking == nil, err
+	return err == nil && lacking == nil
 }
 
 // lacking describes the other living nodes that lack an ability. It returns nil if there are none.
@@ -49,13 +44,11 @@ func (m *Membership) lacking(ctx context.Context, ability string) (*OutdatedErro
 	}
 
 	living := m.livingIn(counts)
-	outdated := &OutdatedError{Unsure: true}
+	outdated := new(OutdatedError)
 
 	for _, name := range slices.Sorted(slices.Values(lacking)) {
 		if slices.ContainsFunc(living, func(other string) bool { return identity(other) == identity(name) }) {
-			record, isKnown := records[name]
-			outdated.Nodes = append(outdated.Nodes, describeNode(name, record.About))
-			outdated.Unsure = outdated.Unsure && !isKnown
+			outdated.Nodes = append(outdated.Nodes, describeNode(name, records[name].About))
 		}
 	}
 

@@ -16,8 +16,7 @@ const Format = 5
 
 // OutdatedError means that living nodes would ignore what a request stores.
 type OutdatedError struct {
-	Unsure bool     // Redis has no record of any of them, as right after a failover
-	Nodes  []string // each with its name, version and address
+	Nodes []string // each with its name, version and address
 }
 
 func (e *OutdatedError) Error() string {
@@ -35,7 +34,7 @@ func (m *Membership) RequireFormat(ctx context.Context) error { return m.Require
 
 // Require fails with *OutdatedError while a node lives that does not understand a format, and
 // otherwise only with redisx.ErrUnavailable. It asks Redis, so it sees a node that has just started.
-// Only a format that the last release lacks needs this check.
+// Release 0.7.0 has exposed it to programs; the gateway uses Requirement.
 func (m *Membership) Require(ctx context.Context, format int) error {
 	all, err := m.abouts(ctx)
 	if err != nil {

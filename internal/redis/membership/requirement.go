@@ -10,6 +10,8 @@ import (
 // Requirement returns a check that fails with *OutdatedError while another living node lacks an ability. It asks Redis
 // at most once a second, and keeps its last result while Redis does not respond. Without one it fails with
 // redisx.ErrUnavailable.
+//
+// This is how a new feature waits until all nodes are updated.
 func (m *Membership) Requirement(ability string) func(context.Context) error {
 	type result struct {
 		err error

@@ -18,24 +18,20 @@ func (s *Store) Validate(e *notify.Email) error {
 	return s.o.Validate(e)
 }
 
-// CheckNodes is Options.CheckNodes.
-func (s *Store) CheckNodes(ctx context.Context) error { return s.o.CheckNodes(ctx) }
+// CheckNodes returns nil. The released interface publishing.Emails has it.
+func (*Store) CheckNodes(context.Context) error { return nil }
 
 // Warnings returns what the e-mail for a message will lack.
 func (s *Store) Warnings(e *notify.Email, message []byte) []string {
 	return s.o.Warnings(e, message)
 }
 
-// ParseEdit is notify.ParseEdit with Validate and CheckNodes, and has their errors. s may be nil.
-func (s *Store) ParseEdit(ctx context.Context, body []byte) (notify.Edit, error) {
+// ParseEdit is notify.ParseEdit with Validate, and has their errors. s may be nil.
+func (s *Store) ParseEdit(body []byte) (notify.Edit, error) {
 	edit, err := notify.ParseEdit(body)
 	if err != nil || edit.Email == nil {
 		return edit, err
 	}
 
-	if err := s.Validate(edit.Email); err != nil {
-		return edit, err
-	}
-
-	return edit, s.CheckNodes(ctx)
+	return edit, s.Validate(edit.Email)
 }

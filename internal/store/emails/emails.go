@@ -45,8 +45,6 @@ type Options struct {
 	Validate func(*notify.Email) error
 	Warnings func(e *notify.Email, message []byte) []string
 
-	// CheckNodes fails while a node lacks Ability.
-	CheckNodes func(context.Context) error
 	// AwaitReplicas returns when the replicas have what was written.
 	AwaitReplicas func(context.Context, redisx.SlotRange) error
 }

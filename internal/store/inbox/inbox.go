@@ -50,7 +50,6 @@ type Options struct {
 	BelowBadge    func(ctx context.Context, userID string)
 	Recalled      func(userID, frame string)
 	LazyIndex     bool
-	SparesFlows   func(context.Context) (bool, error)
 }
 
 func (o Options) withDefaults() Options {

@@ -1,6 +1,6 @@
 -- Ends a scan (trim.go), and tells later publishes what to do (broker/length.lua).
 --
---   value  the length beyond which the log needs another scan; '' to cut it as release 0.9.0 does
+--   value  the length beyond which the log needs another scan
 --   flow   that of all entries up to the id upTo, or ''
 --
 -- Returns 1 if it needs another scan now, else 0.
@@ -26,19 +26,9 @@ local function hasOneFlow()
   return #newer < MOST_NEWER
 end
 
-local function cut()
+if op.flow ~= '' and hasOneFlow() then
   redis.call('XTRIM', op.log, 'MAXLEN', MAXLEN)
   forgetTrimmed(op, COLLAPSE)
-end
-
-if op.value == '' then
-  cut()
-  redis.call('HDEL', op.state, 'trim1')
-  return 0
-end
-
-if op.flow ~= '' and hasOneFlow() then
-  cut()
   redis.call('HSET', op.state, 'trim1', MAXLEN .. ' ' .. seq .. ' ' .. op.flow)
   return 0
 end

@@ -13,10 +13,6 @@ import (
 // (broker/length.lua), and its node scans the log with plain commands, so Redis is not blocked however large the
 // messages are. If the node dies first, a later publish reports it again.
 
-// SparingAbility is that of a node which neither cuts what a full log has spared, nor takes a trimmed entry for a
-// recalled one.
-const SparingAbility = "spare1"
-
 const (
 	concurrentScans = 4
 	trimStep        = 500 // entries that one script removes
@@ -70,16 +66,6 @@ func (b *Boxes) Trim(ctx context.Context, userID string) error {
 func (b *Boxes) trimOnce(ctx context.Context, userID string) (again bool, _ error) {
 	b.scans.slots <- struct{}{}
 	defer func() { <-b.scans.slots }()
-
-	if b.o.SparesFlows != nil {
-		spares, err := b.o.SparesFlows(ctx)
-		if err != nil {
-			return false, err
-		}
-		if !spares {
-			return b.runTrim(ctx, b.scripts.replan, &operation{b: b, userID: userID})
-		}
-	}
 
 	log, err := b.scan(ctx, userID)
 	if err != nil {

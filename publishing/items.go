@@ -1,0 +1,47 @@
+package publishing
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"herald/notify"
+)
+
+// has reports whether the request is valid, and has such an item.
+func (r *Request) has(such func(*notify.BatchItem) bool) bool {
+	for i := range r.Items {
+		if such(&r.Items[i]) {
+			return r.Refused == nil
+		}
+	}
+
+	return false
+}
+
+// rejectItems rejects the valid items for which check fails, and makes the drafts again. Outside a batch it rejects
+// the request.
+func (r *Request) rejectItems(check func(*notify.BatchItem) error) {
+	for i := range r.Items {
+		item := &r.Items[i]
+		if item.Err != nil {
+			continue
+		}
+
+		err := check(item)
+		if err != nil && !r.Batch {
+			r.Refused = err
+			return
+		}
+
+		item.Err = err
+		if field, ok := errors.AsType[*notify.FieldError](err); ok {
+			item.Err = &notify.FieldError{Field: fmt.Sprintf("notifications[%d].%s", i, field.Field), Problem: field.Problem}
+		}
+	}
+
+	r.drafts = nil
+	r.whens = nil
+	r.scheduled = 0
+	r.Refused = r.Check(time.Now())
+}
