@@ -43,7 +43,6 @@ func (s *rebalanceSettings) Module(g *Gateway) (module.Module, error) {
 		m.Draining = r.Draining
 	} else {
 		g.members.SendStatus(r.BystanderStatus)
-		m.Run = r.StandBy
 	}
 
 	return m, nil

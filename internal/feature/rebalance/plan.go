@@ -3,6 +3,7 @@ package rebalance
 import (
 	"maps"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -26,6 +27,9 @@ const (
 	// The gain stops growing while a node gets this share of the connects that it accepts. The rest is for the
 	// growth that does not show yet, and for other clients.
 	intakeShare = 0.35
+
+	// staleRounds is how old another node's count can be: it was sent in one round, and may be read in the next two.
+	staleRounds = 3
 
 	// settleRounds is how long it takes until a closed client has returned, and its node's heartbeat was read.
 	settleRounds = 5
@@ -61,9 +65,12 @@ func (l loads) total() (sum int) {
 func (l loads) mean() float64 { return float64(l.total()) / float64(len(l)) }
 
 // within reports whether every node is within a part of the tolerated distance from the mean.
-func (l loads) within(part float64) bool {
+func (l loads) within(part float64) bool { return l.withinMargin(part, 0) }
+
+// withinMargin is within for counts that may be wrong by so many connections.
+func (l loads) withinMargin(part float64, margin int) bool {
 	mean := l.mean()
-	tolerated := part * max(toleratedShare*mean, toleratedCount)
+	tolerated := part*max(toleratedShare*mean, toleratedCount) + float64(margin)
 
 	for _, n := range l {
 		if math.Abs(float64(n)-mean) > tolerated {
@@ -132,6 +139,7 @@ type plan struct {
 
 	known    loads // at the time when the last node joined
 	previous loads // of the last round
+	own      []int // this node's connections now, and in the staleRounds before
 
 	gain float64 // 0 while this node is not moving clients
 	calm int     // rounds for which the nodes have been even
@@ -160,11 +168,14 @@ func newPlan(self string, connectRate float64) plan {
 // Moving starts when any node is out of tolerance, also below the mean: beside nine full nodes and an empty one, no
 // node is far above it. It ends at half the tolerance, so that ordinary connects do not start it again.
 func (p plan) next(l, bystanders loads) (_ plan, closes int) {
+	p = p.withOwn(l[p.self])
+
 	if p.hasNewNode(l) {
-		p = plan{self: p.self, intake: p.intake, known: l, previous: l}
+		p = plan{self: p.self, intake: p.intake, own: p.own, known: l, previous: l}
 	}
 
 	rise := l.largestRise(p.previous)
+	fall := p.previous.largestRise(l)
 	p.previous = l
 	p.wait = max(p.wait-round, 0)
 
@@ -172,7 +183,7 @@ func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 	if l.within(0.5) {
 		p.calm++
 		if p.calm >= settleRounds {
-			p = plan{self: p.self, intake: p.intake, known: p.known, previous: l}
+			p = plan{self: p.self, intake: p.intake, own: p.own, known: p.known, previous: l}
 		}
 
 		return p, 0
@@ -182,7 +193,11 @@ func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 	if p.gain == 0 {
 		// A backoff ends early if clients reach the receivers after all.
 		waiting := p.wait > 0 && float64(p.received(l)) < p.expected
-		if waiting || l.within(1) {
+
+		// The other nodes' counts are older than this one's, and since then they may have changed as much. A
+		// node that has just lost clients may also have regained them.
+		recentChange := slices.Max(p.own) - slices.Min(p.own) + fall
+		if waiting || l.withinMargin(1, recentChange) {
 			return p, 0
 		}
 
@@ -216,6 +231,14 @@ func (p plan) next(l, bystanders loads) (_ plan, closes int) {
 	}
 
 	return p, all[p.self]
+}
+
+// withOwn returns the plan with this node's count of a new round.
+func (p plan) withOwn(connections int) plan {
+	earlier := p.own[max(len(p.own)-staleRounds, 0):]
+	p.own = append(slices.Clone(earlier), connections)
+
+	return p
 }
 
 // spills reports whether clients have gone to a bystander that has more than the mean.

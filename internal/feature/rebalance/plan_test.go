@@ -244,6 +244,30 @@ func TestNodesWithinToleranceMoveNobody(t *testing.T) {
 	}
 }
 
+func TestClientsThatArriveEvenlyAreNotMoved(t *testing.T) {
+	for _, before := range []int{0, 300} { // a proxy's restart first ends all connections
+		for _, perTick := range []int{3, 15, 150} {
+			for seed := range uint64(50) {
+				f := newFleet(seed, balancers["least connections"], nodesOf(3, before, 0))
+				f.run(time.Minute)
+				clear(f.counts)
+
+				for range 15 * time.Second / tick {
+					for range perTick {
+						f.counts[f.route(f, 0)]++
+					}
+					f.run(tick)
+				}
+				f.run(time.Minute)
+
+				if f.moved != 0 || f.stalled() {
+					t.Errorf("%d before, then %v, seed %d: %d moves; stalled: %t", before, f.counts, seed, f.moved, f.stalled())
+				}
+			}
+		}
+	}
+}
+
 func TestNodesBackOffBehindAStickyBalancer(t *testing.T) {
 	for _, name := range []string{"3 of 80 and 1 empty", "9 of 11,111 and 1 empty", "one node above the rest"} {
 		counts := unevenFleets[name]

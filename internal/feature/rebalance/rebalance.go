@@ -10,9 +10,7 @@ package rebalance
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"math"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -38,7 +36,6 @@ const self = ""
 // Nodes are the other nodes; *membership.Membership implements it.
 type Nodes interface {
 	Statuses() (statuses map[string]int, fresh bool)
-	AllHave(ctx context.Context, ability string) bool
 }
 
 // Connections are those of this node; *hub.Hub implements it.
@@ -63,7 +60,6 @@ type Rebalancer struct {
 
 	draining atomic.Bool
 	stalled  atomic.Bool
-	watched  atomic.Bool // see StandBy
 	moved    atomic.Uint64
 }
 
@@ -82,12 +78,14 @@ func (r *Rebalancer) Run(ctx context.Context) {
 }
 
 func (r *Rebalancer) runRound(ctx context.Context) {
+	connections, _ := r.o.Connections.Count()
+
 	l, bystanders, ok := r.others()
 	if !ok {
-		r.plan = r.plan.interrupt()
+		r.plan = r.plan.withOwn(connections).interrupt()
 		return
 	}
-	l[self], _ = r.o.Connections.Count()
+	l[self] = connections
 
 	before := r.plan
 	next, closes := before.next(l, bystanders)
@@ -119,28 +117,9 @@ func (r *Rebalancer) Status() int {
 	return count | stateReady
 }
 
-// BystandersAbility is that of a node which knows stateBystander. Release 0.9.0 would take it for stateReady.
-const BystandersAbility = "bystanders1"
-
-// StandBy is Run for a node that does not take part. While others do, it lets BystanderStatus tell them its count, so
-// that they stop when their clients pile up here.
-func (r *Rebalancer) StandBy(ctx context.Context) {
-	for redisx.Sleep(ctx, round) {
-		statuses, _ := r.o.Nodes.Statuses()
-		anyTakesPart := slices.ContainsFunc(slices.Collect(maps.Values(statuses)), func(s int) bool { return s&stateMask != stateBystander })
-
-		r.watched.Store(anyTakesPart && r.o.Nodes.AllHave(ctx, BystandersAbility))
-	}
-}
-
-// BystanderStatus is Status for such a node.
-func (r *Rebalancer) BystanderStatus() int {
-	if !r.watched.Load() {
-		return 0
-	}
-
-	return r.Status()&^stateMask | stateBystander
-}
+// BystanderStatus is Status for a node that does not take part. It tells the others its count, so that they stop when
+// their clients pile up here.
+func (r *Rebalancer) BystanderStatus() int { return r.Status()&^stateMask | stateBystander }
 
 // others returns the loads of the other nodes with and without the setting. ok is false if no client may be moved now.
 func (r *Rebalancer) others() (l, bystanders loads, ok bool) {

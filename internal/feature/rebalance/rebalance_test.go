@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -13,15 +12,13 @@ import (
 type surroundings struct {
 	statuses map[string]int
 	stale    bool
-	outdated bool // a node of release 0.9.0 runs
 	unready  bool
 	closing  func() // called after each close
 	log      strings.Builder
 }
 
-func (s *surroundings) Statuses() (map[string]int, bool)     { return s.statuses, !s.stale }
-func (s *surroundings) AllHave(context.Context, string) bool { return !s.outdated }
-func (s *surroundings) Count() (sockets, users int)          { return 1000, 1000 }
+func (s *surroundings) Statuses() (map[string]int, bool) { return s.statuses, !s.stale }
+func (s *surroundings) Count() (sockets, users int)      { return 1000, 1000 }
 
 func (s *surroundings) Shed(_ context.Context, n int, _ time.Duration, proceed func() bool) (closed int) {
 	for closed < n && proceed() {
@@ -115,20 +112,10 @@ func TestClosingStopsWhenABystanderGrows(t *testing.T) {
 	}
 }
 
-// Release 0.9.0 moves clients to every node that has a status.
-func TestBystanderTellsItsCountOnlyToUpdatedNodes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for outdated, want := range map[bool]int{true: 0, false: 1000<<stateBits | stateBystander} {
-			r, s := besideAnEmptyNode()
-			s.outdated = outdated
+func TestBystanderTellsItsCount(t *testing.T) {
+	r, _ := besideAnEmptyNode()
 
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			r.StandBy(ctx)
-			cancel()
-
-			if got := r.BystanderStatus(); got != want {
-				t.Errorf("beside an old node: %t; the status is %d, want %d", outdated, got, want)
-			}
-		}
-	})
+	if got := r.BystanderStatus(); got != 1000<<stateBits|stateBystander {
+		t.Errorf("the status is %d", got)
+	}
 }
