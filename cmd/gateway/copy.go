@@ -19,7 +19,9 @@ type copyCommand struct{}
 func (copyCommand) Help() string {
 	return `Stop all gateways, and run this with their settings for the Cluster. Give the old server's settings with OLD_ in front, such as OLD_REDIS_URL, OLD_REDIS_PASSWORD and OLD_HERALD_REDIS_CA.
 
-It copies every key of that database that begins with HERALD_KEY_PREFIX, with its expiry, and only reads the old server. The Cluster must have no such key, and run the same product in the same or a later version.`
+It copies every key of that database that begins with HERALD_KEY_PREFIX, with its expiry, and only reads the old server. The Cluster must have no such key, and run the same product in the same or a later version.
+
+No gateway starts on the Cluster until the command has verified the copy. If it fails or is interrupted, run it again: that replaces what the earlier attempt wrote.`
 }
 
 func (copyCommand) run(cfg *app.Config) int {

@@ -142,7 +142,7 @@ type Gateway struct {
 	blocker  blocker
 	policy   atomic.Pointer[retention.Policy] // see retention
 	record   *retention.Record                // nil if it could not be read at the start
-	rejected chan error                       // gets ErrAmbiguousRetention; capacity 1; never closed
+	rejected chan error                       // gets an error that stopsTheGateway; capacity 1; never closed
 
 	stopped bool // Run has shut the server down
 

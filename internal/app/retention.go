@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/app/config"
 	"herald/internal/base/duration"
+	"herald/internal/redis/copymark"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/retention"
@@ -84,8 +85,26 @@ func (c *Config) RetentionStore(rdb redisx.Commands) retention.Store {
 	return retention.Store{Redis: rdb, Keys: c.Keyspace(), Timeout: c.DoctorTimeout()}
 }
 
-// LoadRetention returns what the deployment remembers. It fails with ErrAmbiguousRetention, or Redis's error.
+// CheckCopy fails with copymark.ErrUnfinished, or Redis's error.
+func (c *Config) CheckCopy(ctx context.Context, rdb redisx.Commands) error {
+	ctx, cancel := context.WithTimeout(ctx, c.DoctorTimeout())
+	defer cancel()
+
+	err := copymark.Check(ctx, rdb, c.Keyspace())
+	if errors.Is(err, copymark.ErrUnfinished) {
+		return fmt.Errorf("%w: %s", err, copymark.Advice)
+	}
+
+	return err
+}
+
+// LoadRetention returns what the deployment remembers. It fails with ErrAmbiguousRetention, copymark.ErrUnfinished or
+// Redis's error.
 func (c *Config) LoadRetention(ctx context.Context, rdb redisx.Commands) (retention.Record, error) {
+	if err := c.CheckCopy(ctx, rdb); err != nil {
+		return retention.Record{}, err
+	}
+
 	store := c.RetentionStore(rdb)
 	advice := c.MonthsAdvice()
 	if advice == "" {
@@ -155,6 +174,8 @@ func retentionFinding(cfg *Config, p retention.Policy, err error) redisinfo.Find
 	f := redisinfo.Finding{Name: "retention"}
 
 	switch {
+	case errors.Is(err, copymark.ErrUnfinished):
+		return redisinfo.Finding{Name: "copy", Level: redisinfo.Fail, Text: copymark.ErrUnfinished.Error(), Advice: copymark.Advice}
 	case errors.Is(err, ErrAmbiguousRetention):
 		f.Level = redisinfo.Fail
 		f.Advice = cfg.MonthsAdvice()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"herald/internal/api/module"
+	"herald/internal/redis/copymark"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/retention"
 )
@@ -48,7 +49,7 @@ func (settler) Module(g *Gateway) (module.Module, error) {
 	if ctx.Err() != nil { // it is the cause that blocked commands report
 		err = fmt.Errorf("%w: %w", errUnsettled, err)
 	}
-	if errors.Is(err, ErrAmbiguousRetention) {
+	if stopsTheGateway(err) {
 		return module.Module{}, err
 	}
 
@@ -57,11 +58,21 @@ func (settler) Module(g *Gateway) (module.Module, error) {
 	return module.Module{Local: true, Run: g.settleLate, Outage: g.unsettledOutage}, nil
 }
 
+// stopsTheGateway reports whether an error of settle needs the operator, so that another attempt would not help.
+func stopsTheGateway(err error) bool {
+	return errors.Is(err, ErrAmbiguousRetention) || errors.Is(err, copymark.ErrUnfinished)
+}
+
 // retention returns what this node shows: its settings, or what the deployment remembers.
 func (g *Gateway) retention() retention.Policy { return *g.policy.Load() }
 
 // adoptRetention gives a command the values of the deployment's nodes, whatever its own settings say.
 func (g *Gateway) adoptRetention() {
+	if err := g.cfg.CheckCopy(context.Background(), g.commands); err != nil {
+		g.blocker.block(err)
+		return
+	}
+
 	record, err := g.cfg.RetentionStore(g.commands).Load(context.Background(), g.cfg.InitialRetention())
 	if err != nil {
 		g.blocker.block(err)
@@ -99,7 +110,7 @@ func (g *Gateway) settle(ctx context.Context) (retention.Record, error) {
 	return record, nil
 }
 
-// settleLate retries settle until it succeeds or ctx ends. An ambiguous retention stops the gateway.
+// settleLate retries settle until it succeeds or ctx ends. Some errors stop the gateway.
 func (g *Gateway) settleLate(ctx context.Context) {
 	for redisx.Sleep(ctx, settleRetry) {
 		record, err := g.settle(ctx)
@@ -109,7 +120,7 @@ func (g *Gateway) settleLate(ctx context.Context) {
 		}
 
 		g.blockUnsettled(err)
-		if errors.Is(err, ErrAmbiguousRetention) {
+		if stopsTheGateway(err) {
 			g.rejected <- err
 			return
 		}

@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"crypto/x509"
 	"fmt"
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,8 +71,9 @@ func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
 	expectCopy(t, 1, "maxmemory", both...)
 
 	redistest.SetMaxMemory(t, full, 0)
-	_, advice, _ := strings.Cut(expectCopy(t, 1, "has data", both...), "both places: ")
+	expectCopy(t, 0, "Copied", both...)
 
+	_, advice, _ := strings.Cut(expectCopy(t, 1, "has data", both...), "both places: ")
 	for _, primary := range cluster.Primaries {
 		run(t, ".", "sh", "-c", strings.ReplaceAll(advice, "redis-cli", "redis-cli -u redis://"+primary.Addr))
 	}
@@ -92,6 +95,58 @@ func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
 		if inbox := g.Backend("GET", fmt.Sprintf("/users/u%d/inbox", i), "").Body; !strings.Contains(inbox, "kept") {
 			t.Fatalf("u%d has %s", i, inbox)
 		}
+	}
+}
+
+func TestIntegrationNoGatewayServesAnUnfinishedCopy(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+
+	old := redistest.StartAlone(t)
+	g := gatewaytest.Start(t, gatewaytest.Settings(old.URL())...)
+	for i := range 300 {
+		g.Publish(fmt.Sprint("u", i), `"kept`+strings.Repeat(rand.Text(), 400)+rand.Text()+`"`)
+	}
+	g.Stop()
+
+	for _, policy := range []string{"volatile-lru", "allkeys-lru", "noeviction"} {
+		t.Run(policy, func(t *testing.T) {
+			cluster := redistest.StartCluster(t, 3, false)
+			target := gatewaytest.Settings(cluster.URL())
+			both := slices.Concat(target, []string{"OLD_REDIS_URL=" + old.URL()})
+
+			small := cluster.Primaries[0].Client()
+			small.ConfigSet(ctx, "maxmemory-policy", policy)
+			redistest.SetMaxMemory(t, small, redistest.StoredBytes(t, small)+400_000)
+
+			if out := expectCopy(t, 1, "unfinished", both...); !strings.Contains(out, "maxmemory") {
+				t.Errorf("the cause is missing in: %s", out)
+			}
+
+			for _, command := range [][]string{nil, {"doctor"}, {"export", filepath.Join(t.TempDir(), "export.jsonl")}} {
+				c := newSubcommand(t, command...).with(target...).with("HERALD_LISTEN=127.0.0.1:0", "HERALD_ADMIN_LISTEN=off").start()
+				if out := c.exits(1) + c.err.String(); !strings.Contains(out, "unfinished copy") {
+					t.Errorf("gateway %s: %s", command, out)
+				}
+			}
+
+			// The operator follows the advice. Meanwhile the old server has lost a key, and another program has stored one.
+			redistest.SetMaxMemory(t, small, 0)
+			cluster.Client().Set(ctx, "user:{erased}:preferences", 1, 0)
+			cluster.Client().Set(ctx, "cart:17", 1, 0)
+			expectCopy(t, 0, "Copied", both...)
+
+			if cluster.Client().Exists(ctx, "user:{erased}:preferences").Val() > 0 || cluster.Client().Exists(ctx, "cart:17").Val() == 0 {
+				t.Error("the second attempt must remove Herald's keys, and only those")
+			}
+
+			g := gatewaytest.Start(t, target...)
+			for i := range 300 {
+				if inbox := g.Backend("GET", fmt.Sprintf("/users/u%d/inbox", i), "").Body; !strings.Contains(inbox, "kept") {
+					t.Fatalf("u%d has %s", i, inbox)
+				}
+			}
+		})
 	}
 }
 

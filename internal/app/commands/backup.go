@@ -199,6 +199,9 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (backup.Exported, erro
 	if err := checkWhole(ctx, b.rdb); err != nil {
 		return backup.Exported{}, err
 	}
+	if err := b.cfg.CheckCopy(ctx, b.rdb); err != nil {
+		return backup.Exported{}, err
+	}
 
 	return b.data.Export(ctx, w)
 }

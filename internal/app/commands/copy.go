@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/app"
+	"herald/internal/redis/copymark"
+	"herald/internal/redis/family"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
@@ -20,7 +23,7 @@ import (
 const copyBudget = time.Minute
 
 // Copy copies a deployment's keys from the Redis of old, which it only reads, to the Cluster of cfg. It returns a line
-// for people.
+// for people. The Cluster is marked as unfinished until the result is verified.
 func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 	switch {
 	case old.Embedded():
@@ -35,32 +38,120 @@ func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 	to, closeTo := connect(cfg, copyBudget)
 	defer closeTo()
 
-	if err := checkSource(ctx, from, cfg.Keyspace()); err != nil {
+	c := copier{from: from, to: to, space: cfg.Keyspace()}
+
+	if err := checkSource(ctx, from, c.space); err != nil {
 		return "", fmt.Errorf("the old server (OLD_REDIS_URL, OLD_REDIS_PASSWORD), %s: %w", old.RedisName(), err)
 	}
-
-	pattern := cfg.Keyspace().Key("*")
-	emptyIt := fmt.Sprintf("run this for each primary, with its address and password in both places: "+
-		`redis-cli --scan --pattern '%s' | xargs -r -d '\n' -n 1 redis-cli UNLINK`, pattern)
-
-	inUse, err := hasKeys(ctx, to, pattern)
-	if err != nil {
-		return "", fmt.Errorf("the Cluster: %w; gateway doctor examines it", err)
-	}
-	if inUse {
-		return "", fmt.Errorf("the Cluster has data, so nothing was copied; only if none of it is needed, as after a failed attempt, %s", emptyIt)
+	if err := c.prepareTarget(ctx); err != nil {
+		return "", err
 	}
 
-	var copied int64
-	err = janitor.Scan(ctx, from, pattern, janitor.Options{Budget: copyBudget, Pause: time.Microsecond}, func(keys []string) error {
-		copied += int64(len(keys))
-		return copyKeys(ctx, from, to, keys)
-	})
+	copied, err := c.copyAndVerify(ctx)
 	if err != nil {
-		return "", fmt.Errorf("%w; the copy is incomplete, so before the next attempt %s", err, emptyIt)
+		_ = copymark.Set(ctx, to, c.space) // a Cluster that evicts or fails over may have lost it
+
+		return "", fmt.Errorf("%w. The copy is unfinished, and no gateway starts with it: correct this, and run the command again", err)
 	}
 
 	return fmt.Sprintf("Copied %s from %s, which is unchanged.", plural(copied, "key"), old.RedisName()), nil
+}
+
+// copier is one run of Copy.
+type copier struct {
+	from, to redisx.Commands
+	space    redisx.Keyspace
+}
+
+// scan calls f with pages of the keys that have the deployment's prefix.
+func (c copier) scan(ctx context.Context, rdb redisx.Commands, f func(keys []string) error) error {
+	return janitor.Scan(ctx, rdb, c.space.Key("*"), janitor.Options{Budget: copyBudget, Pause: time.Microsecond}, f)
+}
+
+// ownKeys leaves out the keys of other programs, which share the prefix if that is empty. It overwrites keys.
+func (c copier) ownKeys(keys []string) []string {
+	return slices.DeleteFunc(keys, func(key string) bool {
+		f, prefix := family.Find(key)
+
+		return f == nil || prefix != c.space.Prefix || copymark.Is(key)
+	})
+}
+
+// prepareTarget marks the Cluster. That must be empty, or have an unfinished copy, which is removed.
+func (c copier) prepareTarget(ctx context.Context) error {
+	err := copymark.Check(ctx, c.to, c.space)
+	isRetry := errors.Is(err, copymark.ErrUnfinished)
+
+	if isRetry {
+		err = c.removeEarlierAttempt(ctx)
+	} else if err == nil {
+		err = c.requireEmptyTarget(ctx)
+	}
+
+	if err == nil {
+		err = copymark.Set(ctx, c.to, c.space)
+	}
+	if err != nil {
+		return fmt.Errorf("the Cluster: %w", err)
+	}
+
+	return nil
+}
+
+func (c copier) requireEmptyTarget(ctx context.Context) error {
+	pattern := c.space.Key("*")
+
+	inUse, err := hasKeys(ctx, c.to, pattern)
+	if err != nil {
+		return fmt.Errorf("%w; gateway doctor examines it", err)
+	}
+	if inUse {
+		return fmt.Errorf("it has data, so nothing was copied; only if none of it is needed, run this for each primary, with its "+
+			`address and password in both places: redis-cli --scan --pattern '%s' | xargs -r -d '\n' -n 1 redis-cli UNLINK`, pattern)
+	}
+
+	return nil
+}
+
+// removeEarlierAttempt deletes Herald's keys, because the old server may have been in use again and deleted some.
+func (c copier) removeEarlierAttempt(ctx context.Context) error {
+	if err := requireNoGateway(ctx, c.to, c.space); err != nil { // release 0.10.0 ignores the mark
+		return err
+	}
+
+	return c.scan(ctx, c.to, func(keys []string) error {
+		deletions := c.to.Pipeline()
+		for _, key := range c.ownKeys(keys) {
+			deletions.Unlink(ctx, key)
+		}
+
+		_, err := deletions.Exec(ctx)
+
+		return err
+	})
+}
+
+// copyAndVerify removes the mark if it succeeds.
+func (c copier) copyAndVerify(ctx context.Context) (copied int64, err error) {
+	before := c.snapshot(ctx)
+
+	err = c.scan(ctx, c.from, func(keys []string) error {
+		copied += int64(len(keys))
+		if err := copyKeys(ctx, c.from, c.to, keys); err != nil {
+			return err
+		}
+
+		return copymark.Set(ctx, c.to, c.space) // allkeys-lru evicts it too
+	})
+	if err != nil {
+		return 0, err
+	}
+
+	if err := c.verify(ctx, before); err != nil {
+		return 0, err
+	}
+
+	return copied, copymark.Remove(ctx, c.to, c.space)
 }
 
 // checkSource fails unless rdb has all of a deployment whose gateways have stopped.
@@ -76,6 +167,14 @@ func checkSource(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace)
 		return fmt.Errorf("it has no users under the key prefix %q: check HERALD_KEY_PREFIX, and the database in OLD_REDIS_URL", keys.Prefix)
 	}
 
+	if err := copymark.Check(ctx, rdb, keys); err != nil {
+		return err
+	}
+
+	return requireNoGateway(ctx, rdb, keys)
+}
+
+func requireNoGateway(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) error {
 	running, err := membership.New(rdb, "copy", membership.Options{Keys: keys, Budget: backupBudget}).Running(ctx)
 	if len(running) > 0 {
 		return fmt.Errorf("the gateway on %s %s still uses it: stop all, because the copy would miss later writes", running[0].Host, running[0].Listen)

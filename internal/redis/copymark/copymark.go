@@ -1,0 +1,78 @@
+// Package copymark marks a Redis Cluster as the target of a `gateway copy` that has not finished, so that no gateway
+// serves a part of the data as if it were all.
+package copymark
+
+import (
+	"context"
+	"errors"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/family"
+	"herald/internal/redis/redisx"
+)
+
+var markFamily = family.Declare(family.Family{
+	Name: "herald:copying1:{name}", Type: family.String, Ends: family.WhenEmpty, Housekeeping: true,
+	Doc: "exists on a Cluster until `gateway copy` has verified its result; no gateway starts meanwhile",
+})
+
+// ErrUnfinished means that the Cluster has the mark.
+var ErrUnfinished = errors.New("this Cluster holds an unfinished copy, so data may be missing")
+
+// Advice tells the operator how to end ErrUnfinished.
+const Advice = "let `gateway copy` finish, or run it again if it has failed"
+
+// keysOf returns two keys that are half of the slots apart, so that a node can start while a shard is down.
+func keysOf(space redisx.Keyspace) []string {
+	return []string{markFamily.Key(space, redisx.SlotTag(0)), markFamily.Key(space, redisx.SlotTag(redisx.Slots/2))}
+}
+
+// Is reports whether a key is a part of the mark.
+func Is(key string) bool {
+	f, _ := family.Find(key)
+
+	return f == markFamily
+}
+
+// Set writes the mark.
+func Set(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error {
+	for _, key := range keysOf(space) {
+		if err := rdb.Set(ctx, key, 1, 0).Err(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Remove deletes the mark.
+func Remove(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error {
+	for _, key := range keysOf(space) {
+		if err := rdb.Del(ctx, key).Err(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Check fails with ErrUnfinished if the mark is there, and with redisx.ErrUnavailable if neither key can be read.
+func Check(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error {
+	if !redisx.Clustered(rdb) {
+		return nil
+	}
+
+	keys := keysOf(space)
+	found := make([]*redis.IntCmd, len(keys))
+	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(ctx, keys[i]) })
+
+	if found[0].Val() > 0 || found[1].Val() > 0 {
+		return ErrUnfinished
+	}
+	if found[0].Err() != nil && found[1].Err() != nil {
+		return redisx.Unavailable("check for an unfinished copy", found[0].Err())
+	}
+
+	return nil
+}
