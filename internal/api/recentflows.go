@@ -43,11 +43,12 @@ func (d SendingDeps) recent(all flows.Counts, now int64) []recentView {
 
 		// A discarded flood must not hide the next one.
 		left := slices.DeleteFunc(slices.Clone(course), isDiscarded)
-		view.Burst = left.Burst(now)
-		view.Surge = left.IsSurge(view.Burst, now)
+		burst := left.Burst(now)
+		view.Burst = left.LatestRise(burst, now)
+		view.Surge = left.IsSurge(burst, now) || left.IsSurge(view.Burst, now)
 
 		if !view.Surge {
-			view.Burst = course.Latest().Burst(now)
+			view.Burst = course.LatestRise(course.Latest().Burst(now), now)
 			view.Discarded = isDiscarded(view.Burst)
 		}
 

@@ -78,41 +78,102 @@ func (c Course) mergeError(i int) float64 {
 // duration counts a minute more, so that a single publish has a finite rate.
 func (s Span) duration() float64 { return float64(s.To - s.From + time.Minute.Milliseconds()) }
 
-// rates returns the recipients per ms within a part of the course, and in the rest of the day.
-func (c Course) rates(part Span) (inside, outside float64) {
-	rest := max(float64(Kept.Milliseconds())-part.duration(), float64(time.Hour.Milliseconds()))
+// rate returns the recipients per ms.
+func (s Span) rate() float64 { return float64(s.Count) / s.duration() }
 
-	return float64(part.Count) / part.duration(), float64(c.Since(0)-part.Count) / rest
+// rates returns the recipients per ms within a part of the course, and in the rest of a period of so many ms.
+func (c Course) rates(part Span, period float64) (inside, outside float64) {
+	rest := max(period-part.duration(), period/24)
+
+	return part.rate(), float64(c.Since(0)-part.Count) / rest
 }
 
-// Burst returns the time that stands out most from the rest of the day, by the likelihood ratio of two Poisson rates.
-// Recent times are preferred. It is zero for an empty course.
-func (c Course) Burst(now int64) (burst Span) {
-	total := float64(c.Since(0))
-	mean := total / float64(Kept.Milliseconds())
-	best := math.Inf(-1)
-
+// parts yields each run of consecutive spans as one span.
+func (c Course) parts(yield func(Span) bool) {
 	for i := range c {
 		part := Span{From: c[i].From}
 
 		for _, s := range c[i:] {
 			part = part.with(s)
-			inside, outside := c.rates(part)
-
-			score := float64(part.Count) * math.Log(inside/mean)
-			if outside > 0 {
-				score += (total - float64(part.Count)) * math.Log(outside/mean)
-			}
-			score /= 1 + float64(max(0, now-part.To))/float64(time.Hour.Milliseconds())
-
-			if inside >= outside && score > best {
-				best = score
-				burst = part
+			if !yield(part) {
+				return
 			}
 		}
 	}
+}
 
-	return burst
+// between returns the spans that overlap a time.
+func (c Course) between(from, to int64) Course {
+	return slices.DeleteFunc(slices.Clone(c), func(s Span) bool { return s.To < from || s.From > to })
+}
+
+// day is Kept in ms.
+const day = float64(Kept / time.Millisecond)
+
+// Burst returns the time that stands out most from the rest of the day. It is zero for an empty course.
+func (c Course) Burst(now int64) Span { return c.peak(now, day) }
+
+// peak returns the time that stands out most from the rest of a period, by the likelihood ratio of two Poisson rates.
+// Recent times are preferred.
+func (c Course) peak(now int64, period float64) (peak Span) {
+	total := float64(c.Since(0))
+	mean := total / period
+	best := math.Inf(-1)
+
+	for part := range c.parts {
+		inside, outside := c.rates(part, period)
+
+		score := float64(part.Count) * math.Log(inside/mean)
+		if outside > 0 {
+			score += (total - float64(part.Count)) * math.Log(outside/mean)
+		}
+		score /= 1 + float64(max(0, now-part.To))/float64(time.Hour.Milliseconds())
+
+		if inside >= outside && score > best {
+			best = score
+			peak = part
+		}
+	}
+
+	return peak
+}
+
+// A sharp rise has at least riseCount recipients, at riseFactor times the highest rate of the riseLookback before it.
+// The highest rate counts, so that the last of a loop's equal batches is no rise.
+const (
+	riseCount    = 100
+	riseFactor   = 4
+	riseLookback = 30 * time.Minute
+)
+
+// LatestRise returns the latest sharp rise within a burst, or else the burst. After a quiet day, a burst can include
+// hours of ordinary use before a flood, which a discard must spare.
+func (c Course) LatestRise(burst Span, now int64) Span {
+	within := c.between(burst.From, burst.To)
+	peak := within.peak(now, burst.duration())
+	if peak == burst || peak.Count < riseCount {
+		return burst
+	}
+
+	if later := within.between(peak.To+1, burst.To); len(later) > 0 {
+		rest := Span{From: later[0].From, To: burst.To, Count: later.Since(0)}
+		if rise := later.LatestRise(rest, now); rise != rest {
+			return rise
+		}
+	}
+
+	earlier := within.between(burst.From, peak.From-1)
+	if len(earlier) == 0 {
+		return burst
+	}
+
+	for part := range earlier.between(earlier[len(earlier)-1].To-riseLookback.Milliseconds(), peak.From).parts {
+		if riseFactor*part.rate() > peak.rate() {
+			return burst
+		}
+	}
+
+	return within.LatestRise(peak, now)
 }
 
 // Latest returns the spans after the last silence of ten minutes.
@@ -136,7 +197,7 @@ const (
 
 // IsSurge reports whether a burst of the course is one.
 func (c Course) IsSurge(burst Span, now int64) bool {
-	inside, outside := c.rates(burst)
+	inside, outside := c.rates(burst, day)
 	isRecent := now-burst.To < surgeLasts.Milliseconds() && burst.To-burst.From < surgeLength.Milliseconds()
 	isFast := inside*float64(time.Hour.Milliseconds()) >= surgeCount
 

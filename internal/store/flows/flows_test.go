@@ -38,6 +38,50 @@ func TestAFloodStandsOutFromABusyDay(t *testing.T) {
 	}
 }
 
+func TestDiscardProposesTheLatestSharpRise(t *testing.T) {
+	// A phase has so many publishes, evenly over its duration, each to so many recipients.
+	type phase struct {
+		lasts           time.Duration
+		publishes, each int64
+	}
+
+	steady := phase{2 * time.Hour, 1200, 1}
+	flood := phase{2 * time.Minute, 1200, 1}
+
+	for name, c := range map[string]struct {
+		phases []phase
+		rise   int // the phase with which the proposal begins
+	}{
+		"steady, then a flood":          {[]phase{steady, flood}, 1},
+		"steady all day, then a flood":  {[]phase{{9 * time.Hour, 5400, 1}, flood}, 1},
+		"comments to ten, then a flood": {[]phase{{2 * time.Hour, 120, 10}, flood}, 1},
+		"steady again after the flood":  {[]phase{steady, flood, {20 * time.Minute, 200, 1}}, 1},
+		"two floods":                    {[]phase{{2 * time.Minute, 2000, 1}, steady, flood}, 2},
+		"a flood alone":                 {[]phase{flood}, 0},
+		"a loop of batches":             {[]phase{{2 * time.Hour, 12, 500}}, 0},
+		"a flood that slows down":       {[]phase{flood, {30 * time.Minute, 3000, 1}}, 0},
+		"a flood that doubles":          {[]phase{{30 * time.Minute, 3000, 1}, {10 * time.Minute, 2000, 1}}, 0},
+	} {
+		var course Course
+		var starts []int64
+		now := Kept.Milliseconds()
+
+		for _, p := range c.phases {
+			starts = append(starts, now)
+
+			for range p.publishes {
+				course = append(course, Span{now, now, p.each}).compacted()
+				now += p.lasts.Milliseconds() / p.publishes
+			}
+		}
+
+		rise := course.LatestRise(course.Burst(now), now)
+		if late := time.Duration(rise.From-starts[c.rise]) * time.Millisecond; late.Abs() > 10*time.Second {
+			t.Errorf("%s: the proposal begins %v after the rise", name, late)
+		}
+	}
+}
+
 func TestNodesShareBoundedCountsThroughAnOutage(t *testing.T) {
 	server := miniredis.RunT(t)
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
