@@ -7,9 +7,10 @@ import (
 
 // Sending is what all nodes have yet to send.
 type Sending struct {
-	Paused   bool                    `json:"paused"`   // by PauseSending, not by a node's own HERALD_SENDING
-	Channels map[string]SendingQueue `json:"channels"` // by name: "email", "webpush" and "mobile"
-	Recent   []RecentFlow            `json:"recent"`   // the largest of the last day and of the last ten minutes
+	Paused   bool                    `json:"paused"`          // by PauseSending, not by a node's own HERALD_SENDING
+	NotDue   *int                    `json:"notDue,omitzero"` // about how many fallbacks and digests wait for their time; nil from a gateway before 0.11.0
+	Channels map[string]SendingQueue `json:"channels"`        // by name: "email", "webpush" and "mobile"
+	Recent   []RecentFlow            `json:"recent"`          // the largest of the last day and of the last ten minutes
 }
 
 // RecentFlow estimates what one workspace and kind has published for e-mail and pushes, whether it is sent or not.

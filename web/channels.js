@@ -105,11 +105,11 @@ function update(table, ...parts) {
  * sendingOf returns what a list says about the queues, in the form of /sending.json.
  * @param {List} list
  */
-function sendingOf({ channels = [], sendingPaused, surging, problem }) {
+function sendingOf({ channels = [], sendingPaused, notDue, surging, problem }) {
   if (problem) return { paused: sendingPaused, problem };
 
   const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));
-  return { paused: Boolean(sendingPaused), surging, channels: Object.fromEntries(queues) };
+  return { paused: Boolean(sendingPaused), notDue, surging, channels: Object.fromEntries(queues) };
 }
 
 /** @param {List} list */

@@ -12,7 +12,7 @@ import { discard, offerResume, pause, resume } from './sending.js';
 /**
  * @typedef {import('./flows.js').Queue} Queue
  * @typedef {import('./flows.js').Recent} Recent
- * @typedef {{paused?: boolean, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
+ * @typedef {{paused?: boolean, notDue?: number, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
  */
 
 const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
@@ -48,6 +48,14 @@ function summary(queue) {
     element('h3', { className: 'soft' }, channelName(name)),
     element('p', {}, element('b', {}, waiting.toLocaleString()), ' queued ',
       waiting ? element('span', { className: 'level', data: { level: isOld(queue) ? 'wait' : 'none' } }, age) : ''));
+}
+
+/** @param {number} [count] a node of the last release does not send it */
+function notDueText(count) {
+  if (count === undefined) return '';
+  if (count === 0) return 'No fallback or digest is waiting for its time.';
+
+  return count === 1 ? '1 fallback or digest is not due yet.' : `About ${count.toLocaleString()} fallbacks and digests are not due yet.`;
 }
 
 /** @param {string} [problem] */
@@ -89,7 +97,7 @@ function problems() {
  * show keeps what could not be read, because a gateway may be slow just when there is a flood to discard.
  * @param {Sending} sending
  */
-function show({ paused: isPaused = paused, channels, recent: counted = [], problem }) {
+function show({ paused: isPaused = paused, notDue, channels, recent: counted = [], problem }) {
   if (isPaused !== paused && !isBusy()) progress('none', ''); // somebody else has acted, so the last result is outdated
   paused = isPaused;
   if (channels) queues = Object.entries(channels).map(([name, queue]) => ({ name, ...queue })).filter(isInUse);
@@ -99,6 +107,7 @@ function show({ paused: isPaused = paused, channels, recent: counted = [], probl
   $('pause').toggleAttribute('disabled', paused);
   $('resume').hidden = !paused;
   fill($('queues'), ...queues.map(summary));
+  if (!problem) $('not-due').textContent = notDueText(notDue);
   $('backlog-cause').textContent = cause();
   showFlows(queues, recent, (flow) => act(() => discardAndOfferResume(flow)));
   $('queues-note').textContent = note(problem);

@@ -26,6 +26,10 @@ func sendingText(state sdk.Sending) string {
 		s.line("Sending is not paused.")
 	}
 
+	if state.NotDue != nil {
+		s.line("Fallbacks and digests that are not due yet: %d", *state.NotDue)
+	}
+
 	writeRecent(&s, state.Recent, time.Now())
 
 	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {

@@ -119,6 +119,12 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 		return nil, err
 	}
 
+	// Messages move from there into the queues, so in this order none is missed in both counts.
+	notDue, err := d.Fallback.NotDue(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
 	channels := map[string]queueView{}
 	for _, channel := range via.All() {
 		if !channel.Personal {
@@ -143,7 +149,7 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	return map[string]any{"paused": state.Paused, "channels": channels, "recent": d.recent(all, now)}, nil
+	return map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}, nil
 }
 
 func (d SendingDeps) viewOf(ctx context.Context, flow fallback.FlowSurvey, channel string, state *sending.State) flowView {

@@ -37,6 +37,8 @@ type channelList struct {
 	AtLeast    bool           `json:"atLeast,omitempty"` // more messages wait than were counted
 	Problem    string         `json:"problem,omitempty"` // why waiting is null, or a queue is missing
 
+	NotDue int64 `json:"notDue"` // as in GET /sending
+
 	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
 	Surging       bool `json:"surging,omitempty"`
 }
@@ -84,9 +86,18 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 	a.answerJSON(w, r, list)
 }
 
-func (a *Admin) addQueues(ctx context.Context, l *channelList) error {
+func (a *Admin) addQueues(ctx context.Context, l *channelList) (err error) {
+	if a.Fallback == nil {
+		return nil
+	}
+
+	l.NotDue, err = a.Fallback.NotDue(ctx)
+	if err != nil {
+		return err
+	}
+
 	for i, channel := range via.All() { // in the order of l.Channels
-		if !channel.Personal || a.Fallback == nil {
+		if !channel.Personal {
 			continue
 		}
 

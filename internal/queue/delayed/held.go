@@ -5,7 +5,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 )
 
@@ -14,10 +13,8 @@ import (
 func (q *Queue) Held(ctx context.Context, perShard int) (texts []string, more bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
-	keys, cmds := make([]string, due.Shards), make([]*redis.StringSliceCmd, due.Shards)
-	for shard := range keys {
-		keys[shard] = q.keys.dueKey(shard)
-	}
+	keys := q.keys.dueKeys()
+	cmds := make([]*redis.StringSliceCmd, len(keys))
 	redisx.PipelineEach(ctx, q.rdb, keys, func(p redis.Pipeliner, i int) { cmds[i] = p.ZRange(ctx, keys[i], 0, int64(perShard-1)) })
 	for _, cmd := range cmds {
 		members, err := cmd.Result()

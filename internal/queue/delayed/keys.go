@@ -33,6 +33,16 @@ func (k *Keys) listKey(shard int, delay string) string { return k.inShard(shard,
 // Exists while there are entries.
 func (k *Keys) dueKey(shard int) string { return k.inShard(shard, "due") }
 
+// dueKeys returns the dueKey of each shard.
+func (k *Keys) dueKeys() []string {
+	keys := make([]string, due.Shards)
+	for shard := range keys {
+		keys[shard] = k.dueKey(shard)
+	}
+
+	return keys
+}
+
 // indexKey: zset; "<hash of the user> <added> <text>" of the dated and postponed entries in dueKey, all with score 0
 // (index.go). "1" is the format's version. Exists while there are such entries, at most for indexLife after the last.
 func (k *Keys) indexKey(shard int) string {
