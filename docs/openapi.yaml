@@ -2233,6 +2233,13 @@ paths:
                 required: [paused, channels, recent]
                 properties:
                   paused: { type: boolean, description: "The shared pause, not a node's own `HERALD_SENDING`" }
+                  notDue:
+                    description: |
+                      How many fallbacks and digests are waiting for their time, or for the end of quiet
+                      hours. It is an estimate, but 0 means that there are none. Scheduled notifications
+                      count only once they are published.
+                    type: integer
+                    minimum: 0
                   channels:
                     description: 'By name: `email`, `webpush` and `mobile`.'
                     type: object
@@ -2247,7 +2254,7 @@ paths:
                     items: { $ref: '#/components/schemas/RecentFlow' }
               examples:
                 example:
-                  value: { paused: false, channels: { webpush: { waiting: 0, oldestAgeMs: 0, flows: [] } }, recent: [] }
+                  value: { paused: false, notDue: 12, channels: { webpush: { waiting: 0, oldestAgeMs: 0, flows: [] } }, recent: [] }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -5186,6 +5193,7 @@ components:
             anyOf:
               - required: [upTo]
               - required: [workspace]
+              - required: [kind]
               - required: [kinds]
               - required: [about]
             properties:
@@ -5193,6 +5201,11 @@ components:
               workspace:
                 description: Selects this workspace, and notifications without one. At most 128 bytes.
                 type: [string, integer, 'null']
+                minimum: 0
+                minLength: 1
+              kind:
+                description: Selects one kind, in addition to those in `kinds`. A final `*` makes it a prefix.
+                type: [string, integer]
                 minimum: 0
                 minLength: 1
               kinds:

@@ -127,7 +127,8 @@ func (s *Selection) orNil() *Selection {
 // upTo defaults to MaxID. An error is a *FieldError.
 func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 	var s Selection
-	var seen [6]bool
+	var kind string
+	var seen [7]bool
 	upTo = MaxID
 	err := document(body, clientDepth, func(name string, value []byte) (err error) {
 		if isNull(value) && (name == ackUpTo || name == fieldWorkspace || name == fieldKinds) {
@@ -147,6 +148,9 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 		case fieldKinds:
 			s.Kinds, err = parseKinds(fieldKinds, value, 1, MaxKindBytes+len("*")) // an empty array could mean all or none
 			return once(&seen[2], name, err)
+		case "kind":
+			kind, err = parseKey(value, MaxKindBytes+len("*"))
+			return once(&seen[6], name, err)
 		case fieldAbout:
 			s.About, err = parseKey(value, MaxAboutBytes)
 			return once(&seen[3], name, err)
@@ -158,8 +162,12 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 			s.ShownKinds, err = parseKinds(fieldShownKinds, value, 0, MaxKindBytes)
 			return once(&seen[5], name, err)
 		}
-		return unknownField("", name, ackUpTo, fieldWorkspace, fieldKinds, fieldAbout, fieldRef, fieldShownKinds)
+		return unknownField("", name, ackUpTo, fieldWorkspace, fieldKinds, fieldAbout, fieldRef, fieldShownKinds, "kind")
 	})
+
+	if kind != "" {
+		s.Kinds = append(s.Kinds, kind)
+	}
 
 	switch {
 	case err != nil:
@@ -167,7 +175,7 @@ func ParseRead(body []byte) (upTo ID, _ *Selection, _ error) {
 		err = errRefWithoutAbout
 	case s.Exact && s.About == "":
 		err = &FieldError{Field: fieldShownKinds, Problem: "needs about"}
-	case seen == [6]bool{}:
+	case seen == [7]bool{}:
 		err = &FieldError{Field: ackUpTo, Problem: "is required"}
 	}
 	if err != nil {

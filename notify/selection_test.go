@@ -30,7 +30,7 @@ func TestParseReadNamesTheInvalidField(t *testing.T) {
 		`{"workspace":""}`: "workspace", `{"workspace":true}`: "workspace", `{"workspace":"a","workspace":"b"}`: "workspace",
 		`{"kinds":[]}`: "kinds", `{"kinds":"a"}`: "kinds", `{"kinds":["a",""]}`: "kinds[1]",
 		`{"kinds":[` + strings.Repeat(`"a",`, maxKinds) + `"a"]}`: "kinds",
-		`{"upTo":1,"kind":"a"}`:                                   "kind", `{"upTo":1,"kind":null}`: "kind",
+		`{"upTo":1,"kind":""}`: "kind", `{"upTo":1,"kind":null}`: "kind",
 	} {
 		_, _, err := ParseRead([]byte(body))
 		if fe, ok := errors.AsType[*FieldError](err); !ok || fe.Field != field {

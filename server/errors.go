@@ -183,7 +183,24 @@ func fromHTTP(err *fiber.Error) *problem {
 	case http.StatusInternalServerError:
 		return errInternal
 	}
-	return &problem{status: 400, code: "bad_request", detail: "the request is not valid HTTP"}
+
+	detail := "the request is not valid HTTP"
+	for _, c := range malformedCauses {
+		if strings.Contains(err.Message, c.phrase) {
+			detail += ": " + c.cause
+			break
+		}
+	}
+
+	return &problem{status: 400, code: "bad_request", detail: detail}
+}
+
+// malformedCauses explain the mistakes that a client library or a proxy can make. fasthttp has no error values for
+// most of them, so a test holds its phrases.
+var malformedCauses = []struct{ phrase, cause string }{
+	{"conflicting content-type headers", "it has two different Content-Type headers; send only one"},
+	{"duplicate content-length header", "it has two Content-Length headers; send only one"},
+	{"too many host headers", "it has two Host headers; send only one"},
 }
 
 // fail is the error handler: it answers a request with the problem of its error.

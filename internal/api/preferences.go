@@ -179,10 +179,12 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 		d, err = a.Store.UpdateWorkspace(r.Context(), userID, a.workspace, change)
 	}
 
+	warnings := slices.Concat(overrides, d.Warnings(), warnOfReadOnly(body, &d))
+
 	return struct {
 		recipients.Document
 		warned
-	}{d, warnOfUser(userID, append(overrides, d.Warnings()...)...)}, err
+	}{d, warnOfUser(userID, warnings...)}, err
 }
 
 func countDecisions(m module.Metrics, st recipients.Stats) {

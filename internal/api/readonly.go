@@ -1,0 +1,45 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"herald/internal/store/recipients"
+)
+
+// warnOfReadOnly returns a warning for each field of a request that only responses have, unless it is what a client
+// could have read. Clients may send a response back, but anything else in such a field was meant to change something.
+// stored has the preferences after the request.
+func warnOfReadOnly(body []byte, stored *recipients.Document) (warnings []string) {
+	var fields struct{ Kinds, Options, ExtraChannels, Unsubscribed json.RawMessage }
+	_ = json.Unmarshal(body, &fields) // the store has validated it
+
+	if !decodesExactly(fields.Kinds, new([]recipients.Kind)) {
+		warnings = append(warnings, `kinds is ignored, because it only lists the kinds file: to turn a channel on or off, `+
+			`use channels, as in {"channels":{"*":{"email":false}}}`)
+	}
+	if !decodesExactly(fields.Options, new(PanelOptions)) {
+		warnings = append(warnings, "options is ignored, because it only says what a preferences panel can offer")
+	}
+	if !decodesExactly(fields.ExtraChannels, new([]string)) {
+		warnings = append(warnings, "extraChannels is ignored, because it only lists the gateway's channels: use channels")
+	}
+
+	var unsubscribed []string
+	isList := decodesExactly(fields.Unsubscribed, &unsubscribed)
+	if !isList || (unsubscribed != nil && !slices.Equal(unsubscribed, stored.Unsubscribed)) {
+		warnings = append(warnings, "unsubscribed is ignored, because it only lists the user's unsubscribes: "+
+			"to stop email use channels, and to end an unsubscribe use the resubscribe route")
+	}
+
+	return warnings
+}
+
+// decodesExactly reports whether a JSON value is absent, or fits a type without an unknown field.
+func decodesExactly(value json.RawMessage, into any) bool {
+	decoder := json.NewDecoder(bytes.NewReader(value))
+	decoder.DisallowUnknownFields()
+
+	return value == nil || decoder.Decode(into) == nil
+}
