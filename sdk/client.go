@@ -50,8 +50,8 @@ type Options struct {
 	// HTTPClient replaces the default, which is like http.DefaultClient but keeps up to 1,024 idle
 	// connections. Redirects are never followed.
 	HTTPClient *http.Client
-	// Log gets each warning of a response, at the level Warn. It is the only way to see those of calls
-	// such as UpdateNotification. By default nothing is logged.
+	// Log gets each warning of a response, at the level Warn. By default, slog.Default gets each distinct
+	// warning once.
 	Log *slog.Logger
 }
 

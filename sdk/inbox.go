@@ -174,10 +174,14 @@ type Selection struct {
 	Workspace string   // this one, and notifications without one
 	Kinds     []string // a final * makes a prefix
 	About     []string // up to 100 things for InboxCounts.About; it narrows no other count
+	Kind      string   // one kind, which is added to Kinds
 }
 
 func (s Selection) query() url.Values {
 	q := url.Values{"kind": s.Kinds, "about": s.About}
+	if s.Kind != "" {
+		q["kind"] = withKind(s.Kinds, &s.Kind)
+	}
 	if s.Workspace != "" {
 		q.Set("workspace", s.Workspace)
 	}
@@ -195,12 +199,13 @@ type InboxFilter struct {
 	Q         string // those that contain each of these words; at most 256 bytes
 	About     string // those about this thing
 	Ref       string // with About, this event
+	Kind      string // as in Selection
 }
 
 // ListInbox lists a user's notifications, newest first unless the filter has After.
 func (c *Client) ListInbox(ctx context.Context, userID string, f InboxFilter) iter.Seq2[InboxItem, error] {
 	r := to("GET", "users", userID, "inbox")
-	r.query = Selection{Workspace: f.Workspace, Kinds: f.Kinds}.query()
+	r.query = Selection{Workspace: f.Workspace, Kinds: f.Kinds, Kind: f.Kind}.query()
 	r.query.Set("limit", "100")
 	if f.Unread != nil {
 		r.query.Set("unread", strconv.FormatBool(*f.Unread))
@@ -276,7 +281,9 @@ type ReadSelection struct {
 	Workspace string   `json:"workspace,omitzero"`
 	Kinds     []string `json:"kinds,omitzero"`
 
-	// About and Ref are pointers, so that an empty name is rejected instead of marking more. Ref needs About.
+	// These are pointers, so that an empty name is rejected instead of marking more. Ref needs About, and Kind is
+	// added to Kinds.
+	Kind  *string `json:"kind,omitzero"`
 	About *string `json:"about,omitzero"`
 	Ref   *string `json:"ref,omitzero"`
 
@@ -286,6 +293,9 @@ type ReadSelection struct {
 
 // MarkRead marks a user's notifications as read.
 func (c *Client) MarkRead(ctx context.Context, userID string, s ReadSelection) (Counts, error) {
+	s.Kinds = withKind(s.Kinds, s.Kind) // release 0.10.0 takes only that field
+	s.Kind = nil
+
 	return call[Counts](ctx, c, to("POST", "users", userID, "inbox", "read"), s)
 }
 

@@ -259,15 +259,6 @@ func encode(v any) ([]byte, *Error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-func (c *Client) warn(body []byte) {
-	var response struct{ Warnings []string }
-	if c.log != nil && decode(body, &response) == nil {
-		for _, text := range response.Warnings {
-			c.log.Warn(text)
-		}
-	}
-}
-
 func decode(body []byte, v any) *Error {
 	if err := json.Unmarshal(body, v); err != nil {
 		return &Error{Status: http.StatusOK, Code: "unexpected_response", Detail: err.Error(), cause: err}

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -17,12 +18,14 @@ type RecallFilter struct {
 	Ref       *string  // only this event; a pointer, so that an empty name is rejected instead of selecting all
 	Workspace string   // exactly this one
 	Kinds     []string // a final * makes a prefix; an empty slice is rejected, but nil selects all
+	Kind      *string  // one kind, which is added to Kinds; a pointer for the same reason as Ref
 }
 
 // UpdateFilter narrows an edit. Its fields are as in RecallFilter.
 type UpdateFilter struct {
 	Workspace string
 	Kinds     []string
+	Kind      *string
 }
 
 // RecallAbout recalls all users' notifications about a thing, including scheduled ones, and returns how many its
@@ -46,7 +49,7 @@ func (c *Client) RecallAboutForUser(ctx context.Context, userID, about string, f
 func (c *Client) UpdateAbout(ctx context.Context, about, ref string, message any, f UpdateFilter) (int, error) {
 	r := to("PATCH", "notifications")
 	r.wait = allUsersWait
-	filter := RecallFilter{Ref: &ref, Workspace: f.Workspace, Kinds: f.Kinds}
+	filter := RecallFilter{Ref: &ref, Workspace: f.Workspace, Kinds: f.Kinds, Kind: f.Kind}
 	changed, err := c.changeAbout(ctx, r, about, filter, editBody(message))
 
 	return changed.Updated, err
@@ -60,12 +63,21 @@ func (c *Client) changeAbout(ctx context.Context, r request, about string, f Rec
 	}
 
 	r.alwaysFound = true
-	r.query = Selection{Workspace: f.Workspace, Kinds: f.Kinds, About: []string{about}}.query()
+	r.query = Selection{Workspace: f.Workspace, Kinds: withKind(f.Kinds, f.Kind), About: []string{about}}.query()
 	if f.Ref != nil {
 		r.query.Set("ref", *f.Ref)
 	}
 
 	return call[changeCounts](ctx, c, r, body)
+}
+
+// withKind adds a kind, unless that is nil. The gateway rejects an empty one.
+func withKind(kinds []string, kind *string) []string {
+	if kind == nil {
+		return kinds
+	}
+
+	return append(slices.Clone(kinds), *kind)
 }
 
 // MuteOptions complete the name of a thing.

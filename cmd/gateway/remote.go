@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -69,6 +70,7 @@ func (f remoteFlags) open(cfg *app.Config, scopes ...string) (r remote, err erro
 	}
 	r.header = http.Header{}
 	o := sdk.Options{HTTPClient: &http.Client{Transport: withHeader{transport, r.header}}, RetryFor: -1}
+	o.Log = slog.New(slog.DiscardHandler) // the commands print the warnings themselves
 	if r.once, err = sdk.New(base, key, o); err != nil {
 		culprit := "--url"
 		if _, keyErr := sdk.New("http://localhost", key, o); keyErr != nil {

@@ -23,7 +23,7 @@ func expectRequests(t *testing.T, want string, program string, args ...string) {
 		mu.Lock()
 		defer mu.Unlock()
 		fmt.Fprintln(&got, strings.TrimSpace(r.URL.RequestURI()+" "+string(body)))
-		fmt.Fprint(w, `{"ok":true,"warnings":["doubtful"]}`)
+		fmt.Fprint(w, `{"ok":true,"recalled":1,"updated":1,"members":1,"warnings":["doubtful"]}`)
 	}))
 	defer gateway.Close()
 	proxy := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the key has reached the proxy") }))

@@ -14,13 +14,15 @@ const running = new Map();
 
 async function run({client, method, args, options}, signal) {
   if (method in functions) return functions[method](...args, {ttlSeconds: options.ttl, claims: options.claims, toleranceSeconds: options.tolerance});
-  const herald = new Herald({...client, retryForMs: ms(client.retryFor), timeoutMs: ms(client.timeout)});
+  const {retryFor, timeout, ...settings} = client;
+  const herald = new Herald({...settings, retryForMs: ms(retryFor), timeoutMs: ms(timeout), onWarning() {}});
   if (method === 'print') return inspect(herald, {showHidden: true, depth: 9}) + JSON.stringify(herald);
-  const filter = withFilter.includes(method) ? [options] : [];
-  const result = await herald[method](...args, ...filter, {...options, waitForAckMs: ms(options.waitForAck), signal});
+  const {take, waitForAck, ...rest} = options;
+  const last = withFilter.includes(method) ? [rest, {signal}] : [{...rest, waitForAckMs: ms(waitForAck), signal}];
+  const result = await herald[method](...args, ...last);
   if (!result?.[Symbol.asyncIterator]) return result;
   const items = [];
-  for await (const item of result) if (items.push(item) === options.take) break;
+  for await (const item of result) if (items.push(item) === take) break;
   return items;
 }
 

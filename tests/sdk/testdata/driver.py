@@ -30,7 +30,7 @@ def run(call, cancel):
     if method == "fields":
         types = vars(herald_sdk.schema).items()
         return {name: list(t.__annotations__) for name, t in types if hasattr(t, "__total__")}
-    herald = herald_sdk.Herald(**keywords(call["client"]), cancel=cancel)
+    herald = herald_sdk.Herald(**keywords(call["client"]), cancel=cancel, on_warning=len)
     if method == "print":
         return repr(herald) + repr(vars(herald))
     take = options.pop("take", None)

@@ -12,6 +12,7 @@ from . import schema
 from ._chunks import MAX_MEMBERS, MAX_RECIPIENTS, chunks, distinct, pack, split
 from ._discard import OMITTED, Time, discard_body
 from ._error import HeraldError
+from ._filters import check_fields, with_kind
 from ._ids import id_text
 from ._json import encode, is_text
 from ._publish import join, join_batch, publish
@@ -66,8 +67,8 @@ class Herald:
             chunk_size: The most recipients in one request. Keep it within HERALD_PUBLISH_LIMIT.
             cancel: While it is set, calls end with the code `cancelled` before their next attempt.
             ssl_context: For a private certificate authority, or a client certificate.
-            on_warning: Gets each warning of a response. It is the only way to those of calls such
-                as update_notification.
+            on_warning: Gets each warning about a call, such as a field that was ignored. By
+                default, each distinct one is logged once, to the logger herald_sdk.
         """
         self._transport = Transport(
             url, api_key, retry_for, timeout, cancel, ssl_context, on_warning
@@ -278,6 +279,7 @@ class Herald:
         *,
         ref: str | int = _ALL_EVENTS,
         workspace: str | int | None = None,
+        kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
         """Recalls all users' notifications about a thing, including scheduled ones.
@@ -285,7 +287,7 @@ class Herald:
         Returns how many its last attempt found. A broadcast counts as one. The workspace is matched
         exactly. An attempt may take a minute longer than the timeout.
         """
-        path = "/notifications" + _thing_search(about, ref, workspace, kinds)
+        path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("DELETE", path, wait=_ALL_USERS_WAIT, always_found=True)
         return int(self._transport.send(call)["recalled"])
 
@@ -296,10 +298,11 @@ class Herald:
         *,
         ref: str | int = _ALL_EVENTS,
         workspace: str | int | None = None,
+        kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
         """Like recall_about, for one user."""
-        query = _thing_search(about, ref, workspace, kinds)
+        query = _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("DELETE", _path("users", user_id, "notifications") + query, always_found=True)
         return int(self._transport.send(call)["recalled"])
 
@@ -310,11 +313,12 @@ class Herald:
         message: Any,
         *,
         workspace: str | int | None = None,
+        kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
         email: schema.Email | None = None,
     ) -> int:
         """Replaces an event's message for all users. It counts and waits as recall_about does."""
-        path = "/notifications" + _thing_search(about, ref, workspace, kinds)
+        path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("PATCH", path, encode(_edit(message, email)), wait=_ALL_USERS_WAIT)
         return int(self._transport.send(call)["updated"])
 
@@ -369,6 +373,7 @@ class Herald:
         user_id: UserId,
         *,
         workspace: str | int | None = None,
+        kind: str | None = None,
         kinds: Sequence[str] | None = None,
         unread: bool | None = None,
         archived: bool | None = None,
@@ -386,7 +391,7 @@ class Herald:
         for page in self._pages(
             _path("users", user_id, "inbox"),
             workspace=workspace,
-            kind=kinds,
+            kind=with_kind(kinds, kind or OMITTED),
             about=about,
             ref=ref,
             unread=unread,
@@ -410,20 +415,30 @@ class Herald:
         user_id: UserId,
         *,
         workspace: str | int | None = None,
+        kind: str | None = None,
         kinds: Sequence[str] | None = None,
         about: Sequence[str | int] | None = None,
     ) -> schema.InboxCounts:
         """Counts unread notifications, also by up to 100 things in `about`."""
+        kinds = with_kind(kinds, kind or OMITTED)
         query = _search({"workspace": workspace, "kind": kinds, "about": about})
         path = _path("users", user_id, "inbox", "counts") + query
         return cast(schema.InboxCounts, self._send("GET", path))
 
     def mark_read(self, user_id: UserId, selection: schema.ReadSelection) -> schema.Counts:
+        check_fields(selection, list(schema.ReadSelection.__annotations__))
+
+        body: dict[str, Any] = dict(selection)
+        if "kind" in body:
+            body["kinds"] = with_kind(body.get("kinds"), body.pop("kind"))
+
         path = _path("users", user_id, "inbox", "read")
-        return cast(schema.Counts, self._send("POST", path, selection))
+        return cast(schema.Counts, self._send("POST", path, body))
 
     def mark_notifications(self, user_id: UserId, marks: schema.Marks) -> schema.Counts:
         """Marks notifications as read, unread or archived."""
+        check_fields(marks, list(schema.Marks.__annotations__))
+
         path = _path("users", user_id, "inbox", "state")
         for ids in chunks(list(marks["ids"]), 100) or [[]]:
             counts: schema.Counts = self._send("POST", path, dict(marks, ids=ids))
@@ -523,6 +538,9 @@ class Herald:
 
     def change_members(self, topic: str, change: schema.MemberChange) -> schema.MemberCount:
         """Adds members, and then removes members. A user may be in only one of the lists."""
+        for field in sorted(change.keys() - {"add", "remove", "recall"}):
+            self._transport.warn(f"the field {field} is ignored: a change has add, remove, recall")
+
         path = _path("topics", topic, "members")
         add, remove = distinct(change.get("add", ())), distinct(change.get("remove", ()))
         # The gateway gets them in separate requests.

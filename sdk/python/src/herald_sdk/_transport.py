@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 
 from ._error import HeraldError
 from ._json import parse_object
+from ._warnings import log_once
 
 _RETRY_SECONDS = 30
 _RATE_LIMITED_RETRY_SECONDS = 180
@@ -72,7 +73,7 @@ class Transport:
             raise ValueError("timeout must be positive")
         self._retry_for = retry_for
         self._timeout = timeout
-        self._on_warning = on_warning
+        self.warn = on_warning or log_once
         self._cancel = cancel or threading.Event()
         # It has no handler for redirects, so the key goes only to the configured URL.
         self._opener = urllib.request.OpenerDirector()
@@ -132,9 +133,8 @@ class Transport:
             raise _failure(response, json or {}, call.cost)
         if call.check:
             call.check(json)
-        if self._on_warning:
-            for text in json.get("warnings", ()):
-                self._on_warning(text)
+        for text in json.get("warnings") or ():
+            self.warn(str(text))
         return json
 
 

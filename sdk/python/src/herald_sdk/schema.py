@@ -291,6 +291,8 @@ class ReadSelection(TypedDict, total=False):
     shownKinds: Sequence[str]
     """Reads `about` as a stacked row does that showed the labels of these kinds."""
     workspace: Union[str, int]
+    kind: str
+    """One kind, which is added to `kinds`."""
     kinds: Sequence[str]
     about: Union[str, int]
     ref: Union[str, int]
@@ -750,6 +752,8 @@ class Sending(TypedDict):
 
     paused: bool
     """By pause_sending, not by a node's own HERALD_SENDING."""
+    notDue: int
+    """About how many fallbacks and digests are waiting for their time. 0 means there are none."""
     channels: dict[str, SendingQueue]
     """By name: email, webpush and mobile."""
     recent: list[RecentFlow]

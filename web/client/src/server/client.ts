@@ -11,7 +11,7 @@ import type {
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
   ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
-import {ALL_USERS_WAIT_MS, checkNames, thingQuery} from './things.js';
+import {ALL_USERS_WAIT_MS, checkFilter, checkNames, kindsOf, thingQuery} from './things.js';
 import type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';
 import {Transport} from './transport.js';
 import type {CallOptions, Options} from './transport.js';
@@ -24,6 +24,8 @@ export interface UpdateOptions extends CallOptions {
 export interface Selection {
   /** This workspace, and notifications without one. */
   workspace?: string | number;
+  /** One kind, which is added to `kinds`. */
+  kind?: string;
   /** A final `*` makes a prefix. */
   kinds?: readonly string[];
 }
@@ -92,6 +94,8 @@ export interface LeaveOptions {
   topics?: readonly Name[];
 }
 
+const INBOX_FILTER = ['kind', 'kinds', 'workspace', 'about', 'ref', 'q', 'unread', 'archived', 'after', 'before'];
+
 type Page<T> = T & {next: string | number | null};
 type Query = Record<string, string | number | bigint | boolean | readonly Name[] | undefined>;
 
@@ -135,12 +139,16 @@ export class Herald {
   }
 
   /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
-  async getTimeline(userId: UserId, {notification, before, limit}: TimelineFilter = {}, options?: CallOptions): Promise<Timeline> {
+  async getTimeline(userId: UserId, filter: TimelineFilter = {}, options?: CallOptions): Promise<Timeline> {
+    const {notification, before, limit} = this.#transport.checked(filter, ['notification', 'before', 'limit']);
+
     return this.#send('GET', path`/users/${userId}/timeline` + search({notification, before, limit}), options);
   }
 
   /** Says which users were missed, and why. It needs the scope `timeline`. */
-  async getFailures({channel, before, limit}: FailureFilter = {}, options?: CallOptions): Promise<FailurePage> {
+  async getFailures(filter: FailureFilter = {}, options?: CallOptions): Promise<FailurePage> {
+    const {channel, before, limit} = this.#transport.checked(filter, ['channel', 'before', 'limit']);
+
     return this.#send('GET', `/failures${search({channel, before, limit})}`, options);
   }
 
@@ -160,7 +168,9 @@ export class Herald {
   }
 
   /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
-  async getKindStats({days, workspace}: StatsFilter = {}, options?: CallOptions): Promise<KindStats> {
+  async getKindStats(filter: StatsFilter = {}, options?: CallOptions): Promise<KindStats> {
+    const {days, workspace} = this.#transport.checked(filter, ['days', 'workspace']);
+
     return this.#send('GET', `/stats/kinds${search({days, workspace})}`, options);
   }
 
@@ -190,24 +200,24 @@ export class Herald {
     const body = discardBody(selection);
     const once = !('before' in body);
 
-    return this.#transport.send({method: 'POST', path: '/sending/discard', body: encode(body), once, signal: options?.signal});
+    return this.#transport.send({method: 'POST', path: '/sending/discard', body: encode(body), once, signal: this.#signalOf(options)});
   }
 
   /** Replaces a notification's message. */
   async updateNotification(userId: UserId, id: number, message: unknown, options?: UpdateOptions): Promise<void> {
-    await this.#send('PATCH', path`/users/${userId}/notifications/${id}`, options, {message, email: options?.email});
+    await this.#transport.send(this.#edit(path`/users/${userId}/notifications/${id}`, message, options));
   }
 
   /** Sends a notification again. It is not retried once the gateway may have received it. */
   async resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void> {
     const target = path`/users/${userId}/notifications/${id}/resend`;
-    await this.#transport.send({method: 'POST', path: target, body: encode({via}), once: true, signal: options?.signal});
+    await this.#transport.send({method: 'POST', path: target, body: encode({via}), once: true, signal: this.#signalOf(options)});
   }
 
   /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
   async resendAndLiftSuppression(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void> {
     const target = path`/users/${userId}/notifications/${id}/resend`;
-    await this.#transport.send({method: 'POST', path: target, body: encode({via, liftSuppression: true}), once: true, signal: options?.signal});
+    await this.#transport.send({method: 'POST', path: target, body: encode({via, liftSuppression: true}), once: true, signal: this.#signalOf(options)});
   }
 
   async recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void> {
@@ -229,37 +239,45 @@ export class Herald {
    * found. A broadcast counts as one. An attempt may take a minute longer than `timeoutMs`.
    */
   async recallAbout(about: Name, filter: RecallFilter = {}, options?: CallOptions): Promise<number> {
-    const target = `/notifications${search(thingQuery(about, filter))}`;
-    const call = {method: 'DELETE', path: target, alwaysFound: true, waitMs: ALL_USERS_WAIT_MS, signal: options?.signal};
+    const target = `/notifications${search(thingQuery(about, filter, ['ref']))}`;
+    const call = {method: 'DELETE', path: target, alwaysFound: true, waitMs: ALL_USERS_WAIT_MS, signal: this.#signalOf(options)};
     return (await this.#transport.send<{recalled: number}>(call)).recalled;
   }
 
   /** Like `recallAbout`, for one user. */
   async recallAboutForUser(userId: UserId, about: Name, filter: RecallFilter = {}, options?: CallOptions): Promise<number> {
-    const target = path`/users/${userId}/notifications` + search(thingQuery(about, filter));
-    return (await this.#transport.send<{recalled: number}>({method: 'DELETE', path: target, alwaysFound: true, signal: options?.signal})).recalled;
+    const target = path`/users/${userId}/notifications` + search(thingQuery(about, filter, ['ref']));
+    return (await this.#transport.send<{recalled: number}>({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)})).recalled;
   }
 
-  /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
-  async updateAbout(about: Name, ref: Name, message: unknown, filter: UpdateFilter = {}, options?: UpdateOptions): Promise<number> {
-    const target = `/notifications${search(thingQuery(about, {...filter, ref}))}`;
-    const call = {method: 'PATCH', path: target, body: encode({message, email: options?.email}), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal};
+  /**
+   * Replaces the message of an event for all users. It counts and waits as `recallAbout` does. `email` and `signal`
+   * may be in either of the last two arguments.
+   */
+  async updateAbout(about: Name, ref: Name, message: unknown, filter: UpdateFilter & UpdateOptions = {}, options?: UpdateOptions): Promise<number> {
+    const query = thingQuery(about, filter, ['email', 'signal']);
+    checkNames({ref});
+
+    const both = {...options, email: options?.email ?? filter.email, signal: options?.signal ?? filter.signal};
+    const call = {...this.#edit(`/notifications${search({...query, ref})}`, message, both), waitMs: ALL_USERS_WAIT_MS};
+
     return (await this.#transport.send<{updated: number}>(call)).updated;
   }
 
   /** Makes the gateway skip a user's notifications about a thing. */
-  async mute(userId: UserId, about: Name, {workspace}: MuteOptions = {}, options?: CallOptions): Promise<void> {
-    await this.#setMute('PUT', userId, about, workspace, options);
+  async mute(userId: UserId, about: Name, where: MuteOptions = {}, options?: CallOptions): Promise<void> {
+    await this.#setMute('PUT', userId, about, where, options);
   }
 
-  async unmute(userId: UserId, about: Name, {workspace}: MuteOptions = {}, options?: CallOptions): Promise<void> {
-    await this.#setMute('DELETE', userId, about, workspace, options);
+  async unmute(userId: UserId, about: Name, where: MuteOptions = {}, options?: CallOptions): Promise<void> {
+    await this.#setMute('DELETE', userId, about, where, options);
   }
 
   /** Names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path. */
-  async #setMute(method: string, userId: UserId, about: Name, workspace: MuteOptions['workspace'], options?: CallOptions): Promise<void> {
+  async #setMute(method: string, userId: UserId, about: Name, where: MuteOptions, options?: CallOptions): Promise<void> {
     checkNames({about});
-    const send = (target: string) => this.#transport.send({method, path: target, alwaysFound: true, signal: options?.signal});
+    const {workspace} = this.#transport.checked(where, ['workspace']);
+    const send = (target: string) => this.#transport.send({method, path: target, alwaysFound: true, signal: this.#signalOf(options)});
 
     try {
       await send(path`/users/${userId}/inbox/mutes` + search({about, workspace}));
@@ -270,7 +288,9 @@ export class Herald {
   }
 
   /** Lists the things that a user has muted, newest first. */
-  async *listMutes(userId: UserId, {workspace, about}: MuteFilter = {}, options?: CallOptions): AsyncGenerator<Mute, void> {
+  async *listMutes(userId: UserId, filter: MuteFilter = {}, options?: CallOptions): AsyncGenerator<Mute, void> {
+    const {workspace, about} = this.#transport.checked(filter, ['workspace', 'about']);
+
     for await (const page of this.#pages<{mutes: Mute[]}>(path`/users/${userId}/inbox/mutes`, {workspace, about, limit: 100}, options)) yield* page.mutes;
   }
 
@@ -285,26 +305,31 @@ export class Herald {
 
   /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
   async *listInbox(userId: UserId, filter: InboxFilter = {}, options?: CallOptions): AsyncGenerator<InboxItem, void> {
-    const {kinds, workspace, unread, archived, after, q, about, ref} = filter;
+    const {workspace, unread, archived, after, q, about, ref} = this.#transport.checked(filter, INBOX_FILTER);
     const before = filter.before ?? (after == null ? '' : undefined);
-    const query = {kind: kinds, workspace, about, ref, unread, archived, after, before, q: q || undefined, limit: 100};
+    const query = {kind: kindsOf(filter), workspace, about, ref, unread, archived, after, before, q: q || undefined, limit: 100};
     for await (const page of this.#pages<{items: InboxItem[]; read: number; q?: string}>(path`/users/${userId}/inbox`, query, options)) {
       if (q && !page.q) throw new HeraldError('unexpected_response', 'the gateway ignored q; search needs a release after 0.5.0', {status: 200});
       yield* page.items.map((item) => ({read: item.id <= page.read, archived: false, ...item}));
     }
   }
 
-  async countInbox(userId: UserId, {kinds, workspace, about}: CountFilter = {}, options?: CallOptions): Promise<InboxCounts> {
-    return this.#send('GET', path`/users/${userId}/inbox/counts` + search({kind: kinds, workspace, about}), options);
+  async countInbox(userId: UserId, filter: CountFilter = {}, options?: CallOptions): Promise<InboxCounts> {
+    const {workspace, about} = this.#transport.checked(filter, ['kind', 'kinds', 'workspace', 'about']);
+
+    return this.#send('GET', path`/users/${userId}/inbox/counts` + search({kind: kindsOf(filter), workspace, about}), options);
   }
 
   async markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts> {
-    checkNames({...selection});
-    return this.#send('POST', path`/users/${userId}/inbox/read`, options, selection);
+    checkFilter(selection, ['upTo', 'kind', 'kinds', 'workspace', 'about', 'ref', 'shownKinds']);
+
+    return this.#send('POST', path`/users/${userId}/inbox/read`, options, {...selection, kind: undefined, kinds: kindsOf(selection)});
   }
 
   /** Marks notifications as read, unread or archived. */
   async markNotifications(userId: UserId, marks: Marks, options?: CallOptions): Promise<Counts> {
+    checkFilter(marks, ['ids', 'read', 'archived']);
+
     const bodies = chunks(marks.ids, 100).map((ids) => ({...marks, ids}));
     return (await this.#postEach<Counts>(path`/users/${userId}/inbox/state`, bodies, marks, options))[0];
   }
@@ -337,7 +362,9 @@ export class Herald {
   }
 
   /** Returns what a settings page can offer a user. */
-  async getPreferenceOptions(userId: UserId, {workspace}: OptionsFilter = {}, options?: CallOptions): Promise<PreferenceOptions> {
+  async getPreferenceOptions(userId: UserId, filter: OptionsFilter = {}, options?: CallOptions): Promise<PreferenceOptions> {
+    const {workspace} = this.#transport.checked(filter, ['workspace']);
+
     const target = path`/users/${userId}/preferences` + (workspace == null ? '' : path`/workspaces/${workspace}`);
     return (await this.#send<{options: PreferenceOptions}>('GET', `${target}?include=options`, options)).options;
   }
@@ -357,13 +384,15 @@ export class Herald {
    * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
    */
   async deleteWorkspace(id: Name, options?: CallOptions): Promise<void> {
-    await this.#transport.send({method: 'DELETE', path: path`/workspaces/${id}`, alwaysFound: true, signal: options?.signal});
+    await this.#transport.send({method: 'DELETE', path: path`/workspaces/${id}`, alwaysFound: true, signal: this.#signalOf(options)});
   }
 
   /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
-  async leaveWorkspace(userId: UserId, workspace: Name, {topics}: LeaveOptions = {}, options?: CallOptions): Promise<LeaveResult> {
+  async leaveWorkspace(userId: UserId, workspace: Name, more: LeaveOptions = {}, options?: CallOptions): Promise<LeaveResult> {
+    const {topics} = this.#transport.checked(more, ['topics']);
+
     const target = path`/users/${userId}/workspaces/${workspace}` + search({topics});
-    return this.#transport.send({method: 'DELETE', path: target, alwaysFound: true, signal: options?.signal});
+    return this.#transport.send({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)});
   }
 
   /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
@@ -389,8 +418,11 @@ export class Herald {
   }
 
   /** Adds members, and then removes members. A user may be in only one of the lists. */
-  async changeMembers(topic: string, {add = [], remove = [], recall}: MemberChange, options?: CallOptions): Promise<MemberCount> {
-    [add, remove] = [distinct(add), distinct(remove)];
+  async changeMembers(topic: string, change: MemberChange, options?: CallOptions): Promise<MemberCount> {
+    const {recall} = this.#transport.checked(change, ['add', 'remove', 'recall']);
+    const add = distinct(change.add === undefined ? [] : change.add);
+    const remove = distinct(change.remove === undefined ? [] : change.remove);
+
     // The gateway gets them in separate requests.
     if (distinct([...add, ...remove]).length < add.length + remove.length) throw new HeraldError('bad_request', 'name a user in only one of add and remove');
     const bodies = [
@@ -446,7 +478,7 @@ export class Herald {
 
   /** Replaces the message of every copy. */
   async updateBroadcast(id: string, message: unknown, options?: UpdateOptions): Promise<void> {
-    await this.#send('PATCH', path`/broadcasts/${id}`, options, {message, email: options?.email});
+    await this.#transport.send(this.#edit(path`/broadcasts/${id}`, message, options));
   }
 
   /** Stops a broadcast, and recalls every copy. */
@@ -461,7 +493,7 @@ export class Herald {
 
   /** Logs a user in. It is not retried once the gateway may have received it. */
   async createSession(userId: UserId, data?: Record<string, unknown> | null, options?: CallOptions): Promise<Session & {sessionId: string}> {
-    return this.#transport.send({method: 'POST', path: '/sessions', body: encode({userId, data}), once: true, signal: options?.signal});
+    return this.#transport.send({method: 'POST', path: '/sessions', body: encode({userId, data}), once: true, signal: this.#signalOf(options)});
   }
 
   /** Replaces fields of a session's data. `null` removes one. */
@@ -531,7 +563,17 @@ export class Herald {
   }
 
   #send<T>(method: string, target: string, options?: CallOptions, body?: unknown): Promise<T> {
-    return this.#transport.send({method, path: target, body: encode(body), signal: options?.signal});
+    return this.#transport.send({method, path: target, body: encode(body), signal: this.#signalOf(options)});
+  }
+
+  #signalOf(options?: CallOptions): AbortSignal | undefined {
+    return this.#transport.checked(options, ['signal'])?.signal;
+  }
+
+  #edit(target: string, message: unknown, options?: UpdateOptions) {
+    const {email, signal} = this.#transport.checked(options, ['email', 'signal']) ?? {};
+
+    return {method: 'PATCH', path: target, body: encode({message, email}), signal};
   }
 
   /** Posts each body, or `empty` if there is none. Returns the responses, last first. */

@@ -13,16 +13,22 @@ export interface NotifyOptions extends CallOptions {
   traceparent?: string;
 }
 
+const OPTIONS = ['idempotencyKey', 'traceparent', 'signal'];
+
 /** The codes of a user whose shard is down. */
 const TEMPORARY = ['unavailable', 'overloaded', 'unconfirmed', 'draining'];
 
 export function notify(transport: Transport, chunkSize: number, notification: Notification, options: NotifyOptions): Promise<Receipt> {
+  transport.checked(options, [...OPTIONS, 'waitForAckMs']);
+
   const path = options.waitForAckMs ? `/notify?wait=ack&timeout=${Math.ceil(options.waitForAckMs)}ms` : '/notify';
   const requests = split(notification, 0, chunkSize).map(({json, recipients}) => ({path, body: json, cost: recipients}));
   return publish(transport, requests, options, join);
 }
 
 export function notifyBatch(transport: Transport, chunkSize: number, notifications: readonly Notification[], options: NotifyOptions): Promise<Receipt> {
+  transport.checked(options, OPTIONS);
+
   const pieces = notifications.flatMap((notification, i) => split(notification, i, chunkSize));
   const requests = pack(pieces, chunkSize).map((batch) => ({
     path: '/notify/batch',

@@ -9,6 +9,8 @@ export interface MuteOptions {
 }
 
 export interface UpdateFilter extends MuteOptions {
+  /** One kind, which is added to `kinds`. `undefined` is rejected. */
+  kind?: string;
   /** A final `*` makes a prefix. An empty array is rejected. */
   kinds?: readonly string[];
 }
@@ -37,12 +39,28 @@ export function checkNames(selection: {about?: unknown; ref?: unknown}): void {
   }
 }
 
-/** Returns the query of a recall or an edit. */
-export function thingQuery(about: Name, filter: RecallFilter) {
-  // A ref in place of the filter would select the whole thing.
-  if (typeof filter !== 'object' || filter === null) throw new HeraldError('bad_request', 'the filter must be an object, such as {ref}');
-  checkNames({...filter, about});
+/** Rejects the filter of a recall, an edit or a mark if a part of it would be ignored, because that would select more. */
+export function checkFilter(filter: object, known: readonly string[]): void {
+  if (typeof filter !== 'object' || filter === null) throw new HeraldError('bad_request', `the filter must be an object with ${known.join(', ')}`);
+
+  const unknown = Object.keys(filter).find((field) => !known.includes(field));
+  if (unknown !== undefined) throw new HeraldError('bad_request', `the filter has no field ${unknown}, so nothing was changed; it takes ${known.join(', ')}`);
+
+  if ('kind' in filter && !String(filter.kind ?? '')) throw new HeraldError('bad_request', 'kind must not be empty; to select all kinds, leave the field out');
+
+  checkNames(filter);
+}
+
+/** Returns a filter's `kinds` together with its `kind`. */
+export function kindsOf({kind, kinds}: {kind?: string; kinds?: readonly string[]}): readonly string[] | undefined {
+  return kind == null ? kinds : [kinds ?? [], kind].flat();
+}
+
+/** Returns the query of a recall or an edit. The filter may also have these other fields. */
+export function thingQuery(about: Name, filter: RecallFilter, others: readonly string[]) {
+  checkFilter(filter, ['kind', 'kinds', 'workspace', ...others]);
+  checkNames({about});
   if (filter.kinds?.length === 0) throw new HeraldError('bad_request', 'kinds must not be empty');
 
-  return {about, ref: filter.ref, kind: filter.kinds, workspace: filter.workspace};
+  return {about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace};
 }

@@ -1,6 +1,7 @@
 import {base64, hmacKey, utf8} from './bytes.js';
 import {encode} from './json.js';
 import type {UserId} from './schema.js';
+import {warnOfUnknown} from './warnings.js';
 
 export interface TokenOptions {
   /** How long the token is valid. The default is an hour. */
@@ -15,7 +16,10 @@ const ENTRY = /^([\w.~+/@=-]+)=((?:HS|RS|PS|ES)(?:256|384|512)|EdDSA):(.*)$/s;
  * Signs a JWT with which a browser connects as the user. `keys` is the value of HERALD_JWT_KEYS,
  * whose first HMAC key is used, or just an HS256 secret.
  */
-export async function userToken(keys: string, userId: UserId, {ttlSeconds = 3600, claims}: TokenOptions = {}): Promise<string> {
+export async function userToken(keys: string, userId: UserId, options: TokenOptions = {}): Promise<string> {
+  warnOfUnknown(options, ['ttlSeconds', 'claims']);
+
+  const {ttlSeconds = 3600, claims} = options;
   const {kid, alg, secret} = signingKey(String(keys ?? '').trim());
   if (!Number.isSafeInteger(userId) && typeof userId !== 'bigint' && (typeof userId !== 'string' || !userId)) throw new TypeError('userId must be an integer or a string, and not empty');
   if (!(Number.isFinite(ttlSeconds) && ttlSeconds > 0)) throw new TypeError('ttlSeconds must be positive');

@@ -1,5 +1,6 @@
 import {direct} from './direct.js';
 import {HeraldError} from './error.js';
+import {logOnce, warnOfUnknown} from './warnings.js';
 
 // Limit: The TypeScript SDK has the quirks of fetch. It cannot send the ids . and .. in a path, and rejects them
 // with bad_request. Deno retries by itself when a reused connection breaks, which can leave an unused session, or
@@ -21,7 +22,7 @@ export interface Options {
   chunkSize?: number;
   /** Replaces the global fetch. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** Gets each warning of a response. It is the only way to those of calls such as `updateNotification`. */
+  /** Gets each warning about a call, such as an option that was ignored. By default, each distinct one is logged once. */
   onWarning?: (text: string) => void;
 }
 
@@ -48,6 +49,7 @@ export interface Call<T> extends CallOptions {
   check?: (response: T) => void;
 }
 
+const OPTIONS = ['url', 'apiKey', 'retryForMs', 'timeoutMs', 'chunkSize', 'fetch', 'onWarning'];
 const RETRY_MS = 30_000;
 const RATE_LIMITED_RETRY_MS = 180_000;
 const RETRY_STATUSES = [408, 429, 502, 503, 504];
@@ -74,6 +76,14 @@ export class Transport {
     if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError('timeoutMs must be positive');
     this.#options = {...options};
     this.#direct = options.fetch ? {} : direct(url);
+    this.checked(options, OPTIONS);
+  }
+
+  /** Returns an argument of a call, after a warning for each field that is not known. */
+  checked<T>(options: T, known: readonly string[]): T {
+    warnOfUnknown(options, known, this.#options.onWarning);
+
+    return options;
   }
 
   async send<T>(call: Call<T>): Promise<T> {
@@ -103,7 +113,7 @@ export class Transport {
     const json = parseObject(text);
     if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
     call.check?.(json as T);
-    if (Array.isArray(json.warnings)) for (const text of json.warnings) this.#options.onWarning?.(text);
+    if (Array.isArray(json.warnings)) for (const text of json.warnings) (this.#options.onWarning ?? logOnce)(text);
     return json as T;
   }
 

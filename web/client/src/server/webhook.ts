@@ -2,6 +2,7 @@ import {fromBase64, hmacKey, utf8} from './bytes.js';
 import {HeraldError} from './error.js';
 import type {WebhookEvent} from './schema.js';
 import {parseObject} from './transport.js';
+import {warnOfUnknown} from './warnings.js';
 
 /** The headers of a fetch Request, or of a Node request. */
 export type WebhookHeaders = {get(name: string): string | null} | Record<string, string | string[] | undefined>;
@@ -17,8 +18,11 @@ export interface WebhookOptions {
  * commas. `body` must be exactly what was received.
  */
 export async function verifyWebhook(
-  secrets: string, body: string | Uint8Array | ArrayBuffer, headers: WebhookHeaders, {toleranceSeconds = 300}: WebhookOptions = {},
+  secrets: string, body: string | Uint8Array | ArrayBuffer, headers: WebhookHeaders, options: WebhookOptions = {},
 ): Promise<WebhookEvent> {
+  warnOfUnknown(options, ['toleranceSeconds']);
+
+  const {toleranceSeconds = 300} = options;
   const keys = String(secrets ?? '').trim().split(/[,\s]+/).map((secret) => fromBase64(secret.replace(/^whsec_/, '')));
   if (keys.some((key) => key.length < 24)) throw new TypeError('a webhook secret must be whsec_ and the base64 of at least 24 bytes');
   if (typeof body !== 'string' && typeof body?.byteLength !== 'number') throw new TypeError('body must be the raw string or bytes, not parsed JSON');
