@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"crypto/tls"
 	"math/rand/v2"
 	"slices"
 
@@ -12,8 +13,16 @@ const maxRedirects = 4
 
 func (c *Connector) clusterClient() redis.UniversalClient {
 	each := c.options(false)
+
+	// From 9.24 on, go-redis chooses between a server's plain port and its TLS port by whether this is set. The
+	// connections themselves get their TLS from dial.
+	var usesTLS *tls.Config
+	if c.t.TLS {
+		usesTLS = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+
 	return NewCluster(&redis.ClusterOptions{
-		Addrs: c.t.Addrs, MaxRedirects: maxRedirects,
+		Addrs: c.t.Addrs, MaxRedirects: maxRedirects, TLSConfig: usesTLS,
 		NewClient: func(node *redis.Options) *redis.Client {
 			c.server(node.Addr) // now Subscriber knows it too
 			o := *each
