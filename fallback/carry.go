@@ -35,14 +35,28 @@ func (s *summary) carryUnlisted(ctx context.Context) error {
 		return nil
 	}
 
-	next := digests.Timer{Window: s.stored(), Closes: nowOf(s.entry).UnixMilli(), Scheduled: s.scheduled}
+	var now time.Time // by Redis's clock, which the timers follow
+
+	err := s.f.persist(ctx, func() (err error) {
+		limited, cancel := context.WithTimeout(ctx, s.f.budget)
+		defer cancel()
+
+		now, err = s.f.rdb.Time(limited).Result()
+
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	next := digests.Timer{Window: s.stored(), Closes: now.UnixMilli(), Scheduled: s.scheduled}
 
 	// Other windows are named after notifications, whose ids are times. Several may be continued at once.
-	next.ID = notify.ID(time.Now().Add(time.Hour + rand.N(time.Hour)).UnixMilli())
+	next.ID = notify.ID(now.Add(time.Hour + rand.N(time.Hour)).UnixMilli())
 
 	// If the node dies before it has added the timer, this one adds it.
 	spare := next
-	spare.Closes = time.Now().Add(time.Minute).UnixMilli()
+	spare.Closes = now.Add(time.Minute).UnixMilli()
 
 	return s.f.persist(ctx, func() error {
 		if err := s.f.addTimer(ctx, spare); err != nil {
