@@ -30,28 +30,37 @@ const (
 // withBodies is addBodies, but leaves out the rows that have no bell and no room for their body. Those follow in
 // another e-mail.
 func (t *Template) withBodies(p Page, rows []row, l Letter) ([]row, error) {
-	if err := t.addBodies(p, rows, l); err != nil {
+	bodyOf := bodyParser(p, l)
+	if err := t.addBodies(p, rows, bodyOf); err != nil {
 		return nil, err
 	}
 
 	kept := slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
-		if r.item.Body != nil || !notify.NoBell(r.item.frame) {
-			return false
-		}
-
-		content := l.contentOf(r.item.frame)
-
-		return !parseBody(content.HTML, content.Text, r.item.URL, l.AppURL, p.Words).Empty()
+		return r.item.Body == nil && notify.NoBell(r.item.frame) && !bodyOf(&r.item).Empty()
 	})
 	if len(kept) > 0 {
 		return kept, nil
 	}
 
-	return rows[:1], t.addBodies(p, rows[:1], l)
+	return rows[:1], t.addBodies(p, rows[:1], bodyOf)
+}
+
+// bodyParser returns a function that parses the body of each of a letter's items at most once.
+func bodyParser(p Page, l Letter) func(*Item) *body.Body {
+	parsed := map[string]*body.Body{} // by frame
+
+	return func(it *Item) *body.Body {
+		if parsed[it.frame] == nil {
+			content := l.contentOf(it.frame)
+			parsed[it.frame] = parseBody(content.HTML, content.Text, it.URL, l.AppURL, p.Words)
+		}
+
+		return parsed[it.frame]
+	}
 }
 
 // addBodies gives the events of rows their bodies, newest first, until the room ends. Only the newest may be cut.
-func (t *Template) addBodies(p Page, rows []row, l Letter) error {
+func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) error {
 	var events []*Item
 	for i := range rows {
 		events = append(events, &rows[i].item)
@@ -74,8 +83,7 @@ func (t *Template) addBodies(p Page, rows []row, l Letter) error {
 	}
 
 	for _, it := range events {
-		content := l.contentOf(it.frame)
-		parsed := parseBody(content.HTML, content.Text, it.URL, l.AppURL, p.Words)
+		parsed := bodyOf(it)
 		if parsed.Empty() {
 			continue
 		}
