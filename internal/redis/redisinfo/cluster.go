@@ -8,32 +8,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"herald/internal/redis/redisx"
 )
 
 var errNoServer = errors.New("no server of the cluster responds")
-
-// pingCluster returns as soon as one server has answered. The goroutines of the others end
-// with the deadline of ctx.
-func pingCluster(ctx context.Context, rdb redisx.Commands) error {
-	until, _ := ctx.Deadline()
-	brief, cancel := context.WithTimeout(ctx, time.Until(until)/2) // the first server that is asked may hang
-	defer cancel()
-	servers, _ := redisx.Primaries(brief, rdb)
-	answers := make(chan error, len(servers))
-	for _, server := range servers {
-		go func() { answers <- server.Ping(ctx).Err() }()
-	}
-	err := errNoServer
-	for range servers {
-		if err = <-answers; err == nil || refused(err) {
-			return nil
-		}
-	}
-	return err
-}
 
 // takeCluster asks each primary at the same time. The goroutines end within the budget of a
 // Report.

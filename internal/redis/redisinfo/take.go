@@ -60,12 +60,7 @@ func Ping(ctx context.Context, rdb redisx.Commands, budget time.Duration) (time.
 	ctx, cancel := context.WithTimeout(ctx, budget)
 	defer cancel()
 	began := time.Now()
-	var err error
-	if redisx.Clustered(rdb) {
-		err = pingCluster(ctx, rdb)
-	} else {
-		err = rdb.Ping(ctx).Err()
-	}
+	err := rdb.Ping(ctx).Err() // redisx.SendOnce asks further primaries if one is slow
 	if refused(err) {
 		err = nil // it answered
 	}
