@@ -1,11 +1,39 @@
 /**
- * A JWT from the page's server: as text, or as `{"token": …}`.
+ * A JWT from the page's server: as text, or as `{"token": …}`. If the user is logged out, it rejects with the status
+ * 401, however the server says so. The client itself treats a page of HTML in that way.
  *
  * @param {string} url
  */
 export async function fetchToken(url) {
-  const answer = await fetch(url, {cache: 'no-store'});
-  if (!answer.ok) throw Object.assign(new Error(`${url} returned HTTP ${answer.status}`), {status: answer.status});
-  const text = await answer.text();
-  return /^\s*{/.test(text) ? JSON.parse(text).token : text;
+  const response = await fetch(url, {cache: 'no-store'}).catch(async (error) => {
+    // A redirect to a login page on another origin fails like the network.
+    const {type} = await fetch(url, {cache: 'no-store', redirect: 'manual'});
+    throw type === 'opaqueredirect' ? failure(`${url} redirects to another site`, 401) : error;
+  });
+
+  const {ok, status, redirected} = response;
+  if (!ok) throw failure(`${url} returned HTTP ${status}`, redirected || status === 403 ? 401 : status);
+
+  const token = tokenIn(await response.text());
+  if (!token) throw failure(`${url} returned no token`, 401);
+
+  return token;
 }
+
+/**
+ * @param {string} text
+ * @returns {string|undefined}
+ */
+function tokenIn(text) {
+  try {
+    return /^\s*{/.test(text) ? JSON.parse(text).token : text.trim();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param {string} message
+ * @param {number} status
+ */
+const failure = (message, status) => Object.assign(new Error(message), {status});

@@ -1,21 +1,15 @@
-import {Arrivals} from './arrivals.js';
-import {Change} from './change.js';
 import {h, say} from './dom.js';
 import {offerExits} from './exits.js';
 import {History} from './history.js';
 import {KeyList, shortcutOf} from './keys.js';
-import {languageOf} from './language.js';
 import {linkIn} from './links.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {drawMuteButtons, exceptions} from './mute-buttons.js';
 import {Mutes} from './mutes.js';
-import {Pointer} from './pointer.js';
-import {Reaction} from './reaction.js';
-import {Stack} from './stack.js';
+import {RowOrder} from './order.js';
 import {archiveRead, markRow, muteRow, openRow, readAll} from './steps.js';
 import {drawDetails, titleOf} from './summary.js';
 import {WorkspaceTags} from './workspace-tags.js';
-import stackCSS from './stack.css';
 
 /**
  * @typedef {import('./feed.js').Row} Row
@@ -34,13 +28,8 @@ import stackCSS from './stack.css';
  * @property {() => void} drawSoon
  */
 
-const stackStyle = new CSSStyleSheet();
-stackStyle.replaceSync(stackCSS);
-
-/** What helps to clear an inbox: rows for things, "Archive all read", mutes, undo and the keys. */
+/** What helps to clear an inbox: "Archive all read", mutes, undo and the keys. */
 export class Triage {
-  stack = new Stack();
-
   /** Below the list. */
   node;
 
@@ -48,14 +37,11 @@ export class Triage {
   #history;
   #keys;
   #scroller;
-  #pointer;
-  #arrivals = new Arrivals();
+  #order;
   #tags = new WorkspaceTags();
   #toArrivals = h('button', 'arrivals', {hidden: true, onclick: () => this.#showArrivals()});
   #unread = h('span', '', {id: 'unread', hidden: true}); // a part of the names of rows
   #cause = /** @type {'user'|'arrivals'|undefined} */ (undefined); // of the current draw, if the user has asked for it
-  #reaction;
-  #reopensScrolled = false; // until the panel has restored its position
   #herald = /** @type {import('herald-client').Herald|undefined} */ (undefined);
   #offs = /** @type {(() => void)[]} */ ([]);
   #refocused = /** @type {Drawn|undefined} */ (undefined); // was given the focus, and the user has done nothing since
@@ -69,9 +55,7 @@ export class Triage {
 
     this.#scroller = /** @type {HTMLElement} */ (owner.node.querySelector('[part~="scroller"]'));
     owner.node.querySelector('[part~="bulk"]')?.after(h('div', '', {className: 'edge'}, this.#toArrivals, this.#unread));
-    this.#scroller.addEventListener('scroll', () => this.#arrivals.count && !this.#pointer.scrolled && owner.drawSoon());
-    this.#reaction = new Reaction(this.#scroller);
-    this.#pointer = new Pointer(owner.node, this.#scroller, owner.drawSoon);
+    this.#order = new RowOrder(owner, this.#scroller);
 
     for (const type of ['keydown', 'pointerdown']) owner.node.addEventListener(type, () => { this.#refocused = undefined; });
     owner.node.addEventListener('keydown', (e) => this.#press(e));
@@ -81,6 +65,8 @@ export class Triage {
     offerExits(owner.node, this.#scroller);
   }
 
+  get stack() { return this.#order.stack; }
+
   /**
    * @param {Selection} selection
    * @param {Row} row
@@ -89,22 +75,22 @@ export class Triage {
    */
   mark(selection, row, mark, opened) {
     if (opened) {
-      openRow(this.#arrivals.limit(selection), row);
+      openRow(this.#order.arrivals.limit(selection), row);
       return;
     }
 
     const article = this.#owner.drawnRows().find((drawn) => drawn.row.key === row.key);
-    const step = {...markRow(this.#arrivals.limit(selection), row, mark), subject: article && titleOf(article)};
+    const step = {...markRow(this.#order.arrivals.limit(selection), row, mark), subject: article && titleOf(article)};
 
     if (mark.read && row.stacked && !row.open && !step.count()) this.stack.toggle(row.key); // it spares all that is unread
     this.#history.add(step);
   }
 
   /** @param {Selection} selection */
-  readAll(selection) { this.#history.add(readAll(this.#arrivals.limit(selection))); }
+  readAll(selection) { this.#history.add(readAll(this.#order.arrivals.limit(selection))); }
 
   /** @param {Selection} selection */
-  archiveRead(selection) { this.#history.add(archiveRead(this.#arrivals.limit(selection))); }
+  archiveRead(selection) { this.#history.add(archiveRead(this.#order.arrivals.limit(selection))); }
 
   /**
    * The rows to draw. Call it before anything in the panel changes.
@@ -112,43 +98,15 @@ export class Triage {
    * @param {Row[]} single a row for each item
    * @param {import('herald-client').Herald|undefined} herald
    */
-  rows(single, herald) {
-    const {host, drawnRows} = this.#owner;
-    const focused = this.#focused;
-    const free = this.#cause === 'arrivals' || !this.#herald; // or the panel opens
-    const held = {pointed: !free && this.#pointer.resting, scrolled: this.#reopensScrolled || (!free && this.#pointer.scrolled)};
-
-    if (this.#reopensScrolled) requestAnimationFrame(() => { this.#reopensScrolled = false; });
-    if (!this.#cause) this.#reaction.note(drawnRows(), focused);
-    if (free || !single.length) this.#pointer.release();
-    if (!this.#cause && (held.pointed || held.scrolled)) this.#pointer.measure();
-
-    const {row, node} = focused ?? {};
-    const stays = (/** @type {Row['key']} */ key) => held.pointed || held.scrolled || (!free && key === (row?.parent ?? row?.key));
-    const admitted = this.#arrivals.admit(single.filter((one) => !Change.moves(herald, one)), held);
-    if (!herald || !host.hasAttribute('stack')) return this.stack.sort(admitted, stays);
-
-    // Only now, because each rule slows a long list down.
-    const {adoptedStyleSheets} = /** @type {ShadowRoot} */ (host.shadowRoot);
-    if (!adoptedStyleSheets.includes(stackStyle)) adoptedStyleSheets.push(stackStyle);
-
-    const busy = row?.parent ?? (node?.querySelector('slot:focus-within') && row?.key);
-    const pinned = drawnRows().find((drawn) => drawn.row.key === busy)?.row.n.id;
-
-    return this.stack.rows(admitted, {catalogue: MutableKinds.of(herald), lang: languageOf(host), stays, pinned});
-  }
+  rows(single, herald) { return this.#order.rows(single, herald, {cause: this.#cause, opening: !this.#herald}); }
 
   /** The list now shows another tab or search, from the top. */
-  restart() {
-    this.stack.collapse();
-    this.#arrivals = new Arrivals();
-  }
+  restart() { this.#order.restart(); }
 
   /** Forgets the steps, because the user has left the list, or it now shows something else. */
   clear() {
     this.#history.clear();
-    this.#reopensScrolled = this.#pointer.scrolled;
-    if (!this.#reopensScrolled) this.#arrivals = new Arrivals();
+    this.#order.leave();
     this.#tags = new WorkspaceTags();
     this.#keys.open = false;
     this.#refocused = undefined;
@@ -168,8 +126,8 @@ export class Triage {
     const {host, text, figure, drawnRows, drawSoon} = this.#owner;
     this.#follow(herald);
 
-    this.#toArrivals.hidden = hidden || !this.#arrivals.count;
-    say(this.#toArrivals, this.#arrivals.count ? text('new', figure(this.#arrivals.count)) : '');
+    this.#toArrivals.hidden = hidden || !this.#order.arrivals.count;
+    say(this.#toArrivals, this.#order.arrivals.count ? text('new', figure(this.#order.arrivals.count)) : '');
     say(this.#unread, text('stack-unread', 1));
 
     this.node.hidden = hidden;
@@ -181,13 +139,13 @@ export class Triage {
 
     // The frames of an archive may arrive after its undo, and take the row away once more.
     if (this.#refocused && !this.#refocused.node.isConnected) this.#focusRow(this.#refocused.row.key);
-    this.#reaction.compare(MutableKinds.of(herald));
+    this.#order.reaction.compare(MutableKinds.of(herald));
 
     if (articles[0]?.row.members) MutableKinds.of(herald).watch(drawSoon);
     drawDetails(articles, {text, figure, partial}, (key) => this.#toggle(key));
     drawMuteButtons(herald, articles, text, drawSoon, (row, muted) => this.#mute(row, muted));
     this.#tags.draw(herald, articles, drawSoon);
-    this.#pointer.settle();
+    this.#order.pointer.settle();
   }
 
   get #focused() { return this.#owner.drawnRows().find(({node}) => node.matches(':focus-within')); }
@@ -221,7 +179,7 @@ export class Triage {
       () => listeners.delete(drawSoon),
       herald.on('frame', ({type, id}) => {
         if (type === 'recall' || type === 'update') this.#history.outdate(id);
-        if (type === 'recall') this.#arrivals.recalled(id);
+        if (type === 'recall') this.#order.arrivals.recalled(id);
       }),
     ];
   }
@@ -232,7 +190,7 @@ export class Triage {
    */
   #mute(row, muted) {
     const selection = this.#owner.selection();
-    if (selection) this.#history.add(muteRow(this.#arrivals.limit(selection), row, muted));
+    if (selection) this.#history.add(muteRow(this.#order.arrivals.limit(selection), row, muted));
   }
 
   /** @param {Row['key']} key */
@@ -259,7 +217,7 @@ export class Triage {
 
     article.node.focus();
     this.#refocused = article;
-    this.#reaction.navigated();
+    this.#order.reaction.navigated();
 
     return true;
   }
@@ -268,12 +226,12 @@ export class Triage {
   #press(e) {
     const key = this.node.hidden ? '' : shortcutOf(e);
     if (e.ctrlKey && e.key === 'End') this.node.classList.add('keyboard'); // so that a control follows the list
-    if (/^([jk]|Arrow.*)$/.test(key || e.key)) this.#reaction.navigated();
+    if (/^([jk]|Arrow.*)$/.test(key || e.key)) this.#order.reaction.navigated();
     if (!/^[jkoxuemz?]$/.test(key) && !(key === 'escape' && this.#keys.open)) return;
 
     // Either would clear a row unseen.
     const held = e.repeat && key !== 'j' && key !== 'k';
-    const late = /^[ouem]$/.test(key) && this.#reaction.tooSoonForKey(this.#focused);
+    const late = /^[ouem]$/.test(key) && this.#order.reaction.tooSoonForKey(this.#focused);
     if (!held && !late) this.#run(key);
 
     // The page may have the same shortcut.
@@ -287,7 +245,7 @@ export class Triage {
 
     if (key === 'z') this.#history.undo();
     else if (key === '?' || key === 'escape') this.#keys.toggle();
-    else if (key === 'k' && this.#arrivals.count && !article?.node.previousSibling) this.#showArrivals();
+    else if (key === 'k' && this.#order.arrivals.count && !article?.node.previousSibling) this.#showArrivals();
     else if (article) this.#runOnRow(key, article);
     else if (key === 'j' || key === 'k') this.#owner.enter();
   }

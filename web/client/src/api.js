@@ -1,5 +1,5 @@
 import {Gateway} from './gateway.js';
-import {expiry, trimmed} from './token.js';
+import {checked, expiry, trimmed} from './token.js';
 
 const MIN_TOKEN_LIFE = 30_000; // ms; a token that expires sooner is fetched again
 const SHARE_TIME = 5_000; // ms in which requests wait for the connection's call of the token function
@@ -36,7 +36,7 @@ export class Api {
     }
 
     try {
-      this.#jwt = trimmed(await this.#call);
+      this.#jwt = checked(await this.#call);
       return this.#jwt;
     } finally {
       this.#sharedUntil = 0;

@@ -422,6 +422,16 @@ test('a token function that fails is asked again after a wait', async () => {
   assert.equal(world.sockets.length, 1);
 });
 
+test('a login page in place of a token counts as 401, and the function is asked again', async () => {
+  let result = '<!doctype html>\n<title>Log in</title>';
+  const run = await start({token: async () => result});
+  assert.deepEqual([run.state().state, run.state().code], ['waiting', 401]);
+
+  result = 'a.b.c';
+  await advance(500);
+  assert.deepEqual(current()?.protocols, ['herald.v1', 'bearer.a.b.c']);
+});
+
 for (const token of ['a.b.c\n', async () => ' a.b.c\r\n']) {
   test(`a token's line break, as in a file, is ignored: ${typeof token}`, async () => {
     await start({token});

@@ -141,13 +141,16 @@ function invalid(detail) {
 }
 
 // src/server/publish.ts
+var OPTIONS = ["idempotencyKey", "traceparent", "signal"];
 var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
 function notify(transport, chunkSize, notification, options) {
+  transport.checked(options, [...OPTIONS, "waitForAckMs"]);
   const path2 = options.waitForAckMs ? `/notify?wait=ack&timeout=${Math.ceil(options.waitForAckMs)}ms` : "/notify";
   const requests = split(notification, 0, chunkSize).map(({ json, recipients }) => ({ path: path2, body: json, cost: recipients }));
   return publish(transport, requests, options, join);
 }
 function notifyBatch(transport, chunkSize, notifications, options) {
+  transport.checked(options, OPTIONS);
   const pieces = notifications.flatMap((notification, i) => split(notification, i, chunkSize));
   const requests = pack(pieces, chunkSize).map((batch) => ({
     path: "/notify/batch",
@@ -219,11 +222,21 @@ function checkNames(selection) {
     if (field in selection && !valid) throw new HeraldError("bad_request", `${field} must be a string, a BigInt, or an integer below 2^53`);
   }
 }
-function thingQuery(about, filter) {
-  if (typeof filter !== "object" || filter === null) throw new HeraldError("bad_request", "the filter must be an object, such as {ref}");
-  checkNames({ ...filter, about });
+function checkFilter(filter, known) {
+  if (typeof filter !== "object" || filter === null) throw new HeraldError("bad_request", `the filter must be an object with ${known.join(", ")}`);
+  const unknown = Object.keys(filter).find((field) => !known.includes(field));
+  if (unknown !== void 0) throw new HeraldError("bad_request", `the filter has no field ${unknown}, so nothing was changed; it takes ${known.join(", ")}`);
+  if ("kind" in filter && !String(filter.kind ?? "")) throw new HeraldError("bad_request", "kind must not be empty; to select all kinds, leave the field out");
+  checkNames(filter);
+}
+function kindsOf({ kind, kinds }) {
+  return kind == null ? kinds : [kinds ?? [], kind].flat();
+}
+function thingQuery(about, filter, others) {
+  checkFilter(filter, ["kind", "kinds", "workspace", ...others]);
+  checkNames({ about });
   if (filter.kinds?.length === 0) throw new HeraldError("bad_request", "kinds must not be empty");
-  return { about, ref: filter.ref, kind: filter.kinds, workspace: filter.workspace };
+  return { about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace };
 }
 
 // src/server/direct.ts
@@ -244,7 +257,29 @@ function direct({ hostname, port, protocol, origin }) {
   }
 }
 
+// src/server/warnings.ts
+var MAX_LOGGED = 1e3;
+var logged = /* @__PURE__ */ new Set();
+function logOnce(text) {
+  if (logged.has(text)) return;
+  logged.add(text);
+  if (logged.size > MAX_LOGGED) logged.delete(logged.values().next().value);
+  console.warn(`herald: ${text}`);
+}
+function warnOfUnknown(options, known, warn = logOnce) {
+  if (options == null) return;
+  const advice = `this argument takes an object with ${known.join(", ")}`;
+  if (typeof options !== "object" || Array.isArray(options)) {
+    warn(`an argument is ignored: ${advice}`);
+    return;
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (value !== void 0 && !known.includes(name)) warn(`the option ${name} is ignored: ${advice}`);
+  }
+}
+
 // src/server/transport.ts
+var OPTIONS2 = ["url", "apiKey", "retryForMs", "timeoutMs", "chunkSize", "fetch", "onWarning"];
 var RETRY_MS = 3e4;
 var RATE_LIMITED_RETRY_MS = 18e4;
 var RETRY_STATUSES = [408, 429, 502, 503, 504];
@@ -267,6 +302,12 @@ var Transport = class {
     if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError("timeoutMs must be positive");
     this.#options = { ...options };
     this.#direct = options.fetch ? {} : direct(url);
+    this.checked(options, OPTIONS2);
+  }
+  /** Returns an argument of a call, after a warning for each field that is not known. */
+  checked(options, known) {
+    warnOfUnknown(options, known, this.#options.onWarning);
+    return options;
   }
   async send(call) {
     const started = performance.now();
@@ -293,7 +334,7 @@ var Transport = class {
     const json = parseObject(text);
     if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
     call.check?.(json);
-    if (Array.isArray(json.warnings)) for (const text2 of json.warnings) this.#options.onWarning?.(text2);
+    if (Array.isArray(json.warnings)) for (const text2 of json.warnings) (this.#options.onWarning ?? logOnce)(text2);
     return json;
   }
   async #exchange({ method, path: path2, body, headers, signal, once, waitMs = 0 }) {
@@ -373,6 +414,7 @@ function sleep(ms, signal) {
 }
 
 // src/server/client.ts
+var INBOX_FILTER = ["kind", "kinds", "workspace", "about", "ref", "q", "unread", "archived", "after", "before"];
 var Herald = class {
   #transport;
   #chunkSize;
@@ -394,11 +436,13 @@ var Herald = class {
     return this.#send("GET", path`/users/${userId}/notifications/${id}`, options);
   }
   /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
-  async getTimeline(userId, { notification, before, limit } = {}, options) {
+  async getTimeline(userId, filter = {}, options) {
+    const { notification, before, limit } = this.#transport.checked(filter, ["notification", "before", "limit"]);
     return this.#send("GET", path`/users/${userId}/timeline` + search({ notification, before, limit }), options);
   }
   /** Says which users were missed, and why. It needs the scope `timeline`. */
-  async getFailures({ channel, before, limit } = {}, options) {
+  async getFailures(filter = {}, options) {
+    const { channel, before, limit } = this.#transport.checked(filter, ["channel", "before", "limit"]);
     return this.#send("GET", `/failures${search({ channel, before, limit })}`, options);
   }
   /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
@@ -414,7 +458,8 @@ var Herald = class {
     return this.#send("GET", path`/users/${userId}/export`, options);
   }
   /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
-  async getKindStats({ days, workspace } = {}, options) {
+  async getKindStats(filter = {}, options) {
+    const { days, workspace } = this.#transport.checked(filter, ["days", "workspace"]);
     return this.#send("GET", `/stats/kinds${search({ days, workspace })}`, options);
   }
   /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
@@ -439,21 +484,21 @@ var Herald = class {
   async discardMessages(selection, options) {
     const body = discardBody(selection);
     const once = !("before" in body);
-    return this.#transport.send({ method: "POST", path: "/sending/discard", body: encode(body), once, signal: options?.signal });
+    return this.#transport.send({ method: "POST", path: "/sending/discard", body: encode(body), once, signal: this.#signalOf(options) });
   }
   /** Replaces a notification's message. */
   async updateNotification(userId, id, message, options) {
-    await this.#send("PATCH", path`/users/${userId}/notifications/${id}`, options, { message, email: options?.email });
+    await this.#transport.send(this.#edit(path`/users/${userId}/notifications/${id}`, message, options));
   }
   /** Sends a notification again. It is not retried once the gateway may have received it. */
   async resendNotification(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
-    await this.#transport.send({ method: "POST", path: target, body: encode({ via }), once: true, signal: options?.signal });
+    await this.#transport.send({ method: "POST", path: target, body: encode({ via }), once: true, signal: this.#signalOf(options) });
   }
   /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
   async resendAndLiftSuppression(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
-    await this.#transport.send({ method: "POST", path: target, body: encode({ via, liftSuppression: true }), once: true, signal: options?.signal });
+    await this.#transport.send({ method: "POST", path: target, body: encode({ via, liftSuppression: true }), once: true, signal: this.#signalOf(options) });
   }
   async recallNotification(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);
@@ -471,32 +516,38 @@ var Herald = class {
    * found. A broadcast counts as one. An attempt may take a minute longer than `timeoutMs`.
    */
   async recallAbout(about, filter = {}, options) {
-    const target = `/notifications${search(thingQuery(about, filter))}`;
-    const call = { method: "DELETE", path: target, alwaysFound: true, waitMs: ALL_USERS_WAIT_MS, signal: options?.signal };
+    const target = `/notifications${search(thingQuery(about, filter, ["ref"]))}`;
+    const call = { method: "DELETE", path: target, alwaysFound: true, waitMs: ALL_USERS_WAIT_MS, signal: this.#signalOf(options) };
     return (await this.#transport.send(call)).recalled;
   }
   /** Like `recallAbout`, for one user. */
   async recallAboutForUser(userId, about, filter = {}, options) {
-    const target = path`/users/${userId}/notifications` + search(thingQuery(about, filter));
-    return (await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: options?.signal })).recalled;
+    const target = path`/users/${userId}/notifications` + search(thingQuery(about, filter, ["ref"]));
+    return (await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) })).recalled;
   }
-  /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
+  /**
+   * Replaces the message of an event for all users. It counts and waits as `recallAbout` does. `email` and `signal`
+   * may be in either of the last two arguments.
+   */
   async updateAbout(about, ref, message, filter = {}, options) {
-    const target = `/notifications${search(thingQuery(about, { ...filter, ref }))}`;
-    const call = { method: "PATCH", path: target, body: encode({ message, email: options?.email }), waitMs: ALL_USERS_WAIT_MS, signal: options?.signal };
+    const query = thingQuery(about, filter, ["email", "signal"]);
+    checkNames({ ref });
+    const both = { ...options, email: options?.email ?? filter.email, signal: options?.signal ?? filter.signal };
+    const call = { ...this.#edit(`/notifications${search({ ...query, ref })}`, message, both), waitMs: ALL_USERS_WAIT_MS };
     return (await this.#transport.send(call)).updated;
   }
   /** Makes the gateway skip a user's notifications about a thing. */
-  async mute(userId, about, { workspace } = {}, options) {
-    await this.#setMute("PUT", userId, about, workspace, options);
+  async mute(userId, about, where = {}, options) {
+    await this.#setMute("PUT", userId, about, where, options);
   }
-  async unmute(userId, about, { workspace } = {}, options) {
-    await this.#setMute("DELETE", userId, about, workspace, options);
+  async unmute(userId, about, where = {}, options) {
+    await this.#setMute("DELETE", userId, about, where, options);
   }
   /** Names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path. */
-  async #setMute(method, userId, about, workspace, options) {
+  async #setMute(method, userId, about, where, options) {
     checkNames({ about });
-    const send = (target) => this.#transport.send({ method, path: target, alwaysFound: true, signal: options?.signal });
+    const { workspace } = this.#transport.checked(where, ["workspace"]);
+    const send = (target) => this.#transport.send({ method, path: target, alwaysFound: true, signal: this.#signalOf(options) });
     try {
       await send(path`/users/${userId}/inbox/mutes` + search({ about, workspace }));
     } catch (error) {
@@ -505,7 +556,8 @@ var Herald = class {
     }
   }
   /** Lists the things that a user has muted, newest first. */
-  async *listMutes(userId, { workspace, about } = {}, options) {
+  async *listMutes(userId, filter = {}, options) {
+    const { workspace, about } = this.#transport.checked(filter, ["workspace", "about"]);
     for await (const page of this.#pages(path`/users/${userId}/inbox/mutes`, { workspace, about, limit: 100 }, options)) yield* page.mutes;
   }
   /** Lists a user's scheduled notifications in the order of delivery. */
@@ -517,23 +569,25 @@ var Herald = class {
   }
   /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
   async *listInbox(userId, filter = {}, options) {
-    const { kinds, workspace, unread, archived, after, q, about, ref } = filter;
+    const { workspace, unread, archived, after, q, about, ref } = this.#transport.checked(filter, INBOX_FILTER);
     const before = filter.before ?? (after == null ? "" : void 0);
-    const query = { kind: kinds, workspace, about, ref, unread, archived, after, before, q: q || void 0, limit: 100 };
+    const query = { kind: kindsOf(filter), workspace, about, ref, unread, archived, after, before, q: q || void 0, limit: 100 };
     for await (const page of this.#pages(path`/users/${userId}/inbox`, query, options)) {
       if (q && !page.q) throw new HeraldError("unexpected_response", "the gateway ignored q; search needs a release after 0.5.0", { status: 200 });
       yield* page.items.map((item) => ({ read: item.id <= page.read, archived: false, ...item }));
     }
   }
-  async countInbox(userId, { kinds, workspace, about } = {}, options) {
-    return this.#send("GET", path`/users/${userId}/inbox/counts` + search({ kind: kinds, workspace, about }), options);
+  async countInbox(userId, filter = {}, options) {
+    const { workspace, about } = this.#transport.checked(filter, ["kind", "kinds", "workspace", "about"]);
+    return this.#send("GET", path`/users/${userId}/inbox/counts` + search({ kind: kindsOf(filter), workspace, about }), options);
   }
   async markRead(userId, selection, options) {
-    checkNames({ ...selection });
-    return this.#send("POST", path`/users/${userId}/inbox/read`, options, selection);
+    checkFilter(selection, ["upTo", "kind", "kinds", "workspace", "about", "ref", "shownKinds"]);
+    return this.#send("POST", path`/users/${userId}/inbox/read`, options, { ...selection, kind: void 0, kinds: kindsOf(selection) });
   }
   /** Marks notifications as read, unread or archived. */
   async markNotifications(userId, marks, options) {
+    checkFilter(marks, ["ids", "read", "archived"]);
     const bodies = chunks(marks.ids, 100).map((ids) => ({ ...marks, ids }));
     return (await this.#postEach(path`/users/${userId}/inbox/state`, bodies, marks, options))[0];
   }
@@ -559,7 +613,8 @@ var Herald = class {
     return this.#send("PATCH", path`/users/${userId}/preferences/workspaces/${workspace}`, options, patch);
   }
   /** Returns what a settings page can offer a user. */
-  async getPreferenceOptions(userId, { workspace } = {}, options) {
+  async getPreferenceOptions(userId, filter = {}, options) {
+    const { workspace } = this.#transport.checked(filter, ["workspace"]);
     const target = path`/users/${userId}/preferences` + (workspace == null ? "" : path`/workspaces/${workspace}`);
     return (await this.#send("GET", `${target}?include=options`, options)).options;
   }
@@ -576,12 +631,13 @@ var Herald = class {
    * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
    */
   async deleteWorkspace(id, options) {
-    await this.#transport.send({ method: "DELETE", path: path`/workspaces/${id}`, alwaysFound: true, signal: options?.signal });
+    await this.#transport.send({ method: "DELETE", path: path`/workspaces/${id}`, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
-  async leaveWorkspace(userId, workspace, { topics } = {}, options) {
+  async leaveWorkspace(userId, workspace, more = {}, options) {
+    const { topics } = this.#transport.checked(more, ["topics"]);
     const target = path`/users/${userId}/workspaces/${workspace}` + search({ topics });
-    return this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: options?.signal });
+    return this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
   async invalidatePreferences(userId, options) {
@@ -601,8 +657,10 @@ var Herald = class {
     await this.#send("POST", path`/email/events`, options, event);
   }
   /** Adds members, and then removes members. A user may be in only one of the lists. */
-  async changeMembers(topic, { add = [], remove = [], recall }, options) {
-    [add, remove] = [distinct(add), distinct(remove)];
+  async changeMembers(topic, change, options) {
+    const { recall } = this.#transport.checked(change, ["add", "remove", "recall"]);
+    const add = distinct(change.add === void 0 ? [] : change.add);
+    const remove = distinct(change.remove === void 0 ? [] : change.remove);
     if (distinct([...add, ...remove]).length < add.length + remove.length) throw new HeraldError("bad_request", "name a user in only one of add and remove");
     const bodies = [
       ...chunks(add, MAX_MEMBERS).map((ids) => ({ add: ids })),
@@ -647,7 +705,7 @@ var Herald = class {
   }
   /** Replaces the message of every copy. */
   async updateBroadcast(id, message, options) {
-    await this.#send("PATCH", path`/broadcasts/${id}`, options, { message, email: options?.email });
+    await this.#transport.send(this.#edit(path`/broadcasts/${id}`, message, options));
   }
   /** Stops a broadcast, and recalls every copy. */
   async recallBroadcast(id, options) {
@@ -659,7 +717,7 @@ var Herald = class {
   }
   /** Logs a user in. It is not retried once the gateway may have received it. */
   async createSession(userId, data, options) {
-    return this.#transport.send({ method: "POST", path: "/sessions", body: encode({ userId, data }), once: true, signal: options?.signal });
+    return this.#transport.send({ method: "POST", path: "/sessions", body: encode({ userId, data }), once: true, signal: this.#signalOf(options) });
   }
   /** Replaces fields of a session's data. `null` removes one. */
   async updateSession(handle, data, options) {
@@ -714,7 +772,14 @@ var Herald = class {
     await this.#send("DELETE", path`/users/${userId}`, options);
   }
   #send(method, target, options, body) {
-    return this.#transport.send({ method, path: target, body: encode(body), signal: options?.signal });
+    return this.#transport.send({ method, path: target, body: encode(body), signal: this.#signalOf(options) });
+  }
+  #signalOf(options) {
+    return this.#transport.checked(options, ["signal"])?.signal;
+  }
+  #edit(target, message, options) {
+    const { email, signal } = this.#transport.checked(options, ["email", "signal"]) ?? {};
+    return { method: "PATCH", path: target, body: encode({ message, email }), signal };
   }
   /** Posts each body, or `empty` if there is none. Returns the responses, last first. */
   async #postEach(target, bodies, empty, options) {
@@ -747,7 +812,9 @@ function search(query) {
 
 // src/server/token.ts
 var ENTRY = /^([\w.~+/@=-]+)=((?:HS|RS|PS|ES)(?:256|384|512)|EdDSA):(.*)$/s;
-async function userToken(keys, userId, { ttlSeconds = 3600, claims } = {}) {
+async function userToken(keys, userId, options = {}) {
+  warnOfUnknown(options, ["ttlSeconds", "claims"]);
+  const { ttlSeconds = 3600, claims } = options;
   const { kid, alg, secret } = signingKey(String(keys ?? "").trim());
   if (!Number.isSafeInteger(userId) && typeof userId !== "bigint" && (typeof userId !== "string" || !userId)) throw new TypeError("userId must be an integer or a string, and not empty");
   if (!(Number.isFinite(ttlSeconds) && ttlSeconds > 0)) throw new TypeError("ttlSeconds must be positive");
@@ -771,7 +838,9 @@ function signingKey(keys) {
 var base64url = (bytes) => base64(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 
 // src/server/webhook.ts
-async function verifyWebhook(secrets, body, headers, { toleranceSeconds = 300 } = {}) {
+async function verifyWebhook(secrets, body, headers, options = {}) {
+  warnOfUnknown(options, ["toleranceSeconds"]);
+  const { toleranceSeconds = 300 } = options;
   const keys = String(secrets ?? "").trim().split(/[,\s]+/).map((secret) => fromBase64(secret.replace(/^whsec_/, "")));
   if (keys.some((key) => key.length < 24)) throw new TypeError("a webhook secret must be whsec_ and the base64 of at least 24 bytes");
   if (typeof body !== "string" && typeof body?.byteLength !== "number") throw new TypeError("body must be the raw string or bytes, not parsed JSON");

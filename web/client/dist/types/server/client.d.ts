@@ -10,6 +10,8 @@ export interface UpdateOptions extends CallOptions {
 export interface Selection {
     /** This workspace, and notifications without one. */
     workspace?: string | number;
+    /** One kind, which is added to `kinds`. */
+    kind?: string;
     /** A final `*` makes a prefix. */
     kinds?: readonly string[];
 }
@@ -93,9 +95,9 @@ export declare class Herald {
     /** Returns a notification, and who has it. */
     getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus>;
     /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
-    getTimeline(userId: UserId, { notification, before, limit }?: TimelineFilter, options?: CallOptions): Promise<Timeline>;
+    getTimeline(userId: UserId, filter?: TimelineFilter, options?: CallOptions): Promise<Timeline>;
     /** Says which users were missed, and why. It needs the scope `timeline`. */
-    getFailures({ channel, before, limit }?: FailureFilter, options?: CallOptions): Promise<FailurePage>;
+    getFailures(filter?: FailureFilter, options?: CallOptions): Promise<FailurePage>;
     /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
     searchContacts(email: string, options?: CallOptions): Promise<ContactMatches>;
     /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
@@ -103,7 +105,7 @@ export declare class Herald {
     /** Returns everything that is stored under a user. It needs the scope `support`. */
     exportUser(userId: UserId, options?: CallOptions): Promise<Record<string, unknown>>;
     /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
-    getKindStats({ days, workspace }?: StatsFilter, options?: CallOptions): Promise<KindStats>;
+    getKindStats(filter?: StatsFilter, options?: CallOptions): Promise<KindStats>;
     /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
     getSending(options?: CallOptions): Promise<Sending>;
     /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
@@ -136,19 +138,22 @@ export declare class Herald {
     recallAbout(about: Name, filter?: RecallFilter, options?: CallOptions): Promise<number>;
     /** Like `recallAbout`, for one user. */
     recallAboutForUser(userId: UserId, about: Name, filter?: RecallFilter, options?: CallOptions): Promise<number>;
-    /** Replaces the message of an event for all users. It counts and waits as `recallAbout` does. */
-    updateAbout(about: Name, ref: Name, message: unknown, filter?: UpdateFilter, options?: UpdateOptions): Promise<number>;
+    /**
+     * Replaces the message of an event for all users. It counts and waits as `recallAbout` does. `email` and `signal`
+     * may be in either of the last two arguments.
+     */
+    updateAbout(about: Name, ref: Name, message: unknown, filter?: UpdateFilter & UpdateOptions, options?: UpdateOptions): Promise<number>;
     /** Makes the gateway skip a user's notifications about a thing. */
-    mute(userId: UserId, about: Name, { workspace }?: MuteOptions, options?: CallOptions): Promise<void>;
-    unmute(userId: UserId, about: Name, { workspace }?: MuteOptions, options?: CallOptions): Promise<void>;
+    mute(userId: UserId, about: Name, where?: MuteOptions, options?: CallOptions): Promise<void>;
+    unmute(userId: UserId, about: Name, where?: MuteOptions, options?: CallOptions): Promise<void>;
     /** Lists the things that a user has muted, newest first. */
-    listMutes(userId: UserId, { workspace, about }?: MuteFilter, options?: CallOptions): AsyncGenerator<Mute, void>;
+    listMutes(userId: UserId, filter?: MuteFilter, options?: CallOptions): AsyncGenerator<Mute, void>;
     /** Lists a user's scheduled notifications in the order of delivery. */
     listScheduled(userId: UserId, options?: CallOptions): AsyncGenerator<ScheduledNotification, void>;
     cancelScheduled(id: string, options?: CallOptions): Promise<void>;
     /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
     listInbox(userId: UserId, filter?: InboxFilter, options?: CallOptions): AsyncGenerator<InboxItem, void>;
-    countInbox(userId: UserId, { kinds, workspace, about }?: CountFilter, options?: CallOptions): Promise<InboxCounts>;
+    countInbox(userId: UserId, filter?: CountFilter, options?: CallOptions): Promise<InboxCounts>;
     markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts>;
     /** Marks notifications as read, unread or archived. */
     markNotifications(userId: UserId, marks: Marks, options?: CallOptions): Promise<Counts>;
@@ -162,7 +167,7 @@ export declare class Herald {
     setWorkspacePreferences(userId: UserId, workspace: Name, preferences: Preferences, options?: CallOptions): Promise<Preferences>;
     updateWorkspacePreferences(userId: UserId, workspace: Name, patch: PreferencesPatch, options?: CallOptions): Promise<Preferences>;
     /** Returns what a settings page can offer a user. */
-    getPreferenceOptions(userId: UserId, { workspace }?: OptionsFilter, options?: CallOptions): Promise<PreferenceOptions>;
+    getPreferenceOptions(userId: UserId, filter?: OptionsFilter, options?: CallOptions): Promise<PreferenceOptions>;
     /** Registers a workspace, or replaces its name and look. It then has its own digests. */
     setWorkspace(id: Name, workspace: Workspace, options?: CallOptions): Promise<Workspace>;
     /** Fails with `not_found` if the workspace is not registered. */
@@ -173,7 +178,7 @@ export declare class Herald {
      */
     deleteWorkspace(id: Name, options?: CallOptions): Promise<void>;
     /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
-    leaveWorkspace(userId: UserId, workspace: Name, { topics }?: LeaveOptions, options?: CallOptions): Promise<LeaveResult>;
+    leaveWorkspace(userId: UserId, workspace: Name, more?: LeaveOptions, options?: CallOptions): Promise<LeaveResult>;
     /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
     invalidatePreferences(userId: UserId, options?: CallOptions): Promise<void>;
     getContact(userId: UserId, options?: CallOptions): Promise<Contact>;
@@ -182,7 +187,7 @@ export declare class Herald {
     /** Passes on an event from a provider whose webhook the gateway cannot read. */
     reportEmailEvent(event: EmailEvent, options?: CallOptions): Promise<void>;
     /** Adds members, and then removes members. A user may be in only one of the lists. */
-    changeMembers(topic: string, { add, remove, recall }: MemberChange, options?: CallOptions): Promise<MemberCount>;
+    changeMembers(topic: string, change: MemberChange, options?: CallOptions): Promise<MemberCount>;
     /** Adds any number of users to a topic, and returns its number of members. */
     addMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number>;
     /** Removes any number of users from a topic, and returns its number of members. */

@@ -343,6 +343,8 @@ export interface KindStats {
 export interface Sending {
     /** By `pauseSending`, not by a node's own HERALD_SENDING. */
     paused: boolean;
+    /** About how many fallbacks and digests are waiting for their time. 0 means that there are none. */
+    notDue?: number;
     /** By name: `email`, `webpush` and `mobile`. */
     channels: Record<string, SendingQueue>;
     /** The largest flows of the last day and of the last ten minutes. */
@@ -472,6 +474,8 @@ export interface ReadSelection {
     /** Reads `about` as a stacked row does that showed the labels of these kinds. */
     shownKinds?: readonly string[];
     workspace?: string | number;
+    /** One kind, which is added to `kinds`. */
+    kind?: string;
     kinds?: readonly string[];
     /** `undefined` is rejected, here and in `ref`. */
     about?: string | number | bigint;

@@ -5,6 +5,8 @@ export interface MuteOptions {
     workspace?: string | number;
 }
 export interface UpdateFilter extends MuteOptions {
+    /** One kind, which is added to `kinds`. `undefined` is rejected. */
+    kind?: string;
     /** A final `*` makes a prefix. An empty array is rejected. */
     kinds?: readonly string[];
 }
@@ -25,8 +27,15 @@ export declare function checkNames(selection: {
     about?: unknown;
     ref?: unknown;
 }): void;
-/** Returns the query of a recall or an edit. */
-export declare function thingQuery(about: Name, filter: RecallFilter): {
+/** Rejects the filter of a recall, an edit or a mark if a part of it would be ignored, because that would select more. */
+export declare function checkFilter(filter: object, known: readonly string[]): void;
+/** Returns a filter's `kinds` together with its `kind`. */
+export declare function kindsOf({ kind, kinds }: {
+    kind?: string;
+    kinds?: readonly string[];
+}): readonly string[] | undefined;
+/** Returns the query of a recall or an edit. The filter may also have these other fields. */
+export declare function thingQuery(about: Name, filter: RecallFilter, others: readonly string[]): {
     about: Name;
     ref: Name | undefined;
     kind: readonly string[] | undefined;

@@ -9,4 +9,4 @@ export interface TokenOptions {
  * Signs a JWT with which a browser connects as the user. `keys` is the value of HERALD_JWT_KEYS,
  * whose first HMAC key is used, or just an HS256 secret.
  */
-export declare function userToken(keys: string, userId: UserId, { ttlSeconds, claims }?: TokenOptions): Promise<string>;
+export declare function userToken(keys: string, userId: UserId, options?: TokenOptions): Promise<string>;

@@ -14,7 +14,7 @@ export interface Options {
     chunkSize?: number;
     /** Replaces the global fetch. */
     fetch?: (url: string, init: RequestInit) => Promise<Response>;
-    /** Gets each warning of a response. It is the only way to those of calls such as `updateNotification`. */
+    /** Gets each warning about a call, such as an option that was ignored. By default, each distinct one is logged once. */
     onWarning?: (text: string) => void;
 }
 export interface CallOptions {
@@ -42,6 +42,8 @@ export interface Call<T> extends CallOptions {
 export declare class Transport {
     #private;
     constructor(options: Options);
+    /** Returns an argument of a call, after a warning for each field that is not known. */
+    checked<T>(options: T, known: readonly string[]): T;
     send<T>(call: Call<T>): Promise<T>;
 }
 export declare function parseObject(text: string): Record<string, unknown> | undefined;

@@ -12,4 +12,4 @@ export interface WebhookOptions {
  * `invalid_webhook`. `secrets` is the value of HERALD_WEBHOOK_SECRET: one or several, separated by
  * commas. `body` must be exactly what was received.
  */
-export declare function verifyWebhook(secrets: string, body: string | Uint8Array | ArrayBuffer, headers: WebhookHeaders, { toleranceSeconds }?: WebhookOptions): Promise<WebhookEvent>;
+export declare function verifyWebhook(secrets: string, body: string | Uint8Array | ArrayBuffer, headers: WebhookHeaders, options?: WebhookOptions): Promise<WebhookEvent>;
