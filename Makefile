@@ -12,31 +12,36 @@ MACHINE     ?= 2048
 SEEDS       ?= 1-200
 
 help:
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-19s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+		/^[a-z-]+:.*## / { printf "  %-19s %s\n", $$1, $$2 }' Makefile
 
-run: ## start a gateway with an embedded Redis on 127.0.0.1:3000
-	go run ./cmd/gateway
+##@ Everyday targets
 
-build: ## bin/gateway, static
+run: ## start a gateway with an embedded Redis and the demo on 127.0.0.1:3000
+	@scripts/run.sh
+
+build: ## build bin/gateway for production: static and optimized
 	CGO_ENABLED=0 go build -trimpath -ldflags "-s -X main.version=$(VERSION)" -o bin/gateway ./cmd/gateway
 
-quick: ## package tests that start no processes, node --test: about a minute, nothing to install
+quick: ## run the tests that need nothing installed, in about a minute
 	scripts/suite.sh quick
 
-flakes: deps ## repeat the quick Go tests, then those that fill a Redis, ROUNDS=20 times beside BUSY=3 busy loops; counts failures by test
-	scripts/suite.sh flakes
-
-test: ## package tests on a real Redis, the simulation, the documented commands, the browser; installs what it lacks
+test: ## test the packages on a real Redis, the documented commands and the main features in a browser
 	@scripts/deps.sh test scripts/suite.sh test
 
-integration: ## data directories, channels, faults, proxies, frameworks, other browsers, Valkey
+lint: ## run the linters and type checkers for Go, JavaScript and Python
+	@scripts/deps.sh lint scripts/lint.sh
+
+integration: ## run the exhaustive tests: end to end, simulation, faults, proxies, frameworks, other browsers, Valkey
 	@scripts/deps.sh integration scripts/suite.sh integration
+
+##@ Longer and special tests
 
 deps: ## install what all tests need, if it is missing
 	@scripts/deps.sh integration
 
-lint: ## gofmt, the project's rules, go vet, staticcheck, types for macOS and Windows, oxlint, tsc, ruff, mypy
-	@scripts/deps.sh lint scripts/lint.sh
+flakes: deps ## repeat the quick Go tests, then those that fill a Redis, ROUNDS=20 times beside BUSY=3 busy loops; counts failures by test
+	scripts/suite.sh flakes
 
 windows: ## check the gateway's types for Windows, as `make lint` does
 	go run ./internal/testing/typecheck -platform windows/amd64 ./cmd/gateway
@@ -98,6 +103,8 @@ chart: ## examine the Helm chart and the manifests with the code of Helm, which 
 vulncheck: ## look for known vulnerabilities; not among the tests, since a new advisory would fail any commit
 	go run golang.org/x/vuln/cmd/govulncheck@v1.9.0 ./...
 
+##@ Benchmarks
+
 bench: deps ## micro-benchmarks, beside the stored ones if there are any; BENCH= and COUNT= select
 	scripts/bench.sh artefacts/bench.txt tests/bench/baseline.txt
 
@@ -113,6 +120,8 @@ bench-release: ## normal use and its parts against the last release, in about 15
 
 bench-instructions: ## Redis's instructions per operation against the last release; needs valgrind; LOADS= selects
 	scripts/pair.sh $(or $(LOADS),count-cluster-keyed count-cluster-normal count-batch count-keyed count-normal count-group)
+
+##@ Releases and upkeep
 
 release: ## dist/: archives for linux and darwin, amd64 and arm64, their modules, and SHA256SUMS
 	scripts/release.sh $(VERSION)

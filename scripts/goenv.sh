@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The linters and the tests source this. With the same flags they share one compilation, also between
+# The linters, the tests and run.sh source this. With the same flags they share one compilation, also between
 # checkouts. These flags halve its cost:
 #
 #   - no debug information;

@@ -18,7 +18,7 @@ cd "$to"
 find . -name '*.md' | while read -r page; do
 	sed -Ei '/^<!-- checkout: begin -->$/,/^<!-- checkout: end -->$/d
 		/^make build$/d
-		s#go run \./cmd/gateway#./gateway#g
+		s#go run \./cmd/gateway|scripts/run\.sh|make run\b#./gateway#g
 		s#(^|[ `(])bin/gateway#\1./gateway#g' "$page"
 	sed -Ezi 's%(```sh\n)(([^`]*[ \n(])?(go (run|test|build) (-[^C]|\./)|make |scripts/))%\1# In a checkout of the source:\n\2%g' "$page"
 	grep -oE '\]\([^):#]+[)#]' "$page" | sed 's/^..//; s/.$//' | sort -u | while read -r target; do

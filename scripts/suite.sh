@@ -2,7 +2,8 @@
 # suite.sh quick|flakes|test|race|releases|integration: the tests of `make quick`, `make flakes` and the stages
 # of .ci/run. `suite.sh compile` builds what the stages race and releases need.
 #
-# A test's name says where it runs:
+# `make test` tells a newcomer that the whole product works. Of the end-to-end tests it has only the tour below,
+# and `make integration` has the others and the simulation. Otherwise a test's name says where it runs:
 #
 #	TestIntegration…  is slow or needs more tools, so `make test` leaves it out
 #	…_Race            has concurrent requests or several nodes, so it also runs with the race detector
@@ -31,6 +32,9 @@ race='-count=1 -vet=off -p 3 -race'
 sequential='Luacheck|LongTextsFillTheSizeLimit|GmailClipsNoDigest|.*KeepsImportant.*AndEveryKind|Expiries'
 sequential="$sequential|ImportThatAutoWouldTrimNamesTheMaxmemory|SelectionsFollowTheModel|RecallingOneEventOfAGroup"
 sequential="$sequential|SearchContinuesAfterItsBound|OnlyCountsMakesTheSameChanges|ARemovalTellsTheCountsThatAreLeft"
+# The documented commands, two nodes, and one pass through the main features in a browser.
+tour='CommandsOfTheDocuments|TwoNodesDeliverEverythingOnceInOrderByteForByte_Race|DemoInABrowser|ScenesOfTheDemo'
+tour="$tour|InboxShowsWhatArrives|PreferencesPanel|PushInABrowser|TeamAppShowsItsEmail"
 # The other packages take long to compile, and -short skips nearly all of their tests.
 quick="$packages ./internal/testing/rules"
 short='-test.short -test.skip=^TestIntegration'
@@ -64,8 +68,8 @@ compile)
 	;;
 test)
 	scripts/gotest.sh \
-		"$plain -p 3 -skip ^TestIntegration $packages" \
-		"$plain -p 2 -skip ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web"
+		"$plain -p 3 -skip ^TestIntegration $packages ./tests/sdk ./web" \
+		"$plain -run ^Test($tour)$ ./tests/e2e"
 	;;
 race)
 	scripts/gotest.sh \
@@ -79,9 +83,11 @@ releases)
 		"$plain -p 2 -run ARelease ./tests/box ./tests/chaos"
 	;;
 integration)
-	scripts/gotest.sh \
-		"$plain -p 2 -run ^TestIntegration ./tests/e2e ./tests/model/owed ./tests/model/site ./tests/sdk ./web $gateways" \
-		"$plain -p 2 -skip ARelease ./loadtest ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts" \
+	others="./loadtest ./tests/year ./tests/box ./tests/things ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts"
+
+	TIMEOUT=${TIMEOUT:-60m} scripts/gotest.sh \
+		"$plain -p 2 -skip ^Test($tour)$|ARelease([^d]|$) ./tests/e2e ./tests/model/owed ./tests/model/site $others" \
+		"$plain -p 3 -run ^TestIntegration ./tests/sdk ./web $gateways" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"

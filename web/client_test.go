@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -35,26 +36,33 @@ func runNode(t *testing.T, within time.Duration, args ...string) []byte {
 	return out
 }
 
+// TestClientInNode runs the files one after another, and each has its own timeout.
 func TestClientInNode(t *testing.T) {
 	t.Parallel()
+
 	files, err := filepath.Glob("client/test/*.test.mjs")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no tests: %v", err)
 	}
-	args := []string{"--test"}
-	for _, f := range files {
-		args = append(args, "test/"+filepath.Base(f))
-	}
-	if out := runNode(t, 10*time.Minute, args...); !regexp.MustCompile(`(?m)^\W*pass [1-9]\d+$`).Match(out) {
-		t.Fatalf("node ran hardly any test:\n%s", out)
+
+	for _, file := range files {
+		name := filepath.Base(file)
+
+		t.Run(strings.TrimSuffix(name, ".test.mjs"), func(t *testing.T) {
+			if out := runNode(t, 10*time.Minute, "test/"+name); !somePassed.Match(out) {
+				t.Errorf("node ran no test:\n%s", out)
+			}
+		})
 	}
 }
 
-var longWalk = flag.Bool("walk.long", false, "TestTabsThroughARandomWalk: 100,000 steps instead of 5,000")
+var somePassed = regexp.MustCompile(`(?m)^\W*pass [1-9]\d*$`)
 
-// TestTabsThroughARandomWalk: reloads, sleep, crashes and outages.
+var longWalk = flag.Bool("walk.long", false, "TestIntegrationTabsThroughARandomWalk: 100,000 steps instead of 5,000")
+
+// TestIntegrationTabsThroughARandomWalk: reloads, sleep, crashes and outages.
 // `node test/walk.mjs 100000 SEED` takes another way.
-func TestTabsThroughARandomWalk(t *testing.T) {
+func TestIntegrationTabsThroughARandomWalk(t *testing.T) {
 	t.Parallel()
 	if *longWalk {
 		t.Logf("%s", runNode(t, 15*time.Minute, "test/walk.mjs", "100000", "1"))
@@ -77,8 +85,8 @@ func walk(t *testing.T, steps, seed string) {
 	}
 }
 
-// TestClientIsBuilt: client/dist is what client/src gives.
-func TestClientIsBuilt(t *testing.T) {
+// TestIntegrationClientIsBuilt: client/dist is what client/src gives.
+func TestIntegrationClientIsBuilt(t *testing.T) {
 	t.Parallel()
 	redistest.Require(t, "node")
 	if _, err := os.Stat("client/node_modules/typescript"); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -63,7 +64,7 @@ func serve(cfg *app.Config, hangups chan<- os.Signal) int {
 // invocation returns what a user types to run the program that was started as name.
 func invocation(name string) string {
 	if strings.Contains(name, "go-build") { // go run may delete this file
-		return "go run ./cmd/gateway"
+		return cmp.Or(os.Getenv("GATEWAY_INVOCATION"), "go run ./cmd/gateway") // scripts/run.sh sets it
 	}
 	if strings.Contains(name, " ") {
 		return `"` + name + `"`

@@ -114,7 +114,7 @@ func checkManual(t *testing.T, dir string) {
 				t.Errorf("%s has a dead link to %s", name, m[1])
 			}
 		}
-		if strings.Contains(page, "go run ./cmd/gateway") || strings.Contains(page, "<!-- checkout:") {
+		if strings.Contains(page, "go run ./cmd/gateway") || strings.Contains(page, "scripts/run.sh") || strings.Contains(page, "<!-- checkout:") {
 			t.Errorf("%s is written for a checkout", name)
 		}
 		for _, block := range gatewaytest.CodeBlocks(page, "sh") {

@@ -84,6 +84,28 @@ func TestWorkflowsRunInAFork(t *testing.T) {
 }
 
 // go test passes if -run matches nothing, so a renamed test would drop out of its target unnoticed.
+func TestTheTourOfMakeTestNamesTestsThatExist(t *testing.T) {
+	var source strings.Builder
+
+	files, _ := filepath.Glob(filepath.Join(top, "tests/e2e/*_test.go")) // the pattern is valid
+	for _, file := range files {
+		source.WriteString(document(t, "tests/e2e/"+filepath.Base(file)))
+	}
+
+	lines := regexp.MustCompile(`(?m)^tour=(?:'|"\$tour\|)([\w|]+)`).FindAllStringSubmatch(document(t, "scripts/suite.sh"), -1)
+	if len(lines) == 0 {
+		t.Fatal("scripts/suite.sh has no tour")
+	}
+
+	for _, line := range lines {
+		for name := range strings.SplitSeq(line[1], "|") {
+			if !strings.Contains(source.String(), "func Test"+name+"(") {
+				t.Errorf("tests/e2e has no Test%s", name)
+			}
+		}
+	}
+}
+
 func TestTheMakefileSelectsTestsThatExist(t *testing.T) {
 	selections := regexp.MustCompile(`-run '([\w|]+)' (\./\S+)`).FindAllStringSubmatch(document(t, "Makefile")+document(t, "scripts/chaos.sh"), -1)
 	if len(selections) == 0 {

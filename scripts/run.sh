@@ -1,0 +1,11 @@
+#!/bin/sh
+# run.sh [ARGUMENTS...]: runs the gateway like `go run ./cmd/gateway`, but with the compiler flags of the tests. That
+# compiles in about half the time, and `make test` then reuses it. For production, use `make build`.
+set -eu
+cd "$(dirname "$0")/.."
+. scripts/goenv.sh
+
+# The commands that the gateway suggests then use this compilation too.
+export GATEWAY_INVOCATION=scripts/run.sh
+
+exec go run ./cmd/gateway "$@"
