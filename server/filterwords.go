@@ -35,7 +35,7 @@ var addressWords = map[module.Filter][]string{
 
 var (
 	// contextWords may be meant as a filter, but more often describe the request. They get a warning at most.
-	contextWords = strings.Fields(`id uuid key client locale email phone service host from to`)
+	contextWords = strings.Fields(`id uuid key client locale email phone service host from to delay deliver ttl fallback`)
 
 	// refWords are filters only where a route has the parameter ref. Elsewhere they name a referrer.
 	refWords = strings.Fields(`ref reference comment`)

@@ -70,13 +70,18 @@ func (s *Server) showCounts(c *fiber.Ctx, r reader) error {
 }
 
 func selection(c *fiber.Ctx) (*notify.Selection, error) {
-	return notify.ParseSelection(queryValues(c, "workspace"), queryValues(c, "kind"))
+	return notify.ParseSelection(queryValues(c, "workspace"), queryKinds(c))
+}
+
+// queryKinds also takes the name that the SDKs and the body of a mark use.
+func queryKinds(c *fiber.Ctx) []string {
+	return append(queryValues(c, "kind"), queryValues(c, "kinds")...)
 }
 
 // listFilter is selection for a list, which may also name a thing.
 func listFilter(c *fiber.Ctx) (*notify.Selection, error) {
-	query := map[string][]string{}
-	for _, name := range []string{"workspace", "kind", "about", "ref"} {
+	query := map[string][]string{"kind": queryKinds(c)}
+	for _, name := range []string{"workspace", "about", "ref"} {
 		query[name] = queryValues(c, name)
 	}
 

@@ -8,7 +8,7 @@ import { showQueues } from './queues.js';
  * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
  *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
- * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, surging?: boolean, problem?: string}} List
+ * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
  */
 
 /** @type {Record<string, string>} */

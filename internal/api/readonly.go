@@ -36,10 +36,17 @@ func warnOfReadOnly(body []byte, stored *recipients.Document) (warnings []string
 	return warnings
 }
 
-// decodesExactly reports whether a JSON value is absent, or fits a type without an unknown field.
+// maxGuessBytes is more than anyone writes by hand. A longer value has been read, and decoding it would take much memory.
+const maxGuessBytes = 2 << 10
+
+// decodesExactly reports whether a JSON value is absent, is too long to check, or fits a type without an unknown field.
 func decodesExactly(value json.RawMessage, into any) bool {
+	if value == nil || len(value) > maxGuessBytes {
+		return true
+	}
+
 	decoder := json.NewDecoder(bytes.NewReader(value))
 	decoder.DisallowUnknownFields()
 
-	return value == nil || decoder.Decode(into) == nil
+	return decoder.Decode(into) == nil
 }

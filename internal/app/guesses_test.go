@@ -44,6 +44,28 @@ func TestMarkingTakesKindLikeKinds(t *testing.T) {
 	expectAnswer(t, m.g.Backend("POST", "/users/ana/inbox/read", `{"kind":"b","kinds":["c"]}`), 200, `"unread":0`)
 }
 
+func TestListsTakeKindsLikeKind(t *testing.T) {
+	t.Parallel()
+	m := newMailroom(t)
+
+	publishKind(m.g, "a")
+	publishKind(m.g, "b")
+
+	expectAnswer(t, m.g.Backend("GET", "/users/ana/inbox/counts?kinds=a", ""), 200, `"kinds":{"a":1}`)
+	if list := succeed(t, m.g, "GET", "/users/ana/inbox?kinds=a", "").Body; strings.Count(list, `"message"`) != 1 {
+		t.Errorf("the list is %s", list)
+	}
+}
+
+func TestPublishWarnsOfItsOptionsInTheQuery(t *testing.T) {
+	t.Parallel()
+	m := newMailroom(t)
+
+	for _, name := range []string{"delay", "deliverAt", "ttl"} {
+		expectAnswer(t, m.g.Backend("POST", "/notify?"+name+"=1h", `{"userId":"ana","message":1}`), 200, name+" in the query is ignored")
+	}
+}
+
 func TestSendingCountsWhatIsNotDue(t *testing.T) {
 	t.Parallel()
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,8 +131,24 @@ func TestIntegrationNoGatewayServesAnUnfinishedCopy(t *testing.T) {
 				}
 			}
 
-			// The operator follows the advice. Meanwhile the old server has lost a key, and another program has stored one.
+			// A gateway of release 0.10.0 has served it, so another attempt would delete new data.
 			redistest.SetMaxMemory(t, small, 0)
+			cluster.Client().HSet(ctx, "herald:nodes", "released", "dead")
+			refusal := expectCopy(t, 1, "a gateway has used", both...)
+
+			if policy == "allkeys-lru" { // this operator keeps the data, as the refusal offers
+				for _, key := range regexp.MustCompile(`herald:copying1:\{\w+\}`).FindAllString(refusal, -1) {
+					cluster.Client().Del(ctx, key)
+				}
+
+				gatewaytest.Start(t, target...).Publish("ana", `"served"`)
+
+				return
+			}
+
+			cluster.Client().HDel(ctx, "herald:nodes", "released")
+
+			// The operator follows the advice. Meanwhile the old server has lost a key, and another program has stored one.
 			cluster.Client().Set(ctx, "user:{erased}:preferences", 1, 0)
 			cluster.Client().Set(ctx, "cart:17", 1, 0)
 			expectCopy(t, 0, "Copied", both...)

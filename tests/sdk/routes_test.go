@@ -27,8 +27,8 @@ func everyRoute(s *scene) {
 	supportRoutes(s, user+"-support")
 	userRoutes(s, user)
 	sendingRoutes(s, user+"-flooded")
-	// `type` is another name of `kind`.
-	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
+	// `type` is another name of `kind`. The SDKs add a mark's `kind` to its `kinds`, which release 0.10.0 needs.
+	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"markReadForUser.kind", "publish.type"})
 }
 
 func notificationRoutes(s *scene, user string) {

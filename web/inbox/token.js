@@ -12,7 +12,9 @@ export async function fetchToken(url) {
   });
 
   const {ok, status, redirected} = response;
-  if (!ok) throw failure(`${url} returned HTTP ${status}`, redirected || status === 403 ? 401 : status);
+  const temporary = status >= 500 || status === 408 || status === 429;
+  const loggedOut = status === 403 || (redirected && !temporary);
+  if (!ok) throw failure(`${url} returned HTTP ${status}`, loggedOut ? 401 : status);
 
   const token = tokenIn(await response.text());
   if (!token) throw failure(`${url} returned no token`, 401);

@@ -43,13 +43,16 @@ func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 	if err := checkSource(ctx, from, c.space); err != nil {
 		return "", fmt.Errorf("the old server (OLD_REDIS_URL, OLD_REDIS_PASSWORD), %s: %w", old.RedisName(), err)
 	}
+
+	c.before = c.snapshot(ctx)
+
 	if err := c.prepareTarget(ctx); err != nil {
 		return "", err
 	}
 
 	copied, err := c.copyAndVerify(ctx)
 	if err != nil {
-		_ = copymark.Set(ctx, to, c.space) // a Cluster that evicts or fails over may have lost it
+		_ = c.mark(ctx) // a Cluster that evicts or fails over may have lost it
 
 		return "", fmt.Errorf("%w. The copy is unfinished, and no gateway starts with it: correct this, and run the command again", err)
 	}
@@ -61,6 +64,11 @@ func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 type copier struct {
 	from, to redisx.Commands
 	space    redisx.Keyspace
+	before   copySnapshot
+}
+
+func (c copier) mark(ctx context.Context) error {
+	return copymark.Set(ctx, c.to, c.space, c.before.nodes)
 }
 
 // scan calls f with pages of the keys that have the deployment's prefix.
@@ -89,7 +97,7 @@ func (c copier) prepareTarget(ctx context.Context) error {
 	}
 
 	if err == nil {
-		err = copymark.Set(ctx, c.to, c.space)
+		err = c.mark(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("the Cluster: %w", err)
@@ -99,24 +107,32 @@ func (c copier) prepareTarget(ctx context.Context) error {
 }
 
 func (c copier) requireEmptyTarget(ctx context.Context) error {
-	pattern := c.space.Key("*")
-
-	inUse, err := hasKeys(ctx, c.to, pattern)
+	inUse, err := hasKeys(ctx, c.to, c.space.Key("*"))
 	if err != nil {
 		return fmt.Errorf("%w; gateway doctor examines it", err)
 	}
 	if inUse {
-		return fmt.Errorf("it has data, so nothing was copied; only if none of it is needed, run this for each primary, with its "+
-			`address and password in both places: redis-cli --scan --pattern '%s' | xargs -r -d '\n' -n 1 redis-cli UNLINK`, pattern)
+		return errors.New("it has data, so nothing was copied; " + c.howToEmpty())
 	}
 
 	return nil
 }
 
+func (c copier) howToEmpty() string {
+	return fmt.Sprintf("only if none of it is needed, run this for each primary, with its address and password in both places: "+
+		`redis-cli --scan --pattern '%s' | xargs -r -d '\n' -n 1 redis-cli UNLINK`, c.space.Key("*"))
+}
+
 // removeEarlierAttempt deletes Herald's keys, because the old server may have been in use again and deleted some.
 func (c copier) removeEarlierAttempt(ctx context.Context) error {
-	if err := requireNoGateway(ctx, c.to, c.space); err != nil { // release 0.10.0 ignores the mark
+	nodes, err := c.nodesOf(ctx, c.to)
+	if err != nil {
 		return err
+	}
+
+	if !isSubset(nodes, copymark.Nodes(ctx, c.to, c.space)) { // release 0.10.0 ignores the mark
+		return fmt.Errorf("a gateway has used its unfinished copy, so nothing was changed; to go on with that data as it is, delete the keys %s; %s",
+			strings.Join(copymark.Keys(c.space), " and "), c.howToEmpty())
 	}
 
 	return c.scan(ctx, c.to, func(keys []string) error {
@@ -133,21 +149,19 @@ func (c copier) removeEarlierAttempt(ctx context.Context) error {
 
 // copyAndVerify removes the mark if it succeeds.
 func (c copier) copyAndVerify(ctx context.Context) (copied int64, err error) {
-	before := c.snapshot(ctx)
-
 	err = c.scan(ctx, c.from, func(keys []string) error {
 		copied += int64(len(keys))
 		if err := copyKeys(ctx, c.from, c.to, keys); err != nil {
 			return err
 		}
 
-		return copymark.Set(ctx, c.to, c.space) // allkeys-lru evicts it too
+		return c.mark(ctx) // allkeys-lru evicts it too
 	})
 	if err != nil {
 		return 0, err
 	}
 
-	if err := c.verify(ctx, before); err != nil {
+	if err := c.verify(ctx); err != nil {
 		return 0, err
 	}
 
@@ -171,10 +185,6 @@ func checkSource(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace)
 		return err
 	}
 
-	return requireNoGateway(ctx, rdb, keys)
-}
-
-func requireNoGateway(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) error {
 	running, err := membership.New(rdb, "copy", membership.Options{Keys: keys, Budget: backupBudget}).Running(ctx)
 	if len(running) > 0 {
 		return fmt.Errorf("the gateway on %s %s still uses it: stop all, because the copy would miss later writes", running[0].Host, running[0].Listen)

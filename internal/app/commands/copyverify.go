@@ -22,9 +22,17 @@ type copySnapshot struct {
 func (c copier) snapshot(ctx context.Context) copySnapshot {
 	s := copySnapshot{evicted: evictedKeys(ctx, c.from)}
 	maps.Copy(s.evicted, evictedKeys(ctx, c.to))
-	s.nodes, _ = membership.New(c.from, "copy", membership.Options{Keys: c.space, Budget: backupBudget}).All(ctx)
+	s.nodes, _ = c.nodesOf(ctx, c.from)
 
 	return s
+}
+
+func (c copier) nodesOf(ctx context.Context, rdb redisx.Commands) ([]string, error) {
+	return membership.New(rdb, "copy", membership.Options{Keys: c.space, Budget: backupBudget}).All(ctx)
+}
+
+func isSubset(part, all []string) bool {
+	return !slices.ContainsFunc(part, func(name string) bool { return !slices.Contains(all, name) })
 }
 
 func evictedKeys(ctx context.Context, rdb redisx.Commands) map[string]string {
@@ -41,7 +49,7 @@ func evictedKeys(ctx context.Context, rdb redisx.Commands) map[string]string {
 }
 
 // verify fails unless the Cluster has every key of the deployment, and neither side has changed meanwhile.
-func (c copier) verify(ctx context.Context, before copySnapshot) error {
+func (c copier) verify(ctx context.Context) error {
 	missing, err := c.countMissing(ctx)
 	if err != nil {
 		return fmt.Errorf("verify the copy: %w", err)
@@ -49,16 +57,14 @@ func (c copier) verify(ctx context.Context, before copySnapshot) error {
 
 	after := c.snapshot(ctx)
 	for addr, count := range after.evicted {
-		if earlier, known := before.evicted[addr]; known && count != earlier && count != "0" {
+		if earlier, known := c.before.evicted[addr]; known && count != earlier && count != "0" {
 			return fmt.Errorf("the server %s has evicted keys, because it is too small for its data: "+
 				"give it more memory, and set its maxmemory-policy to noeviction", addr)
 		}
 	}
 
-	for _, name := range after.nodes {
-		if !slices.Contains(before.nodes, name) {
-			return errors.New("a gateway has started on the old server, and the copy would miss its writes: stop all gateways")
-		}
+	if !isSubset(after.nodes, c.before.nodes) {
+		return errors.New("a gateway has started on the old server, and the copy would miss its writes: stop all gateways")
 	}
 
 	if missing > 0 {

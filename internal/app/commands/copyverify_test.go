@@ -25,10 +25,10 @@ func TestVerifyFindsWhatChangedDuringACopy(t *testing.T) {
 		to.Set(ctx, "user:{ana}:preferences", 1, 0)
 
 		c := copier{from: from, to: to}
-		before := c.snapshot(ctx)
+		c.before = c.snapshot(ctx)
 		change(from, to)
 
-		err := c.verify(ctx, before)
+		err := c.verify(ctx)
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("got %v, want %q", err, want)
 		}

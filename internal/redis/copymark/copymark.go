@@ -5,6 +5,7 @@ package copymark
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -14,7 +15,7 @@ import (
 
 var markFamily = family.Declare(family.Family{
 	Name: "herald:copying1:{name}", Type: family.String, Ends: family.WhenEmpty, Housekeeping: true,
-	Doc: "exists on a Cluster until `gateway copy` has verified its result; no gateway starts meanwhile",
+	Doc: "the old server's nodes; exists on a Cluster until `gateway copy` has verified its result, and no gateway starts meanwhile",
 })
 
 // ErrUnfinished means that the Cluster has the mark.
@@ -23,8 +24,8 @@ var ErrUnfinished = errors.New("this Cluster holds an unfinished copy, so data m
 // Advice tells the operator how to end ErrUnfinished.
 const Advice = "let `gateway copy` finish, or run it again if it has failed"
 
-// keysOf returns two keys that are half of the slots apart, so that a node can start while a shard is down.
-func keysOf(space redisx.Keyspace) []string {
+// Keys returns two keys that are half of the slots apart, so that a node can start while a shard is down.
+func Keys(space redisx.Keyspace) []string {
 	return []string{markFamily.Key(space, redisx.SlotTag(0)), markFamily.Key(space, redisx.SlotTag(redisx.Slots/2))}
 }
 
@@ -35,10 +36,10 @@ func Is(key string) bool {
 	return f == markFamily
 }
 
-// Set writes the mark.
-func Set(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error {
-	for _, key := range keysOf(space) {
-		if err := rdb.Set(ctx, key, 1, 0).Err(); err != nil {
+// Set writes the mark, with the names of the nodes that the copy itself brings along.
+func Set(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace, nodes []string) error {
+	for _, key := range Keys(space) {
+		if err := rdb.Set(ctx, key, strings.Join(nodes, " "), 0).Err(); err != nil {
 			return err
 		}
 	}
@@ -46,9 +47,18 @@ func Set(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error 
 	return nil
 }
 
+// Nodes returns the names that Set was given, or none if they cannot be read.
+func Nodes(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) (nodes []string) {
+	for _, key := range Keys(space) {
+		nodes = append(nodes, strings.Fields(rdb.Get(ctx, key).Val())...)
+	}
+
+	return nodes
+}
+
 // Remove deletes the mark.
 func Remove(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) error {
-	for _, key := range keysOf(space) {
+	for _, key := range Keys(space) {
 		if err := rdb.Del(ctx, key).Err(); err != nil {
 			return err
 		}
@@ -63,7 +73,7 @@ func Check(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) erro
 		return nil
 	}
 
-	keys := keysOf(space)
+	keys := Keys(space)
 	found := make([]*redis.IntCmd, len(keys))
 	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(ctx, keys[i]) })
 

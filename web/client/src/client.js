@@ -146,7 +146,13 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options] only this workspace's notifications, and those without one
    * @returns {() => void}
    */
-  view(about, {workspace} = {}) { return this.#tab.viewing.add({about: String(about), workspace: workspace ? String(workspace) : undefined}); }
+  view(about, options = {}) {
+    const {workspace, ...others} = options;
+    const [unknown] = Object.keys(others);
+    if (unknown) throw new TypeError(`view has no option ${unknown}`); // ignoring it would read more
+
+    return this.#tab.viewing.add({about: String(about), workspace: workspace ? String(workspace) : undefined});
+  }
 
   /**
    * Stops a thing's notifications for this user. It rejects with `status` if the gateway has not stored that.

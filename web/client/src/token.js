@@ -21,13 +21,13 @@ export const trimmed = (token) => (typeof token === 'string' ? token.trim() : to
 
 /**
  * Returns what a token function has returned, trimmed. When a session ends, most frameworks redirect to their login
- * page, so anything like a page fails as a 401 would.
+ * page, so anything like a page, JSON or a URL fails as a 401 would.
  *
  * @param {string|undefined} result
  */
 export function checked(result) {
   const token = trimmed(result);
-  if (/[\s<"{]/.test(String(token))) throw Object.assign(new Error('its result is not a token. Is the user logged out?'), {status: 401});
+  if (/[\s<"{[/:]/.test(String(token))) throw Object.assign(new Error('its result is not a token. Is the user logged out?'), {status: 401});
 
   return token;
 }

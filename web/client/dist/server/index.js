@@ -530,8 +530,9 @@ var Herald = class {
    * may be in either of the last two arguments.
    */
   async updateAbout(about, ref, message, filter = {}, options) {
-    const query = thingQuery(about, filter, ["email", "signal"]);
+    const query = thingQuery(about, filter, ["ref", "email", "signal"]);
     checkNames({ ref });
+    if (String(query.ref ?? ref) !== String(ref)) throw new HeraldError("bad_request", "the filter has another ref than the second argument");
     const both = { ...options, email: options?.email ?? filter.email, signal: options?.signal ?? filter.signal };
     const call = { ...this.#edit(`/notifications${search({ ...query, ref })}`, message, both), waitMs: ALL_USERS_WAIT_MS };
     return (await this.#transport.send(call)).updated;

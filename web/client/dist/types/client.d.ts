@@ -123,7 +123,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * @param {{workspace?: string}} [options] only this workspace's notifications, and those without one
      * @returns {() => void}
      */
-    view(about: string | number, { workspace }?: {
+    view(about: string | number, options?: {
         workspace?: string;
     }): () => void;
     /**
