@@ -335,6 +335,10 @@ func TestRowMarksItsTabButMutesTheWholeThing(t *testing.T) {
 	p.run(theInbox + `.tabs = [{label: "Comments", kinds: ["comment.*"]}]`)
 	p.await("the tab's items", texts("stack-count", "2")+` && `+part("mute")+`.length === 2`)
 
+	// The mention has come to the row's front when the kinds were loaded, after which a row ignores keys for 0.7 s.
+	p.run(`window.settledAt = performance.now() + 700`)
+	p.await("the row to take keys", `performance.now() > settledAt`)
+
 	p.run(part("item") + `[0].focus()`)
 	p.do(chromedp.KeyEvent("e"))
 	awaitListed(t, s.g, "archived=true", "first", "second")
