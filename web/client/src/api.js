@@ -1,3 +1,4 @@
+import {failure} from './failure.js';
 import {Gateway} from './gateway.js';
 import {checked, expiry, trimmed} from './token.js';
 
@@ -58,7 +59,7 @@ export class Api {
    */
   async ask(path, query, body, method) {
     const {status, data, reason} = await this.gateway.ask(this.gateway.url(path, query), await this.token(), {body, method});
-    if (status !== 200) throw Object.assign(new Error(reason), {status});
+    if (status !== 200) throw failure(reason, status);
     return data;
   }
 

@@ -1,4 +1,5 @@
 import {Emitter} from './emitter.js';
+import {failure} from './failure.js';
 import {iterate} from './iterator.js';
 import {Tab} from './tab.js';
 
@@ -115,7 +116,7 @@ export class Client extends Emitter {
    */
   async inbox(query = {}) {
     const page = await this.#tab.api.ask('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
-    if (query.q && !page.q) throw Object.assign(new Error('The gateway cannot search.'), {status: 501}); // 0.5.0 ignores q
+    if (query.q && !page.q) throw failure('The gateway cannot search.', 501); // 0.5.0 ignores q
 
     this.#tab.stream.acks.plan(); // a list that has changed its filter may now show what came earlier
     return page;
@@ -147,9 +148,11 @@ export class Client extends Emitter {
    * @returns {() => void}
    */
   view(about, options = {}) {
-    const {workspace, ...others} = options;
-    const [unknown] = Object.keys(others);
-    if (unknown) throw new TypeError(`view has no option ${unknown}`); // ignoring it would read more
+    const {workspace} = options;
+
+    for (const name in options) {
+      if (name !== 'workspace') throw new TypeError(`view has no option ${name}`); // ignoring it would read more
+    }
 
     return this.#tab.viewing.add({about: String(about), workspace: workspace ? String(workspace) : undefined});
   }

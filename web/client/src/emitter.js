@@ -1,3 +1,4 @@
+import {onAbort} from './listen.js';
 import {eventOf, report, Target} from './target.js';
 
 export {report};
@@ -115,7 +116,7 @@ export class Emitter extends Target {
     if (type !== 'notification' || options?.once || options?.signal?.aborted) return;
 
     this.#consumers.set(listener, undefined);
-    options?.signal?.addEventListener('abort', () => this.#consumers.delete(listener));
+    onAbort(options?.signal, () => this.#consumers.delete(listener));
   }
 
   /**

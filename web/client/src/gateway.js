@@ -1,3 +1,5 @@
+import {onAbort} from './listen.js';
+
 /**
  * An answer of the gateway.
  *
@@ -103,7 +105,7 @@ export class Gateway {
         reject(new Error('The gateway did not respond in time.'));
       };
       const timer = this.#env.setTimeout(stop, ms);
-      signal?.addEventListener('abort', stop);
+      onAbort(signal, stop);
       work(end.signal).then(resolve, reject).finally(() => {
         this.#env.clearTimeout(timer);
         signal?.removeEventListener('abort', stop);

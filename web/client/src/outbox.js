@@ -1,3 +1,5 @@
+import {onAbort} from './listen.js';
+
 const RETRY_MIN = 1_000; // ms
 const RETRY_MAX = 30_000; // ms
 const MOST = 1_000; // frames that are queued
@@ -60,7 +62,7 @@ export class Outbox {
         done();
       };
       const timer = env.setTimeout(end, ms);
-      this.#signal.addEventListener('abort', end);
+      onAbort(this.#signal, end);
       if (this.#signal.aborted) end();
     });
   }

@@ -1,3 +1,5 @@
+import {listen, onAbort} from './listen.js';
+
 /**
  * Whether the user sees the app or the page; undefined if there is neither.
  *
@@ -18,13 +20,13 @@ export const isVisible = ({document}, app) => (app ? app.currentState === 'activ
 export function followPage(env, signal, when, app) {
   const {document, navigator} = env;
   /** @type {(target: any, type: string, f: () => void) => void} */
-  const on = (target, type, f) => target?.addEventListener?.(type, f, {signal});
+  const on = (target, type, f) => listen(target, type, f, signal);
   on(env, 'online', when.online);
   on(env, 'offline', when.offline);
   on(/** @type {any} */ (navigator)?.['connection'], 'change', when.network);
   on(document, 'visibilitychange', () => { if (isVisible(env, app)) when.shown(); });
   const subscription = app?.addEventListener('change', () => (isVisible(env, app) ? when.shown() : when.background()));
-  signal.addEventListener('abort', () => subscription?.remove());
+  onAbort(signal, () => subscription?.remove());
   on(env, 'storage', when.stored);
   on(env, 'pagehide', when.freeze);
   on(document, 'freeze', when.freeze);

@@ -1,3 +1,5 @@
+import {onAbort} from './listen.js';
+
 /**
  * Makes an error of the app's code visible without ending ours.
  *
@@ -17,7 +19,7 @@ class PlainTarget {
   addEventListener(type, listener, options) {
     const list = this.#listeners[type] ??= new Map();
     if (!listener || options?.signal?.aborted || list.has(listener)) return;
-    options?.signal?.addEventListener('abort', () => list.delete(listener));
+    onAbort(options?.signal, () => list.delete(listener));
     list.set(listener, options?.once);
   }
 

@@ -1,3 +1,5 @@
+import {failure} from './failure.js';
+
 /**
  * When a JWT expires, in Unix ms; NaN if that cannot be read. The gateway verifies it.
  *
@@ -27,7 +29,7 @@ export const trimmed = (token) => (typeof token === 'string' ? token.trim() : to
  */
 export function checked(result) {
   const token = trimmed(result);
-  if (/[\s<"{[/:]/.test(String(token))) throw Object.assign(new Error('its result is not a token. Is the user logged out?'), {status: 401});
+  if (/[\s<"{[/:]/.test(String(token))) throw failure('it returned no token', 401);
 
   return token;
 }

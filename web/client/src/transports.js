@@ -1,4 +1,5 @@
 import {refusal} from './gateway.js';
+import {listen, onAbort} from './listen.js';
 
 /**
  * One attempt to connect, as a transport gets it.
@@ -63,12 +64,12 @@ export function webSocket({WebSocket, gateway, since, token, ticket, signal, hea
   if (!WebSocket) return ended({blocked: 2, reason: 'This runtime has no WebSocket.'});
   const secret = ticket ? [`ticket.${ticket}`] : token ? [`bearer.${token}`] : [];
   const ws = new WebSocket(gateway.stream('ws', {since}).replace(/^http/, 'ws'), ['herald.v1', ...secret]);
-  ws.addEventListener('message', (e) => receive(e.data, heard, ended));
+  listen(ws, 'message', (e) => receive(e.data, heard, ended));
   // 1006 hides why an upgrade was refused.
-  ws.addEventListener('close', (e) => ended(e.code === 1006 ? {} : {code: e.code, reason: e.reason}));
+  listen(ws, 'close', (e) => ended(e.code === 1006 ? {} : {code: e.code, reason: e.reason}));
   // The class of the npm package ws throws without a listener. The close event follows.
-  ws.addEventListener('error', () => {});
-  signal.addEventListener('abort', () => ws.close(1000));
+  listen(ws, 'error', () => {});
+  onAbort(signal, () => ws.close(1000));
   return (frame) => ws.send(JSON.stringify(frame));
 }
 

@@ -1,4 +1,5 @@
 import {followInput, isInUse} from './input.js';
+import {listen, onAbort} from './listen.js';
 
 const TICK = 1_000; // ms between messages to the other tabs
 const LEASE = 10_000; // ms for which such a message holds, because its tab may crash
@@ -55,10 +56,10 @@ export class Viewing {
     const {signal} = listening;
 
     followInput(env, signal, () => this.#timer || this.update());
-    for (const type of ['focus', 'blur']) env.addEventListener?.(type, () => this.update(), {signal});
-    env.document.addEventListener?.('visibilitychange', () => this.update(), {signal});
+    for (const type of ['focus', 'blur']) listen(env, type, () => this.update(), signal);
+    listen(env.document, 'visibilitychange', () => this.update(), signal);
 
-    ended.addEventListener('abort', () => {
+    onAbort(ended, () => {
       listening.abort();
       this.update();
       this.#channel?.close();

@@ -1,12 +1,3 @@
-/**
- * An answer of the gateway.
- *
- * @typedef {object} Answer
- * @property {number} status
- * @property {any} data the JSON of the body; null without one
- * @property {string} reason what a refusal says
- * @property {number} [retryAfter] ms
- */
 export type Answer = {
     status: number;
     /**
@@ -22,6 +13,15 @@ export type Answer = {
      */
     retryAfter?: number;
 };
+/**
+ * An answer of the gateway.
+ *
+ * @typedef {object} Answer
+ * @property {number} status
+ * @property {any} data the JSON of the body; null without one
+ * @property {string} reason what a refusal says
+ * @property {number} [retryAfter] ms
+ */
 /** Where the gateway is, and requests to it. */
 export declare class Gateway {
     #private;
