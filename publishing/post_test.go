@@ -44,6 +44,9 @@ func TestPostOnACluster(t *testing.T) {
 			t.Errorf("a request with %s is postable", name)
 		}
 	}
+	if p.Postable(one(t, stays, `,"inbox":false`)) {
+		t.Error("an email-only notification is postable, though it always has a fallback to plan")
+	}
 
 	// post returns a channel that gets the result's last.
 	post := func(user string) <-chan bool {

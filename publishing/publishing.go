@@ -230,7 +230,7 @@ func (p *Publisher) Plain(r *Request) bool {
 // simple reports whether a request is one notification for now, with no lookup or expiry check before it.
 func (p *Publisher) simple(r *Request) bool {
 	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
-		!hasEmail(&r.Items[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
+		!isEmailFeature(&r.Items[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
 // errNoDecision means that the limiter's part of the script failed.
