@@ -1,6 +1,6 @@
 #!/bin/sh
 # run.sh [ARGUMENTS...]: runs the gateway like `go run ./cmd/gateway`, but with the compiler flags of the tests. That
-# compiles in about half the time, and `make test` then reuses it. For production, use `make build`.
+# compiles about a third faster, and `make test` then reuses it. For production, use `make build`.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/goenv.sh

@@ -34,7 +34,7 @@ func (m *Membership) RequireFormat(ctx context.Context) error { return m.Require
 
 // Require fails with *OutdatedError while a node lives that does not understand a format, and
 // otherwise only with redisx.ErrUnavailable. It asks Redis, so it sees a node that has just started.
-// Release 0.7.0 has exposed it to programs; the gateway uses Requirement.
+// Release 0.7.0 has exposed it to programs. New code uses Requirement.
 func (m *Membership) Require(ctx context.Context, format int) error {
 	all, err := m.abouts(ctx)
 	if err != nil {
