@@ -32,10 +32,10 @@ func TestEmailListsTheEventsOfItsGroup(t *testing.T) {
 		}
 
 		comment("Ana", "First <b>", "")
-		g.Backend("DELETE", comment("Bo", "Hidden: recalled alone", "")+"?only=event", "")
+		g.Backend("DELETE", comment("Bo Hidden", "Hidden: recalled alone", "")+"?only=event", "")
 		comment("", "Second", "")
-		recalled := comment("Bo", "Hidden: recalled", "")
-		comment("Bo", "Hidden: turned off", `,"kind":"private"`)
+		recalled := comment("Bo Hidden", "Hidden: recalled", "")
+		comment("Bo Hidden", "Hidden: turned off", `,"kind":"private"`)
 		g.Backend("DELETE", recalled, "")
 		comment("Cy", "Third", `,"fallback":{"after":1,"via":["email"]`+digest+`}`)
 	}
@@ -46,7 +46,7 @@ func TestEmailListsTheEventsOfItsGroup(t *testing.T) {
 		if !want.MatchString(strings.ReplaceAll(m.Text, "\r", "")) {
 			t.Error(m.Text)
 		}
-		if !strings.Contains(m.HTML, "First &lt;b&gt;") || strings.Contains(m.HTML, "Hidden") || strings.Contains(m.Text, "Bo") {
+		if !strings.Contains(m.HTML, "First &lt;b&gt;") || strings.Contains(m.HTML, "Hidden") || strings.Contains(m.Text, "Hidden") {
 			t.Error(m.HTML)
 		}
 	}
