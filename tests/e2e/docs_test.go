@@ -65,6 +65,9 @@ func TestBlocks(t *testing.T) {
 	}
 }
 
+// A page that has this link tells its reader to start the gateway of the quickstart.
+const quickstartGateway = "(getting-started.md#1-start-herald)"
+
 // TestCommandsOfTheDocuments runs each page's shell blocks from top to bottom, as a
 // reader would. Only addresses differ: each page has a loopback address and a Redis.
 func TestCommandsOfTheDocuments(t *testing.T) {
@@ -73,7 +76,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("docs: %v, %v", pages, err)
 	}
-	readme, err := os.ReadFile("../../README.md")
+	quickstart, err := os.ReadFile("../../docs/getting-started.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,8 +97,8 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 		if !slices.ContainsFunc(list, func(b block) bool { return b.notRun == "" }) {
 			continue
 		}
-		if bytes.Contains(text, []byte("(../README.md#run-it)")) { // the page tells its reader to start that gateway
-			list = slices.Concat(blocks(string(readme))[:1], list)
+		if bytes.Contains(text, []byte(quickstartGateway)) {
+			list = slices.Concat(blocks(string(quickstart))[:1], list)
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
@@ -136,7 +139,7 @@ func faultsOf(list []block, taken map[string]bool) (found []string) {
 			say("curl without -sS shows a meter and hides errors")
 		}
 		if bareGateway.MatchString(b.text) && !installed {
-			say("no step has put gateway into the PATH: bin/gateway or go run ./cmd/gateway")
+			say("no step has put gateway into the PATH: bin/gateway or scripts/run.sh")
 		}
 		if strings.Contains(b.text, "bin/gateway") && !built {
 			say("nothing on this page has built bin/gateway")
@@ -170,7 +173,7 @@ func TestFaultsOfDocuments(t *testing.T) {
 	}
 }
 
-// reader is a shell whose exported variables live from one block to the next.
+// reader is a shell whose exported variables and functions live from one block to the next.
 type reader struct {
 	t         *testing.T
 	dir       string // state file, shims
@@ -178,11 +181,13 @@ type reader struct {
 	env       []string
 }
 
+const localMailServer = "127.0.0.1:1025"
+
 // runGettingStarted gives the page a mail server, and expects the e-mail that its last step promises.
 func runGettingStarted(t *testing.T, list []block) *reader {
 	t.Helper()
 	server := mailtest.Start(t, mailtest.Plain)
-	r := runPageWith(t, list, "127.0.0.1:1025", server.Addr)
+	r := runPageWith(t, list, localMailServer, server.Addr)
 
 	mail := server.Read(server.Await(1)[0])
 	if !strings.Contains(mail.Header.Get("To"), "alice@example.com") || !strings.Contains(mail.Text, "Order 17 has shipped") {
@@ -192,9 +197,15 @@ func runGettingStarted(t *testing.T, list []block) *reader {
 	return r
 }
 
+// runPage gives the page a mail server if it names one.
 func runPage(t *testing.T, list []block) *reader {
 	t.Helper()
-	return runPageWith(t, list)
+
+	if !slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, localMailServer) }) {
+		return runPageWith(t, list)
+	}
+
+	return runPageWith(t, list, localMailServer, mailtest.Start(t, mailtest.Plain).Addr)
 }
 
 // runPageWith also replaces addresses, which are pairs of the page's and the test's.
@@ -226,7 +237,7 @@ var pagesInABrowser = map[string]func(*reader, *browser){
 		p := b.openAt(r.addresses.Replace("http://127.0.0.1:3800/"))
 		p.awaitText("badge", "3")
 		p.run(part("bell") + `[0].click()`)
-		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*is paid.*Welcome to the shop/) !== null`)
+		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*Welcome to the shop.*is paid/) !== null`)
 	},
 }
 
@@ -274,7 +285,7 @@ func (r *reader) run(b block) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 2*time.Minute)
 	defer cancel()
 	state := filepath.Join(r.dir, "state")
-	cmd, out := r.command(ctx, ". "+state+"\n"+r.addresses.Replace(b.text)+"\nexport -p >"+state)
+	cmd, out := r.command(ctx, ". "+state+"\n"+r.addresses.Replace(b.text)+"\n{ export -p; declare -f; } >"+state)
 	err := cmd.Run()
 	switch {
 	case b.prints == "" && err != nil:

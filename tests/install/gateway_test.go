@@ -21,7 +21,7 @@ import (
 // one and tests/deploy find every package in Go's cache.
 func testGateway(t *testing.T, r repository) {
 	redistest.Require(t, "curl")
-	commands := documented(t, "The gateway from a release", "sh", 2)
+	commands := documented(t, "Download a release", "sh", 2)
 	unpack, start := commands[0], commands[1]
 
 	t.Run("release", func(t *testing.T) {
@@ -32,7 +32,7 @@ func testGateway(t *testing.T, r repository) {
 		r.run(t, dir, `ls herald.service herald.socket openapi.yaml LICENSE THIRD_PARTY_NOTICES docs/getting-started.md
 			ls herald-data.service deploy/Caddyfile deploy/systemd/herald-{data.service,backup.service,backup.timer} # for docs/one-server.md
 			ls docs/reference/{settings,commands,routes,metrics,alerts,redis-keys}.md
-			ls sdk/python/src/herald_sdk/__init__.py # for docs/getting-started.md
+			ls sdk/python/src/herald_sdk/__init__.py # for docs/install.md
 			[ "$(./gateway --version)" = `+tag+` ]`)
 		checkManual(t, dir)
 
@@ -47,7 +47,7 @@ func testGateway(t *testing.T, r repository) {
 
 	t.Run("git", func(t *testing.T) {
 		dir := t.TempDir()
-		r.run(t, dir, documented(t, "The gateway from git", "sh", 1)[0])
+		r.run(t, dir, documented(t, "Build the gateway from source", "sh", 1)[0])
 		version, commit := r.run(t, dir, "./gateway --version"), r.run(t, r.dir, "git rev-parse HEAD")
 		if !strings.HasSuffix(version, "-"+commit[:12]+"\n") {
 			t.Errorf("the version is %q at commit %s", version, commit)

@@ -17,7 +17,7 @@ func testGo(t *testing.T, checkout repository) {
 	// dependencies come from the usual cache, and these flags find them compiled, as in testGateway.
 	r := checkout.with("GOMODCACHE="+t.TempDir(), "GOSUMDB=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw -trimpath", "CGO_ENABLED=0",
 		"GOPROXY=file://"+strings.TrimSpace(checkout.run(t, top, "go env GOMODCACHE"))+"/cache/download")
-	commands, program := documented(t, "The Go packages", "sh", 2), documented(t, "The Go packages", "go", 1)[0]
+	commands, program := documented(t, "Install the Go module", "sh", 2), documented(t, "Install the Go module", "go", 1)[0]
 	g := gatewaytest.Start(t, gatewaytest.Settings("", "REDIS_URL", "HERALD_API_KEYS=shop:0123456789abcdef")...)
 	shop := t.TempDir()
 	write(t, filepath.Join(shop, "main.go"), strings.ReplaceAll(program, "127.0.0.1:3000", g.Addr()))

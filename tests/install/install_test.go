@@ -1,4 +1,4 @@
-// Package install follows docs/getting-started.md and docs/patterns.md outside the checkout, from a git
+// Package install follows docs/install.md and docs/patterns.md outside the checkout, from a git
 // repository that has the working tree's tracked files.
 package install
 
@@ -108,11 +108,11 @@ func (r repository) run(t *testing.T, dir, script string) string {
 	return string(out)
 }
 
-// documented returns the code blocks under a heading of docs/getting-started.md. Their number must
+// documented returns the code blocks under a heading of docs/install.md. Their number must
 // be n, so that a new one cannot go untested.
 func documented(t *testing.T, heading, language string, n int) []string {
 	t.Helper()
-	_, section, _ := strings.Cut(read(t, top+"/docs/getting-started.md"), "\n### "+heading+"\n")
+	_, section, _ := strings.Cut(read(t, top+"/docs/install.md"), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n##")
 	list := gatewaytest.CodeBlocks(section, language)
 	if len(list) != n {

@@ -50,7 +50,7 @@ func testNpm(t *testing.T, r repository) {
 	}
 	r = r.with("TOOLS="+tools, "npm_config_cache="+t.TempDir(), "npm_config_offline=true", "npm_config_audit=false",
 		"npm_config_update_notifier=false")
-	ways := documented(t, "The npm package", "sh", 2)
+	ways := documented(t, "Install the npm package", "sh", 2)
 	for name, commands := range map[string]string{
 		"git": strings.ReplaceAll(ways[0], home+"herald.git", "file://"+r.dir), "pack": ways[1],
 	} {
