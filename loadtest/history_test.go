@@ -34,6 +34,6 @@ func TestTheFootprintIsWhatRedisUses(t *testing.T) {
 	}
 
 	if got, _ := r.Median(scenario.BytesPerEmail); got > 180 {
-		t.Errorf("an e-mail adds %.0f bytes, want at most 180", got)
+		t.Errorf("an email adds %.0f bytes, want at most 180", got)
 	}
 }

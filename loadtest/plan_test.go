@@ -65,7 +65,7 @@ func TestTheManualsMillionConnectionsAreThoseOfThePlan(t *testing.T) {
 		fmt.Sprintf("| %s |", lastColumn("requests to the app's login")),
 		fmt.Sprintf("| %s: `%s` |", printed(`First limit: (.*?)\.`), printed(`First limit: .*? set (\S+)`)),
 		fmt.Sprintf("about %s comments a second", about(load.Busy/costs.Comment.Slot)),
-		fmt.Sprintf("about %s e-mails", about(load.Busy/costs.Email.Slot)),
+		fmt.Sprintf("about %s emails", about(load.Busy/costs.Email.Slot)),
 	} {
 		if !strings.Contains(unwrapped, want) {
 			t.Errorf("scale.md lacks %s", want)

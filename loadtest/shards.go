@@ -20,7 +20,7 @@ import (
 type shardsCmd struct {
 	Shards   []int   `default:"1,3,6" placeholder:"N,…" help:"Numbers of shards, up to 64; 1 is a single server. Ratios refer to the first (default 1,3,6)."`
 	Share    float64 `default:"0.1" placeholder:"SHARE" help:"Share of one core for each Redis, from 0.01 to 1 (default 0.1)."`
-	Comments bool    `help:"Publish comments to five watchers, each with an e-mail: --users of them for each shard (default 200)."`
+	Comments bool    `help:"Publish comments to five watchers, each with an email: --users of them for each shard (default 200)."`
 	NoLimit  bool    `help:"Turn the publish limit off (default: on, and far above the rate)."`
 	Program  string  `hidden:"" help:"Path of a built gateway."`
 	loadFlags

@@ -135,7 +135,7 @@ func parseReaders(value []byte) (map[string]EmailFields, error) {
 
 var headerName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,63}$`)
 
-var errTooManyHeaders = fmt.Errorf("is beyond the limit of %d headers in one e-mail", MaxEmailHeaders)
+var errTooManyHeaders = fmt.Errorf("is beyond the limit of %d headers in one email", MaxEmailHeaders)
 
 func parseEmailHeaders(value []byte) (map[string]string, error) {
 	headers := map[string]string{}
@@ -194,9 +194,9 @@ func (r *Request) completeEmail() error {
 	case r.Email == nil:
 		return nil
 	case r.Ephemeral:
-		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with ephemeral, which is never e-mailed"}
+		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with ephemeral, which is never emailed"}
 	case r.Audience != nil && r.Audience.Everyone:
-		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with everyone, which is never e-mailed"}
+		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with everyone, which is never emailed"}
 	case r.Audience != nil && len(r.Email.Readers) > 0:
 		return &FieldError{Field: "email.readers", Problem: "cannot be combined with topics: name the readers in userIds"}
 	}

@@ -76,7 +76,7 @@ func (r *Request) completeNoBell() error {
 		return nil
 	}
 
-	return &FieldError{Field: fieldInbox, Problem: "is false, which sends only an e-mail, and cannot be combined with " + conflict}
+	return &FieldError{Field: fieldInbox, Problem: "is false, which sends only an email, and cannot be combined with " + conflict}
 }
 
 // negated is a flag of which JSON has the opposite.

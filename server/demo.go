@@ -108,7 +108,7 @@ func (s *Server) demoDigest(c *fiber.Ctx, r reader) error {
 	c.Set("Referrer-Policy", "no-referrer")
 	c.Set("Cache-Control", "no-store")
 	if len(page.Items) == 0 {
-		return c.SendString("Nothing is unread, so no e-mail would be sent.")
+		return c.SendString("Nothing is unread, so no email would be sent.")
 	}
 
 	counts, err := s.Broker.Boxes().CountThings(s.ctx, r.userID, sel, nil)

@@ -139,7 +139,7 @@ class User {
     herald.on('notification', ({message}) => {
       if (message?.flood) this.got.push(message.number);
       if (this.got.length >= FLOOD) this.flooded();
-    }, () => false); // this listener shows nothing, so the other workspace's notifications keep their e-mail
+    }, () => false); // this listener shows nothing, so the other workspace's notifications keep their email
     this.cards?.connect(herald);
     this.switcher?.connect(herald);
     this.name(id);
@@ -310,7 +310,7 @@ function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
 async function preview() {
   const [user] = users;
   if (!user.loggedIn) throw new Error('Log in first.');
-  const frame = el('iframe', {title: 'The e-mail', src: `${user.path}digest?workspace=${user.switcher.current.id}`});
+  const frame = el('iframe', {title: 'The email', src: `${user.path}digest?workspace=${user.switcher.current.id}`});
   frame.addEventListener('load', () => {
     // The app cannot be framed, so its links open here.
     for (const link of frame.contentDocument?.links ?? []) {

@@ -144,7 +144,7 @@ async function queue(f, liftSuppression) {
     if (/** @type {LoadError} */ (error).status !== 409 || liftSuppression) throw error;
   }
 
-  const warning = element('p', {}, 'It has bounced, so Herald sends nothing to it. Go on only if it works now, because further bounces harm all your e-mail.');
+  const warning = element('p', {}, 'It has bounced, so Herald sends nothing to it. Go on only if it works now, because further bounces harm all your email.');
   if (!await confirm(`Try the address of ${f.userId} again?`, 'Try it again', [warning])) throw new Error('the address stays blocked.');
   return queue(f, true);
 }

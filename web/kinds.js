@@ -9,7 +9,7 @@ import { load } from './load.js';
 /** @typedef {{users: number, usersAllOff: number, sampled: boolean, sampleSize?: number, truncated?: boolean, countedAt: string, kinds: Kind[], workspaces?: Workspace[]}} Report */
 
 /** @type {[Figure, string][]} */
-const columns = [['stored', 'Total'], ['read', 'Read'], ['emailed', 'E-mailed'], ['failed', 'E-mail failed'],
+const columns = [['stored', 'Total'], ['read', 'Read'], ['emailed', 'Emailed'], ['failed', 'Email failed'],
   ['usersOffByName', 'Turned it off'], ['usersLeft', 'Unsubscribed from all']];
 
 const workspace = /** @type {HTMLSelectElement} */ ($('workspace'));
@@ -115,7 +115,7 @@ function showSummary(report) {
   if (!stored) headline = report.sampled ? `The sample has no notifications${where} from this period.` : `No notifications${where} are stored from this period.`;
 
   const notes = [`Counted at ${moment(report.countedAt)}.`];
-  if (report.usersAllOff) notes.unshift(`E-mail as a whole is off for ${amount(report.usersAllOff, 'user')} (${percent(report.usersAllOff / report.users)}).`);
+  if (report.usersAllOff) notes.unshift(`Email as a whole is off for ${amount(report.usersAllOff, 'user')} (${percent(report.usersAllOff / report.users)}).`);
   if (report.sampled) notes.push(`All numbers are estimates from a random sample of ${amount(report.sampleSize ?? 0, 'user')}, so small ones are rough, and small workspaces may be missing.`);
   if (report.truncated) notes.push('Rare kinds, or the oldest notifications of very large inboxes, are left out.');
 

@@ -64,7 +64,7 @@ function figures(u) {
 
 /** @param {Contact} stored */
 function address({ email, locale, bounced }) {
-  const lines = [item(element('bdi', {}, email || 'No e-mail address'), element('small', {}, locale ? `locale ${locale}` : ''))];
+  const lines = [item(element('bdi', {}, email || 'No email address'), element('small', {}, locale ? `locale ${locale}` : ''))];
   if (bounced) lines.push(item('Blocked since a bounce at ', time(bounced.at), element('small', {}, bounced.detail)));
 
   return lines;
@@ -103,7 +103,7 @@ function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule
   const kinds = (/** @type {string} */ pattern) => kindsName(u, pattern);
   const lines = Object.entries(channels).map(([kind, on]) => [kinds(kind), Object.entries(on).map(([name, wanted]) => `${channelName(name)} ${wanted ? 'on' : 'off'}`).join(', ')]);
   lines.push(...Object.entries(emailSchedule).map(([kind, schedule]) => [kinds(kind), `${channelName('email')} ${schedules[schedule] ?? schedule}`]));
-  if (digestAt) lines.push(['Daily and weekly e-mails go out at', digestAt]);
+  if (digestAt) lines.push(['Daily and weekly emails go out at', digestAt]);
   if (unsubscribed?.length) lines.push(['Unsubscribed from', unsubscribed.map(kinds).join(', ')]);
   if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
   if (muted?.length) lines.unshift(['Muted', muted.map(kinds).join(', ')]);
@@ -146,7 +146,7 @@ function repair(u, { at, text }) {
 export function showProfile(u) {
   /** @param {string} text */
   const none = (text) => (u.problem ? 'Not known.' : text);
-  list('contact', contact(u), none('No e-mail address.'));
+  list('contact', contact(u), none('No email address.'));
   list('preferences', [...preferences(u, u.storedPreferences ?? {}), ...workspaces(u), ...preferences(u, u.preferences ?? {}, 'from your backend'), ...mutes(u)], none('The defaults.'));
   list('history', (u.repairs ?? []).map((r) => repair(u, r)), 'None.');
   $('history-section').hidden = !u.repairs?.length;

@@ -61,7 +61,7 @@ function notDueText(count) {
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return `The queues cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}`;
-  if (recent.length) return 'Only the largest flows are listed. A flow is one workspace and kind. The charts end now, and count its e-mails and pushes when they are published, whether they are sent, queued, in a digest or not due yet.';
+  if (recent.length) return 'Only the largest flows are listed. A flow is one workspace and kind. The charts end now, and count its emails and pushes when they are published, whether they are sent, queued, in a digest or not due yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
   if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by flow.';
@@ -88,7 +88,7 @@ function cause() {
 function problems() {
   const found = queues.filter(isOld).map(({ name, oldestAgeMs }) =>
     [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood under Queues.`, 'warn']);
-  if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an e-mail or a push until you click “Resume sending” under Queues.', 'warn']);
+  if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an email or a push until you click “Resume sending” under Queues.', 'warn']);
 
   return [...surges(), ...found];
 }

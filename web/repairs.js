@@ -17,13 +17,13 @@ import { kindLabel } from './timeline.js';
  */
 
 const maxResent = 20; // by one request
-const pollDelays = [1000, 2000, 4000, 8000]; // in milliseconds, for resent e-mails that are still queued
+const pollDelays = [1000, 2000, 4000, 8000]; // in milliseconds, for resent emails that are still queued
 
 /** @type {Record<string, string>} */
 const origins = {
-  link: 'by the link in an e-mail',
+  link: 'by the link in an email',
   panel: 'in their settings',
-  complaint: 'by reporting an e-mail as spam',
+  complaint: 'by reporting an email as spam',
   backend: 'through your app',
   import: 'in imported data',
 };
@@ -47,7 +47,7 @@ function checkbox(id, required, text) {
 
 /** @param {User} u @param {Unsubscribe} unsubscribe */
 function describe(u, { workspace, kind, at, how }) {
-  const what = kind === '*' ? 'All e-mail' : `E-mail about “${kindsName(u, kind)}”`;
+  const what = kind === '*' ? 'All email' : `Email about “${kindsName(u, kind)}”`;
   const where = workspace ? ` from ${workspaceName(u, workspace)}` : '';
   const when = at ? ` on ${new Date(at).toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' })}` : '';
   return element('li', {}, `${what}${where}, turned off${when}${origins[how] ? ` ${origins[how]}` : '; how is not known'}`);
@@ -59,8 +59,8 @@ async function resubscribe(u, call) {
   if (u.userId !== user?.userId) return '';
   if (!ends.length) return 'Nothing was changed: this user is no longer unsubscribed.';
 
-  const consent = checkbox('user-asked', true, 'The user has asked to get these e-mails again. Without that, you must not undo a spam report or an unsubscribe of unknown origin.');
-  const agreed = await confirm(`Turn e-mail back on for ${u.contact?.email ?? u.userId}?`, 'Turn e-mail back on', [
+  const consent = checkbox('user-asked', true, 'The user has asked to get these emails again. Without that, you must not undo a spam report or an unsubscribe of unknown origin.');
+  const agreed = await confirm(`Turn email back on for ${u.contact?.email ?? u.userId}?`, 'Turn email back on', [
     paragraph(`This ends ${plural(ends.length, 'unsubscribe')}:`),
     element('ul', {}, ...ends.map((end) => describe(u, end))),
     paragraph('Their earlier choices apply again, and mutes stay. Nothing is sent now. The timeline will show that you did this.'),
@@ -69,7 +69,7 @@ async function resubscribe(u, call) {
   if (!agreed) return '';
 
   const { ended } = await call('resubscribe.json', { userAsked: consent.input.checked });
-  return `${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so e-mail is back on.`;
+  return `${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so email is back on.`;
 }
 
 /** @param {Missed[]} list */
@@ -78,7 +78,7 @@ function preview(list) {
 
   const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : '', m.reason === 'discarded' ? ' (discarded by the operator)' : ''));
   const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}; resend again for any older ones.`;
-  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by e-mail, one e-mail each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
+  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by email, one email each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
 }
 
 /** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */
@@ -88,8 +88,8 @@ async function resend(u, call) {
   if (!withDeclined.length) return 'Nothing is left to resend.';
 
   const declined = withDeclined.filter((m) => m.declined).length;
-  const include = checkbox('include-declined', !missed.length, `Also send ${plural(declined, 'notification')} that the user had declined, by turning e-mail off. They have asked for that.`);
-  const lift = checkbox('lift-suppression', true, 'Try this address again, although it has bounced. I have checked that it works now; further bounces harm all your e-mail.');
+  const include = checkbox('include-declined', !missed.length, `Also send ${plural(declined, 'notification')} that the user had declined, by turning email off. They have asked for that.`);
+  const lift = checkbox('lift-suppression', true, 'Try this address again, although it has bounced. I have checked that it works now; further bounces harm all your email.');
   const list = element('div', {}, ...preview(missed));
   include.input.onchange = () => list.replaceChildren(...preview(include.input.checked ? withDeclined : missed));
 
@@ -103,7 +103,7 @@ async function resend(u, call) {
 
   const { resent } = await call('resend-missed.json', { includeDeclined: include.input.checked, liftSuppression: lift.input.checked });
   follow(u.userId, new Set(resent.map((/** @type {Missed} */ m) => m.id)));
-  return resent.length ? `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for e-mail. The rows below show the result.` : 'Nothing is left to resend.';
+  return resent.length ? `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for email. The rows below show the result.` : 'Nothing is left to resend.';
 }
 
 /**

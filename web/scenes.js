@@ -121,7 +121,7 @@ export const scenes = {
   },
 
   comments: {
-    about: 'Five requests about the same task share one row, and would share one e-mail.',
+    about: 'Five requests about the same task share one row, and would share one email.',
     async play({userId, here, request}) {
       for (const [name, text] of Object.entries(comments)) {
         await request('POST', 'notify', {
@@ -170,7 +170,7 @@ export const scenes = {
   },
 
   digest: {
-    about: 'With an SMTP server and the user’s address, what stays unread goes out as one e-mail an hour.',
+    about: 'With an SMTP server and the user’s address, what stays unread goes out as one email an hour.',
     async play({userId, here, request, preview}) {
       await request('POST', 'notify', {
         userId, workspace: here.id, kind: 'task', message: multilingual({title: 'Dave assigned you “Pricing page”', url: link('pricing')}),

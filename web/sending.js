@@ -46,12 +46,12 @@ export async function resume(done = '') {
 
 /** @param {Flow} flow @param {Node} chooser */
 function discardPlan(flow, chooser) {
-  const locked = element('b', {}, 'This kind’s e-mail is locked, so users cannot turn it off. It is discarded too.');
+  const locked = element('b', {}, 'This kind’s email is locked, so users cannot turn it off. It is discarded too.');
 
   return [
     element('p', { className: 'target' }, flowName(flow), element('br'), flow.total ? `Queued: ${counts(flow)}` : ''),
     chooser,
-    paragraph('The unsent e-mails and pushes of that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s e-mails.'),
+    paragraph('The unsent emails and pushes of that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
     paragraph('Inbox items and webhooks stay, and other flows are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
@@ -89,7 +89,7 @@ export async function offerResume(flow, flows) {
   const others = flows.filter((other) => other.id !== flow.id && other.total && !other.discarded).slice(0, namedFlows);
   const items = others.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`));
   const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
-    paragraph('Sending is still paused, so nobody gets an e-mail or a push until you resume.'),
+    paragraph('Sending is still paused, so nobody gets an email or a push until you resume.'),
     ...(items.length ? [paragraph('The largest flows that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
   ], 'Stay paused');
 

@@ -44,7 +44,7 @@ const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: '
 // headline begins with the sentence about e-mail. Other failures and the connections come second.
 function headline({ summary, known, problem, text, plainText, newestFailure }) {
   if (problem) return verdict('bad', text);
-  if (!known) return verdict('none', text, 'You can also search for the user’s whole e-mail address.');
+  if (!known) return verdict('none', text, 'You can also search for the user’s whole email address.');
 
   const { email } = summary;
   const failure = ['failed', 'suppressed'].includes(email.reason) ? null : newestFailure;
@@ -56,7 +56,7 @@ function headline({ summary, known, problem, text, plainText, newestFailure }) {
 // whyNoAddress is for a report without one.
 function whyNoAddress(u) {
   if (!u?.known || u.problem) return '';
-  return u.private || u.email === false ? 'No e-mail address' : 'Enter a key to see the address';
+  return u.private || u.email === false ? 'No email address' : 'Enter a key to see the address';
 }
 
 // showHeading names the user by the address, if the report has one, and otherwise by the id.
@@ -109,7 +109,7 @@ function reset(user = '', notification = '') {
   showRepairs(null, read);
   showHeading(user, notification);
   document.title = `${user || 'A user'} · Herald`; // not the address, because the browser's history keeps it
-  verdict('none', 'Enter the user’s e-mail address or id. Without the id of a notification you see all recent ones.');
+  verdict('none', 'Enter the user’s email address or id. Without the id of a notification you see all recent ones.');
 }
 
 function show() {

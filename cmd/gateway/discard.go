@@ -62,14 +62,14 @@ func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
 	kind := choiceText("kind", selection.Kind, selection.NoKind)
 
 	var s screen
-	s.line("This discards the unsent e-mails and pushes of these notifications:")
+	s.line("This discards the unsent emails and pushes of these notifications:")
 	s.line("  %s, %s", workspace, kind)
 	s.line("  published %s", periodText(selection))
 	s.line("%s", matchesText(selection, state))
 	s.line("Messages that are not due yet, in a digest, or in a flow too small to be listed, are discarded too.")
 
 	if selection.AllKinds {
-		s.line("Locked e-mail still goes out, unless --kind names it.")
+		s.line("Locked email still goes out, unless --kind names it.")
 	}
 	s.line("Inbox items and webhooks stay. A discard cannot be undone.")
 

@@ -20,7 +20,7 @@ type discardFlags struct {
 	AllWorkspaces bool       `name:"all-workspaces" env:"-" help:"or those with any workspace or none."`
 	Kind          exactValue `name:"kind" env:"-" placeholder:"KIND" help:"Discard the messages of exactly this kind,"`
 	NoKind        bool       `name:"no-kind" env:"-" help:"or those without a kind,"`
-	AllKinds      bool       `name:"all-kinds" env:"-" help:"or those with any kind or none, except locked e-mail."`
+	AllKinds      bool       `name:"all-kinds" env:"-" help:"or those with any kind or none, except locked email."`
 	Since         exactValue `name:"since" env:"-" placeholder:"TIME" help:"Discard only what was published since then: an age such as 2h, '2026-01-31 09:30:00' in UTC, RFC 3339, or Unix milliseconds."`
 	Before        exactValue `name:"before" env:"-" placeholder:"TIME" help:"Discard only what was published before then (default: now)."`
 	Yes           bool       `name:"yes" env:"-" help:"Discard without asking."`

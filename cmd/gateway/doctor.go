@@ -19,7 +19,7 @@ import (
 // doctorCommand is `gateway doctor`.
 type doctorCommand struct {
 	JSON  bool    `name:"json" env:"-" help:"Print JSON."`
-	Email *string `env:"-" placeholder:"ADDRESS" help:"Also send a test e-mail to this address."`
+	Email *string `env:"-" placeholder:"ADDRESS" help:"Also send a test email to this address."`
 	Token *string `env:"-" placeholder:"TOKEN|-|@FILE" help:"Explain why a JWT is accepted or rejected. Use - for standard input or @file, because other users can read command lines."`
 }
 

@@ -24,7 +24,7 @@ import (
 
 // explainCommand is `gateway explain`. It needs no settings to ask a running gateway.
 type explainCommand struct {
-	User         string `arg:"" help:"User id, or the e-mail address of a contact, also as a log or a mail program gives it. An address needs an API key."`
+	User         string `arg:"" help:"User id, or the email address of a contact, also as a log or a mail program gives it. An address needs an API key."`
 	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as '2026-01-31 09:30:00' in UTC (default: the last 20)."`
 	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
 	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline or support, to show titles and the address, or if the gateway requires a login (default: the first suitable one of HERALD_API_KEYS)."`
@@ -368,7 +368,7 @@ func userText(u explain.User) string {
 	}
 
 	if u.Contact != nil {
-		s.line("E-mail: %s", u.Contact.Email)
+		s.line("Email: %s", u.Contact.Email)
 		if b := u.Contact.Bounced; b != nil {
 			s.line("  %s", joined("bounced and suppressed since "+stamp(time.UnixMilli(b.At)), b.Detail))
 		}

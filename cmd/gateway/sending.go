@@ -26,7 +26,7 @@ func (sendingCommand) Help() string {
   gateway sending discard --workspace acme --kind assigned --since 2h
   gateway sending resume
 
-A pause holds e-mail and pushes on all nodes, and outlasts restarts. Resuming does not override a node's own HERALD_SENDING=paused.
+A pause holds email and pushes on all nodes, and outlasts restarts. Resuming does not override a node's own HERALD_SENDING=paused.
 
 A discard needs one flag for the workspace and one for the kind. It first says what it will do, and then asks. It cannot be undone, but inbox items and webhooks stay, and a resend still works.`
 }

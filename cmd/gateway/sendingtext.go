@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	pausedText = `E-mail and pushes are paused on all nodes, until "gateway sending resume".`
+	pausedText = `Email and pushes are paused on all nodes, until "gateway sending resume".`
 	barWidth   = 20
 )
 
@@ -46,7 +46,7 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 	}
 
 	s.line("")
-	s.line("The flows with the most e-mails and pushes in the last 24 hours, sent or not:")
+	s.line("The flows with the most emails and pushes in the last 24 hours, sent or not:")
 
 	digits := len(strconv.Itoa(recent[0].Count))
 	for _, flow := range recent {

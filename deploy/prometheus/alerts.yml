@@ -213,7 +213,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: E-mails or pushes wait for over 5 minutes
+          summary: Emails or pushes wait for over 5 minutes
           description: >-
             The dashboard and `gateway sending` show whose messages wait, and can discard a flood.
             Otherwise sending is paused, the service is failing, or the channel's rate is too low.
@@ -244,7 +244,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: E-mail cannot be sent
+          summary: Email cannot be sent
           description: >-
             The mail server is down, rejects the login or the sender, or reports a quota. The log
             has its words. Messages wait for up to 7 days.

@@ -149,7 +149,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
 
-  - name: another gateway sends the e-mail after one failure
+  - name: another gateway sends the email after one failure
     interval: 1m
     input_series:
       - {series: herald_ready, values: 1+0x60}
@@ -158,7 +158,7 @@ tests:
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
 
-  - name: the e-mail queue of two gateways stays old, while pushes drain in twelve minutes
+  - name: the email queue of two gateways stays old, while pushes drain in twelve minutes
     interval: 1m
     input_series:
       - {series: herald_ready, values: 1+0x30}

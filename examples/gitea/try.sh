@@ -165,7 +165,7 @@ api ana POST /repos/ana/shop/hooks "{\"type\": \"gitea\", \"active\": true, \"ev
 
 echo "Log in as bo with the password $PASSWORD, and write a comment:"
 echo "  $gitea_url/user/login?redirect_to=/ana/shop/issues/1"
-echo "Log in as ana to see it in the bell. The e-mails arrive after $EMAIL_AFTER:"
+echo "Log in as ana to see it in the bell. The emails arrive after $EMAIL_AFTER:"
 echo "  http://127.0.0.1:$MAILBOX_PORT/"
 echo "Ready. Ctrl-C stops everything."
 

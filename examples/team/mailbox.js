@@ -55,9 +55,9 @@ createWebServer((_, response) => {
 </style>
 <main>
   <h1>Test mailbox</h1>
-  <p>${emails.length ? 'Newest first.' : 'No e-mails yet.'} <a href="/">Reload</a></p>
+  <p>${emails.length ? 'Newest first.' : 'No emails yet.'} <a href="/">Reload</a></p>
   ${emails.map(({ to, time, body }) => html`<h2>To ${to} at ${time}</h2>
-  <iframe title="E-mail to ${to}" sandbox="allow-popups allow-popups-to-escape-sandbox"
+  <iframe title="Email to ${to}" sandbox="allow-popups allow-popups-to-escape-sandbox"
     srcdoc="${`${body}<base target="_blank">`}"></iframe>`)}
 </main>`.source);
 }).listen(Number(web.port), web.hostname);

@@ -69,7 +69,7 @@ if (!env.HERALD_SMTP_URL) {
   else run('mailpit', ['--smtp', smtp, '--listen', web, '--disable-version-check', '--quiet']);
   env.HERALD_SMTP_URL = `smtp://${smtp}`;
   env.MAILBOX_URL = `http://${web}/`;
-  console.log(`E-mails appear at ${env.MAILBOX_URL}`);
+  console.log(`Emails appear at ${env.MAILBOX_URL}`);
 }
 
 run(program, ['serve', '--listen', gateway, '--admin-listen', 'off', '--demo', 'off'], {

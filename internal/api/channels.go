@@ -11,8 +11,8 @@ import (
 
 var (
 	metricFailing       = module.NewMetric("delivery_failing", "1 while the messages of a channel, or of one of its apps, have failed for each of the last 20 recipients on this node.", "channel")
-	metricEmailAttempts = module.NewMetric("email_attempts_total", "Attempts to send an e-mail: sent, refused (final), deferred (retried by itself), failed (it paused the channel) or postponed (a pause had just begun).", "result")
-	metricEmailPaused   = module.NewMetric("email_paused", "1 from a failure that pauses e-mail until the mail server accepts a message.")
+	metricEmailAttempts = module.NewMetric("email_attempts_total", "Attempts to send an email: sent, refused (final), deferred (retried by itself), failed (it paused the channel) or postponed (a pause had just begun).", "result")
+	metricEmailPaused   = module.NewMetric("email_paused", "1 from a failure that pauses email until the mail server accepts a message.")
 	metricMobilePaused  = module.NewMetric("mobile_paused", "1 from a rejection of an app's credentials until they change or are accepted.", "app")
 )
 

@@ -42,7 +42,7 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 	}
 
 	d.Tell(r.Context())
-	d.Log.Warn("e-mails and pushes are discarded", "selection", discard.Describe(),
+	d.Log.Warn("emails and pushes are discarded", "selection", discard.Describe(),
 		"since", time.UnixMilli(discard.Since).UTC(), "before", time.UnixMilli(before).UTC())
 
 	view := discardView{Before: before}

@@ -56,7 +56,7 @@ func logRejections(validSecret func(string) bool, log *slog.Logger) func(string)
 		}
 
 		warnings.Do(func() {
-			log.Warn("rejected an e-mail provider's webhook: the password in its URL is not in HERALD_EMAIL_EVENTS_SECRET")
+			log.Warn("rejected an email provider's webhook: the password in its URL is not in HERALD_EMAIL_EVENTS_SECRET")
 		})
 		return false
 	}
@@ -108,7 +108,7 @@ func (a *emailEventAPI) fromProvider(r module.Request) (any, error) {
 	report, err := parse(body)
 	if err != nil {
 		invalid := &notify.FieldError{Problem: err.Error()}
-		a.log.Warn("rejected an e-mail provider's webhook", "provider", name, "error", invalid)
+		a.log.Warn("rejected an email provider's webhook", "provider", name, "error", invalid)
 		return nil, invalid
 	}
 

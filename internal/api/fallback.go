@@ -5,11 +5,11 @@ import (
 	"herald/internal/api/module"
 )
 
-var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notifications on this node. needless: the user had it in time, or has muted it; pushed, mobile_sent, told, emailed: pushes to browsers and phones, events and e-mails; unreached: nowhere to send to; refused: by push services, for each browser; given_up: it failed for a day, or waited for a week. A digest counts once, and each item that it leaves out as needless.", "outcome")
+var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notifications on this node. needless: the user had it in time, or has muted it; pushed, mobile_sent, told, emailed: pushes to browsers and phones, events and emails; unreached: nowhere to send to; refused: by push services, for each browser; given_up: it failed for a day, or waited for a week. A digest counts once, and each item that it leaves out as needless.", "outcome")
 
 var metricBacklog = module.NewMetric("delivery_queued", "Messages in the queue of a channel at the last check of this node.", "channel")
 
-var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "For how long the oldest e-mail or push that waits for its turn has been due, at the last check of this node.", "channel")
+var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "For how long the oldest email or push that waits for its turn has been due, at the last check of this node.", "channel")
 
 // Fallback reaches users who do not get a notification in time. f may be nil.
 func Fallback(f *fallback.Fallback) module.Module {

@@ -53,7 +53,7 @@ func needsConsent(detail string) error {
 	return &module.Problem{Status: http.StatusConflict, Code: "needs_consent", Detail: detail}
 }
 
-const stillUnsubscribed = "the user is still unsubscribed from all e-mail, which also stops this; resubscribe without workspace and kind to end that"
+const stillUnsubscribed = "the user is still unsubscribed from all email, which also stops this; resubscribe without workspace and kind to end that"
 
 // readResubscription reads the body that selects unsubscribes. Only a backend's has the field userAsked.
 func readResubscription(r module.Request, byUser bool) (recipients.Resubscription, error) {
@@ -72,14 +72,14 @@ func readResubscription(r module.Request, byUser bool) (recipients.Resubscriptio
 
 	switch {
 	case kind != nil && recipients.PatternFor(*kind) != *kind:
-		err = &notify.FieldError{Field: "kind", Problem: `must be a kind, or "*" for the unsubscribe from all e-mail`}
+		err = &notify.FieldError{Field: "kind", Problem: `must be a kind, or "*" for the unsubscribe from all email`}
 	case workspace != nil:
 		request.Kind = *cmp.Or(kind, new(""))
 		request.Workspace, err = *workspace, notify.CheckWorkspace(*workspace)
 	case kind != nil:
 		request.Kind = *kind
 	case byUser:
-		err = &notify.FieldError{Problem: `must name the unsubscribe by kind or workspace; {"kind":"*"} is that from all e-mail`}
+		err = &notify.FieldError{Problem: `must name the unsubscribe by kind or workspace; {"kind":"*"} is that from all email`}
 	}
 
 	return request, err
@@ -93,7 +93,7 @@ func (a repairAPI) resubscribe(r module.Request, userID string) (any, error) {
 
 	ended, left, err := a.store.Resubscribe(r.Context(), userID, request)
 	if errors.Is(err, recipients.ErrNeedsConsent) {
-		return nil, needsConsent(`the user has reported spam, or it is not known how they unsubscribed; if they have asked for e-mail again, send "userAsked":true`)
+		return nil, needsConsent(`the user has reported spam, or it is not known how they unsubscribed; if they have asked for email again, send "userAsked":true`)
 	}
 	if err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
 		return nil, err
 	}
 	if m.NoAddress {
-		return nil, &notify.FieldError{Field: "user", Problem: "has no e-mail address, so nothing can be resent until your app stores one"}
+		return nil, &notify.FieldError{Field: "user", Problem: "has no email address, so nothing can be resent until your app stores one"}
 	}
 
 	list := m.Missed

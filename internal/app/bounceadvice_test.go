@@ -33,7 +33,7 @@ func TestTimelineShowsAComplaint(t *testing.T) {
 	ana.reads("", "email=sent", "A spam complaint about it", "only if the user asks", "!spam folder")
 
 	publishMail(ana.g, "ana", "news")
-	ana.reads("", "A spam complaint about an e-mail", "only if the user asks")
+	ana.reads("", "A spam complaint about an email", "only if the user asks")
 }
 
 func TestBounceAdviceLeadsToAResend(t *testing.T) {

@@ -33,7 +33,7 @@ func TestReplyDecidesWhichRejectionSuppresses(t *testing.T) {
 				awaitOccurrences(t, g, "/failures", `"userId"`, n)
 
 				if got := isSuppressed(g, "ana"); got != (n == suppressedAfter) {
-					t.Errorf("suppressed after %d e-mails: %t", n, got)
+					t.Errorf("suppressed after %d emails: %t", n, got)
 				}
 			}
 		})

@@ -225,7 +225,7 @@ func TestIntegrationEmailReachesItsRateWithTheAdvisedConnections(t *testing.T) {
 		publishMail(g, fmt.Sprint("u", i), "news")
 	}
 
-	advised := awaitAdvice(t, g, settings, "E-mails are queued", "HERALD_SMTP_CONNECTIONS")
+	advised := awaitAdvice(t, g, settings, "Emails are queued", "HERALD_SMTP_CONNECTIONS")
 	g.Stop()
 
 	raised := apptest.Start(t, append(settings, advised)...)

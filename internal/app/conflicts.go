@@ -50,7 +50,7 @@ func (c *Config) warnOfConflicts() {
 		{remoteURL(mail.SMTPURL) && mail.PublicURL != "" && !remoteURL(mail.PublicURL),
 			"HERALD_PUBLIC_URL is local and the mail server is not, so unsubscribe links work only on this machine"},
 		{remoteURL(mail.PublicURL) && mail.EmailAppURL != "" && !remoteURL(mail.EmailAppURL),
-			"HERALD_EMAIL_APP_URL is local and HERALD_PUBLIC_URL is not, so links in e-mails work only on this machine"},
+			"HERALD_EMAIL_APP_URL is local and HERALD_PUBLIC_URL is not, so links in emails work only on this machine"},
 		{len(c.voters) == 2,
 			"HERALD_LOCK_REDIS_URLS has two servers, so locks fail if either is down: use three or five"},
 		{c.SessionTTL != nil && c.sessions.format == "" && c.sessions.ttl > c.sessions.maxAge,

@@ -27,7 +27,7 @@ func TestSettingsThatConflictCauseAWarning(t *testing.T) {
 		"HERALD_FALLBACK=a=1m:read:mobile":                                                        "names mobile, but HERALD_MOBILE_APPS_FILE",
 		"HERALD_FALLBACK=a=1m:read:webhook":                                                       "names webhook, but HERALD_WEBHOOK_URL",
 		"HERALD_FALLBACK=a=1m:read:webpush":                                                       "",
-		mail:                                                                                      "e-mails leave out relative links",
+		mail:                                                                                      "emails leave out relative links",
 		mail + "HERALD_PUBLIC_URL=https://n.example.com/":                                         "lead to the gateway's host, n.example.com",
 		mail + "HERALD_PUBLIC_URL=https://example.com/herald":                                     "",
 		mail + "HERALD_PUBLIC_URL=http://localhost/herald":                                        "unsubscribe links work only on this machine",

@@ -42,14 +42,14 @@ type emailSettings struct {
 	SMTPTokenFile   string `name:"smtp-token-file" placeholder:"FILE" help:"Access token for XOAUTH2, in place of a password. Read at every login."`
 	SMTPHelo        string `name:"smtp-helo" placeholder:"HOST" help:"Name in EHLO (default: the host of HERALD_PUBLIC_URL, else the sender's domain)."`
 	SMTPConnections int    `name:"smtp-connections" default:"4" help:"Maximum connections from this node to the mail server, 1 to 100."`
-	EmailFrom       string `basic:"" placeholder:"ADDRESS" help:"Sender of e-mails, such as Acme <notify@example.com>."`
-	EmailReplyTo    string `placeholder:"ADDRESS" help:"Address that gets replies to e-mails (default: the sender)."`
-	EmailHeaders    string `placeholder:"HEADERS" help:"Your provider's X- headers for every e-mail, separated by commas or line breaks, such as X-PM-Message-Stream: outbound."`
-	EmailRate       string `default:"50/s" help:"E-mails of all nodes together in a sliding window, or off."`
-	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default e-mail, and whose words.TAG.json add or change languages. Reloaded on change."`
-	EmailAppURL     string `name:"email-app-url" basic:"" placeholder:"URL" help:"Your app's URL: the default link in e-mails, and the base of relative links (default: the origin of HERALD_PUBLIC_URL)."`
-	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Image at the top of e-mails, shown up to 32 pixels high (default: the sender's name)."`
-	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in e-mails (default: #2b5fde)."`
+	EmailFrom       string `basic:"" placeholder:"ADDRESS" help:"Sender of emails, such as Acme <notify@example.com>."`
+	EmailReplyTo    string `placeholder:"ADDRESS" help:"Address that gets replies to emails (default: the sender)."`
+	EmailHeaders    string `placeholder:"HEADERS" help:"Your provider's X- headers for every email, separated by commas or line breaks, such as X-PM-Message-Stream: outbound."`
+	EmailRate       string `default:"50/s" help:"Emails of all nodes together in a sliding window, or off."`
+	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default email, and whose words.TAG.json add or change languages. Reloaded on change."`
+	EmailAppURL     string `name:"email-app-url" basic:"" placeholder:"URL" help:"Your app's URL: the default link in emails, and the base of relative links (default: the origin of HERALD_PUBLIC_URL)."`
+	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Image at the top of emails, shown up to 32 pixels high (default: the sender's name)."`
+	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in emails (default: #2b5fde)."`
 	PublicURL       string `name:"public-url" basic:"" placeholder:"URL" help:"URL at which users reach the gateway, for unsubscribe links."`
 
 	EmailAuthorNames    bool   `default:"on" placeholder:"on|off" help:"Put the email.fromName of a publish into From, as in Bo (Acme). The address stays the same."`
@@ -191,7 +191,7 @@ func (s *emailSettings) linkFinding() redisinfo.Finding {
 	case s.SMTPURL == "":
 		return redisinfo.Finding{}
 	case u == nil:
-		f.Text = "HERALD_PUBLIC_URL is not set, so e-mails have no unsubscribe link"
+		f.Text = "HERALD_PUBLIC_URL is not set, so emails have no unsubscribe link"
 	case u.Scheme != "https" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback():
 		f.Text = "HERALD_PUBLIC_URL is not https, which mail providers require for one-click unsubscribe"
 	default:
@@ -207,23 +207,23 @@ func (s *emailSettings) noAppURL() string {
 	case s.SMTPURL == "" || s.EmailAppURL != "" || u != nil && strings.Trim(u.Path, "/") != "":
 		return ""
 	case u == nil:
-		return "HERALD_EMAIL_APP_URL is not set, so e-mails leave out relative links"
+		return "HERALD_EMAIL_APP_URL is not set, so emails leave out relative links"
 	}
-	return "HERALD_EMAIL_APP_URL is not set, so relative links in e-mails lead to the gateway's host, " + s.mailer.AppURL.Host
+	return "HERALD_EMAIL_APP_URL is not set, so relative links in emails lead to the gateway's host, " + s.mailer.AppURL.Host
 }
 
 // findings has one for the doctor if links may miss the app.
 func (s *emailSettings) findings() (found []redisinfo.Finding) {
 	if s.mailer.NoAppURL != "" {
 		found = append(found, redisinfo.Finding{
-			Name: "e-mail links", Level: redisinfo.Warn, Text: s.mailer.NoAppURL,
-			Advice: "set it to your app's URL, also if the gateway has the same host: an e-mail without a link of its own leads there too",
+			Name: "email links", Level: redisinfo.Warn, Text: s.mailer.NoAppURL,
+			Advice: "set it to your app's URL, also if the gateway has the same host: an email without a link of its own leads there too",
 		})
 	}
 
 	if s.template != nil && s.template.IgnoresBodies() {
 		found = append(found, redisinfo.Finding{
-			Name: "e-mail bodies", Level: redisinfo.Warn,
+			Name: "email bodies", Level: redisinfo.Warn,
 			Text:   "the templates in HERALD_EMAIL_TEMPLATES ignore the bodies in email.html and email.text, and show message",
 			Advice: "to send bodies, add {{with .Body}}{{.HTML}}{{end}} to each item in body.html, and {{with .Body}}{{.Text}}{{end}} in body.txt",
 		})
@@ -254,7 +254,7 @@ func warnOfEmptyEmails(p *publishing.Publisher, log *slog.Logger) {
 			return ""
 		}
 
-		return `message has no title or text, so the default e-mail says only "New notification"`
+		return `message has no title or text, so the default email says only "New notification"`
 	})
 }
 

@@ -48,7 +48,7 @@ func publishMail(g *apptest.Gateway, userID, kind string) {
 
 func awaitMails(t *testing.T, mock *mailtest.Mock, n int) []string {
 	t.Helper()
-	await.True(t, fmt.Sprint(n, " e-mails"), func() bool { return len(mock.Messages()) >= n })
+	await.True(t, fmt.Sprint(n, " emails"), func() bool { return len(mock.Messages()) >= n })
 	return mock.Messages()
 }
 
@@ -149,7 +149,7 @@ func TestAnUnsubscribeSparesLockedKinds(t *testing.T) {
 		}
 	}
 	limitMemory("1")
-	if a := g.Do("POST", link, ""); a.Status != 200 || !strings.Contains(a.Body, "Essential e-mails will still be sent") {
+	if a := g.Do("POST", link, ""); a.Status != 200 || !strings.Contains(a.Body, "Essential emails will still be sent") {
 		t.Fatalf("in a full Redis: %d %s", a.Status, a.Body)
 	}
 	limitMemory("0")

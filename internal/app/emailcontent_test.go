@@ -222,7 +222,7 @@ func TestMistakesInEmailAreNamed(t *testing.T) {
 		`"userId":1,"email":{"reply_to":"a@example.com"}`:   "400.*email.reply_to must be spelled replyTo",
 		`"userId":1,"email":"a@example.com"`:                "400.*email must be a JSON object",
 		`"userId":1,"emailId":"a"`:                          "400.*not a known field",
-		`"userId":1,"email":{"html":"\ud83d","text":null}`:  "200.*no e-mail is sent",
+		`"userId":1,"email":{"html":"\ud83d","text":null}`:  "200.*no email is sent",
 
 		`"userId":1,"email":{"html":"` + strings.Repeat("a", 256<<10) + `"}`:  "200.*is cut",
 		`"userId":1,"email":{"html":"a` + strings.Repeat("a", 256<<10) + `"}`: "413.*email.html",

@@ -54,7 +54,7 @@ func repairBounce(t *testing.T, report func(g *apptest.Gateway, at time.Time) ga
 	}
 	awaitEmailState := func(id int64, state string) {
 		t.Helper()
-		await.True(t, "the e-mail is "+state, func() bool { return emailStateOf(t, g, id) == state })
+		await.True(t, "the email is "+state, func() bool { return emailStateOf(t, g, id) == state })
 	}
 	publish := func(message string) int64 {
 		var receipt struct{ ID int64 }
@@ -90,7 +90,7 @@ func repairBounce(t *testing.T, report func(g *apptest.Gateway, at time.Time) ga
 
 	mails := mock.Messages()
 	if len(mails) != 2 || !strings.Contains(mails[1], "ana@example.org") || !strings.Contains(mails[1], "First") {
-		t.Errorf("the e-mails are %q", mails)
+		t.Errorf("the emails are %q", mails)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 
 type fallbackSettings struct {
 	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest[:about]], such as order.*=60s:acked:webpush."`
-	FloodLimit string `default:"off" help:"E-mails that one reader gets from one workspace and kind in a sliding window, such as 20/1h (at most 1000 and 24h), or off. The rest join a digest."`
+	FloodLimit string `default:"off" help:"Emails that one reader gets from one workspace and kind in a sliding window, such as 20/1h (at most 1000 and 24h), or off. The rest join a digest."`
 
 	flood    limiter.Limit
 	fallback []notify.FallbackRule
@@ -35,7 +35,7 @@ func (s *fallbackSettings) Checks(*Config) []config.Check {
 func (s *fallbackSettings) parseFloodLimit() (err error) {
 	s.flood, err = limiter.ParseLimit(s.FloodLimit)
 	if err != nil || s.flood.N > sending.MaxFloodLimit {
-		return fmt.Errorf("limit %q: must be 1 to %d e-mails in 1s to 24h, such as 20/1h, or off", s.FloodLimit, sending.MaxFloodLimit)
+		return fmt.Errorf("limit %q: must be 1 to %d emails in 1s to 24h, such as 20/1h, or off", s.FloodLimit, sending.MaxFloodLimit)
 	}
 
 	return nil
@@ -75,8 +75,8 @@ func describeChannel(c *Config, pool ceiling.Pool) ceiling.Pool {
 	}
 
 	s := findFeature[*emailSettings](c)
-	pool.Problem = "E-mails are queued"
-	pool.Work = "e-mails"
+	pool.Problem = "Emails are queued"
+	pool.Work = "emails"
 	pool.Setting = ceiling.Setting{Name: "HERALD_SMTP_CONNECTIONS", Value: s.SMTPConnections, Max: maxSMTPConnections}
 	pool.Condition = "if your mail server allows it"
 	pool.RateSetting = "HERALD_EMAIL_RATE=" + s.EmailRate

@@ -55,7 +55,7 @@ func (s kindsSite) publish(user, kind, more string) string {
 func (s kindsSite) awaitEmail(user, id string) {
 	s.t.Helper()
 	ended := regexp.MustCompile(`"state":"(sent|failed)"`)
-	await.True(s.t, "the end of an e-mail", func() bool {
+	await.True(s.t, "the end of an email", func() bool {
 		return ended.MatchString(s.must("GET", "/users/"+user+"/timeline?notification="+id, ""))
 	})
 }

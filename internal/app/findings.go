@@ -44,10 +44,10 @@ func (c *Config) StoredFindings(rdb redisx.Commands) (found []redisinfo.Finding)
 
 // EmailFindings returns what the nodes have left in Redis about e-mail. rdb is nil for the embedded Redis.
 func (c *Config) EmailFindings(rdb redisx.Commands) (found []redisinfo.Finding) {
-	const advice = "follow the advice for e-mail above, or correct what the server names, and try it with --email ADDRESS"
+	const advice = "follow the advice for email above, or correct what the server names, and try it with --email ADDRESS"
 
 	if rdb != nil {
-		found = troubleFindings(rdb, c.Keyspace(), c.DoctorTimeout(), email.Via.Name, "e-mail delivery", advice)
+		found = troubleFindings(rdb, c.Keyspace(), c.DoctorTimeout(), email.Via.Name, "email delivery", advice)
 	}
 
 	return append(found, emailUseFindings(c, rdb)...)

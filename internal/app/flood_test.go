@@ -72,7 +72,7 @@ func (m *mailroom) count(text string) (n int) {
 func (m *mailroom) awaitWaiting(n int) (body string) {
 	m.t.Helper()
 
-	await.True(m.t, fmt.Sprint(n, " waiting e-mails"), func() bool {
+	await.True(m.t, fmt.Sprint(n, " waiting emails"), func() bool {
 		body = succeed(m.t, m.g, "GET", "/sending", "").Body
 
 		return strings.Contains(body, fmt.Sprintf(`"email":{"waiting":%d,`, n))
@@ -116,7 +116,7 @@ func TestFloodLimitCollectsTheRestInADigest(t *testing.T) {
 	}
 
 	if m.count("Loop") != 3 || m.count("Locked") != 4 {
-		t.Fatalf("%d e-mails of the loop and %d locked ones have come", m.count("Loop"), m.count("Locked"))
+		t.Fatalf("%d emails of the loop and %d locked ones have come", m.count("Loop"), m.count("Locked"))
 	}
 
 	// It would expire within the hour, so it closes the window.
@@ -128,7 +128,7 @@ func TestFloodLimitCollectsTheRestInADigest(t *testing.T) {
 		}
 	}
 	if got := len(m.mock.Messages()); got != 3+len(exempt)+1 {
-		t.Errorf("%d e-mails have come", got)
+		t.Errorf("%d emails have come", got)
 	}
 
 	succeed(t, m.g, "POST", "/users/ana/notifications/"+loop[9]+"/resend", `{"via":["email"]}`)
@@ -176,7 +176,7 @@ func TestDiscardExcusesOneFlowWhereverItWaits_Race(t *testing.T) {
 	m.awaitEmail(grouped, "discarded")
 
 	if n := m.count("Flood"); n != 0 {
-		t.Errorf("%d discarded e-mails have come", n)
+		t.Errorf("%d discarded emails have come", n)
 	}
 
 	// The advice is to resend.

@@ -113,7 +113,7 @@ func TestDiscardTakesOnlyItsSpanFromAGroupsCount(t *testing.T) {
 
 		succeed(t, m.g, "POST", "/sending/discard", fmt.Sprintf(`{%s,"since":%d,"before":%d}`, acmeAssigned, since, before))
 		succeed(t, m.g, "POST", "/sending/resume", "")
-		await.True(t, "the e-mail", func() bool { return m.count("Real") > 0 })
+		await.True(t, "the email", func() bool { return m.count("Real") > 0 })
 
 		text := strings.Split(m.mock.Messages()[0], "Content-Type: text/")[1]
 		unlisted := sizes[0] + sizes[1] - strings.Count(text, "Real")

@@ -88,7 +88,7 @@ func TestTimelineSaysWhichEventsAGroupsEmailOnlyCounted(t *testing.T) {
 	for i, id := range ids {
 		detail := awaitSentDetail(t, g, id, "email")
 		if strings.Contains(detail, "only counted") == strings.Contains(text, fmt.Sprint("Comment ", i)) {
-			t.Errorf("comment %d has %q, and the e-mail is:\n%s", i, detail, text)
+			t.Errorf("comment %d has %q, and the email is:\n%s", i, detail, text)
 		}
 	}
 }

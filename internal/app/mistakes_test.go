@@ -58,7 +58,7 @@ func TestSendingARelativeLinkIsLogged(t *testing.T) {
 	g := apptest.Start(t, mailSettings("smtp://"+mailtest.StartMock(t, mailtest.MockOptions{}).Addr)...)
 	g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
 	g.Backend("POST", "/notify", `{"userId":"ana","message":{"url":"/9"},"fallback":{"after":1,"via":["email"],"digest":"1s"}}`)
-	awaitWarning(t, g, "an e-mail has a relative URL, and HERALD_EMAIL_APP_URL")
+	awaitWarning(t, g, "an email has a relative URL, and HERALD_EMAIL_APP_URL")
 }
 
 func TestEveryEntranceWarnsOfADoubtfulUserID(t *testing.T) {

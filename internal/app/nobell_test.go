@@ -177,13 +177,13 @@ func TestEachThingHasItsOwnDigestWithinBothBounds(t *testing.T) {
 			for i, id := range ids {
 				m.awaitEmail(id, "sent")
 				if n := m.count(fmt.Sprintf("Change%02d", i)); n != 1 {
-					t.Errorf("change %d is in %d e-mails", i, n)
+					t.Errorf("change %d is in %d emails", i, n)
 				}
 			}
 
 			// What is over the flood limit may miss the ordinary digest that closes at the same time.
 			if own, all := m.count("In-Reply-To"), len(m.mock.Messages()); own < c.own || all <= c.own || all > c.own+2 {
-				t.Errorf("%d of %d e-mails are about one thing", own, all)
+				t.Errorf("%d of %d emails are about one thing", own, all)
 			}
 		})
 	}
@@ -196,10 +196,10 @@ func TestADigestLosesNothingThatHasNoBell(t *testing.T) {
 		count, words int
 		about        string
 	}{
-		"many":                   {count: 60},
-		"long":                   {count: 3, words: 5000},
-		"long, about one thing":  {count: 3, words: 5000, about: `"about":"a",`},
-		"longer than any e-mail": {count: 2, words: 30000},
+		"many":                  {count: 60},
+		"long":                  {count: 3, words: 5000},
+		"long, about one thing": {count: 3, words: 5000, about: `"about":"a",`},
+		"longer than any email": {count: 2, words: 30000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -216,7 +216,7 @@ func TestADigestLosesNothingThatHasNoBell(t *testing.T) {
 
 				lacks := func(text string) bool { return !strings.Contains(text, fmt.Sprintf("Body-%d.", i)) }
 				if with := slices.DeleteFunc(slices.Clone(m.mock.Messages()), lacks); len(with) != 1 {
-					t.Errorf("%d e-mails have report %d", len(with), i)
+					t.Errorf("%d emails have report %d", len(with), i)
 				}
 			}
 		})

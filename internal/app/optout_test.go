@@ -36,7 +36,7 @@ func TestAnUnsubscribeLastsUntilEmailIsTurnedOnByName(t *testing.T) {
 			path, header = "/users/ana/preferences", []string{gatewaytest.BearerKey}
 		}
 		a, stored := g.Do(step.method, path, step.body, header...), g.Do("GET", path, "", header...)
-		document := regexp.MustCompile(`,"warnings":\["this turns e-mail on[^"]*"\]`).ReplaceAllString(a.Body, "")
+		document := regexp.MustCompile(`,"warnings":\["this turns email on[^"]*"\]`).ReplaceAllString(a.Body, "")
 		if strings.TrimSpace(document) != step.want || document != stored.Body {
 			t.Fatalf("%+v: %s, then %s", step, a.Body, stored.Body)
 		}

@@ -41,10 +41,10 @@ func TestRejectedWorkspaceNameStopsNoEmail(t *testing.T) {
 	succeed(t, g, "PUT", "/workspaces/beta", `{"name":"Beta"}`)
 
 	if from := send("ana", "odd", 1); from != `"Acme, Inc." <notify@example.com>` {
-		t.Errorf("the rejected workspace's e-mail is from %s", from)
+		t.Errorf("the rejected workspace's email is from %s", from)
 	}
 	if from := send("bo", "beta", 2); from != `"Beta" <notify@example.com>` {
-		t.Errorf("the other workspace's e-mail is from %s", from)
+		t.Errorf("the other workspace's email is from %s", from)
 	}
 	await.True(t, "the reply in the timeline", func() bool {
 		return strings.Contains(g.Backend("GET", "/users/ana/timeline", "").Body, "501 5.1.7")
@@ -52,7 +52,7 @@ func TestRejectedWorkspaceNameStopsNoEmail(t *testing.T) {
 
 	succeed(t, g, "PUT", "/workspaces/odd", `{"name":"Even"}`)
 	if from := send("cy", "odd", 3); from != `"Even" <notify@example.com>` {
-		t.Errorf("after the correction, the e-mail is from %s", from)
+		t.Errorf("after the correction, the email is from %s", from)
 	}
 }
 

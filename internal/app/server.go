@@ -18,7 +18,7 @@ type serverSettings struct {
 	TrustedProxies string `basic:"" placeholder:"CIDRS" help:"Proxies whose X-Forwarded-* and Forwarded headers are trusted, comma-separated; unix trusts Unix sockets."`
 	ProxyProtocol  bool   `default:"off" placeholder:"on|off" help:"Expect a PROXY protocol header, version 1 or 2, from trusted proxies."`
 	EventLoop      string `enum:"auto,on,off" default:"auto" placeholder:"auto|off" help:"auto uses event loops on Linux; off uses one goroutine per connection, as on other systems."`
-	Demo           string `enum:"auto,on,off" default:"auto" placeholder:"auto|on|off" help:"Demo pages, where anyone can log in as any user. auto enables them with the embedded Redis, for requests from this machine, unless a setting suggests a public gateway: a proxy, TLS, an address or URL that is not local, or credentials for e-mail or phones."`
+	Demo           string `enum:"auto,on,off" default:"auto" placeholder:"auto|on|off" help:"Demo pages, where anyone can log in as any user. auto enables them with the embedded Redis, for requests from this machine, unless a setting suggests a public gateway: a proxy, TLS, an address or URL that is not local, or credentials for email or phones."`
 	LogRequests    bool   `default:"off" placeholder:"on|off" help:"Log each request, without its query string."`
 
 	origins auth.Origins

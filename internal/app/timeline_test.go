@@ -135,7 +135,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 		{"unreachable", func(v visitor) {
 			v.do("DELETE", "/users/$/contact", "")
 			v.send(me + `,"fallback":{"after":1,"via":["email","mobile","webpush","webhook"]}`)
-		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No e-mail address was stored"},
+		}, "offline email=skipped/no_receiver mobile=skipped/no_receiver webhook=skipped/not_configured webpush=skipped/no_receiver", "No email address was stored"},
 		{"default-via", sends(`,"fallback":{"after":"1h"}`), "offline mobile=pending/planned webhook=skipped/not_configured webpush=pending/planned", "only if the fallback's via names it"},
 		{"rejected", sends(soon), "offline email=failed/rejected", "no such user. Check the address"},
 		{"dead", phones("expo", expo.Token("late"), expo.Token("early")), "offline mobile=failed/receiver_gone", "DeviceNotRegistered). To the device"},

@@ -55,7 +55,7 @@ func (v visitor) headersTo(server *mailtest.Mock, n int) mail.Header {
 	v.t.Helper()
 
 	var headers []mail.Header
-	await.True(v.t, "the e-mail", func() bool {
+	await.True(v.t, "the email", func() bool {
 		headers = nil
 		for _, text := range server.Messages() {
 			m, err := mail.ReadMessage(strings.NewReader(text))
@@ -105,18 +105,18 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.fallsBack(email, "")
 			v.heads("no_receiver", "1 was skipped")
 			v.do("PUT", "/users/$/contact", `{"email":"$@example.com"}`)
-			v.heads("ok", "1 was not e-mailed")
+			v.heads("ok", "1 was not emailed")
 		},
 		"inapp": func(v visitor) {
 			v.heads("ok", "no recent notifications")
 			v.send(`"userId":"$"`)
 			v.heads("no_fallback")
 			v.fallsBack(email, "")
-			v.heads("ok", "accepted the last e-mail", "1 was published without an e-mail fallback")
+			v.heads("ok", "accepted the last email", "1 was published without an email fallback")
 			for range 25 {
 				v.send(`"userId":"$"`)
 			}
-			v.heads("no_fallback", "accepted the last e-mail")
+			v.heads("no_fallback", "accepted the last email")
 		},
 		"bounce": func(v visitor) {
 			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 {to}: no such user"}, "bounce@")
@@ -131,7 +131,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			}
 
 			v.do("PUT", "/users/$/contact", `{"email":"right@example.com"}`)
-			v.heads("ok", "2 were not e-mailed")
+			v.heads("ok", "2 were not emailed")
 		},
 		"crowded": func(v visitor) {
 			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "crowded@")
@@ -143,7 +143,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.heads("failed", "mailbox full")
 			server.Apply(mailtest.Rule{}, "")
 			v.fallsBack(email, "")
-			v.heads("ok", "accepted the last e-mail")
+			v.heads("ok", "accepted the last email")
 		},
 		"busy": func(v visitor) {
 			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "451 4.2.0 try later"}, "busy@")
@@ -156,7 +156,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			for range 22 {
 				v.fallsBack(email, "")
 			}
-			v.heads("turned_off", "Unsubscribed from all e-mail on "+today()+", by the link. 22 were skipped since.")
+			v.heads("turned_off", "Unsubscribed from all email on "+today()+", by the link. 22 were skipped since.")
 			v.do("POST", "/users/$/resubscribe", "")
 			v.heads("ok", "!Unsubscribed")
 
@@ -182,7 +182,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 			v.fallsBack(email, "")
 			v.heads("ok", "accepted")
 			v.do("POST", "/email/events", `{"email":"$@example.com","type":"complaint"}`)
-			v.heads("turned_off", "all e-mail on "+today()+", by reporting an e-mail as spam")
+			v.heads("turned_off", "all email on "+today()+", by reporting an email as spam")
 		},
 		"mixed": func(v visitor) {
 			v.do("POST", "/notify", `{"userId":"$","kind":"tips","message":"Hello","fallback":{"after":1,"via":["email"]}}`)
@@ -190,7 +190,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 
 			server.Apply(mailtest.Rule{Verb: "RCPT", Reply: "552 5.2.2 mailbox full"}, "mixed@")
 			v.fallsBack(email, "")
-			v.heads("failed", "The last e-mail failed")
+			v.heads("failed", "The last email failed")
 		},
 		"switch": func(v visitor) {
 			v.do("PATCH", "/users/$/preferences", `{"channels":{"news":{"email":false}}}`)
@@ -209,7 +209,7 @@ func TestTheSummaryNamesWhyNoEmailCame(t *testing.T) {
 		"daily": func(v visitor) {
 			at := time.Now().UTC().Add(12 * time.Hour).Format("15:00")
 			v.do("PATCH", "/users/$/preferences", `{"emailSchedule":{"*":"daily"},"digestAt":"`+at+`"}`)
-			v.heads("scheduled", "gets e-mail once a day", "Nothing is waiting")
+			v.heads("scheduled", "gets email once a day", "Nothing is waiting")
 			v.fallsBack(email, "")
 			v.fallsBack(email, "")
 			v.heads("scheduled", "once a day", "at "+at+" UTC", "2 notifications are waiting")
@@ -300,7 +300,7 @@ func TestTheTimelineShowsOnlyTheMessageIDThatArrived(t *testing.T) {
 			return err == nil && m.Header.Get("Message-ID") == got && strings.Contains(text, title)
 		}
 		if !slices.ContainsFunc(server.Messages(), isIt) {
-			t.Errorf("the row of %s has %q, which is not its e-mail", title, got)
+			t.Errorf("the row of %s has %q, which is not its email", title, got)
 		}
 	}
 

@@ -134,7 +134,7 @@ var because = map[string]string{
 	"archived":                  "it was archived in time",
 	Removed:                     "the notification was removed first",
 	Unserved:                    "no gateway had this channel configured",
-	Discarded:                   "the operator {had|has} discarded the e-mails and pushes of such notifications",
+	Discarded:                   "the operator {had|has} discarded the emails and pushes of such notifications",
 	LeftTopic:                   "the user was removed from the topic",
 	Muted:                       "preferences or a default {had|have} its kind muted",
 	Muted + " by user":          "the user's preferences {had|have} its kind muted",
@@ -147,7 +147,7 @@ var because = map[string]string{
 	TurnedOff + " by workspace": "the user's preferences for its workspace {had|have} this channel turned off",
 	TurnedOff + " by catalogue": "this channel {was|is} off by default for its kind in HERALD_KINDS_FILE, and the user {had|has} not turned it on",
 	NoReceiver:                  "the user had no receiver",
-	Suppressed:                  "the address {was|is} suppressed after an e-mail to it bounced",
+	Suppressed:                  "the address {was|is} suppressed after an email to it bounced",
 }
 
 // Because completes "Not sent, because …". It is "" for a reason that this release does not know.

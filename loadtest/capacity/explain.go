@@ -71,13 +71,13 @@ func writeNeeds(w io.Writer, l Load, needs []Need) {
 	row("    contacts and preferences", func(n Need) string { return bytes(n.RedisProfiles) })
 	row("    idempotency records", func(n Need) string { return bytes(n.RedisRecords) })
 	row("    publishes to topics", func(n Need) string { return bytes(n.RedisJobs) })
-	row("    bodies of e-mails", func(n Need) string { return bytes(n.RedisBodies) })
+	row("    bodies of emails", func(n Need) string { return bytes(n.RedisBodies) })
 
 	row("to clients", func(n Need) string { return bytes(n.ToClients) + "/s" })
 	row("from Redis to gateways", func(n Need) string { return bytes(n.FromRedis) + "/s" })
 
 	if l.emails() > 0 {
-		row("e-mails", func(Need) string { return measure.PerSecond.Format(l.emails()) })
+		row("emails", func(Need) string { return measure.PerSecond.Format(l.emails()) })
 	}
 	if l.logins() > 0 {
 		row("requests to the app's login", func(Need) string { return measure.PerSecond.Format(l.logins()) })
@@ -111,7 +111,7 @@ func writeLimits(w io.Writer, limits []Limit) {
 func (c Costs) writeSources(w io.Writer, l Load, needs []Need) {
 	fmt.Fprintf(w, "\nMeasured: CPU time and Redis memory per message in normal use and per connect, with up to %d gateways,\n", c.Gateways)
 	fmt.Fprintf(w, "%d users and %.0f messages per second on %s.\n", c.Users, c.Rate, c.Machine)
-	fmt.Fprintln(w, "Also the CPU time of a Cluster of six shards, a comment, an e-mail and a login check.")
+	fmt.Fprintln(w, "Also the CPU time of a Cluster of six shards, a comment, an email and a login check.")
 
 	fmt.Fprintln(w, "Extrapolated:")
 	for _, n := range needs {
@@ -136,5 +136,5 @@ func (c Costs) writeSources(w io.Writer, l Load, needs []Need) {
 	fmt.Fprintln(w, "- bandwidth, calculated from the size of frames")
 
 	fmt.Fprintln(w, "Not counted: replicas, TLS, memory for reconnect storms and the kernel's sockets, pushes and webhooks.")
-	fmt.Fprintln(w, "More shards do not spread unfinished broadcasts or the e-mail queue, which have one slot each.")
+	fmt.Fprintln(w, "More shards do not spread unfinished broadcasts or the email queue, which have one slot each.")
 }

@@ -98,9 +98,9 @@ func settingLimits(l Load, need Need) []Limit {
 		{"an API key's publishes", measure.PerSecond, l.requests(), defaultPublishLimit / 60.0, rate("HERALD_PUBLISH_LIMIT", 60*l.requests(), "1m")},
 		{"a gateway's connects", measure.PerSecond, l.connects(), defaultConnectRate, connectRate},
 		{"an inbox's length", measure.Plain, l.history(), defaultLogLength, fmt.Sprintf("set HERALD_LOG_LENGTH=%.0f, or lose the oldest early", roundUp(l.history()))},
-		{"the e-mail rate", measure.PerSecond, l.emails(), defaultEmailRate, rate("HERALD_EMAIL_RATE", l.emails(), "s")},
+		{"the email rate", measure.PerSecond, l.emails(), defaultEmailRate, rate("HERALD_EMAIL_RATE", l.emails(), "s")},
 		{
-			"a gateway's e-mails", measure.PerSecond, l.emails(), defaultSMTPConnections / emailTime,
+			"a gateway's emails", measure.PerSecond, l.emails(), defaultSMTPConnections / emailTime,
 			poolRemedy("HERALD_SMTP_CONNECTIONS", l.emails()*emailTime, defaultSMTPConnections, maxSMTPConnections, l, need),
 		},
 	}
@@ -143,7 +143,7 @@ func (c Costs) slotLimits(l Load) (limits []Limit) {
 	}
 	if c.Email.Slot > 0 {
 		limits = append(limits, Limit{
-			"the slot of the e-mail queue", measure.PerSecond, l.emails(), l.Busy / c.Email.Slot,
+			"the slot of the email queue", measure.PerSecond, l.emails(), l.Busy / c.Email.Slot,
 			"more shards do not help: use digests",
 		})
 	}

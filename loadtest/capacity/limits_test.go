@@ -104,8 +104,8 @@ func TestFirstLimitAndItsRemedy(t *testing.T) {
 		{"a Redis server's memory", "a Cluster of", func(l *Load) { l.Offline, l.Stored = 10_000_000, 100 }},
 		{"a proxy's ports", "ip_local_port_range", func(l *Load) { l.Users = 40_000 }},
 		{"an inbox's length", "HERALD_LOG_LENGTH=6100", func(l *Load) { l.Publishes = 10 }},
-		{"the e-mail rate", "HERALD_EMAIL_RATE=200/s", func(l *Load) { l.Emails, l.SMTPReply = 100, time.Millisecond }},
-		{"a gateway's e-mails", "HERALD_SMTP_CONNECTIONS=11 ", func(l *Load) { l.Emails = 39 }},
+		{"the email rate", "HERALD_EMAIL_RATE=200/s", func(l *Load) { l.Emails, l.SMTPReply = 100, time.Millisecond }},
+		{"a gateway's emails", "HERALD_SMTP_CONNECTIONS=11 ", func(l *Load) { l.Emails = 39 }},
 		{"a gateway's login checks", "HERALD_AUTH_CONCURRENCY=84 ", func(l *Load) { l.Users, l.Login = 20_000, 100*time.Millisecond }},
 		{"a gateway's login checks", "=4096, and run 6 gateways", func(l *Load) { l.Users, l.Login = 50_000, 9*time.Second }},
 	} {
@@ -127,7 +127,7 @@ func TestSlotsAreLimitsOnAnyNumberOfShards(t *testing.T) {
 		l.Retention = time.Hour
 	})
 
-	for _, name := range []string{"the slot of unfinished broadcasts", "the slot of the e-mail queue"} {
+	for _, name := range []string{"the slot of unfinished broadcasts", "the slot of the email queue"} {
 		i := slices.IndexFunc(limits, func(l Limit) bool { return l.Name == name })
 		if i < 0 || !limits[i].Exceeded() || !strings.Contains(limits[i].Remedy, "more shards do not help") {
 			t.Errorf("%s: %+v", name, limits)
@@ -139,9 +139,9 @@ func TestTopicsEmailsAndLoginsTakeCPU(t *testing.T) {
 	_, base, _ := plan(t, func(*Load) {})
 
 	for name, change := range map[string]func(*Load){
-		"topics":  func(l *Load) { l.Broadcasts = 0.01 },
-		"e-mails": func(l *Load) { l.Emailed = 1 },
-		"logins":  func(l *Load) { l.Login = time.Second },
+		"topics": func(l *Load) { l.Broadcasts = 0.01 },
+		"emails": func(l *Load) { l.Emailed = 1 },
+		"logins": func(l *Load) { l.Login = time.Second },
 	} {
 		if _, need, _ := plan(t, change); need.GatewayCPU <= base.GatewayCPU {
 			t.Errorf("%s take no CPU", name)

@@ -23,10 +23,10 @@ type Load struct {
 
 	Offline        int           `placeholder:"N" help:"Further users who have stored notifications, but no connection and no session."`
 	Acked          float64       `default:"1" placeholder:"SHARE" help:"Share of stored notifications that are as in normal use: with a kind, a ttl and an ack, and a quarter read. The others are plain (default 1)."`
-	Emailed        float64       `placeholder:"SHARE" help:"Share of stored notifications that were also e-mailed (default 0)."`
+	Emailed        float64       `placeholder:"SHARE" help:"Share of stored notifications that were also emailed (default 0)."`
 	Things         float64       `placeholder:"SHARE" help:"Share of stored notifications with about, ref and workspace (default 0)."`
 	Grouped        float64       `placeholder:"SHARE" help:"Share of stored notifications that are events of groups. Count each event in --stored (default 0)."`
-	Body           int           `placeholder:"BYTES" help:"Size of the HTML in each e-mailed publish (default: none has a body)."`
+	Body           int           `placeholder:"BYTES" help:"Size of the HTML in each emailed publish (default: none has a body)."`
 	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of publishes with an Idempotency-Key (default 1)."`
 	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL (default 24h)."`
 
@@ -34,7 +34,7 @@ type Load struct {
 	Members    float64       `default:"5" placeholder:"N" help:"Members that such a publish reaches, on average (default 5)."`
 	Retention  time.Duration `default:"168h" placeholder:"TIME" help:"The gateways' HERALD_LOG_RETENTION, such as 30d (default 7d). For auto, give the days that you want to keep."`
 
-	Emails    float64       `placeholder:"N" help:"E-mails per second, if digests make them fewer (default: --publishes times --emailed)."`
+	Emails    float64       `placeholder:"N" help:"Emails per second, if digests make them fewer (default: --publishes times --emailed)."`
 	SMTPReply time.Duration `name:"smtp-reply" default:"50ms" placeholder:"TIME" help:"Time until each reply of the mail server (default 50ms)."`
 	Login     time.Duration `placeholder:"TIME" help:"Response time of the route in HERALD_AUTH_URL (default: the app's login is not used)."`
 	AuthTTL   time.Duration `name:"auth-ttl" default:"60s" placeholder:"TIME" help:"The gateways' HERALD_AUTH_TTL (default 60s)."`

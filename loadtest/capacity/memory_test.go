@@ -23,7 +23,7 @@ func TestRedisMemory(t *testing.T) {
 		"between two sizes":     {func(l *Load) { l.Stored = 20 }, 6600},
 		"beyond the last size":  {func(l *Load) { l.Stored, l.Acked = 200, 1 }, 82000},
 		"larger messages":       {func(l *Load) { l.Stored, l.Message = 10, 300 }, 4600},
-		"half e-mailed":         {func(l *Load) { l.Stored, l.Emailed = 10, 0.5 }, 3600 + 5*(footprint.Email(5)+footprint.BounceNote)},
+		"half emailed":          {func(l *Load) { l.Stored, l.Emailed = 10, 0.5 }, 3600 + 5*(footprint.Email(5)+footprint.BounceNote)},
 		"offline users":         {func(l *Load) { l.Stored, l.Offline = 1, 9 }, 9000},
 		"a day of keys":         {func(l *Load) { l.Publishes, l.Keyed = 10, 0.5 }, 5 * 86400 * 250},
 		"keys on a cluster":     {func(l *Load) { l.Publishes, l.Keyed, l.IdempotencyTTL = 20000, 1, time.Second }, 20000 * 500},

@@ -14,7 +14,7 @@ import (
 
 // Metrics of EmailBystander, besides BystanderP99.
 const (
-	BystanderAlone = "bystander p50 without e-mail"
+	BystanderAlone = "bystander p50 without email"
 	BystanderP50   = "bystander p50"
 )
 
@@ -43,7 +43,7 @@ func (st *Env) countEmails(ctx context.Context, o Options, fields string) (*meas
 		return nil, err
 	}
 
-	st.phase("sending e-mails", time.Duration(o.Members)*2*time.Millisecond)
+	st.phase("sending emails", time.Duration(o.Members)*2*time.Millisecond)
 
 	return st.countDisk(ctx, 0, func() (int64, error) {
 		if err := st.broadcastEmail(ctx, o, fields); err != nil {
@@ -84,7 +84,7 @@ func EmailBystander(ctx context.Context, st *Env, o Options) (*measure.Run, erro
 		Schedule: measure.Schedule{PerSecond: o.Rate},
 		For:      o.WarmUp,
 	}
-	st.phase("publishing without e-mail", o.WarmUp)
+	st.phase("publishing without email", o.WarmUp)
 	alone := caller.Do(ctx, work)
 
 	var beside clients.Answers
@@ -127,7 +127,7 @@ func (st *Env) broadcastEmail(ctx context.Context, o Options, fields string) err
 // startEmails returns when all copies of a broadcast are stored, and its e-mails have then been going out for
 // Options.WarmUp. The disk is not slowed meanwhile, to keep the run short.
 func (st *Env) startEmails(ctx context.Context, o Options) error {
-	st.phase("starting the e-mails", o.WarmUp+time.Duration(o.Members)*time.Millisecond)
+	st.phase("starting the emails", o.WarmUp+time.Duration(o.Members)*time.Millisecond)
 	if err := st.Server.Disk.SetSyncTime(0); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (st *Env) duringEmails(ctx context.Context, o Options, window func() error)
 		return nil, err
 	}
 
-	st.phase("sending e-mails on a slow disk", o.Duration)
+	st.phase("sending emails on a slow disk", o.Duration)
 
 	var sent int64
 	run, err := st.countDisk(ctx, slowSync, func() (int64, error) {
@@ -160,7 +160,7 @@ func (st *Env) duringEmails(ctx context.Context, o Options, window func() error)
 		return sent - before, err
 	})
 	if sent >= int64(o.Members) {
-		return nil, errors.New("the e-mails ran out during the measurement: raise --members or lower --duration")
+		return nil, errors.New("the emails ran out during the measurement: raise --members or lower --duration")
 	}
 
 	return run, err

@@ -16,7 +16,7 @@ import (
 
 // Metrics of Flood, besides Rate. Each counts the e-mails between one e-mail's due time and its arrival.
 const (
-	Overtaken    = "e-mails before " // the prefix of all
+	Overtaken    = "emails before " // the prefix of all
 	OtherMention = Overtaken + "Beta's mention"
 	OtherComment = Overtaken + "Beta's comment"
 	OwnMention   = Overtaken + "Acme's mention"
@@ -201,7 +201,7 @@ func (f *flood) sendProbes(ctx context.Context, duration time.Duration) error {
 
 // collect reports the worst probe of each metric.
 func (f *flood) collect(ctx context.Context) error {
-	f.env.phase("waiting for the e-mails", 0)
+	f.env.phase("waiting for the emails", 0)
 
 	worst := map[string]int{}
 	for _, p := range f.probes {

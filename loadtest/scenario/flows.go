@@ -46,7 +46,7 @@ func (st *Env) countBacklog(ctx context.Context, o Options, workspace string) (*
 			return 0, err
 		}
 
-		st.phase("sending e-mails", time.Duration(o.Members)*time.Millisecond)
+		st.phase("sending emails", time.Duration(o.Members)*time.Millisecond)
 		st.Server.Mailbox.SetDelay(0)
 
 		return int64(o.Members), st.awaitMetric(ctx, emailedSeries, o.Members)
@@ -55,7 +55,7 @@ func (st *Env) countBacklog(ctx context.Context, o Options, workspace string) (*
 
 // awaitQueued waits until about n e-mails are queued or have arrived: those of the last second may count twice.
 func (st *Env) awaitQueued(ctx context.Context, n int) error {
-	st.phase("queueing e-mails", time.Duration(n)*500*time.Microsecond)
+	st.phase("queueing emails", time.Duration(n)*500*time.Microsecond)
 
 	return awaitTotal(ctx, "queueing", n, func() int64 { return st.Server.QueuedEmails(ctx) + st.Server.Mailbox.Received() })
 }

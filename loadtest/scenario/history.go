@@ -16,9 +16,9 @@ import (
 const (
 	BytesPerNotification = "redis memory per notification"
 	BytesPerFrame        = "frame of a notification"
-	BytesPerEmail        = "an e-mail adds, 90 per user"
-	BytesPerEmailOfMany  = "an e-mail adds, 450 per user"
-	BytesPerBounceNote   = "an e-mail adds for a week"
+	BytesPerEmail        = "an email adds, 90 per user"
+	BytesPerEmailOfMany  = "an email adds, 450 per user"
+	BytesPerBounceNote   = "an email adds for a week"
 )
 
 // The numbers of notifications per user at which History measures: one and five a day for 90 days.
@@ -105,7 +105,7 @@ func (h *history) fill(ctx context.Context, users, each int, emailed bool) (usag
 
 // awaitRecords waits until the receipts and the journals of some users have n more e-mails.
 func (h *history) awaitRecords(ctx context.Context, first, users int, n int64) error {
-	h.env.phase("sending e-mails", time.Duration(n)*time.Millisecond)
+	h.env.phase("sending emails", time.Duration(n)*time.Millisecond)
 	h.emails += n
 
 	sent := func() int64 { return h.env.Server.Metric(ctx, `herald_fallback_total{outcome="emailed"}`) }
@@ -117,7 +117,7 @@ func (h *history) awaitRecords(ctx context.Context, first, users int, n int64) e
 	await(ctx, recorded, n, 100*time.Millisecond, time.Minute)
 
 	if sent() < h.emails || recorded() < n {
-		return fmt.Errorf("%d of %d e-mails were sent, and %d of the last %d are recorded", sent(), h.emails, recorded(), n)
+		return fmt.Errorf("%d of %d emails were sent, and %d of the last %d are recorded", sent(), h.emails, recorded(), n)
 	}
 
 	return nil

@@ -31,13 +31,13 @@ func (m SizingMix) ByFormula() float64 {
 // SizingMixes are those of the sizing table.
 var SizingMixes = []SizingMix{
 	{"user ids", UsualHistory, footprint.Mix{}},
-	{"user ids, e-mailed", UsualHistory, footprint.Mix{Emailed: true}},
+	{"user ids, emailed", UsualHistory, footprint.Mix{Emailed: true}},
 	{"topics", UsualHistory, footprint.Mix{Topics: true}},
-	{"topics, e-mailed", UsualHistory, footprint.Mix{Topics: true, Emailed: true}},
+	{"topics, emailed", UsualHistory, footprint.Mix{Topics: true, Emailed: true}},
 	{"topics, 450 per user", LongHistory, footprint.Mix{Topics: true}},
 	{"topics, with bodies", UsualHistory, footprint.Comments},
 	{"groups", UsualHistory, footprint.Mix{Topics: true, Groups: true}},
-	{"groups, e-mailed", UsualHistory, footprint.Mix{Topics: true, Groups: true, Emailed: true}},
+	{"groups, emailed", UsualHistory, footprint.Mix{Topics: true, Groups: true, Emailed: true}},
 }
 
 // Sizing measures the bytes of a notification in each of SizingMixes. It needs target.Setup.Mail.

@@ -89,7 +89,7 @@ func backUpUnderLoad(t *testing.T, program string) {
 	backend(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
 	backend(t, g, "POST", "/users/ana/devices", fmt.Sprintf(`{"app":"shop","token":%q}`, expo.Token("ana")))
 	g.PublishBody(`{"userId":"ana","message":{"title":"Waiting"},"email":{"html":"Waiting body"},"fallback":{"after":"1s","unless":"read","via":["email"]}}`)
-	await.True(t, "e-mail is paused", func() bool { return strings.Contains(g.Do("GET", "/health", "").Body, `"paused"`) })
+	await.True(t, "email is paused", func() bool { return strings.Contains(g.Do("GET", "/health", "").Body, `"paused"`) })
 	state := func(g *gatewaytest.Gateway) (all string) {
 		for _, path := range []string{"inbox", "inbox?archived=true", "inbox/counts", "preferences", "contact", "devices"} {
 			all += backend(t, g, "GET", "/users/ana/"+path, "") + "\n"
@@ -151,7 +151,7 @@ func backUpUnderLoad(t *testing.T, program string) {
 		if left != right || left.Unread < before {
 			t.Errorf("%s has %v and %v, and %d were accepted before the backup", name, left, right, before)
 		}
-		await.True(t, name+" sends the e-mail", func() bool { return strings.Contains(strings.Join(mail.Messages(), ""), "Waiting body") })
+		await.True(t, name+" sends the email", func() bool { return strings.Contains(strings.Join(mail.Messages(), ""), "Waiting body") })
 		g.Stop()
 	}
 }

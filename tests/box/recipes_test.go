@@ -73,7 +73,7 @@ func TestIntegrationFollowingTheStepsOfARestore(t *testing.T) {
 		backend(t, s.gateway, "DELETE", "/users/erased", "")
 		s.gateway.Stop()
 
-		advice := command(t, s.env, 0, "Pending: 3 e-mails, 1 fallback, 1 scheduled notification.", "restore", s.file)
+		advice := command(t, s.env, 0, "Pending: 3 emails, 1 fallback, 1 scheduled notification.", "restore", s.file)
 
 		shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", step(t, advice, `1\. .*\n(.*)`))
 		shell.Env = settings(t, t.TempDir(), program) // the operator's shell lacks the gateway's settings
@@ -90,7 +90,7 @@ func TestIntegrationFollowingTheStepsOfARestore(t *testing.T) {
 		g.Stop()
 
 		if sent := s.mail.Lines("RCPT"); len(sent) != 1 || !strings.Contains(sent[0], "loyal@") {
-			t.Errorf("sent %q, want one e-mail to the remaining user", sent)
+			t.Errorf("sent %q, want one email to the remaining user", sent)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestIntegrationAStagingCopySendsNothing(t *testing.T) {
 	s := newShop(t, "redis-server")
 	staging := append(s.env, "HERALD_DATA="+filepath.Join(t.TempDir(), "staging"))
 
-	advice := command(t, staging, 0, "Pending: 3 e-mails", "restore", s.file)
+	advice := command(t, staging, 0, "Pending: 3 emails", "restore", s.file)
 	s.gateway = gatewaytest.Start(t, append(staging, step(t, advice, `with (\w+=\w+)\. On a staging copy`))...)
 	s.publish("loyal", "1s")
 	s.backUpWhen(t, staging, `"emails":4,`)

@@ -114,7 +114,7 @@ func TestBadBroadcastIsStoppedByPauseAndRecall(t *testing.T) {
 
 		var published struct{ Broadcast string }
 		s.notify(`"topics":["all"]`).Decode(t, &published)
-		s.await("the first e-mail", func() (any, bool) { return nil, len(s.service.arrivals()) == 1 })
+		s.await("the first email", func() (any, bool) { return nil, len(s.service.arrivals()) == 1 })
 		s.awaitQueued(len(members) - 1)
 
 		s.restartWith(sendingPaused)

@@ -36,7 +36,7 @@ func TestIntegrationNothingIsMissingFromEmail(t *testing.T) {
 			publishDigests(t, nodes, users, window)
 			if faults {
 				const deferred = `herald_email_attempts_total{result="deferred"}`
-				await.True(t, "a deferred e-mail", func() bool { return nodes[0].Metric(deferred)+nodes[1].Metric(deferred) > 0 })
+				await.True(t, "a deferred email", func() bool { return nodes[0].Metric(deferred)+nodes[1].Metric(deferred) > 0 })
 				mail.Fail("Recipient", 451, 30)
 				for round := range 3 {
 					mail.Await(1 + round*users/8)
@@ -48,7 +48,7 @@ func TestIntegrationNothingIsMissingFromEmail(t *testing.T) {
 			}
 			var ids map[string]string // by address
 			var list []mailtest.Summary
-			await.True(t, "all e-mails, and no open window", func() bool {
+			await.True(t, "all emails, and no open window", func() bool {
 				pending, err := rdb.Keys(t.Context(), "fallback2:*:due").Result()
 				pending = append(pending, rdb.Keys(t.Context(), "delivery1:*:items").Val()...)
 				ids, list = map[string]string{}, mail.List()
@@ -64,7 +64,7 @@ func TestIntegrationNothingIsMissingFromEmail(t *testing.T) {
 					t.Errorf("%+v; the last Message-ID is %s", m, ids[to])
 				}
 			}
-			if t.Logf("%d users, %d e-mails, %d Message-IDs", users, len(list), len(distinct)); len(distinct) != users/2 || !faults && len(list) != users/2 {
+			if t.Logf("%d users, %d emails, %d Message-IDs", users, len(list), len(distinct)); len(distinct) != users/2 || !faults && len(list) != users/2 {
 				t.Errorf("want %d", users/2)
 			}
 		})

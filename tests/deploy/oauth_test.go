@@ -142,7 +142,7 @@ func TestOAuthAfterPasswordsAreTurnedOff(t *testing.T) {
 		}
 	}
 	awaitEmails := func(n int) {
-		await.True(t, fmt.Sprint(n, " e-mails"), func() bool { return len(p.smtp.Messages()) == n })
+		await.True(t, fmt.Sprint(n, " emails"), func() bool { return len(p.smtp.Messages()) == n })
 	}
 
 	backend("PUT", "/users/alice/contact", `{"email":"alice@example.com"}`)

@@ -40,7 +40,7 @@ func TestRunItOnOneServer(t *testing.T) {
 	}
 	mail := s.mail.Read(s.mail.Await(2)[1])
 	if !strings.Contains(mail.Text, "https://app.example.com/orders/17") || !strings.Contains(mail.Header.Get("List-Unsubscribe"), s.url) {
-		t.Errorf("the e-mail's links miss the app or the gateway: %v\n%s", mail.Header, mail.Text)
+		t.Errorf("the email's links miss the app or the gateway: %v\n%s", mail.Header, mail.Text)
 	}
 	script := regexp.MustCompile(`<script type="module" src="(.*?)"`).FindStringSubmatch(s.page)[1]
 	if a := s.asBell(script); a.Status != http.StatusOK || !strings.Contains(a.Body, "herald-inbox") {

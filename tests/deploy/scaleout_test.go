@@ -193,11 +193,11 @@ func (s *growingSite) expectPendingMessages() {
 
 	for _, user := range s.users {
 		if strings.Count(fmt.Sprint(recipients), user.id+"@example.com") != 1 {
-			s.t.Errorf("%s: want one e-mail among %s", user.id, recipients)
+			s.t.Errorf("%s: want one email among %s", user.id, recipients)
 		}
 
 		await.True(s.t, "the push to "+user.id, func() bool { return len(s.expo.To(s.expo.Token(user.id))) == 1 })
-		await.True(s.t, "one pending e-mail of "+user.id, func() bool {
+		await.True(s.t, "one pending email of "+user.id, func() bool {
 			return strings.Count(s.call("GET", "/users/"+user.id+"/timeline", "").Body, `"state":"pending"`) == 1
 		})
 	}

@@ -47,12 +47,12 @@ func TestUsersAreFoundByTheirAddress(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"ana@example.com", key}, "", 0, "E-mail: Ana@example.com"},
+		{[]string{"ana@example.com", key}, "", 0, "Email: Ana@example.com"},
 		{[]string{"ana@example.com"}, "HERALD_API_KEYS=sam:" + supportKey + ":support", 0, "the user ana."},
 		{[]string{"to=<ana@example.com>, status=sent", key}, "", 0, "the user ana."},
 		{[]string{"mailto:ana%40example.com", key}, "", 0, "the user ana."},
 		{[]string{"ａｎａ＠ｅｘａｍｐｌｅ．ｃｏｍ", key}, "", 0, "the user ana."},
-		{[]string{"id@example.com", key}, "", 0, "E-mail: other@example.com"},
+		{[]string{"id@example.com", key}, "", 0, "Email: other@example.com"},
 		{[]string{"team@example.com", key}, "", 2, "bob, cy"},
 		{[]string{"nobody@example.com", key}, "", 0, "No contact has this address"},
 		{[]string{"ana@example.com"}, "", 0, "give a key"},

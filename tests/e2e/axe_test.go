@@ -81,7 +81,7 @@ func checkAccessible(t *testing.T, scheme, setting string) {
 	check(page, "demo with a request")
 	page.play("digest", 1)
 	page.awaitDigest("Dave assigned you")
-	check(page, "demo with the e-mail")
+	check(page, "demo with the email")
 	dashboard := b.openAt(demo.AdminURL + "/")
 	dashboard.await("the first rates", `document.querySelector("#messages .now b").textContent !== "–"`)
 	check(dashboard, "dashboard")

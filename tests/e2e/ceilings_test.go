@@ -35,13 +35,13 @@ func TestIntegrationDashboardNamesTheLimitOfEmail(t *testing.T) {
 	browser := startBrowser(t, slow)
 
 	p := browser.openAt(slow.AdminURL + "/")
-	p.awaitRow("verdict", "E-mails are queued", "instead of 50", "Set HERALD_SMTP_CONNECTIONS=")
+	p.awaitRow("verdict", "Emails are queued", "instead of 50", "Set HERALD_SMTP_CONNECTIONS=")
 	p.lookAtAdmin("ceiling", "light", 1100)
 	p.lookAtAdmin("ceiling-dark", "dark", 1100)
 	p.lookAtAdmin("ceiling-phone", "light", 375)
 
 	p = browser.openAt(limited.AdminURL + "/")
 	p.await("the rate", textOf("rates")+`.includes("HERALD_EMAIL_RATE=2/1h is the limit")`)
-	p.await("that the rate is no problem", `!`+textOf("verdict")+`.includes("E-mails are queued")`)
+	p.await("that the rate is no problem", `!`+textOf("verdict")+`.includes("Emails are queued")`)
 	p.lookAtAdmin("rate-phone", "dark", 375)
 }

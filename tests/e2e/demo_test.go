@@ -25,7 +25,7 @@ func (p *tab) play(scene string, requests int) {
 // awaitDigest waits until the preview of the e-mail has that text.
 func (p *tab) awaitDigest(text string) {
 	p.t.Helper()
-	p.await("the e-mail with "+text, fmt.Sprintf(`document.querySelector("#mail[open] iframe").contentDocument.body.innerText.includes(%q)`, text))
+	p.await("the email with "+text, fmt.Sprintf(`document.querySelector("#mail[open] iframe").contentDocument.body.innerText.includes(%q)`, text))
 }
 
 // runShown runs the first request that the page shows in a shell, as a reader would. The response must contain want.
@@ -185,7 +185,7 @@ func TestRoutesOfTheDemo(t *testing.T) {
 	g.Publish("alice", `{"text":"<script>"}`)
 	check("/demo/as/alice/digest", "&lt;script&gt;", true)
 	if policy := g.Do("GET", "/demo/as/alice/digest", "", cookie).Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none';") {
-		t.Errorf("the e-mail's policy is %q", policy)
+		t.Errorf("the email's policy is %q", policy)
 	}
 
 	off := gatewaytest.Start(t, key, "HERALD_DEMO=off")

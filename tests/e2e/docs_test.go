@@ -191,7 +191,7 @@ func runGettingStarted(t *testing.T, list []block) *reader {
 
 	mail := server.Read(server.Await(1)[0])
 	if !strings.Contains(mail.Header.Get("To"), "alice@example.com") || !strings.Contains(mail.Text, "Order 17 has shipped") {
-		t.Errorf("not the page's e-mail: %v\n%s", mail.Header, mail.Text)
+		t.Errorf("not the page's email: %v\n%s", mail.Header, mail.Text)
 	}
 
 	return r

@@ -95,7 +95,7 @@ func TestIntegrationUnsubscribeOnAnotherNode(t *testing.T) {
 		return strings.Contains(g.Do("GET", fmt.Sprint("/users/ana/notifications/", r.ID), "", rotated).Body, "turned_off")
 	})
 	if n := len(server.List()); n != 1 || strings.Contains(first.Log()+g.Log(), "s3cret") {
-		t.Errorf("%d e-mails, or the password is in the log", n)
+		t.Errorf("%d emails, or the password is in the log", n)
 	}
 	responds(t, g.Do("DELETE", "/users/ana", "", rotated), 200, "")
 	responds(t, oneClick(link), 400, "not valid")
@@ -122,7 +122,7 @@ func TestIntegrationOperatingEmail(t *testing.T) {
 			return strings.Contains(g.Admin(fmt.Sprintf("/explain.json?user=ana&notification=%d", id)).Body, part)
 		})
 	}
-	explains(publishByEmail(g, "ana"), "email skipped: No e-mail address was stored")
+	explains(publishByEmail(g, "ana"), "email skipped: No email address was stored")
 	g.Backend("PUT", "/users/ana/contact", anaContact)
 
 	explains(g.PublishBody(`{"userId":"ana","message":1,"fallback":{"after":1,"via":["email"],"digest":"1h"}}`).ID, "It is in a digest via email")
@@ -136,7 +136,7 @@ func TestIntegrationOperatingEmail(t *testing.T) {
 	id = publishByEmail(g, "ana")
 	explains(id, "failed: the recipient is not accepted: 451 ")
 	server.Heal()
-	explains(id, "accepted an e-mail")
+	explains(id, "accepted an email")
 	if list := server.List(); len(list) != 1 || list[0].Subject != "New" || g.Metric(`herald_email_attempts_total{result="refused"}`) != 1 || g.Metric(`herald_email_attempts_total{result="deferred"}`) == 0 {
 		t.Errorf("%+v", list)
 	}
@@ -161,6 +161,6 @@ func TestIntegrationNodesShareTheEmailRate(t *testing.T) {
 		g.Stop()
 	}
 	if n := len(server.List()); n != 1 {
-		t.Errorf("%d e-mails", n)
+		t.Errorf("%d emails", n)
 	}
 }

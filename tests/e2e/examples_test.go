@@ -465,14 +465,14 @@ func TestTeamAppShowsItsEmail(t *testing.T) {
 	app := startTeamApp(t, "EMAIL_AFTER=1s", "EMAIL_DIGEST=1s", "PATH="+t.TempDir())
 	text := strings.Repeat("Grüße=", 30) // encoded, over several lines
 	app.login("ben").submit("/projects/roadmap/comment", "text", text)
-	eventually(t, "an e-mail", func() bool { return strings.Contains(textAt(app.mailbox), text) })
+	eventually(t, "an email", func() bool { return strings.Contains(textAt(app.mailbox), text) })
 }
 
 func TestIntegrationTeamAppStartsMailpit(t *testing.T) {
 	t.Parallel()
 	redistest.Require(t, "mailpit")
 	app := startTeamApp(t, "EMAIL_AFTER=1s", "EMAIL_DIGEST=1s")
-	eventually(t, "an e-mail", func() bool {
+	eventually(t, "an email", func() bool {
 		return strings.Contains(textAt(app.mailbox+"/api/v1/messages"), `"Address":"ana@example.com"`)
 	})
 }
@@ -487,13 +487,13 @@ func TestIntegrationTeamAppSendsADigest(t *testing.T) {
 		{"Ben: I can do that", "Eli: The new photos", app.url + "/projects/launch"},
 		{"five interviews"},
 	} {
-		eventually(t, fmt.Sprint("an e-mail to Ana with ", wanted), func() bool {
+		eventually(t, fmt.Sprint("an email to Ana with ", wanted), func() bool {
 			return slices.ContainsFunc(mail.List(), func(m mailtest.Summary) bool {
 				html := mail.Read(m).HTML
 				lacks := func(want string) bool { return !strings.Contains(html, want) }
 
 				if !lacks("five interviews") && !lacks("new photos") {
-					t.Fatal("two projects share an e-mail")
+					t.Fatal("two projects share an email")
 				}
 
 				return m.To[0].Address == "ana@example.com" && !slices.ContainsFunc(wanted, lacks)

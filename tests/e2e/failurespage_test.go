@@ -44,9 +44,9 @@ func TestFailuresPage(t *testing.T) {
 	admin, browser := behindLoginProxy(t, g), startBrowser(t, g)
 
 	p := browser.openAt(admin + "/")
-	p.awaitRow("channels", "E-mail", "failing", "All recent messages have failed.", "no such user")
+	p.awaitRow("channels", "Email", "failing", "All recent messages have failed.", "no such user")
 	p.await("a failing channel", `document.querySelector("[data-channel=email] .level").dataset.level === "bad" && `+textOf("failed-email")+` === "55"`)
-	p.awaitRow("verdict", "E-mail: failing, all recent messages have failed")
+	p.awaitRow("verdict", "Email: failing, all recent messages have failed")
 	p.await("the link", `document.getElementById("failed-email").href.endsWith("/ops/herald/failures?channel=email")`)
 	p.picture("dashboard-failing.png")
 
@@ -60,7 +60,7 @@ func TestFailuresPage(t *testing.T) {
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("verdict", "55 failures are recorded")
 	p.await("each user once", `new Set(`+failureLinks+`.map((a) => a.href)).size === 55`)
-	p.awaitRow("failures", odd, "E-mail", "rejected", "550 5.1.1 <***@example.com>: <b>no such user</b>")
+	p.awaitRow("failures", odd, "Email", "rejected", "550 5.1.1 <***@example.com>: <b>no such user</b>")
 	p.await("addresses below the proxy's path", linksStayBelow)
 	p.picture("failures.png")
 	p.do(chromedp.EmulateViewport(320, 900))

@@ -71,7 +71,7 @@ func TestIntegrationOneActionResendsAllThatABrokenRelayRejected(t *testing.T) {
 	slices.Sort(recipients)
 	distinct := len(slices.Compact(recipients))
 	if sent := len(relay.Messages()); sent != 200 || distinct != 200 {
-		t.Errorf("%d e-mails went to %d addresses", sent, distinct)
+		t.Errorf("%d emails went to %d addresses", sent, distinct)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestFailuresPageGroupsRepeatsAndResendsOneRow(t *testing.T) {
 	resendRow("customer-42")
 	p.awaitRow("failures", "customer-42", "3 sent since")
 	if sent := len(relay.Messages()); sent != 3 {
-		t.Errorf("%d e-mails were sent, want 3", sent)
+		t.Errorf("%d emails were sent, want 3", sent)
 	}
 
 	g.Backend("PUT", "/users/customer-58/preferences", `{"channels":{"*":{"email":false}}}`)
@@ -173,7 +173,7 @@ func TestUserPageHasNoDevelopersWords(t *testing.T) {
 	b := startBrowser(t, g)
 	for userID, headline := range map[string]string{
 		"ana": "the address is blocked for 30 days",
-		"bo":  "No e-mail was sent",
+		"bo":  "No email was sent",
 		"cy":  "Offline",
 	} {
 		p := b.openAt(g.AdminURL + "/user?user=" + userID)

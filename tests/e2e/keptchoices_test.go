@@ -113,7 +113,7 @@ func TestSettingsNameAWorkspaceWithChoicesOfItsOwn(t *testing.T) {
 	s.g.PublishBody(`{"userId":"alice","workspace":"org_1","message":"Welcome"}`)
 
 	s.g.Backend("PUT", "/users/alice/preferences/workspaces/org_1", `{"channels":{"tips":{"email":true}},"emailSchedule":{"comment.*":"daily"}}`)
-	s.await("Acme", inSettings(texts("workspace-note-text", "Acme has its own settings and e-mail schedule: Daily summary (Comments).")))
+	s.await("Acme", inSettings(texts("workspace-note-text", "Acme has its own settings and email schedule: Daily summary (Comments).")))
 	s.await("the time of its summary", inSettings(part("digest-at"))+`.length === 1`)
 	s.run(inSettings(part("workspace-note")) + `[0].scrollIntoView()`)
 	s.lookAtSettings("workspace-notes")
@@ -123,7 +123,7 @@ func TestSettingsNameAWorkspaceWithChoicesOfItsOwn(t *testing.T) {
 	s.await("the other note", inSettings(texts("workspace-note-text", "Acme has settings of its own.")))
 
 	s.run(inSettings(part("workspace-button")) + `[0].click()`)
-	s.await("what differs there", inSettings(texts("origin", "Changed in this workspace (E-mail)"))+` && `+inSettings(texts("scope", "Everywhere", "In Acme")))
+	s.await("what differs there", inSettings(texts("origin", "Changed in this workspace (Email)"))+` && `+inSettings(texts("scope", "Everywhere", "In Acme")))
 	s.run(inSettings(part("reset")) + `[0].click()`)
 	awaitPreferences(t, s.g, "org_1", "map[]")
 }

@@ -71,7 +71,7 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	mailAndUnsubscribe := func() {
 		t.Helper()
 		s.g.PublishBody(`{"userId":"alice","workspace":"org_1","kind":"comment","message":"Hello",` + emailFallback + `}`)
-		eventually(t, "an e-mail", func() bool { return len(mock.Messages()) > mailed })
+		eventually(t, "an email", func() bool { return len(mock.Messages()) > mailed })
 
 		m, err := mail.ReadMessage(strings.NewReader(mock.Messages()[mailed]))
 		if err != nil {
@@ -84,7 +84,7 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	}
 
 	open("org_1")
-	says("You get no e-mail because we have no address for you. Add one to your account.")
+	says("You get no email because we have no address for you. Add one to your account.")
 	responds(t, s.g.Backend("PUT", "/users/alice/contact", `{"email":"alice@example.com"}`), 200, "")
 	open("org_1")
 	says()
@@ -95,7 +95,7 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	p.lookAtSettings("normal")
 
 	mailAndUnsubscribe()
-	says("E-mail from Acme is turned off. You still get e-mail about Billing.")
+	says("Email from Acme is turned off. You still get email about Billing.")
 	p.await("one mark", inSettings(texts("origin", "Unsubscribed")))
 	p.await("no second way to end it", inSettings(part("reset"))+`.length === 0`)
 	p.await("what the browser's column needs", inSettings(part("push-hint"))+`[0]?.textContent.includes("“Browser” column")`)
@@ -105,17 +105,17 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	open("")
 	says()
 	mailAndUnsubscribe()
-	says("E-mail from Acme is turned off.")
+	says("Email from Acme is turned off.")
 	p.lookAtSettings("unsubscribed-elsewhere")
 	turnOn()
 
 	mailAndUnsubscribe() // so e-mail comes again
 	open("org_1")
-	says("E-mail from Acme is turned off. You still get e-mail about Billing.")
+	says("Email from Acme is turned off. You still get email about Billing.")
 	turnOn()
 
 	s.g.Backend("PUT", "/users/alice/preferences/workspaces/org_1", `{"channels":{"mention":{"webpush":false,"email":true}},"emailSchedule":{"comment":"daily"}}`)
-	p.await("only what differs", inSettings(texts("origin", "Changed in this workspace (Browser)", "Changed in this workspace (E-mail)")))
+	p.await("only what differs", inSettings(texts("origin", "Changed in this workspace (Browser)", "Changed in this workspace (Email)")))
 	p.await("a first row that claims no more than a default", inSettings(part("schedule-row"))+`[0].innerText.startsWith("By default")`)
 	p.lookAtSettings("differing")
 
@@ -133,11 +133,11 @@ func TestIntegrationSettingsWithoutKinds(t *testing.T) {
 	p.await("the connection", theInbox+`?.herald?.state === "open"`)
 	p.run(theInbox + `.setAttribute("push", "off"); ` + theInbox + `.show()`)
 	p.await("the settings", part("settings")+`.length === 1 && (`+part("settings")+`[0].click(), true)`)
-	p.await("no column for browsers", inSettings(texts("column", "Notify me about", "Inbox", "E-mail")))
+	p.await("no column for browsers", inSettings(texts("column", "Notify me about", "Inbox", "Email")))
 	p.lookAtSettings("no-kinds")
 
 	s.g.Backend("PUT", "/users/alice/preferences", `{"channels":{"*":{"email":false}}}`)
-	p.await("the cause", inSettings(texts("email-off-text", "E-mail is turned off.")))
+	p.await("the cause", inSettings(texts("email-off-text", "Email is turned off.")))
 
 	s.g.Kill()
 	p.await("the notice", inSettings(part("notice"))+`[0].innerText.startsWith("No connection.")`)

@@ -79,7 +79,7 @@ func TestIntegrationPreferencesByKeyboard(t *testing.T) {
 			p.await("the table", ticks("~x (x)x o(o) o(o) o(o)"))
 			p.run(box("billing.*", "email") + `.focus()`)
 			press("Tab", "Tab", "space", "Tab", "space") // disabled boxes are passed over
-			p.await("mentions without e-mail", ticks("~~ (x)x o(o) xo o(o)"))
+			p.await("mentions without email", ticks("~~ (x)x o(o) xo o(o)"))
 			awaitStored(t, g, "channels", `{"comment.*":{"inbox":false},"comment.mention":{"email":false,"inbox":true}}`)
 			for kind, muted := range map[string]bool{"comment.mention": false, "comment.reply": true} {
 				a := g.Backend("POST", "/notify", fmt.Sprintf(`{"userId":"alice","kind":%q,"message":1}`, kind))

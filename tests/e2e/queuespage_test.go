@@ -76,7 +76,7 @@ func TestDashboardEndsAFlood(t *testing.T) {
 
 	p.press("pause")
 	p.awaitShown("verdict", "Sending is paused")
-	p.awaitRow("channels", "E-mail", "paused")
+	p.awaitRow("channels", "Email", "paused")
 
 	publish(3, `"workspace":"<img/src=x>&","message":"unwanted"`)
 	publish(2, `"workspace":"<img/src=x>&","kind":"<b>null</b>","message":"wanted"`)
@@ -106,12 +106,12 @@ func TestDashboardEndsAFlood(t *testing.T) {
 
 	p.press("resume")
 	p.awaitShown("progress", "Sending has resumed")
-	p.awaitRow("queues", "E-mail0 queued")
+	p.awaitRow("queues", "Email0 queued")
 	p.await("the end of the pause", `!`+textOf("verdict")+`.includes("paused")`)
 
 	messages := mock.Messages()
 	if len(messages) != 6 || strings.Contains(strings.Join(messages, ""), "unwanted") {
-		t.Errorf("sent %d e-mails, want the 6 of the other flows:\n%s", len(messages), messages)
+		t.Errorf("sent %d emails, want the 6 of the other flows:\n%s", len(messages), messages)
 	}
 }
 

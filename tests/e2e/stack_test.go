@@ -172,7 +172,7 @@ func TestMondayIsClearedByKeyboard(t *testing.T) {
 	awaitListedCount(t, s.g, "unread=true", 16)
 
 	responds(t, s.g.Backend("POST", "/sending/resume", ""), 200, "")
-	eventually(t, "the e-mail", func() bool { return strings.Contains(strings.Join(mail.Messages(), ""), "One more thing") })
+	eventually(t, "the email", func() bool { return strings.Contains(strings.Join(mail.Messages(), ""), "One more thing") })
 }
 
 func TestFullPageShowsARowForEachThing(t *testing.T) {

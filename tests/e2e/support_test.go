@@ -83,16 +83,16 @@ func TestIntegrationSupportNamesAndRepairsEachCause(t *testing.T) {
 	p.lookAtAdmin("login", "light", 1100)
 	p.submit("key", supportKey)
 	p.awaitShown("key-name", "maria")
-	p.awaitRow("channels", "E-mail")
+	p.awaitRow("channels", "Email")
 	p.lookAtAdmin("dashboard", "light", 1100)
 
-	p.find(withoutFallback, "no e-mail was sent")
+	p.find(withoutFallback, "no email was sent")
 	p.awaitRow("verdict", "ask a developer", "fallback")
 	p.awaitRow("notifications", "a group of 7", "workspace Acme <Labs>")
 	p.await("one row", `document.querySelectorAll("#notifications tbody").length === 1`)
 	p.lookAtAdmin("group", "light", 1280)
 	p.find(onDailySchedule, "once a day")
-	p.awaitRow("preferences", "E-mail once a day")
+	p.awaitRow("preferences", "Email once a day")
 	p.find(readsInApp, "app")
 	p.await("no repair where none helps", `!`+visible("resubscribe")+` && !`+visible("resend-missed"))
 
@@ -111,7 +111,7 @@ func TestIntegrationSupportNamesAndRepairsEachCause(t *testing.T) {
 
 	p.submit("key", timelineKey)
 	p.awaitShown("key-name", "tom")
-	p.find(withoutFallback, "no e-mail was sent")
+	p.find(withoutFallback, "no email was sent")
 	p.press("export")
 	p.awaitShown("progress", "lacks the scope support")
 
@@ -129,7 +129,7 @@ func TestIntegrationSupportNamesAndRepairsEachCause(t *testing.T) {
 
 func repairsUnsubscribes(p *tab, d *supportDesk) {
 	for i, c := range []complainant{unsubscribed, unsubscribedKind} {
-		p.find(c, []string{"by the link in an e-mail of the kind “comments”. 2 e-mails were skipped", "unsubscribed from the kind “comments”"}[i])
+		p.find(c, []string{"by the link in an email of the kind “comments”. 2 emails were skipped", "unsubscribed from the kind “comments”"}[i])
 		p.awaitRow("notifications", d.awaitMail(c, 1)[0].Get("Message-ID"))
 		p.await("only the first repair", visible("resubscribe")+` && !`+visible("resend-missed"))
 		p.lookAtAdmin(fmt.Sprint("unsubscribed-", i), []string{"light", "dark"}[i], []int64{1280, 360}[i])
@@ -141,9 +141,9 @@ func repairsUnsubscribes(p *tab, d *supportDesk) {
 		responds(p.t, d.backend("GET", c, "/timeline", ""), 200, `"email":{"reason":"turned_off"`)
 
 		p.press("resubscribe")
-		p.awaitShown("plan", []string{"All e-mail", "E-mail about “Comments”"}[i])
+		p.awaitShown("plan", []string{"All email", "Email about “Comments”"}[i])
 		p.press("proceed")
-		p.awaitShown("progress", "e-mail is back on")
+		p.awaitShown("progress", "email is back on")
 		p.awaitRow("history", "maria")
 
 		p.press("resend-missed")
@@ -187,7 +187,7 @@ func needsConsentAfterAComplaint(p *tab, d *supportDesk) {
 	p.awaitShown("plan", "as spam")
 	p.lookAtAdmin("consent", "light", 360)
 	p.mustConfirm("user-asked")
-	p.awaitShown("progress", "e-mail is back on")
+	p.awaitShown("progress", "email is back on")
 }
 
 func listsSeveralUsersAndPrefersAnID(p *tab, d *supportDesk) {

@@ -126,7 +126,7 @@ func (d *supportDesk) awaitMail(c complainant, n int) []mail.Header {
 	d.t.Helper()
 
 	var headers []mail.Header
-	await.True(d.t, fmt.Sprint(n, " e-mails to ", c.address), func() bool {
+	await.True(d.t, fmt.Sprint(n, " emails to ", c.address), func() bool {
 		headers = nil
 		for _, text := range d.relay.Messages() {
 			m, err := mail.ReadMessage(strings.NewReader(text))
@@ -159,7 +159,7 @@ func TestServeSupportDesk(t *testing.T) {
 	defer stop()
 
 	d := newSupportDesk(t)
-	fmt.Printf("Open %s/ with the key %s. These users get no e-mail:\n", d.g.AdminURL, supportKey)
+	fmt.Printf("Open %s/ with the key %s. These users get no email:\n", d.g.AdminURL, supportKey)
 	for _, c := range complainants {
 		fmt.Println(" ", c.address)
 	}

@@ -64,11 +64,11 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	check(p, "thing")
 
 	for i, c := range []struct{ name, done, undone string }{
-		{"workspace", "no longer get e-mails from Acme Inc.", "e-mails from Acme Inc. again"},
-		{"daily", "E-mails about “Comments” now come at most once a day.", "as often as they did before"},
+		{"workspace", "no longer get emails from Acme Inc.", "emails from Acme Inc. again"},
+		{"daily", "Emails about “Comments” now come at most once a day.", "as often as they did before"},
 		{"mute", "These still arrive: Mentions, Security.", "This item is no longer muted."},
-		{"entry", "no longer get e-mails about “Comments”", "e-mails about “Comments” again"},
-		{"all", "All notification e-mails for this account are turned off", "notification e-mails again"},
+		{"entry", "no longer get emails about “Comments”", "emails about “Comments” again"},
+		{"all", "All notification emails for this account are turned off", "notification emails again"},
 	} {
 		p = b.open(link)
 		press(p, i+1, c.done)

@@ -134,7 +134,7 @@ func showsTitlesWithAKey(p *tab, g lossy) {
 	p.picture("user-one-notification.png")
 
 	p.submit("user", "erin")
-	p.await("a user without an address", textOf("title")+` === "User erin" && `+textOf("subtitle")+` === "No e-mail address"`)
+	p.await("a user without an address", textOf("title")+` === "User erin" && `+textOf("subtitle")+` === "No email address"`)
 	p.submit("user", "carol")
 	p.awaitShown("title", address)
 	p.forgetKey()

@@ -80,7 +80,7 @@ func TestIntegrationOnePersonInTwoWorkspaces(t *testing.T) {
 
 	p := openLink(mails[acme])
 	p.checkUnsubscribePage("ask")
-	press(p, "[value=workspace]", "no longer get e-mails from Acme Inc.")
+	press(p, "[value=workspace]", "no longer get emails from Acme Inc.")
 	p.checkUnsubscribePage("done")
 
 	publish("comment")

@@ -46,7 +46,7 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	origin := panelPart("origin") + `.map((e) => e.textContent).join()`
 
 	const allOn = "xxx (x)x(x) xxx xx"
-	p.await("no e-mail for likes, and no workspace", ticks(allOn)+` && `+scope+`.length === 0`)
+	p.await("no email for likes, and no workspace", ticks(allOn)+` && `+scope+`.length === 0`)
 	p.run(thePanel + `.workspace = "org_1"`)
 	p.await("the name as text", scope+`[1]?.textContent === "In Acme <b>$&"`)
 	p.await("the workspace first", scope+`[1].firstChild.checked`)
@@ -66,7 +66,7 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	press(schedule+`[1]`, kb.ArrowDown)
 	press(box("comment.*", "webpush"), " ")
 	awaitPreferences(t, s.g, "org_1", "map[channels:map[comment.*:map[webpush:false]] emailSchedule:map[comment.*:weekly]]")
-	p.await("the change", origin+` === "Changed in this workspace (Browser, E-mail)" && `+ticks("x~x (x)x(x) xox xx"))
+	p.await("the change", origin+` === "Changed in this workspace (Browser, Email)" && `+ticks("x~x (x)x(x) xox xx"))
 
 	p.look("workspace-light")
 	p.run(`document.documentElement.style.colorScheme = "dark"`)
@@ -83,7 +83,7 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	p.await("a workspace without a name", scope+`[1]?.textContent === "In this workspace" && `+ticks(allOn))
 	press(box("comment.*", "email"), " ")
 	awaitPreferences(t, s.g, "org_2", "map[channels:map[comment.*:map[email:false]]]")
-	p.await("no schedule without e-mail", schedule+`.length === 1`)
+	p.await("no schedule without email", schedule+`.length === 1`)
 
 	press(panelPart("reset")+`[1]`, " ")
 	awaitPreferences(t, s.g, "org_2", "map[]")

@@ -59,7 +59,7 @@ func (e example) emailsMatch(t *testing.T) {
 	post("bo", 2, "Now @dee has lost access.", "ana")
 
 	// Reading all again finds e-mails to wrong readers that came after the expected ones.
-	await.True(t, "all e-mail is sent", func() bool { return e.queued(t) == 0 })
+	await.True(t, "all email is sent", func() bool { return e.queued(t) == 0 })
 	for c, readers := range readersOf {
 		ours := e.emails(t, "herald", c, readers...)
 		for i, theirs := range e.emails(t, "gitea", c, readers...) {
@@ -107,7 +107,7 @@ func compare(t *testing.T, theirs, ours email) {
 
 	match := giteasComment.FindStringSubmatch(theirs.HTML)
 	if match == nil || words(match[1]) == "" {
-		t.Fatalf("no comment in Gitea's e-mail: %s", theirs.HTML)
+		t.Fatalf("no comment in Gitea's email: %s", theirs.HTML)
 	}
 	if !strings.Contains(words(ours.HTML), words(match[1])) {
 		t.Errorf("words %q, Gitea has %q", words(ours.HTML), words(match[1]))
@@ -141,16 +141,16 @@ func (e example) editAndDelete(t *testing.T) {
 	}
 
 	e.gateway(t, "POST", "/sending/resume")
-	await.True(t, "all e-mail is sent", func() bool { return e.queued(t) == 0 })
+	await.True(t, "all email is sent", func() bool { return e.queued(t) == 0 })
 
 	for _, m := range e.emails(t, "herald", edited, readers...) {
 		if !strings.Contains(m.HTML, ">Friday</b>") || strings.Contains(m.HTML+m.Text, "Fryday") {
-			t.Errorf("Herald's e-mail is not corrected: %s", m.HTML)
+			t.Errorf("Herald's email is not corrected: %s", m.HTML)
 		}
 	}
 	for _, m := range e.emails(t, "gitea", edited, readers...) {
 		if !strings.Contains(m.HTML, "Fryday") {
-			t.Errorf("Gitea's e-mail lacks the typo: %s", m.HTML)
+			t.Errorf("Gitea's email lacks the typo: %s", m.HTML)
 		}
 	}
 

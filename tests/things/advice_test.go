@@ -190,7 +190,7 @@ func TestFollowingTheAdviceEndsTheWholeCause(t *testing.T) {
 	for id := range cases {
 		r := reader{s, id}
 		if r.wasMailed("first") {
-			t.Fatalf("%s: the cause has not stopped the e-mail", id)
+			t.Fatalf("%s: the cause has not stopped the email", id)
 		}
 
 		row := r.settledRow("first")
@@ -276,14 +276,14 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		for _, method := range []string{"PUT", "PATCH"} {
 			r := s.newReader(strings.ToLower(method)+id, c.before...)
 			body := s.call(method, "/users/"+r.id+preferencesPath(c.workspace), c.body)
-			if strings.Contains(body, `"warnings":["this turns e-mail on`) != c.warns {
+			if strings.Contains(body, `"warnings":["this turns email on`) != c.warns {
 				t.Errorf("%s %s returns %s", method, id, body)
 			}
 		}
 	}
 
 	s.newReader("removal", fromAll, optsIn)
-	s.call("PATCH", "/users/removal/preferences/workspaces/acme", `{"channels":{"news":null}}`, "unsubscribed from all e-mail")
+	s.call("PATCH", "/users/removal/preferences/workspaces/acme", `{"channels":{"news":null}}`, "unsubscribed from all email")
 
 	r := s.newReader("herself", fromAll)
 	if a := s.as(r.id, "PUT", preferencesPath("acme"), allOn); a.Status != 200 || strings.Contains(a.Body, "warnings") {
@@ -319,6 +319,6 @@ func TestAdviceLeavesOutMutesThatAKindIgnores(t *testing.T) {
 
 	r.notify("mention", "second", byEmail)
 	if !r.wasMailed("second") {
-		t.Error("following the advice brought no e-mail")
+		t.Error("following the advice brought no email")
 	}
 }

@@ -176,7 +176,7 @@ func (d *digestSite) mailedBy(to time.Time, want ...string) {
 	d.moveTo(to)
 
 	if got := d.newMails(); !slices.Equal(got, want) {
-		d.t.Fatalf("by %v: got the e-mails %q, want %q", to, got, want)
+		d.t.Fatalf("by %v: got the emails %q, want %q", to, got, want)
 	}
 }
 

@@ -132,7 +132,7 @@ func TestTimelineAgreesOnWishes(t *testing.T) {
 					t.Errorf("%s: after %q the publish returns %s", c.Name, row.Advice, body)
 				}
 				if c.Want.EmailOffBy != "" && strings.Contains(s.timeline(userID)[0].Channels.Email.Detail, "skipped") {
-					t.Errorf("%s: e-mail is still off after %q", c.Name, row.Advice)
+					t.Errorf("%s: email is still off after %q", c.Name, row.Advice)
 				}
 			}
 		}

@@ -132,7 +132,7 @@ func TestSummaryPutsTheReadersOwnCauseBeforeADefault(t *testing.T) {
 	s.addUsers("muted", "read", "mailed", "tips")
 	wanted := map[string]string{
 		"muted": "turned_off: The user has muted issue", "read": "seen_in_app: ", "mailed": "ok: ",
-		"tips": "turned_off: E-mail is turned off for the kind tip by default",
+		"tips": "turned_off: Email is turned off for the kind tip by default",
 	}
 
 	s.call("PUT", "/users/muted/inbox/mutes/issue", "")

@@ -76,7 +76,7 @@ func (s site) awaitTimeline(userID, part string) {
 func (s mailSite) mailsTo(userID string, n int) (list []*mail.Message) {
 	s.t.Helper()
 
-	await.True(s.t, fmt.Sprint(n, " e-mails to ", userID), func() bool {
+	await.True(s.t, fmt.Sprint(n, " emails to ", userID), func() bool {
 		list = nil
 		for _, text := range s.server.Messages() {
 			m, err := mail.ReadMessage(strings.NewReader(text))
@@ -104,7 +104,7 @@ func (s mailSite) quotes(userID, want string) {
 	}
 
 	if got := strings.ReplaceAll(strings.Join(texts, " "), "text-", ""); got != want {
-		s.t.Errorf("the e-mails to %s quote %q, want %q", userID, got, want)
+		s.t.Errorf("the emails to %s quote %q, want %q", userID, got, want)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestWaitingEmailsFollowTheirThing(t *testing.T) {
 			return regexp.MustCompile(`"state":"skipped","at":\d+`).MatchString(s.call("GET", "/users/"+userID+"/timeline", ""))
 		})
 		if len(s.mailsTo(userID, 0)) > 0 {
-			t.Errorf("%s got an e-mail", userID)
+			t.Errorf("%s got an email", userID)
 		}
 	}
 }

@@ -19,9 +19,9 @@ func TestOneClickStopsTheLeastThatEndsSuchEmail(t *testing.T) {
 		{`"kind":"comment.new","about":"a"`, "Mute", "", ""},
 		{`"kind":"comment.new"`, stopComments, "comment.new", "comment.new"},
 		{`"kind":"comment.new","workspace":"acme"`, stopComments, "comment.new", ""},
-		{`"kind":"comment.mention","about":"a"`, "Stop e-mails about “Mentions”", "comment.mention", "comment.mention"},
-		{`"kind":"like","about":"a","workspace":"acme"`, "Stop e-mails about “Likes”", "like", ""},
-		{`"kind":"other","about":"a","workspace":"acme"`, "Stop e-mails from Acme", "comment.new comment.mention like", ""},
+		{`"kind":"comment.mention","about":"a"`, "Stop emails about “Mentions”", "comment.mention", "comment.mention"},
+		{`"kind":"like","about":"a","workspace":"acme"`, "Stop emails about “Likes”", "like", ""},
+		{`"kind":"other","about":"a","workspace":"acme"`, "Stop emails from Acme", "comment.new comment.mention like", ""},
 	} {
 		_, link := s.mail(c.fields)
 		if main := textOf(pageButton.FindStringSubmatch(s.page(link))[2]); !strings.HasPrefix(main, c.button) {
@@ -116,5 +116,5 @@ func TestThePageSaysWhoseEmailItStops(t *testing.T) {
 	s := startReaderSite(t)
 	_, link := s.mail(`"workspace":"acme","kind":"comment","inbox":false`)
 
-	s.says(s.page(link, "!ana@", "!pplies", "!in the app, where"), "Acme <b>", " · E-mails to a***@example.com")
+	s.says(s.page(link, "!ana@", "!pplies", "!in the app, where"), "Acme <b>", " · Emails to a***@example.com")
 }

@@ -78,7 +78,7 @@ func TestResentGroupIsNoLongerMissed(t *testing.T) {
 	s.mailedNow("ana: a b")
 
 	_, text := s.emailSummary("ana")
-	if strings.Contains(text, "not e-mailed") {
+	if strings.Contains(text, "not emailed") {
 		t.Error(text)
 	}
 }

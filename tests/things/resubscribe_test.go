@@ -126,7 +126,7 @@ func TestResubscribeRestoresTheSwitches(t *testing.T) {
 
 		r.notify("acme/news", "next", byEmail)
 		if !r.wasMailed("next") {
-			t.Errorf("%s: no e-mail has come", id)
+			t.Errorf("%s: no email has come", id)
 		}
 	}
 }
@@ -172,11 +172,11 @@ func TestResubscribeOfAWorkspaceLeavesTheUnsubscribeFromAll(t *testing.T) {
 	}
 	s.expect(s.Backend("POST", "/users/ana/resubscribe?workspace=acme", ""), 400)
 
-	s.expect(r.resubscribe(`{"workspace":"acme"}`), 200, `"workspace":"acme"`, "still unsubscribed from all e-mail")
+	s.expect(r.resubscribe(`{"workspace":"acme"}`), 200, `"workspace":"acme"`, "still unsubscribed from all email")
 
 	r.notify("acme/news", "next", byEmail)
 	if r.wasMailed("next") {
-		t.Error("a restored opt-in has overridden the unsubscribe from all e-mail")
+		t.Error("a restored opt-in has overridden the unsubscribe from all email")
 	}
 }
 
@@ -260,9 +260,9 @@ func TestSupportResendsWhatWasMissed(t *testing.T) {
 		t.Fatalf("resent %v", got)
 	}
 
-	await.True(t, "the e-mails", func() bool { return len(s.server.Messages()) >= 23 })
+	await.True(t, "the emails", func() bool { return len(s.server.Messages()) >= 23 })
 	if !r.wasMailed("declined") || !r.wasMailed("missed0") || len(s.server.Messages()) != 23 {
-		t.Errorf("%d e-mails have come", len(s.server.Messages()))
+		t.Errorf("%d emails have come", len(s.server.Messages()))
 	}
 
 	s.call("GET", "/users/ana/timeline", "", "UTC by maria.", "resent via email by maria.")
@@ -305,7 +305,7 @@ func TestResendOfWhatWasMissedIncludesEachKindOfAGroup(t *testing.T) {
 		}
 
 		if !c.read {
-			await.True(t, "the mention's e-mail", func() bool { return r.wasMailed("mention") })
+			await.True(t, "the mention's email", func() bool { return r.wasMailed("mention") })
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (r *rush) sendUrgent() {
 
 // awaitUrgent returns how many digests came before the urgent e-mail.
 func (r *rush) awaitUrgent() int64 {
-	await.True(r.t, "the urgent e-mail", func() bool { return len(r.before) > 0 })
+	await.True(r.t, "the urgent email", func() bool { return len(r.before) > 0 })
 
 	return <-r.before
 }
@@ -109,11 +109,11 @@ func TestUrgentEmailOvertakesDueDigests(t *testing.T) {
 			r := startRush(d, users, func() { <-released })
 			await.True(t, "the digests are queued", func() bool { return r.queued() == users })
 			r.sendUrgent()
-			await.True(t, "the urgent e-mail is queued", func() bool { return r.queued() == users+1 })
+			await.True(t, "the urgent email is queued", func() bool { return r.queued() == users+1 })
 			release()
 
 			if n := r.awaitUrgent(); n > 1 {
-				t.Errorf("%d digests came before the urgent e-mail", n)
+				t.Errorf("%d digests came before the urgent email", n)
 			}
 		})
 	}
@@ -152,7 +152,7 @@ func TestMeasureDigestRush(t *testing.T) {
 	r.sendUrgent()
 	began, sent := time.Now(), r.digests.Load()
 	overtaken := r.awaitUrgent() - sent
-	t.Logf("%d digests: %d were sent before the urgent e-mail was due, and %d in the %v until it arrived", *rushSize, sent, overtaken, time.Since(began))
+	t.Logf("%d digests: %d were sent before the urgent email was due, and %d in the %v until it arrived", *rushSize, sent, overtaken, time.Since(began))
 
 	if !await.Within(time.Hour, func() bool { return r.digests.Load() >= int64(*rushSize) }) {
 		t.Fatalf("only %d digests have arrived", r.digests.Load())

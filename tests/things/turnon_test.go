@@ -71,7 +71,7 @@ func TestTurnOnBringsTheEmailThatItNames(t *testing.T) {
 
 		r.notify("acme/news", "next", byEmail)
 		if !r.wasMailed("next") {
-			t.Errorf("%s: no e-mail has come", id)
+			t.Errorf("%s: no email has come", id)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestNoOptInOfANestedEntryOutlastsTheUnsubscribes(t *testing.T) {
 
 	for _, bodies := range [][]string{{all, comments}, {comments, all}, {""}} {
 		s.press(link, stopComments)
-		s.press(link, "Stop all e-mails")
+		s.press(link, "Stop all emails")
 		for _, body := range bodies {
 			s.call("POST", "/users/ana/resubscribe", body)
 		}

@@ -60,7 +60,7 @@ func (s readerSite) mail(fields string) (text, link string) {
 
 	before := len(s.mock.Messages())
 	s.call("POST", "/notify", `{"userId":"ana","message":{"title":"Hi","url":"/1"},"fallback":{"after":1,"via":["email"]},`+fields+`}`)
-	await.True(s.t, "the e-mail", func() bool { return len(s.mock.Messages()) > before })
+	await.True(s.t, "the email", func() bool { return len(s.mock.Messages()) > before })
 
 	raw := s.mock.Messages()[before]
 	headers, body, _ := strings.Cut(strings.ReplaceAll(raw, "\r\n", "\n"), "\n\n")
@@ -101,11 +101,11 @@ func TestUnsubscribingFromLess(t *testing.T) {
 	const multipart = "--b\r\nContent-Disposition: form-data; name=\"List-Unsubscribe\"\r\n\r\nOne-Click\r\n--b--\r\n"
 	for _, c := range []struct{ query, form, says, path, stored string }{
 		{"", "only=about", "This item is muted", mutes, `"about":"issue:1","workspace":"acme"`},
-		{"&only=kind", "", "no longer get e-mails about <bdi>“Comments”", anasGeneral, `"unsubscribed":["comment"]`},
-		{"", "only=workspace", "no longer get e-mails from <bdi>Acme", anasAcme, off},
-		{"", "List-Unsubscribe=One-Click", "no longer get e-mails from <bdi>Acme", anasAcme, off},
-		{"", multipart, "no longer get e-mails from <bdi>Acme", anasAcme, off},
-		{"", "", "All notification e-mails for this account are turned off", anasGeneral, off},
+		{"&only=kind", "", "no longer get emails about <bdi>“Comments”", anasGeneral, `"unsubscribed":["comment"]`},
+		{"", "only=workspace", "no longer get emails from <bdi>Acme", anasAcme, off},
+		{"", "List-Unsubscribe=One-Click", "no longer get emails from <bdi>Acme", anasAcme, off},
+		{"", multipart, "no longer get emails from <bdi>Acme", anasAcme, off},
+		{"", "", "All notification emails for this account are turned off", anasGeneral, off},
 	} {
 		var a gatewaytest.Answer
 		if c.form == multipart {
@@ -128,7 +128,7 @@ func TestUnsubscribingFromLess(t *testing.T) {
 
 	old, _, _ := strings.Cut(link, "&")
 	s.expect(s.post(old, "only=kind"), 400, "nothing was changed")
-	s.undo(old, s.expect(s.post(old, "List-Unsubscribe=One-Click"), 200, "All notification e-mails"))
+	s.undo(old, s.expect(s.post(old, "List-Unsubscribe=One-Click"), 200, "All notification emails"))
 
 	text, link := s.mail(`"workspace":"org_91bc","kind":"mention","about":"issue:1"`)
 	page := s.expect(s.Do("GET", link, ""), 200, "from this workspace")
@@ -136,7 +136,7 @@ func TestUnsubscribingFromLess(t *testing.T) {
 		t.Errorf("an id is shown, or a mute without effect is offered:\n%s\n%s", text, page)
 	}
 	s.expect(s.post(link, "only=about"), 400, "nothing was changed")
-	s.expect(s.post(link, "List-Unsubscribe=One-Click"), 200, "All notification e-mails")
+	s.expect(s.post(link, "List-Unsubscribe=One-Click"), 200, "All notification emails")
 }
 
 func TestAWorkspacesEssentialEmail(t *testing.T) {
@@ -174,7 +174,7 @@ func TestTheDoctorWarnsUntilAFallbackNamesEmail(t *testing.T) {
 		}
 
 		for _, f := range findings {
-			if f.Name == "e-mail fallback" {
+			if f.Name == "email fallback" {
 				return f.Advice
 			}
 		}

@@ -93,8 +93,8 @@ func (s readerSite) says(page string, texts ...string) {
 }
 
 const (
-	stopComments = "Stop e-mails about “Comments”"
-	oneADay      = "Get one e-mail a day"
+	stopComments = "Stop emails about “Comments”"
+	oneADay      = "Get one email a day"
 )
 
 func TestStoppingAnEntryCoversItsKindsButNoNestedEntry(t *testing.T) {
@@ -118,9 +118,9 @@ func TestStoppingAnEntryCoversItsKindsButNoNestedEntry(t *testing.T) {
 	}
 
 	result := s.press(link, stopComments)
-	s.says(result, "no longer get e-mails about “Comments”", "These still arrive: Mentions, Reviews, Legal.")
+	s.says(result, "no longer get emails about “Comments”", "These still arrive: Mentions, Reviews, Legal.")
 	stopped()
-	s.page(link, "You are unsubscribed", "!Stop e-mails about")
+	s.page(link, "You are unsubscribed", "!Stop emails about")
 	if stored := s.call("GET", anasGeneral, ""); strings.Contains(stored, "comment.new") {
 		t.Errorf("the settings get a row for one kind: %s", stored)
 	}
@@ -141,7 +141,7 @@ func TestStoppingAnEntryCoversItsKindsButNoNestedEntry(t *testing.T) {
 
 	// Neither the end of a wider unsubscribe nor a backend that knows nothing of it changes what it covers.
 	s.press(link, stopComments)
-	s.press(link, "Stop all e-mails")
+	s.press(link, "Stop all emails")
 	s.call("POST", "/users/ana/resubscribe", `{"kind":"*"}`)
 	stopped()
 
@@ -221,14 +221,14 @@ func TestTheChoicesOfADigestAndOfAKindWithoutAnEntry(t *testing.T) {
 	s.undo(link, result)
 
 	link = s.mailBody("/notify/batch", `{"notifications":[{"kind":"comment.new",`+digest+`},{"kind":"like",`+digest+`}]}`)
-	s.page(link, "!Stop e-mails about", "!Everything")
+	s.page(link, "!Stop emails about", "!Everything")
 	s.expect(s.post(link, "only=entry"), 400, "nothing was changed")
 	result = s.press(link, oneADay)
 	s.gets("", map[string]string{"comment.reply": "daily", "like": "daily", "follow": ""})
 	s.undo(link, result)
 
 	_, link = s.mail(`"kind":"like"`)
-	s.press(link, "Stop e-mails like this one")
+	s.press(link, "Stop emails like this one")
 	s.gets("", map[string]string{"like": "off", "follow": ""})
 }
 
@@ -288,7 +288,7 @@ func TestThePageSaysThatItMeansThisAccount(t *testing.T) {
 func TestTheMainActionIsThatOfTheMailProgram(t *testing.T) {
 	s := startReaderSite(t)
 
-	for workspace, want := range map[string]string{"acme": "Stop e-mails from Acme <b>", "unregistered": "Stop all e-mails"} {
+	for workspace, want := range map[string]string{"acme": "Stop emails from Acme <b>", "unregistered": "Stop all emails"} {
 		_, link := s.mail(`"kind":"comment","about":"issue:1","workspace":"` + workspace + `"`)
 		if first := pageButton.FindStringSubmatch(s.page(link)); textOf(first[2]) != want {
 			t.Errorf("%s: the first button is %s", workspace, first[0])
@@ -308,7 +308,7 @@ func TestAnEntryWhoseNestedEntriesDoNotFitChangesNothing(t *testing.T) {
 	s.call("PUT", anasAcme, `{"channels":{"comment.new":{"email":true}}}`)
 	general, inAcme := s.call("GET", anasGeneral, ""), s.call("GET", anasAcme, "")
 
-	s.says(s.expect(s.post(link, "only=entry"), 400), "nothing was changed", "Stop e-mails like this one")
+	s.says(s.expect(s.post(link, "only=entry"), 400), "nothing was changed", "Stop emails like this one")
 	s.has(anasGeneral, general)
 	s.has(anasAcme, inAcme)
 }

@@ -32,7 +32,7 @@ func (s readerSite) mailBody(path, body string) (link string) {
 
 	before := len(s.mock.Messages())
 	s.call("POST", path, body)
-	await.True(s.t, "the e-mail", func() bool { return len(s.mock.Messages()) > before })
+	await.True(s.t, "the email", func() bool { return len(s.mock.Messages()) > before })
 
 	return regexp.MustCompile(`/email/unsubscribe\?[^>]+`).FindString(s.mock.Messages()[before])
 }
@@ -74,22 +74,22 @@ func TestThePageShowsWhatIsOff(t *testing.T) {
 	_, beta := s.mail(`"workspace":"beta","kind":"comment"`)
 
 	s.expect(s.post(acme, "List-Unsubscribe=One-Click"), 200)
-	s.page(acme, "You are unsubscribed", "no longer get e-mails from <bdi>Acme", "Only in this workspace", "all your workspaces",
+	s.page(acme, "You are unsubscribed", "no longer get emails from <bdi>Acme", "Only in this workspace", "all your workspaces",
 		`!value="workspace"`, `!value="daily"`, `!name="undo"`, "!Beta", "!<img")
-	s.page(beta, "Unsubscribe from these e-mails?", `src="https://beta.example/logo.png"`, "<bdi>Beta</bdi>", "!Acme", "!<a ")
+	s.page(beta, "Unsubscribe from these emails?", `src="https://beta.example/logo.png"`, "<bdi>Beta</bdi>", "!Acme", "!<a ")
 	if policy := s.Do("GET", beta, "").Header.Get("Content-Security-Policy"); !strings.Contains(policy, "img-src https:") {
 		t.Errorf("the policy blocks the logo: %s", policy)
 	}
 
 	s.call("PATCH", anasGeneral, `{"channels":{"*":{"email":false}}}`)
-	s.page(beta, "These e-mails are turned off", "Stop all e-mails", "!You are unsubscribed", `!name="undo"`, `!value="daily"`)
+	s.page(beta, "These emails are turned off", "Stop all emails", "!You are unsubscribed", `!name="undo"`, `!value="daily"`)
 	s.expect(s.post(beta, "only=daily"), 400, "nothing was changed")
 
 	s.expect(s.post(beta, ""), 200)
-	s.page(beta, "You are unsubscribed", "All notification e-mails for this account are turned off", "!<button")
+	s.page(beta, "You are unsubscribed", "All notification emails for this account are turned off", "!<button")
 
 	s.call("PATCH", "/users/ana/preferences/workspaces/beta", `{"channels":{"comment":{"email":true}}}`)
-	s.page(beta, "Stop all e-mails", "!You are unsubscribed", "!turned off")
+	s.page(beta, "Stop all emails", "!You are unsubscribed", "!turned off")
 
 	s.expect(s.Do("GET", beta+"x", ""), 400, "Nothing was changed")
 }
@@ -102,7 +102,7 @@ func TestOneEmailADay(t *testing.T) {
 	_, link := s.mail(`"workspace":"acme","kind":"comment"`)
 	page := s.page(link, `value="daily"`)
 	if strings.Index(page, `value="daily"`) > strings.Index(page, `value="kind"`) {
-		t.Error("of the gentler choices, it offers no e-mail before one a day")
+		t.Error("of the gentler choices, it offers no email before one a day")
 	}
 
 	result := s.expect(s.post(link, "only=daily"), 200, "once a day")

@@ -65,7 +65,7 @@ func (s *services) advance(by time.Duration) { s.expo.Advance(by) }
 
 func (s *services) checkAllWereUsed(t *testing.T) {
 	counts := map[string]int{
-		"e-mails":       len(s.mail.Messages()),
+		"emails":        len(s.mail.Messages()),
 		"bounces":       int(s.bounces.Load()),
 		"web pushes":    int(s.pushes.Load()),
 		"mobile pushes": len(s.expo.Pushes()),

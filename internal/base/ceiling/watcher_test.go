@@ -37,7 +37,7 @@ func scripted(name string, setting Setting, phases ...phase) (Pool, time.Duratio
 		return s
 	}
 
-	return Pool{Name: name, Work: "e-mails", Slots: 4, Setting: setting, RateSetting: "RATE=50/s", Sample: next}, length
+	return Pool{Name: name, Work: "emails", Slots: 4, Setting: setting, RateSetting: "RATE=50/s", Sample: next}, length
 }
 
 // node is what a Watcher knows besides its pools.
@@ -101,9 +101,9 @@ func TestCeilingNamesWhatToChange(t *testing.T) {
 		phase          phase
 		detail, advice string
 	}{
-		"slots":         {connections, phase{10, Slots, 50, 18, 0}, "18 e-mails a second instead of 50, because CONNECTIONS (now 4)", "set CONNECTIONS=16"},
+		"slots":         {connections, phase{10, Slots, 50, 18, 0}, "18 emails a second instead of 50, because CONNECTIONS (now 4)", "set CONNECTIONS=16"},
 		"some failures": {connections, phase{10, Slots, 50, 18, 2}, "CONNECTIONS", "set CONNECTIONS=16"},
-		"no target":     {connections, phase{10, Slots, 0, 18, 0}, "18 e-mails a second, because", "set CONNECTIONS=8"},
+		"no target":     {connections, phase{10, Slots, 0, 18, 0}, "18 emails a second, because", "set CONNECTIONS=8"},
 		"a high target": {connections, phase{10, Slots, 5000, 18, 0}, "CONNECTIONS", "set CONNECTIONS=100"},
 		"the maximum":   {Setting{Name: "CONNECTIONS", Value: 100, Max: 100}, phase{10, Slots, 50, 18, 0}, "(now 100)", "add a node: CONNECTIONS is at its maximum"},
 		"half a slot":   {Setting{Name: "CONNECTIONS", Value: 1, Max: 100, PerSlot: 2}, phase{10, Slots, 20, 18, 0}, "(now 1)", "set CONNECTIONS=4"},
@@ -175,7 +175,7 @@ func TestANodeIsAdvisedToReachItsShareOfASharedRate(t *testing.T) {
 	pool.Shared = true
 
 	reached, _ := watch(t, node{others: 3}, length, pool)
-	if len(reached) != 1 || reached[0].Suggested != 8 || !strings.Contains(reached[0].Detail, "18 e-mails a second instead of 25") {
+	if len(reached) != 1 || reached[0].Suggested != 8 || !strings.Contains(reached[0].Detail, "18 emails a second instead of 25") {
 		t.Errorf("got %+v", reached)
 	}
 }

@@ -16,7 +16,7 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 		fmt.Sprintf("`digestBy` | | %s |", typical(Comments)),
 		fmt.Sprintf("messages of %d bytes", TypicalMessage),
 		fmt.Sprintf("message of %d bytes, a kind and a ttl | %d bytes", MeasuredMessage, notification),
-		fmt.Sprintf("| its e-mail | %d bytes, or %d ", packedEmail, unpackedEmail),
+		fmt.Sprintf("| its email | %d bytes, or %d ", packedEmail, unpackedEmail),
 		fmt.Sprintf("`workspace` | %d bytes", Thing),
 		fmt.Sprintf("| %s bytes, or %s with a group; %d for each copy, or %d ", rounded(job), rounded(groupedJob), CopyFrame+packedCopy, CopyFrame+unpackedCopy),
 	}
@@ -49,7 +49,7 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 }
 
 func TestTheReadmeUsesTheFigures(t *testing.T) {
-	wantOnPage(t, "README.md", fmt.Sprintf("about %s bytes, %s through a topic, or %s as an e-mailed comment",
+	wantOnPage(t, "README.md", fmt.Sprintf("about %s bytes, %s through a topic, or %s as an emailed comment",
 		typical(Mix{}), typical(Mix{Topics: true}), typical(Comments)))
 }
 

@@ -68,7 +68,7 @@ func TestTime(t *testing.T) {
 		"PostgreSQL": "2027-01-15 04:30:00-05", "Java": "2027-01-15T10:30+01:00", "ZonedDateTime": "2027-01-15T10:30+01:00[Europe/Berlin]",
 		"Jackson": "2027-01-15T15:00:00.000+0530", "Ruby": "2027-01-15 10:30:00 +0100", "Rails": "2027-01-15 09:30:00 UTC",
 		"Go": "2027-01-15 10:30:00 +0100 CET m=+0.000012", "SQL Server": "2027-01-15 10:30:00.0000000 +01:00", "date -Ins": "2027-01-15T09:30:00,000000000+00:00",
-		"basic": "20270115T093000Z", "Flask": "Fri, 15 Jan 2027 09:30:00 GMT", "e-mail": "Fri, 15 Jan 2027 10:30:00 +0100",
+		"basic": "20270115T093000Z", "Flask": "Fri, 15 Jan 2027 09:30:00 GMT", "email": "Fri, 15 Jan 2027 10:30:00 +0100",
 		"JavaScript": "Fri Jan 15 2027 10:30:00 GMT+0100 (Central European Standard Time)",
 	} {
 		if got, err := Time(text); err != nil || got != want {

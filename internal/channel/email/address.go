@@ -26,7 +26,7 @@ func ParseSender(text string) (*mail.Address, error) {
 		from.Address, err = punycode(from.Address)
 	}
 	if err != nil {
-		return nil, errors.New("must be the sender of e-mails, such as notify@example.com, or a name and the address in angle brackets")
+		return nil, errors.New("must be the sender of emails, such as notify@example.com, or a name and the address in angle brackets")
 	}
 	return from, nil
 }

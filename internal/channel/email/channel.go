@@ -150,7 +150,7 @@ func (c *Channel) notComposed(m delivery.Message, to Contact, err error) deliver
 	}
 
 	detail := display.OneLine(mask(err.Error(), to.Email), maxReply)
-	c.o.Log.Error("an e-mail cannot be composed", "user", mask(m.UserID, ""), "error", detail)
+	c.o.Log.Error("an email cannot be composed", "user", mask(m.UserID, ""), "error", detail)
 
 	return delivery.Outcome{Result: delivery.Refused, Detail: detail}
 }
@@ -190,7 +190,7 @@ func (c *Channel) outcome(ctx context.Context, m delivery.Message, f *Failure) d
 		o.Inconclusive = m.EventID()
 	}
 	if f.Blame != delivery.TheService && c.rejections.Allow() { // the gate logs the others
-		c.o.Log.Warn("the mail server did not accept an e-mail", "server", c.o.Server.String(), "user", mask(m.UserID, ""), "status", f.Status, "error", f.text)
+		c.o.Log.Warn("the mail server did not accept an email", "server", c.o.Server.String(), "user", mask(m.UserID, ""), "status", f.Status, "error", f.text)
 	}
 	return o
 }

@@ -7,7 +7,7 @@ import (
 	"herald/internal/delivery"
 )
 
-const testFrame = `{"kind":"test","message":{"title":"Test message from Herald","text":"The gateway can send e-mail to this address."}}`
+const testFrame = `{"kind":"test","message":{"title":"Test message from Herald","text":"The gateway can send email to this address."}}`
 
 // Check logs in and sends a test message to an address. Without an address it sends nothing, and names the
 // sender as the recipient too, because Postfix reports most problems only then. It reports whether TLS was used.

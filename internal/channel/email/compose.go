@@ -138,7 +138,7 @@ func (c *Channel) render(l Letter) (Rendered, error) {
 	}
 
 	if c.broken.Allow() {
-		c.o.Log.Warn("the e-mail template failed, so the default is used", "error", err)
+		c.o.Log.Warn("the email template failed, so the default is used", "error", err)
 	}
 
 	plain := *standard

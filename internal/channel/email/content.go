@@ -107,9 +107,9 @@ func (l Letter) missingBodies() string {
 
 	switch {
 	case slices.ContainsFunc(contents, func(c Content) bool { return c.Gone }):
-		return "a body was no longer stored, so the e-mail showed the notification's message instead"
+		return "a body was no longer stored, so the email showed the notification's message instead"
 	case slices.ContainsFunc(contents, func(c Content) bool { return c.Stale }):
-		return "a message had been edited without its body, so the e-mail showed that message instead"
+		return "a message had been edited without its body, so the email showed that message instead"
 	default:
 		return ""
 	}

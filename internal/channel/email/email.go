@@ -10,6 +10,6 @@ import "herald/internal/message/via"
 // Via is the channel's registration.
 var Via = via.Register(via.Spec{
 	Name: "email", Personal: true,
-	Sent:    via.Report{Label: "emailed", Text: "the mail server accepted an e-mail to the user"},
-	Refused: via.Report{Label: "email_refused", Text: "the mail server rejected the e-mail to the user permanently (the receipt has its status)"},
+	Sent:    via.Report{Label: "emailed", Text: "the mail server accepted an email to the user"},
+	Refused: via.Report{Label: "email_refused", Text: "the mail server rejected the email to the user permanently (the receipt has its status)"},
 })

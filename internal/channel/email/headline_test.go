@@ -110,11 +110,11 @@ func TestTheFooterSaysWhy(t *testing.T) {
 	}
 
 	for want, d := range map[string]delivery.Digest{
-		"turned on for “Comments”.\n":                                           {Frames: []string{inAcme}},
-		"turned on for “Comments” and “Invitations”.\n":                         {Frames: []string{invitation, inAcme}},
-		"in your notification settings.\n":                                      {Frames: []string{inAcme, comments}},
-		"about “Invitations” are always sent":                                   {Frames: []string{invitation}},
-		"“Comments”. Your settings collect these e-mails in a weekly digest.\n": {Frames: []string{inAcme}, Schedule: "weekly"},
+		"turned on for “Comments”.\n":                                          {Frames: []string{inAcme}},
+		"turned on for “Comments” and “Invitations”.\n":                        {Frames: []string{invitation, inAcme}},
+		"in your notification settings.\n":                                     {Frames: []string{inAcme, comments}},
+		"about “Invitations” are always sent":                                  {Frames: []string{invitation}},
+		"“Comments”. Your settings collect these emails in a weekly digest.\n": {Frames: []string{inAcme}, Schedule: "weekly"},
 	} {
 		r := mustRender(t, c.letter(t.Context(), delivery.Message{Digest: &d}, Contact{}))
 		if !strings.Contains(r.Text, want) || !strings.Contains(r.HTML, strings.TrimSpace(want)) {

@@ -68,7 +68,7 @@ func (c *Channel) warnOfRelativeURLs(frames []string) {
 		var f struct{ Message json.RawMessage }
 		_ = json.Unmarshal([]byte(frame), &f) // Render reports a damaged frame
 		if field := RelativeURL(f.Message); field != "" && c.relative.Allow() {
-			c.o.Log.Warn("an e-mail has a relative URL, and "+c.o.NoAppURL, "field", field)
+			c.o.Log.Warn("an email has a relative URL, and "+c.o.NoAppURL, "field", field)
 		}
 	}
 }

@@ -264,7 +264,7 @@ const (
 // Render makes an e-mail. It cuts texts or lists fewer notifications if the message would be too long.
 func (t *Template) Render(l Letter) (Rendered, error) {
 	if len(l.Frames) == 0 {
-		return Rendered{}, errors.New("an e-mail needs a notification")
+		return Rendered{}, errors.New("an email needs a notification")
 	}
 	w := t.languages.closest(l.Locale)
 	p := Page{Words: w, Palette: l.Brand.palette(), Logo: l.Brand.Logo, Locale: cmp.Or(l.Locale, w.Lang), Sender: l.Sender, UnsubscribeURL: l.UnsubscribeURL, Count: max(l.Count, len(l.Frames))}
@@ -319,7 +319,7 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	return t.fit(p, rows)
 }
 
-const testReason = "You are receiving this e-mail because somebody ran gateway doctor with your address."
+const testReason = "You are receiving this email because somebody ran gateway doctor with your address."
 
 // purpose returns Page.Heading and Page.Reason for an e-mail with count notifications.
 func (l Letter) purpose(w *Words, count int) (heading, reason string) {

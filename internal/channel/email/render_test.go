@@ -46,7 +46,7 @@ https://app.example.com/
 
 -- ` + `
 Acme
-You are receiving this because e-mail is turned on in your notification settings.
+You are receiving this because email is turned on in your notification settings.
 Unsubscribe: https://n.example.com/u
 `
 	if r.Subject != "Join Apollo · Looks good (and 3 more)" || r.Text != want {

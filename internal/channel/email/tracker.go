@@ -51,7 +51,7 @@ func (c *Channel) Suppress(ctx context.Context, userID string, o delivery.Outcom
 
 func (c *Channel) warnUntracked(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && c.untracked.Allow() {
-		c.o.Log.Warn("the bounce of an e-mail may be missed", "error", err)
+		c.o.Log.Warn("the bounce of an email may be missed", "error", err)
 	}
 }
 

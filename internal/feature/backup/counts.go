@@ -33,7 +33,7 @@ var registered = category{"registered", "registered workspace", "registered work
 
 // pending is what a gateway sends without a further request.
 var pending = []category{
-	{"emails", "e-mail", "e-mails"},
+	{"emails", "email", "emails"},
 	{"pushes", "push", "pushes"},
 	{"webhooks", "webhook", "webhooks"},
 	{"fallbacks", "fallback", "fallbacks"},

@@ -88,7 +88,7 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 	a.Advice = strings.Join(remedies, " ")
 	complete := !f.incomplete && a.At.After(f.journalSince)
 	if _, mailed := (*a.Channels)[recipients.Email]; complete && e.Email && f.contact.Email != "" && !mailed {
-		return a.noting("No e-mail is recorded. It is sent only if the fallback's via names it.")
+		return a.noting("No email is recorded. It is sent only if the fallback's via names it.")
 	}
 	return a
 }
@@ -150,7 +150,7 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		}
 	case "planned", "digest":
 		if s.scheduled {
-			return "Wait for the digest. The user chooses when e-mail comes in the preferences, and a change applies to later notifications."
+			return "Wait for the digest. The user chooses when email comes in the preferences, and a change applies to later notifications."
 		}
 		if s.flooded {
 			return "Wait for the digest. Publish with urgency high what must not wait, and check why so many were published."
@@ -166,7 +166,7 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		return "Wait for the retry. If it keeps failing, act on the error of " + w.service + "."
 	case "rejected", delivery.GivenUp:
 		if email {
-			return f.remailing(s) + " This e-mail is not retried automatically."
+			return f.remailing(s) + " This email is not retried automatically."
 		}
 		if e.allRemoved(ctx, f, channel, s) {
 			return e.registering(ctx, f, channel, s) + " This message is not retried. You can resend it with " + resendRoute + "."

@@ -10,7 +10,7 @@ import (
 	"herald/notify"
 )
 
-const respectComplaint = "After a spam complaint, turn e-mail on again only if the user asks for it."
+const respectComplaint = "After a spam complaint, turn email on again only if the user asks for it."
 
 // RecordComplaint stores that a notification's e-mail was reported as spam. It fails with redisx.ErrUnavailable.
 func (j *Journal) RecordComplaint(ctx context.Context, userID string, id notify.ID) error {
@@ -46,12 +46,12 @@ func (f *facts) withComplaint(a Answer, s Step) Step {
 
 		if sentBefore && e.ID == a.ID {
 			s.Detail += " A spam complaint about it came at " + clock(e.At) + "."
-			s.remedy = sentences("The e-mail arrived and was reported as spam, so do not resend it.", resubscribing)
+			s.remedy = sentences("The email arrived and was reported as spam, so do not resend it.", resubscribing)
 			return s
 		}
 
 		if off && (sentBefore || skippedAfter) && !explained {
-			related.Detail += " A spam complaint about an e-mail to this user came at " + clock(e.At) + "."
+			related.Detail += " A spam complaint about an email to this user came at " + clock(e.At) + "."
 			related.remedy = resubscribing
 			if skippedAfter {
 				related.remedy = sentences(respectComplaint, s.remedy)

@@ -107,12 +107,12 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 	noted := t.notes[channel].Detail == verdict.FloodNote && fc.Closes.After(c.now)
 	if joinsAtItsTurn {
 		s.flooded = true
-		s.Detail += " It will probably then wait for a digest, because more such e-mails are due than HERALD_FLOOD_LIMIT allows."
+		s.Detail += " It will probably then wait for a digest, because more such emails are due than HERALD_FLOOD_LIMIT allows."
 	} else if fc.Flooded || noted {
 		s.flooded = true
-		s.Detail += " That is because the user has reached the limit for e-mails of this kind and workspace (HERALD_FLOOD_LIMIT)."
+		s.Detail += " That is because the user has reached the limit for emails of this kind and workspace (HERALD_FLOOD_LIMIT)."
 	} else if fc.MayFlood {
-		s.Detail += " It may then wait for a digest, because more such e-mails are due than HERALD_FLOOD_LIMIT allows."
+		s.Detail += " It may then wait for a digest, because more such emails are due than HERALD_FLOOD_LIMIT allows."
 	}
 
 	switch {

@@ -134,7 +134,7 @@ func (f *facts) unlisted(a Answer, t *trail) Answer {
 		}
 	}
 
-	return a.because(Trimmed, "Newer ones have pushed it out. Of notifications that are only e-mailed, a user keeps "+
+	return a.because(Trimmed, "Newer ones have pushed it out. Of notifications that are only emailed, a user keeps "+
 		"HERALD_LOG_LENGTH pending ones, and the last 100 others.")
 }
 

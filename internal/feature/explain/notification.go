@@ -139,7 +139,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 	}
 	switch {
 	case notify.NoBell(n.JSON):
-		a = e.withFallback(ctx, f, a.because(EmailOnly, "It was published only as an e-mail, so the inbox does not show it."))
+		a = e.withFallback(ctx, f, a.because(EmailOnly, "It was published only as an email, so the inbox does not show it."))
 	case a.Cause == "":
 		a = e.withFallback(ctx, f, f.undelivered(a, fr.Quiet))
 	case notify.SentAnyway(n.JSON):

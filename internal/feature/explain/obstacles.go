@@ -46,7 +46,7 @@ func (e *Explainer) clearing(ctx context.Context, f *facts, a Answer, channel st
 	case reason == delivery.Suppressed && f.contact.Bounce() == nil:
 		receiver = suppressionEnded + ", so resend it with " + resendRoute + " if the user still needs it."
 	case reason == delivery.Suppressed:
-		receiver = "HERALD_KINDS_FILE now locks e-mail for this kind, so " + passesSuppression
+		receiver = "HERALD_KINDS_FILE now locks email for this kind, so " + passesSuppression
 	}
 
 	return sentences(muted, off, receiver)

@@ -20,18 +20,18 @@ var (
 		"The user may never have opened the app, or the app does not confirm receipt.")
 	comesWithConnect = phrase("The user gets it with the next connect.", "The user will see it the next time they open the app.")
 
-	noRecentFallback = phrase("The user's recent notifications were published without an e-mail fallback, so they are only in the app.",
-		"No e-mail was sent for the user’s recent notifications. Your app probably did not ask for one.")
-	askForFallback = phrase("Ask a developer to publish them with an e-mail fallback.",
-		"To get e-mails too, ask a developer to add an e-mail “fallback”.")
-	onlyForTheApp   = phrase("published without an e-mail fallback, for the app only.", "meant for the app only.")
+	noRecentFallback = phrase("The user's recent notifications were published without an email fallback, so they are only in the app.",
+		"No email was sent for the user’s recent notifications. Your app probably did not ask for one.")
+	askForFallback = phrase("Ask a developer to publish them with an email fallback.",
+		"To get emails too, ask a developer to add an email “fallback”.")
+	onlyForTheApp   = phrase("published without an email fallback, for the app only.", "meant for the app only.")
 	noFallbackFound = phrase("No fallback is pending or recorded, so it was most likely published without one.",
-		"No e-mail or push message was sent. Your app probably did not ask for one.")
+		"No email or push message was sent. Your app probably did not ask for one.")
 	fallbackDue       = phrase("The fallback is due", "It is due")
 	awaitFallback     = phrase("Wait until the fallback is due.", "Wait until then.")
-	fallbackSent      = phrase("a fallback was sent", "an e-mail or push message was sent")
-	fallbackPending   = phrase("a fallback is pending", "an e-mail or push message is pending")
-	whetherFallback   = phrase("Whether it had a fallback", "Whether your app asked for an e-mail or push message")
+	fallbackSent      = phrase("a fallback was sent", "an email or push message was sent")
+	fallbackPending   = phrase("a fallback is pending", "an email or push message is pending")
+	whetherFallback   = phrase("Whether it had a fallback", "Whether your app asked for an email or push message")
 	announcementInApp = phrase("An announcement has no fallback.", "An announcement shows only in the app.")
 	addFallback       = phrase("Publish with a fallback what cannot wait.", "If that is too late, ask a developer to add a “fallback”.")
 
@@ -43,10 +43,10 @@ var (
 	suppressionEnded  = phrase("The suppression has ended", "The address is no longer blocked")
 
 	// Some results of functions have other words too.
-	_ = phrase(fallbackVia(recipients.Email), "Its e-mail")
+	_ = phrase(fallbackVia(recipients.Email), "Its email")
 	_ = phrase(fallbackVia(notify.ViaWebPush), "Its push message")
 	_ = phrase(fallbackVia("mobile"), "Its push message")
-	_ = phrase(canTurnOn(recipients.Email), canTurnOn("e-mail"))
+	_ = phrase(canTurnOn(recipients.Email), canTurnOn("email"))
 	_ = phrase(unlessItIs(notify.FallbackAcked), "unless a device confirms receipt")
 	_ = phrase(delivery.Decision{Reason: delivery.TurnedOff, By: delivery.User}.Because(), "it was turned off in the user’s settings")
 )

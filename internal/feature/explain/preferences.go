@@ -65,7 +65,7 @@ func (f *facts) turningOn(l notify.Labels, channel string) string {
 func (f *facts) unsubscribes(l notify.Labels) (text string) {
 	choice := f.choiceFor(l)
 	if choice.UnsubscribedFrom(l.Kind) != "" {
-		text += "The user has unsubscribed from this kind, and turning e-mail on for all kinds does not end that. "
+		text += "The user has unsubscribed from this kind, and turning email on for all kinds does not end that. "
 	}
 	if slices.Contains(choice.Workspace(l.Workspace).Unsubscribed, "*") {
 		text += "The user has unsubscribed from this workspace, and the general preferences do not end that. "
@@ -115,7 +115,7 @@ func (e *Explainer) adviceOnMuted(f *facts, a Answer) string {
 
 	advice := e.unmuting(f, l)
 	if e.Email && f.wishes(l, recipients.Email).TurnedOff != "" {
-		advice += " Apart from that, e-mail is turned off for this kind. " + f.turningOn(l, recipients.Email)
+		advice += " Apart from that, email is turned off for this kind. " + f.turningOn(l, recipients.Email)
 	}
 
 	return advice

@@ -16,7 +16,7 @@ func (f *facts) repairs() (list []Past) {
 			continue
 		}
 
-		text := "E-mail was turned back on"
+		text := "Email was turned back on"
 		if e.Why == history.Resent {
 			text = fmt.Sprintf("The notification %d was resent via %s", e.ID, e.Ref)
 		}

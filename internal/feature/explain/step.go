@@ -96,8 +96,8 @@ func wordingOf(channel string) wording {
 	switch channel {
 	case "email":
 		return wording{"address", "the mail server",
-			"No e-mail address is stored for the user", "No e-mail address was stored for the user",
-			"Store an address with PUT /users/<id>/contact.", "An address is stored now, so later notifications can be e-mailed.", ""}
+			"No email address is stored for the user", "No email address was stored for the user",
+			"Store an address with PUT /users/<id>/contact.", "An address is stored now, so later notifications can be emailed.", ""}
 	case notify.ViaWebPush:
 		return wording{"browser", "the push service",
 			"The user has no browser with a push subscription", "The user had no browser with a push subscription",

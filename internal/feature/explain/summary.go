@@ -150,7 +150,7 @@ func (m *mailbox) noReceiver() Finding {
 
 	return Finding{
 		Reason: delivery.NoReceiver,
-		Text:   "No e-mail address is stored for this user.",
+		Text:   "No email address is stored for this user.",
 		Advice: "Have your application store the user's address, and then resend what was missed.",
 	}.adding(skippedText("", m.countSkipped(delivery.NoReceiver, time.Time{}), ""))
 }
@@ -162,7 +162,7 @@ func (m *mailbox) suppressed() Finding {
 	}
 
 	at := time.UnixMilli(bounce.At)
-	text := "An e-mail bounced on " + day(at) + ", so the " + addressSuppressed + "."
+	text := "An email bounced on " + day(at) + ", so the " + addressSuppressed + "."
 
 	return Finding{
 		Reason: delivery.Suppressed,
@@ -201,7 +201,7 @@ func skippedText(lead string, n int, when string) (text, plainText string) {
 	_, verb, _ := strings.Cut(were(n), " ")
 	rest := " " + verb + " skipped" + when + "."
 
-	return fmt.Sprint(lead, n, rest), lead + many(n, "e-mail") + rest
+	return fmt.Sprint(lead, n, rest), lead + many(n, "email") + rest
 }
 
 func were(n int) string {
@@ -226,16 +226,16 @@ func (m *mailbox) paused() Finding {
 
 	switch {
 	case m.channel.unserved:
-		found.Text = "No gateway has a mail server configured, so no e-mail is sent to anybody."
+		found.Text = "No gateway has a mail server configured, so no email is sent to anybody."
 		found.Advice = "Tell whoever operates Herald."
 	case m.sending.allPaused(), m.sending.shared:
-		found.Text = "The operator has paused all sending, so no e-mail is sent to anybody."
+		found.Text = "The operator has paused all sending, so no email is sent to anybody."
 	case m.channel.pause != "":
-		found.Text = "E-mail is paused for everybody: " + strings.TrimSuffix(m.channel.pause, ".") + "."
+		found.Text = "Email is paused for everybody: " + strings.TrimSuffix(m.channel.pause, ".") + "."
 	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == reasonPaused }):
-		found.Text = "An e-mail is held back, because the mail server took none at the last attempt."
+		found.Text = "An email is held back, because the mail server took none at the last attempt."
 	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().overdue }):
-		found.Text = "An e-mail is overdue, because Herald's storage is full."
+		found.Text = "An email is overdue, because Herald's storage is full."
 	default:
 		return Finding{}
 	}
@@ -259,7 +259,7 @@ func (m *mailbox) latest(states ...State) (latest Step) {
 func (m *mailbox) failed() Finding {
 	last := m.latest(Sent, Failed)
 	if last.State == Failed && !m.readdressed(last) {
-		text := "The last e-mail failed on " + day(last.time())
+		text := "The last email failed on " + day(last.time())
 		if last.response != "" {
 			text += ": " + strings.TrimSuffix(last.response, ".")
 		}
@@ -268,7 +268,7 @@ func (m *mailbox) failed() Finding {
 	}
 
 	if slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == "retrying" && a.email().foreseen == "" }) {
-		return Finding{Reason: reasonFailed, Text: "An attempt to send an e-mail has failed, and will be retried.", Advice: "Wait for the retry."}
+		return Finding{Reason: reasonFailed, Text: "An attempt to send an email has failed, and will be retried.", Advice: "Wait for the retry."}
 	}
 
 	return Finding{}
@@ -287,9 +287,9 @@ func (m *mailbox) scheduleText() string {
 		chosen[often[m.choiceFor(l).ScheduleFor(l, notify.UrgencyNormal, m.retention)]] = true
 	}
 
-	which := "e-mail "
+	which := "email "
 	if chosen[""] {
-		which = "some e-mail "
+		which = "some email "
 	}
 	delete(chosen, "")
 	if len(chosen) == 0 {
@@ -331,12 +331,12 @@ func (m *mailbox) seenInApp() Finding {
 		return Finding{}
 	}
 
-	what := "The last notification that could be e-mailed was"
+	what := "The last notification that could be emailed was"
 	if len(seen) > 1 {
-		what = fmt.Sprintf("The last %d notifications that could be e-mailed were", len(seen))
+		what = fmt.Sprintf("The last %d notifications that could be emailed were", len(seen))
 	}
 
-	found := Finding{Reason: reasonSeenInApp, Text: what + " read or received in the app first, so no e-mail was needed."}
+	found := Finding{Reason: reasonSeenInApp, Text: what + " read or received in the app first, so no email was needed."}
 	if marked := filter(seen, func(a Answer) bool { return a.readByBackend }); len(marked) > 0 {
 		found.Text += " But " + were(len(marked)) + " marked as read by your application, perhaps without the user looking."
 		found.Advice = "If the user has not seen them, ask a developer why they were marked."
@@ -352,7 +352,7 @@ func (m *mailbox) lastSentText() string {
 		return ""
 	}
 
-	text := "The mail server accepted the last e-mail on " + dayAndTime(last.time())
+	text := "The mail server accepted the last email on " + dayAndTime(last.time())
 	if m.readdressed(last) {
 		text += ", for an earlier address"
 	}
@@ -361,21 +361,21 @@ func (m *mailbox) lastSentText() string {
 }
 
 func (m *mailbox) ok() Finding {
-	text := "Nothing stops e-mail to this user."
+	text := "Nothing stops email to this user."
 	if lost := m.lostText(); lost != "" {
-		text = lost + " Nothing else stops e-mail to this user."
+		text = lost + " Nothing else stops email to this user."
 	}
 
 	found := Finding{Reason: reasonOK, Text: sentences(text, m.lastSentText())}
 	if m.latest(Sent).State != "" {
-		found.Advice = "If an e-mail is missing, ask the user to check the spam folder."
+		found.Advice = "If an email is missing, ask the user to check the spam folder."
 	}
 	if len(m.pending(delivery.Send)) > 0 {
-		found.Text += " An e-mail is on its way."
+		found.Text += " An email is on its way."
 	}
 
 	if optIn := filter(m.mails, m.offByDefault); len(optIn) > 0 {
-		found.Text += " Recently, " + were(len(optIn)) + " of a kind that is e-mailed only if the user turns that on."
+		found.Text += " Recently, " + were(len(optIn)) + " of a kind that is emailed only if the user turns that on."
 	}
 	if len(m.recent) == 0 {
 		found.Text += " There are no recent notifications."
@@ -395,7 +395,7 @@ func (m *mailbox) ok() Finding {
 		return unsent && !m.offByDefault(a) && (!a.onlyCounted() || !slices.ContainsFunc(m.mails, sentInstead))
 	})
 	if len(missed) > 0 {
-		found.Text += " Of the recent notifications, " + were(len(missed)) + " not e-mailed earlier."
+		found.Text += " Of the recent notifications, " + were(len(missed)) + " not emailed earlier."
 		found.Advice = "Resend what was missed, if the user still needs it."
 	}
 	if len(missed) > 0 && len(filter(missed, Answer.onlyCounted)) == len(missed) {

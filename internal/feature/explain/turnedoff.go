@@ -24,7 +24,7 @@ func (m *mailbox) turnedOff() Finding {
 
 	some, all := m.choice.StopsEmail()
 	if all {
-		found.Text = "E-mail is turned off for all kinds in the user's preferences."
+		found.Text = "Email is turned off for all kinds in the user's preferences."
 		return found.adding(skippedText("", m.countSkipped(delivery.TurnedOff, time.Time{}), ""))
 	}
 
@@ -41,7 +41,7 @@ func (m *mailbox) turnedOff() Finding {
 
 	if len(stopped) == 0 {
 		if some && len(m.recent) == 0 {
-			found.Text = "E-mail is turned off for some kinds in the user's preferences."
+			found.Text = "Email is turned off for some kinds in the user's preferences."
 			return found
 		}
 
@@ -89,7 +89,7 @@ func (m *mailbox) switchText(d delivery.Decision, a Answer) string {
 		kind = "the kind " + m.kindName(a.Kind)
 	}
 
-	what := "E-mail is turned off for " + kind
+	what := "Email is turned off for " + kind
 	if d.Reason == delivery.Muted {
 		what = "Everything is muted for " + kind
 	}
@@ -112,7 +112,7 @@ func (m *mailbox) switchText(d delivery.Decision, a Answer) string {
 var origins = map[recipients.Origin]string{
 	recipients.ByLink:      ", by the link",
 	recipients.ByPanel:     ", in the notification settings",
-	recipients.ByComplaint: ", by reporting an e-mail as spam",
+	recipients.ByComplaint: ", by reporting an email as spam",
 	recipients.ByBackend:   ", by your application",
 	recipients.ByImport:    ", by an import",
 }
@@ -153,13 +153,13 @@ func (m *mailbox) unsubscribed() Finding {
 	found := Finding{
 		Reason:  delivery.TurnedOff,
 		Text:    text + origins[u.How] + ".",
-		Advice:  "If the user asks for it, turn e-mail back on.",
+		Advice:  "If the user asks for it, turn email back on.",
 		partial: !all,
 	}
 
 	source := m.sourceText(u)
 	if u.How == recipients.ByLink {
-		found.PlainText = text + origins[u.How] + " in " + cmp.Or(source, "an e-mail") + "."
+		found.PlainText = text + origins[u.How] + " in " + cmp.Or(source, "an email") + "."
 	}
 
 	found = found.adding(skippedText(atLeast, skipped, since))
@@ -170,7 +170,7 @@ func (m *mailbox) unsubscribed() Finding {
 	var more string
 	switch {
 	case u.FromAll() && !all:
-		more = "E-mail is on again for some kinds."
+		more = "Email is on again for some kinds."
 	case !u.FromAll() && len(m.optOuts) > 1:
 		more = "The user has " + many(len(m.optOuts)-1, "other unsubscribe") + "."
 	}
@@ -189,7 +189,7 @@ func (m *mailbox) sourceText(u recipients.Unsubscribe) string {
 		return ""
 	}
 
-	return "an e-mail of the kind " + m.kindName(u.From[0])
+	return "an email of the kind " + m.kindName(u.From[0])
 }
 
 func (m *mailbox) scopeText(u recipients.Unsubscribe) string {
@@ -197,7 +197,7 @@ func (m *mailbox) scopeText(u recipients.Unsubscribe) string {
 
 	switch {
 	case u.FromAll():
-		return "all e-mail"
+		return "all email"
 	case u.Workspace == "":
 		return "the kind " + m.kindName(u.Kind)
 	case u.Kind == "*":

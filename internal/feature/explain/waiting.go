@@ -38,7 +38,7 @@ func (m *mailbox) pending(action delivery.Action) []verdict.Forecast {
 func (m *mailbox) scheduled() Finding {
 	found := Finding{Reason: reasonScheduled, Text: m.scheduleText()}
 	if found.Text != "" {
-		found.Advice = "The user chooses how often e-mail comes in the notification settings."
+		found.Advice = "The user chooses how often email comes in the notification settings."
 	}
 
 	waiting := m.pending(delivery.Send)
@@ -77,13 +77,13 @@ func (m *mailbox) floodText() string {
 		return ""
 	}
 
-	return "The user has reached the limit for e-mails of one kind, so further ones are collected in a digest."
+	return "The user has reached the limit for emails of one kind, so further ones are collected in a digest."
 }
 
 func (m *mailbox) nextText(next verdict.Forecast, complete bool) string {
-	which := "The next e-mail"
+	which := "The next email"
 	if !complete || cmp.Or(m.nextPublish, next.At).Before(next.At) {
-		which = "An e-mail"
+		which = "An email"
 	}
 
 	switch {
@@ -93,7 +93,7 @@ func (m *mailbox) nextText(next verdict.Forecast, complete bool) string {
 		return which + " is due on " + dayAndTime(next.At) + "."
 	}
 
-	return "An e-mail is on its way."
+	return "An email is on its way."
 }
 
 // lostText names the next e-mail that will be skipped, or else the last if it was, for a reason that has no finding.
@@ -106,7 +106,7 @@ func (m *mailbox) lostText() string {
 
 	if len(m.mails) > 0 && slices.Contains([]string{verdict.Expired, delivery.LeftTopic, delivery.Discarded}, m.mails[0].email().Reason) {
 		last := skipped(recipients.Email, time.Time{}, m.mails[0].email().Reason, "")
-		return strings.Replace(last.Detail, "Not sent", "The last notification was not e-mailed", 1)
+		return strings.Replace(last.Detail, "Not sent", "The last notification was not emailed", 1)
 	}
 
 	return ""

@@ -44,7 +44,7 @@ const (
 // Apply acts on events, and returns when the results are stored. It ignores duplicates, and addresses that were not
 // e-mailed within 7 days. After an error, all events can be applied again.
 func (s *Store) Apply(ctx context.Context, events []Event) error {
-	err := s.pipeline(ctx, "store the time of an e-mail event", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "store the time of an email event", func(p redis.Pipeliner) {
 		redisx.SetAndRenew(ctx, p, lastEventKey(s.keys), time.Now().UnixMilli(), LastEventTTL)
 	})
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Store) applyToAll(ctx context.Context, mailboxes []*mailbox) error {
 	for userID, own := range byUser(mailboxes) {
 		group.Go(func() error {
 			if err := open.Err(); err != nil {
-				return redisx.Unavailable("store e-mail events", err)
+				return redisx.Unavailable("store email events", err)
 			}
 			return s.locked(ctx, userID, func(ctx context.Context) error { return s.applyToUser(ctx, userID, own) })
 		})
@@ -103,7 +103,7 @@ func (s *Store) applyToAll(ctx context.Context, mailboxes []*mailbox) error {
 func (s *Store) applyToUser(ctx context.Context, userID string, mailboxes []*mailbox) error {
 	var members *redis.ZSliceCmd
 	var inboxes *redis.IntCmd
-	err := s.pipeline(ctx, "read the notes about e-mails", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "read the notes about emails", func(p redis.Pipeliner) {
 		members = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
 		inboxes = p.Exists(ctx, inbox.Keys{Keyspace: s.keys}.State(userID))
 	})

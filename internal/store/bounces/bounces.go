@@ -90,7 +90,7 @@ func LastEvent(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) (
 		return time.Time{}, nil
 	}
 	if err != nil {
-		return time.Time{}, redisx.Unavailable("read the time of the last e-mail event", err)
+		return time.Time{}, redisx.Unavailable("read the time of the last email event", err)
 	}
 
 	return time.UnixMilli(ms), nil

@@ -5,11 +5,11 @@ import "herald/internal/redis/family"
 var (
 	addressFamily = family.Declare(family.Family{
 		Name: "mailed1:{<hash>}", Type: family.ZSet, Ends: family.AfterTime,
-		Doc: "the last 1,000 users who were e-mailed at an address, by their last e-mail (ms); 7 days",
+		Doc: "the last 1,000 users who were emailed at an address, by their last email (ms); 7 days",
 	})
 	notesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mailed1", Type: family.ZSet, Ends: family.AfterTime, Life: noteTTL, OwnErase: true,
-		Doc:   "the last 500 notes about the user's e-mails and their [bounces](email.md#bounces-and-complaints), with addresses hashed",
+		Doc:   "the last 500 notes about the user's emails and their [bounces](email.md#bounces-and-complaints), with addresses hashed",
 		Shows: family.Each("emails", showNote),
 	})
 	lockFamily = family.Declare(family.Family{
@@ -24,7 +24,7 @@ var (
 	})
 	sendersFamily = family.Declare(family.Family{
 		Name: "email:senders1", Type: family.ZSet, Ends: family.AfterTime,
-		Doc: "hashes of the last 100 sender addresses, by their last e-mail (ms); 7 days",
+		Doc: "hashes of the last 100 sender addresses, by their last email (ms); 7 days",
 	})
 	lastEventFamily = family.Declare(family.Family{
 		Name: "email:event1", Type: family.String, Ends: family.AfterTime,

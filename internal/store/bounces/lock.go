@@ -28,7 +28,7 @@ func (s *Store) locked(ctx context.Context, userID string, f func(ctx context.Co
 
 	err := f(ctx)
 	if ctx.Err() != nil { // the lock may be another node's by now
-		return redisx.Unavailable("store an e-mail event", ctx.Err())
+		return redisx.Unavailable("store an email event", ctx.Err())
 	}
 
 	_ = s.pipeline(ctx, "unlock", func(p redis.Pipeliner) { p.Del(ctx, s.lockKey(userID)) }) // or else it expires
@@ -45,7 +45,7 @@ func (s *Store) lock(ctx context.Context, userID string) error {
 		cancel()
 
 		if err != nil {
-			return redisx.Unavailable("lock a user's e-mail events", err)
+			return redisx.Unavailable("lock a user's email events", err)
 		}
 		if acquired {
 			return nil

@@ -76,7 +76,7 @@ func (s *Store) readUsers(ctx context.Context, mailboxes []*mailbox) error {
 
 	for batch := range slices.Chunk(mailboxes, lookupBatch) {
 		users := make([]*redis.ZSliceCmd, len(batch))
-		err := s.pipeline(ctx, "look up e-mail addresses", func(p redis.Pipeliner) {
+		err := s.pipeline(ctx, "look up email addresses", func(p redis.Pipeliner) {
 			for i, b := range batch {
 				users[i] = p.ZRevRangeByScoreWithScores(ctx, s.addressKey(b.address), recent)
 			}
@@ -103,7 +103,7 @@ func (s senders) include(address string) bool {
 
 func (s *Store) readSenders(ctx context.Context) (senders, error) {
 	var used *redis.StringSliceCmd
-	err := s.pipeline(ctx, "read the senders of e-mails", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "read the senders of emails", func(p redis.Pipeliner) {
 		used = p.ZRevRangeByScore(ctx, s.sendersKey(), &redis.ZRangeBy{Min: expiredScore(), Max: "+inf"})
 	})
 	if err != nil || s.d.Sender == "" {
@@ -158,7 +158,7 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 	sent := sentMails{byID: map[[2]string]ownedMail{}, untagged: map[string]bool{}}
 	for batch := range slices.Chunk(userIDs, concurrentUsers) {
 		members := make([]*redis.ZSliceCmd, len(batch))
-		err := s.pipeline(ctx, "read the notes about e-mails", func(p redis.Pipeliner) {
+		err := s.pipeline(ctx, "read the notes about emails", func(p redis.Pipeliner) {
 			for i, userID := range batch {
 				members[i] = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
 			}

@@ -35,7 +35,7 @@ func TestWhoseEmailAnEventIsAbout(t *testing.T) {
 			r.expect("", Event{Address: home, Sender: news})
 			r.expect("ana failed 3", Event{Address: home, Sender: "Former@Example.com"})
 		},
-		"the Message-ID names the e-mail": func(r *rig) {
+		"the Message-ID names the email": func(r *rig) {
 			r.mail("ana", home, 1, time.Hour)
 			r.mail("ana", home, 2, 0)
 			r.mail("bo", home, 3, 0)
@@ -61,15 +61,15 @@ func TestWhichComplaintCounts(t *testing.T) {
 		untaggedAge time.Duration // of an e-mail to another user at the address; 0: there is none
 		counts      bool
 	}{
-		"tagged":                           {Event{Tagged: true, Sender: sender}, 0, true},
-		"tagged, with a replaced id":       {Event{Tagged: true, Sender: sender, MessageID: "1@relay.example"}, 0, true},
-		"tagged by another deployment":     {Event{Tagged: true, Sender: "staging@example.com"}, 0, false},
-		"untagged":                         {Event{Untagged: true}, 0, false},
-		"untagged, with our id":            {Event{Untagged: true, MessageID: messageID("ana", 1)}, 0, true},
-		"untagged, as a recent e-mail was": {Event{Untagged: true}, time.Hour, true},
-		"untagged, as an old e-mail was":   {Event{Untagged: true}, noteTTL + time.Hour, false},
-		"campaign":                         {Event{Untagged: true, Campaign: true}, time.Hour, false},
-		"of a provider without tags":       {Event{}, 0, true},
+		"tagged":                          {Event{Tagged: true, Sender: sender}, 0, true},
+		"tagged, with a replaced id":      {Event{Tagged: true, Sender: sender, MessageID: "1@relay.example"}, 0, true},
+		"tagged by another deployment":    {Event{Tagged: true, Sender: "staging@example.com"}, 0, false},
+		"untagged":                        {Event{Untagged: true}, 0, false},
+		"untagged, with our id":           {Event{Untagged: true, MessageID: messageID("ana", 1)}, 0, true},
+		"untagged, as a recent email was": {Event{Untagged: true}, time.Hour, true},
+		"untagged, as an old email was":   {Event{Untagged: true}, noteTTL + time.Hour, false},
+		"campaign":                        {Event{Untagged: true, Campaign: true}, time.Hour, false},
+		"of a provider without tags":      {Event{}, 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)

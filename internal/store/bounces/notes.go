@@ -144,7 +144,7 @@ func (s *Store) write(ctx context.Context, userID string, added []redis.Z, first
 // writeOrErase is write, and also reports that it has found no contact.
 func (s *Store) writeOrErase(ctx context.Context, userID string, added []redis.Z, first func(p redis.Pipeliner)) (erased bool, _ error) {
 	var contacts *redis.IntCmd
-	err := s.pipeline(ctx, "store a note about an e-mail", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "store a note about an email", func(p redis.Pipeliner) {
 		first(p)
 		addAndTrim(ctx, p, s.notesKey(userID), maxNotes, added...)
 		contacts = p.Exists(ctx, s.d.Recipients.Keys.Contact(userID))
@@ -179,14 +179,14 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 func (s *Store) NotSent(ctx context.Context, userID, address, messageID string, id notify.ID, at time.Time) error {
 	m := mail{hashAddress(address), id, at.UnixMilli()}
 
-	return s.pipeline(ctx, "remove a note about an e-mail", func(p redis.Pipeliner) {
+	return s.pipeline(ctx, "remove a note about an email", func(p redis.Pipeliner) {
 		p.ZRem(ctx, s.notesKey(userID), m.sentNote(messageID, s.d.Tagged))
 	})
 }
 
 // Erase removes a user's notes, also those under former addresses. Call it after the contact is removed.
 func (s *Store) Erase(ctx context.Context, userID string) error {
-	const operation = "erase the notes about e-mails"
+	const operation = "erase the notes about emails"
 
 	var all *redis.StringSliceCmd
 	err := s.pipeline(ctx, operation, func(p redis.Pipeliner) { all = p.ZRange(ctx, s.notesKey(userID), 0, -1) })

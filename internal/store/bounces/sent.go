@@ -10,7 +10,7 @@ import (
 // if none had it. It fails with redisx.ErrUnavailable.
 func (s *Store) SentMessageIDs(ctx context.Context, userID string) (func(messageID string) int64, error) {
 	var members *redis.ZSliceCmd
-	err := s.pipeline(ctx, "read the notes about e-mails", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "read the notes about emails", func(p redis.Pipeliner) {
 		members = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
 	})
 	if err != nil {

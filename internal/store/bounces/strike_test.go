@@ -23,7 +23,7 @@ func TestSecondEmailsBounceSuppresses(t *testing.T) {
 			r.expect("", first)
 			r.expect("ana failed 2, ana suppressed", unclear(0, ""))
 		},
-		"one e-mail is reported again after the next": func(r *rig) {
+		"one email is reported again after the next": func(r *rig) {
 			r.mail("ana", home, 1, time.Second)
 			r.expect("ana failed 1", unclear(0, "a"))
 

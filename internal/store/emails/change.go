@@ -42,11 +42,11 @@ func (s *Store) editWarnings(edit notify.Edit, found, replaced bool) []string {
 
 	switch {
 	case e == nil && replaced:
-		return []string{"the edit has no email, so the e-mail's body and subject are dropped, and it shows message"}
+		return []string{"the edit has no email, so the email's body and subject are dropped, and it shows message"}
 	case e == nil:
 		return nil
 	case !found:
-		return []string{"email is ignored, because the publish had none, or it has expired: the e-mail shows message"}
+		return []string{"email is ignored, because the publish had none, or it has expired: the email shows message"}
 	}
 
 	warnings := s.Warnings(e, edit.Message)
@@ -75,7 +75,7 @@ func (s *Store) replace(ctx context.Context, ids []string, userID, version strin
 	}
 
 	for some := range slices.Chunk(edits, 1+bytesPerTrip/(1+len(version))) {
-		if err := s.send(ctx, "edit an e-mail", some...); err != nil {
+		if err := s.send(ctx, "edit an email", some...); err != nil {
 			return nil, err
 		}
 	}
@@ -95,14 +95,14 @@ func (s *Store) listReader(ctx context.Context, id, userID string) error {
 	}
 
 	left := plain(ctx, "pttl", s.key(id))
-	err := s.send(ctx, "edit an e-mail", left)
+	err := s.send(ctx, "edit an email", left)
 
 	life, _ := left.Int64()
 	if life <= 0 {
 		return err
 	}
 
-	return s.send(ctx, "edit an e-mail", scripted(ctx, listScript, s.userKey(userID), life, id))
+	return s.send(ctx, "edit an email", scripted(ctx, listScript, s.userKey(userID), life, id))
 }
 
 // Find returns the ids of the e-mails that an exact selection of a thing matches. Some may be gone.
@@ -113,7 +113,7 @@ func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, 
 		cancel()
 
 		if err != nil {
-			return nil, redisx.Unavailable("find a thing's e-mails", err)
+			return nil, redisx.Unavailable("find a thing's emails", err)
 		}
 
 		for pair := range slices.Chunk(pairs, 2) {
@@ -155,7 +155,7 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 
 	for {
 		list := plain(ctx, "zrange", key, 0, atOnce-1)
-		err := s.send(ctx, "find a user's e-mails", list)
+		err := s.send(ctx, "find a user's emails", list)
 
 		ids, _ := list.StringSlice()
 		if len(ids) == 0 {

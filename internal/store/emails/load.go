@@ -27,7 +27,7 @@ func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[s
 			reads[i] = plain(ctx, "hmget", s.key(id), valuesField, valuesField+":"+userID, versionField, versionField+":"+userID)
 		}
 
-		if err := s.send(ctx, "read an e-mail", reads...); err != nil {
+		if err := s.send(ctx, "read an email", reads...); err != nil {
 			return nil, err
 		}
 

@@ -88,7 +88,7 @@ func (s *Store) Put(ctx context.Context, publishes []notify.Request) error {
 		}
 	}
 
-	const what = "store an e-mail"
+	const what = "store an email"
 	if !redisx.Clustered(s.rdb) { // one pipeline keeps the order
 		return s.send(ctx, what, append(lists, hashes...)...)
 	}
@@ -120,9 +120,9 @@ func (s *Store) Discard(ctx context.Context, publishes []notify.Request) error {
 
 // remove changes hashes before their lists, so that a retry finds what is left.
 func (s *Store) remove(ctx context.Context, hashes, lists []command) error {
-	if err := s.send(ctx, "delete an e-mail", hashes...); err != nil {
+	if err := s.send(ctx, "delete an email", hashes...); err != nil {
 		return err
 	}
 
-	return s.send(ctx, "delete an e-mail", lists...)
+	return s.send(ctx, "delete an email", lists...)
 }

@@ -120,7 +120,7 @@ func (d *Document) parseOrigins(value []byte) error {
 		}
 
 		if len(r.From) > maxKinds || slices.ContainsFunc(r.From, func(kind string) bool { return len(kind) > notify.MaxKindBytes }) {
-			return errors.New("has an unsubscribe whose from is not the kinds of an e-mail")
+			return errors.New("has an unsubscribe whose from is not the kinds of an email")
 		}
 
 		for _, change := range r.Replaced {

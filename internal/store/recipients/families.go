@@ -13,7 +13,7 @@ var (
 	ContactFamily = family.Declare(family.Family{
 		Name: "user:{id}:contact", Type: family.Hash, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "contact", Many: "contacts"},
-		Doc:     "[e-mail address](email.md#contacts), locale, time zone, the key of unsubscribe links, and a suppression in `bounced1`",
+		Doc:     "[email address](email.md#contacts), locale, time zone, the key of unsubscribe links, and a suppression in `bounced1`",
 		Shows:   family.Whole("contact", showContact),
 	})
 	// WorkspacesFamily is exported in a form of its own.

@@ -32,7 +32,7 @@ func TestTurningOffInGeneralKeepsWhatIsOnInBothPlaces(t *testing.T) {
 		for kind, want := range map[string]bool{"comment.new": false, "comment.mention": true, "invoice": true} {
 			got := choice.forbids(notify.Labels{Kind: kind, Workspace: "acme"}, Email) == ""
 			if got != want {
-				t.Errorf("beside %d patterns: e-mail for %s is %t", patterns, kind, got)
+				t.Errorf("beside %d patterns: email for %s is %t", patterns, kind, got)
 			}
 		}
 	}

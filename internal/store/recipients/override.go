@@ -10,7 +10,7 @@ import (
 	"herald/notify"
 )
 
-const overrideWarning = "this turns e-mail on for a user who had %s: do that only if the user asks for it"
+const overrideWarning = "this turns email on for a user who had %s: do that only if the user asks for it"
 
 // UpdateForBackend applies a backend's body, with Document.Replace or Document.Patch, to the general preferences or
 // those for a workspace. It warns if that overrides an unsubscribe, and fails like Update and UpdateWorkspace.
@@ -92,7 +92,7 @@ func overrideWarnings(before, after *Choice, workspace string, named channelsPat
 func (c *Choice) unsubscribesFrom(l notify.Labels) (list []string) {
 	for _, pattern := range c.unsubscribes() {
 		if pattern == everyKind {
-			list = append(list, "unsubscribed from all e-mail or reported spam")
+			list = append(list, "unsubscribed from all email or reported spam")
 		} else if Matches(pattern, l.Kind) {
 			list = append(list, fmt.Sprintf("unsubscribed from the kind %q", pattern))
 		}

@@ -81,7 +81,7 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Scope,
 }
 
 // ErrNotLess means that SendDaily would not lead to less e-mail, and has changed nothing.
-var ErrNotLess = errors.New("one e-mail a day would not be less")
+var ErrNotLess = errors.New("one email a day would not be less")
 
 // SendDaily gives a mailing's unlocked kinds a daily schedule, unless they are off or have a longer one. With
 // wholeEntries it does so for their entries. It changes no switch. Like UnsubscribeFrom it succeeds in a full Redis, and

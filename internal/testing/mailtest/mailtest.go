@@ -167,7 +167,7 @@ func (s *Server) List() []Summary {
 // Await waits for at least n messages, and returns all.
 func (s *Server) Await(n int) (list []Summary) {
 	s.t.Helper()
-	await.True(s.t, fmt.Sprint(n, " e-mails"), func() bool { list = s.List(); return len(list) >= n })
+	await.True(s.t, fmt.Sprint(n, " emails"), func() bool { list = s.List(); return len(list) >= n })
 	return list
 }
 

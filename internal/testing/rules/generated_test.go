@@ -102,7 +102,7 @@ var settingGroups = []struct {
 	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_SENDING", "HERALD_WEBHOOK_"}},
 	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
 	{"Phones", []string{"HERALD_MOBILE_"}},
-	{"E-mail", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},
+	{"Email", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},
 	{"Process", []string{"HERALD_PING", "HERALD_DRAIN", "HERALD_REBALANCE", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"}},
 }
 

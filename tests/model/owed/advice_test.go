@@ -38,5 +38,5 @@ func (j *judge) wrongAdvice(c change) string {
 		return ""
 	}
 
-	return fmt.Sprintf("e-mail of %s in %q is still off", c.Step.Kind, c.Step.Workspace)
+	return fmt.Sprintf("email of %s in %q is still off", c.Step.Kind, c.Step.Workspace)
 }

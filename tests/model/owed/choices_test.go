@@ -51,7 +51,7 @@ func (j *judge) wrongSwitch(before person, c change, subscribed *person) string 
 			forgotten := ended && wanted != subscribed.wants(j.setup, kind, workspace, "email")
 
 			if ignored || spilled || forgotten {
-				return fmt.Sprintf("e-mail of %s in %q is on: %t, with the unsubscribes %+v", kind, workspace, wanted, c.Unsubscribes)
+				return fmt.Sprintf("email of %s in %q is on: %t, with the unsubscribes %+v", kind, workspace, wanted, c.Unsubscribes)
 			}
 		}
 	}

@@ -153,7 +153,7 @@ func (j *judge) lag(user, channel string, r *rest, until time.Time) time.Duratio
 	return longest
 }
 
-var nextEmail = regexp.MustCompile(`The next e-mail is [^.]* on (\d+ \w+ at \d\d:\d\d) UTC`)
+var nextEmail = regexp.MustCompile(`The next email is [^.]* on (\d+ \w+ at \d\d:\d\d) UTC`)
 
 // summarized is how many of the newest notifications a summary looks at.
 const summarized = 20

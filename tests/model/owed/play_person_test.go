@@ -266,7 +266,7 @@ func (p *player) unsubscribe(e *entry, next *person) bool {
 		return false
 	}
 
-	p.say("%s unsubscribes (%s) from the e-mail with %s", e.User, e.How, shown)
+	p.say("%s unsubscribes (%s) from the email with %s", e.User, e.How, shown)
 
 	if token := undoField.FindSubmatch(page); token != nil {
 		p.undos[e.User] = undoForm{link[1], html.UnescapeString(string(token[1]))}

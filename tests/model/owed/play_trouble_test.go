@@ -73,7 +73,7 @@ func (p *player) throttle(e *entry) bool {
 		p.site.Hold()
 	} else {
 		rate := fmt.Sprintf("%d/%.0fm", lowRate, lowRatePeriod.Minutes())
-		p.say("the nodes restart with the e-mail rate %s", rate)
+		p.say("the nodes restart with the email rate %s", rate)
 		p.site.LimitEmail(rate)
 	}
 

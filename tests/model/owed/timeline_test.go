@@ -228,7 +228,7 @@ func (j *judge) judgeSharedOutcomes(r *rest) {
 		}
 
 		if byState["sent"] != nil && byState["failed"] != nil {
-			j.blame("timeline's bounce", byState["sent"], "is sent at %s, but %s of the same e-mail has failed", clock(r.To), byState["failed"])
+			j.blame("timeline's bounce", byState["sent"], "is sent at %s, but %s of the same email has failed", clock(r.To), byState["failed"])
 		}
 	}
 }

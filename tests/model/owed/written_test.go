@@ -159,7 +159,7 @@ func TestJudgeOfWrittenHistories(t *testing.T) {
 			s.do(step{Do: recall, How: "thing", About: "issue:1"})
 			s.do(step{Do: repair})
 		}, 3 * time.Hour, nil, []int{1}, "excused (recalled)"},
-		{"an edit reaches the e-mail", func(s *story) {
+		{"an edit reaches the email", func(s *story) {
 			s.publish(1)
 			s.publish(2)
 			s.do(step{ID: 3, Do: edit, Target: 2})
@@ -219,11 +219,11 @@ func TestJudgeOfWrittenHistories(t *testing.T) {
 			}
 
 			if got := judged(test.right); got != nil {
-				t.Errorf("with the right e-mail: %v", got)
+				t.Errorf("with the right email: %v", got)
 			}
 
 			if got := judged(test.wrong); !slices.Equal(got, []string{test.rule}) {
-				t.Errorf("with the wrong e-mail: %v, want %q", got, test.rule)
+				t.Errorf("with the wrong email: %v, want %q", got, test.rule)
 			}
 		})
 	}
@@ -239,7 +239,7 @@ func TestJudgeLeavesARaceOpen(t *testing.T) {
 		s.pass(time.Hour, mailed...)
 
 		if got := rulesBroken(s); got != nil {
-			t.Errorf("with the e-mail %v: %v", mailed, got)
+			t.Errorf("with the email %v: %v", mailed, got)
 		}
 	}
 }

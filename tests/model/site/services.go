@@ -114,7 +114,7 @@ func (s *services) serveMail(verb, to string, usual func() string) string {
 
 	m, err := parseMail(all[len(all)-1])
 	if err != nil {
-		s.t.Errorf("an e-mail to %s cannot be read: %v", to, err)
+		s.t.Errorf("an email to %s cannot be read: %v", to, err)
 	}
 
 	m.To = to
@@ -264,7 +264,7 @@ func (s *Site) Complain(address string) {
 
 func (s *Site) report(event object) {
 	s.t.Helper()
-	s.requireSuccess("report an e-mail event", s.Backend("POST", "/email/events", encode(event)))
+	s.requireSuccess("report an email event", s.Backend("POST", "/email/events", encode(event)))
 }
 
 // Outage begins or ends a time in which a channel's service responds with temporary failures.

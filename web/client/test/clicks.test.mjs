@@ -35,7 +35,7 @@ test('leaving the page does not repeat a read that the gateway has', async () =>
 for (const [name, url, routes] of [
   ['the home page', '/', true],
   ['the origin', 'https://app.test', true],
-  ['an e-mail address', 'mailto:help@app.test', false],
+  ['an email address', 'mailto:help@app.test', false],
   ['a very long path', `/${'a'.repeat(2_000)}`, false],
 ]) {
   test(`a push for ${name} ${routes ? 'routes' : 'does not route'} to the home page`, async () => {

@@ -253,7 +253,7 @@ async function storeWith(general, inAcme, kinds = [{kind: 'a'}, {kind: 'b'}, {ki
   return store;
 }
 
-test('each cause of no e-mail has a sentence, and its button ends it', async () => {
+test('each cause of no email has a sentence, and its button ends it', async () => {
   const off = (...patterns) => ({channels: Object.fromEntries(patterns.map((pattern) => [pattern, {email: false}]))});
   const unsubscribed = (pattern) => ({...off(pattern), unsubscribed: [pattern]});
 
@@ -413,7 +413,7 @@ test('an unsubscribe ends although the page is hidden at once', async (t) => {
   }
 });
 
-test('an entry that a daily e-mail has spared is automatic until the user chooses for it', async () => {
+test('an entry that a daily email has spared is automatic until the user chooses for it', async () => {
   const kinds = [{kind: 'a.*'}, {kind: 'a.b*'}, {kind: 'a.b.c'}];
   const emailSchedule = {'a.*': 'daily', 'a.b*': 'immediate'};
   const document = {kinds, emailSchedule, options: {...options, asPublished: ['a.b*']}};
@@ -432,7 +432,7 @@ test('an entry that a daily e-mail has spared is automatic until the user choose
   assert.deepEqual(shown(store), ['daily', 'immediate', 'immediate']);
 });
 
-test('a kind that is only e-mailed can be turned on, whatever has muted it', () => {
+test('a kind that is only emailed can be turned on, whatever has muted it', () => {
   const kinds = [{kind: 'export', channels: ['email']}, {kind: 'tips'}];
   const mailed = (stored) => rowsOf(stored, kinds, ['email']).slice(1).map(({channels: {email}}) => [email.on, email.disabled]);
 

@@ -26,7 +26,7 @@ test('it is in the list and the count, without a toast', async () => {
   assert.deepEqual([list.snapshot.items.map(({id}) => id), client.unread, toasts], [[102, 101], 2, [102]]);
 });
 
-test('its ack cancels no e-mail until the user looks at the inbox', async () => {
+test('its ack cancels no email until the user looks at the inbox', async () => {
   await show();
   const {client} = await connected({}, {unseen: 0, features: ['ack.after', 'ack.hidden']});
   current().frame({type: 'notification', id: 101, ts: 0, quiet: true});

@@ -100,7 +100,7 @@ func (b *Body) Warnings() []string {
 		warnings = append(warnings, "the body in email is too long or too deeply nested, so it is cut, with a link to the rest")
 	}
 	if b.Empty() {
-		warnings = append(warnings, "the body in email shows nothing, so the e-mail has the text of message")
+		warnings = append(warnings, "the body in email shows nothing, so the email has the text of message")
 	}
 
 	return warnings
