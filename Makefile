@@ -67,7 +67,7 @@ fleet: ## restart eight nodes on three shards under FLEET=100000 connections, in
 year: ## 400 days of use in minutes, on amd64; prints memory by key family; REDIS_TOPOLOGY=cluster
 	REQUIRE_TOOLS=1 go test -count=1 -v -timeout 30m ./tests/year -year.long
 
-simulate: deps ## SEEDS=1-200 simulated lives, judged by what a reader is owed; every tenth on a Cluster, every tenth with kills
+simulate: deps ## SEEDS=1-200 simulated lives, judged by the delivery rules; every tenth on a Cluster, every tenth with kills
 	REQUIRE_TOOLS=1 go test -count=1 -timeout 0 -run '^TestLives' ./tests/model/owed -owed.seeds=$(SEEDS) -owed.cluster=10 -owed.kills=10
 
 simulate-cover: deps ## the statements of the gateway that the lives of SEEDS=1-200 reach; writes artefacts/simulation.cover
@@ -126,6 +126,9 @@ bench-instructions: ## Redis's instructions per operation against the last relea
 release: ## dist/: archives for linux and darwin, amd64 and arm64, their modules, and SHA256SUMS
 	scripts/release.sh $(VERSION)
 
+site: ## the manual as a website with search, in site/dist
+	@scripts/deps.sh site node site/build.js
+
 notices: ## THIRD_PARTY_NOTICES, from the licences of what the gateway links
 	scripts/notices.sh >THIRD_PARTY_NOTICES
 
@@ -133,5 +136,5 @@ screenshots: deps ## the pictures of the README and the guides, in docs/img
 	go test -count=1 -run 'PicturesOfThePages|Screenshots|FailuresPageGroups' ./tests/e2e -pictures $(CURDIR)/docs/img
 
 clean: ## remove the files that builds and tests leave
-	rm -rf bin dist artefacts coverage.out
+	rm -rf bin dist site/dist site/.pages artefacts coverage.out
 	find . -name node_modules -prune -o \( -name '*.test' -o -name '*.prof' \) -type f -exec rm -f {} +

@@ -15,7 +15,7 @@ updates:
     groups:
       go: {patterns: ["*"]}
   - package-ecosystem: npm
-    directories: ["/web/client", "/scripts/lint", "/examples/team"]
+    directories: ["/web/client", "/scripts/lint", "/examples/team", "/site"]
     schedule: {interval: weekly}
     groups:
       npm: {patterns: ["*"]}

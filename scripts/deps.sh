@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [lint|test|integration|compare [COMMAND...]]: installs what that target of make needs and this machine
+# deps.sh [lint|test|integration|site|compare [COMMAND...]]: installs what that target of make needs and this machine
 # lacks: npm packages, programs from conda-forge, and as root Debian packages. `compare` is for
 # `make bench-compare`. The default is `test`. Then it runs the command, and exits with its status.
 #
@@ -52,7 +52,12 @@ need_server() {
 	done
 }
 
+need_site() {
+	need_npm site
+}
+
 need_lint() {
+	need_site # for the types of its scripts
 	need_npm scripts/lint web/client examples/team
 	need_conda ruff=0.16 mypy=1
 }
@@ -96,11 +101,11 @@ find_missing() {
 }
 
 case $target in
-lint | test | integration | compare) find_missing ;;
-*) echo "usage: $0 [lint|test|integration|compare [COMMAND...]]" >&2 && exit 2 ;;
+lint | test | integration | site | compare) find_missing ;;
+*) echo "usage: $0 [lint|test|integration|site|compare [COMMAND...]]" >&2 && exit 2 ;;
 esac
 
-if [ "$(uname -s)" != Linux ] && [ "$target" != lint ]; then
+if [ "$(uname -s)" != Linux ] && [ "$target" != lint ] && [ "$target" != site ]; then
 	status=0
 	"$@" || status=$?
 	printf '\nINCOMPLETE: the tests that start Redis, a gateway or a browser did not run. They need Linux.\n'

@@ -1,12 +1,12 @@
 #!/bin/sh
 # release.sh VERSION: builds dist/herald_VERSION_OS_ARCH.tar.gz for each platform, with the
-# gateway, its systemd units, openapi.yaml, the licences and the manual (manual.sh). Beside each
-# is a list of its Go modules, herald_VERSION_OS_ARCH.cdx.json (CycloneDX), and dist/SHA256SUMS has
+# gateway, its systemd units, openapi.yaml, the licences and the manual (manual.sh), also as a site.
+# Beside each is a list of its Go modules, herald_VERSION_OS_ARCH.cdx.json (CycloneDX), and dist/SHA256SUMS has
 # the checksums of all. For releases that no workflow of GitHub signs (SECURITY.md), SIGNING_KEY=FILE
 # signs those with an SSH key, and BUILDER=URI adds herald_VERSION.provenance.json (provenance.sh).
 # PLATFORMS="linux/amd64 …" builds only those, and SBOM=off omits the lists, whose tool is downloaded.
 # Go downloads and uses its newest patch (toolchain.sh), unless TOOLCHAIN names one or is `local`.
-# Two runs on one commit and Go release give equal archives. Needs GNU tar and GNU sed.
+# Two runs on one commit and Go release give equal archives. Needs GNU tar, GNU sed and Node.js.
 set -eu
 cd "$(dirname "$0")/.."
 version=$1
@@ -20,6 +20,7 @@ trap 'rm -rf "$work"' EXIT
 rm -rf dist
 mkdir dist
 scripts/manual.sh "$work/manual"
+scripts/deps.sh site node site/build.js "$work/manual" "$work/manual/site"
 for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}; do
 	os=${platform%/*} arch=${platform#*/}
 	name=herald_${version}_${os}_${arch}

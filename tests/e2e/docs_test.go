@@ -102,12 +102,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
-			run := runPage
-			if filepath.Base(name) == "getting-started.md" {
-				run = runGettingStarted
-			}
-
-			r := run(t, list)
+			r := runPage(t, list)
 			if check := pagesInABrowser[filepath.Base(name)]; check != nil {
 				t.Run("in a browser", func(t *testing.T) {
 					check(r, startBrowser(t, nil, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*")))
@@ -179,37 +174,13 @@ type reader struct {
 	dir       string // state file, shims
 	addresses *strings.Replacer
 	env       []string
+	mail      *mailtest.Server // if the page names one
 }
 
 const localMailServer = "127.0.0.1:1025"
 
-// runGettingStarted gives the page a mail server, and expects the e-mail that its last step promises.
-func runGettingStarted(t *testing.T, list []block) *reader {
-	t.Helper()
-	server := mailtest.Start(t, mailtest.Plain)
-	r := runPageWith(t, list, localMailServer, server.Addr)
-
-	mail := server.Read(server.Await(1)[0])
-	if !strings.Contains(mail.Header.Get("To"), "alice@example.com") || !strings.Contains(mail.Text, "Order 17 has shipped") {
-		t.Errorf("not the page's email: %v\n%s", mail.Header, mail.Text)
-	}
-
-	return r
-}
-
 // runPage gives the page a mail server if it names one.
 func runPage(t *testing.T, list []block) *reader {
-	t.Helper()
-
-	if !slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, localMailServer) }) {
-		return runPageWith(t, list)
-	}
-
-	return runPageWith(t, list, localMailServer, mailtest.Start(t, mailtest.Plain).Addr)
-}
-
-// runPageWith also replaces addresses, which are pairs of the page's and the test's.
-func runPageWith(t *testing.T, list []block, addresses ...string) *reader {
 	t.Helper()
 	redistest.Require(t, "curl")
 	for _, b := range list {
@@ -217,7 +188,17 @@ func runPageWith(t *testing.T, list []block, addresses ...string) *reader {
 			redistest.Require(t, strings.TrimSpace(m))
 		}
 	}
+
+	var mail *mailtest.Server
+	var addresses []string
+	if slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, localMailServer) }) {
+		mail = mailtest.Start(t, mailtest.Plain)
+		addresses = []string{localMailServer, mail.Addr}
+	}
+
 	r := newReader(t, addresses...)
+	r.mail = mail
+
 	for _, b := range list {
 		if b.notRun != "" {
 			continue
@@ -238,7 +219,9 @@ var pagesInABrowser = map[string]func(*reader, *browser){
 		p.awaitText("badge", "3")
 		p.run(part("bell") + `[0].click()`)
 		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*Welcome to the shop.*is paid/) !== null`)
+		awaitEmail(b.t, r.mail, "alice@example.com", "Order 17 has shipped", "Order 17 has shipped")
 	},
+	"tutorial.md": followTheTutorial,
 }
 
 func newReader(t *testing.T, addresses ...string) *reader {
@@ -314,6 +297,20 @@ func printed(out, want string) bool {
 func (r *reader) start(b block) {
 	r.t.Helper()
 	text := r.addresses.Replace(b.text)
+	url := "http://" + r.addresses.Replace("127.0.0.1:3000") + "/health/ready"
+	if m := regexp.MustCompile(`--listen (\S+)`).FindStringSubmatch(text); m != nil {
+		url = "http://" + m[1] + "/health/ready"
+	} else if m := regexp.MustCompile(`http\.server --bind (\S+) .* (\d+)\n`).FindStringSubmatch(text); m != nil {
+		url = "http://" + m[1] + ":" + m[2] + "/"
+	}
+
+	r.startServer(b, url, http.StatusOK)
+}
+
+// startServer runs a block until the page's end, and waits until a URL responds with a status.
+func (r *reader) startServer(b block, url string, status int) {
+	r.t.Helper()
+	text := r.addresses.Replace(b.text)
 	ctx, stop := context.WithCancel(context.Background())
 	cmd, out := r.command(ctx, ". "+filepath.Join(r.dir, "state")+"\n"+text)
 	if err := cmd.Start(); err != nil {
@@ -322,16 +319,10 @@ func (r *reader) start(b block) {
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = cmd.Wait() }()
 	r.t.Cleanup(func() { stop(); <-ended })
-	url := "http://" + r.addresses.Replace("127.0.0.1:3000") + "/health/ready"
-	if m := regexp.MustCompile(`--listen (\S+)`).FindStringSubmatch(text); m != nil {
-		url = "http://" + m[1] + "/health/ready"
-	} else if m := regexp.MustCompile(`http\.server --bind (\S+) .* (\d+)\n`).FindStringSubmatch(text); m != nil {
-		url = "http://" + m[1] + ":" + m[2] + "/"
-	}
 	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
 		if resp, err := http.Get(url); err == nil {
 			_ = resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
+			if resp.StatusCode == status {
 				return
 			}
 		}

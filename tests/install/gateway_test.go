@@ -26,12 +26,18 @@ func testGateway(t *testing.T, r repository) {
 
 	t.Run("release", func(t *testing.T) {
 		downloads := t.TempDir()
-		r.with("SBOM=off", "TOOLCHAIN=local", "PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH).run(t, downloads,
-			`"$REPOSITORY/scripts/release.sh" `+tag+` && cp "$REPOSITORY"/dist/* .`)
+		siteTools, err := filepath.Abs(top + "/site/node_modules")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		r.with("SITE_TOOLS="+siteTools, "SBOM=off", "TOOLCHAIN=local", "PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH).run(t, downloads,
+			`ln -s "$SITE_TOOLS" "$REPOSITORY/site" && "$REPOSITORY/scripts/release.sh" `+tag+` && cp "$REPOSITORY"/dist/* .`)
 		dir := strings.TrimSpace(r.run(t, downloads, "{\n"+unpack+"} >&2\npwd"))
 		r.run(t, dir, `ls herald.service herald.socket openapi.yaml LICENSE THIRD_PARTY_NOTICES docs/getting-started.md
 			ls herald-data.service deploy/Caddyfile deploy/systemd/herald-{data.service,backup.service,backup.timer} # for docs/one-server.md
 			ls docs/reference/{settings,commands,routes,metrics,alerts,redis-keys}.md
+			ls site/{index,api}.html site/reference/sdk-python.html
 			ls sdk/python/src/herald_sdk/__init__.py # for docs/install.md
 			[ "$(./gateway --version)" = `+tag+` ]`)
 		checkManual(t, dir)

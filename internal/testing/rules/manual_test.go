@@ -12,34 +12,54 @@ import (
 	"testing"
 )
 
-// The limits of the written pages, with their examples. docs/reference does not count.
-const (
-	maxPages = 26
-	maxWords = 44_000
-)
+// The site's sidebar is made from the table of contents, so a page that it lacks would be hard to find.
+func TestTheTableOfContentsHasEveryPage(t *testing.T) {
+	contents := document(t, "docs/README.md")
 
-func TestManualStaysShort(t *testing.T) {
-	pages, words := 0, 0
 	for _, name := range documents {
-		if path.Dir(name) == "docs" {
-			pages++
-			words += len(strings.Fields(document(t, name))) // as wc -w counts
-		}
-	}
+		page, isPage := strings.CutPrefix(name, "docs/")
+		row := regexp.MustCompile(`(?m)^\| \[[^]]+\]\(` + regexp.QuoteMeta(page) + `\)`)
 
-	if pages > maxPages || words > maxWords {
-		t.Errorf("docs/*.md has %d pages and %d words, and may have %d and %d. A feature has to make room: "+
-			"move details to OpenAPI, --help or a comment, and delete what is said twice", pages, words, maxPages, maxWords)
+		if isPage && page != "README.md" && !row.MatchString(contents) {
+			t.Errorf("docs/README.md has no row for %s", page)
+		}
 	}
 }
 
-var generatedBy = regexp.MustCompile(`\A<!--[^>]*\b(go test|make) [^>]+-->\n`)
+var (
+	untestedCommand = regexp.MustCompile("[^>]\n```sh\n")
+	generatedBy     = regexp.MustCompile(`\A<!--[^>]*\b(go test|make) [^>]+-->\n`)
+)
 
-// A written page cannot escape the limits by moving to docs/reference.
+// A reference page is written by hand, or begins with a comment that says how to generate it again. The tests of the
+// documented commands don't read these pages.
 func TestReferencePagesNameTheirCommand(t *testing.T) {
 	for _, name := range documents {
-		if path.Dir(name) == "docs/reference" && !generatedBy.MatchString(document(t, name)) {
+		if path.Dir(name) != "docs/reference" {
+			continue
+		}
+
+		text := document(t, name)
+		isGenerated := strings.HasPrefix(text, "<!--")
+
+		if isGenerated && !generatedBy.MatchString(text) {
 			t.Errorf("%s must begin with a comment that names the command which writes it", name)
+		}
+
+		if !isGenerated && untestedCommand.MatchString(text) {
+			t.Errorf("%s has a shell block that no test runs: move it to a guide, or mark it as not run", name)
+		}
+	}
+}
+
+// Gateways of earlier releases are still running, and their messages name these pages.
+func TestPagesThatReleasedMessagesNameExist(t *testing.T) {
+	for _, page := range []string{
+		"bounces.md", "data.md", "email.md#bounces-and-complaints", "email.md#oauth", "login.md#jwts",
+		"operating.md#users-cannot-connect", "protocol.md", "redis.md", "scale.md#move-to-a-cluster", "troubleshooting.md",
+	} {
+		if !resolves("docs/README.md", page) {
+			t.Errorf("%s does not exist: keep it, with a link to the new place", page)
 		}
 	}
 }

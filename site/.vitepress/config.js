@@ -1,0 +1,58 @@
+// VitePress builds the copy of the manual that build.js has prepared in .pages.
+import fs from 'node:fs';
+import { slug } from 'github-slugger';
+import { defineConfig } from 'vitepress';
+import { sidebarOf } from '../markdown.js';
+
+const base = process.env.SITE_BASE || '/';
+const sidebar = sidebarOf(fs.readFileSync(new URL('../.pages/index.md', import.meta.url), 'utf8'));
+
+sidebar[0].collapsed = false;
+
+export default defineConfig({
+  title: 'Herald',
+  description: 'A self-hosted notification gateway that needs only Redis.',
+  base,
+  srcDir: '.pages',
+  head: [['link', { rel: 'icon', href: `${base}icon.svg` }]],
+  metaChunk: true,
+
+  // VitePress doesn't know the files in public/, or the reader's own servers. A test checks the links of the built site.
+  ignoreDeadLinks: [/(^|\/)api$/, /(^|\/)source\//, 'localhostLinks'],
+
+  markdown: {
+    // The sources link to headings by the names that GitHub gives them.
+    anchor: { slugify: (text) => slug(text) },
+
+    config(md) {
+      // Vue would evaluate {{ … }} in inline code.
+      md.renderer.rules.code_inline = (tokens, i) => `<code v-pre>${md.utils.escapeHtml(tokens[i].content)}</code>`;
+    },
+  },
+
+  themeConfig: {
+    logo: '/icon.svg',
+    sidebar,
+    outline: [2, 3],
+    nav: [
+      { text: 'Quickstart', link: '/getting-started' },
+      { text: 'HTTP API', link: '/api.html', target: '_self' },
+      { text: 'Changelog', link: '/changelog' },
+    ],
+
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch: {
+          searchOptions: {
+            combineWith: 'AND',
+
+            // Reference pages repeat a word more often than the guide that explains it.
+            boostDocument: (id) => (/\/(reference\/|changelog|architecture|index|#)/.test(id) ? 0.4 : 1),
+          },
+        },
+      },
+    },
+  },
+});

@@ -1,0 +1,107 @@
+// build.js [SOURCE [OUTPUT]]: builds the manual in SOURCE/docs as a static site. By default, SOURCE is this checkout and
+// OUTPUT is site/dist.
+//
+// SITE_BASE is the path under which the site will be served, such as /herald/. SITE_REPOSITORY is the address under
+// which the repository's files can be read. Without it, the site gets a copy of each file that the manual links to.
+import fs from 'node:fs';
+import path from 'node:path';
+import { build } from 'vitepress';
+import { withLinks, withTabs } from './markdown.js';
+
+const here = import.meta.dirname;
+const source = path.resolve(process.argv[2] ?? path.join(here, '..'));
+const outDir = path.resolve(process.argv[3] ?? path.join(here, 'dist'));
+const docs = path.join(source, 'docs');
+const pages = path.join(here, '.pages');
+const assets = path.join(pages, 'public');
+
+// Pages of earlier releases, which their messages and other people's links still name.
+const REDIRECTS = { audiences: 'topics', jwt: 'login' };
+
+/**
+ * Returns the address of a file outside the manual, relative to the site's root unless it is in the repository.
+ * @param {string} name the file's path in the repository
+ */
+function publishSourceFile(name) {
+  if (process.env.SITE_REPOSITORY) return `${process.env.SITE_REPOSITORY}/${name}`;
+
+  const file = path.join(source, name);
+  const isFolder = fs.statSync(file).isDirectory();
+  const text = isFolder ? `The folder ${name} contains:\n\n${fs.readdirSync(file).join('\n')}\n` : fs.readFileSync(file, 'utf8');
+  const address = `source/${path.normalize(name).replace(/\/$/, '')}.txt`;
+
+  // Without the byte order mark, browsers would guess the encoding of a plain text file.
+  write(path.join(assets, address), `\uFEFF${text}`);
+
+  return address;
+}
+
+/**
+ * Returns where a link to a file leads on the site, and whether VitePress has a page there.
+ * @param {string} file an absolute path
+ */
+function locate(file) {
+  const name = path.relative(docs, file);
+
+  if (name === 'README.md') return { address: 'index.md', isPage: true };
+  if (name === '../CHANGELOG.md') return { address: 'changelog.md', isPage: true };
+  if (name === 'openapi.yaml') return { address: 'api.html', isPage: false };
+  if (name.startsWith('..')) return { address: publishSourceFile(path.relative(source, file)), isPage: false };
+
+  return { address: name, isPage: true };
+}
+
+/** @param {string} file an absolute path */
+function copyPage(file) {
+  const { address: own } = locate(file);
+
+  const text = withLinks(withTabs(fs.readFileSync(file, 'utf8')), (target, anchor) => {
+    const { address, isPage } = locate(path.resolve(path.dirname(file), target));
+    if (URL.canParse(address)) return `(${address}${anchor})`;
+
+    const relative = path.relative(path.dirname(own), address);
+
+    // The target keeps VitePress's router from treating the address as one of its pages.
+    return isPage ? `(${relative}${anchor})` : `(${relative}){target="_self"}`;
+  });
+
+  write(path.join(pages, own), text);
+}
+
+function copyApiReference() {
+  const description = withLinks(fs.readFileSync(path.join(docs, 'openapi.yaml'), 'utf8'), (target, anchor) => {
+    const { address, isPage } = locate(path.resolve(docs, target));
+
+    return `(${isPage ? address.replace(/\.md$/, '.html') : address}${anchor})`;
+  });
+
+  write(path.join(assets, 'openapi.yaml'), description);
+
+  for (const name of ['redoc.standalone.js', 'redoc.standalone.js.LICENSE.txt']) {
+    fs.copyFileSync(path.join(here, 'node_modules/redoc/bundles', name), path.join(assets, name));
+  }
+}
+
+/** @param {string} file @param {string} text */
+function write(file, text) {
+  fs.mkdirSync(path.dirname(file), { recursive: true });
+  fs.writeFileSync(file, text);
+}
+
+fs.rmSync(pages, { recursive: true, force: true });
+fs.cpSync(path.join(here, 'public'), assets, { recursive: true });
+fs.cpSync(path.join(docs, 'img'), path.join(pages, 'img'), { recursive: true });
+
+for (const name of [...fs.readdirSync(docs, { recursive: true, encoding: 'utf8' }), '../CHANGELOG.md']) {
+  if (name.endsWith('.md')) copyPage(path.join(docs, name));
+}
+
+copyApiReference();
+
+for (const [from, to] of Object.entries(REDIRECTS)) {
+  const redirect = `<meta http-equiv="refresh" content="0; url=${to}.html">`;
+
+  write(path.join(assets, `${from}.html`), `<!doctype html>\n<title>Moved</title>\n${redirect}\n<a href="${to}.html">This page has moved.</a>\n`);
+}
+
+await build(here, { outDir });

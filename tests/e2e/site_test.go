@@ -1,0 +1,155 @@
+package e2e
+
+import (
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"golang.org/x/net/html"
+
+	"herald/internal/testing/redistest"
+)
+
+// siteBase is a path like the one under which GitHub Pages serves a repository's site.
+const siteBase = "/herald/"
+
+// searches are what a new user might type, and the page that answers it.
+var searches = map[string]string{
+	"send email":          "email.html",
+	"digest":              "digests.html",
+	"react":               "frameworks.html",
+	"jwt":                 "login.html",
+	"docker":              "deploy.html",
+	"unsubscribe":         "unsubscribes.html",
+	"delete notification": "editing.html",
+	"schedule":            "scheduling.html",
+	"load balancer":       "scale.html",
+	"email not arriving":  "troubleshooting.html",
+	"tenant":              "workspaces.html",
+	"backup":              "backups.html",
+}
+
+func TestIntegrationSite(t *testing.T) {
+	t.Parallel()
+	tool(t, "../../site/node_modules/vitepress")
+
+	dir := t.TempDir()
+	build := exec.CommandContext(t.Context(), redistest.Require(t, "node"), "../../site/build.js", "../..", dir)
+	build.Env = append(os.Environ(), "SITE_BASE="+siteBase, "SITE_REPOSITORY=")
+
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	checkSiteLinks(t, os.DirFS(dir))
+
+	server := httptest.NewServer(http.StripPrefix(siteBase, http.FileServer(http.Dir(dir))))
+	t.Cleanup(server.Close)
+
+	site := server.URL + siteBase
+	b := startBrowser(t, nil, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*"))
+	p := b.openAt(site + "digests.html")
+
+	p.await("the language tabs", `document.querySelector(".vp-code-group .tabs").innerText.split(/\s+/).join() === "curl,TypeScript,Python,Go"`)
+
+	for query, page := range searches {
+		p.do(chromedp.Navigate(site))
+		p.await("the search field", `(document.querySelector("#local-search button").click(), document.activeElement.id === "localsearch-input")`)
+		p.do(chromedp.KeyEvent(query))
+		p.await(fmt.Sprintf("%s among the first three results for %q", page, query),
+			fmt.Sprintf(`[...document.querySelectorAll("a.result")].slice(0, 3).some((a) => a.pathname === %q)`, siteBase+page))
+	}
+
+	p.do(chromedp.Navigate(site + "api.html"))
+	p.await("the HTTP API", `document.body.innerText.includes("Idempotency-Key")`)
+
+	p.do(chromedp.Navigate(site + "audiences.html"))
+	p.await("the page that has replaced it", `location.pathname.endsWith("/topics.html")`)
+}
+
+// sitePage has the ids of a page's elements, the links that a reader can follow, and the files that the page loads.
+type sitePage struct {
+	ids, links, loads []string
+}
+
+// checkSiteLinks checks that every link leads to a file and a heading, and that nothing is loaded from another host.
+func checkSiteLinks(t *testing.T, site fs.FS) {
+	pages := map[string]sitePage{}
+
+	err := fs.WalkDir(site, ".", func(name string, _ fs.DirEntry, err error) error {
+		if err == nil && path.Ext(name) == ".html" {
+			pages[name], err = readSitePage(site, name)
+		}
+
+		return err
+	})
+	if err != nil || len(pages) < 50 {
+		t.Fatalf("the site has %d pages: %v", len(pages), err)
+	}
+
+	for name, page := range pages {
+		own := &url.URL{Path: siteBase + name}
+
+		for _, link := range slices.Concat(page.links, page.loads) {
+			target, err := own.Parse(link)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if target.Host != "" && slices.Contains(page.loads, link) {
+				t.Errorf("%s loads %s from another host", name, link)
+			}
+
+			if target.Host != "" || target.Opaque != "" {
+				continue
+			}
+
+			file, inSite := strings.CutPrefix(target.Path, siteBase)
+			if file == "" {
+				file = "index.html"
+			}
+
+			_, err = fs.Stat(site, file)
+			if !inSite || err != nil || target.Fragment != "" && !slices.Contains(pages[file].ids, target.Fragment) {
+				t.Errorf("%s: %s leads nowhere", name, link)
+			}
+		}
+	}
+}
+
+func readSitePage(site fs.FS, name string) (page sitePage, err error) {
+	file, err := site.Open(name)
+	if err != nil {
+		return page, err
+	}
+	defer file.Close()
+
+	document, err := html.Parse(file)
+	if err != nil {
+		return page, err
+	}
+
+	for node := range document.Descendants() {
+		for _, attribute := range node.Attr {
+			switch {
+			case attribute.Key == "id":
+				page.ids = append(page.ids, attribute.Val)
+			case attribute.Key == "href" && node.Data == "a":
+				page.links = append(page.links, attribute.Val)
+			case attribute.Key == "href", attribute.Key == "src":
+				page.loads = append(page.loads, attribute.Val)
+			}
+		}
+	}
+
+	return page, nil
+}
