@@ -21,7 +21,9 @@ import (
 
 // backendGuides must each show their example with the SDKs. Any other page may.
 var backendGuides = []string{
-	"audiences", "email", "fallbacks", "preferences", "publishing", "things",
+	"announcements", "bounces", "buttons", "digests", "editing", "email", "email-content", "fallbacks", "groups",
+	"mobile-push", "preferences", "publishing", "receipts", "resources", "scheduling", "topics", "translations",
+	"webhooks", "workspaces",
 }
 
 var sdkExample = regexp.MustCompile(`(?s)<details><summary>In TypeScript, Python and Go</summary>.*?</details>`)

@@ -188,13 +188,14 @@ func TestTheManualsRecipeClosesAWorkspace(t *testing.T) {
 	redistest.Require(t, "curl")
 	s := startClosingSite(t)
 
-	page, err := os.ReadFile("../../docs/audiences.md")
+	page, err := os.ReadFile("../../docs/workspaces.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "### Close a workspace")
+	_, section, _ := strings.Cut(string(page), "\n## Close a workspace\n")
+	section, _, _ = strings.Cut(section, "\n## ")
 
-	shell := exec.CommandContext(t.Context(), "sh", "-ec", gatewaytest.CodeBlocks(section, "sh")[0])
+	shell := exec.CommandContext(t.Context(), "sh", "-ec", strings.Join(gatewaytest.CodeBlocks(section, "sh"), "\n"))
 	shell.Env = append(os.Environ(), "HERALD="+s.URL, "KEY="+gatewaytest.BearerKey)
 	out, err := shell.CombinedOutput()
 	if err != nil || strings.Contains(string(out), `"error"`) {

@@ -80,7 +80,7 @@ func (j *judge) checks(n *notice, channel string, s span) []span {
 }
 
 // clockEnds returns the earliest time at which n is due. Events of a group with the same kind,
-// fallback and urgency share the first one's clock (docs/publishing.md).
+// fallback and urgency share the first one's clock (docs/groups.md).
 func (j *judge) clockEnds(n *notice) time.Time {
 	due := n.due().From
 

@@ -209,7 +209,7 @@ func (n *notice) coveredBy(e entry) verdict {
 }
 
 // ackedWith says whether the ack of n's item counts for n, as it does for the events of the item's
-// kind (docs/publishing.md). After a recall, the item has the id of an event that it does not show.
+// kind (docs/groups.md). After a recall, the item has the id of an event that it does not show.
 func (n *notice) ackedWith(e entry) verdict {
 	if slices.ContainsFunc(n.peers, func(o *notice) bool { return o.was(e.span, "recalled") != no }) {
 		return maybe
@@ -272,7 +272,7 @@ func (n *notice) learnCollapse(all []*notice) {
 
 		v := min(n.before(o), o.stored, yes-n.was(o.born, "read", "archived"))
 
-		// A key replaces only its previous notification, so one that was read in between stays (docs/publishing.md).
+		// A key replaces only its previous notification, so one that was read in between stays (docs/editing.md).
 		for _, p := range all {
 			if p != n && p != o && p.user == n.user && p.Collapse == n.Collapse && min(n.before(p), p.before(o), p.stored) != no {
 				v = min(v, max(maybe, yes-n.was(p.born, "read", "archived")))

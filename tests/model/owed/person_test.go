@@ -117,7 +117,7 @@ func (p person) clone() person {
 	return p
 }
 
-// wants follows docs/audiences.md: a lock, the workspace, the general preferences, the default.
+// wants follows docs/reference/preference-precedence.md: a lock, the workspace, the general preferences, the default.
 func (p person) wants(s setup, kind, workspace, channel string) bool {
 	if s.locked(kind, channel) {
 		return true

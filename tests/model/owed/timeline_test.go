@@ -209,7 +209,7 @@ func (j *judge) shown(n *notice, channel string, s span) int {
 }
 
 // judgeSharedOutcomes checks that a bounce fails all events of its e-mail, or none. A receipt ends with
-// its notification (docs/publishing.md), so one that is gone keeps its outcome.
+// its notification (docs/receipts.md), so one that is gone keeps its outcome.
 func (j *judge) judgeSharedOutcomes(r *rest) {
 	for index, m := range j.Messages {
 		if m.Channel != "email" || m.At.After(r.From) || !j.did(bounce, span{m.At, r.From}) {
