@@ -2,11 +2,13 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	devtools "github.com/chromedp/cdproto/browser"
 
+	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/pushtest"
 )
@@ -61,6 +63,31 @@ func TestInboxKeepsToOneLanguageAndEachTextsDirection(t *testing.T) {
 	p.await("Traditional Chinese", part("item-title")+`[1]?.textContent === "繁體" && `+part("settings")+`[0].title === "設定"`)
 	p.run(part("settings") + `[0].click()`)
 	p.await("a column for browsers", part("preferences")+`[0]?.firstChild?.shadowRoot.querySelector("thead").textContent.includes("瀏覽器")`)
+}
+
+// TestLanguageOfTheGuide runs the scripts of docs/languages.md, which add Polish to the inbox and the preferences panel.
+func TestLanguageOfTheGuide(t *testing.T) {
+	t.Parallel()
+	guide, err := os.ReadFile("../../docs/languages.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s := newSite(t, "testdata")
+	publishComments(s.g, "k", "Ana", "Bo", "Cy", "Dee", "Eve")
+	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
+	p.await("a connection", pageClient+`?.state === "open"`)
+	p.run(`document.documentElement.lang = "pl";
+		const panel = Object.assign(document.createElement("herald-preferences"), {herald: ` + pageClient + `});
+		document.body.append(panel);
+		void import("/dist/preferences.js")`)
+
+	p.run(strings.Join(gatewaytest.CodeBlocks(string(guide), "js"), "") + theInbox + `.show()`)
+
+	p.await("the inbox's title", texts("title", "Powiadomienia"))
+	p.await("the plural form for three", part("actors")+`[0]?.textContent.endsWith("3 inne osoby")`)
+	p.await("a date in Polish", `/^(Dzisiaj|Wczoraj)$/.test(`+part("day")+`[0]?.textContent)`)
+	p.await("the panel's texts", `/Ustawienia powiadomień.*Wszystkie powiadomienia.*Godziny ciszy/s.test(panel.shadowRoot?.textContent)`)
 }
 
 func TestIntegrationPushSubscriptionFollowsThePagesLanguage(t *testing.T) {
