@@ -17,7 +17,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// integration is what a section of docs/login.md tells its reader to add.
+// integration is what a section of docs/login-cookies.md tells its reader to add.
 type integration struct {
 	files    map[string]string // code, by the name in its first line
 	settings []string
@@ -30,7 +30,7 @@ var (
 
 func integrationOf(t *testing.T, heading string) integration {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/login.md")
+	page, err := os.ReadFile("../../docs/login-cookies.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// An app with Auth.js, around the lines of docs/login.md. It prints its port.
+// An app with Auth.js, around the lines of docs/login-cookies.md. It prints its port.
 import {once} from 'node:events';
 import Credentials from '@auth/express/providers/credentials';
 import express from 'express';

@@ -1,4 +1,4 @@
-// An app with Better Auth, around the lines of docs/login.md. It prints its port.
+// An app with Better Auth, around the lines of docs/login-cookies.md. It prints its port.
 import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {memoryAdapter} from 'better-auth/adapters/memory';

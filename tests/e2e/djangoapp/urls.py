@@ -1,4 +1,4 @@
-"""Login and logout. The test appends docs/login.md."""
+"""Login and logout. The test appends docs/login-cookies.md."""
 
 import json
 
