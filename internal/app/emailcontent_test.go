@@ -244,9 +244,21 @@ func TestExamplesOfTheContentGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	examples := gatewaytest.CodeBlocks(string(page), "json")
-	s.expect(s.call("POST /notify", strings.Replace(examples[0], "10m", "1s", 1)), "!warnings")
-	s.expect(s.call("PATCH /notifications?about=issue:17&ref=comment:9", examples[1]), "!warnings")
+	// requestUnder returns the body of the first request under a heading.
+	requestUnder := func(heading string) string {
+		_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
+		_, body, found := strings.Cut(strings.Join(gatewaytest.CodeBlocks(section, "sh"), ""), " -d '")
+		if !found {
+			t.Fatalf("the guide has no request under %q", heading)
+		}
+
+		body, _, _ = strings.Cut(body, "'")
+
+		return body
+	}
+
+	s.expect(s.call("POST /notify", strings.Replace(requestUnder("Let users reply by email"), "10m", "1s", 1)), "!warnings")
+	s.expect(s.call("PATCH /notifications?about=issue:17&ref=comment:9", requestUnder("Edit or delete a comment")), "!warnings")
 	s.expect(s.deliver(2)["ana"], "<b>wait</b>", `reply\+k3y@`, "!ship")
 }
 

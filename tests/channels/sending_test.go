@@ -104,7 +104,7 @@ func TestPausedMessagesAreCheckedAgainOnResume(t *testing.T) {
 	})
 }
 
-// This is the recipe in docs/fallbacks.md. The rate keeps most of the broadcast queued until the pause.
+// This is the recipe in docs/pause-sending.md. The rate keeps most of the broadcast queued until the pause.
 func TestBadBroadcastIsStoppedByPauseAndRecall(t *testing.T) {
 	eachChannel(t, func(t *testing.T, c channel) {
 		s := newStage(t, c)

@@ -198,13 +198,13 @@ func TestComposeRebalancesTheGatewaysBehindNginx(t *testing.T) {
 	}
 }
 
-// filesOfTheGuide are the paths, in a container, of the apps file of docs/push.md and of the keys that it names.
+// filesOfTheGuide are the paths, in a container, of the apps file of docs/mobile-push.md and of the keys that it names.
 func filesOfTheGuide(t *testing.T) []string {
 	t.Helper()
-	m := regexp.MustCompile("(?s)HERALD_MOBILE_APPS_FILE=([^`]+)`.*?```json\n(.*?)```").FindStringSubmatch(read(t, "../../docs/push.md"))
+	m := regexp.MustCompile("(?s)HERALD_MOBILE_APPS_FILE=([^`]+)`.*?```json\n(.*?)```").FindStringSubmatch(read(t, "../../docs/mobile-push.md"))
 	var apps map[string]map[string]any
 	if m == nil || json.Unmarshal([]byte(m[2]), &apps) != nil {
-		t.Fatalf("docs/push.md has no apps file: %q", m)
+		t.Fatalf("docs/mobile-push.md has no apps file: %q", m)
 	}
 	files := []string{m[1]}
 	for _, app := range apps {

@@ -57,7 +57,7 @@ func TestIntegrationExpoAppOfTheGuide(t *testing.T) {
 	project := install(t)
 	buildExpoApp(t, project)
 	var apps map[string]struct{ AndroidChannels map[string]string }
-	if err := json.Unmarshal([]byte(blockAfterHeading(t, "docs/push.md", "## Phones", "json")), &apps); err != nil {
+	if err := json.Unmarshal([]byte(blockAfterHeading(t, "docs/mobile-push.md", "### 1. List your apps in a file", "json")), &apps); err != nil {
 		t.Fatal(err)
 	}
 	expo := mobiletest.NewExpo(t)

@@ -26,18 +26,18 @@ import (
 
 const webhookSecret = "whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u"
 
-// startDocumentedReceiver runs the receiver of docs/fallbacks.md, which verifies with the official
+// startDocumentedReceiver runs the receiver of docs/webhooks.md, which verifies with the official
 // library. It prints a line for each event.
 func startDocumentedReceiver(t *testing.T) (url string, lines *bufio.Scanner) {
 	t.Helper()
 	installNode(t)
-	page, err := os.ReadFile("../../docs/fallbacks.md")
+	page, err := os.ReadFile("../../docs/webhooks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	program := regexp.MustCompile("(?ms)^```js\n(import \\{ createServer .*?)^```$").FindSubmatch(page)
 	if program == nil || strings.Count(string(program[1]), "\n") > 20 {
-		t.Fatalf("docs/fallbacks.md has no receiver in 20 lines: %s", program)
+		t.Fatalf("docs/webhooks.md has no receiver in 20 lines: %s", program)
 	}
 	port := redistest.FreePort(t)
 	cmd := exec.Command("node", "--input-type=module", "--eval", string(program[1]))

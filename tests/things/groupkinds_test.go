@@ -52,11 +52,11 @@ func TestRunbookForABadBroadcastLeavesTheGoodComments(t *testing.T) {
 	d.addReader("ana")
 	d.call("POST", "/topics/t/members", `{"add":["ana"]}`)
 
-	manual, err := os.ReadFile("../../docs/fallbacks.md")
+	manual, err := os.ReadFile("../../docs/pause-sending.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, runbook, _ := strings.Cut(string(manual), "## Stop a flood")
+	_, runbook, _ := strings.Cut(string(manual), "## Recall a wrong broadcast")
 	path := regexp.MustCompile("Recall it with `DELETE (\\S+)`").FindStringSubmatch(runbook)[1]
 
 	const fields = inOneGroup + `,"fallback":{"after":"1h","unless":"read","via":["email"]}`

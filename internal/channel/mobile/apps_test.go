@@ -71,12 +71,12 @@ func TestABadAppsFileNamesAppAndField(t *testing.T) {
 }
 
 func TestTheGuidesAppsFileIsValid(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/push.md")
+	page, err := os.ReadFile("../../../docs/mobile-push.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, phones, _ := strings.Cut(string(page), "\n## Phones\n")
-	_, rest, _ := strings.Cut(phones, "```json\n")
+	_, section, _ := strings.Cut(string(page), "\n### 1. List your apps in a file\n")
+	_, rest, _ := strings.Cut(section, "```json\n")
 	content, _, _ := strings.Cut(rest, "```")
 	keys := map[string]string{
 		"fcm.json": newSender(t, "fcm").File, "key.p8": newSender(t, "apns").File, "expo-token": newSender(t, "expo").File,

@@ -60,7 +60,7 @@ func (s setup) catalogue() string {
 	return strings.NewReplacer(`"Comments"`, `"Comments", "oneClick": "thing"`, `"Mentions"`, `"Mentions", "oneClick": "thing"`).Replace(catalogue)
 }
 
-// narrowed returns what a choice means in an e-mail with some events (docs/email.md), and to which workspace it is limited.
+// narrowed returns what a choice means in an e-mail with some events (docs/unsubscribes.md), and to which workspace it is limited.
 func (s setup) narrowed(choice string, events []event) (_, workspace string) {
 	all := func(like func(event) bool) bool {
 		return len(events) > 0 && !slices.ContainsFunc(events, func(e event) bool { return !like(e) })

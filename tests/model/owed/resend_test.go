@@ -29,7 +29,7 @@ func (n *notice) learnResends(h *history) {
 }
 
 // inheritResend allows for the resend of an item whose later events are recalled while it waits. The item keeps its id,
-// shows n again, and "goes out as it is now" (docs/fallbacks.md).
+// shows n again, and is sent "as it is now" (docs/pause-sending.md).
 func (n *notice) inheritResend(h *history, e entry) {
 	waiting := span{e.From, h.doneBy(e.To)}
 	if h.delayed(e.Channel, waiting) || h.quiet(n.user, waiting) != no {
