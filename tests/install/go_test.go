@@ -77,8 +77,10 @@ func linkedProgram(t *testing.T, section string) string {
 // with the two outputs at the end of its file.
 func testPatterns(t *testing.T, r repository, get string) {
 	server, dir := redistest.StartAlone(t), t.TempDir()
-	sections := strings.Split(read(t, top+"/docs/patterns.md"), "\n## ")
-	connect, examples := linkedProgram(t, sections[1]), sections[2:]
+	_, guide, _ := strings.Cut(read(t, top+"/docs/patterns.md"), "\n## Connect your Go program to Redis\n")
+	guide, _, _ = strings.Cut(guide, "\n## Reference\n")
+	sections := strings.Split(guide, "\n## ")
+	connect, examples := linkedProgram(t, sections[0]), sections[1:]
 	write(t, filepath.Join(dir, "redis.go"), strings.ReplaceAll(connect, "127.0.0.1:6379", server.Addr))
 	// They become one program, because each would take seconds to compile and link.
 	write(t, filepath.Join(dir, "main.go"), "package main\nimport \"os\"\nvar mains = map[string]func(){}\nfunc main() { mains[os.Args[1]]() }\n")
