@@ -17,13 +17,21 @@ import (
 	"herald/internal/testing/redistest"
 )
 
+// rollbackSteps returns what the manual says about rolling back to release 0.6.0.
+func rollbackSteps(t *testing.T) string {
+	_, section, _ := strings.Cut(readFile(t, top, "docs/reference/older-releases.md"), "\n## Rolling back to 0.6.0\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+
+	return section
+}
+
 // Release 0.6.0 has a lower default maxmemory, and its auto deletes sooner.
 func TestIntegrationTheStepsOfARollbackKeepADirectorysHistory(t *testing.T) {
 	oneRelease(t, "0.6.0", func(t *testing.T, r gatewaytest.Release) {
-		guide := strings.Join(strings.Fields(readFile(t, top, "CHANGELOG.md")), " ")
+		guide := strings.Join(strings.Fields(rollbackSteps(t)), " ")
 		steps := regexp.MustCompile("`(\\w+)` from `(/health/redis)`.*?`(maxmemory) \\d+` to `(\\S+)`.*?`(HERALD_LOG_RETENTION=\\w+)`").FindStringSubmatch(guide)
 		if steps == nil {
-			t.Fatal("the changelog lacks the steps")
+			t.Fatal("the manual lacks the steps")
 		}
 		field, route := steps[1], steps[2]
 		directive, file := steps[3], steps[4]
@@ -72,12 +80,11 @@ func TestIntegrationTheStepsOfARollbackKeepADirectorysHistory(t *testing.T) {
 // Release 0.6.0 drops the unsubscribe from a kind, and its erasure misses what it does not know.
 func TestIntegrationTheStepsOfARollbackRestoreUnsubscribesAndErasures(t *testing.T) {
 	oneRelease(t, "0.6.0", func(t *testing.T, r gatewaytest.Release) {
-		_, section, _ := strings.Cut(readFile(t, top, "CHANGELOG.md"), "### Rolling back to 0.6.0")
-		section, _, _ = strings.Cut(section, "\n### ")
+		section := rollbackSteps(t)
 		export := regexp.MustCompile("`(gateway export \\S+)`").FindStringSubmatch(section)
 		repair := gatewaytest.CodeBlocks(section, "sh")
 		if export == nil || len(repair) != 1 || !strings.Contains(section, "`DELETE /users/<id>`") {
-			t.Fatal("the changelog lacks the steps")
+			t.Fatal("the manual lacks the steps")
 		}
 
 		today, dir := gatewaytest.Build(t), t.TempDir()
@@ -119,10 +126,10 @@ func TestIntegrationTheStepsOfARollbackRestoreUnsubscribesAndErasures(t *testing
 
 		replaceGateway(today, paused)
 		if got := ana.send("GET /users/$user/preferences", "", key).Body; got != `{"muted":["tips"]}` {
-			t.Errorf("the changelog says that the unsubscribe has ended, but the preferences are %s", got)
+			t.Errorf("the manual says that the unsubscribe has ended, but the preferences are %s", got)
 		}
 		if n := s.redis.Exists(t.Context(), "user:{leaver}:mutes", "user:{leaver}:workspaces").Val(); n != 2 {
-			t.Errorf("the changelog says that mutes and workspaces' preferences are left, but %d of the keys are", n)
+			t.Errorf("the manual says that mutes and workspaces' preferences are left, but %d of the keys are", n)
 		}
 
 		follow(repair[0])
