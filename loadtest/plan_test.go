@@ -16,12 +16,13 @@ import (
 )
 
 func TestTheManualsMillionConnectionsAreThoseOfThePlan(t *testing.T) {
-	page, err := os.ReadFile("../docs/scale.md")
+	page, err := os.ReadFile("../docs/performance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	_, section, _ := strings.Cut(string(page), "## A million connections")
+	_, section, _ := strings.Cut(string(page), "## Plan a large deployment")
+	section, _, _ = strings.Cut(section, "\n## ")
 	_, command, _ := strings.Cut(section, "go run ./loadtest ")
 	command, _, _ = strings.Cut(command, "```")
 
@@ -60,7 +61,7 @@ func TestTheManualsMillionConnectionsAreThoseOfThePlan(t *testing.T) {
 	unwrapped := strings.Join(strings.Fields(section), " ")
 	for _, want := range []string{
 		fmt.Sprintf("| %s, one of them spare |", lastColumn("gateways")),
-		fmt.Sprintf("| shards of %v GiB,", load.ShardMemory),
+		fmt.Sprintf("| Shards of %v GiB,", load.ShardMemory),
 		fmt.Sprintf("| %s, for %s of data |", lastColumn("Redis servers"), lastColumn("  memory, all")),
 		fmt.Sprintf("| %s |", lastColumn("requests to the app's login")),
 		fmt.Sprintf("| %s: `%s` |", printed(`First limit: (.*?)\.`), printed(`First limit: .*? set (\S+)`)),
@@ -68,7 +69,7 @@ func TestTheManualsMillionConnectionsAreThoseOfThePlan(t *testing.T) {
 		fmt.Sprintf("about %s emails", about(load.Busy/costs.Email.Slot)),
 	} {
 		if !strings.Contains(unwrapped, want) {
-			t.Errorf("scale.md lacks %s", want)
+			t.Errorf("performance.md lacks %s", want)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Measures a long history, for docs/redis.md. GATEWAY is the URL of a gateway with an empty server of
+# Measures a long history, for docs/kvrocks.md. GATEWAY is the URL of a gateway with an empty server of
 # its own at REDIS_URL, and API_KEY is the secret of one of its keys.
 #
 #   history.sh fill USERS EACH   stores EACH notifications of 200 B for each of USERS users

@@ -72,8 +72,8 @@ func TestAClusterHasThreeShardsAndCostsMoreCPU(t *testing.T) {
 	}
 
 	row := fmt.Sprintf("| %.1f× | %.1f× |", cluster.GatewayCPU/single.GatewayCPU, cluster.RedisCPU/single.RedisCPU)
-	if !strings.Contains(page(t, "performance.md"), row) {
-		t.Errorf("the Cluster's table in performance.md lacks %s", row)
+	if !strings.Contains(page(t, "reference/benchmarks.md"), row) {
+		t.Errorf("the Cluster's table in reference/benchmarks.md lacks %s", row)
 	}
 }
 

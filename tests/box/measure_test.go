@@ -33,7 +33,7 @@ import (
 // their proportional set sizes ten times a second, without a memory cap or connected clients. Its inboxes are
 // copies, which fragment less than grown ones.
 
-var measure = flag.Bool("measure", false, "run TestMeasure…, for the figures in docs/performance.md")
+var measure = flag.Bool("measure", false, "run TestMeasure…, for the figures in docs/reference/benchmarks.md")
 
 const measuredUsers = 10_000
 

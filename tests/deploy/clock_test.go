@@ -25,8 +25,9 @@ func TestInstallingTheUnitsBoundsTheWaitForTheClock(t *testing.T) {
 
 	for name, guide := range map[string]struct{ page, command string }{
 		"one server": {"one-server.md", "install -m 755 gateway"},
-		"upgrade":    {"one-server.md", "install --backup -m 755 gateway"},
-		"own Redis":  {"deploy.md", "enable --now herald.socket"},
+		"upgrade":    {"one-server-maintenance.md", "install --backup -m 755 gateway"},
+		"own Redis":  {"systemd.md", "install -m 755 bin/gateway"},
+		"nodes":      {"scale.md", "install -m 755 gateway"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -55,7 +56,7 @@ func TestInstallingTheUnitsBoundsTheWaitForTheClock(t *testing.T) {
 func installUnits(t *testing.T, block, dir string) {
 	t.Helper()
 
-	for _, line := range installCommand.FindAllString(block, -1) {
+	for _, line := range installCommand.FindAllString(strings.ReplaceAll(block, "\\\n", ""), -1) {
 		source, rest, ok := strings.Cut(line, "/etc/systemd/system")
 		if !ok {
 			t.Fatalf("%s has another target", line)

@@ -21,12 +21,12 @@ func TestRunItInOneContainer(t *testing.T) {
 	t.Parallel()
 	c := newOneContainer(t)
 
-	c.follow("## One container")
+	c.follow("## Run one container")
 	c.expectPrivateDashboard()
 	c.gateway.Backend("PUT", "/users/alice/contact", `{"email":"alice@example.com"}`)
 	c.gateway.Publish("alice", `{"title":"Before the backup"}`)
 
-	out := c.follow("### Run commands")
+	out := c.follow("### Run commands in the container")
 	for _, want := range []string{"Redis: in " + c.volume, "Before the backup", "Backed up", "Exported", "Imported"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the commands do not print %q:\n%s", want, out)
@@ -39,10 +39,8 @@ func TestRunItInOneContainer(t *testing.T) {
 	c.gateway.Publish("alice", `{"title":"After the backup"}`)
 	c.gateway.Backend("PUT", "/users/alice/contact", `{"email":"new@example.com"}`)
 	out = c.follow("### Restore a backup")
-	repair := regexp.MustCompile(`\S+ export .* import .*`).FindString(out)
-	inShell := regexp.MustCompile(`docker run .* --entrypoint sh .* -c `).FindString(read(t, "../../docs/deploy.md"))
-	c.docker(inShell + "'" + repair + "'")
-	c.follow("## One container")
+	repair := printedRepair.FindString(out)
+	c.follow("## Run one container")
 
 	inbox := string(c.gateway.Backend("GET", "/users/alice/inbox", "").Body)
 	if !strings.Contains(inbox, "Before the backup") || strings.Contains(inbox, "After the backup") {
@@ -74,6 +72,9 @@ type oneContainer struct {
 var (
 	dockerRun  = regexp.MustCompile(`^docker run (.*) herald-data(.*)`)
 	dockerExec = regexp.MustCompile(`^docker exec (-i )?herald (.*)`)
+
+	// printedRepair is the command line that a restore prints, and that the page has a placeholder for.
+	printedRepair = regexp.MustCompile(`\S+ export .* import .*`)
 )
 
 func newOneContainer(t *testing.T) *oneContainer {
@@ -108,6 +109,7 @@ func (c *oneContainer) follow(heading string) (out string) {
 
 	for _, block := range gatewaytest.CodeBlocks(section, "sh") {
 		for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
+			line = strings.Replace(line, "<printed command>", printedRepair.FindString(out), 1)
 			out += c.docker(strings.TrimSpace(line))
 		}
 	}

@@ -20,8 +20,8 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// TestRunItOnOneServer follows docs/one-server.md from top to bottom, with real Caddy, Redis and a mail
-// server. Only paths, addresses and owners differ, and oneServer stands in for systemd.
+// TestRunItOnOneServer follows docs/one-server.md and docs/one-server-maintenance.md, with real Caddy, Redis
+// and a mail server. Only paths, addresses and owners differ, and oneServer stands in for systemd.
 func TestRunItOnOneServer(t *testing.T) {
 	t.Parallel()
 	s := newOneServer(t)
@@ -35,7 +35,7 @@ func TestRunItOnOneServer(t *testing.T) {
 	s.follow("3. Start the gateway and Caddy")
 	s.mail.Await(1) // the doctor's
 
-	if out := s.follow("4. Send a notification and add the bell"); !strings.Contains(out, first) || strings.Contains(out, "warnings") {
+	if out := s.follow("4. Send a test notification"); !strings.Contains(out, first) || strings.Contains(out, "warnings") {
 		t.Errorf("the notification is missing from the inbox, or has warnings:\n%s", out)
 	}
 	mail := s.mail.Read(s.mail.Await(2)[1])
@@ -52,13 +52,16 @@ func TestRunItOnOneServer(t *testing.T) {
 	}
 	s.expectInbox(first)
 
-	s.follow("5. Back up every night")
+	s.follow("6. Back up every night")
 	s.shell("gateway send alice '" + later + "'")
 	s.gateway.Kill()
 	s.start("herald-data")
 	s.expectInbox(later)
 
-	s.follow("Restore a backup")
+	s.follow("Load the settings")
+	s.follow("1. Replace the data")
+	s.follow("2. Repair what has changed since the backup")
+	s.follow("3. Resume sending")
 	if inbox := s.expectInbox(first); strings.Contains(inbox, later) {
 		t.Errorf("the restore has kept a later notification: %s", inbox)
 	}
@@ -66,11 +69,15 @@ func TestRunItOnOneServer(t *testing.T) {
 	// A second run of the upgrade must keep the old program, which a rollback needs.
 	installed := "'" + s.root + "/usr/local/bin/gateway'"
 	s.shell("cp " + installed + " older && echo older >>older && install -m 755 older " + installed)
-	s.follow("Upgrade")
-	s.followed--
-	s.follow("Upgrade")
+	before := s.followed
+	s.follow("Upgrade Herald")
+	s.followed = before
+	s.follow("Upgrade Herald")
 	s.shell("cmp older " + installed + "~")
-	s.shell("'" + s.root + "/usr/local/bin/gateway~' --version")
+
+	s.follow("Roll back an upgrade")
+	s.shell("cmp older " + installed)
+	s.expectInbox(first)
 
 	if want := len(gatewaytest.CodeBlocks(s.page, "sh")); s.followed != want {
 		t.Errorf("followed %d of the page's %d blocks", s.followed, want)
@@ -108,7 +115,7 @@ func newOneServer(t *testing.T) *oneServer {
 		"127.0.0.1:3000", s.addr, "https://notify.example.com", s.url, "smtp://USER:PASSWORD@smtp.example.com:587", s.mail.URL,
 		"127.0.0.1:6379", s.redisAddr, "redis-cli ", "redis-cli -p "+redisPort+" ",
 	)
-	s.page = s.local.Replace(read(t, "../../docs/one-server.md"))
+	s.page = s.local.Replace(read(t, "../../docs/one-server.md") + read(t, "../../docs/one-server-maintenance.md"))
 	deploy, err := filepath.Abs("../../deploy")
 	s.check(err)
 	s.check(os.WriteFile(s.root+"/variables", nil, 0o600))
@@ -128,7 +135,7 @@ func (s *oneServer) check(err error) {
 }
 
 // privileged matches the lines that would change the real machine.
-var privileged = regexp.MustCompile(`(?m)^(?:systemctl|apt-get|useradd) .*\n`)
+var privileged = regexp.MustCompile(`(?m)^(?:systemctl|apt-get|useradd) (?:.*\\\n)*.*\n`)
 
 // follow runs the commands under a heading, and returns their output.
 func (s *oneServer) follow(heading string) (out string) {
@@ -137,7 +144,7 @@ func (s *oneServer) follow(heading string) (out string) {
 	section, _, _ = strings.Cut(section, "\n##")
 	for _, block := range gatewaytest.CodeBlocks(section, "sh") {
 		s.followed++
-		if strings.Contains(read(s.t, "../../docs/getting-started.md"), "```sh\n"+block+"```") {
+		if strings.Contains(read(s.t, "../../docs/install.md"), "```sh\n"+block+"```") {
 			continue // tests/install unpacks a real archive with it
 		}
 		lines := privileged.FindAllString(block, -1)

@@ -87,7 +87,7 @@ func TestTheGuidesPrefixKeepsEncodedSlashes(t *testing.T) {
 	t.Parallel()
 	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL())...)
 
-	_, location, _ := strings.Cut(read(t, "../../docs/deploy.md"), "```nginx\n")
+	_, location, _ := strings.Cut(read(t, "../../docs/proxies.md"), "```nginx\n")
 	location, _, _ = strings.Cut(location, "```")
 	send := startLocation(t, substitute(t, location, []substitution{{"http://herald_gateway", g.URL, 1}}))
 

@@ -14,7 +14,7 @@ import (
 )
 
 // TestScaleOutKeepsEverything goes from --data to a Redis of its own, to a Cluster and back, by the commands of
-// docs/scale.md. Users join at each stage, and the later stages must have all that is theirs.
+// docs/move-to-redis.md and docs/cluster.md. Users join at each stage, and the later stages must have all that is theirs.
 func TestScaleOutKeepsEverything(t *testing.T) {
 	t.Parallel()
 	s := newGrowingSite(t)
@@ -23,7 +23,7 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 
 	s.call("POST", "/sending/pause", "") // so that the messages are still pending on the Cluster
 	s.join("ana", "bo", "cy")
-	s.follow("5. Back up every night")
+	s.follow("6. Back up every night")
 
 	for _, command := range []string{"gateway export --help", "gateway export --data var/lib/herald first.jsonl"} {
 		out := strings.Join(strings.Fields(s.shell(command)), " ")
@@ -32,10 +32,12 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 		}
 	}
 
-	s.page = strings.NewReplacer("host1:6379", hosts[0], "host2:6379", hosts[1], "host3:6379", hosts[2], "go run ./cmd/gateway", "gateway").
-		Replace(s.local.Replace(read(t, "../../docs/scale.md")))
+	s.page = strings.NewReplacer("host1:6379", hosts[0], "host2:6379", hosts[1], "host3:6379", hosts[2], "scripts/run.sh", "gateway").
+		Replace(s.local.Replace(read(t, "../../docs/move-to-redis.md") + read(t, "../../docs/cluster.md")))
 
-	s.follow("Move to your own Redis")
+	s.follow("1. Make a last backup")
+	s.follow("2. Load the backup into Redis")
+	s.follow("3. Start the gateway on the new Redis")
 	s.gateway.AwaitReady()
 	s.expectEverything()
 
@@ -51,7 +53,7 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 		s.check(primary.Client().ConfigSet(t.Context(), "requirepass", "CLUSTER_PASSWORD").Err())
 	}
 
-	if out := s.follow("Move to a Cluster"); !strings.Contains(out, "Copied") {
+	if out := s.follow("2. Copy your data"); !strings.Contains(out, "Copied") {
 		t.Fatal(out)
 	}
 	s.configure(gatewaytest.CodeBlocks(s.page, "ini")[0])

@@ -30,7 +30,7 @@ func backUp(t *testing.T, r *redistest.Server) (dir string) {
 	return cmd.Dir
 }
 
-// TestBackupAndRestore follows "Backup" in docs/redis.md.
+// TestBackupAndRestore follows "Back up Redis" in docs/redis.md.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	r := redistest.StartAlone(t, "--repl-diskless-sync-delay", "0") // by default the copy begins after 5 s

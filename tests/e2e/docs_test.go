@@ -120,6 +120,7 @@ var (
 	bareGateway = regexp.MustCompile(`(?m)(?:^|[\s(])gateway(?: |$)`)
 	interpreter = regexp.MustCompile(`(?m)^(?:node|python3) `)
 	listenFlag  = regexp.MustCompile(`--(?:admin-)?listen[ =](\S+:\d+)`)
+	caddySite   = regexp.MustCompile(`(?s)^caddy run .*\n(http://\S+) \{\n`)
 )
 
 // faultsOf returns what the blocks of one page do that a reader's terminals do not allow.
@@ -136,7 +137,7 @@ func faultsOf(list []block, taken map[string]bool) (found []string) {
 		if bareGateway.MatchString(b.text) && !installed {
 			say("no step has put gateway into the PATH: bin/gateway or scripts/run.sh")
 		}
-		if strings.Contains(b.text, "bin/gateway") && !built {
+		if strings.Contains(strings.ReplaceAll(b.text, "/usr/local/bin/gateway", ""), "bin/gateway") && !built {
 			say("nothing on this page has built bin/gateway")
 		}
 		if b.background && strings.Contains(b.text, "export ") {
@@ -199,6 +200,11 @@ func runPage(t *testing.T, list []block) *reader {
 	r := newReader(t, addresses...)
 	r.mail = mail
 
+	if slices.ContainsFunc(list, func(b block) bool { return caddySite.MatchString(b.text) }) {
+		// Caddy saves its configuration, which must not replace that of whoever runs the tests.
+		r.shim("caddy", `XDG_CONFIG_HOME="$TMPDIR" XDG_DATA_HOME="$TMPDIR" exec "`+redistest.Require(t, "caddy")+`" "$@"`)
+	}
+
 	for _, b := range list {
 		if b.notRun != "" {
 			continue
@@ -230,7 +236,7 @@ func newReader(t *testing.T, addresses ...string) *reader {
 	// A loopback address of 16 million, so that no other page or program has the ports.
 	n := rand.Uint32()
 	host := fmt.Sprintf("127.%d.%d.%d", 1+n>>16%250, n>>8&0xff, 1+n%250)
-	r.addresses = strings.NewReplacer(append(addresses, "127.0.0.1:6379", redistest.StartAlone(t).Addr, "127.0.0.1:3", host+":3", "--bind 127.0.0.1", "--bind "+host, "bin/gateway", "gateway")...)
+	r.addresses = strings.NewReplacer(append(addresses, "127.0.0.1:6379", redistest.StartAlone(t).Addr, "127.0.0.1:3", host+":3", "bind 127.0.0.1", "bind "+host, "bin/gateway", "gateway")...)
 	// `go run ./cmd/gateway` and `gateway` are the program that these tests built; curl
 	// fails on a refusal, and a stream that --max-time ends is no failure.
 	r.shim("gateway", `exec "`+gatewaytest.Build(t)+`" "$@"`)
@@ -302,6 +308,8 @@ func (r *reader) start(b block) {
 		url = "http://" + m[1] + "/health/ready"
 	} else if m := regexp.MustCompile(`http\.server --bind (\S+) .* (\d+)\n`).FindStringSubmatch(text); m != nil {
 		url = "http://" + m[1] + ":" + m[2] + "/"
+	} else if m := caddySite.FindStringSubmatch(text); m != nil {
+		url = m[1] + "/health/ready"
 	}
 
 	r.startServer(b, url, http.StatusOK)

@@ -16,7 +16,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// onKvrocks starts a test of what docs/redis.md promises.
+// onKvrocks starts a test of what docs/kvrocks.md promises.
 func onKvrocks(t *testing.T) {
 	t.Helper()
 	if !redistest.Kvrocks() {

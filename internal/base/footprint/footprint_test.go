@@ -15,10 +15,11 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 		fmt.Sprintf("users × %.1f KB", User/1e3),
 		fmt.Sprintf("`digestBy` | | %s |", typical(Comments)),
 		fmt.Sprintf("messages of %d bytes", TypicalMessage),
-		fmt.Sprintf("message of %d bytes, a kind and a ttl | %d bytes", MeasuredMessage, notification),
-		fmt.Sprintf("| its email | %d bytes, or %d ", packedEmail, unpackedEmail),
+		fmt.Sprintf("message of %d bytes, a `kind` and a `ttl` | %d bytes", MeasuredMessage, notification),
+		fmt.Sprintf("| The record of its email | %d bytes, or %d ", packedEmail, unpackedEmail),
 		fmt.Sprintf("`workspace` | %d bytes", Thing),
-		fmt.Sprintf("| %s bytes, or %s with a group; %d for each copy, or %d ", rounded(job), rounded(groupedJob), CopyFrame+packedCopy, CopyFrame+unpackedCopy),
+		fmt.Sprintf("| %s bytes, or %s with a group |", rounded(job), rounded(groupedJob)),
+		fmt.Sprintf("each member's copy | %d bytes, or %d ", CopyFrame+packedCopy, CopyFrame+unpackedCopy),
 	}
 
 	for _, mix := range []Mix{{}, {Topics: true}, {Topics: true, Groups: true}} {

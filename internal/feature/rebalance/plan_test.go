@@ -420,7 +420,7 @@ func TestCanaryKeepsAboutItsWeight(t *testing.T) {
 
 func TestCanaryWithoutTheSettingMovesNobody(t *testing.T) {
 	f := newFleet(1, canaries["round robin"], []int{540, 540, 120})
-	f.nodes[2].off = true // as docs/scale.md says
+	f.nodes[2].off = true // as docs/tuning.md says
 
 	f.run(5 * time.Minute)
 	if f.moved != 0 || f.stalled() {

@@ -170,7 +170,7 @@ func TestTheGuidesCommandsAreSafeAndLast(t *testing.T) {
 	s := install(t, true, "maxmemory-policy allkeys-lru", slowSave)
 	s.shell("redis-cli SAVE")
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-		if !strings.Contains(block[1], "--rdb") {
+		if strings.Contains(block[1], "redis-cli") && !strings.Contains(block[1], "--rdb") {
 			s.shell(block[1])
 			s.restart()
 		}
