@@ -119,7 +119,9 @@ func checkSiteLinks(t *testing.T, site fs.FS) {
 			}
 
 			_, err = fs.Stat(site, file)
-			if !inSite || err != nil || target.Fragment != "" && !slices.Contains(pages[file].ids, target.Fragment) {
+			hasHeading := target.Fragment == "" || slices.Contains(pages[file].ids, target.Fragment)
+
+			if !inSite || err != nil || !hasHeading {
 				t.Errorf("%s: %s leads nowhere", name, link)
 			}
 		}
