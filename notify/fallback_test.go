@@ -86,7 +86,7 @@ func TestFallbackCode(t *testing.T) {
 			t.Errorf("%s is %+v, %v, %t", c.code, f, u, ok)
 		}
 	}
-	for _, bad := range []string{"", "a30", "xa30", "60x30", "60a30+", "60a30+webhook", "60a30+email"} {
+	for _, bad := range []string{"", "a30", "xa30", "60x30", "60a30+", "60a30+webhook", "60a30+e-mail"} {
 		if _, _, ok := ParseFallbackCode(bad); ok {
 			t.Errorf("%q is accepted", bad)
 		}

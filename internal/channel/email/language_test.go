@@ -24,10 +24,10 @@ func TestTemplatesKeepTheReleasedTexts(t *testing.T) {
 // and the synonyms.
 var vocabulary = map[string]struct{ allowed, synonyms string }{
 	"en":      {`email`, `\b(e?mail|message|alert)`},
-	"de":      {`email|benachrichtig`, `mail|mitteilung|nachricht|meldung`},
-	"fr":      {`email`, `mail|courriel|courrier|message|alerte`},
+	"de":      {`e-mail|benachrichtig`, `mail|mitteilung|nachricht|meldung`},
+	"fr":      {`e-mail`, `mail|courriel|courrier|message|alerte`},
 	"es":      {``, `mail|correos? electrónico|mensaje|aviso|alerta`},
-	"pt":      {`email`, `mail|correio|mensage|aviso|alerta`},
+	"pt":      {`e-mail`, `mail|correio|mensage|aviso|alerta`},
 	"ja":      {`お知らせし`, `eメール|電子メール|メッセージ|お知らせ`},
 	"zh":      {``, `电子邮件|电邮|消息`},
 	"zh-Hant": {`電子郵件`, `郵件|電郵|訊息`},

@@ -52,7 +52,7 @@ func TestWhatTheReaderOfAnEmailSees(t *testing.T) {
 	)
 	for _, c := range []struct{ message, locale, subject, text, html string }{
 		{`"lang":"en",` + french, "fr-CA", "Bonjour", "Salut\nOui: https://app.example.com/fr", `lang="fr-FR"`},
-		{french, "fr-CA", "Hello", "Vous recevez cet email", `dir="auto"`},
+		{french, "fr-CA", "Hello", "Vous recevez cet e-mail", `dir="auto"`},
 		{`"translations":{"de":{"title":"Hallo"},"en":{"title":"Hello"}}`, "fr", "Hello", "Hello", `lang="en"`},
 		{`"lang":"en","title":"عمر replied"`, "en", "\u200eعمر replied", "\u200eعمر replied\n", `dir="ltr" lang="en" style="text-align:left`},
 		{`"title":"` + isolated + `"`, "en", isolated, isolated, `dir="ltr" style="text-align:left`},
