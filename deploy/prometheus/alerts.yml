@@ -10,17 +10,18 @@ groups:
         annotations:
           summary: A gateway receives no notifications
           description: >-
-            `detail` of `/health/ready` names the cause. Do not restart it: its connections survive
-            and catch up.
+            The `detail` field of `/health/ready` names the cause. Do not restart the gateway,
+            because its connections stay open and catch up when it recovers.
 
       - alert: HeraldGone
         expr: absent(herald_ready)
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Prometheus scrapes no gateway
+          summary: Prometheus cannot scrape any gateway
           description: >-
-            None is running, or `HERALD_ADMIN_LISTEN` is unreachable. No other alert can fire.
+            Either no gateway is running, or Prometheus cannot reach `HERALD_ADMIN_LISTEN`. No other
+            alert can fire until you fix this.
 
       - alert: HeraldNodeDown
         expr: up == 0 and on (job) herald_ready
@@ -29,7 +30,7 @@ groups:
         annotations:
           summary: One of several gateways is down
           description: >-
-            It has crashed, hangs or cannot start. Check its log.
+            The gateway has crashed, hangs or cannot start. Check its log.
 
       - alert: HeraldRedisDown
         expr: herald_redis_up == 0
@@ -38,7 +39,8 @@ groups:
         annotations:
           summary: Redis does not respond to a gateway
           description: >-
-            Publishes get 503. Run `gateway doctor` there.
+            Requests to send notifications get a 503 response. Run `gateway doctor` on that
+            gateway's machine.
 
       - alert: HeraldRedisShardDown
         expr: herald_sick_shards > 0
@@ -47,7 +49,8 @@ groups:
         annotations:
           summary: A Cluster shard is down
           description: >-
-            See `sickShards` in `/health`. Repair the primary or promote its replica.
+            `sickShards` in `/health` tells you which one. Repair its primary, or promote its
+            replica.
 
       - alert: HeraldRedisUnsafe
         expr: herald_redis_finding == 3
@@ -56,7 +59,7 @@ groups:
         annotations:
           summary: Redis is losing or rejecting data, or soon will
           description: >-
-            The label `check` names the finding, and `/health/redis` has advice.
+            The `check` label names the check that failed, and `/health/redis` tells you what to do.
 
       - alert: HeraldRedisDataLost
         # The second part covers a loss before the first scrape of a gateway.
@@ -67,9 +70,9 @@ groups:
         annotations:
           summary: Redis has lost data
           description: >-
-            It was emptied, restarted from an older state, or failed over to a replica that was
-            behind. Unsubscribes, mutes and topics may be missing. On a Cluster, the log names the
-            shard. Restore a backup if needed.
+            Redis was emptied, restarted from an older state, or failed over to a replica that was
+            behind. Unsubscribes, mutes and topics may be missing. On a Cluster, the gateway's log
+            names the shard. Restore a backup if needed.
 
       - alert: HeraldRedisEvicts
         expr: increase(herald_redis_evicted_keys_total[1h]) > 0
@@ -87,8 +90,8 @@ groups:
         annotations:
           summary: Over one request a second gets 500 or 503
           description: >-
-            For a 503, `detail` says whether Redis is down or the gateway overloaded. Each 500 is
-            logged.
+            The `detail` field of a 503 response says whether Redis is down or the gateway is
+            overloaded. The gateway logs every 500 response.
 
       - alert: HeraldPanic
         expr: increase(herald_panics_total[1h]) > 0
@@ -114,8 +117,8 @@ groups:
         annotations:
           summary: A gateway uses over 70% of `GOMEMLIMIT`
           description: >-
-            Add gateways, or add memory and raise the limit. Without that variable there is no
-            alert.
+            Add gateways, or add memory and raise the limit. This alert works only if you have set
+            `GOMEMLIMIT`.
 
       - alert: HeraldFull
         expr: process_open_fds / process_max_fds > 0.8 and herald_ready
@@ -135,8 +138,9 @@ groups:
         annotations:
           summary: The p99 delivery time is over a second
           description: >-
-            High `herald_queue_bytes` means slow clients, and high `herald_redis_call_seconds` a
-            slow Redis. Otherwise the gateway needs more CPU.
+            If `herald_queue_bytes` is high, clients are reading slowly. If
+            `herald_redis_call_seconds` is high, Redis is slow. Otherwise, the gateway needs more
+            CPU.
 
       - alert: HeraldSlowConsumers
         expr: sum without (code) (increase(herald_connections_closed_total{code="4102"}[15m])) > 10 + 0.01 * herald_connections
@@ -150,9 +154,9 @@ groups:
         expr: increase(herald_gaps_total[15m]) > 10 + 0.01 * herald_connections
         labels: {severity: warning}
         annotations:
-          summary: Many clients miss notifications that the log no longer has
+          summary: Many clients miss notifications that are no longer in their history
           description: >-
-            Raise `HERALD_LOG_LENGTH` or `HERALD_LOG_RETENTION`.
+            Keep more notification history by raising `HERALD_LOG_LENGTH` or `HERALD_LOG_RETENTION`.
 
       - alert: HeraldSubscriptionLost
         expr: increase(herald_subscriptions_lost_total[15m]) > 2
@@ -160,17 +164,18 @@ groups:
         annotations:
           summary: The Redis subscription keeps breaking
           description: >-
-            Notifications are late but not lost. Check the network and the finding "subscriber
-            buffer".
+            Notifications arrive late, but are not lost. Check the network, and what `gateway
+            doctor` reports under "subscriber buffer".
 
       - alert: HeraldLimitsOff
         expr: sum without (scope, decision) (rate(herald_limiter_decisions_total{decision="failed_open"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Rate limits are failing open
+          summary: Rate limits are not being enforced
           description: >-
-            Check Redis's load and slow commands.
+            The gateway lets requests through when it cannot check a limit in Redis. Check Redis's
+            load and its slow commands.
 
       - alert: HeraldPreferencesUnknown
         expr: rate(herald_recipients_total{decision="failed_open"}[5m]) > 0
@@ -187,15 +192,16 @@ groups:
         annotations:
           summary: Webhooks are disabled
           description: >-
-            Your endpoint failed for a day or returned 410. The next successful probe enables it.
+            Your endpoint failed for a day, or responded with 410. The gateway keeps probing it, and
+            turns webhooks back on as soon as a probe succeeds.
 
       - alert: HeraldWebhooksLost
         expr: sum without (outcome) (increase(herald_outbox_items_total{outcome=~"given_up|dropped"}[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: Webhooks were dropped or given up
+          summary: Webhooks were dropped, or their retries were exhausted
           description: >-
-            Your endpoint is down or too slow. The log has the last error.
+            Your endpoint is down or too slow. The gateway's log has the last error.
 
       - alert: HeraldSendingPaused
         expr: herald_sending_paused == 1
@@ -205,7 +211,8 @@ groups:
           summary: A gateway has had sending paused for an hour
           description: >-
             Click Resume sending on the dashboard, or run `gateway sending resume`. If the gateway
-            has `HERALD_SENDING=paused`, restart it without that. Messages are kept for 7 days.
+            has `HERALD_SENDING=paused`, restart it without that setting. Queued messages are kept
+            for 7 days.
 
       - alert: HeraldQueueOld
         # The queues are shared, so every gateway reports the same age.
@@ -213,20 +220,22 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Emails or pushes wait for over 5 minutes
+          summary: Emails or push notifications have been waiting for over 5 minutes
           description: >-
-            The dashboard and `gateway sending` show whose messages wait, and can discard a flood.
-            Otherwise sending is paused, the service is failing, or the channel's rate is too low.
+            The dashboard and `gateway sending` show which sources the messages come from, and let
+            you discard a flood. If there is no flood, then sending is paused, the service is
+            failing, or the channel's rate limit is too low.
 
       - alert: HeraldCeilingReached
         expr: herald_ceiling_reached == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Logins, logouts or messages wait because all of a gateway's slots are busy
+          summary: A gateway has reached a capacity limit
           description: >-
-            Raise the label's `setting`, or add a gateway. The dashboard and `gateway doctor` suggest
-            a value.
+            Logins, logouts or messages are waiting because all of the gateway's slots for them are
+            busy. Raise the setting that the `setting` label names, or add a gateway. The dashboard
+            and `gateway doctor` suggest a value.
 
       - alert: HeraldChannelFails
         expr: herald_delivery_failing == 1
@@ -235,8 +244,9 @@ groups:
         annotations:
           summary: All recent messages of a channel have failed
           description: >-
-            `/health` and `gateway doctor` have the service's words, and `GET /failures` lists who
-            has been missed. One success on that gateway ends it.
+            `/health` and `gateway doctor` show the service's error, and `GET /failures` lists the
+            users who missed a message. The alert ends when that gateway sends one message
+            successfully.
 
       - alert: HeraldEmailPaused
         # The gauge alone would stay at 1 after another gateway has sent everything.
@@ -246,8 +256,8 @@ groups:
         annotations:
           summary: Email cannot be sent
           description: >-
-            The mail server is down, rejects the login or the sender, or reports a quota. The log
-            has its words. Messages wait for up to 7 days.
+            The mail server is down, rejects the login or the sender, or reports that you have
+            reached a quota. The gateway's log has the server's error. Emails wait for up to 7 days.
 
       - alert: HeraldMobilePaused
         # The gauge alone would stay at 1 after another gateway has sent everything.
@@ -257,7 +267,8 @@ groups:
         annotations:
           summary: A mobile app's credentials are rejected
           description: >-
-            The log and `gateway doctor` name the app and the cause. Its pushes wait for up to 7 days.
+            The gateway's log and `gateway doctor` name the app and the cause. The app's push
+            notifications wait for up to 7 days.
 
       - alert: HeraldMobileTokensFail
         expr: >-
@@ -268,7 +279,8 @@ groups:
         annotations:
           summary: Most of a mobile app's tokens are rejected
           description: >-
-            They belong to another project, bundle or environment, or the project lacks a platform's key.
+            The device tokens belong to another project, bundle or environment, or your project
+            lacks the key for one platform.
 
       - alert: HeraldFallbackFailed
         expr: sum without (outcome) (increase(herald_fallback_total{outcome=~"given_up|refused"}[1h])) > 0
@@ -276,8 +288,8 @@ groups:
         annotations:
           summary: Users got neither a notification nor its fallback
           description: >-
-            It was rejected, for example after a change of `HERALD_VAPID_KEY`, or failed for a day.
-            Check the log.
+            The fallback was rejected, for example because `HERALD_VAPID_KEY` has changed, or its
+            retries were exhausted after a day of failures. Check the gateway's log.
 
       - alert: HeraldScheduledLate
         expr: rate(herald_scheduled_late_seconds_sum[10m]) / rate(herald_scheduled_late_seconds_count[10m]) > 5
@@ -286,7 +298,7 @@ groups:
         annotations:
           summary: Scheduled notifications are over 5 s late on average
           description: >-
-            Redis is slow or was down, or too many are due at once.
+            Redis is slow or was down, or too many notifications are due at once.
 
       - alert: HeraldBroadcastPaused
         expr: sum without (instance) (rate(herald_broadcast_retries_total[5m])) > 0
@@ -295,9 +307,9 @@ groups:
         annotations:
           summary: A broadcast job stays paused
           description: >-
-            Its remaining copies would take Redis beyond 90% of `maxmemory`, or a shard is down. Later
-            jobs for its topics wait. The dashboard shows the reason. Make room, or recall it
-            with only=event.
+            The broadcast's remaining copies would take Redis beyond 90% of `maxmemory`, or a shard
+            is down. Later broadcasts to the same topics wait for it. The dashboard shows the
+            reason. Make room in Redis, or recall the broadcast with `only=event`.
 
       - alert: HeraldCleaningFails
         expr: increase(herald_janitor_runs_total{result="failed"}[1h]) > 5
@@ -305,7 +317,8 @@ groups:
         annotations:
           summary: The daily cleanup does not run
           description: >-
-            It needs a quorum of `HERALD_LOCK_REDIS_URLS`. Check the log.
+            The cleanup needs a majority of the servers in `HERALD_LOCK_REDIS_URLS` to respond.
+            Check the gateway's log.
 
       - alert: HeraldSettingsRefused
         expr: herald_settings_refused > 0
@@ -314,7 +327,7 @@ groups:
         annotations:
           summary: A changed settings file is invalid
           description: >-
-            The old values stay in use. The log names the file and the error.
+            The gateway keeps using the old values. Its log names the file and the error.
 
       - alert: HeraldRedisMemoryLow
         expr: herald_redis_memory_used_ratio >= 0.8
@@ -323,8 +336,9 @@ groups:
         annotations:
           summary: A Redis primary uses 80% of its maxmemory
           description: >-
-            When it is full, publishing and login return 503. Raise `maxmemory`, or lower
-            `HERALD_LOG_RETENTION` or `HERALD_LOG_LENGTH`, which deletes older notifications.
+            When Redis is full, requests to publish or log in get a 503 response. Raise `maxmemory`.
+            You can also lower `HERALD_LOG_RETENTION` or `HERALD_LOG_LENGTH`, but that deletes older
+            notifications.
 
       - alert: HeraldDiskLow
         expr: >-
@@ -335,7 +349,8 @@ groups:
         annotations:
           summary: The disk of the data directory is nearly full
           description: >-
-            Less than 10% is free, or too little for Redis to compact its file. Free some space.
+            Less than 10% of the disk is free, or there is too little room for Redis to compact its
+            file. Free some space.
 
       - alert: HeraldBackupOld
         expr: time() - herald_data_last_backup_timestamp_seconds > 50 * 3600
@@ -354,8 +369,7 @@ groups:
           summary: Moving clients does not even out the nodes
           description: >-
             Give every node `HERALD_REBALANCE=on` and the same weight in the load balancer, and turn
-            its session affinity off. Or give all nodes
-            `HERALD_REBALANCE=off`.
+            off the load balancer's session affinity. Or set `HERALD_REBALANCE=off` on all nodes.
 
       - alert: HeraldRedisWarning
         expr: herald_redis_finding == 2
@@ -364,4 +378,5 @@ groups:
         annotations:
           summary: Redis's configuration or load needs attention
           description: >-
-            The label `check` names the finding, and `/health/redis` has advice.
+            The `check` label names the check that found a problem, and `/health/redis` tells you
+            what to do.

@@ -158,7 +158,7 @@ tests:
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
 
-  - name: the email queue of two gateways stays old, while pushes drain in twelve minutes
+  - name: the email queue of two gateways stays old, while push notifications drain in twelve minutes
     interval: 1m
     input_series:
       - {series: herald_ready, values: 1+0x30}
