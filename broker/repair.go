@@ -187,7 +187,7 @@ func (r *Repairer) checkSuspects(ctx context.Context) {
 	}
 	r.compare(ctx, slices.Collect(maps.Keys(list)), func(userID string, newest notify.ID) {
 		if newest < list[userID] {
-			r.b.bus.Drop(userID, "its id is ahead of Redis's time, and not in the log")
+			r.b.bus.Drop(userID, "its id is ahead of Redis's time, and not in the user's history")
 		}
 	})
 }

@@ -347,6 +347,6 @@ func (f *Fallback) countUnsent(verdicts []*verdict.Verdict) {
 
 func (f *Fallback) countGivenUp(n int, whose ...any) {
 	if total := f.counts[givenUp].Add(uint64(n)); f.failures.Allow() {
-		f.log.Error("fallbacks are given up after a day of failures, or a week of waiting", append(whose, "total", total)...)
+		f.log.Error("fallbacks have exhausted their retries, after a day of failures, or a week of waiting", append(whose, "total", total)...)
 	}
 }

@@ -92,7 +92,7 @@ func (r *Request) completeAudience() error {
 	case a.Everyone && r.Workspace != "":
 		return &FieldError{Field: fieldWorkspace, Problem: "cannot be combined with everyone: use a topic for the workspace"}
 	case a.Everyone && r.About != "":
-		return &FieldError{Field: fieldAbout, Problem: "cannot be combined with everyone: use a topic for the thing's watchers"}
+		return &FieldError{Field: fieldAbout, Problem: "cannot be combined with everyone: use a topic for the resource's watchers"}
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func parseReaders(value []byte) (map[string]EmailFields, error) {
 
 	err := eachField(value, func(userID string, object []byte) error {
 		if len(readers) == MaxRecipients {
-			return fmt.Errorf("is beyond the limit of %d readers", MaxRecipients)
+			return fmt.Errorf("is beyond the limit of %d recipients", MaxRecipients)
 		}
 
 		var f EmailFields
@@ -198,7 +198,7 @@ func (r *Request) completeEmail() error {
 	case r.Audience != nil && r.Audience.Everyone:
 		return &FieldError{Field: fieldEmail, Problem: "cannot be combined with everyone, which is never emailed"}
 	case r.Audience != nil && len(r.Email.Readers) > 0:
-		return &FieldError{Field: "email.readers", Problem: "cannot be combined with topics: name the readers in userIds"}
+		return &FieldError{Field: "email.readers", Problem: "cannot be combined with topics: name the recipients in userIds"}
 	}
 
 	for _, userID := range slices.Sorted(maps.Keys(r.Email.Readers)) {

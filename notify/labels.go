@@ -40,7 +40,7 @@ type Thing struct {
 // Thing returns what the notification is about. Its About may be "".
 func (l Labels) Thing() Thing { return Thing{About: l.About, Workspace: l.Workspace} }
 
-var errRefWithoutAbout = &FieldError{Field: fieldRef, Problem: "needs about: it names an event within a thing"}
+var errRefWithoutAbout = &FieldError{Field: fieldRef, Problem: "needs about: it names an event within a resource"}
 
 // ParseThing reads a thing's name in a path, and the values of the query parameter workspace. An error is
 // a *FieldError.

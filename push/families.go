@@ -26,19 +26,19 @@ var (
 	})
 	vapidFamily = family.Declare(family.Family{
 		Name: "push:vapid", Type: family.String, Ends: family.AtErasure, Housekeeping: true,
-		Doc: "private key that signs push messages, in base64url",
+		Doc: "private key that signs Web Push notifications, in base64url",
 	})
 
 	// The Registry of phones.
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:mobile1", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
-		Counted: family.Noun{One: "user with phones", Many: "users with phones"},
-		Doc:     "id → a [phone](push.md#phones) with its token, as JSON; 270 days",
+		Counted: family.Noun{One: "user with mobile devices", Many: "users with mobile devices"},
+		Doc:     "id → a [mobile device](push.md#phones) with its token, as JSON; 270 days",
 		Shows:   family.Each("phones", showReceiver),
 	})
 	_ = family.Declare(family.Family{
 		Name: "mobile1:login:<handle>", Type: family.String, Ends: family.AfterTime,
-		Doc: "id of the phone that a session registered",
+		Doc: "id of the mobile device that a session registered",
 	})
 	_ = family.Declare(family.Family{
 		Name: "mobile1:owner:<id>", Type: family.String, Ends: family.AfterTime,
@@ -46,7 +46,7 @@ var (
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "mobile1:sessions",
-		Doc:   "checks of another program's session for a phone",
+		Doc:   "checks of another program's session for a mobile device",
 	})
 )
 

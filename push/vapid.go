@@ -58,7 +58,7 @@ func SubjectWarning(s string) string {
 	}
 	labels := strings.Split(strings.TrimSuffix(host, "."), ".")
 	_, notIP := netip.ParseAddr(strings.Trim(host, "[]"))
-	const effect = ": Apple's push service rejects such a subject with 403, so Safari and iOS get no push messages"
+	const effect = ": Apple's push service rejects such a subject with 403, so Safari and iOS get no push notifications"
 	switch {
 	case slices.Contains(labels, "") || strings.ContainsAny(s, " \t\r\n<>\"'"):
 		return fmt.Sprintf("%q is not a plain address", s) + effect

@@ -21,7 +21,7 @@ const demoEmailPath = "/demo/email"
 const demoEmailCSP = "default-src 'none'; img-src http: https:; style-src 'self' 'unsafe-inline'; base-uri 'none'; " +
 	"frame-ancestors 'none'; form-action 'self'"
 
-const demoComment = `{"title":"Login fails on Safari","text":"This is message.text, which the bell shows.","url":"/"}`
+const demoComment = `{"title":"Login fails on Safari","text":"This is message.text, which the inbox shows.","url":"/"}`
 
 // emailPreviewPage is what web/email.html gets.
 type emailPreviewPage struct {
@@ -46,7 +46,7 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 	app, _ := url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
 	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), app)
 	if size := len(page.Given.HTML); size > notify.MaxEmailHTMLBytes {
-		page.Warnings = []string{fmt.Sprintf("a publish would get 413: email.html is %d bytes long; the limit is %d", size, notify.MaxEmailHTMLBytes)}
+		page.Warnings = []string{fmt.Sprintf("a request would get 413: email.html is %d bytes long; the limit is %d", size, notify.MaxEmailHTMLBytes)}
 	}
 
 	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)

@@ -36,39 +36,39 @@ import (
 
 // exportCommand is `gateway export`.
 type exportCommand struct {
-	File string `arg:"" optional:"" default:"-" env:"-" help:"File to write (default: standard output)."`
+	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to write. Without it, the export goes to standard output."`
 }
 
 // importCommand is `gateway import`.
 type importCommand struct {
-	File string `arg:"" optional:"" default:"-" env:"-" help:"File to read (default: standard input)."`
+	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to read. Without it, the command reads standard input."`
 
-	DryRun bool `name:"dry-run" env:"-" help:"Store nothing. Check the file, and print what would be imported and left out, the memory needed, any warnings, and a few rows as the bell would show them. Exits with 1 if the import would stop."`
+	DryRun bool `name:"dry-run" env:"-" help:"Check the file without storing anything. This prints what would be imported and left out, how much memory it needs, any warnings, and a few rows as the inbox would show them. The exit code is 1 if the real import would stop."`
 }
 
-const backupHelp = `Needs REDIS_URL or --data. Run it with the gateway's settings, which "gateway serve --help" lists.`
+const backupHelp = `The command needs REDIS_URL or --data. Run it with the same settings as the gateway, which "gateway serve --help" lists.`
 
 // Help implements kong.HelpProvider.
 func (exportCommand) Help() string { return notExported + "\n\n" + backupHelp }
 
-const notExported = `An export leaves out inboxes, pending and scheduled messages, broadcasts, sessions, phones, push subscriptions, ` +
-	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup" with --data, and otherwise ` +
-	`the RDB file of each Redis primary. To move everything to a Cluster, see docs/scale.md#move-to-a-cluster.`
+const notExported = `An export leaves out inboxes, pending and scheduled messages, broadcasts, sessions, mobile devices, push subscriptions, ` +
+	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup" if you have a data directory, and otherwise ` +
+	`save the RDB file of each Redis primary. To move everything to a Cluster, see docs/scale.md#move-to-a-cluster.`
 
 // Help implements kong.HelpProvider.
 func (importCommand) Help() string { return importHelp + "\n\n" + backupHelp }
 
-const importHelp = `The file is an export, or has one notification on each line, each user's oldest first:
+const importHelp = `Use this command to load a file that "gateway export" wrote, or to bring your existing notifications into Herald. For notifications, put one on each line, with each user's oldest first:
 
   {"type":"notification","userId":"ana","sentAt":"2026-11-03T09:15:00Z","message":{"title":"Hi"}}
 
-A message should have a "title" or "text", and may have a "url". Beside "message", a line may have "kind", "workspace", "about", "ref", "read" and "archived".
+The message should have a "title" or a "text", and can have a "url". Next to "message", a line can have "kind", "workspace", "about", "ref", "read" and "archived".
 
-Import before you publish, and begin with --dry-run, because a second import cannot correct stored rows:
+Import old notifications before you publish new ones. Start with --dry-run, because a second import cannot correct rows that are already stored:
 
   gateway import --dry-run --data /var/lib/herald notifications.jsonl
 
-Rows older than the retention are left out. An import can raise the deployment's retention and length, but never lowers them. If it stops, run it again: nothing is stored twice.`
+Rows that are older than the retention period are left out. An import can raise the deployment's retention and history length, but it never lowers them. If an import stops partway, run it again. Nothing is stored twice.`
 
 func (c exportCommand) run(cfg *app.Config) int {
 	showsLines := c.File == "-" && onTerminal(os.Stdout) // a bar would garble them

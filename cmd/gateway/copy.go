@@ -17,11 +17,11 @@ type copyCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (copyCommand) Help() string {
-	return `Stop all gateways, and run this with their settings for the Cluster. Give the old server's settings with OLD_ in front, such as OLD_REDIS_URL, OLD_REDIS_PASSWORD and OLD_HERALD_REDIS_CA.
+	return `Use this command when you move from a single Redis server to a Cluster. Stop all gateways first, then run it with the settings that they will use for the Cluster. Give the old server's settings with OLD_ in front of their names, such as OLD_REDIS_URL, OLD_REDIS_PASSWORD and OLD_HERALD_REDIS_CA.
 
-It copies every key of that database that begins with HERALD_KEY_PREFIX, with its expiry, and only reads the old server. The Cluster must have no such key, and run the same product in the same or a later version.
+The command copies every key in the old database that begins with HERALD_KEY_PREFIX, along with its expiry time. It only reads from the old server. The Cluster must not have any keys with that prefix yet, and must run the same product as the old server, in the same or a later version.
 
-No gateway starts on the Cluster until the command has verified the copy. If it fails or is interrupted, run it again: that replaces what the earlier attempt wrote.`
+No gateway can start on the Cluster until the command has verified the copy. If the command fails or is interrupted, run it again. It replaces whatever the earlier attempt wrote.`
 }
 
 func (copyCommand) run(cfg *app.Config) int {

@@ -38,7 +38,7 @@ func (c sendingCommand) discard(gateway remote, con console) int {
 	if err != nil {
 		code := complainOfSending(gateway, err)
 		if failure(err).Retryable {
-			fmt.Fprintln(con.err, `The discard may have been stored. "gateway sending" marks the flows that it covers.`)
+			fmt.Fprintln(con.err, `The discard may have been stored. "gateway sending" marks the sources that it covers.`)
 		}
 		return code
 	}
@@ -62,11 +62,11 @@ func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
 	kind := choiceText("kind", selection.Kind, selection.NoKind)
 
 	var s screen
-	s.line("This discards the unsent emails and pushes of these notifications:")
+	s.line("This discards the unsent emails and push notifications that match:")
 	s.line("  %s, %s", workspace, kind)
 	s.line("  published %s", periodText(selection))
 	s.line("%s", matchesText(selection, state))
-	s.line("Messages that are not due yet, in a digest, or in a flow too small to be listed, are discarded too.")
+	s.line("Messages that are not due yet, in a digest, or from a source too small to be listed, are discarded too.")
 
 	if selection.AllKinds {
 		s.line("Locked email still goes out, unless --kind names it.")
@@ -99,7 +99,7 @@ func periodText(selection sdk.DiscardSelection) string {
 	return text
 }
 
-const noMatch = `No listed flow matches: compare the names with "gateway sending".`
+const noMatch = `No listed source matches: compare the names with "gateway sending".`
 
 // matchesText estimates from the listed flows how many queued messages a discard covers.
 func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {

@@ -15,15 +15,15 @@ import (
 
 // discardFlags are the flags of `gateway sending discard`.
 type discardFlags struct {
-	Workspace     exactValue `name:"workspace" env:"-" placeholder:"ID" help:"Discard this workspace's messages,"`
-	NoWorkspace   bool       `name:"no-workspace" env:"-" help:"or those without a workspace,"`
-	AllWorkspaces bool       `name:"all-workspaces" env:"-" help:"or those with any workspace or none."`
-	Kind          exactValue `name:"kind" env:"-" placeholder:"KIND" help:"Discard the messages of exactly this kind,"`
-	NoKind        bool       `name:"no-kind" env:"-" help:"or those without a kind,"`
-	AllKinds      bool       `name:"all-kinds" env:"-" help:"or those with any kind or none, except locked email."`
-	Since         exactValue `name:"since" env:"-" placeholder:"TIME" help:"Discard only what was published since then: an age such as 2h, '2026-01-31 09:30:00' in UTC, RFC 3339, or Unix milliseconds."`
-	Before        exactValue `name:"before" env:"-" placeholder:"TIME" help:"Discard only what was published before then (default: now)."`
-	Yes           bool       `name:"yes" env:"-" help:"Discard without asking."`
+	Workspace     exactValue `name:"workspace" env:"-" placeholder:"ID" help:"Discard the messages of this workspace."`
+	NoWorkspace   bool       `name:"no-workspace" env:"-" help:"Discard the messages that have no workspace."`
+	AllWorkspaces bool       `name:"all-workspaces" env:"-" help:"Discard messages in any workspace, and those without one."`
+	Kind          exactValue `name:"kind" env:"-" placeholder:"KIND" help:"Discard the messages of exactly this kind."`
+	NoKind        bool       `name:"no-kind" env:"-" help:"Discard the messages that have no kind."`
+	AllKinds      bool       `name:"all-kinds" env:"-" help:"Discard messages of any kind, and those without one. Locked email is still sent."`
+	Since         exactValue `name:"since" env:"-" placeholder:"TIME" help:"Discard only what was published since this time. Give an age such as 2h, a UTC time such as '2026-01-31 09:30:00', an RFC 3339 time, or Unix milliseconds."`
+	Before        exactValue `name:"before" env:"-" placeholder:"TIME" help:"Discard only what was published before this time. The default is now."`
+	Yes           bool       `name:"yes" env:"-" help:"Discard without asking for confirmation."`
 }
 
 // exactValue is a flag's value as it was typed, or "" without the flag. An empty or a second value is an error, so

@@ -18,14 +18,14 @@ import (
 
 // doctorCommand is `gateway doctor`.
 type doctorCommand struct {
-	JSON  bool    `name:"json" env:"-" help:"Print JSON."`
+	JSON  bool    `name:"json" env:"-" help:"Print the results as JSON."`
 	Email *string `env:"-" placeholder:"ADDRESS" help:"Also send a test email to this address."`
-	Token *string `env:"-" placeholder:"TOKEN|-|@FILE" help:"Explain why a JWT is accepted or rejected. Use - for standard input or @file, because other users can read command lines."`
+	Token *string `env:"-" placeholder:"TOKEN|-|@FILE" help:"Explain why the gateway accepts or rejects this JWT. Other users of this machine can read command lines, so it is safer to give - to read the token from standard input, or @file to read it from a file."`
 }
 
 // Help implements kong.HelpProvider.
 func (doctorCommand) Help() string {
-	return `Run it with the gateway's settings, which "gateway serve --help" lists. Exits with 1 if something must be changed.`
+	return `The command looks for problems in your setup, and tells you how to fix each one. Run it with the same settings as the gateway, which "gateway serve --help" lists. The exit code is 1 if something must be changed.`
 }
 
 // run prints the diagnosis and returns the exit code: 0 if no change is required, 1 if

@@ -24,19 +24,18 @@ import (
 
 // explainCommand is `gateway explain`. It needs no settings to ask a running gateway.
 type explainCommand struct {
-	User         string `arg:"" help:"User id, or the email address of a contact, also as a log or a mail program gives it. An address needs an API key."`
-	Notification string `arg:"" optional:"" help:"Notification id, scheduled id, broadcast id, or approximate time such as '2026-01-31 09:30:00' in UTC (default: the last 20)."`
-	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications before this id."`
-	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the scope timeline or support, to show titles and the address, or if the gateway requires a login (default: the first suitable one of HERALD_API_KEYS)."`
-	JSON         bool   `name:"json" env:"-" help:"Print JSON."`
+	User         string `arg:"" help:"The user's ID, or the email address of their contact. You can paste an address as it appears in a log or a mail program. Looking up an address needs an API key."`
+	Notification string `arg:"" optional:"" help:"The ID of a notification, a scheduled notification or a broadcast, or an approximate time in UTC such as '2026-01-31 09:30:00'. Without it, the command explains the last 20 notifications."`
+	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications that are older than the one with this ID."`
+	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the \"timeline\" or \"support\" scope. You need one to see titles and the email address, or if the gateway requires a login. The default is the first suitable key in HERALD_API_KEYS."`
+	JSON         bool   `name:"json" env:"-" help:"Print the explanation as JSON."`
 }
 
 // Help implements kong.HelpProvider.
 func (explainCommand) Help() string {
-	return "Needs a gateway on this machine, --admin-listen, REDIS_URL, or --data.\n\n" +
-		"Without --admin-listen it asks a gateway on this machine that uses your --data or REDIS_URL. " +
-		"If there is none, it reads the data itself, so give it the gateways' settings. " +
-		"With none of the three, it asks the first gateway that it finds on this machine."
+	return `The command shows what happened to a user's notifications, and what you can do about it. It needs one of these: a gateway that runs on this machine, --admin-listen, REDIS_URL or --data.
+
+With --admin-listen, it asks the gateway at that address. With --data or REDIS_URL, it asks a gateway on this machine that uses the same data. If no such gateway is running, it reads the data itself, so run it with the same settings as your gateways. If you give none of the three, it asks the first gateway that it finds on this machine.`
 }
 
 // explainTimeout is longer than a gateway takes to ask the others and to search Redis.

@@ -15,11 +15,11 @@ type gatherCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (gatherCommand) Help() string {
-	return `On a Redis Cluster, finished broadcasts are spread over the shards. Older releases do not look for them there, so run this before a rollback if the changelog says so.
+	return `On a Redis Cluster, Herald spreads finished broadcasts over the shards. Older releases look for them on only one shard, so run this command before you roll back, if the changelog tells you to.
 
-The shard needs room for them, about 2 KB each. The nodes may run meanwhile. They spread the broadcasts again after 24 hours.
+That shard needs room for the broadcasts, about 2 KB for each. Your nodes can keep running while the command works. They spread the broadcasts out again after 24 hours.
 
-Run it with the gateway's settings, which "gateway serve --help" lists.`
+Run the command with the same settings as the gateway, which "gateway serve --help" lists.`
 }
 
 func (gatherCommand) run(cfg *app.Config) int {

@@ -25,12 +25,12 @@ import (
 
 // healthcheckCommand is `gateway healthcheck`. Container images without a shell use it.
 type healthcheckCommand struct {
-	Ready bool `name:"ready" env:"-" help:"Check readiness instead of liveness."`
+	Ready bool `name:"ready" env:"-" help:"Check that the gateways are ready for clients, not only that they are alive."`
 }
 
 // Help implements kong.HelpProvider.
 func (healthcheckCommand) Help() string {
-	return "--listen selects one of them. Exits with 0 or 1."
+	return `Use this command as the health check of a container or service. To check only one of several gateways, give its address in --listen. The exit code is 0 if the check passes, and 1 if it fails.`
 }
 
 // record is the file that a running gateway leaves in a runtime directory. Its healthcheck and

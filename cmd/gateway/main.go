@@ -21,24 +21,24 @@ type cli struct {
 	Tail        tailCommand        `cmd:"" reads:"api-keys*" help:"Print a user's notifications as they arrive."`
 	Token       tokenCommand       `cmd:"" reads:"jwt-*" shows:"jwt-keys*" help:"Print a JWT for a user."`
 	Explain     explainCommand     `cmd:"" shows:"admin-listen data" help:"Explain why a user did not get a notification."`
-	Sending     sendingCommand     `cmd:"" reads:"api-keys*" help:"Show, pause, resume or discard queued emails and pushes."`
-	Doctor      doctorCommand      `cmd:"" shows:"redis-url* data" help:"Check Redis and this machine, or a JWT."`
+	Sending     sendingCommand     `cmd:"" reads:"api-keys*" help:"Show, pause, resume or discard email and push notifications."`
+	Doctor      doctorCommand      `cmd:"" shows:"redis-url* data" help:"Check Redis and this machine for problems, or check a JWT."`
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
-	Backup      backupCommand      `cmd:"" shows:"data" help:"Write all data of --data to an RDB file."`
-	Restore     restoreCommand     `cmd:"" shows:"data" help:"Replace the data of --data with a backup."`
-	Export      exportCommand      `cmd:"" shows:"redis-url* data" help:"Write preferences, workspaces, contacts and more as JSON Lines."`
-	Import      importCommand      `cmd:"" shows:"redis-url* data log-retention log-length" help:"Store an export, or notifications from your own database."`
-	Trim        trimCommand        `cmd:"" shows:"redis-url* data log-retention log-length" help:"Show the history that waits to be deleted, or delete it now."`
-	Copy        copyCommand        `cmd:"" shows:"redis-url* key-prefix" help:"Copy all data of one Redis server to a Redis Cluster."`
-	Gather      gatherCommand      `cmd:"" shows:"redis-url*" help:"Move finished broadcasts back to one shard of a Redis Cluster."`
-	Script      scriptCommand      `cmd:"" help:"Print a Lua script as it is assembled for Redis."`
+	Backup      backupCommand      `cmd:"" shows:"data" help:"Back up a data directory to an RDB file."`
+	Restore     restoreCommand     `cmd:"" shows:"data" help:"Restore a data directory from a backup."`
+	Export      exportCommand      `cmd:"" shows:"redis-url* data" help:"Export preferences, contacts and more as JSON Lines."`
+	Import      importCommand      `cmd:"" shows:"redis-url* data log-retention log-length" help:"Import an export file, or notifications from your database."`
+	Trim        trimCommand        `cmd:"" shows:"redis-url* data log-retention log-length" help:"Show the history that is due for deletion, or delete it now."`
+	Copy        copyCommand        `cmd:"" shows:"redis-url* key-prefix" help:"Copy all data from one Redis server to a Redis Cluster."`
+	Gather      gatherCommand      `cmd:"" shows:"redis-url*" help:"Move finished broadcasts back to one Redis Cluster shard."`
+	Script      scriptCommand      `cmd:"" help:"Print one of the Lua scripts that the gateway runs in Redis."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
 
-const description = `Flags: -h or --help shows this help or a command's; --version shows the version.
+const description = `Add --help to any command for its details. --version prints the version.
 
 Herald is a self-hosted notification gateway. Run "gateway" for a demo,
-"gateway help" for the basic settings, and "gateway help serve" for all.`
+"gateway help" for the basic settings, or "gateway help serve" for them all.`
 
 func main() { os.Exit(run(os.Args[1:])) }
 

@@ -22,8 +22,8 @@ import (
 
 // remoteFlags are the flags of the commands that call a gateway's backend routes.
 type remoteFlags struct {
-	URL    string `name:"url" env:"-" placeholder:"URL" help:"The gateway: http://…, https://… or unix:/path (default: from HERALD_LISTEN, or http://127.0.0.1:3000)."`
-	APIKey string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key (default: the first suitable one of HERALD_API_KEYS, which other users cannot see)."`
+	URL    string `name:"url" env:"-" placeholder:"URL" help:"The gateway's address, as http://…, https://… or unix:/path. The default comes from HERALD_LISTEN, or is http://127.0.0.1:3000."`
+	APIKey string `name:"api-key" env:"-" placeholder:"SECRET" help:"The API key to use. The default is the first suitable key in HERALD_API_KEYS. That variable is safer, because other users of this machine can read command lines."`
 }
 
 // remote is a gateway that a command calls.

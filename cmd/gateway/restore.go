@@ -16,14 +16,14 @@ import (
 
 // restoreCommand is `gateway restore`.
 type restoreCommand struct {
-	File string `arg:"" env:"-" help:"RDB file to read, or - for standard input."`
+	File string `arg:"" env:"-" help:"The RDB file to restore, or - to read it from standard input."`
 }
 
 // Help implements kong.HelpProvider.
 func (restoreCommand) Help() string {
-	return "Needs --data, and the gateway must be stopped. It checks the file first, and keeps the data that it replaces.\n\n" +
-		"All changes since the backup are undone, including those to devices, unsubscribes, erasures and logouts. " +
-		"Follow the steps that it prints, which repair the data and then start the gateway with HERALD_SENDING=paused."
+	return `Stop the gateway first, and name its data directory with --data. The command checks the backup before it changes anything, and keeps the data that it replaces.
+
+A restore undoes every change since the backup, including changes to devices, unsubscribes, erasures and logouts. When the command finishes, follow the steps that it prints. They show you how to repair the data and then start the gateway with HERALD_SENDING=paused.`
 }
 
 func (c restoreCommand) run(cfg *app.Config) int {

@@ -26,13 +26,13 @@ type restored struct {
 }
 
 const undone = `Everything since %s is undone:
-  - Devices: a phone or browser that has changed hands gets its former user's pushes again,
-    and newer ones get none, until they register again.
+  - Devices: a phone or browser that has changed hands gets its former user's push
+    notifications again, and newer devices get none, until they register again.
   - Unsubscribes, other preferences, addresses and topic memberships are as they were then.
   - Erasures: erased users are back.
   - Logouts: revoked sessions are valid again. Newer sessions are gone.
-  - Newer notifications, read marks, recalls and idempotency keys are gone. Clients that have
-    seen newer ids get a gap.
+  - Newer notifications, recalls, idempotency keys and changes to the read state are gone.
+    Clients that have seen newer ids get a gap.
 `
 
 const nextSteps = `

@@ -15,7 +15,7 @@ type scriptCommand struct {
 
 // Help implements kong.HelpProvider.
 func (scriptCommand) Help() string {
-	return "The script has the default settings. Without a name, the command lists the scripts."
+	return `The command prints the script as the gateway assembles it for Redis with the default settings. Leave out the name to list all scripts.`
 }
 
 // run prints one script, or the names of all, and returns the exit code.

@@ -16,28 +16,28 @@ import (
 
 // sendCommand is `gateway send`.
 type sendCommand struct {
-	User    config.Verbatim `arg:"" optional:"" help:"User id. Leave it out with --topic."`
-	Message config.Verbatim `arg:"" optional:"" help:"Text, a JSON object or array, or - for standard input: up to 1 MiB of UTF-8, or UTF-16 with a byte order mark. Its line breaks become LF, and final ones are removed. Put -- before a message that starts with -."`
+	User    config.Verbatim `arg:"" optional:"" help:"The ID of the user to notify. Leave it out if you use --topic."`
+	Message config.Verbatim `arg:"" optional:"" help:"The message, as text or as a JSON object or array. If it starts with -, put -- before it. Give - alone to read up to 1 MiB from standard input, in UTF-8 or in UTF-16 with a byte order mark. Line breaks in that input become LF, and those at its end are removed."`
 
-	Topic          []string       `name:"topic" env:"-" sep:"none" placeholder:"TOPIC" help:"Send to the members of this topic. Can be repeated. Needs the scope broadcast instead of publish."`
-	Kind           string         `name:"kind" env:"-" placeholder:"KIND" help:"The notification's kind, such as order.shipped."`
-	About          *string        `name:"about" env:"-" placeholder:"THING" help:"Your name for the thing that it concerns, such as issue:17."`
-	Ref            *string        `name:"ref" env:"-" placeholder:"EVENT" help:"Your name for this event within the thing, such as comment:9. Needs --about."`
-	TTL            *time.Duration `name:"ttl" env:"-" placeholder:"TIME" help:"Remove it after this long, such as 10m or 2d."`
-	IdempotencyKey string         `name:"idempotency-key" env:"-" placeholder:"KEY" help:"Send only once, however often the command runs with this key."`
+	Topic          []string       `name:"topic" env:"-" sep:"none" placeholder:"TOPIC" help:"Send to the members of this topic. Repeat the flag for several topics. The API key needs the \"broadcast\" scope instead of \"publish\"."`
+	Kind           string         `name:"kind" env:"-" placeholder:"KIND" help:"The kind (type) of the notification, such as order.shipped."`
+	About          *string        `name:"about" env:"-" placeholder:"RESOURCE" help:"Your name for the resource that the notification is about, such as issue:17."`
+	Ref            *string        `name:"ref" env:"-" placeholder:"EVENT" help:"Your name for this event within the resource, such as comment:9. It requires --about."`
+	TTL            *time.Duration `name:"ttl" env:"-" placeholder:"TIME" help:"Remove the notification after this time, such as 10m or 2d."`
+	IdempotencyKey string         `name:"idempotency-key" env:"-" placeholder:"KEY" help:"Send the notification only once, however often you run the command with this key."`
 	Text           bool           `name:"text" env:"-" help:"Send the message as text, even if it looks like JSON."`
 	Remote         remoteFlags    `embed:""`
-	JSON           bool           `name:"json" env:"-" help:"Print JSON, also on a terminal."`
+	JSON           bool           `name:"json" env:"-" help:"Print JSON, even on a terminal."`
 }
 
 // Help implements kong.HelpProvider.
 func (sendCommand) Help() string {
-	return `A JSON object or array is the message itself. Anything else is sent as {"text":…}, except that a broken JSON object is an error.
+	return `If the message is a JSON object or array, it is sent as it is. Anything else is sent as {"text":…}. A message that looks like a JSON object but is not valid JSON is an error.
 
   gateway send ana "Your order has shipped"
   gateway send --topic project:7 '{"title":"Released","url":"/releases/3"}'
 
-Temporary failures are retried for up to 15 seconds, without duplicates. A rate limit that lasts longer fails at once.`
+After a temporary failure, the command retries for up to 15 seconds, without creating duplicates. If a rate limit would make it wait longer than that, it fails at once.`
 }
 
 // run returns the exit code: 1 if the gateway did not confirm the notification, 2 for a bad argument.

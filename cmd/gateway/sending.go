@@ -11,24 +11,26 @@ import (
 
 // sendingCommand is `gateway sending`.
 type sendingCommand struct {
-	Action string `arg:"" optional:"" default:"show" help:"show (the default), pause, resume or discard."`
+	Action string `arg:"" optional:"" default:"show" help:"What to do: show (the default), pause, resume or discard."`
 
 	Discard discardFlags `embed:""`
 	Remote  remoteFlags  `embed:""`
-	JSON    bool         `name:"json" env:"-" help:"Print JSON."`
+	JSON    bool         `name:"json" env:"-" help:"Print the result as JSON."`
 }
 
 // Help implements kong.HelpProvider.
 func (sendingCommand) Help() string {
-	return `Without an action it shows the largest flows of the last day, and each queue's length, age and flows. A flow is the messages of one workspace and kind. Showing needs a key with the scope sending, timeline or support, and the other actions need the scope sending.
+	return `Use this command to see what is waiting to be sent, and to stop a flood of email or push notifications:
 
   gateway sending pause
   gateway sending discard --workspace acme --kind assigned --since 2h
   gateway sending resume
 
-A pause holds email and pushes on all nodes, and outlasts restarts. Resuming does not override a node's own HERALD_SENDING=paused.
+Without an action, it shows the largest sources of the last day, and the length, age and sources of each queue. A source is one kind of notification in one workspace. To see this, you need an API key with the "sending", "timeline" or "support" scope. The other actions need the "sending" scope.
 
-A discard needs one flag for the workspace and one for the kind. It first says what it will do, and then asks. It cannot be undone, but inbox items and webhooks stay, and a resend still works.`
+The pause action holds email and push notifications on all nodes, and stays in effect when they restart. The resume action ends the pause, but does not override a node's own HERALD_SENDING=paused.
+
+The discard action drops messages that have not been sent yet. Give it one of the three workspace flags and one of the three kind flags. It tells you what it will discard, and asks you to confirm. You cannot undo a discard, but the notifications stay in the inbox, webhooks are not affected, and you can still resend a notification.`
 }
 
 // run returns the exit code: 1 if the gateway did not confirm the action or the user declined it, 2 for a bad argument.

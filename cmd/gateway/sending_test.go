@@ -68,7 +68,7 @@ func (r *sendingRun) run(t *testing.T, args string) *sendingRun {
 }
 
 func TestSendingShowsQueuesWithNamesAsText(t *testing.T) {
-	const want = `Email and pushes are paused on all nodes, until "gateway sending resume".
+	const want = `Email and push notifications are paused on all nodes, until "gateway sending resume".
 
 email: 2000 queued, the oldest due for 7m3s
   ███████████████░░░░░  1500  workspace "acme", kind "assigned" (discarded)
@@ -101,7 +101,7 @@ func TestDiscardSaysWhatMatchesAndSendsThatSelection(t *testing.T) {
 		{"--workspace acme --all-kinds", "about 1520 (email), 7 (webpush).", `{"allKinds":true,"workspace":"acme"}`},
 		{"--no-workspace --all-kinds", "about 3 (email).", `{"allKinds":true,"workspace":null}`},
 		{"--all-workspaces --kind assigned", "about 1503 (email).", `{"allWorkspaces":true,"kind":"assigned"}`},
-		{"--workspace Acme --kind assigned", "No listed flow matches", `{"kind":"assigned","workspace":"Acme"}`},
+		{"--workspace Acme --kind assigned", "No listed source matches", `{"kind":"assigned","workspace":"Acme"}`},
 		{"--workspace \x1b[2J --no-kind", `workspace "\x1b[2J", no kind`, `{"kind":null,"workspace":"\u001b[2J"}`},
 		{
 			"--no-workspace --no-kind --since 2020-01-01T01:00:00+01:00 --before 1577836860000",
@@ -115,7 +115,7 @@ func TestDiscardSaysWhatMatchesAndSendsThatSelection(t *testing.T) {
 		}
 
 		want := `before 2026-01-31 09:30:00 UTC. They leave the queues after "gateway sending resume".` + "\nWarning: a\\x1b\n"
-		if strings.Contains(r.err.String(), "No listed flow matches") {
+		if strings.Contains(r.err.String(), "No listed source matches") {
 			want += "Warning: " + noMatch + "\n"
 		}
 		if !strings.HasSuffix(r.out.String(), want) {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	pausedText = `Email and pushes are paused on all nodes, until "gateway sending resume".`
+	pausedText = `Email and push notifications are paused on all nodes, until "gateway sending resume".`
 	barWidth   = 20
 )
 
@@ -46,7 +46,7 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 	}
 
 	s.line("")
-	s.line("The flows with the most emails and pushes in the last 24 hours, sent or not:")
+	s.line("The sources with the most emails and push notifications in the last 24 hours, sent or not:")
 
 	digits := len(strconv.Itoa(recent[0].Count))
 	for _, flow := range recent {
@@ -54,7 +54,7 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 		s.line("  %s  %*d  %s", sparkline(flow.Course, now), digits, flow.Count, name)
 
 		if flow.Surge {
-			s.line("    A surge of %d since %s. If it is a flood:", flow.Burst.Count, stamp(time.UnixMilli(flow.Burst.From)))
+			s.line("    A spike of %d since %s. If it is a flood:", flow.Burst.Count, stamp(time.UnixMilli(flow.Burst.From)))
 			s.line("    gateway sending discard %s %s --since %d", flagFor("workspace", flow.Workspace), flagFor("kind", flow.Kind), flow.Burst.From)
 		}
 	}

@@ -22,7 +22,7 @@ type serveCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (serveCommand) Help() string {
-	return "Every flag is also an environment variable: --publish-limit is HERALD_PUBLISH_LIMIT."
+	return `You can also set each flag as an environment variable. For example, --publish-limit is HERALD_PUBLISH_LIMIT.`
 }
 
 // serve runs a gateway until a signal stops it, and returns the exit code. SIGHUP goes to hangups.

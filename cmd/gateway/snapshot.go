@@ -19,12 +19,12 @@ import (
 
 // backupCommand is `gateway backup`.
 type backupCommand struct {
-	File string `arg:"" env:"-" help:"RDB file to write, or - for standard output."`
+	File string `arg:"" env:"-" help:"The RDB file to write, or - to write to standard output."`
 }
 
 // Help implements kong.HelpProvider.
 func (backupCommand) Help() string {
-	return "Needs --data. It works while the gateway runs, and replaces the file only with a complete copy."
+	return `The command writes all data in the directory that you name with --data. You can run it while the gateway is running. If the file already exists, it is replaced only once the new backup is complete.`
 }
 
 // onDir runs backup or restore, and returns the exit code. A signal ends ctx, so that work can clean up.

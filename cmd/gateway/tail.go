@@ -25,19 +25,19 @@ import (
 // tailCommand is `gateway tail`. It polls the inbox as a backend. A stream would need a session, make the
 // user appear online, and could displace one of their connections.
 type tailCommand struct {
-	User   config.Verbatim `arg:"" help:"User id."`
-	Lines  int             `name:"lines" short:"n" env:"-" default:"10" help:"Start with this many recent notifications, from 0 to 100."`
+	User   config.Verbatim `arg:"" help:"The ID of the user whose notifications you want to see."`
+	Lines  int             `name:"lines" short:"n" env:"-" default:"10" help:"Start by printing this many recent notifications, from 0 to 100."`
 	Remote remoteFlags     `embed:""`
-	JSON   bool            `name:"json" env:"-" help:"Print JSON, also on a terminal."`
+	JSON   bool            `name:"json" env:"-" help:"Print JSON, even on a terminal."`
 }
 
 // Help implements kong.HelpProvider.
 func (tailCommand) Help() string {
-	return "It reads the inbox four times a second, with the scope publish or presence, until Ctrl-C or the end of its pipe. " +
-		"It acks and marks nothing, cancels no fallback, and does not make the user appear online. " +
-		"It does count as a visit, so the user gets announcements to everyone. If the gateway restarts, it continues where it was.\n\n" +
-		"The JSON is the notification frame, with read and archived. Ephemeral notifications, updates, recalls and marks are not shown: " +
-		"for those, open a stream with a token."
+	return `The command reads the user's inbox four times a second, until you press Ctrl-C or the pipe that it writes to is closed. It needs an API key with the "publish" or "presence" scope. If the gateway restarts, the command continues where it left off.
+
+Watching an inbox does not acknowledge notifications or mark them as read, does not cancel fallbacks, and does not make the user appear online. It does count as a visit, so the user receives any announcements to everyone.
+
+In JSON, each line is the notification frame with the fields "read" and "archived". The command does not show ephemeral notifications, updates, recalls, or changes to the read or archived state. To see those, open a stream with a token.`
 }
 
 const (

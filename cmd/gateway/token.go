@@ -22,14 +22,15 @@ import (
 
 // tokenCommand is `gateway token`.
 type tokenCommand struct {
-	User config.Verbatim `arg:"" help:"User id."`
-	TTL  time.Duration   `name:"ttl" env:"-" default:"1h" help:"How long the token is valid, from 1s to 366d."`
+	User config.Verbatim `arg:"" help:"The ID of the user that the token is for."`
+	TTL  time.Duration   `name:"ttl" env:"-" default:"1h" help:"Make the token valid for this long, from 1s to 366d."`
 }
 
 // Help implements kong.HelpProvider.
 func (tokenCommand) Help() string {
-	return "The token is signed with the first HMAC key of HERALD_JWT_KEYS, and has the claims that " +
-		"the other HERALD_JWT_* settings require. No gateway needs to run.\n\n  TOKEN=$(gateway token ana)"
+	return `Use the token to connect as that user, for example in a test. It is signed with the first HMAC key in HERALD_JWT_KEYS, and has the claims that your other HERALD_JWT_* settings require. The gateway does not have to be running.
+
+  TOKEN=$(gateway token ana)`
 }
 
 // run prints the token and returns the exit code: 2 for a bad argument or setting.

@@ -12,16 +12,16 @@ import (
 
 // trimCommand is `gateway trim`.
 type trimCommand struct {
-	Yes bool `env:"-" help:"Delete it now. That cannot be undone."`
+	Yes bool `env:"-" help:"Delete the notifications now. You cannot undo this."`
 }
 
 // Help implements kong.HelpProvider.
 func (trimCommand) Help() string {
-	return `Without --yes it only says what would be deleted, and why. There are two cases:
+	return `Herald sometimes holds back from deleting notification history. This command tells you what would be deleted and why, and deletes it if you add --yes. There are two cases.
 
-A lower HERALD_LOG_RETENTION or HERALD_LOG_LENGTH deletes 24 hours after all nodes have it. To delete now, restart the nodes with the lower value, and run this command. A restart with the same value does not start the 24 hours again. If no node is running, the command's own settings count, or without any those of the last node.
+When you lower HERALD_LOG_RETENTION or HERALD_LOG_LENGTH, Herald deletes the extra history 24 hours after all nodes have the lower value. Restarting a node with the same value does not start the 24 hours again. To delete sooner, restart the nodes with the lower value, then run this command. If no node is running, the command uses its own settings or, if you give it none, those of the last node that ran.
 
-HERALD_LOG_RETENTION=auto deletes nothing if that would not make enough room, or if maxmemory was lowered. With --yes it deletes the oldest history anyway, but never the last 7 days.
+When memory is short, HERALD_LOG_RETENTION=auto deletes nothing if that would not make enough room, or if Redis's maxmemory was lowered. With --yes, this command deletes the oldest history anyway, but never the last 7 days.
 
 ` + backupHelp
 }

@@ -8,7 +8,7 @@ import (
 )
 
 var metricCeiling = module.NewMetric("ceiling_reached",
-	"1 while work has waited for 10 s because all slots of a pool on this node are busy. setting raises the limit; without one, add a node.",
+	"1 while this node is at a capacity limit: work has waited for 10 s because all slots of a pool are busy. The setting label names the setting that raises the limit. If there is none, add a node.",
 	"pool", "setting")
 
 // Ceilings shows which pools hold this node back.

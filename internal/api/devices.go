@@ -12,7 +12,7 @@ import (
 	"herald/stream"
 )
 
-var metricMobileAttempts = module.NewMetric("mobile_attempts_total", "Pushes to phones, also those with only a badge: sent, gone (the device is removed), bad_token (the device is kept), refused, retry, bad_credentials (it paused the app), postponed (during a pause) or ticketed (Expo's receipt is counted later, except for a badge).", "app", "result")
+var metricMobileAttempts = module.NewMetric("mobile_attempts_total", "Attempts to send a mobile push notification, including those that only update a badge. The result is sent, gone (the device is removed), bad_token (the device is kept), refused, retry, bad_credentials (it paused the app), postponed (during a pause) or ticketed (Expo's receipt is counted later, except for a badge).", "app", "result")
 
 // Devices lets apps and backends register phones. browsers is the Sender of channel. logins may be nil.
 func Devices(channel *mobile.Channel, browsers *push.Sender, store stream.Sessions, logins *login.Checker) module.Module {

@@ -42,13 +42,13 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 	}
 
 	d.Tell(r.Context())
-	d.Log.Warn("emails and pushes are discarded", "selection", discard.Describe(),
+	d.Log.Warn("emails and push notifications are discarded", "selection", discard.Describe(),
 		"since", time.UnixMilli(discard.Since).UTC(), "before", time.UnixMilli(before).UTC())
 
 	view := discardView{Before: before}
 	view.Warnings = discardWarnings(discard.Selector)
 	if !known && view.Warnings == nil && !d.knowsFlow(r.Context(), discard.Selector) { // Tell has made the nodes save their counts
-		view.Warnings = []string{"the discard is stored, but matches no flow that is known to be queued or recent; compare its workspace and kind with GET /sending"}
+		view.Warnings = []string{"the discard is stored, but matches no source that is known to be queued or recent; compare its workspace and kind with GET /sending"}
 	}
 
 	return view, nil

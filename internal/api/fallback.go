@@ -5,11 +5,11 @@ import (
 	"herald/internal/api/module"
 )
 
-var metricFallback = module.NewMetric("fallback_total", "Fallbacks of notifications on this node. needless: the user had it in time, or has muted it; pushed, mobile_sent, told, emailed: pushes to browsers and phones, events and emails; unreached: nowhere to send to; refused: by push services, for each browser; given_up: it failed for a day, or waited for a week. A digest counts once, and each item that it leaves out as needless.", "outcome")
+var metricFallback = module.NewMetric("fallback_total", "Fallbacks that this node handled, by outcome. pushed, mobile_sent, told and emailed mean sent by Web Push, mobile push, webhook and email. needless means that the user had the notification in time, or has muted it. unreached means that there was nowhere to send it. refused means that a push service rejected it, and counts each browser. given_up means that its retries were exhausted: it failed for a day, or waited for a week. A digest counts once, and each notification that it leaves out counts as needless.", "outcome")
 
 var metricBacklog = module.NewMetric("delivery_queued", "Messages in the queue of a channel at the last check of this node.", "channel")
 
-var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "For how long the oldest email or push that waits for its turn has been due, at the last check of this node.", "channel")
+var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "How long the oldest queued email or push notification had been due when this node last checked.", "channel")
 
 // Fallback reaches users who do not get a notification in time. f may be nil.
 func Fallback(f *fallback.Fallback) module.Module {

@@ -81,7 +81,7 @@ func (d SendingDeps) watchFlows(ctx context.Context) {
 
 			surging[v.flow] = v.Burst
 			if v.Burst.From > logged[v.flow].To {
-				d.Log.Warn("a flow has far more recipients than usual; if that is a flood, discard it on the dashboard or with gateway sending",
+				d.Log.Warn("a source has far more recipients than usual; if that is a flood, discard it on the dashboard or with gateway sending",
 					"workspace", v.flow.Workspace, "kind", v.flow.Kind, "recipients", v.Burst.Count, "since", v.Burst.From)
 			}
 		}

@@ -19,8 +19,8 @@ import (
 
 // The two pauses.
 const (
-	SendingPaused = "HERALD_SENDING=paused: this node sends no email, push, badge or webhook"
-	SharedPause   = "sending is paused: no node sends email, pushes or badges"
+	SendingPaused = "HERALD_SENDING=paused: this node sends no email, push notification, badge or webhook"
+	SharedPause   = "sending is paused: no node sends email, push notifications or badges"
 )
 
 var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")

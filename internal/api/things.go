@@ -161,5 +161,5 @@ func otherWorkspaceWarning(thing notify.Thing) string {
 		return "nothing matches without a workspace, but notifications in a workspace have this about: add the parameter workspace"
 	}
 
-	return "nothing matches in this workspace, but notifications in another workspace, or without one, have this about: check that workspace is the same as in the publish"
+	return "nothing matches in this workspace, but notifications in another workspace, or without one, have this about: check that workspace is the same as when you published it"
 }

@@ -92,7 +92,7 @@ func (a workspacesAPI) put(r module.Request, id string) (any, error) {
 	}{w, warned{topics.Doubts("the workspace's id", id)}}, a.Store.Put(r.Context(), id, w)
 }
 
-const workspaceStaysWarning = "only the name and look are removed: the workspace's notifications, pending emails, digests and pushes, " +
+const workspaceStaysWarning = "only the name and look are removed: the workspace's notifications, pending emails, digests and push notifications, " +
 	"scheduled notifications, broadcasts, topics, mutes and preferences stay. To close it, stop publishing there, " +
 	"send DELETE /broadcasts/<id>?only=event for each broadcast with this workspace in GET /broadcasts, " +
 	"and send DELETE /users/<user>/workspaces/%s?topics=<prefix>* for each of its users"

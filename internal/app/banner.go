@@ -28,7 +28,7 @@ func (g *Gateway) Banner(program string) string {
 		fmt.Fprintf(&b, "  Data       %s\n", g.dataLock.Path)
 	}
 	if cfg.demo && socket == "" {
-		fmt.Fprintf(&b, "  Demo       %s/   (a sample app with alice's bell)\n", base)
+		fmt.Fprintf(&b, "  Demo       %s/   (a sample app with alice's inbox)\n", base)
 	}
 	if admin := g.AdminAddr(); admin != "" {
 		fmt.Fprintf(&b, "  Dashboard  http://%s/\n", listen.Dialable(admin))

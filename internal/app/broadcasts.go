@@ -11,7 +11,7 @@ import (
 )
 
 type broadcastSettings struct {
-	BroadcastBacklog int `default:"10000" help:"Maximum number of scheduled broadcasts, and of running ones; further ones get 429. A workspace with under 1% of it may go on, up to twice this number in all."`
+	BroadcastBacklog int `default:"10000" help:"Limits how many broadcasts can be scheduled, and separately how many can be running. Further broadcasts get a 429 response. So that one workspace cannot block the others, a workspace that uses less than 1% of the limit can still add broadcasts, until the total reaches twice the limit."`
 }
 
 // Checks implements Checker.

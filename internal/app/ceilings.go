@@ -45,13 +45,13 @@ func (ceilings) Module(g *Gateway) (module.Module, error) {
 func (g *Gateway) logCeilings(before, now []ceiling.Ceiling) {
 	for _, c := range now {
 		if c.Limit == ceiling.Slots && !slices.ContainsFunc(before, c.Same) {
-			g.log.Warn("this node has reached a ceiling", "pool", c.Pool, "detail", c.Problem+": "+c.Detail, "advice", c.Advice)
+			g.log.Warn("this node has reached a capacity limit", "pool", c.Pool, "detail", c.Problem+": "+c.Detail, "advice", c.Advice)
 		}
 	}
 
 	for _, c := range before {
 		if c.Limit == ceiling.Slots && !slices.ContainsFunc(now, c.Same) {
-			g.log.Info("this node is no longer at a ceiling", "pool", c.Pool)
+			g.log.Info("this node is no longer at a capacity limit", "pool", c.Pool)
 		}
 	}
 }

@@ -19,12 +19,12 @@ import (
 )
 
 type connectionSettings struct {
-	MaxConnectionsPerUser int           `default:"20" help:"Connections per user on this node; 0 is unlimited."`
-	TooMany               string        `enum:"oldest,refuse" default:"oldest" placeholder:"oldest|refuse" help:"At that limit, close the user's longest-idle connection (oldest) or the new one (refuse)."`
-	MaxConnections        int           `placeholder:"N" default:"0" help:"Connections on this node (default: the limit on open files minus 256)."`
-	Ping                  time.Duration `default:"25s" help:"Ping interval. A client that is silent for 2.5 intervals is disconnected."`
-	DrainDelay            time.Duration `default:"5s" help:"How long to keep serving after SIGTERM while reporting not ready."`
-	Drain                 time.Duration `default:"20s" help:"Time over which connections are then closed."`
+	MaxConnectionsPerUser int           `default:"20" help:"Limits how many connections one user can have open on this node. Set it to 0 for no limit."`
+	TooMany               string        `enum:"oldest,refuse" default:"oldest" placeholder:"oldest|refuse" help:"Chooses which connection is closed when a user exceeds HERALD_MAX_CONNECTIONS_PER_USER. With \"oldest\", the gateway closes the connection that has been idle the longest. With \"refuse\", it closes the new one."`
+	MaxConnections        int           `placeholder:"N" default:"0" help:"Limits how many connections this node accepts in total. The default is the process's limit on open files, minus 256."`
+	Ping                  time.Duration `default:"25s" help:"Sets how often the gateway pings each client to find dead connections. A client that stays silent for 2.5 times this interval is disconnected."`
+	DrainDelay            time.Duration `default:"5s" help:"Sets how long the gateway keeps serving after it receives SIGTERM. During this time it reports that it is not ready, so that your load balancer can stop sending it new clients."`
+	Drain                 time.Duration `default:"20s" help:"Sets how long the gateway takes to close its connections when it shuts down, after HERALD_DRAIN_DELAY has passed. It spreads them over this time, so that clients do not all reconnect at once."`
 }
 
 // Checks implements Checker.

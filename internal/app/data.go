@@ -18,7 +18,7 @@ import (
 // dataSettings are those of a gateway that runs its own Redis. It is the first feature, so that a second
 // gateway is refused for the directory and not for the port.
 type dataSettings struct {
-	Data string `basic:"" placeholder:"DIR" help:"Directory in which to keep all data, instead of REDIS_URL. The gateway runs valkey-server or redis-server (7.0 or later) from the PATH as its child, and DIR/redis.conf overrides that server's settings. It changes the defaults of HERALD_REDIS_TIMEOUT to 2s, HERALD_DRAIN_DELAY to 0s and HERALD_DRAIN to 5s. Not on Windows."`
+	Data string `basic:"" placeholder:"DIR" help:"Keeps all data in this directory, so that you do not need REDIS_URL. The gateway starts valkey-server or redis-server (7.0 or later) from your PATH as a child process. To override that server's settings, put them in a file named \"redis.conf\" in the directory. With a data directory, HERALD_REDIS_TIMEOUT defaults to 2s, HERALD_DRAIN_DELAY to 0s and HERALD_DRAIN to 5s. This setting is not available on Windows."`
 
 	// Of a command other than serve.
 	reached   *box.Server // set by ReachData

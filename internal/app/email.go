@@ -36,24 +36,24 @@ import (
 
 // emailSettings are those of package email.
 type emailSettings struct {
-	SMTPURL         string `name:"smtp-url" secret:"" basic:"" placeholder:"URL" help:"Mail server: smtp://user:password@host:587 (STARTTLS) or smtps://…:465. Credentials are sent only over verified TLS."`
-	SMTPTLS         string `name:"smtp-tls" enum:"auto,required,unverified,off" default:"auto" placeholder:"MODE" help:"TLS to the mail server: auto (if offered, and unverified on loopback; required with credentials), required, unverified or off."`
-	SMTPCAFile      string `name:"smtp-ca-file" placeholder:"FILE" help:"Certificate authorities of the mail server, or its own certificate, in PEM (default: the system's)."`
-	SMTPTokenFile   string `name:"smtp-token-file" placeholder:"FILE" help:"Access token for XOAUTH2, in place of a password. Read at every login."`
-	SMTPHelo        string `name:"smtp-helo" placeholder:"HOST" help:"Name in EHLO (default: the host of HERALD_PUBLIC_URL, else the sender's domain)."`
-	SMTPConnections int    `name:"smtp-connections" default:"4" help:"Maximum connections from this node to the mail server, 1 to 100."`
-	EmailFrom       string `basic:"" placeholder:"ADDRESS" help:"Sender of emails, such as Acme <notify@example.com>."`
-	EmailReplyTo    string `placeholder:"ADDRESS" help:"Address that gets replies to emails (default: the sender)."`
-	EmailHeaders    string `placeholder:"HEADERS" help:"Your provider's X- headers for every email, separated by commas or line breaks, such as X-PM-Message-Stream: outbound."`
-	EmailRate       string `default:"50/s" help:"Emails of all nodes together in a sliding window, or off."`
-	EmailTemplates  string `placeholder:"DIR" help:"Directory whose subject.txt, body.txt and body.html replace those of the default email, and whose words.TAG.json add or change languages. Reloaded on change."`
-	EmailAppURL     string `name:"email-app-url" basic:"" placeholder:"URL" help:"Your app's URL: the default link in emails, and the base of relative links (default: the origin of HERALD_PUBLIC_URL)."`
-	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Image at the top of emails, shown up to 32 pixels high (default: the sender's name)."`
-	EmailAccent     string `placeholder:"COLOR" help:"Hex color of buttons and links in emails (default: #2b5fde)."`
-	PublicURL       string `name:"public-url" basic:"" placeholder:"URL" help:"URL at which users reach the gateway, for unsubscribe links."`
+	SMTPURL         string `name:"smtp-url" secret:"" basic:"" placeholder:"URL" help:"Names the mail server that sends your email, as \"smtp://user:password@host:587\" for STARTTLS or \"smtps://user:password@host:465\" for TLS. The gateway sends the user name and password only over TLS with a verified certificate."`
+	SMTPTLS         string `name:"smtp-tls" enum:"auto,required,unverified,off" default:"auto" placeholder:"MODE" help:"Chooses how the connection to the mail server is encrypted: \"auto\", \"required\", \"unverified\" or \"off\". With \"auto\", the gateway uses TLS if the server offers it, and verifies the certificate unless the server has a loopback address. If you have set credentials, \"auto\" is the same as \"required\", which always needs TLS and a verified certificate. With \"unverified\", the gateway uses TLS but accepts any certificate."`
+	SMTPCAFile      string `name:"smtp-ca-file" placeholder:"FILE" help:"Names a PEM file with the certificate authorities that the mail server's certificate is checked against, or with that certificate itself. By default, the gateway uses the system's certificate authorities."`
+	SMTPTokenFile   string `name:"smtp-token-file" placeholder:"FILE" help:"Names a file with an OAuth access token, which the gateway uses instead of a password to log in to the mail server (XOAUTH2). The file is read at every login, so you can renew the token without a restart."`
+	SMTPHelo        string `name:"smtp-helo" placeholder:"HOST" help:"Sets the host name with which the gateway greets the mail server (EHLO). The default is the host of HERALD_PUBLIC_URL or, if that is not set, the domain of the sender's address."`
+	SMTPConnections int    `name:"smtp-connections" default:"4" help:"Limits how many connections this node opens to the mail server, from 1 to 100."`
+	EmailFrom       string `basic:"" placeholder:"ADDRESS" help:"Sets the sender of your emails, such as \"Acme <notify@example.com>\"."`
+	EmailReplyTo    string `placeholder:"ADDRESS" help:"Sets the address that receives replies to your emails. By default, replies go to the sender."`
+	EmailHeaders    string `placeholder:"HEADERS" help:"Adds headers that your email provider needs to every email, such as \"X-PM-Message-Stream: outbound\". Each name must begin with \"X-\". Separate several headers with commas or line breaks."`
+	EmailRate       string `default:"50/s" help:"Limits how many emails all nodes together send in a sliding window, so that you stay within your provider's rate limit. Set it to \"off\" for no limit."`
+	EmailTemplates  string `placeholder:"DIR" help:"Names a directory with your own email templates. The files \"subject.txt\", \"body.txt\" and \"body.html\" replace those parts of the default email. A file named \"words.TAG.json\", where \"TAG\" is a language tag, adds a language or changes its wording. The gateway reloads the files when they change."`
+	EmailAppURL     string `name:"email-app-url" basic:"" placeholder:"URL" help:"Sets your app's URL, which emails link to. It is the link of a notification that has none of its own, and the base for relative links. The default is the origin of HERALD_PUBLIC_URL."`
+	EmailLogoURL    string `name:"email-logo-url" placeholder:"URL" help:"Sets the URL of a logo for the top of your emails, where it is shown up to 32 pixels high. Without a logo, emails show the sender's name."`
+	EmailAccent     string `placeholder:"COLOR" help:"Sets the color of buttons and links in your emails, as a hex color. The default is \"#2b5fde\"."`
+	PublicURL       string `name:"public-url" basic:"" placeholder:"URL" help:"Sets the URL at which users reach the gateway, which unsubscribe links need."`
 
-	EmailAuthorNames    bool   `default:"on" placeholder:"on|off" help:"Put the email.fromName of a publish into From, as in Bo (Acme). The address stays the same."`
-	EmailHeaderPrefixes string `placeholder:"PREFIXES" help:"Beginnings of the names that a publish may use in email.headers, comma-separated, such as X-App-. List-Id, List-Archive and List-Post need none."`
+	EmailAuthorNames    bool   `default:"on" placeholder:"on|off" help:"Shows a notification's \"email.fromName\" in the email's From header, as in \"Bo (Acme)\". The sender's address stays the same. This is on unless you turn it off."`
+	EmailHeaderPrefixes string `placeholder:"PREFIXES" help:"Lets your backend set custom headers in a notification's \"email.headers\". List the prefixes that header names may begin with, separated by commas, such as \"X-App-\". The headers List-Id, List-Archive and List-Post are always allowed."`
 
 	prefixes []string
 	events   *emailEventSettings

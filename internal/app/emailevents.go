@@ -21,7 +21,7 @@ const emailEventsSetting = "HERALD_EMAIL_EVENTS_SECRET"
 
 // emailEventSettings are those of the routes for bounces and complaints.
 type emailEventSettings struct {
-	EmailEventsSecret config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Passwords with which your mail provider posts bounces to /email/events/<provider>, comma-separated, at least 16 bytes each (default: those routes are off)."`
+	EmailEventsSecret config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Lists the passwords with which your email provider reports bounces to \"/email/events/<provider>\", separated by commas. Each must have at least 16 bytes. Those routes are turned off until you set a password."`
 
 	secrets secretHashes
 }

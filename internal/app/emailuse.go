@@ -18,7 +18,7 @@ import (
 
 var emailNamedFamily = family.Declare(family.Family{
 	Name: "email:named1", Type: family.String, Ends: family.AfterTime, Housekeeping: true,
-	Doc: "exists if a publish's fallback has named email, for `gateway doctor`; 90 days",
+	Doc: "exists if a notification's fallback has named email, for `gateway doctor`; 90 days",
 })
 
 const emailNamedLife = 90 * 24 * time.Hour
@@ -80,7 +80,7 @@ func emailUseFindings(cfg *Config, rdb redisx.Commands) []redisinfo.Finding {
 
 	return []redisinfo.Finding{{
 		Name: "email fallback", Level: redisinfo.Warn,
-		Text:   "email is set up, but no fallback names it: no rule in HERALD_FALLBACK, and no publish that is known from the last 90 days",
+		Text:   "email is set up, but no fallback names it: no rule in HERALD_FALLBACK, and no notification that is known from the last 90 days",
 		Advice: `set HERALD_FALLBACK=*=10m:read:email, or publish with "fallback":{"after":"10m","unless":"read","via":["email"]}`,
 	}}
 }

@@ -17,8 +17,8 @@ import (
 )
 
 type fallbackSettings struct {
-	Fallback   string `placeholder:"RULES" help:"Default fallbacks by kind, comma-separated: kind=after:unless:via[:digest[:about]], such as order.*=60s:acked:webpush."`
-	FloodLimit string `default:"off" help:"Emails that one reader gets from one workspace and kind in a sliding window, such as 20/1h (at most 1000 and 24h), or off. The rest join a digest."`
+	Fallback   string `placeholder:"RULES" help:"Sets default fallbacks, the rules for when Herald contacts a user outside your app, so that you do not have to repeat them in every request. Write each rule as \"kind=after:unless:via\", and separate rules with commas. For example, \"order.*=60s:acked:webpush\" sends a push notification about an order unless a device acknowledges the notification within 60 seconds. To collect notifications in a digest, append its length, such as \":1h\". Append \":about\" after that for one digest per resource."`
+	FloodLimit string `default:"off" help:"Protects users from a flood of email. It limits how many emails one user gets for each kind in each workspace in a sliding window, such as \"20/1h\". Further notifications are collected in a digest. The number can be at most 1000, and the window at most 24h. Set it to \"off\" for no limit."`
 
 	flood    limiter.Limit
 	fallback []notify.FallbackRule

@@ -83,7 +83,7 @@ func TestSurgeIsSeenOnEveryNodeBeforeItIsDue(t *testing.T) {
 		t.Errorf("%+v", flow)
 	}
 
-	expectAnswer(t, m.g.Backend("POST", "/sending/discard", `{"workspace":"acme","kind":"asigned"}`), 200, "matches no flow")
+	expectAnswer(t, m.g.Backend("POST", "/sending/discard", `{"workspace":"acme","kind":"asigned"}`), 200, "matches no source")
 
 	response := succeed(t, m.g, "POST", "/sending/discard", fmt.Sprintf(`{%s,"since":%d}`, acmeAssigned, flow.Burst.From))
 	if flow := m.sending().Recent[0]; flow.Surge || !flow.Discarded || strings.Contains(response.Body, "warnings") {

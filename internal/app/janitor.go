@@ -19,7 +19,7 @@ import (
 )
 
 type janitorSettings struct {
-	Janitor string `default:"03:30" placeholder:"HH:MM" help:"Time of the daily Redis cleanup in UTC, or off."`
+	Janitor string `default:"03:30" placeholder:"HH:MM" help:"Sets the time of day, in UTC, at which the gateway cleans up expired data in Redis. Set it to \"off\" to skip the daily cleanup."`
 
 	on bool
 	at time.Duration // since midnight UTC

@@ -12,12 +12,12 @@ import (
 )
 
 type limitSettings struct {
-	PublishLimit     string `default:"1000/1m" help:"Notifications per API key in a sliding window, or off."`
-	WorkspaceLimit   string `default:"off" help:"Notifications per workspace in a sliding window, such as 1000/1m, across keys and nodes. Those without a workspace are exempt."`
-	ConnectLimit     string `default:"60/1m" help:"Rejected credentials per client address before they get 429, or off."`
-	UserConnectLimit string `default:"60/1m" help:"Connection attempts per user in a sliding window, or off."`
-	UserRequestLimit string `default:"6000/1m" help:"Requests and frames per user on this node: a burst of this size, then a steady rate; or off."`
-	ConnectRate      string `default:"1000/s" help:"Rate of new connections that this node accepts, or off. Others get 503 with Retry-After."`
+	PublishLimit     string `default:"1000/1m" help:"Limits how many notifications each API key can send in a sliding window. Each recipient counts as one notification, and so does a whole broadcast. Set it to \"off\" for no limit."`
+	WorkspaceLimit   string `default:"off" help:"Limits how many notifications each workspace can be sent in a sliding window, such as \"1000/1m\", so that one customer cannot use up an API key's limit. It counts across all API keys and nodes. Notifications without a workspace are exempt."`
+	ConnectLimit     string `default:"60/1m" help:"Limits how often one client address can present invalid credentials. Beyond the limit, requests with invalid credentials get a 429 response. Set it to \"off\" for no limit."`
+	UserConnectLimit string `default:"60/1m" help:"Limits how often each user can try to connect in a sliding window. Set it to \"off\" for no limit."`
+	UserRequestLimit string `default:"6000/1m" help:"Limits how many requests and frames each user can send to this node. A user can send the whole number in one burst, and is then held to the steady rate. Set it to \"off\" for no limit."`
+	ConnectRate      string `default:"1000/s" help:"Limits how fast this node accepts new connections, which protects it when many clients reconnect at once. Further clients get a 503 response with a Retry-After header. Set it to \"off\" for no limit."`
 
 	publish, workspace, connect, userConnect, userRequest, connectRate limiter.Limit
 }

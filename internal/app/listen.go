@@ -12,9 +12,9 @@ import (
 )
 
 type listenSettings struct {
-	Listen      string `basic:"" placeholder:"ADDRESSES" help:"Public addresses, comma-separated: host:port, unix:/path[?mode=660], systemd, systemd:name or fd:3. Variables are expanded, as in :$PORT (default :3000, or 127.0.0.1:3000 with the embedded Redis)."`
-	AdminListen string `default:"127.0.0.1:3001" help:"Address of the dashboard, /metrics and pprof, or off. Keep it private: without HERALD_ADMIN_LOGIN most of it needs no key."`
-	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"With required, the admin listener's data needs an API key with the scope timeline or support, and profiles and the log level need a key without scopes. The scope sending opens only the dashboard. Pages and /metrics stay public."`
+	Listen      string `basic:"" placeholder:"ADDRESSES" help:"Lists the addresses on which the gateway serves browsers and your backend, such as \":3000\". Separate several addresses with commas. Each is \"host:port\", a Unix socket (\"unix:/path\" or \"unix:/path?mode=660\"), or a socket that systemd passes in (\"systemd\", \"systemd:name\" or \"fd:3\"). Environment variables are expanded, as in \":$PORT\". The default is \":3000\", or \"127.0.0.1:3000\" with the embedded Redis."`
+	AdminListen string `default:"127.0.0.1:3001" help:"Sets the address of the admin listener, which serves the dashboard, \"/metrics\" and pprof profiles. Keep this address private, because most of it needs no API key unless you set HERALD_ADMIN_LOGIN. Set it to \"off\" to turn the listener off."`
+	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"Set this to \"required\" to make the admin listener ask for an API key. Its data then needs a key with the \"timeline\" or \"support\" scope, and a key with the \"sending\" scope opens only the dashboard. Profiles and the log level need a key without scopes. The pages themselves and \"/metrics\" stay public."`
 
 	places []listen.Place // of Listen
 }

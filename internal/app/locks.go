@@ -15,7 +15,7 @@ import (
 )
 
 type lockSettings struct {
-	LockRedisURLs config.Entries `name:"lock-redis-urls" secret:"" reload:"" placeholder:"URLS" help:"Three or five independent Redis servers for locks, comma-separated (default: the main one)."`
+	LockRedisURLs config.Entries `name:"lock-redis-urls" secret:"" reload:"" placeholder:"URLS" help:"Lists three or five independent Redis servers that hold the gateway's locks, separated by commas. By default, locks are kept in the main Redis."`
 
 	voters []redisx.Topology // empty: the main Redis
 }

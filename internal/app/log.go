@@ -17,10 +17,10 @@ import (
 
 // logSettings are those of the users' logs of notifications.
 type logSettings struct {
-	LogLength      int           `name:"log-length" default:"1000" help:"Notifications stored per user. A lower value deletes after 24 hours. If not set, a higher value that this deployment last had still applies."`
-	LogRetention   string        `name:"log-retention" default:"168h" help:"How long notifications are stored, such as 30d, 6mo or 1y. auto keeps 90 days, or down to 7 if memory is short. A shorter value hides at once, and deletes after 24 hours. If not set, a longer value that this deployment last had still applies, and a new --data directory starts with auto."`
-	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" help:"How long a retry with the same Idempotency-Key gets the first response, from 1s to 720h. Each key takes memory in Redis until then. Keys of requests that schedule are kept for at least 24h."`
-	Routing        string        `enum:"pattern,user,auto" default:"pattern" placeholder:"pattern|user|auto" help:"Which notifications Redis sends to this node: all (pattern), those of its own users (user), or whichever is cheaper (auto). On a Cluster set user; auto means user there. The embedded Redis always uses pattern."`
+	LogLength      int           `name:"log-length" default:"1000" help:"Sets how many notifications Herald keeps in each user's history. If you lower it, the extra notifications are deleted after 24 hours. If you leave it unset and this deployment last used a higher value, that value still applies."`
+	LogRetention   string        `name:"log-retention" default:"168h" help:"Sets how long Herald keeps notifications, such as \"30d\", \"6mo\" or \"1y\". With \"auto\", it keeps 90 days, or as few as 7 days if memory is short. If you shorten the retention, older notifications are hidden at once and deleted after 24 hours. If you leave it unset and this deployment last used a longer retention, that value still applies. A new data directory starts with \"auto\"."`
+	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" help:"Sets how long Herald remembers an Idempotency-Key, from 1s to 720h. Within this time, a retry with the same key gets the first response instead of creating a duplicate. Each key uses memory in Redis until it expires. Keys of requests that schedule a notification are kept for at least 24h."`
+	Routing        string        `enum:"pattern,user,auto" default:"pattern" placeholder:"pattern|user|auto" help:"Chooses which notifications Redis sends to this node. With \"pattern\", the node receives all notifications. With \"user\", it receives only those for the users who are connected to it. With \"auto\", it uses whichever is cheaper. On a Redis Cluster, set it to \"user\", which is also what \"auto\" means there. The embedded Redis always uses \"pattern\"."`
 
 	explicit retention.Policy // only what is set; Gateway.retention is what applies
 }

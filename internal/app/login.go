@@ -20,12 +20,12 @@ import (
 )
 
 type loginSettings struct {
-	AuthURL            string         `name:"auth-url" basic:"" placeholder:"URL" help:"Your app's route that says who is logged in. It gets the request's cookies if no token or session decides."`
-	AuthUserPath       *string        `placeholder:"PATH" help:"Path of the user id in that route's JSON, such as user.id (default userId)."`
-	AuthTTL            *time.Duration `name:"auth-ttl" placeholder:"60s" help:"How long its response is cached, and how often open connections are checked again, 1s to 24h (default 60s)."`
-	AuthConcurrency    *int           `placeholder:"32" help:"Maximum concurrent requests from this node to that route, 1 to 4096 (default 32). Checks of open connections get half of them, as does one client address."`
-	AuthForward        string         `placeholder:"LIST" help:"What that route gets besides the cookies, comma-separated: origin, proto, host, agent (default: nothing)."`
-	AuthRollingCookies string         `placeholder:"NAMES" help:"Cookies that the route reissues, but whose old values stay valid, comma-separated. A name covers its chunks, and a final * any ending. Any other replaced cookie makes the browser reconnect."`
+	AuthURL            string         `name:"auth-url" basic:"" placeholder:"URL" help:"Names a route in your app that tells the gateway who is logged in. When no token or session identifies the user, the gateway calls this URL with the cookies of the browser's request."`
+	AuthUserPath       *string        `placeholder:"PATH" help:"Tells the gateway where to find the user ID in the JSON that HERALD_AUTH_URL returns, such as \"user.id\". The default is \"userId\"."`
+	AuthTTL            *time.Duration `name:"auth-ttl" placeholder:"60s" help:"Sets how long a response from HERALD_AUTH_URL is cached, and how often the logins of open connections are checked again. It can be from 1s to 24h, and the default is 60s."`
+	AuthConcurrency    *int           `placeholder:"32" help:"Limits how many requests this node sends to HERALD_AUTH_URL at the same time. It can be from 1 to 4096, and the default is 32. Checks of open connections can use up to half of the limit, and so can any one client address."`
+	AuthForward        string         `placeholder:"LIST" help:"Lists the headers that HERALD_AUTH_URL receives in addition to the cookies, separated by commas. The choices are \"origin\" (Origin), \"proto\" (X-Forwarded-Proto), \"host\" (X-Forwarded-Host) and \"agent\" (User-Agent). By default, only the cookies are sent."`
+	AuthRollingCookies string         `placeholder:"NAMES" help:"Lists the cookies that HERALD_AUTH_URL keeps replacing although their old values stay valid, separated by commas. When that route replaces any other cookie, the browser has to reconnect. A name also covers the chunks of a cookie that was split up, and a \"*\" at the end of a name matches any ending."`
 
 	forward login.Forward
 	rolling []string

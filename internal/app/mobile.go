@@ -18,7 +18,7 @@ import (
 
 // mobileSettings are those of package mobile.
 type mobileSettings struct {
-	MobileAppsFile string `placeholder:"PATH" help:"JSON file with your mobile apps and their credentials for FCM, APNs or Expo. Reloaded on change."`
+	MobileAppsFile string `placeholder:"PATH" help:"Names a JSON file that lists your mobile apps with their credentials for FCM, APNs or Expo. You need it to send mobile push notifications. The gateway reloads the file when it changes."`
 
 	names []string // of the apps at the start
 }
@@ -70,7 +70,7 @@ func (s *mobileSettings) storedFindings(rdb redisx.Commands, keys redisx.Keyspac
 		f := redisinfo.Finding{Name: "mobile", Text: "no node reports that the credentials of the app " + name + " are rejected"}
 		if why := troubles.OfApp(context.Background(), name); why != "" {
 			f.Level, f.Text = redisinfo.Fail, "the app "+name+" is paused on a node: "+why
-			f.Advice = "its pushes are kept; correct its credentials in HERALD_MOBILE_APPS_FILE, which needs no restart"
+			f.Advice = "its push notifications are kept; correct its credentials in HERALD_MOBILE_APPS_FILE, which needs no restart"
 		}
 		list = append(list, f)
 	}

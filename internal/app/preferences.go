@@ -118,7 +118,7 @@ func (g *Gateway) warnOfUnlistedChannels(p *publishing.Publisher) {
 				return ""
 			}
 
-			return "the fallback names " + spec.Name + ", but this kind's channels in HERALD_KINDS_FILE do not, so users cannot turn it off in the settings"
+			return "the fallback names " + spec.Name + ", but this kind's channels in HERALD_KINDS_FILE do not, so users cannot turn it off in the preferences panel"
 		})
 	}
 }

@@ -11,9 +11,9 @@ import (
 
 // programSettings are about the program itself: its log, and how strictly it reads its settings.
 type programSettings struct {
-	LogFormat string `enum:"text,json,auto" default:"auto" placeholder:"text|json|auto" help:"Log format. auto is text on a terminal and JSON otherwise."`
-	LogLevel  string `file:"" reload:"" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"Log level: debug, info, warn or error."`
-	Unknown   string `enum:"refuse,warn" default:"refuse" placeholder:"refuse|warn" help:"Whether unknown HERALD_* variables prevent startup. Use warn for a rollback."`
+	LogFormat string `enum:"text,json,auto" default:"auto" placeholder:"text|json|auto" help:"Chooses whether the gateway writes its log as \"text\" or \"json\". With \"auto\", it writes text on a terminal and JSON everywhere else."`
+	LogLevel  string `file:"" reload:"" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"Sets the least severe level that the gateway logs: \"debug\", \"info\", \"warn\" or \"error\"."`
+	Unknown   string `enum:"refuse,warn" default:"refuse" placeholder:"refuse|warn" help:"Chooses what happens when a HERALD_* variable is not a known setting. With \"refuse\", the gateway does not start, which catches typing mistakes. With \"warn\", it only logs a warning. Use \"warn\" when you roll back to a release that does not know your newer settings."`
 }
 
 // Checks implements Checker.

@@ -20,9 +20,9 @@ import (
 
 // pushSettings are those of package push.
 type pushSettings struct {
-	VAPIDKey     string `name:"vapid-key" secret:"" placeholder:"KEY" help:"Private Web Push key in base64url (default: generated and stored in Redis)."`
-	VAPIDSubject string `name:"vapid-subject" basic:"" placeholder:"URI" help:"Your contact for push services: a mailto: or https:// address."`
-	PushHosts    string `placeholder:"HOSTS" help:"Allowed push services, comma-separated: push.example.com, *.example.com (default: those of Chrome, Edge, Firefox and Safari)."`
+	VAPIDKey     string `name:"vapid-key" secret:"" placeholder:"KEY" help:"Sets the private key that signs Web Push notifications, encoded as base64url. By default, the gateway generates a key and stores it in Redis."`
+	VAPIDSubject string `name:"vapid-subject" basic:"" placeholder:"URI" help:"Tells the browsers' push services how to contact you, as a \"mailto:\" or \"https://\" address."`
+	PushHosts    string `placeholder:"HOSTS" help:"Lists the push services that the gateway may send to, separated by commas, such as \"push.example.com\" or \"*.example.com\". By default, it allows the services of Chrome, Edge, Firefox and Safari."`
 
 	options push.Options
 }

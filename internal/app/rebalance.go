@@ -15,7 +15,7 @@ import (
 )
 
 type rebalanceSettings struct {
-	Rebalance bool `default:"off" placeholder:"on|off" help:"Move clients to emptier nodes that have this setting, until each is within 20% or 25 connections of their mean. Needs a load balancer with equal weights and without session affinity."`
+	Rebalance bool `default:"off" placeholder:"on|off" help:"Evens out connections by moving clients from this node to emptier nodes that also have this setting. It stops when each node is within 20% or 25 connections of the average. Your load balancer must give all nodes the same weight, and must not use session affinity."`
 }
 
 // Module implements Feature.

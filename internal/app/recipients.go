@@ -15,11 +15,11 @@ import (
 )
 
 type recipientSettings struct {
-	RecipientsURL     string        `name:"recipients-url" placeholder:"URL" help:"URL of a user's preferences, such as https://app.example.com/users/{userId}."`
-	RecipientsToken   string        `secret:"" placeholder:"TEXT" help:"Bearer token for that URL."`
-	RecipientsTTL     time.Duration `name:"recipients-ttl" default:"60s" help:"How long preferences are cached."`
-	RecipientsTimeout time.Duration `default:"500ms" help:"Timeout of one lookup, after which the notification is delivered anyway."`
-	KindsFile         string        `placeholder:"PATH" help:"JSON file with the labels, defaults and locks of the kinds in users' preferences. Reloaded on change."`
+	RecipientsURL     string        `name:"recipients-url" placeholder:"URL" help:"Names a route in your app that returns a user's preferences, such as \"https://app.example.com/users/{userId}\". Set it if your app already stores preferences of its own."`
+	RecipientsToken   string        `secret:"" placeholder:"TEXT" help:"Sets the bearer token that the gateway sends to HERALD_RECIPIENTS_URL."`
+	RecipientsTTL     time.Duration `name:"recipients-ttl" default:"60s" help:"Sets how long the preferences from HERALD_RECIPIENTS_URL are cached."`
+	RecipientsTimeout time.Duration `default:"500ms" help:"Sets how long the gateway waits for HERALD_RECIPIENTS_URL to respond. After that, it delivers the notification anyway."`
+	KindsFile         string        `placeholder:"PATH" help:"Names the kinds file, a JSON file that lists the kinds of notification in your users' preferences. It gives each kind its label and its defaults, and can lock a kind so that users cannot turn it off. The gateway reloads the file when it changes."`
 
 	kinds *recipients.Catalogue
 }

@@ -25,21 +25,21 @@ import (
 // redisSettings say where Redis is. Unlike in the URL, passwords in the other settings need no
 // percent-encoding.
 type redisSettings struct {
-	RedisURL              string        `name:"redis-url" secret:"" reload:"" env:"REDIS_URL" placeholder:"URL" help:"redis://[user:pass@]host:port[/db], redis+sentinel://host:port,…/name[/db], redis+cluster://host:port,… or unix:///path; rediss enables TLS (default: an embedded Redis that loses its data on exit)."`
-	RedisUsername         string        `secret:"" reload:"" env:"REDIS_USERNAME" placeholder:"TEXT" help:"Redis username, unless the URL has one."`
-	RedisPassword         string        `secret:"" reload:"" env:"REDIS_PASSWORD" placeholder:"TEXT" help:"Redis password, unless the URL has one."`
-	RedisSentinelUsername string        `secret:"" reload:"" env:"REDIS_SENTINEL_USERNAME" placeholder:"TEXT" help:"Sentinel username."`
-	RedisSentinelPassword string        `secret:"" reload:"" env:"REDIS_SENTINEL_PASSWORD" placeholder:"TEXT" help:"Sentinel password."`
-	RedisCA               string        `name:"redis-ca" placeholder:"PATH" help:"PEM file of certificate authorities for Redis (default: the system's)."`
-	RedisCert             string        `placeholder:"PATH" help:"PEM file of a client certificate for Redis."`
-	RedisKey              string        `placeholder:"PATH" help:"PEM file of its private key."`
-	RedisServerName       string        `placeholder:"HOST" help:"Name in Redis's certificate (default: the host's)."`
-	RedisTimeout          time.Duration `default:"300ms" help:"Timeout of one Redis call. Connecting gets five times as long, rate limits half, and caches a third."`
+	RedisURL              string        `name:"redis-url" secret:"" reload:"" env:"REDIS_URL" placeholder:"URL" help:"Names the Redis that stores Herald's data. Write \"redis://[user:pass@]host:port[/db]\" for a single server, \"redis+sentinel://host:port,…/name[/db]\" for Sentinel, \"redis+cluster://host:port,…\" for a Cluster, or \"unix:///path\" for a Unix socket. To use TLS, write \"rediss\" instead of \"redis\". Without this setting or HERALD_DATA, the gateway uses an embedded Redis that loses its data on exit."`
+	RedisUsername         string        `secret:"" reload:"" env:"REDIS_USERNAME" placeholder:"TEXT" help:"Sets the user name for Redis, if REDIS_URL does not contain one."`
+	RedisPassword         string        `secret:"" reload:"" env:"REDIS_PASSWORD" placeholder:"TEXT" help:"Sets the password for Redis, if REDIS_URL does not contain one."`
+	RedisSentinelUsername string        `secret:"" reload:"" env:"REDIS_SENTINEL_USERNAME" placeholder:"TEXT" help:"Sets the user name with which the gateway logs in to the Sentinels."`
+	RedisSentinelPassword string        `secret:"" reload:"" env:"REDIS_SENTINEL_PASSWORD" placeholder:"TEXT" help:"Sets the password with which the gateway logs in to the Sentinels."`
+	RedisCA               string        `name:"redis-ca" placeholder:"PATH" help:"Names a PEM file with the certificate authorities that Redis's certificate is checked against. By default, the gateway uses the system's certificate authorities."`
+	RedisCert             string        `placeholder:"PATH" help:"Names a PEM file with a client certificate, for a Redis that requires one."`
+	RedisKey              string        `placeholder:"PATH" help:"Names a PEM file with the private key for HERALD_REDIS_CERT."`
+	RedisServerName       string        `placeholder:"HOST" help:"Sets the name that the gateway expects in Redis's certificate. The default is the name of the host that it connects to."`
+	RedisTimeout          time.Duration `default:"300ms" help:"Sets how long the gateway waits for one call to Redis. Opening a connection can take five times as long. Calls for rate limits get half of this time, and calls for caches get a third."`
 
-	KeyPrefix    string        `placeholder:"TEXT" help:"Prefix for all Redis keys and channels, such as herald:, to share a Redis."`
-	WaitReplicas int           `placeholder:"N" default:"0" help:"Redis replicas that must confirm a publish, session, update or deletion."`
-	WaitTimeout  time.Duration `default:"250ms" help:"How long to wait for replicas before responding with 503."`
-	Strict       bool          `default:"off" placeholder:"on|off" help:"Fail at startup, instead of warning, if Redis's maxmemory-policy evicts data."`
+	KeyPrefix    string        `placeholder:"TEXT" help:"Adds a prefix, such as \"herald:\", to all of Herald's Redis keys and channels, so that Herald can share a Redis with other programs or deployments."`
+	WaitReplicas int           `placeholder:"N" default:"0" help:"Sets how many Redis replicas must confirm a new notification, a session, an update or a deletion before the gateway responds. Use it so that a failover does not lose what the gateway has accepted. By default, the gateway does not wait."`
+	WaitTimeout  time.Duration `default:"250ms" help:"Sets how long the gateway waits for the replicas of HERALD_WAIT_REPLICAS. If they have not confirmed by then, the request gets a 503 response."`
+	Strict       bool          `default:"off" placeholder:"on|off" help:"Makes the gateway refuse to start if Redis has a \"maxmemory-policy\" that evicts data. Without this setting, the gateway only logs a warning."`
 
 	redis redisx.Topology // zero if embedded, and with HERALD_DATA until ReachData
 }

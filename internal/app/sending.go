@@ -22,7 +22,7 @@ import (
 // sendingSettings pause every way out. Each of those takes its work from a queue, whose runner gets
 // the setting as due.Options.Paused.
 type sendingSettings struct {
-	Sending string `enum:"on,paused" default:"on" placeholder:"on|paused" help:"With paused, this node queues emails, pushes, badges and webhooks, but sends none. Inboxes and sockets keep working."`
+	Sending string `enum:"on,paused" default:"on" placeholder:"on|paused" help:"Set this to \"paused\" to stop this node from sending emails, push notifications, badge counts and webhooks. The node still queues them, and inboxes and open connections keep working."`
 }
 
 func (s *sendingSettings) sendingPaused() bool { return s.Sending == "paused" }
@@ -32,7 +32,7 @@ const (
 	pauseReminderInterval = time.Hour
 )
 
-var queueLifetimes = fmt.Sprintf("the queues keep emails, pushes and webhooks for %.0f days, and retry failed ones for %.0f hours",
+var queueLifetimes = fmt.Sprintf("the queues keep emails, push notifications and webhooks for %.0f days, and retry failed ones for %.0f hours",
 	delivery.LongestWait.Hours()/24, outbox.DefaultMaxAge.Hours())
 
 // sendingQuestion makes a node read the shared pause and the discards.

@@ -13,13 +13,13 @@ import (
 )
 
 type serverSettings struct {
-	AllowedOrigins string `basic:"" placeholder:"ORIGINS" help:"Origins allowed besides the gateway's own, comma-separated: https://app.example.com, https://*.example.com, capacitor://localhost, or null (tokens only)."`
-	RequireOrigin  bool   `default:"off" placeholder:"on|off" help:"Reject streams that have a cookie but no Origin, even from non-browser clients."`
-	TrustedProxies string `basic:"" placeholder:"CIDRS" help:"Proxies whose X-Forwarded-* and Forwarded headers are trusted, comma-separated; unix trusts Unix sockets."`
-	ProxyProtocol  bool   `default:"off" placeholder:"on|off" help:"Expect a PROXY protocol header, version 1 or 2, from trusted proxies."`
-	EventLoop      string `enum:"auto,on,off" default:"auto" placeholder:"auto|off" help:"auto uses event loops on Linux; off uses one goroutine per connection, as on other systems."`
-	Demo           string `enum:"auto,on,off" default:"auto" placeholder:"auto|on|off" help:"Demo pages, where anyone can log in as any user. auto enables them with the embedded Redis, for requests from this machine, unless a setting suggests a public gateway: a proxy, TLS, an address or URL that is not local, or credentials for email or phones."`
-	LogRequests    bool   `default:"off" placeholder:"on|off" help:"Log each request, without its query string."`
+	AllowedOrigins string `basic:"" placeholder:"ORIGINS" help:"Lists the origins whose pages may use the gateway, separated by commas, such as \"https://app.example.com\". The gateway's own origin is always allowed. You can also list a wildcard such as \"https://*.example.com\", or an app's origin such as \"capacitor://localhost\". The origin \"null\" works only with tokens, not with cookies."`
+	RequireOrigin  bool   `default:"off" placeholder:"on|off" help:"Rejects every WebSocket or other stream that has a cookie but no Origin header, even if the client is not a browser."`
+	TrustedProxies string `basic:"" placeholder:"CIDRS" help:"Lists the addresses or CIDR ranges of your reverse proxies, separated by commas. The gateway trusts X-Forwarded-* and Forwarded headers only from these proxies. Add \"unix\" to trust connections on Unix sockets."`
+	ProxyProtocol  bool   `default:"off" placeholder:"on|off" help:"Makes the gateway expect a PROXY protocol header, version 1 or 2, on connections from HERALD_TRUSTED_PROXIES."`
+	EventLoop      string `enum:"auto,on,off" default:"auto" placeholder:"auto|off" help:"Chooses how the gateway handles open connections. With \"auto\", it uses event loops on Linux. With \"off\", it uses one goroutine for each connection, as it always does on other systems."`
+	Demo           string `enum:"auto,on,off" default:"auto" placeholder:"auto|on|off" help:"Turns the demo pages on or off. On these pages, anyone can log in as any user. With \"auto\", they are on only with the embedded Redis, and only for requests from this machine. They stay off if another setting suggests that the gateway is public: a proxy, TLS, an address or URL that is not local, or credentials for email or mobile push."`
+	LogRequests    bool   `default:"off" placeholder:"on|off" help:"Logs every HTTP request. Query strings are left out."`
 
 	origins auth.Origins
 	proxies limiter.Proxies

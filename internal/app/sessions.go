@@ -20,15 +20,15 @@ import (
 // sessionSettings are pointers where "not set" differs from every value: some settings are
 // refused with some formats.
 type sessionSettings struct {
-	SessionFormat   string         `enum:"herald,json,express" default:"herald" placeholder:"herald|json|express" help:"Who stores sessions: the gateway (herald), an app that writes JSON (json), or express-session with connect-redis (express)."`
-	SessionTTL      *time.Duration `name:"session-ttl" placeholder:"24h" help:"Session lifetime after its last use (default 24h)."`
-	SessionMaxAge   *time.Duration `placeholder:"720h" help:"Maximum session lifetime (default 720h)."`
-	SessionCookie   *string        `placeholder:"NAME" help:"Name of the session cookie (default sid, or connect.sid for express)."`
-	SessionPrefix   *string        `placeholder:"TEXT" help:"Redis key prefix for json or express sessions (default session: or sess:)."`
-	SessionUserPath *string        `placeholder:"PATH" help:"Path of the user id in json or express sessions (default userId or passport.user)."`
-	SessionSecrets  config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Secrets that sign the express cookie, comma-separated, at least 8 bytes each."`
-	SessionSlide    bool           `default:"off" placeholder:"on|off" help:"Let requests extend json or express sessions to the session TTL."`
-	SessionCheck    *time.Duration `placeholder:"30s" help:"How often open connections' json or express sessions are checked, 1s to 30s (default 30s)."`
+	SessionFormat   string         `enum:"herald,json,express" default:"herald" placeholder:"herald|json|express" help:"Tells the gateway who stores your users' sessions. With \"herald\", the gateway stores them itself. With \"json\", your app writes them to Redis as JSON. With \"express\", they come from express-session with connect-redis."`
+	SessionTTL      *time.Duration `name:"session-ttl" placeholder:"24h" help:"Sets how long a session lasts after it was last used. The default is 24h."`
+	SessionMaxAge   *time.Duration `placeholder:"720h" help:"Sets the longest time that a session can last, however often it is used. The default is 720h (30 days)."`
+	SessionCookie   *string        `placeholder:"NAME" help:"Sets the name of the session cookie. The default is \"sid\", or \"connect.sid\" for \"express\" sessions."`
+	SessionPrefix   *string        `placeholder:"TEXT" help:"Sets the prefix of the Redis keys in which your app stores its sessions. The default is \"session:\" for \"json\" sessions, and \"sess:\" for \"express\" sessions."`
+	SessionUserPath *string        `placeholder:"PATH" help:"Tells the gateway where to find the user ID in your app's sessions. The default is \"userId\" for \"json\" sessions, and \"passport.user\" for \"express\" sessions."`
+	SessionSecrets  config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Lists the secrets with which express-session signs its cookie, separated by commas. Each must have at least 8 bytes."`
+	SessionSlide    bool           `default:"off" placeholder:"on|off" help:"Lets requests to the gateway keep your app's \"json\" or \"express\" sessions alive, by extending them to HERALD_SESSION_TTL."`
+	SessionCheck    *time.Duration `placeholder:"30s" help:"Sets how often the gateway checks that the \"json\" or \"express\" session of each open connection is still valid. It can be from 1s to 30s, and the default is 30s."`
 
 	sessions sessionConfig
 }

@@ -17,8 +17,8 @@ import (
 
 // tlsSettings make the gateway speak TLS itself.
 type tlsSettings struct {
-	TLSCert string `name:"tls-cert" placeholder:"PATH" help:"PEM file of the certificate chain. Enables TLS, except on Unix sockets. Reloaded on change."`
-	TLSKey  string `name:"tls-key" placeholder:"PATH" help:"PEM file of its private key. Reloaded on change."`
+	TLSCert string `name:"tls-cert" placeholder:"PATH" help:"Names a PEM file with the gateway's certificate chain. Setting it turns on TLS, except on Unix sockets. The gateway reloads the file when it changes."`
+	TLSKey  string `name:"tls-key" placeholder:"PATH" help:"Names a PEM file with the private key for HERALD_TLS_CERT. The gateway reloads the file when it changes."`
 
 	certificate *tls.Certificate // nil without HERALD_TLS_CERT
 }

@@ -18,14 +18,14 @@ import (
 )
 
 type tokenSettings struct {
-	JWTIssuer     string        `name:"jwt-issuer" placeholder:"TEXTS" help:"Accepted JWT issuers, comma-separated (default: any)."`
-	JWTAudience   string        `name:"jwt-audience" placeholder:"TEXTS" help:"Accepted JWT audiences, comma-separated (default: any)."`
-	JWTUserClaim  string        `name:"jwt-user-claim" placeholder:"CLAIM" default:"sub" help:"JWT claim with the user id: a name such as oid, or a path such as data.user.id."`
-	JWTScopeClaim string        `name:"jwt-scope-claim" placeholder:"CLAIM" default:"scope" help:"JWT claim with a backend's scopes: a name such as scp, or a path such as realm_access.roles."`
-	JWTRequire    string        `name:"jwt-require" placeholder:"CLAIM=VALUE" help:"Claims that a JWT must have, comma-separated."`
-	JWTLeeway     time.Duration `name:"jwt-leeway" default:"30s" help:"Allowed clock skew for exp, nbf and iat."`
-	JWKSURL       string        `name:"jwks-url" placeholder:"URLS" help:"HTTPS URLs of JSON Web Key Sets, comma-separated."`
-	OIDCIssuer    string        `name:"oidc-issuer" placeholder:"URLS" help:"HTTPS URLs of OpenID Connect issuers whose JWTs are accepted, comma-separated."`
+	JWTIssuer     string        `name:"jwt-issuer" placeholder:"TEXTS" help:"Lists the issuers (\"iss\") whose JWTs the gateway accepts, separated by commas. By default, it accepts any issuer."`
+	JWTAudience   string        `name:"jwt-audience" placeholder:"TEXTS" help:"Lists the audiences (\"aud\") that the gateway accepts in a JWT, separated by commas. By default, it accepts any audience."`
+	JWTUserClaim  string        `name:"jwt-user-claim" placeholder:"CLAIM" default:"sub" help:"Names the JWT claim that contains the user ID. It can be a name such as \"oid\", or a path such as \"data.user.id\"."`
+	JWTScopeClaim string        `name:"jwt-scope-claim" placeholder:"CLAIM" default:"scope" help:"Names the JWT claim that contains a backend's scopes. It can be a name such as \"scp\", or a path such as \"realm_access.roles\"."`
+	JWTRequire    string        `name:"jwt-require" placeholder:"CLAIM=VALUE" help:"Lists claims that every JWT must have, separated by commas, each as \"claim=value\"."`
+	JWTLeeway     time.Duration `name:"jwt-leeway" default:"30s" help:"Sets how far the issuer's clock may differ from the gateway's when it checks a JWT's \"exp\", \"nbf\" and \"iat\" claims."`
+	JWKSURL       string        `name:"jwks-url" placeholder:"URLS" help:"Lists the HTTPS URLs of JSON Web Key Sets from which the gateway fetches the keys that verify JWTs. Separate several URLs with commas."`
+	OIDCIssuer    string        `name:"oidc-issuer" placeholder:"URLS" help:"Lists the HTTPS URLs of OpenID Connect issuers whose JWTs the gateway accepts, separated by commas. The gateway discovers each issuer's keys by itself."`
 
 	tokens tokenConfig
 }

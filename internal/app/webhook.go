@@ -20,9 +20,9 @@ import (
 )
 
 type webhookSettings struct {
-	WebhookURL    string         `name:"webhook-url" placeholder:"URL" help:"URL that receives webhooks. It may be private, and http."`
-	WebhookSecret config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Secrets that sign webhooks, comma-separated: whsec_<base64>."`
-	WebhookEvents string         `placeholder:"TYPES" default:"notification.unacked" help:"Events to send, comma-separated: notification.unacked, notification.read, notification.expired, notification.action, user.online, user.offline, contact.bounced."`
+	WebhookURL    string         `name:"webhook-url" placeholder:"URL" help:"Names the URL in your backend that receives webhooks. It can be a private address, and can use plain HTTP."`
+	WebhookSecret config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Lists the secrets with which the gateway signs webhooks, separated by commas. Each has the form \"whsec_<base64>\"."`
+	WebhookEvents string         `placeholder:"TYPES" default:"notification.unacked" help:"Lists the events that are sent to HERALD_WEBHOOK_URL, separated by commas. The choices are \"notification.unacked\", \"notification.read\", \"notification.expired\", \"notification.action\", \"user.online\", \"user.offline\" and \"contact.bounced\"."`
 
 	secrets []webhook.Secret
 	events  []string

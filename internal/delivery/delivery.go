@@ -180,7 +180,7 @@ type Content struct {
 // Content decodes the message's frame.
 func (m Message) Content() (c Content, _ error) {
 	if err := json.Unmarshal([]byte(m.Frame), &c); err != nil {
-		return c, fmt.Errorf("a frame of the log: %w", err)
+		return c, fmt.Errorf("a frame of the notification history: %w", err)
 	}
 	return c, nil
 }

@@ -5,11 +5,11 @@ import "herald/internal/redis/family"
 var (
 	_ = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:items", Type: family.ZSet, Ends: family.WhenEmpty, Pending: family.Messages,
-		Doc: "a channel's [queue](fallbacks.md#queues), by urgency, flow and age, or by the next attempt",
+		Doc: "a channel's [queue](fallbacks.md#queues), by urgency, source and age, or by the next attempt",
 	})
 	_ = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:flows", Type: family.Hash, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "the workspaces and kinds of the flows in `items`, for `GET /sending`; safe to delete; 28 days",
+		Doc: "the workspaces and kinds of the sources in `items`, for `GET /sending`; safe to delete; 28 days",
 	})
 	_ = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:index", Type: family.ZSet, Ends: family.WhenEmpty,

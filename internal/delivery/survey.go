@@ -49,7 +49,7 @@ func (q *Queue) Survey(ctx context.Context) ([]Run, error) {
 
 	names, err := q.rdb.HMGet(ctx, q.flowsKey(), fields...).Result()
 	if err != nil {
-		return nil, redisx.Unavailable("name a queue's flows", err)
+		return nil, redisx.Unavailable("name a queue's sources", err)
 	}
 
 	for i, name := range names {

@@ -23,7 +23,7 @@ type Latency struct {
 func NewLatency(clock func() time.Duration) *Latency {
 	l := &Latency{clock: clock, seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "herald_delivery_seconds",
-		Help:    "Time from publishing a notification to writing it to a connection, of one of 16, including any wait for a slow client. Exact to 1 ms, by Redis's clock. What clients read from the log when they connect is left out. It supports native histograms, and exemplars have the trace_id of sampled traces.",
+		Help:    "Time from publishing a notification to writing it to a connection, measured for one in 16, including any wait for a slow client. Exact to 1 ms, by Redis's clock. What clients read from their history when they connect is left out. It supports native histograms, and exemplars have the trace_id of sampled traces.",
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 
 		NativeHistogramBucketFactor: 1.1, NativeHistogramMaxBucketNumber: 100, NativeHistogramMinResetDuration: time.Hour,

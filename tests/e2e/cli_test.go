@@ -137,7 +137,7 @@ func TestCLIHelp(t *testing.T) {
 		t.Error("help differs from --help")
 	}
 	if strings.Count(basics, "\n  HERALD_") != 12 || regexp.MustCompile(`.{81}`).MatchString(basics) ||
-		!regexp.MustCompile(`\n  HERALD_DATA +Directory in which to keep all data, instead of\s+REDIS_URL\.\n  HERALD_LISTEN `).MatchString(basics) {
+		!regexp.MustCompile(`\n  HERALD_DATA +Keeps all data in this directory, so that you do\s+not need REDIS_URL\.\n  HERALD_LISTEN `).MatchString(basics) {
 		t.Errorf("help does not add a dozen settings, each with one sentence:\n%s", basics)
 	}
 	newSubcommand(t, "help", "sned").start().exits(2)

@@ -62,11 +62,48 @@ func differences(path string, old, today any, exact bool) (list []string) {
 			list = append(list, differences(fmt.Sprintf("%s[%d]", path, i), old[i], today[i], exact)...)
 		}
 	default:
-		if exact && old != today {
+		if exact && old != today && reworded(old) != today {
 			return changed
 		}
 	}
 	return list
+}
+
+// Releases up to 0.10.0 had other terms in the sentences that they show to people, such as warnings.
+var (
+	newSpelling = strings.NewReplacer("e-mail", "email", "E-mail", "Email")
+	newTerms    = strings.NewReplacer(
+		"digests and pushes,", "digests and push notifications,",
+		"email, pushes or badges", "email, push notifications or badges",
+		"email, push, badge or webhook", "email, push notification, badge or webhook",
+		"matches no flow that", "matches no source that",
+		"the same as in the publish", "the same as when you published it",
+		"because the publish had none", "because the original request had none",
+		"turn it off in the settings", "turn it off in the preferences panel",
+	)
+)
+
+// reworded returns a release's string in today's terms, and any other value as it is.
+func reworded(old any) any {
+	if text, ok := old.(string); ok {
+		return newTerms.Replace(newSpelling.Replace(text))
+	}
+
+	return old
+}
+
+func TestOnlyListedRewordingsAreNoDifference(t *testing.T) {
+	const old = "pending e-mails, digests and pushes, and more"
+
+	for today, want := range map[string]int{
+		old: 0,
+		"pending emails, digests and push notifications, and more": 0,
+		"pending emails, digests and push notifications, and less": 1,
+	} {
+		if got := missing("", old, today); len(got) != want {
+			t.Errorf("%s: %q", today, got)
+		}
+	}
 }
 
 // MarshalJSON implements json.Marshaler.

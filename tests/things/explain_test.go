@@ -92,7 +92,7 @@ func TestTimelineAgreesOnWishes(t *testing.T) {
 	s := startTimelineSite(t, append(settings, "HERALD_EMAIL_RATE=off")...)
 	parties := map[string]string{
 		"catalogue": `because .* off by default`, "user": `because the user's preferences ha`,
-		"workspace": `because the user's preferences for its workspace`, "thing": `because the user ha. muted the thing`,
+		"workspace": `because the user's preferences for its workspace`, "thing": `because the user ha. muted the resource`,
 	}
 
 	fields := map[string]string{}

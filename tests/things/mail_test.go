@@ -135,7 +135,7 @@ func TestWaitingEmailsFollowTheirThing(t *testing.T) {
 	s.quotes("digest", "3 new")
 	s.quotes("group", "3 new")
 
-	s.awaitTimeline("muted", "Not sent, because the user had muted the thing that it is about")
+	s.awaitTimeline("muted", "Not sent, because the user had muted the resource that it is about")
 	for _, userID := range []string{"recalled", "muted", "read"} {
 		await.True(t, userID+" is skipped", func() bool {
 			return regexp.MustCompile(`"state":"skipped","at":\d+`).MatchString(s.call("GET", "/users/"+userID+"/timeline", ""))

@@ -22,7 +22,7 @@ func TestTimelineNamesAMute(t *testing.T) {
 	const (
 		thing  = `"workspace":"a&b","about":"a/b 1"`
 		mute   = "/users/ana/inbox/mutes?about=a%2Fb+1&workspace=a%26b"
-		reason = "muted the thing that it is about"
+		reason = "muted the resource that it is about"
 	)
 	settings := []string{"REDIS_URL=" + redistest.Start(t).URL(), "HERALD_SMTP_URL=smtp://" + redistest.FreeAddr(t),
 		"HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com"}

@@ -39,7 +39,7 @@ func (b *Backup) DryRun(ctx context.Context, r io.Reader) ([]string, error) {
 	lines = append(lines, fmt.Sprintf("Retention: %s, and %d notifications per user.", spellImportRetention(b.policy), b.policy.Length))
 	lines = append(lines, memory...)
 	if len(plan.Preview) > 0 {
-		lines = append(lines, "", "The bell would show, for example:")
+		lines = append(lines, "", "The inbox would show, for example:")
 		lines = append(lines, plan.Preview...)
 		lines = append(lines, "")
 	}

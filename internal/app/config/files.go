@@ -51,16 +51,16 @@ func (s *Settings) addFileFlags(app *kong.Kong) error {
 		}
 		setting := &settingFile{flag: flag}
 		s.files = append(s.files, setting)
-		form := "one entry per line"
+		form := "with one entry per line"
 		if flag.Target.Kind() == reflect.String {
-			form = "on one line"
+			form = "which has the value on one line"
 		}
 		if flag.Tag.Has("reload") {
-			form += ". Reloaded on change"
+			form += ". The gateway reloads the file when it changes"
 		}
 		envs := []string{flag.Envs[0] + "_FILE"}
 		file := &kong.Flag{PlaceHolder: "PATH", Envs: envs, Value: &kong.Value{
-			Name: flag.Name + "-file", Help: "File with " + flag.Envs[0] + ", " + form + ".",
+			Name: flag.Name + "-file", Help: "Reads " + flag.Envs[0] + " from a file, " + form + ".",
 			Mapper: kong.MapperFunc(decodeText), Tag: &kong.Tag{Envs: envs}, Target: reflect.ValueOf(&setting.path).Elem(),
 		}}
 		file.Flag = file

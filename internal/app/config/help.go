@@ -51,11 +51,11 @@ func overview(app *kong.Application) string {
 	return b.String()
 }
 
-// basics lists the settings that have the tag basic, within 80 columns.
+// basics lists the settings that have the tag basic, within 76 columns.
 func basics(app *kong.Application) string {
-	const nameWidth, width = 24, 80
+	const nameWidth, width = 24, 76
 	var b strings.Builder
-	b.WriteString("\nSettings for a first deployment, each also a flag such as --data=DIR:\n")
+	b.WriteString("\nFor a first deployment, start with these settings. Each is also a flag:\n")
 	for _, flag := range app.Flags {
 		if !flag.Tag.Has("basic") {
 			continue

@@ -35,10 +35,10 @@ const changeWorkspace = ", so the deployment's name was used; change that with P
 var rejected = map[branding]string{
 	noAuthor:     "the author's name, so From did not have it; if it rejects every name, set HERALD_EMAIL_AUTHOR_NAMES=off",
 	bodyBranding: "the workspace's name or replyTo" + changeWorkspace,
-	noAppHeaders: "the replyTo or headers of the publish, so the email went without that Reply-To, those headers and the author's name",
+	noAppHeaders: "the replyTo or headers of the request, so the email went without that Reply-To, those headers and the author's name",
 	noBranding:   "the workspace's name or logoUrl" + changeWorkspace,
-	onlyMessages: "the subject or body of the publish, so the email showed the notification's message, under the deployment's name",
-	bare:         "the values of the publish, so the email showed the notification's message, without its Reply-To and headers",
+	onlyMessages: "the subject or body of the request, so the email showed the notification's message, under the deployment's name",
+	bare:         "the values of the request, so the email showed the notification's message, without its Reply-To and headers",
 }
 
 // nextBranding returns the next level that changes an e-mail in a way that may end its failure.

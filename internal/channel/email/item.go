@@ -99,7 +99,7 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 		}
 	}
 	if err := json.Unmarshal([]byte(frame), &f); err != nil {
-		return Item{}, fmt.Errorf("a frame of the log: %w", err)
+		return Item{}, fmt.Errorf("a frame of the notification history: %w", err)
 	}
 	message := translation.Parse(f.Message)
 	found, m := message.In(l.Locale), localize(f.Message, message, l.Locale)

@@ -31,8 +31,8 @@ import (
 // Via describes the channel.
 var Via = via.Register(via.Spec{
 	Name: "mobile", Personal: true, Several: true,
-	Sent:    via.Report{Label: "mobile_sent", Text: "a push was sent to the user's phones"},
-	Refused: via.Report{Label: "mobile_refused", Text: "the push was rejected for all of the user's phones (the receipt has the status)"},
+	Sent:    via.Report{Label: "mobile_sent", Text: "a push notification was sent to the user's mobile devices"},
+	Refused: via.Report{Label: "mobile_refused", Text: "the push notification was rejected for all of the user's mobile devices (the receipt has the status)"},
 })
 
 // Users tells what a push needs to know about its user.

@@ -95,7 +95,7 @@ func (c *Channel) count(a *liveApp, r response) {
 	}
 	a.counts.add(labels[r.verdict])
 	if r.verdict != accepted && r.verdict != gone && r.verdict != badCredentials && c.failures.Allow() {
-		c.o.Log.Warn("a push to a phone has failed", "app", a.name, "result", labels[r.verdict], "error", r.detail)
+		c.o.Log.Warn("a mobile push notification has failed", "app", a.name, "result", labels[r.verdict], "error", r.detail)
 	}
 }
 

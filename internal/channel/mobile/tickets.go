@@ -72,7 +72,7 @@ func (c *Channel) awaitReceipt(ctx context.Context, userID string, t ticket, sen
 
 	err := followup.Store(ctx, func(ctx context.Context) error { return c.tickets.AddDated(ctx, entry) })
 	if err != nil && c.failures.Allow() {
-		c.o.Log.Warn("the receipt of a push will not be read", "app", t.app, "error", err)
+		c.o.Log.Warn("the receipt of a push notification will not be read", "app", t.app, "error", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func (c *Channel) receipt(ctx context.Context, a *liveApp, id string) (_ respons
 		a.mu.Unlock()
 		var err error
 		if request.receipts, err = service.receipts(ctx, request.ids); err != nil && ctx.Err() == nil && c.failures.Allow() {
-			c.o.Log.Warn("receipts of pushes are delayed", "app", a.name, "error", err)
+			c.o.Log.Warn("receipts of push notifications are delayed", "app", a.name, "error", err)
 		}
 		close(request.done)
 	}

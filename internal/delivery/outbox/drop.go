@@ -54,6 +54,6 @@ func (b *Outbox) giveUp(it Item, reason error) {
 	if reason != errPaused && reason != errSendingPaused {
 		log = log.With("attempts", it.Attempts+1, "age", it.Age.Round(time.Second))
 	}
-	log.Error("an item could not be sent and is given up")
+	log.Error("an item could not be sent, and its retries are exhausted")
 	b.o.OnGiveUp(it, reason)
 }

@@ -63,7 +63,7 @@ func (b *Outbox) expire(ctx context.Context, shard int) error {
 	defer cancel()
 	old, err := expireScript.Run(limited, b.rdb, []string{b.allKey(shard)}, b.lifetime().Milliseconds(), due.MaxClaims).StringSlice()
 	if err != nil {
-		return fmt.Errorf("give up old items: %w", err)
+		return fmt.Errorf("drop old items: %w", err)
 	}
 
 	reason := errPaused

@@ -34,7 +34,7 @@ var registered = category{"registered", "registered workspace", "registered work
 // pending is what a gateway sends without a further request.
 var pending = []category{
 	{"emails", "email", "emails"},
-	{"pushes", "push", "pushes"},
+	{"pushes", "push notification", "push notifications"},
 	{"webhooks", "webhook", "webhooks"},
 	{"fallbacks", "fallback", "fallbacks"},
 	{"schedule", "scheduled notification", "scheduled notifications"},

@@ -40,6 +40,6 @@ func (c *escapeCheck) warnings() []string {
 		return nil
 	}
 
-	return []string{fmt.Sprintf(`every backslash seems to be doubled (in %s), so the bell shows \n instead of a line break: %s`,
+	return []string{fmt.Sprintf(`every backslash seems to be doubled (in %s), so the inbox shows \n instead of a line break: %s`,
 		quantity(c.doubled, typeNotification), undoubleAdvice)}
 }

@@ -47,7 +47,7 @@ func (m mutes) parse(l *line) any {
 func mutedThing(r entry) (notify.Thing, error) {
 	workspace, about, ok := strings.Cut(r.Field, "\t")
 	if !ok {
-		return notify.Thing{}, errors.New(`field must be a workspace, which may be empty, a tab and a thing's name, such as "acme\tissue:17"`)
+		return notify.Thing{}, errors.New(`field must be a workspace, which may be empty, a tab and a resource's name, such as "acme\tissue:17"`)
 	}
 
 	return notify.ParseThing(about, []string{workspace})

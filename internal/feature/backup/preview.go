@@ -54,7 +54,7 @@ func (p *preview) warnings() []string {
 
 	draft := &p.firstTextless.Draft
 
-	return []string{fmt.Sprintf(`message has no title or text in %s, so the bell shows its JSON, such as %.100s for user %q: `+
+	return []string{fmt.Sprintf(`message has no title or text in %s, so the inbox shows its JSON, such as %.100s for user %q: `+
 		`name the fields "title", "text" and "url", unless your page has a renderer for them`,
 		quantity(p.textless, typeNotification), draft.Message, draft.UserID)}
 }

@@ -74,5 +74,5 @@ func unmutingThing(userID string, thing notify.Thing) string {
 		path += "&workspace=" + url.QueryEscape(thing.Workspace)
 	}
 
-	return "The user can unmute " + thing.About + " in the inbox's settings, or your backend can send DELETE " + path + " for the user."
+	return "The user can unmute " + thing.About + " in the preferences panel, or your backend can send DELETE " + path + " for the user."
 }

@@ -32,7 +32,7 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	t.pruned = absent.Pruned
 	switch t.gone = Cause(delivery.Removed); absent.Why {
 	case inbox.Trimmed:
-		return a.because(Trimmed, "Newer notifications have pushed it out of the user's log, which keeps a limited number."), nil
+		return a.because(Trimmed, "Newer notifications have pushed it out of the user's history, which keeps a limited number."), nil
 	case inbox.Unlisted:
 		return f.unlisted(a, t), nil
 	case inbox.Outlived:
@@ -279,7 +279,7 @@ func (a Answer) muted(what string, e history.Event) Answer {
 	_, by, _ := strings.Cut(e.Why, " by ")
 	a.mutedBy = delivery.Party(by)
 	if by == "" && a.About != "" {
-		return a.because(Muted, "%s at %s, because its kind or the thing that it is about was muted.", what, clock(a.At))
+		return a.because(Muted, "%s at %s, because its kind or the resource that it is about was muted.", what, clock(a.At))
 	}
 
 	return a.because(Muted, "%s at %s, because %s.", what, clock(a.At), delivery.Decision{Reason: delivery.Muted, By: a.mutedBy}.Because())

@@ -26,12 +26,12 @@ var (
 		"To get emails too, ask a developer to add an email “fallback”.")
 	onlyForTheApp   = phrase("published without an email fallback, for the app only.", "meant for the app only.")
 	noFallbackFound = phrase("No fallback is pending or recorded, so it was most likely published without one.",
-		"No email or push message was sent. Your app probably did not ask for one.")
+		"No email or push notification was sent. Your app probably did not ask for one.")
 	fallbackDue       = phrase("The fallback is due", "It is due")
 	awaitFallback     = phrase("Wait until the fallback is due.", "Wait until then.")
-	fallbackSent      = phrase("a fallback was sent", "an email or push message was sent")
-	fallbackPending   = phrase("a fallback is pending", "an email or push message is pending")
-	whetherFallback   = phrase("Whether it had a fallback", "Whether your app asked for an email or push message")
+	fallbackSent      = phrase("a fallback was sent", "an email or push notification was sent")
+	fallbackPending   = phrase("a fallback is pending", "an email or push notification is pending")
+	whetherFallback   = phrase("Whether it had a fallback", "Whether your app asked for an email or push notification")
 	announcementInApp = phrase("An announcement has no fallback.", "An announcement shows only in the app.")
 	addFallback       = phrase("Publish with a fallback what cannot wait.", "If that is too late, ask a developer to add a “fallback”.")
 
@@ -44,11 +44,10 @@ var (
 
 	// Some results of functions have other words too.
 	_ = phrase(fallbackVia(recipients.Email), "Its email")
-	_ = phrase(fallbackVia(notify.ViaWebPush), "Its push message")
-	_ = phrase(fallbackVia("mobile"), "Its push message")
-	_ = phrase(canTurnOn(recipients.Email), canTurnOn("email"))
+	_ = phrase(fallbackVia(notify.ViaWebPush), "Its push notification")
+	_ = phrase(fallbackVia("mobile"), "Its push notification")
 	_ = phrase(unlessItIs(notify.FallbackAcked), "unless a device confirms receipt")
-	_ = phrase(delivery.Decision{Reason: delivery.TurnedOff, By: delivery.User}.Because(), "it was turned off in the user’s settings")
+	_ = phrase(delivery.Decision{Reason: delivery.TurnedOff, By: delivery.User}.Because(), "it was turned off in the user’s preferences")
 )
 
 func fallbackVia(channel string) string { return "Its fallback via " + channel }

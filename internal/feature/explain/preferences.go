@@ -131,7 +131,7 @@ func (e *Explainer) unmuting(f *facts, l notify.Labels) string {
 	case e.Broker.Preferences().Catalogue().ObeysMutes(l):
 		return "Neither this kind nor " + l.About + " is muted now."
 	case l.About != "":
-		return "This kind is not muted now, and it ignores mutes of things."
+		return "This kind is not muted now, and it ignores mutes of resources."
 	}
 
 	return "This kind is no longer muted."

@@ -113,7 +113,7 @@ func (e *Explainer) registering(ctx context.Context, f *facts, channel string, s
 	active := func(sub push.Subscription) bool { return !sub.Suspended }
 	switch {
 	case s.taken:
-		return "A " + w.receiver + " gets the pushes of the account that registered it last. To get it back, the user must log in on it again."
+		return "A " + w.receiver + " gets the push notifications of the account that registered it last. To get it back, the user must log in on it again."
 	case channel == recipients.Email && f.contact.Email != "", slices.ContainsFunc(e.registered(ctx, f, channel).now, active):
 		return w.has
 	}

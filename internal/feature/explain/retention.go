@@ -31,7 +31,7 @@ func (e *Explainer) droppedNote(ctx context.Context, userID string) (string, err
 
 	switch why {
 	case inbox.Trimmed:
-		return fmt.Sprintf("The user's log keeps a limited number of notifications, and no longer has those up to the id %d, unless they are listed. To check one, ask with its id.", id), nil
+		return fmt.Sprintf("The user's history keeps a limited number of notifications, and no longer has those up to the id %d, unless they are listed. To check one, ask with its id.", id), nil
 	case inbox.Evicted:
 		return fmt.Sprintf("The notifications up to the id %d are gone: %s.", id, evictionCause), nil
 	case inbox.Outlived:

@@ -38,7 +38,7 @@ func (p *pauses) explain(channel string, s Step) Step {
 	var remedy string
 
 	if p.sharedHolds(channel) {
-		s.Detail += " The operator has paused email and pushes. It is checked again when sending resumes."
+		s.Detail += " The operator has paused email and push notifications. It is checked again when sending resumes."
 		remedy = "To resume sending, use the dashboard, or run gateway sending resume."
 	}
 

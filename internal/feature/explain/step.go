@@ -125,7 +125,7 @@ func skipped(channel string, at time.Time, reason string, by delivery.Party) Ste
 }
 
 func givenUp(at time.Time, response string) Step {
-	return step(Failed, at, delivery.GivenUp, "It was given up at %s, after a day of retries or a week in the queue%s.", clock(at), response)
+	return step(Failed, at, delivery.GivenUp, "Its retries were exhausted at %s, after a day of failures or a week in the queue%s.", clock(at), response)
 }
 
 // attempted describes the record of one receiver.

@@ -20,7 +20,7 @@ func (m *mailbox) turnedOff() Finding {
 		return m.unsubscribed()
 	}
 
-	found := Finding{Reason: delivery.TurnedOff, Advice: "The user can change that in the notification settings."}
+	found := Finding{Reason: delivery.TurnedOff, Advice: "The user can change that in the preferences panel."}
 
 	some, all := m.choice.StopsEmail()
 	if all {
@@ -111,7 +111,7 @@ func (m *mailbox) switchText(d delivery.Decision, a Answer) string {
 // origins complete "Unsubscribed from all e-mail".
 var origins = map[recipients.Origin]string{
 	recipients.ByLink:      ", by the link",
-	recipients.ByPanel:     ", in the notification settings",
+	recipients.ByPanel:     ", in the preferences panel",
 	recipients.ByComplaint: ", by reporting an email as spam",
 	recipients.ByBackend:   ", by your application",
 	recipients.ByImport:    ", by an import",

@@ -38,7 +38,7 @@ func (m *mailbox) pending(action delivery.Action) []verdict.Forecast {
 func (m *mailbox) scheduled() Finding {
 	found := Finding{Reason: reasonScheduled, Text: m.scheduleText()}
 	if found.Text != "" {
-		found.Advice = "The user chooses how often email comes in the notification settings."
+		found.Advice = "The user chooses how often email comes in the preferences panel."
 	}
 
 	waiting := m.pending(delivery.Send)

@@ -45,7 +45,7 @@ type Report struct {
 var (
 	WebPush = Register(Spec{
 		Name: "webpush", Personal: true, Several: true,
-		Sent:    Report{"pushed", "a push message was sent to the user's browsers"},
+		Sent:    Report{"pushed", "a push notification was sent to the user's browsers"},
 		Refused: Report{"push_refused", "push services rejected the message to the user's browsers"},
 	})
 	Webhook = Register(Spec{

@@ -69,13 +69,13 @@ func examinePolicy(r Report) Finding {
 		return unknown("INFO", CheckPolicy)
 	case family == "allkeys":
 		f.Level, f.Advice = Fail, advice
-		f.Text += ": when memory is full it evicts sessions and logs, and even " + records + ", which never expire"
+		f.Text += ": when memory is full it evicts sessions and notifications, and even " + records + ", which never expire"
 	case family == "volatile" && i.MaxMemory > 0:
 		f.Level, f.Advice = Fail, advice
-		f.Text += ": when memory is full it evicts keys that have a lifetime, and sessions and logs have one"
+		f.Text += ": when memory is full it evicts keys that have a lifetime, and sessions and notifications have one"
 	case family == "volatile":
 		f.Level, f.Advice = Warn, advice
-		f.Text += ": it evicts sessions and logs as soon as there is a maxmemory to reach"
+		f.Text += ": it evicts sessions and notifications as soon as there is a maxmemory to reach"
 	}
 	if i.EvictedKeys > 0 {
 		f.Text += fmt.Sprintf("; %s evicted so far", plural(i.EvictedKeys, "key"))
@@ -175,7 +175,7 @@ func examineReplication(report Report, wanted int) Finding {
 	if online < wanted {
 		f.Level = Fail
 		f.Text += fmt.Sprintf("; HERALD_WAIT_REPLICAS is %d", wanted)
-		f.Advice = "start the replicas that are missing, or lower HERALD_WAIT_REPLICAS: publishes, logins and deletions wait for them and return 503"
+		f.Advice = "start the replicas that are missing, or lower HERALD_WAIT_REPLICAS: new notifications, logins and deletions wait for them and return 503"
 	}
 	if f.Level == OK && len(i.Replicas) > 0 && wanted == 0 && c != nil && c.MinReplicas == 0 {
 		f.Level = Warn

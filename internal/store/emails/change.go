@@ -46,7 +46,7 @@ func (s *Store) editWarnings(edit notify.Edit, found, replaced bool) []string {
 	case e == nil:
 		return nil
 	case !found:
-		return []string{"email is ignored, because the publish had none, or it has expired: the email shows message"}
+		return []string{"email is ignored, because the original request had none, or it has expired: the email shows message"}
 	}
 
 	warnings := s.Warnings(e, edit.Message)
@@ -113,7 +113,7 @@ func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, 
 		cancel()
 
 		if err != nil {
-			return nil, redisx.Unavailable("find a thing's emails", err)
+			return nil, redisx.Unavailable("find a resource's emails", err)
 		}
 
 		for pair := range slices.Chunk(pairs, 2) {

@@ -15,11 +15,11 @@ const keptAfterDue = 16 * family.Day
 var (
 	contentFamily = family.Declare(family.Family{
 		Name: "email1:{<emailId>}", Type: family.Hash, Ends: family.AfterTime,
-		Doc: "the field [`email`](email-content.md) of one publish, with its readers' values; 16 days after its fallback is due",
+		Doc: "the field [`email`](email-content.md) of one request, with its values for each recipient; 16 days after its fallback is due",
 	})
 	ofThingFamily = family.Declare(family.Family{
 		Name: "email1:of:{<hash of about>}:<hash of the workspace>", Type: family.ZSet, Ends: family.AfterTime,
-		Doc: "`emailId`, kind and ref of a thing's publishes, for edits and recalls, by their end (ms)",
+		Doc: "`emailId`, kind and ref of the requests about a resource, for edits and recalls, by their end (ms)",
 	})
 	ofUserFamily = family.Declare(family.Family{
 		Name: "user:{id}:email1", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,

@@ -21,7 +21,7 @@ import (
 // Course in JSON.
 var countsFamily = family.Declare(family.Family{
 	Name: "flows1", Type: family.Hash, Ends: family.AfterTime, Life: Kept, Housekeeping: true,
-	Doc: "the recipients of the largest flows over the last day, for `GET /sending`; safe to delete",
+	Doc: "the recipients of the largest sources over the last day, for `GET /sending`; safe to delete",
 })
 
 //go:embed save.lua
@@ -59,7 +59,7 @@ func (s store) read(ctx context.Context) (snapshot, error) {
 		now = p.Time(ctx)
 	})
 	if err := fields.Err(); err != nil {
-		return snapshot{}, redisx.Unavailable("read the recent flows", err)
+		return snapshot{}, redisx.Unavailable("read the recent sources", err)
 	}
 
 	found := snapshot{counts: Counts{}, version: fields.Val()["version"], now: cmp.Or(now.Val(), time.Now()).UnixMilli()}
@@ -106,7 +106,7 @@ func (s store) add(ctx context.Context, counts Counts) (all Counts, now int64, _
 		}
 	}
 
-	return nil, 0, redisx.Unavailable("store the recent flows", errBusy)
+	return nil, 0, redisx.Unavailable("store the recent sources", errBusy)
 }
 
 func (f Flow) field() string { return f.Workspace + "\n" + f.Kind }
@@ -117,7 +117,7 @@ func (s store) write(ctx context.Context, args []any) (saved bool, _ error) {
 
 	saved, err := saveScript.Run(ctx, s.rdb, []string{s.key}, args...).Bool()
 	if err != nil {
-		return false, redisx.Unavailable("store the recent flows", err)
+		return false, redisx.Unavailable("store the recent sources", err)
 	}
 
 	return saved, nil

@@ -124,7 +124,7 @@ func (b *Boxes) read(ctx context.Context, userID string, t *trip) ([]entry, erro
 
 	entries, err := b.reads.send(ctx, b.keys.Log(userID), t)
 	if err != nil {
-		return nil, redisx.Unavailable("read log", err)
+		return nil, redisx.Unavailable("read history", err)
 	}
 
 	return entries, nil

@@ -27,7 +27,7 @@ func (e Evictor) Oldest(ctx context.Context, userIDs []string) ([]int64, error) 
 		return nil
 	})
 	if err != nil && !redis.HasErrorPrefix(err, "WRONGTYPE") { // another program's key is no log
-		return nil, redisx.Unavailable("read the start of logs", err)
+		return nil, redisx.Unavailable("read the start of histories", err)
 	}
 
 	ids := make([]int64, len(userIDs))

@@ -8,12 +8,12 @@ import (
 var (
 	logKey = family.Declare(family.Family{
 		Name: "user:{id}:log", Type: family.Stream, Ends: family.WithLog, Counted: family.Noun{One: "notification", Many: "notifications"},
-		Doc:   "the user's notifications, entries `<id>-0`",
+		Doc:   "the user's notification history, with the stream IDs `<id>-0`",
 		Shows: family.ReadBy("notifications"),
 	})
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:log:copy", Type: family.Stream, Ends: family.WhenEmpty,
-		Doc:   "a log that is being renumbered or shrunk; exists only inside one script",
+		Doc:   "a history that is being renumbered or shrunk; exists only inside one script",
 		Shows: family.Nothing("it exists only inside one script"),
 	})
 	stateKey = family.Declare(family.Family{
@@ -23,12 +23,12 @@ var (
 	})
 	expiringKey = family.Declare(family.Family{
 		Name: "user:{id}:expiring", Type: family.ZSet, Ends: family.WithItem,
-		Doc:   "ids of unread entries with a ttl, by expiry",
-		Shows: family.Nothing("it is an index of the log"),
+		Doc:   "ids of unread notifications with a ttl, by expiry",
+		Shows: family.Nothing("it is an index of the notification history"),
 	})
 	flagsKey = family.Declare(family.Family{
 		Name: "user:{id}:flags", Type: family.String, Ends: family.WithLog,
-		Doc:   "marks that differ from the read position, 8 bytes each",
+		Doc:   "read and archived states that differ from the read position, 8 bytes each",
 		Shows: family.ReadBy("notifications"),
 	})
 	changesKey = family.Declare(family.Family{
@@ -54,7 +54,7 @@ var (
 	indexKey = family.Declare(family.Family{
 		Name: "user:{id}:index", Type: family.String, Ends: family.WithLog,
 		Doc:   "ids and labels for filters and counts; safe to delete",
-		Shows: family.Nothing("it is an index of the log"),
+		Shows: family.Nothing("it is an index of the notification history"),
 	})
 	readsKey = family.Declare(family.Family{
 		Name: "user:{id}:reads", Type: family.Hash, Ends: family.WithLog,

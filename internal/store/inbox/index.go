@@ -148,7 +148,7 @@ func (s *snapshot) oldestStored(ctx context.Context) (notify.ID, error) {
 	from := max(0, s.now-s.b.Stored().Milliseconds()+1)
 	entries, err := s.b.rdb.XRangeN(ctx, s.b.keys.Log(s.userID), strconv.FormatInt(from, 10), "+", 1).Result()
 	if err != nil {
-		return 0, redisx.Unavailable("read log", err)
+		return 0, redisx.Unavailable("read history", err)
 	}
 	if len(entries) == 0 {
 		return 0, nil
@@ -182,7 +182,7 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state 
 		entries, err := b.rdb.XRangeN(within, b.keys.Log(userID), strconv.FormatInt(int64(x.upTo+1), 10), "+", indexStep).Result()
 		cancel()
 		if err != nil {
-			return redisx.Unavailable("read log", err)
+			return redisx.Unavailable("read history", err)
 		}
 		for _, m := range entries {
 			e := describe(frameIn(m))

@@ -91,7 +91,7 @@ func (b *Boxes) DroppedUpTo(ctx context.Context, userID string) (notify.ID, Miss
 
 	r := traces{b: b, userID: userID}
 	if err := r.read(ctx); err != nil {
-		return 0, "", redisx.Unavailable("read the start of a log", err)
+		return 0, "", redisx.Unavailable("read the start of a history", err)
 	}
 
 	r = traces{b: b, userID: userID, id: r.beforeFirst()}
@@ -99,7 +99,7 @@ func (b *Boxes) DroppedUpTo(ctx context.Context, userID string) (notify.ID, Miss
 		return 0, "", nil
 	}
 	if err := r.read(ctx); err != nil {
-		return 0, "", redisx.Unavailable("read the start of a log", err)
+		return 0, "", redisx.Unavailable("read the start of a history", err)
 	}
 
 	if before, ok := r.beforeHole(); ok {

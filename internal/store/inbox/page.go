@@ -70,7 +70,7 @@ func (s *snapshot) page(ctx context.Context, c cursor, limit, bytes int) (page P
 			if m, ok := parseEntry(e.frame, e.ends, s.now); ok {
 				page.Entries, page.Last = append(page.Entries, m), max(page.Last, m.ID)
 			} else {
-				s.b.o.Log.Error("log entry that is not ours", "user", s.userID)
+				s.b.o.Log.Error("a user's history has an entry that is not ours", "user", s.userID)
 			}
 		}
 		page.Full = left <= 0 || bytes <= 0 && (n < len(entries) || !c.done)

@@ -67,7 +67,7 @@ func (s *snapshot) send(ctx context.Context, t *trip) ([]entry, error) {
 	}
 	if err != nil {
 		b.node.Failed(err)
-		return nil, redisx.Unavailable("read log", err)
+		return nil, redisx.Unavailable("read history", err)
 	}
 	s.grown, s.torn = idIn(after.Val()[0]) > s.Last, idIn(after.Val()[1]) > s.Changed
 	s.trimmed = idIn(after.Val()[2])
@@ -212,7 +212,7 @@ func (s *snapshot) marksBetween(ctx context.Context, from, to notify.ID) (lists 
 	op := &operation{b: s.b, userID: s.userID, from: min(from, to), upTo: max(from, to)}
 	texts, err := redisx.Run(ctx, s.b.o.States, marksBetweenScript, nil, op).StringSlice()
 	if err != nil {
-		return lists, redisx.Unavailable("read marks", err)
+		return lists, redisx.Unavailable("read the read and archived states", err)
 	}
 	copy(lists[:], texts)
 	return lists, nil

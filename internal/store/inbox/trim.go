@@ -39,7 +39,7 @@ func (b *Boxes) StartTrim(userID string) <-chan struct{} {
 		b.scans.running.Delete(userID)
 
 		if err != nil && b.scans.failures.Allow() {
-			b.o.Log.Warn("a full inbox stays longer until a later publish", "error", err)
+			b.o.Log.Warn("a full inbox stays longer until a later notification", "error", err)
 		}
 		if again {
 			b.StartTrim(userID)
@@ -53,7 +53,7 @@ func (b *Boxes) StartTrim(userID string) <-chan struct{} {
 func (b *Boxes) Trim(ctx context.Context, userID string) error {
 	again, err := b.trimOnce(ctx, userID)
 	if err != nil {
-		return redisx.Unavailable("trim a log", err)
+		return redisx.Unavailable("trim a history", err)
 	}
 	if again {
 		b.StartTrim(userID)

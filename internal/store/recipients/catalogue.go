@@ -58,7 +58,7 @@ func ParseCatalogue(text []byte) (*Catalogue, error) {
 		return nil, errors.New(`the file must be an array, such as [{"kind":"billing.*","label":"Billing"}]`)
 	}
 	if len(entries) > maxKinds {
-		return nil, fmt.Errorf("the file must have at most %d entries, not %d", maxKinds, len(entries))
+		return nil, fmt.Errorf("the file must have at most %d kinds, not %d", maxKinds, len(entries))
 	}
 	c := &Catalogue{kinds: []Kind{}, defaults: map[string]Switches{}, locked: map[string]Switches{}, ignoring: map[string]Switches{}}
 	for i, entry := range entries {

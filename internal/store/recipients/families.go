@@ -38,7 +38,7 @@ var (
 	MutesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mutes", Type: family.ZSet, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's mutes", Many: "users' mutes"},
-		Doc:     "the [muted things](publishing.md#muting), each as workspace, tab and name, by the time of the mute (ms)",
+		Doc:     "the [muted resources](publishing.md#muting), each as workspace, tab and name, by the time of the mute (ms)",
 		Shows:   family.Each("mutes", showMute),
 	})
 )

@@ -5,7 +5,7 @@ import "herald/internal/redis/family"
 var (
 	doneFamily = family.Declare(family.Family{
 		Name: "herald:retention", Type: family.String, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "the retention (ms) that all logs have been extended to; 30 days",
+		Doc: "the retention (ms) that all notification histories have been extended to; 30 days",
 	})
 	cutoffFamily = family.Declare(family.Family{
 		Name: "herald:retention:evicted", Type: family.ZSet, Ends: family.AfterTime, Housekeeping: true,
@@ -21,7 +21,7 @@ var (
 	})
 	limitsFamily = family.Declare(family.Family{
 		Name: "herald:retention:limits", Type: family.String, Ends: family.AfterTime, Housekeeping: true,
-		Doc: "the retention (ms) and length that all logs have been trimmed to; 30 days, renewed hourly",
+		Doc: "the retention (ms) and length that all notification histories have been trimmed to; 30 days, renewed hourly",
 	})
 	recordFamily = family.Declare(family.Family{
 		Name: "herald:retention:policy", Type: family.String, Ends: family.AtErasure, Housekeeping: true,

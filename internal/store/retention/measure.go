@@ -72,7 +72,7 @@ func (k *Keeper) measureLogs(ctx context.Context, userIDs []string, c cut, s *su
 			reply, err := measureScript.Run(call, k.o.Store.Redis, []string{keys.Log(userID)}, c.upTo.UnixMilli(), length, from, counted).Slice()
 			cancel()
 			if err != nil {
-				return redisx.Unavailable("measure a log", err)
+				return redisx.Unavailable("measure a history", err)
 			}
 
 			count, _ := reply[0].(int64)

@@ -82,7 +82,7 @@ func (l *FloodLimit) Recent(ctx context.Context, userID string) (*Recent, error)
 
 	members, err := l.rdb.ZRangeWithScores(ctx, l.key(userID), 0, -1).Result()
 	if err != nil {
-		return nil, redisx.Unavailable("read a reader's recent emails", err)
+		return nil, redisx.Unavailable("read a user's recent emails", err)
 	}
 
 	recent := &Recent{Limit: l.limit, Emails: map[Email]time.Time{}}
@@ -100,7 +100,7 @@ func (l *FloodLimit) Count(ctx context.Context, userID string, e Email) (admitte
 
 	admitted, err := floodScript.Run(ctx, l.rdb, []string{l.key(userID)}, string(e), l.limit.N, l.limit.Per.Milliseconds()).Bool()
 	if err != nil {
-		return false, redisx.Unavailable("count a reader's email", err)
+		return false, redisx.Unavailable("count a user's email", err)
 	}
 
 	return admitted, nil

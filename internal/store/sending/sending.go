@@ -219,7 +219,7 @@ func (s *Store) Trouble() string {
 	case !s.failing.Load():
 		return ""
 	case s.state.Load() == nil:
-		return "this node cannot read the pause from Redis, so it sends no email or push"
+		return "this node cannot read the pause from Redis, so it sends no email or push notification"
 	default:
 		return "this node cannot read the pause from Redis, so it goes by what it last knew"
 	}

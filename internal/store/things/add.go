@@ -100,7 +100,7 @@ func (s *Store) runEach(ctx context.Context, script *redisx.Script, slot string,
 
 	for n, cmd := range cmds {
 		if err := cmd.Err(); err != nil {
-			errs[places[n]] = redisx.Unavailable("list a thing's user", err)
+			errs[places[n]] = redisx.Unavailable("list a resource's user", err)
 		}
 		replies[places[n]], _ = cmd.Val().(string)
 	}

@@ -36,7 +36,7 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 		err = s.rdb.ZRem(within, key, names[0]).Err()
 		cancel()
 		if err != nil {
-			return redisx.Unavailable("erase a user's things", err)
+			return redisx.Unavailable("erase a user's resources", err)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (s *Store) Sweep(ctx context.Context, userIDs []string) (janitor.Removed, e
 	now, err := s.rdb.Time(within).Result()
 	cancel()
 	if err != nil {
-		return nil, redisx.Unavailable("sweep things", err)
+		return nil, redisx.Unavailable("sweep resources", err)
 	}
 	ended := strconv.FormatInt(now.Add(-s.retention()-time.Hour).UnixMilli(), 10)
 
@@ -96,7 +96,7 @@ func (s *Store) sweepUser(ctx context.Context, key string, names []string, ended
 	defer cancel()
 
 	if err := dropScript.Run(ctx, s.rdb, []string{key}, slices.Concat([]string{ended}, names)).Err(); err != nil {
-		return redisx.Unavailable("sweep things", err)
+		return redisx.Unavailable("sweep resources", err)
 	}
 
 	return nil
@@ -117,7 +117,7 @@ func (s *Store) namesUpTo(ctx context.Context, keys []string, score string) ([][
 	names := make([][]string, len(keys))
 	for i, reply := range replies {
 		if err := reply.Err(); err != nil && !redis.HasErrorPrefix(err, "WRONGTYPE") {
-			return nil, redisx.Unavailable("read a user's things", err)
+			return nil, redisx.Unavailable("read a user's resources", err)
 		}
 		names[i] = reply.Val()
 	}
@@ -141,7 +141,7 @@ func (s *Store) eachThing(ctx context.Context, names []string, queue func(ctx co
 
 	for _, reply := range replies {
 		if err := reply.Err(); err != nil {
-			return redisx.Unavailable("remove a user from a thing", err)
+			return redisx.Unavailable("remove a user from a resource", err)
 		}
 	}
 

@@ -9,15 +9,15 @@ const sweepMargin = 2 * family.Day
 var (
 	ofUserFamily = family.Declare(family.Family{
 		Name: "user:{id}:things", Type: family.ZSet, Ends: family.WithScores, Life: sweepMargin, OwnErase: true,
-		Doc:   "the hashes of the [things](publishing.md#things) that list the user, for erasures",
-		Shows: family.Nothing("it is an index of hashes, and the notifications name their things"),
+		Doc:   "the hashes of the [resources](publishing.md#things) that list the user, for erasures",
+		Shows: family.Nothing("it is an index of hashes, and the notifications name their resources"),
 	})
 	membersFamily = family.Declare(family.Family{
 		Name: "thing:{<hash of about>}:<hash of the workspace>", Type: family.ZSet, Ends: family.WithScores,
-		Doc: "the users, and after a line feed the broadcasts, that may have a notification about a thing, by the latest time of it (ms)",
+		Doc: "the users, and after a line feed the broadcasts, that may have a notification about a resource, by the latest time of it (ms)",
 	})
 	workspacesFamily = family.Declare(family.Family{
 		Name: "thing:{<hash of about>}:workspaces", Type: family.ZSet, Ends: family.WithScores,
-		Doc: "hashes of the workspaces that have a thing of this name, for a warning",
+		Doc: "hashes of the workspaces that have a resource of this name, for a warning",
 	})
 )

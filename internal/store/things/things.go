@@ -99,7 +99,7 @@ func (s *Store) Members(ctx context.Context, t notify.Thing, ref string) (userID
 		pairs, next, err := s.rdb.ZScan(within, key, cursor, "", 1000).Result()
 		cancel()
 		if err != nil {
-			return nil, nil, redisx.Unavailable("find a thing's users", err)
+			return nil, nil, redisx.Unavailable("find a resource's users", err)
 		}
 
 		for pair := range slices.Chunk(pairs, 2) {
@@ -132,7 +132,7 @@ func (s *Store) Workspaces(ctx context.Context, t notify.Thing) (own, other bool
 	exists := p.Exists(ctx, members)
 	latest := p.ZRange(ctx, workspaces, -2, -1)
 	if _, err := p.Exec(ctx); err != nil {
-		return false, false, redisx.Unavailable("look for a thing", err)
+		return false, false, redisx.Unavailable("look for a resource", err)
 	}
 
 	return exists.Val() == 1, slices.ContainsFunc(latest.Val(), func(member string) bool { return member != workspace }), nil

@@ -122,7 +122,7 @@ func (b *Badges) arrived(ctx context.Context, userID string, count int) error {
 	return b.plan(ctx, userID, false)
 }
 
-const late = "badges of phones are delayed"
+const late = "badges of mobile apps are delayed"
 
 func (b *Badges) warn(err error) {
 	if err != nil && b.failures.Allow() {
