@@ -153,12 +153,12 @@ func TestDefaultsAreThoseOfTheGateway(t *testing.T) {
 	settings := page(t, "reference/settings.md")
 
 	for _, want := range []string{
-		fmt.Sprintf("`--publish-limit=%d/1m`", defaultPublishLimit),
-		fmt.Sprintf("`--connect-rate=%d/s`", defaultConnectRate),
-		fmt.Sprintf("`--email-rate=%d/s`", defaultEmailRate),
-		fmt.Sprintf("`--log-length=%d`", defaultLogLength),
-		fmt.Sprintf("`--smtp-connections=%d`", defaultSMTPConnections),
-		fmt.Sprintf("mail server, 1 to %d", maxSMTPConnections),
+		fmt.Sprintf("`--publish-limit`. Default: `%d/1m`", defaultPublishLimit),
+		fmt.Sprintf("`--connect-rate`. Default: `%d/s`", defaultConnectRate),
+		fmt.Sprintf("`--email-rate`. Default: `%d/s`", defaultEmailRate),
+		fmt.Sprintf("`--log-length`. Default: `%d`", defaultLogLength),
+		fmt.Sprintf("`--smtp-connections`. Default: `%d`", defaultSMTPConnections),
+		fmt.Sprintf("mail server, from 1 to %d.", maxSMTPConnections),
 		fmt.Sprintf("`--auth-concurrency=%d`", defaultAuthConcurrency),
 	} {
 		if !strings.Contains(settings, want) {

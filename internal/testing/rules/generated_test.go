@@ -88,33 +88,74 @@ func TestReplacePart(t *testing.T) {
 	}
 }
 
-// settingGroups are the headings of docs/reference/settings.md, and what the settings below
+// settingGroups are the sections of docs/reference/settings.md, and what the settings in
 // them begin with. The first match counts.
 var settingGroups = []struct {
 	heading  string
+	intro    string
 	prefixes []string
 }{
-	{"Addresses and Redis", []string{"HERALD_DATA", "REDIS_", "HERALD_REDIS_", "HERALD_LISTEN", "HERALD_TLS_", "HERALD_ADMIN_", "HERALD_STRICT", "HERALD_KEY_PREFIX", "HERALD_ROUTING", "HERALD_WAIT_", "HERALD_LOCK_", "HERALD_JANITOR"}},
-	{"Credentials", []string{"HERALD_API_", "HERALD_JWT_", "HERALD_JWKS_", "HERALD_OIDC_", "HERALD_ALLOWED_", "HERALD_REQUIRE_", "HERALD_TRUSTED_", "HERALD_PROXY_"}},
-	{"Limits", []string{"HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_CONNECT_", "HERALD_USER_REQUEST_", "HERALD_TOO_MANY", "HERALD_MAX_", "HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_"}},
-	{"Sessions", []string{"HERALD_SESSION_", "HERALD_AUTH_"}},
-	{"Preferences", []string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"}},
-	{"Fallbacks and webhooks", []string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_SENDING", "HERALD_WEBHOOK_"}},
-	{"Web Push", []string{"HERALD_VAPID_", "HERALD_PUSH_"}},
-	{"Phones", []string{"HERALD_MOBILE_"}},
-	{"Email", []string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"}},
-	{"Process", []string{"HERALD_PING", "HERALD_DRAIN", "HERALD_REBALANCE", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"}},
+	{
+		"Addresses and Redis",
+		"These settings say where the gateway listens and where it keeps its data.",
+		[]string{"HERALD_DATA", "REDIS_", "HERALD_REDIS_", "HERALD_LISTEN", "HERALD_TLS_", "HERALD_ADMIN_", "HERALD_STRICT", "HERALD_KEY_PREFIX", "HERALD_ROUTING", "HERALD_WAIT_", "HERALD_LOCK_", "HERALD_JANITOR"},
+	},
+	{
+		"Credentials",
+		"These settings decide which API keys and JWTs the gateway accepts, and which pages and proxies it trusts.",
+		[]string{"HERALD_API_", "HERALD_JWT_", "HERALD_JWKS_", "HERALD_OIDC_", "HERALD_ALLOWED_", "HERALD_REQUIRE_", "HERALD_TRUSTED_", "HERALD_PROXY_"},
+	},
+	{
+		"Limits",
+		"These settings limit how much your backend and your users can send, and how much history Herald keeps. Write a rate as a number and a period. For example, `1000/1m` means 1,000 a minute.",
+		[]string{"HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_CONNECT_", "HERALD_USER_REQUEST_", "HERALD_TOO_MANY", "HERALD_MAX_", "HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_"},
+	},
+	{
+		"Sessions",
+		"These settings let the gateway recognize a user by a cookie. The `HERALD_SESSION_*` settings are for sessions that are stored in Redis. The `HERALD_AUTH_*` settings make the gateway ask your app who is logged in.",
+		[]string{"HERALD_SESSION_", "HERALD_AUTH_"},
+	},
+	{
+		"Preferences",
+		"These settings describe the kinds of notification that users can choose from, and let the gateway read preferences from your app.",
+		[]string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"},
+	},
+	{
+		"Fallbacks and webhooks",
+		"These settings control when Herald contacts users outside your app, and which events it reports to your backend.",
+		[]string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_SENDING", "HERALD_WEBHOOK_"},
+	},
+	{
+		"Web Push",
+		"These settings are for push notifications to browsers.",
+		[]string{"HERALD_VAPID_", "HERALD_PUSH_"},
+	},
+	{
+		"Mobile push",
+		"This setting is for push notifications to your iOS and Android apps.",
+		[]string{"HERALD_MOBILE_"},
+	},
+	{
+		"Email",
+		"These settings connect the gateway to your mail server, and control how your emails look.",
+		[]string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"},
+	},
+	{
+		"Process",
+		"These settings control how the gateway logs, handles connections and shuts down, and whether it serves the demo.",
+		[]string{"HERALD_PING", "HERALD_DRAIN", "HERALD_REBALANCE", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"},
+	},
 }
 
 var (
 	flagStart = regexp.MustCompile(`^ {2,6}(?:-\w, )? *(--[a-z][a-z-]*)(?:=(\S+))?(?:\s{2,}(.*))?$`)
 	variable  = regexp.MustCompile(`\s*\(\$([A-Z_]+)\)\.?$`)
-	angle     = regexp.MustCompile(`[\w:]*<[^<>]+>|\S*\w\*\S*`)
+	// literal matches what the page shows in code font: a value in quotes, a variable, or a pattern of names.
+	literal = regexp.MustCompile(`"([^"]+)"|\b((?:HERALD|REDIS)_[A-Z_]*\*?|[\w-]+\*)`)
 )
 
 // settingsPage is the list of docs/reference/settings.md: each flag of `gateway serve --help` that
-// has a variable, below the heading of its group, with the default that a placeholder
-// hides in the help.
+// has a variable, in the section of its group. Each has its own heading, because search results point to headings.
 func settingsPage(help string, defaults map[string]string) (string, error) {
 	entries := map[string]string{}
 	var order []string
@@ -123,20 +164,13 @@ func settingsPage(help string, defaults map[string]string) (string, error) {
 		if m == nil {
 			continue
 		}
-		form := "`" + flag.name + "`"
-		if flag.value != "" {
-			form = "`" + flag.name + "=" + flag.value + "`"
-		}
-		text := angle.ReplaceAllString(strings.TrimSuffix(flag.text, m[0]), "`$0`")
-		if d := defaults[flag.name]; d != "" && d != "0" && d != flag.value {
-			text += ". Default: `" + d + "`"
-		}
-		entries[m[1]] = wrap(fmt.Sprintf("- `%s`, %s. %s.", m[1], form, text), "  ")
+		text := literal.ReplaceAllString(strings.TrimSuffix(flag.text, m[0]), "`$1$2`") + "."
+		entries[m[1]] = fmt.Sprintf("\n### `%s`\n\n%s\n%s\n", m[1], wrap(text, ""), flagAndDefault(flag, defaults[flag.name]))
 		order = append(order, m[1])
 	}
 	var b strings.Builder
 	for _, g := range settingGroups {
-		fmt.Fprintf(&b, "\n## %s\n\n", g.heading)
+		fmt.Fprintf(&b, "\n## %s\n\n%s", g.heading, wrap(g.intro, ""))
 		for _, name := range order {
 			if text := entries[name]; text != "" && hasAnyPrefix(name, g.prefixes) {
 				b.WriteString(text)
@@ -148,6 +182,21 @@ func settingsPage(help string, defaults map[string]string) (string, error) {
 		return "", fmt.Errorf("%s is in no group of settingGroups", name)
 	}
 	return b.String() + "\n", nil
+}
+
+// flagAndDefault is the last line of a setting. The help shows either a placeholder or the default after a flag.
+func flagAndDefault(flag helpFlag, byDefault string) string {
+	form := flag.name
+	if flag.value != "" && flag.value != byDefault {
+		form += "=" + flag.value
+	}
+
+	line := "Flag: `" + form + "`."
+	if byDefault != "" && byDefault != "0" {
+		line += " Default: `" + byDefault + "`."
+	}
+
+	return line
 }
 
 var (
@@ -228,12 +277,15 @@ func wrap(text, indent string) string {
 
 func TestSettingsPage(t *testing.T) {
 	help := "x\n\nFlags:\n  -h, --help           Help.\n      --ping=25s       Between pings\n                       to one ($HERALD_PING).\n" +
-		"      --redis-url=URL\n                       A Redis at <host>\n                       ($REDIS_URL).\n      --version        Print.\n\nCommands:\n  serve [flags]\n"
+		"      --redis-url=URL\n                       A Redis at \"<host>\", not HERALD_DATA or X-*\n                       ($REDIS_URL).\n      --version        Print.\n\nCommands:\n  serve [flags]\n"
 	got, err := settingsPage(help, defaults("\tRedisURL string `name:\"redis-url\" default:\"none\"`\n\tPing time.Duration `default:\"25s\"`\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"- `HERALD_PING`, `--ping=25s`. Between pings to one.\n", "- `REDIS_URL`, `--redis-url=URL`. A Redis at `<host>`. Default: `none`.\n"} {
+	for _, want := range []string{
+		"\n### `HERALD_PING`\n\nBetween pings to one.\n\nFlag: `--ping`. Default: `25s`.\n",
+		"\n### `REDIS_URL`\n\nA Redis at `<host>`, not `HERALD_DATA` or `X-*`.\n\nFlag: `--redis-url=URL`. Default: `none`.\n",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in %q", want, got)
 		}
@@ -253,7 +305,7 @@ func gatewayOutput(t *testing.T, args ...string) string {
 	t.Helper()
 
 	cmd := exec.CommandContext(t.Context(), gatewaytest.Build(t), args...)
-	cmd.Env = append(os.Environ(), "COLUMNS=80") // the width of the help
+	cmd.Env = append(os.Environ(), "COLUMNS=76") // the widest code that the site shows without scrolling
 
 	out, err := cmd.CombinedOutput()
 	if err != nil {

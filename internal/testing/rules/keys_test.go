@@ -152,7 +152,7 @@ func keyTables() string {
 		fmt.Fprintf(table, "| `%s` | %s | %s | %s |\n", strings.ReplaceAll(f.Name, "…", ""), f.Type, endOf(f), content)
 	}
 
-	return "\n## A user's keys\n\nAn erasure removes all of these.\n\n" + head + users.String() + "\n## Other keys\n\n" + head + others.String() + "\n"
+	return "\n## A user's keys\n\nWhen you erase a user, Herald removes all of these keys.\n\n" + head + users.String() + "\n## Other keys\n\n" + head + others.String() + "\n"
 }
 
 func endOf(f *family.Family) string {
@@ -177,8 +177,13 @@ func endOf(f *family.Family) string {
 }
 
 func span(d time.Duration) string {
-	if d > family.Day && d%family.Day == 0 {
+	switch {
+	case d > family.Day && d%family.Day == 0:
 		return fmt.Sprintf("%d days", d/family.Day)
+	case d > time.Hour && d%time.Hour == 0:
+		return fmt.Sprintf("%d hours", d/time.Hour)
+	case d > time.Minute && d%time.Minute == 0:
+		return fmt.Sprintf("%d minutes", d/time.Minute)
 	}
 
 	return d.String()

@@ -3,67 +3,94 @@ package rules
 // The fixed text of the pages in docs/reference, as blocks for markdown. Links are relative to docs/.
 
 var settingsPreamble = []string{
-	"Each setting is an environment variable and a flag, and the flag wins. An invalid value or an " +
-		"unknown `HERALD_*` variable stops the start with a message that names it. Service link variables " +
-		"from Kubernetes and Docker are ignored. `gateway help` lists the dozen that [a first " +
-		"deployment](one-server.md#2-write-the-settings) needs.",
-	"- Durations need a unit: `500ms`, `25s`, `1h30m`, `7d`, `2w`, `6mo` (180 days), `1y` (365 days).",
-	"- A switch is `on`, `true`, `yes` or `1`, or the opposite.",
-	"- An empty variable counts as unset. Surrounding whitespace is trimmed; for secrets, only a final " +
-		"line break is.",
-	"- Secrets also have a [`_FILE` form](security.md#rotate-a-key).",
-	"- [Tracing](operating.md#logs-and-traces) uses the `OTEL_*` variables.",
-	"Below, the text after `--flag=` is the default or a placeholder.",
+	"This page describes every setting of the gateway. You need only about a dozen of them for [a first " +
+		"deployment](one-server.md#2-write-the-settings), and `gateway help` lists those.",
+	"## How to set a value",
+	"You can give each setting as an environment variable or as a command-line flag. For example, " +
+		"`HERALD_PING=10s` and `--ping=10s` do the same. If you give both, the flag wins.",
+	"If a value is invalid, or a `HERALD_*` variable isn't a known setting, the gateway doesn't start, and " +
+		"tells you which setting is wrong. It ignores the service link variables that Kubernetes and Docker add " +
+		"to the environment.",
+	"- **Durations** need a unit, as in `500ms`, `25s`, `1h30m`, `7d` or `2w`. You can also use months and " +
+		"years: `6mo` is 180 days, and `1y` is 365 days.",
+	"- **Switches** are turned on with `on`, `true`, `yes` or `1`, and off with `off`, `false`, `no` or `0`.",
+	"- **An empty variable** is the same as one that isn't set.",
+	"- **Whitespace** around a value is removed. Secrets are the exception: only a line break at the end is " +
+		"removed from them.",
+	"- **Secrets** can also be read from a file. Add [`_FILE` to the variable's " +
+		"name](security.md#rotate-a-key), and set it to the file's path.",
+	"- **Tracing** is not covered here, because it uses [the standard `OTEL_*` " +
+		"variables](operating.md#logs-and-traces).",
 }
 
 var envFiles = []string{
 	"## Env files",
-	"Write plain `NAME=value` lines, because tools disagree about the rest:",
+	"If you keep your settings in an env file, write plain `NAME=value` lines, without quotes, trailing " +
+		"comments or references to other variables. Each tool treats those differently:",
 	"| In the file | `docker run --env-file` | systemd | Compose's `.env` |\n" +
 		"|---|---|---|---|\n" +
-		"| `NAME=\"value\"` | keeps the quotes | removes them | removes them |\n" +
-		"| `NAME=value # comment` | keeps the comment | keeps it | removes it |\n" +
-		"| `NAME=${OTHER}` | does not expand | does not expand | expands |",
-	"The gateway warns about such leftovers but never alters a secret, and rejects a secret that is just " +
-		"`${NAME}`. It expands variables only in listen addresses, as in `HERALD_LISTEN=:$PORT`. `PORT`, " +
-		"`REDIS_HOST` and similar variables only cause a warning.",
+		"| `NAME=\"value\"` | Keeps the quotes | Removes the quotes | Removes the quotes |\n" +
+		"| `NAME=value # comment` | Keeps the comment | Keeps the comment | Removes the comment |\n" +
+		"| `NAME=${OTHER}` | Doesn't expand it | Doesn't expand it | Expands it |",
+	"The gateway warns you when a value seems to contain such quotes, comments or references, but it never " +
+		"changes a secret. It rejects a secret that consists only of `${NAME}`.",
+	"The gateway itself expands variables only in listen addresses, as in `HERALD_LISTEN=:$PORT`. It doesn't " +
+		"use `PORT`, `REDIS_HOST` or similar variables that hosting platforms set, and only warns you that they " +
+		"have no effect.",
 }
 
 var commandsPreamble = []string{
-	"The program that runs the gateway also sends notifications, signs tokens and looks after the data. " +
-		"This page has the help of each command. The flags of `serve` are the [settings](reference/settings.md).",
-	"- The exit code is 0 on success, 1 after a failure, and 2 for an invalid argument or setting. " +
-		"Errors go to standard error, and so does the name of the gateway or Redis in use.",
-	"- Control characters in the text of publishers and servers are printed as escapes, such as `\\x1b`.",
-	"- `send` and `tail` print readable lines on a terminal, and one JSON object per line in a pipe. They fail at once " +
-		"if no gateway is running. They read only the listen address, the API keys and `HERALD_TLS_CERT`, with which they " +
-		"use HTTPS. The certificate is verified, so you usually need `--url` with its name. " +
-		"`sending` finds the gateway and the key in the same way.",
+	"The `gateway` program does more than run the gateway. You can also use it to send notifications, sign " +
+		"tokens, diagnose problems and manage your data. This page shows the help for each command. The flags of " +
+		"the `serve` command have their own page, [Settings](reference/settings.md).",
+	"## Output and exit codes",
+	"A command exits with 0 when it succeeds, 1 when it fails, and 2 when an argument or a setting is " +
+		"invalid. It writes errors to standard error. That is also where it tells you which gateway or Redis it " +
+		"is using.",
+	"`send` and `tail` print readable lines on a terminal. When you pipe their output to another program, " +
+		"they print one JSON object per line.",
+	"If text from a publisher or a server contains control characters, commands print them as escapes, such " +
+		"as `\\x1b`, so that they can't affect your terminal.",
+	"## How commands find the gateway",
+	"`send` and `tail` talk to a running gateway, and fail at once if there is none. They read only three of " +
+		"the gateway's settings: the listen address, the API keys and `HERALD_TLS_CERT`. The `sending` command " +
+		"finds the gateway and the API key in the same way.",
+	"If `HERALD_TLS_CERT` is set, these commands use HTTPS and verify the certificate. You then usually need " +
+		"to pass `--url` with the host name that is in the certificate.",
 	"## With a data directory",
-	"`backup`, `export`, `import`, `doctor` and `explain` use the Redis of the gateway that runs on `--data DIR`. " +
-		"If none does, they start a server for as long as they need it, and a gateway that starts meanwhile is refused. " +
-		"Only `import` and `restore` create DIR. Run them as DIR's owner or as root, who then runs the server as that owner.",
-	"The exit code is 2, for `serve` too, if trying again cannot help: the server program is missing or " +
-		"too old, `redis.conf` in DIR has a mistake, or the server cannot read the data.",
+	"When you give `--data DIR` to `backup`, `export`, `import`, `doctor` or `explain`, the command uses the " +
+		"Redis server of the gateway that is running on that directory. If no gateway is running, the command " +
+		"starts a Redis server of its own for as long as it needs one. A gateway can't start on the directory " +
+		"during that time.",
+	"Only `import` and `restore` create the directory if it doesn't exist. Run these commands as the " +
+		"directory's owner or as root. If you run them as root, they start the Redis server as the owner.",
+	"These commands, and `serve` too, exit with 2 when trying again can't help. That happens if the Redis " +
+		"server program is missing or too old, if `redis.conf` in the directory has a mistake, or if the server " +
+		"can't read the data.",
 }
 
 var routesPreamble = []string{
-	"[openapi.yaml](openapi.yaml) has the fields, limits and statuses of these routes. A backend calls them with an API " +
-		"key or a JWT that has the scope. \"User\" is a logged-in user, with a cookie or a token.",
+	"This page lists every route of the HTTP API, and who can call it. For each route's fields, limits and " +
+		"status codes, see the [API reference](openapi.yaml).",
+	"Where a route names a scope, your backend calls it with an API key or a JWT that has that scope. Where " +
+		"it says \"user\", a logged-in user calls it with a cookie or a token.",
 }
 
 var metricsPreamble = []string{
-	"`/metrics` on the admin listener has these series, as well as `go_*` and `process_*`. Some appear only when their " +
-		"feature is configured. No label contains a user, path or User-Agent. See also the [alerts](reference/alerts.md).",
+	"The gateway serves Prometheus metrics at `/metrics` on its admin listener. Besides the metrics below, " +
+		"you get the standard `go_*` and `process_*` metrics. Some metrics appear only after you have configured " +
+		"their feature. No label ever contains a user, a path or a User-Agent.",
+	"To be told when something is wrong, use the ready-made [alerts](reference/alerts.md).",
 }
 
 var alertsPreamble = []string{
-	"These alerts tell you of a filling disk, a missing backup or a failing channel, and each says what " +
-		"to do. [Troubleshooting](operating.md) has the longer procedures. Without Prometheus, [watch " +
-		"`/health`](operating.md#is-it-healthy) instead.",
-	"Add [alerts.yml](../deploy/prometheus/alerts.yml) to Prometheus, and import " +
-		"[herald.json](../deploy/grafana/herald.json) into Grafana. Scrape each gateway's " +
-		"`HERALD_ADMIN_LISTEN` directly, not through a load balancer:",
+	"Herald comes with Prometheus alerts that warn you about problems such as a disk that is filling up, a " +
+		"missing backup or a failing channel. Each alert says what to do, and [Troubleshooting](operating.md) has " +
+		"the longer procedures. If you don't use Prometheus, [monitor `/health`](operating.md#is-it-healthy) " +
+		"instead.",
+	"## Set up the alerts",
+	"Add [alerts.yml](../deploy/prometheus/alerts.yml) to Prometheus as a rule file. Have Prometheus scrape " +
+		"each node directly at its `HERALD_ADMIN_LISTEN` address, not through a load balancer:",
 	"```yaml\n" +
 		"rule_files: [alerts.yml]\n" +
 		"scrape_configs:\n" +
@@ -71,57 +98,74 @@ var alertsPreamble = []string{
 		"    static_configs:\n" +
 		"      - targets: [\"10.0.0.1:3001\", \"10.0.0.2:3001\"]\n" +
 		"```",
-	"The label `instance` names the gateway. The thresholds assume at least a few hundred connections per " +
-		"node.",
+	"For charts of the same metrics, import [herald.json](../deploy/grafana/herald.json) into Grafana.",
+	"## The alerts",
+	"An alert's `instance` label tells you which node it is about. The thresholds assume that each node has " +
+		"at least a few hundred connections.",
 }
 
 var keysPreamble = []string{
-	"Other programs may read these names. Braces are literal, and put all of a user's keys in one Cluster " +
-		"slot. In `id`, every byte outside `A-Za-z0-9._@-` is percent-encoded in upper case: `auth0|5f` " +
-		"becomes `user:{auth0%7C5f}:log`.",
-	"`HERALD_KEY_PREFIX` precedes every key and channel, except another program's sessions. Redis " +
-		"databases share channels, so with a database other than 0, channels also get `db<number>:`. With the " +
-		"prefix `herald:` and database 1, the names are `herald:user:{42}:log` and " +
-		"`herald:db1:user:42:events`. A prefix has at most 64 ASCII characters without spaces, quotes or " +
-		"`*?[]{}^\\`. It must not contain `user:` or end in `db<number>:`.",
+	"This page lists the keys and channels that Herald uses in Redis. Your own programs may read them under " +
+		"these names.",
+	"In the tables, the Ends column says when a key is removed. If a description ends with a length of time, " +
+		"that is how long the key is kept. \"Exported\" means that `gateway export` includes the key.",
+	"## How names are formed",
+	"The braces in a name are part of the name. They make a Redis Cluster keep all of a user's keys in one " +
+		"slot. In the user ID (`id`), every byte outside `A-Za-z0-9._@-` is percent-encoded in uppercase. For " +
+		"example, the notification history of the user `auth0|5f` is in `user:{auth0%7C5f}:log`.",
+	"If you set `HERALD_KEY_PREFIX`, Herald puts it in front of every key and channel, except the sessions " +
+		"that another program stores. A prefix can have up to 64 ASCII characters, but no spaces, no quotes and " +
+		"none of `*?[]{}^\\`. It must not contain `user:` or end in `db<number>:`.",
+	"All databases of a Redis server share the same channels. If you use a database other than 0, Herald " +
+		"therefore also adds `db<number>:` to channel names. For example, with the prefix `herald:` and database " +
+		"1, user 42 has the key `herald:user:{42}:log` and the channel `herald:db1:user:42:events`.",
 }
 
 // channelsAndFormats is what the families do not declare.
 var channelsAndFormats = []string{
 	"## Channels",
+	"A frame is one JSON message for a client. A canary is a test message that a node sends to itself, to " +
+		"check that its subscription works.",
 	"| Name | Type | Content |\n" +
 		"|---|---|---|\n" +
-		"| `user:<id>:events` | channel | finished frames |\n" +
-		"| `user:!read:<id>:events` | channel | the encoded id, a space, a read frame |\n" +
-		"| `user:!quiet:<id>:events` | channel | finished frames in the user's quiet hours |\n" +
+		"| `user:<id>:events` | channel | frames that are ready to be sent to the user's clients |\n" +
+		"| `user:!read:<id>:events` | channel | the encoded user ID, a space, and a `read` frame |\n" +
+		"| `user:!quiet:<id>:events` | channel | frames that are ready to be sent, during the user's quiet hours |\n" +
 		"| `user:!<node>:events` | channel | a node's canary |\n" +
-		"| `user:{id}:events` | sharded channel | finished frames; a read frame after a `!` |\n" +
+		"| `user:{id}:events` | sharded channel | frames that are ready to be sent; a `read` frame has a `!` in front |\n" +
 		"| `user:{!<node>}:events` | sharded channel | a node's canary on one shard |\n" +
-		"| `herald:ask` | channel | one node's request to all others |\n" +
-		"| `herald:answer:<node>` | channel | responses to it |\n" +
-		"| `herald:broadcast` | channel | ephemeral broadcasts; empty when those to everyone have changed |\n" +
-		"| `cache:<namespace>:filled` | channel | keys that have been loaded |\n" +
-		"| `herald:quiet` | channel | ids of users whose quiet hours have changed |\n" +
-		"| `herald:revoked` | channel | revoked sessions |\n" +
-		"| `herald-sub-<node>` | client name | the node's subscriptions in `CLIENT LIST` |",
+		"| `herald:ask` | channel | a request from one node to all other nodes |\n" +
+		"| `herald:answer:<node>` | channel | the responses to that node's request |\n" +
+		"| `herald:broadcast` | channel | ephemeral broadcasts; an empty message means that the announcements have changed |\n" +
+		"| `cache:<namespace>:filled` | channel | the keys that have been loaded into the cache |\n" +
+		"| `herald:quiet` | channel | the IDs of users whose quiet hours have changed |\n" +
+		"| `herald:revoked` | channel | sessions that have been revoked |\n" +
+		"| `herald-sub-<node>` | client name | the name of the node's subscriber connections in `CLIENT LIST` |",
+	"Each node subscribes either to `user:*:events` or to the channels of its own users, depending on its " +
+		"[routing](scale.md#add-nodes). If another program stores the sessions, nodes also subscribe to " +
+		"`__keyspace@<db>__:<HERALD_SESSION_PREFIX>*`. When your own program publishes to a channel, it must " +
+		"always use `PUBLISH`, not `SPUBLISH`.",
 	"## Formats",
-	"- A log entry has `f` (the frame), `n` (its sequence number) and `x` (expiry in Unix ms, or `0`). " +
-		"Entries past the retention stay until the next publish or cleanup. After many removals " +
-		"the log is renumbered.",
-	"- The field `np` in a state says that the user has no preferences. Delete it if you write them.",
-	"- An idempotency record has `print`, `answer` and `online`. For a request that schedules, it has " +
-		"`token`, `until` (the end of its lease), `scheduled` and `result`. For a broadcast it has `print`, " +
-		"`broadcast` and `at`. On a cluster, the key without a suffix has only `print` unless the request " +
-		"schedules, and is then not written for a [unique key](scale.md#publishing-on-a-cluster).",
-	"- A scheduled id is `<due, Unix ms>-<accepted>-<user id>`. Queues have 16 shards; on a single " +
-		"server, a user's shard is the FNV-1a hash of the id modulo 16.",
-	"- A presence entry is `<connections> <valid until, Unix ms>`. A session index may list ended " +
-		"sessions.",
-	"- Locks and fencing tokens are on each of `HERALD_LOCK_REDIS_URLS`.",
-	"- Another program's sessions are strings such as `session:<id>` or `sess:<id>`.",
-	"- The cache namespaces are `recipients` (by user id), `jwks` (by the SHA-256 of the URL) and `login` " +
-		"(by the SHA-256 of the cookies and the forwarded headers).",
-	"- Nodes subscribe to `user:*:events` or to their own users' channels ([routing](scale.md#add-nodes)), and to " +
-		"`__keyspace@<db>__:<HERALD_SESSION_PREFIX>*` for another program's sessions. Other programs must " +
-		"always use PUBLISH, not SPUBLISH.",
+	"- **Notification history.** Each entry in `user:{id}:log` has the fields `f` (the frame), `n` (its " +
+		"sequence number) and `x` (when it expires, in Unix milliseconds, or `0`). Entries that are older than " +
+		"the retention period stay in the stream until the next notification or cleanup. After many entries have " +
+		"been removed, Herald renumbers the rest.",
+	"- **User state.** The field `np` in `user:{id}:state` means that the user has no preferences. If you " +
+		"write a user's preferences to Redis yourself, delete this field.",
+	"- **Idempotency records.** A record has the fields `print`, `answer` and `online`. The record of a " +
+		"request that schedules a notification has `token`, `until` (the end of its lease), `scheduled` and " +
+		"`result`. The record of a broadcast has `print`, `broadcast` and `at`.",
+	"- **Idempotency records on a Cluster.** Unless the request schedules a notification, the key without a " +
+		"suffix has only the field `print`. In that case, Herald doesn't write that key at all if the request has " +
+		"a [unique idempotency key](scale.md#publishing-on-a-cluster).",
+	"- **Scheduled notifications.** The ID of a scheduled notification is `<due, Unix ms>-<accepted>-<user " +
+		"id>`.",
+	"- **Queues.** Each queue has 16 shards. On a single Redis server, a user's shard is the FNV-1a hash of " +
+		"the user ID, modulo 16.",
+	"- **Presence.** Each value in `user:{id}:presence` is `<connections> <valid until, Unix ms>`.",
+	"- **Sessions.** The index in `user:{id}:sessions` may still list sessions that have ended. Sessions that " +
+		"another program stores are strings with names such as `session:<id>` or `sess:<id>`.",
+	"- **Locks.** Locks and fencing tokens are stored on each server in `HERALD_LOCK_REDIS_URLS`.",
+	"- **Caches.** There are three cache namespaces. `recipients` is keyed by user ID, `jwks` by the SHA-256 " +
+		"of the URL, and `login` by the SHA-256 of the cookies and the forwarded headers.",
 }
