@@ -122,7 +122,9 @@ func diagnosisText(d commands.Diagnosis) string {
 	counts := map[redisinfo.Level]int{}
 	for _, f := range d.Findings {
 		counts[f.Level]++
-		fmt.Fprintf(&b, "  %-4s  %-22s  %s\n", marks[f.Level], printable(f.Name), printable(f.Text))
+		name := standardTerms.Replace(f.Name)
+
+		fmt.Fprintf(&b, "  %-4s  %-22s  %s\n", marks[f.Level], printable(name), printable(f.Text))
 		if f.Advice != "" {
 			fmt.Fprintf(&b, "        %-22s  → %s\n", "", printable(f.Advice))
 		}
@@ -131,3 +133,6 @@ func diagnosisText(d commands.Diagnosis) string {
 		counts[redisinfo.Fail], counts[redisinfo.Warn], counts[redisinfo.Unknown])
 	return b.String()
 }
+
+// standardTerms shows a finding's name in the manual's terms. The names themselves are stable, for programs that read --json.
+var standardTerms = strings.NewReplacer("e-mail", "email", "ceiling", "capacity limit")

@@ -216,14 +216,14 @@ func (s *emailSettings) noAppURL() string {
 func (s *emailSettings) findings() (found []redisinfo.Finding) {
 	if s.mailer.NoAppURL != "" {
 		found = append(found, redisinfo.Finding{
-			Name: "email links", Level: redisinfo.Warn, Text: s.mailer.NoAppURL,
+			Name: "e-mail links", Level: redisinfo.Warn, Text: s.mailer.NoAppURL,
 			Advice: "set it to your app's URL, also if the gateway has the same host: an email without a link of its own leads there too",
 		})
 	}
 
 	if s.template != nil && s.template.IgnoresBodies() {
 		found = append(found, redisinfo.Finding{
-			Name: "email bodies", Level: redisinfo.Warn,
+			Name: "e-mail bodies", Level: redisinfo.Warn,
 			Text:   "the templates in HERALD_EMAIL_TEMPLATES ignore the bodies in email.html and email.text, and show message",
 			Advice: "to send bodies, add {{with .Body}}{{.HTML}}{{end}} to each item in body.html, and {{with .Body}}{{.Text}}{{end}} in body.txt",
 		})

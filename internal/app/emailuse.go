@@ -79,7 +79,7 @@ func emailUseFindings(cfg *Config, rdb redisx.Commands) []redisinfo.Finding {
 	}
 
 	return []redisinfo.Finding{{
-		Name: "email fallback", Level: redisinfo.Warn,
+		Name: "e-mail fallback", Level: redisinfo.Warn,
 		Text:   "email is set up, but no fallback names it: no rule in HERALD_FALLBACK, and no notification that is known from the last 90 days",
 		Advice: `set HERALD_FALLBACK=*=10m:read:email, or publish with "fallback":{"after":"10m","unless":"read","via":["email"]}`,
 	}}

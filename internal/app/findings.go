@@ -47,7 +47,7 @@ func (c *Config) EmailFindings(rdb redisx.Commands) (found []redisinfo.Finding) 
 	const advice = "follow the advice for email above, or correct what the server names, and try it with --email ADDRESS"
 
 	if rdb != nil {
-		found = troubleFindings(rdb, c.Keyspace(), c.DoctorTimeout(), email.Via.Name, "email delivery", advice)
+		found = troubleFindings(rdb, c.Keyspace(), c.DoctorTimeout(), email.Via.Name, "e-mail delivery", advice)
 	}
 
 	return append(found, emailUseFindings(c, rdb)...)

@@ -68,7 +68,7 @@ var table = []channel{
 		broadcasts:  []fault{badRequest},
 	},
 	{
-		name: "email", finding: "email delivery", start: startMailServer, atOnce: 4,
+		name: "email", finding: "e-mail delivery", start: startMailServer, atOnce: 4,
 		outage:      fault{conduct: down, words: "the connection failed", pauses: true, spares: true},
 		throttling:  fault{conduct: replies("MAIL", "421 4.7.0 Try again later"), words: "Try again later", pauses: true, spares: true},
 		credentials: fault{conduct: replies("AUTH", "535 5.7.8 Error: authentication failed"), words: "the login failed: 535", pauses: true, spares: true},

@@ -83,9 +83,9 @@ var (
 	)
 )
 
-// reworded returns a release's string in today's terms, and any other value as it is.
+// reworded returns a release's sentence in today's terms. Any other value, such as a name, must stay as it is.
 func reworded(old any) any {
-	if text, ok := old.(string); ok {
+	if text, ok := old.(string); ok && len(strings.Fields(text)) > 3 {
 		return newTerms.Replace(newSpelling.Replace(text))
 	}
 

@@ -174,7 +174,7 @@ func TestTheDoctorWarnsUntilAFallbackNamesEmail(t *testing.T) {
 		}
 
 		for _, f := range findings {
-			if f.Name == "email fallback" {
+			if f.Name == "e-mail fallback" {
 				return f.Advice
 			}
 		}

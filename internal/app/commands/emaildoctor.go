@@ -48,7 +48,7 @@ func examineMailServer(s *app.Mail, address string) redisinfo.Finding {
 	if s.Template != nil {
 		channel.SetTemplate(s.Template)
 	}
-	f := redisinfo.Finding{Name: "email", Text: fmt.Sprintf("%s accepts the sender %s", server, s.Options.From.Address)}
+	f := redisinfo.Finding{Name: "e-mail", Text: fmt.Sprintf("%s accepts the sender %s", server, s.Options.From.Address)}
 	if address != "" {
 		f.Text = fmt.Sprintf("%s has accepted a test message", server)
 	}
