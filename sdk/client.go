@@ -1,29 +1,43 @@
-// Package sdk is a client for the backend routes of a Herald gateway. It adds idempotency keys,
-// retries, chunking and paging to them, signs users' tokens and verifies webhooks.
+// Package sdk is Herald's client for Go backends. It calls the gateway's HTTP API, and adds
+// idempotency keys, retries, splitting of large requests and pagination. It also signs your users'
+// tokens and verifies webhooks.
 //
-// A failed call returns an [*Error], which never contains a key or secret. Invalid options and secrets
-// get ordinary errors. Ids and topics are percent-encoded for you.
+// A failed call returns an [*Error], which never contains a key or a secret. Invalid options and
+// secrets cause ordinary errors instead. The client percent-encodes IDs and topics for you.
+//
+// Methods that return an iterator fetch further pages as you loop. If a request fails, the iterator
+// yields the error and ends.
 //
 // # Retries
 //
-// A request is retried after a network error, a timeout, a cut response, 408, 429, 502, 503, 504 and
-// idempotency_in_progress. The pause is Retry-After, plus 0.1 s that double up to 5 s, less up to half at
-// random. The call fails as soon as the next attempt would begin after [Options.RetryFor], which does not
-// end an attempt that has begun. RecallAbout and UpdateAbout add a minute to the timeout. CreateSession,
-// ResendNotification and a DiscardMessages without Before would have a second effect, so they are
-// retried only after a 429 or if no connection was made.
+// The client retries network errors, timeouts, incomplete responses, the statuses 408, 429, 502,
+// 503 and 504, and the code "idempotency_in_progress".
+//
+// Before each retry, it waits for the time in the response's Retry-After header, plus a backoff.
+// The backoff starts at 0.1 seconds and doubles up to 5 seconds, and is shortened by up to half at
+// random. The call fails as soon as the next attempt would start after [Options.RetryFor]. That
+// limit doesn't end an attempt that has already started.
+//
+// A few calls would take effect twice if they were repeated: [Client.CreateSession],
+// [Client.ResendNotification], [Client.ResendAndLiftSuppression], and [Client.DiscardMessages]
+// without Before. The client retries them only after a 429, or if it couldn't connect.
 //
 // # Large requests
 //
-// Publishes, members, presence queries and marks are split by the gateway's limits and sent in order;
-// topics and except are not split. Duplicate users are dropped, and an empty list publishes nothing. A
-// request that fails ends the call, and later chunks are not sent. A position in an error, such as
-// userIds[3], counts from the start of its chunk. A chunk that exceeds HERALD_PUBLISH_LIMIT can never
-// pass, so it fails at once with a rate_limited error that is not retryable.
+// The client splits notifications, membership changes, presence queries and read or archived
+// changes to fit the gateway's limits. It doesn't split Topics or Except. Duplicate users are
+// dropped, and an empty list of users sends nothing.
+//
+// The requests are sent in order. If one fails, the call ends and the later ones aren't sent. A
+// position in an error, such as "userIds[3]", counts from the start of that request.
+//
+// A request with more recipients than HERALD_PUBLISH_LIMIT allows can never succeed. It fails at
+// once with the code "rate_limited", and the error isn't retryable. Lower [Options.ChunkSize] to
+// avoid that.
 //
 // # Proxies
 //
-// HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply, except to a loopback address.
+// The client uses HTTPS_PROXY, HTTP_PROXY and NO_PROXY, except for a loopback address.
 package sdk
 
 import (
@@ -36,26 +50,31 @@ import (
 	"time"
 )
 
-// Options configure a Client. The zero value works.
+// Options is the configuration of a client. The zero value uses the defaults.
 type Options struct {
-	// RetryFor is the latest start of a retry, counted from a request's first attempt. The default
-	// is 30 s, or 3 minutes once the request has been rate-limited. A negative value turns retries
-	// off. To bound a whole call, use its context.
+	// How long after a request's first attempt a retry may still start. The default is 30 seconds,
+	// or 3 minutes once the request has been rate-limited. A negative value turns off retries. To
+	// limit a whole call, use its context.
 	RetryFor time.Duration
-	// Timeout limits one attempt. The default is 10 s.
+
+	// How long one attempt may take. The default is 10 seconds.
 	Timeout time.Duration
-	// ChunkSize is the most recipients in one request, by default and at most 1,000. Keep it within
-	// HERALD_PUBLISH_LIMIT.
+
+	// The most recipients in one request. The default and the maximum is 1,000. If
+	// HERALD_PUBLISH_LIMIT is lower, set it to that limit.
 	ChunkSize int
-	// HTTPClient replaces the default, which is like http.DefaultClient but keeps up to 1,024 idle
+
+	// The HTTP client to use. The default is like [http.DefaultClient], but keeps up to 1,024 idle
 	// connections. Redirects are never followed.
 	HTTPClient *http.Client
-	// Log gets each warning of a response, at the level Warn. By default, slog.Default gets each distinct
-	// warning once.
+
+	// The logger that receives every warning from the gateway, at the level Warn. By default,
+	// [slog.Default] receives each distinct warning once.
 	Log *slog.Logger
 }
 
-// Client calls one gateway. It is safe for concurrent use.
+// Client sends requests to one Herald gateway. Create it once with [New], and use it for all of your
+// calls. It is safe for concurrent use, and you don't have to close it.
 type Client struct {
 	url       string
 	apiKey    func() string // a function, so that printing the Client cannot show it
@@ -66,8 +85,12 @@ type Client struct {
 	log       *slog.Logger // may be nil
 }
 
-// New returns a client for the gateway at a URL such as http://127.0.0.1:3000, which may have a
-// path. apiKey may also be a JWT with scopes. New does not connect.
+// New creates a client. It makes no request until you call a method.
+//
+// gatewayURL is the gateway's address, such as "http://127.0.0.1:3000". It can have a path. apiKey
+// is the secret of an API key, or a JWT with scopes.
+//
+// It returns an error if the address, the key or an option is malformed.
 func New(gatewayURL, apiKey string, o Options) (*Client, error) {
 	// The errors repeat no value: a URL may have a password, and arguments get swapped.
 	gatewayURL, apiKey = strings.TrimSpace(gatewayURL), strings.TrimSpace(apiKey)

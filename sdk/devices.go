@@ -5,43 +5,81 @@ import (
 	"time"
 )
 
-// DeviceRegistration says how to reach a phone.
+// DeviceRegistration is a device to register for mobile push.
 type DeviceRegistration struct {
-	App      string `json:"app"`               // a name in HERALD_MOBILE_APPS_FILE
-	Token    string `json:"token"`             // from FCM, APNs or Expo
-	Locale   string `json:"locale,omitzero"`   // selects a message's translation
-	Platform string `json:"platform,omitzero"` // "ios" or "android"; only on iOS does the badge follow the inbox
+	// The name of your app in HERALD_MOBILE_APPS_FILE.
+	App string `json:"app"`
+
+	// The device's push token from FCM, APNs or Expo.
+	Token string `json:"token"`
+
+	// The device's language, which selects a message's translation.
+	Locale string `json:"locale,omitzero"`
+
+	// Either "ios" or "android". Herald keeps the app's badge in step with the inbox only on iOS.
+	// You don't have to set it for APNs.
+	Platform string `json:"platform,omitzero"`
 }
 
-// Device is a phone that gets pushes. The gateway never returns its token.
+// Device is a device that is registered for mobile push. Herald never returns its token.
 type Device struct {
-	ID        string    `json:"id"`
-	App       string    `json:"app"`
-	Locale    string    `json:"locale,omitzero"`
-	Platform  string    `json:"platform,omitzero"` // "ios", "android", or "" if it is unknown
+	// The device's ID.
+	ID string `json:"id"`
+
+	// The name of your app in HERALD_MOBILE_APPS_FILE.
+	App string `json:"app"`
+
+	// The device's language.
+	Locale string `json:"locale,omitzero"`
+
+	// Either "ios" or "android", if the platform is known.
+	Platform string `json:"platform,omitzero"`
+
+	// When the device was last registered.
 	RenewedAt time.Time `json:"renewedAt"`
-	Suspended bool      `json:"suspended,omitzero"` // its login is in doubt, so it gets no pushes
+
+	// Whether the device gets no push notifications because Herald can't confirm that its user is
+	// still logged in.
+	Suspended bool `json:"suspended,omitzero"`
 }
 
-// RegisterDevice stores or renews a user's phone, and returns its id. Another user who has registered the
-// token loses it.
+// RegisterDevice registers a user's device for mobile push, or renews its registration.
+//
+// A token belongs to one user, so anyone else who had registered it loses it. A user can have ten
+// devices, and another one replaces the oldest.
+//
+// It returns the device's ID.
+//
+// The API key needs the scope "sessions".
 func (c *Client) RegisterDevice(ctx context.Context, userID string, d DeviceRegistration) (string, error) {
 	response, err := call[struct{ ID string }](ctx, c, to("POST", "users", userID, "devices"), d)
 	return response.ID, err
 }
 
-// ListDevices returns a user's phones.
+// ListDevices lists the devices that a user has registered for mobile push.
+//
+// It returns the devices without their tokens, the most recently renewed first.
+//
+// The API key needs the scope "sessions".
 func (c *Client) ListDevices(ctx context.Context, userID string) ([]Device, error) {
 	response, err := call[struct{ Devices []Device }](ctx, c, to("GET", "users", userID, "devices"), nil)
 	return response.Devices, err
 }
 
-// RemoveDevice removes one of a user's phones.
+// RemoveDevice removes one device, so that it gets no more push notifications.
+//
+// id is the device's ID, from [Client.RegisterDevice] or [Client.ListDevices].
+//
+// The API key needs the scope "sessions".
 func (c *Client) RemoveDevice(ctx context.Context, userID, id string) error {
 	return c.do(ctx, to("DELETE", "users", userID, "devices", id), nil)
 }
 
-// RemoveDevices removes all of a user's phones, and returns their number.
+// RemoveDevices removes all the devices that a user has registered for mobile push.
+//
+// It returns the number of devices that were removed.
+//
+// The API key needs the scope "sessions".
 func (c *Client) RemoveDevices(ctx context.Context, userID string) (int, error) {
 	response, err := call[struct{ Removed int }](ctx, c, to("DELETE", "users", userID, "devices"), nil)
 	return response.Removed, err

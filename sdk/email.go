@@ -6,31 +6,61 @@ import (
 	"slices"
 )
 
-// Email is the content of a notification's e-mail. All of it is optional, and none of it reaches a page or a push.
+// Email is the content of a notification's email. All fields are optional, and none of them reaches
+// a web page or a push notification.
 type Email struct {
-	HTML     string            `json:"html,omitzero"` // a fragment of up to 256 KiB, which the gateway cleans
-	Text     string            `json:"text,omitzero"` // up to 64 KiB; default: written from HTML
-	Subject  string            `json:"subject,omitzero"`
-	FromName string            `json:"fromName,omitzero"` // the author
-	ReplyTo  string            `json:"replyTo,omitzero"`
-	Headers  map[string]string `json:"headers,omitempty"` // see HERALD_EMAIL_HEADER_PREFIXES
+	// The body, as an HTML fragment of up to 256 KiB. Herald sanitizes it.
+	HTML string `json:"html,omitzero"`
 
-	Readers map[string]EmailReader `json:"readers,omitempty"` // by user id; the only place for personal tokens
+	// The plain-text body, up to 64 KiB. By default, Herald generates it from HTML.
+	Text string `json:"text,omitzero"`
+
+	// The subject. Herald shortens it to 150 characters.
+	Subject string `json:"subject,omitzero"`
+
+	// The author's name, for the From line.
+	FromName string `json:"fromName,omitzero"`
+
+	// The address that replies go to.
+	ReplyTo string `json:"replyTo,omitzero"`
+
+	// Extra headers: "List-Id", "List-Archive", "List-Post", and names that start with a prefix in
+	// HERALD_EMAIL_HEADER_PREFIXES.
+	Headers map[string]string `json:"headers,omitempty"`
+
+	// Values for individual recipients, by user ID. This is the only place for personal tokens,
+	// such as one in a reply address.
+	Readers map[string]EmailReader `json:"readers,omitempty"`
 }
 
-// EmailReader has one recipient's values, which take precedence over those of the Email.
+// EmailReader is the parts of an email that can differ for each recipient. A recipient's own values
+// take precedence over those of the [Email].
 type EmailReader struct {
-	Subject  string            `json:"subject,omitzero"`
-	FromName string            `json:"fromName,omitzero"`
-	ReplyTo  string            `json:"replyTo,omitzero"`
-	Headers  map[string]string `json:"headers,omitempty"`
+	// The subject. Herald shortens it to 150 characters.
+	Subject string `json:"subject,omitzero"`
+
+	// The author's name, for the From line.
+	FromName string `json:"fromName,omitzero"`
+
+	// The address that replies go to.
+	ReplyTo string `json:"replyTo,omitzero"`
+
+	// Extra headers: "List-Id", "List-Archive", "List-Post", and names that start with a prefix in
+	// HERALD_EMAIL_HEADER_PREFIXES.
+	Headers map[string]string `json:"headers,omitempty"`
 }
 
-// MessageWithEmail is a message for UpdateNotification, UpdateAbout or UpdateBroadcast that also replaces the e-mail's
-// HTML, Text and Subject. Any other message drops them.
+// MessageWithEmail is a new message together with new email content.
+//
+// Pass it as the message to [Client.UpdateNotification], [Client.UpdateAbout] or
+// [Client.UpdateBroadcast] to replace the email's HTML, Text and Subject. An edit with any other
+// message removes those three. When you send a notification, use [Notification.Email] instead.
 type MessageWithEmail struct {
+	// The new message.
 	Message any
-	Email   Email
+
+	// The new content of the email.
+	Email Email
 }
 
 func editBody(message any) Notification {
@@ -44,7 +74,7 @@ func editBody(message any) Notification {
 	}
 }
 
-// MarshalJSON fails, because as the message of a publish the e-mail would reach pages.
+// MarshalJSON always fails. As the message of a new notification, the email would reach web pages.
 func (MessageWithEmail) MarshalJSON() ([]byte, error) {
 	return nil, errors.New("MessageWithEmail is only for edits: use Notification.Email")
 }

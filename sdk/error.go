@@ -2,27 +2,40 @@ package sdk
 
 import "time"
 
-// Error is a failed call, or a webhook that is not authentic.
+// Error is the error of a failed call, or of a webhook request that isn't authentic.
+//
+// Get it with [errors.As]. It never contains a key or a secret. If the cause was the network, the
+// context or the JSON encoder, its Unwrap method returns that error.
 type Error struct {
-	// Status is the HTTP status, or 0 without a response. It is 200 if only some recipients or items
+	// The HTTP status, or 0 if there was no response. It is 200 if only some recipients or items
 	// failed.
 	Status int
-	// Code is the gateway's error code, or "network", "cancelled", "unexpected_response" or
-	// "invalid_webhook".
-	Code       string
-	Detail     string        // for people
-	Retryable  bool          // the same call may succeed later
-	RetryAfter time.Duration // how long the gateway asked to wait
-	// IdempotencyKey is that of a publish. Repeat the call with it, and nobody gets the notification
-	// twice.
+
+	// The gateway's error code, such as "not_found", or one of the SDK's own: "network",
+	// "cancelled", "unexpected_response" and "invalid_webhook".
+	Code string
+
+	// An explanation for people to read.
+	Detail string
+
+	// Whether the same call may succeed later.
+	Retryable bool
+
+	// How long the gateway asked you to wait.
+	RetryAfter time.Duration
+
+	// The key that [Client.Notify] or [Client.NotifyBatch] used. Repeat the call with this key, and
+	// nobody gets the notification twice.
 	IdempotencyKey string
-	// Partial has the results of a publish so far, in order. Those after them are unknown. It is nil
-	// if there are none.
+
+	// The results that [Client.Notify] or [Client.NotifyBatch] received before it failed, in order.
+	// The outcome of any later recipients or items is unknown. It is nil if there are no results.
 	Partial *Receipt
 
 	cause error
 }
 
+// Error returns the code and the detail in one line.
 func (e *Error) Error() string { return "herald: " + e.Code + ": " + e.Detail }
 
 // Unwrap returns the error of the network, the context or the JSON encoder, if that was the cause.

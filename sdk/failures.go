@@ -6,30 +6,58 @@ import (
 	"strconv"
 )
 
-// FailurePage is a page of the messages that have failed for good, newest first.
+// FailurePage is one page of the messages that have failed permanently.
 type FailurePage struct {
+	// The failures, newest first.
 	Failures []Failure `json:"failures"`
-	Next     *string   `json:"next"` // the next page's Before; nil on the last
+
+	// The value to pass as Before for the next page. It is nil on the last page.
+	Next *string `json:"next"`
 }
 
-// Failure is a message that has failed for good, at one receiver.
+// Failure is an email, push notification or webhook that has failed permanently. Each browser or
+// device has its own entry.
 type Failure struct {
-	UserID       string `json:"userId"`
-	Notification int64  `json:"notification"`
-	Channel      string `json:"channel"`
-	At           int64  `json:"at"`     // Unix milliseconds
-	Reason       string `json:"reason"` // "rejected", "receiver_gone" or "given_up"
-	Detail       string `json:"detail"` // the service's words, with addresses masked; may be empty
+	// The user's ID.
+	UserID string `json:"userId"`
+
+	// The notification's ID.
+	Notification int64 `json:"notification"`
+
+	// One of "email", "webpush", "mobile" and "webhook".
+	Channel string `json:"channel"`
+
+	// When the message failed, in Unix milliseconds.
+	At int64 `json:"at"`
+
+	// One of "rejected", "receiver_gone" and "given_up" (retries exhausted).
+	Reason string `json:"reason"`
+
+	// The service's response, with email addresses masked. It can be empty.
+	Detail string `json:"detail"`
 }
 
-// FailureFilter selects a page of failures. The zero value selects the newest of all channels.
+// FailureFilter is a selection of failures for [Client.GetFailures]. The zero value selects the
+// newest page.
 type FailureFilter struct {
-	Channel string // "email", "webpush", "mobile" or "webhook"
-	Before  string // FailurePage.Next of the previous page
-	Limit   int    // 1 to 100; default 50
+	// One of "email", "webpush", "mobile" and "webhook". The default is all channels.
+	Channel string
+
+	// The value of Next from the previous page.
+	Before string
+
+	// The size of the page, from 1 to 100. The default is 50.
+	Limit int
 }
 
-// GetFailures says which users were missed, and why. It needs the scope timeline.
+// GetFailures lists the emails, push notifications and webhooks that have failed permanently.
+//
+// Herald keeps the last 1,000 failures of each channel. Messages that were skipped or are still
+// being retried aren't listed.
+//
+// It returns one page of failures, newest first.
+//
+// The API key needs the scope "timeline" or "support".
 func (c *Client) GetFailures(ctx context.Context, f FailureFilter) (FailurePage, error) {
 	r := to("GET", "failures")
 	r.query = url.Values{}

@@ -8,59 +8,122 @@ import (
 	"time"
 )
 
-// Notification is what to publish. It needs a Message and exactly one of UserID, UserIDs, Topics and
-// Everyone.
+// Notification is a notification to send.
+//
+// It needs a Message, and exactly one of UserID, UserIDs, Topics and Everyone.
 type Notification struct {
+	// The ID of a single recipient.
 	UserID string `json:"userId,omitzero"`
-	// UserIDs are any number of users. Duplicates are dropped. An empty slice publishes nothing, but
-	// nil counts as absent.
-	UserIDs  []string `json:"userIds,omitzero"`
-	Topics   []string `json:"topics,omitempty"`
-	Everyone bool     `json:"everyone,omitzero"`
-	Except   []string `json:"except,omitempty"` // up to 1,000 users whom Topics or Everyone leaves out
-	// Message is encoded as JSON, up to 64 KiB. Use json.RawMessage for JSON that you have already,
-	// and for null.
-	Message     any         `json:"message,omitzero"`
-	Kind        string      `json:"kind,omitzero"`
-	TTL         Duration    `json:"ttl,omitzero"`
-	Ephemeral   bool        `json:"ephemeral,omitzero"` // only for open connections, and not stored
-	Workspace   string      `json:"workspace,omitzero"`
-	About       string      `json:"about,omitzero"`       // your name for the thing, such as "issue:17"
-	Ref         string      `json:"ref,omitzero"`         // your name for this event within the thing
-	CollapseKey string      `json:"collapseKey,omitzero"` // replaces the unread notification with this key
-	Group       *GroupEvent `json:"group,omitzero"`
-	Fallback    *Fallback   `json:"fallback,omitzero"`
-	Email       *Email      `json:"email,omitzero"`
-	Inbox       *bool       `json:"inbox,omitzero"`   // false: it is only e-mailed
-	Urgency     string      `json:"urgency,omitzero"` // "low", "normal" or "high"
-	DeliverAt   time.Time   `json:"deliverAt,omitzero"`
-	Delay       Duration    `json:"delay,omitzero"`
+
+	// The IDs of any number of recipients. Duplicates are dropped, and an empty list sends nothing.
+	// A nil slice counts as not set.
+	UserIDs []string `json:"userIds,omitzero"`
+
+	// Up to 100 topics, whose members each get a copy.
+	Topics []string `json:"topics,omitempty"`
+
+	// Sends an announcement to all users.
+	Everyone bool `json:"everyone,omitzero"`
+
+	// Up to 1,000 users to leave out of Topics or Everyone.
+	Except []string `json:"except,omitempty"`
+
+	// The content: any JSON value of up to 64 KiB. The inbox shows a string, or an object with
+	// fields such as "title", "text", "url" and "actions". Use [json.RawMessage] for JSON that is
+	// already encoded, and for null.
+	Message any `json:"message,omitzero"`
+
+	// Your name for this type of notification, such as "order.shipped". Users set their preferences
+	// by kind.
+	Kind string `json:"kind,omitzero"`
+
+	// How long until the notification expires and disappears, up to 366 days.
+	TTL Duration `json:"ttl,omitzero"`
+
+	// Delivers the notification only to connections that are open now, and doesn't store it.
+	Ephemeral bool `json:"ephemeral,omitzero"`
+
+	// The ID of the workspace (tenant) that the notification belongs to.
+	Workspace string `json:"workspace,omitzero"`
+
+	// Your name for the resource that the notification is about, such as "issue:17".
+	About string `json:"about,omitzero"`
+
+	// Your name for this event within the resource, such as "comment:9". It requires About.
+	Ref string `json:"ref,omitzero"`
+
+	// Makes the notification replace the user's unread notification with the same key.
+	CollapseKey string `json:"collapseKey,omitzero"`
+
+	// Combines the notification with similar ones into one inbox item.
+	Group *GroupEvent `json:"group,omitzero"`
+
+	// When and how to contact a user who misses the notification.
+	Fallback *Fallback `json:"fallback,omitzero"`
+
+	// The content of the notification's email.
+	Email *Email `json:"email,omitzero"`
+
+	// Set it to false to send only an email, with nothing in the inbox.
+	Inbox *bool `json:"inbox,omitzero"`
+
+	// One of "low", "normal" (the default) and "high". High urgency ignores quiet hours.
+	Urgency string `json:"urgency,omitzero"`
+
+	// Schedules the notification for this time, up to 366 days ahead.
+	DeliverAt time.Time `json:"deliverAt,omitzero"`
+
+	// Schedules the notification for this long from now. You can't combine it with DeliverAt.
+	Delay Duration `json:"delay,omitzero"`
 }
 
-// Fallback says how to reach a user who does not have a notification in time.
+// Fallback is a rule that tells Herald when and how to contact a user who has missed a
+// notification.
 type Fallback struct {
-	After  Duration `json:"after"`
-	Unless string   `json:"unless,omitzero"` // "acked" (default), "seen", "read" or "never"
-	Via    []string `json:"via,omitzero"`    // "webpush", "mobile", "webhook" or "email"
+	// How long to wait, from one second to seven days.
+	After Duration `json:"after"`
+
+	// What cancels the fallback: "acked" (a device received the notification, which is the
+	// default), "seen" (the user opened the inbox), "read" or "never".
+	Unless string `json:"unless,omitzero"`
+
+	// The channels to use: "email", "webpush", "mobile" or "webhook". The default is all but email,
+	// with mobile push only if you have set it up.
+	Via []string `json:"via,omitzero"`
+
+	// Collects notifications for this long, and sends them as one message. It can be from one
+	// second to seven days.
 	Digest Duration `json:"digest,omitzero"`
 
-	DigestBy string `json:"digestBy,omitzero"` // "about": an e-mail for each thing
+	// Set it to "about" to send a separate digest email for each resource. It requires Digest.
+	DigestBy string `json:"digestBy,omitzero"`
 }
 
-// GroupEvent counts a notification in the user's unread item with the same key.
+// GroupEvent is the part of a notification that adds it to a group, such as "Ana and 4 others liked
+// your post".
 type GroupEvent struct {
-	Key   string `json:"key"`
+	// The group's name. Herald counts the event in the user's unread notification with the same
+	// key, workspace and resource.
+	Key string `json:"key"`
+
+	// The person who caused the event.
 	Actor *Actor `json:"actor,omitzero"`
 }
 
-// Actor is who caused an event of a group.
+// Actor is a person who caused an event in a group.
 type Actor struct {
-	ID     string `json:"id"`
-	Name   string `json:"name,omitzero"`
+	// The person's ID, by which Herald counts distinct actors.
+	ID string `json:"id"`
+
+	// The name to display.
+	Name string `json:"name,omitzero"`
+
+	// The URL of the person's picture.
 	Avatar string `json:"avatar,omitzero"`
 }
 
-// Duration is a time.Duration in JSON, such as Duration(10 * time.Minute).
+// Duration is a [time.Duration] that is sent as whole seconds, rounded up. For example, write
+// sdk.Duration(10 * time.Minute).
 type Duration time.Duration
 
 // MarshalJSON returns whole seconds, rounded up.
@@ -85,22 +148,57 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// Receipt is the result of a publish, of an item of a batch, or for one of several users.
+// Receipt is the result of sending a notification. The same type describes one user or one item of
+// a batch in Results.
+//
+// Encoding an unchanged Receipt as JSON returns the gateway's response, including fields that this
+// package doesn't know.
 type Receipt struct {
-	OK           bool      `json:"ok"`
-	UserID       string    `json:"userId,omitzero"` // in the Results of a notification with UserIDs
-	ID           int64     `json:"id,omitzero"`
-	Nodes        int       `json:"nodes,omitzero"`
-	Online       bool      `json:"online,omitzero"`
-	Skipped      string    `json:"skipped,omitzero"`   // "muted" or "quiet"
-	Scheduled    string    `json:"scheduled,omitzero"` // the id for CancelScheduled
-	DeliverAt    time.Time `json:"deliverAt,omitzero"`
-	Broadcast    string    `json:"broadcast,omitzero"`    // the id for GetBroadcast
-	Acknowledged bool      `json:"acknowledged,omitzero"` // with WaitForAck
-	FailedOpen   bool      `json:"failedOpen,omitzero"`
-	Warnings     []string  `json:"warnings,omitempty"`
-	Error        string    `json:"error,omitzero"`
-	Results      []Receipt `json:"results,omitzero"` // one for each user or item, in order
+	// Whether Herald accepted the notification.
+	OK bool `json:"ok"`
+
+	// The recipient. It is set in the Results of a notification with UserIDs.
+	UserID string `json:"userId,omitzero"`
+
+	// The ID of the stored notification. A notification that is ephemeral, scheduled or skipped has
+	// none.
+	ID int64 `json:"id,omitzero"`
+
+	// The number of subscriptions to which Redis announced the notification. To learn whether the
+	// user is connected, use Online.
+	Nodes int `json:"nodes,omitzero"`
+
+	// Whether the user has an open connection.
+	Online bool `json:"online,omitzero"`
+
+	// Why the notification wasn't delivered: "muted" if the user has muted its kind or resource, or
+	// "quiet" for an ephemeral notification during quiet hours.
+	Skipped string `json:"skipped,omitzero"`
+
+	// The ID of a scheduled notification, which you can pass to [Client.CancelScheduled].
+	Scheduled string `json:"scheduled,omitzero"`
+
+	// When a scheduled notification will be delivered.
+	DeliverAt time.Time `json:"deliverAt,omitzero"`
+
+	// The ID of a notification to topics or everyone, which you can pass to [Client.GetBroadcast].
+	Broadcast string `json:"broadcast,omitzero"`
+
+	// Whether a device received the notification in time. It is set if you passed WaitForAck.
+	Acknowledged bool `json:"acknowledged,omitzero"`
+
+	// Whether Herald delivered the notification without checking the user's preferences, because
+	// they were unavailable.
+	FailedOpen bool `json:"failedOpen,omitzero"`
+
+	// Descriptions of anything that Herald accepted but that probably won't work as you intended.
+	Warnings []string `json:"warnings,omitempty"`
+
+	// Why this item or recipient failed.
+	Error string `json:"error,omitzero"`
+
+	// One receipt for each user or each item of a batch, in order.
+	Results []Receipt `json:"results,omitzero"`
 
 	received string
 }

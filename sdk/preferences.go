@@ -5,97 +5,195 @@ import (
 	"net/url"
 )
 
-// Preferences say what a user wants to get.
+// Preferences is a user's choices about which notifications they get, and how.
+//
+// Several fields use kind patterns. A pattern is a kind, or a prefix followed by "*", such as
+// "comment.*".
 type Preferences struct {
-	Muted      []string                   `json:"muted,omitzero"`
-	Channels   map[string]map[string]bool `json:"channels,omitzero"` // by kind pattern and channel
-	QuietHours *QuietHours                `json:"quietHours,omitzero"`
-	Kinds      []Kind                     `json:"kinds,omitzero"`     // the catalogue; writes ignore it
-	Warnings   []string                   `json:"warnings,omitempty"` // in the result of a write, which ignores it
+	// The kind patterns that the user doesn't want at all.
+	Muted []string `json:"muted,omitzero"`
 
-	// SetPreferences keeps a nil EmailSchedule and an empty DigestAt as they are stored. UpdatePreferences can remove them.
-	EmailSchedule map[string]string `json:"emailSchedule,omitzero"` // by kind pattern: "immediate", "daily" or "weekly"
-	DigestAt      string            `json:"digestAt,omitzero"`      // in the contact's time zone; default "09:00"
+	// Turns channels on or off, by kind pattern and then by channel: "inbox", "email", "webpush",
+	// "mobile" or "webhook".
+	Channels map[string]map[string]bool `json:"channels,omitzero"`
 
-	Unsubscribed []string `json:"unsubscribed,omitzero"` // patterns whose e-mail stays off until turned on by name; writes ignore it
+	// The time of day when the user doesn't want to be disturbed. A workspace's preferences can't
+	// have it.
+	QuietHours *QuietHours `json:"quietHours,omitzero"`
+
+	// The kinds in the kinds file. This field is read-only.
+	Kinds []Kind `json:"kinds,omitzero"`
+
+	// Probable mistakes in the preferences that you have just saved. This field is read-only.
+	Warnings []string `json:"warnings,omitempty"`
+
+	// How often the user gets email, by kind pattern: "immediate", "daily" or "weekly". If you
+	// leave it nil, [Client.SetPreferences] keeps the stored value. Use [Client.UpdatePreferences]
+	// to remove it.
+	EmailSchedule map[string]string `json:"emailSchedule,omitzero"`
+
+	// The time of daily and weekly digests, in the contact's time zone. The default is "09:00". If
+	// you leave it empty, [Client.SetPreferences] keeps the stored value. A workspace's preferences
+	// can't have it.
+	DigestAt string `json:"digestAt,omitzero"`
+
+	// The kind patterns that the user has unsubscribed from. Their email stays off until it is
+	// turned on for exactly that pattern. This field is read-only.
+	Unsubscribed []string `json:"unsubscribed,omitzero"`
 }
 
-// QuietHours are between two times of day, such as "22:00".
+// QuietHours is a daily period in which a user's email and push notifications wait.
 type QuietHours struct {
-	From     string `json:"from"`
-	To       string `json:"to"`
+	// The time of day when the period starts, such as "22:00".
+	From string `json:"from"`
+
+	// The time of day when the period ends, such as "07:00". For the whole day, use "00:00" to
+	// "24:00".
+	To string `json:"to"`
+
+	// A time zone such as "Europe/Berlin", or an offset. The default is UTC.
 	Timezone string `json:"timezone,omitzero"`
 }
 
-// Kind is an entry of HERALD_KINDS_FILE.
+// Kind is a kind's settings in the kinds file, HERALD_KINDS_FILE.
 type Kind struct {
-	Kind    string          `json:"kind"`
-	Label   any             `json:"label,omitzero"` // a string, or a map[string]any by language
-	Locked  bool            `json:"locked,omitzero"`
+	// The kind, or a prefix followed by "*".
+	Kind string `json:"kind"`
+
+	// The name that users see: a string, or a map from language tags to strings.
+	Label any `json:"label,omitzero"`
+
+	// Whether users are prevented from muting the kind or turning it off in their inbox.
+	Locked bool `json:"locked,omitzero"`
+
+	// Whether each channel is on for users who haven't made a choice.
 	Default map[string]bool `json:"default,omitzero"`
 
-	LockedChannels []string `json:"lockedChannels,omitzero"` // further channels that users cannot turn off
-	IgnoreMutes    bool     `json:"ignoreMutes,omitzero"`    // it reaches users who have muted its thing
-	OneClick       string   `json:"oneClick,omitzero"`       // "thing" or "entry": what a mail program's Unsubscribe stops
-	Channels       []string `json:"channels,omitzero"`       // the only ones that a settings page offers for it
+	// Other channels that users can't turn off for the kind.
+	LockedChannels []string `json:"lockedChannels,omitzero"`
+
+	// Whether the kind also reaches users who have muted its resource.
+	IgnoreMutes bool `json:"ignoreMutes,omitzero"`
+
+	// What the Unsubscribe button of an email client does: "thing" mutes the resource, and "entry"
+	// stops this kind's email.
+	OneClick string `json:"oneClick,omitzero"`
+
+	// The only channels that the preferences panel offers for the kind.
+	Channels []string `json:"channels,omitzero"`
 }
 
-// GetPreferences returns a user's stored preferences.
+// GetPreferences gets a user's general preferences, which apply in every workspace.
+//
+// It returns the stored preferences, together with the kinds from the kinds file.
+//
+// The API key needs the scope "publish".
 func (c *Client) GetPreferences(ctx context.Context, userID string) (Preferences, error) {
 	return call[Preferences](ctx, c, to("GET", "users", userID, "preferences"), nil)
 }
 
-// SetPreferences replaces a user's stored preferences, except for unsubscribes and a schedule that p leaves out.
+// SetPreferences replaces a user's general preferences.
+//
+// The user's unsubscribes stay in force. EmailSchedule and DigestAt keep their stored values if you
+// leave them out. To change only some preferences, use [Client.UpdatePreferences].
+//
+// It returns the preferences as they are now stored.
+//
+// The API key needs the scope "publish".
 func (c *Client) SetPreferences(ctx context.Context, userID string, p Preferences) (Preferences, error) {
 	return call[Preferences](ctx, c, to("PUT", "users", userID, "preferences"), p)
 }
 
-// UpdatePreferences applies a JSON merge patch, in which nil removes a field.
+// UpdatePreferences changes some of a user's general preferences, and keeps the rest.
+//
+// patch is a JSON merge patch with the preferences to change. A value of nil removes a field, and
+// "muted" is replaced as a whole.
+//
+// It returns the preferences as they are now stored.
+//
+// The API key needs the scope "publish".
 func (c *Client) UpdatePreferences(ctx context.Context, userID string, patch map[string]any) (Preferences, error) {
 	return call[Preferences](ctx, c, to("PATCH", "users", userID, "preferences"), patch)
 }
 
-// PreferenceOptions are what a settings page can offer a user.
+// PreferenceOptions is the set of choices that a preferences page can offer a user.
 type PreferenceOptions struct {
-	Channels      []string `json:"channels"`
-	Schedules     []string `json:"schedules"`              // for Preferences.EmailSchedule
-	Timezone      string   `json:"timezone"`               // of the user's digests
-	WorkspaceName string   `json:"workspaceName,omitzero"` // if it is registered, and the user has a notification in it
-	Address       string   `json:"address,omitzero"`       // "missing" or "suppressed", if e-mail cannot reach the user
+	// The channels on which this gateway can reach users.
+	Channels []string `json:"channels"`
 
-	// AsPublished has the patterns whose "immediate" in EmailSchedule only exempts them from a wider schedule.
+	// The available email schedules. The schedule "weekly" needs a retention period of at least two
+	// weeks.
+	Schedules []string `json:"schedules"`
+
+	// The time zone of the user's digests.
+	Timezone string `json:"timezone"`
+
+	// The workspace's name, if it is registered and the user has a notification in it.
+	WorkspaceName string `json:"workspaceName,omitzero"`
+
+	// Why email can't reach the user: "missing" or "suppressed". It isn't set if email can reach
+	// them.
+	Address string `json:"address,omitzero"`
+
+	// The kind patterns whose "immediate" schedule only exempts them from a broader pattern's
+	// schedule. The digest in their fallback still applies.
 	AsPublished []string `json:"asPublished,omitzero"`
 
-	// Only without a workspace.
-	Browsers      int            `json:"browsers,omitzero"`      // that have subscribed to Web Push
-	WorkspacesOff []WorkspaceOff `json:"workspacesOff,omitzero"` // up to 50
+	// The number of browsers in which the user has subscribed to Web Push. It is set only for the
+	// general preferences.
+	Browsers int `json:"browsers,omitzero"`
 
-	WorkspacesChanged []WorkspaceChanged `json:"workspacesChanged,omitzero"` // up to 50
+	// Up to 50 workspaces in which the user has turned off email. It is set only for the general
+	// preferences.
+	WorkspacesOff []WorkspaceOff `json:"workspacesOff,omitzero"`
+
+	// Up to 50 workspaces for which the user has separate preferences. It is set only for the
+	// general preferences.
+	WorkspacesChanged []WorkspaceChanged `json:"workspacesChanged,omitzero"`
 }
 
-// WorkspaceChanged is a workspace for which a user has preferences.
+// WorkspaceChanged is a workspace for which a user has separate preferences.
 type WorkspaceChanged struct {
-	ID        string   `json:"id"`
-	Name      string   `json:"name,omitzero"`      // if it is registered, and the user has a notification in it
-	Schedules []string `json:"schedules,omitzero"` // the distinct values of its EmailSchedule
-	Switches  bool     `json:"switches,omitzero"`  // it has Muted or Channels
+	// The workspace's ID.
+	ID string `json:"id"`
 
-	EmailSchedule map[string]string `json:"emailSchedule,omitzero"` // Schedules by pattern
+	// The workspace's name, if it is registered and the user has a notification in it.
+	Name string `json:"name,omitzero"`
+
+	// The distinct values in EmailSchedule.
+	Schedules []string `json:"schedules,omitzero"`
+
+	// Whether the workspace's preferences have Muted or Channels.
+	Switches bool `json:"switches,omitzero"`
+
+	// The user's email schedules in this workspace, by kind pattern.
+	EmailSchedule map[string]string `json:"emailSchedule,omitzero"`
 }
 
-// WorkspaceOff is a workspace whose preferences turn a user's e-mail off.
+// WorkspaceOff is a workspace in which a user has turned off email.
 type WorkspaceOff struct {
-	ID     string `json:"id"`
-	Name   string `json:"name,omitzero"`   // if it is registered, and the user has a notification in it
-	Partly bool   `json:"partly,omitzero"` // only for some kinds
+	// The workspace's ID.
+	ID string `json:"id"`
+
+	// The workspace's name, if it is registered and the user has a notification in it.
+	Name string `json:"name,omitzero"`
+
+	// Whether email is off for only some kinds.
+	Partly bool `json:"partly,omitzero"`
 }
 
-// OptionsFilter selects the page of GetPreferenceOptions.
+// OptionsFilter is a selection of preferences for [Client.GetPreferenceOptions].
 type OptionsFilter struct {
-	Workspace string // "" for the general preferences
+	// Gets the choices for this workspace's preferences. The default is the general preferences.
+	Workspace string
 }
 
-// GetPreferenceOptions returns what a settings page can offer a user.
+// GetPreferenceOptions gets what you need to build your own preferences page for a user, such as
+// the available channels and email schedules.
+//
+// It returns the choices that the page can offer.
+//
+// The API key needs the scope "publish".
 func (c *Client) GetPreferenceOptions(ctx context.Context, userID string, f OptionsFilter) (PreferenceOptions, error) {
 	r := to("GET", "users", userID, "preferences")
 	if f.Workspace != "" {
@@ -108,37 +206,69 @@ func (c *Client) GetPreferenceOptions(ctx context.Context, userID string, f Opti
 	return response.Options, err
 }
 
-// InvalidatePreferences invalidates what the gateway has cached from HERALD_RECIPIENTS_URL.
+// InvalidatePreferences clears the preferences that Herald has cached for a user from
+// HERALD_RECIPIENTS_URL.
+//
+// If your app stores preferences itself, call this whenever they change.
+//
+// The API key needs the scope "publish".
 func (c *Client) InvalidatePreferences(ctx context.Context, userID string) error {
 	return c.do(ctx, to("DELETE", "users", userID, "preferences", "cache"), nil)
 }
 
-// Contact is where a user gets e-mail.
+// Contact is a user's email address, language and time zone.
 type Contact struct {
-	Email    string `json:"email"`
-	Locale   string `json:"locale,omitzero"`
-	Timezone string `json:"timezone,omitzero"` // of the times in e-mail, such as "Europe/Berlin"
+	// The email address.
+	Email string `json:"email"`
 
-	Bounced *Bounce `json:"bounced,omitzero"` // set by GetContact while the address is suppressed; SetContact ignores it
+	// The language of the user's emails, such as "de" or "pt-BR".
+	Locale string `json:"locale,omitzero"`
+
+	// The time zone for times in emails, such as "Europe/Berlin". The default is the time zone of
+	// the user's quiet hours, or UTC.
+	Timezone string `json:"timezone,omitzero"`
+
+	// Set by [Client.GetContact] while the address is suppressed after a bounce.
+	// [Client.SetContact] ignores it.
+	Bounced *Bounce `json:"bounced,omitzero"`
 }
 
-// Bounce says since when and why an address is suppressed.
+// Bounce is the reason why Herald has stopped sending email to an address.
 type Bounce struct {
-	At     int64  `json:"at"` // Unix ms
+	// When the 30 days of suppression began, in Unix milliseconds.
+	At int64 `json:"at"`
+
+	// The reason for the bounce, with email addresses masked.
 	Detail string `json:"detail"`
 }
 
-// GetContact returns a user's e-mail address.
+// GetContact gets a user's contact: their email address, language and time zone.
+//
+// The call fails with the code "not_found" if the user has no contact.
+//
+// It returns the stored contact.
+//
+// The API key needs the scope "publish".
 func (c *Client) GetContact(ctx context.Context, userID string) (Contact, error) {
 	return call[Contact](ctx, c, to("GET", "users", userID, "contact"), nil)
 }
 
-// SetContact stores a user's e-mail address.
+// SetContact saves a user's contact: their email address, language and time zone. It replaces any
+// earlier contact.
+//
+// Herald doesn't verify the address. If the previous address had bounced, saving a different one
+// ends the suppression.
+//
+// It returns the stored contact.
+//
+// The API key needs the scope "publish".
 func (c *Client) SetContact(ctx context.Context, userID string, contact Contact) (Contact, error) {
 	return call[Contact](ctx, c, to("PUT", "users", userID, "contact"), contact)
 }
 
-// DeleteContact removes a user's e-mail address.
+// DeleteContact deletes a user's contact, so that Herald no longer has an email address for them.
+//
+// The API key needs the scope "publish".
 func (c *Client) DeleteContact(ctx context.Context, userID string) error {
 	return c.do(ctx, to("DELETE", "users", userID, "contact"), nil)
 }

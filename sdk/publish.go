@@ -14,15 +14,18 @@ import (
 	"time"
 )
 
-// NotifyOptions configure one publish. The zero value works.
+// NotifyOptions is the set of options for [Client.Notify] and [Client.NotifyBatch]. The zero value
+// uses the defaults.
 type NotifyOptions struct {
-	// IdempotencyKey makes it safe to repeat the whole call, for example after a crash. The default
-	// is a random key.
+	// Your own key for this call. It makes it safe to repeat the whole call, for example after a
+	// crash. The default is a random key.
 	IdempotencyKey string
-	// WaitForAck waits up to this long, at most 30 s, for a device to acknowledge the notification.
-	// It needs one UserID, and NotifyBatch ignores it.
+
+	// How long to wait for one of the user's devices to acknowledge the notification. The maximum
+	// is 30 seconds. It requires a single UserID. [Client.NotifyBatch] ignores it.
 	WaitForAck time.Duration
-	// Traceparent is the W3C trace context, which travels with the notification.
+
+	// A W3C trace context, which travels with the notification.
 	Traceparent string
 }
 
@@ -31,7 +34,16 @@ var temporary = []string{"unavailable", "overloaded", "unconfirmed", "draining"}
 
 var itemName = regexp.MustCompile(`^notifications\[\d+]`)
 
-// Notify publishes a notification once. It succeeds only if all recipients were served.
+// Notify sends a notification to users, to topics or to everyone.
+//
+// The call succeeds only if Herald accepted the notification for every recipient. Every request has
+// an idempotency key, so a retry never sends a duplicate. A long list of UserIDs is split into
+// several requests.
+//
+// The API key needs the scope "publish", or "broadcast" to send to topics or everyone.
+//
+// It returns a receipt with the notification's ID. With UserIDs, the receipt's Results has an entry
+// for each user.
 func (c *Client) Notify(ctx context.Context, n Notification, o NotifyOptions) (Receipt, error) {
 	pieces, err := c.split(n, 0)
 	if err != nil {
@@ -48,8 +60,14 @@ func (c *Client) Notify(ctx context.Context, n Notification, o NotifyOptions) (R
 	return c.publish(ctx, requests, o, join)
 }
 
-// NotifyBatch publishes any number of notifications to users, and returns a result for each. If one
-// is invalid, it publishes the others and then fails.
+// NotifyBatch sends many different notifications in one call.
+//
+// If a notification is invalid, Herald still sends the others, and then the call fails. The error's
+// Partial tells you which notifications were sent.
+//
+// It returns a receipt whose Results has an entry for each notification, in order.
+//
+// The API key needs the scope "publish".
 func (c *Client) NotifyBatch(ctx context.Context, notifications []Notification, o NotifyOptions) (Receipt, error) {
 	var pieces []piece
 	for i, n := range notifications {

@@ -1,10 +1,15 @@
 package sdk
 
-// PushOptions is the field "push" of a message. The gateway leaves out what is invalid, with a warning.
+// PushOptions is the "push" field of a message, which has options for its push notifications.
+// Herald leaves out invalid values, and returns a warning.
 type PushOptions struct {
-	// Data has strings, numbers and booleans, which reach the app as strings, also in Web Push. It may take 1,024
-	// bytes as JSON. Keys such as "id" and "url" are reserved.
-	Data           map[string]any `json:"data,omitempty"`
-	Sound          any            `json:"sound,omitempty"`         // the name of the file that an iPhone plays, or false for none
-	AndroidChannel string         `json:"androidChannel,omitzero"` // the id of a channel that the app has created
+	// Your own strings, numbers and booleans, up to 1,024 bytes as JSON. Your app receives them as
+	// strings, in mobile push and Web Push. Some keys, such as "id" and "url", are reserved.
+	Data map[string]any `json:"data,omitempty"`
+
+	// The name of the sound file that iOS plays, or false for silence.
+	Sound any `json:"sound,omitempty"`
+
+	// The ID of a notification channel that your Android app has created.
+	AndroidChannel string `json:"androidChannel,omitzero"`
 }

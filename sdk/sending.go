@@ -5,98 +5,196 @@ import (
 	"fmt"
 )
 
-// Sending is what all nodes have yet to send.
+// Sending is the state of outgoing email and push notifications, across all nodes.
 type Sending struct {
-	Paused   bool                    `json:"paused"`          // by PauseSending, not by a node's own HERALD_SENDING
-	NotDue   *int                    `json:"notDue,omitzero"` // about how many fallbacks and digests wait for their time; nil from a gateway before 0.11.0
-	Channels map[string]SendingQueue `json:"channels"`        // by name: "email", "webpush" and "mobile"
-	Recent   []RecentFlow            `json:"recent"`          // the largest of the last day and of the last ten minutes
+	// Whether [Client.PauseSending] has paused sending. It doesn't reflect a node's own
+	// HERALD_SENDING setting.
+	Paused bool `json:"paused"`
+
+	// An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. It is
+	// nil if the gateway is too old to report it.
+	NotDue *int `json:"notDue,omitzero"`
+
+	// The queue of each channel: "email", "webpush" and "mobile".
+	Channels map[string]SendingQueue `json:"channels"`
+
+	// The sources with the most recipients in the last 24 hours, and in the last ten minutes.
+	Recent []RecentFlow `json:"recent"`
 }
 
-// RecentFlow estimates what one workspace and kind has published for e-mail and pushes, whether it is sent or not.
+// RecentFlow is an estimate of how much email and how many push notifications one source has
+// requested recently, whether or not they were sent. A source is a workspace and a kind.
 type RecentFlow struct {
-	Workspace *string    `json:"workspace"`          // nil for notifications without one
-	Kind      *string    `json:"kind"`               // likewise
-	Count     int        `json:"count"`              // recipients in the last 24 hours
-	Course    []FlowSpan `json:"course"`             // oldest first
-	Burst     FlowSpan   `json:"burst"`              // the time that stands out most, such as a flood
-	Surge     bool       `json:"surge,omitzero"`     // the burst is recent, large and not discarded
-	Discarded bool       `json:"discarded,omitzero"` // a discard covers the burst
-	Locked    bool       `json:"locked,omitzero"`    // as in Flow
+	// The workspace, or nil for notifications without one.
+	Workspace *string `json:"workspace"`
+
+	// The kind, or nil for notifications without one.
+	Kind *string `json:"kind"`
+
+	// The number of recipients in the last 24 hours.
+	Count int `json:"count"`
+
+	// The source's volume over time, oldest period first. A period ends where the rate changes.
+	Course []FlowSpan `json:"course"`
+
+	// The period that stands out most, such as a spike.
+	Burst FlowSpan `json:"burst"`
+
+	// Whether that period is a spike: recent, unusually large and not discarded.
+	Surge bool `json:"surge,omitzero"`
+
+	// Whether [Client.DiscardMessages] has covered that period.
+	Discarded bool `json:"discarded,omitzero"`
+
+	// Whether the kind's email is locked. To discard locked email, you must name its kind.
+	Locked bool `json:"locked,omitzero"`
 }
 
-// FlowSpan counts the recipients from one publish to another, in Unix milliseconds.
+// FlowSpan is a period in the activity of one source.
 type FlowSpan struct {
-	From  int64 `json:"from"`
-	To    int64 `json:"to"`
-	Count int   `json:"count"`
+	// The time of the period's first notification, in Unix milliseconds.
+	From int64 `json:"from"`
+
+	// The time of the period's last notification, in Unix milliseconds.
+	To int64 `json:"to"`
+
+	// The number of recipients.
+	Count int `json:"count"`
 }
 
-// SendingQueue is one channel's queue.
+// SendingQueue is the queue of one channel.
 type SendingQueue struct {
-	Waiting     int    `json:"waiting"`     // includes retries and resends
-	OldestAgeMs int64  `json:"oldestAgeMs"` // how long the oldest message has been due
-	Flows       []Flow `json:"flows"`       // the ten largest, largest first
+	// The number of waiting messages, including retries and resends.
+	Waiting int `json:"waiting"`
+
+	// How long the oldest message has been due, in milliseconds.
+	OldestAgeMs int64 `json:"oldestAgeMs"`
+
+	// The ten sources with the most waiting messages, largest first.
+	Flows []Flow `json:"flows"`
 }
 
-// Flow is the queued messages of one workspace and kind.
+// Flow is the part of a queue that comes from one source, which is a workspace and a kind.
 type Flow struct {
-	Workspace *string `json:"workspace"`          // nil for notifications without one
-	Kind      *string `json:"kind"`               // nil for notifications without one, and for digests
-	Waiting   int     `json:"waiting"`            // it may be an estimate
-	Digest    bool    `json:"digest,omitzero"`    // these are the workspace's digests, which cannot be discarded as a flow
-	Discarded bool    `json:"discarded,omitzero"` // a discard covers its oldest and newest message
-	Locked    bool    `json:"locked,omitzero"`    // its kind's e-mail is locked, so a discard must name the kind
-	Since     int64   `json:"since,omitzero"`     // when its first message in line was published, in Unix milliseconds
+	// The workspace, or nil for notifications without one.
+	Workspace *string `json:"workspace"`
+
+	// The kind, or nil for digests and for notifications without a kind.
+	Kind *string `json:"kind"`
+
+	// The number of waiting messages. It can be an estimate.
+	Waiting int `json:"waiting"`
+
+	// Whether these messages are the workspace's digests. You can't discard those as a source of
+	// their own.
+	Digest bool `json:"digest,omitzero"`
+
+	// Whether [Client.DiscardMessages] has covered both the oldest and the newest message.
+	Discarded bool `json:"discarded,omitzero"`
+
+	// Whether the kind's email is locked. To discard locked email, you must name its kind.
+	Locked bool `json:"locked,omitzero"`
+
+	// When the notification of the first message in line was sent, in Unix milliseconds.
+	Since int64 `json:"since,omitzero"`
 }
 
-// GetSending returns the pause, the queues and their largest flows. It needs the scope sending, timeline or support.
+// GetSending shows whether sending is paused, and how many emails and push notifications are
+// waiting.
+//
+// It returns the queue of each channel, and the sources that send the most.
+//
+// The API key needs the scope "sending", "timeline" or "support".
 func (c *Client) GetSending(ctx context.Context) (Sending, error) {
 	return call[Sending](ctx, c, to("GET", "sending"), nil)
 }
 
-// PauseResult is the state after a pause or a resume.
+// PauseResult is the result of [Client.PauseSending] or [Client.ResumeSending].
 type PauseResult struct {
-	Paused   bool     `json:"paused"`
+	// Whether sending is now paused.
+	Paused bool `json:"paused"`
+
+	// Descriptions of anything that Herald accepted but that probably won't work as you intended.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// PauseSending holds e-mail and pushes on all nodes until ResumeSending. It needs the scope sending.
+// PauseSending pauses email and push notifications on all nodes, until you call
+// [Client.ResumeSending].
+//
+// The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
+// notifications, shows them in the inbox and sends webhooks.
+//
+// It returns the new state.
+//
+// The API key needs the scope "sending".
 func (c *Client) PauseSending(ctx context.Context) (PauseResult, error) {
 	return call[PauseResult](ctx, c, to("POST", "sending", "pause"), nil)
 }
 
-// ResumeSending ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope sending.
+// ResumeSending ends the pause that [Client.PauseSending] started.
+//
+// A node that runs with HERALD_SENDING=paused stays paused, and the result has a warning about it.
+//
+// It returns the new state.
+//
+// The API key needs the scope "sending".
 func (c *Client) ResumeSending(ctx context.Context) (PauseResult, error) {
 	return call[PauseResult](ctx, c, to("POST", "sending", "resume"), nil)
 }
 
-// DiscardSelection selects notifications. It needs exactly one of the three fields for the workspace, and one of
-// the three for the kind, so an empty name or a forgotten field is an error.
+// DiscardSelection is a selection of messages for [Client.DiscardMessages].
+//
+// Set exactly one of Workspace, NoWorkspace and AllWorkspaces, and exactly one of Kind, NoKind and
+// AllKinds. An empty name or a forgotten field is therefore an error.
 type DiscardSelection struct {
-	Workspace     string
-	NoWorkspace   bool // the notifications without a workspace
+	// Selects exactly this workspace.
+	Workspace string
+
+	// Selects the notifications that have no workspace.
+	NoWorkspace bool
+
+	// Selects notifications whatever their workspace.
 	AllWorkspaces bool
 
-	Kind     string // an exact name, not a prefix
-	NoKind   bool   // the notifications without a kind
-	AllKinds bool   // all kinds, except for locked e-mail
+	// Selects exactly this kind. It can't be a prefix.
+	Kind string
 
-	Since  *int64 // only what was published at or after this time, in Unix milliseconds
-	Before *int64 // only what was published before this time; by default, and at the latest, now
+	// Selects the notifications that have no kind.
+	NoKind bool
+
+	// Selects all kinds, except for locked email.
+	AllKinds bool
+
+	// Selects only notifications that were sent at or after this time, in Unix milliseconds.
+	Since *int64
+
+	// Selects only notifications that were sent before this time, in Unix milliseconds. The default
+	// and the latest value is now.
+	Before *int64
 }
 
-// DiscardResult says where a discard ends.
+// DiscardResult is the result of [Client.DiscardMessages].
 type DiscardResult struct {
-	Before   int64    `json:"before"` // what is published from this time on is sent as usual; Unix milliseconds
+	// The end of the discarded period, in Unix milliseconds. Notifications from this time on are
+	// sent as usual.
+	Before int64 `json:"before"`
+
+	// Descriptions of anything that Herald accepted but that probably won't work as you intended.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// DiscardMessages discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox
-// items and webhooks stay. It needs the scope sending.
+// DiscardMessages discards the unsent emails and push notifications of a workspace and kind. You
+// can't undo this.
 //
-// Without Before it is not retried once the gateway may have received it, because a retry would also discard what
-// was published meanwhile.
+// The notifications stay in their inboxes, and their webhooks are still sent.
+//
+// Set Before to make the call safe to retry. Without it, the SDK doesn't retry a request that may
+// have reached the gateway, because the retry would also discard messages that you have sent in the
+// meantime.
+//
+// It returns the time up to which messages were discarded.
+//
+// The API key needs the scope "sending".
 func (c *Client) DiscardMessages(ctx context.Context, s DiscardSelection) (DiscardResult, error) {
 	body := discardBody{}
 

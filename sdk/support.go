@@ -8,86 +8,169 @@ import (
 	"time"
 )
 
-// ContactMatches is the list of users who have an address.
+// ContactMatches is the result of a search for an email address.
 type ContactMatches struct {
-	UserIDs  []string `json:"userIds"`  // at most 100
-	Complete bool     `json:"complete"` // false while the index may lack a contact
+	// The IDs of up to 100 users who have the address.
+	UserIDs []string `json:"userIds"`
+
+	// Whether the search covered every contact. It is false while Herald checks its index, after a
+	// node has started or data was lost.
+	Complete bool `json:"complete"`
 }
 
-// SearchContacts finds users by their whole address, ignoring case. It needs the scope timeline or support.
+// SearchContacts finds the users who have an email address.
+//
+// email is the whole address. Case is ignored.
+//
+// It returns the IDs of the matching users.
+//
+// The API key needs the scope "timeline" or "support".
 func (c *Client) SearchContacts(ctx context.Context, email string) (ContactMatches, error) {
 	return call[ContactMatches](ctx, c, to("POST", "contacts", "search"), map[string]string{"email": email})
 }
 
-// ResubscribeOptions selects the unsubscribes to end. The zero value selects all.
+// ResubscribeOptions is a selection of unsubscribes for [Client.Resubscribe]. The zero value
+// selects all.
 type ResubscribeOptions struct {
-	Workspace string `json:"workspace,omitzero"` // only this workspace's
-	Kind      string `json:"kind,omitzero"`      // only that from this kind, in Workspace or else in general
-	UserAsked bool   `json:"userAsked,omitzero"` // needed after a spam complaint, or if an origin is unknown
-}
-
-// Unsubscribe is an unsubscribe that has ended.
-type Unsubscribe struct {
+	// Ends only the unsubscribes in this workspace.
 	Workspace string `json:"workspace,omitzero"`
-	Kind      string `json:"kind"`        // a kind, or "*" for all
-	At        int64  `json:"at,omitzero"` // when it was made, in Unix ms
-	How       string `json:"how"`         // one of link, panel, complaint, backend, import and unknown
+
+	// Ends only the unsubscribe from this kind: in the workspace if you name one, and otherwise in
+	// the general preferences.
+	Kind string `json:"kind,omitzero"`
+
+	// Confirms that the user has asked to get email again.
+	UserAsked bool `json:"userAsked,omitzero"`
 }
 
-// Resubscribe ends a user's unsubscribes and returns them; after a retry, only those that were left. It needs the
-// scope support or publish, and fails with needs_consent if it needs UserAsked.
+// Unsubscribe is an unsubscribe that [Client.Resubscribe] has ended.
+type Unsubscribe struct {
+	// The workspace that it applied to, if it applied to only one.
+	Workspace string `json:"workspace,omitzero"`
+
+	// The kind that it applied to, or "*" for all kinds.
+	Kind string `json:"kind"`
+
+	// When the user unsubscribed, in Unix milliseconds, if that is known.
+	At int64 `json:"at,omitzero"`
+
+	// How the user unsubscribed: "link", "panel", "complaint", "backend", "import" or "unknown".
+	How string `json:"how"`
+}
+
+// Resubscribe turns email back on for a user who has unsubscribed.
+//
+// By default, it ends all of the user's unsubscribes. If the user reported an email as spam, or
+// Herald doesn't know how they unsubscribed, the call fails with the code "needs_consent" unless
+// you set UserAsked.
+//
+// It returns the unsubscribes that have ended. After a retry, these are only the ones that the last
+// attempt ended.
+//
+// The API key needs the scope "publish" or "support".
 func (c *Client) Resubscribe(ctx context.Context, userID string, o ResubscribeOptions) ([]Unsubscribe, error) {
 	response, err := call[struct{ Ended []Unsubscribe }](ctx, c, to("POST", "users", userID, "resubscribe"), o)
 
 	return response.Ended, err
 }
 
-// ExportUser returns everything that is stored under a user, as a JSON object of up to 32 MiB. It needs the scope
-// support.
+// ExportUser exports everything that Herald stores about a user, for example to answer a data
+// access request.
+//
+// It returns the user's data as a JSON object of up to 32 MiB. The object is empty if the user is
+// unknown.
+//
+// The API key needs the scope "support".
 func (c *Client) ExportUser(ctx context.Context, userID string) (json.RawMessage, error) {
 	return call[json.RawMessage](ctx, c, to("GET", "users", userID, "export"), nil)
 }
 
-// KindStats is the stored history by kind. It may be five minutes old.
+// KindStats is a set of statistics about the stored notification history, by kind. It can be up to
+// five minutes old.
 type KindStats struct {
-	Users      int              `json:"users"`
-	Sampled    bool             `json:"sampled"` // all numbers are estimates
-	SampleSize int              `json:"sampleSize,omitzero"`
-	Truncated  bool             `json:"truncated,omitzero"` // rare kinds, or the oldest notifications of very large inboxes, are left out
-	CountedAt  time.Time        `json:"countedAt"`
-	Kinds      []KindCounts     `json:"kinds"`
+	// The number of users who have notifications or preferences, whatever the period.
+	Users int `json:"users"`
+
+	// Whether the numbers are estimates from a sample, which can happen with over 2,000 users.
+	Sampled bool `json:"sampled"`
+
+	// The number of users in the sample.
+	SampleSize int `json:"sampleSize,omitzero"`
+
+	// Whether rare kinds, or the oldest notifications of very large inboxes, were left out.
+	Truncated bool `json:"truncated,omitzero"`
+
+	// When the numbers were counted.
+	CountedAt time.Time `json:"countedAt"`
+
+	// The statistics for each kind, starting with the kind that has the most notifications.
+	Kinds []KindCounts `json:"kinds"`
+
+	// The workspaces for which there are statistics. It is set only if you didn't select a
+	// workspace.
 	Workspaces []StatsWorkspace `json:"workspaces,omitzero"`
 
-	UsersAllOff int `json:"usersAllOff,omitzero"` // who have turned e-mail off as a whole
+	// The number of users who have turned off email as a whole.
+	UsersAllOff int `json:"usersAllOff,omitzero"`
 }
 
-// KindCounts is one kind's figures. A group counts as one notification.
+// KindCounts is the statistics for one kind of notification. A group counts as one notification.
 type KindCounts struct {
-	Kind     string `json:"kind"`
-	Label    string `json:"label,omitzero"`
-	Stored   int    `json:"stored"`
-	Read     int    `json:"read"`
-	Emailed  int    `json:"emailed"`
-	Failed   int    `json:"failed"`
-	UsersOff int    `json:"usersOff"` // the users who have the kind or its e-mail turned off now
+	// The kind. It is empty for notifications without one.
+	Kind string `json:"kind"`
 
-	UsersOffByName int `json:"usersOffByName,omitzero"` // those of them who chose this kind or its category, and not only "*"
-	UsersLeft      int `json:"usersLeft,omitzero"`      // who unsubscribed from everything through an e-mail with this kind
+	// The kind's label in the kinds file.
+	Label string `json:"label,omitzero"`
+
+	// The number of stored notifications.
+	Stored int `json:"stored"`
+
+	// The number of notifications that were read.
+	Read int `json:"read"`
+
+	// The number of notifications whose last email was accepted by the mail server and didn't
+	// bounce.
+	Emailed int `json:"emailed"`
+
+	// The number of notifications whose last email was rejected, bounced or exhausted its retries.
+	Failed int `json:"failed"`
+
+	// The number of users who currently have this kind, or its email, turned off.
+	UsersOff int `json:"usersOff"`
+
+	// How many of those users turned off this kind or its category specifically, rather than all
+	// kinds.
+	UsersOffByName int `json:"usersOffByName,omitzero"`
+
+	// The number of users who unsubscribed from all email, or from all of a workspace's email,
+	// through an email of this kind.
+	UsersLeft int `json:"usersLeft,omitzero"`
 }
 
-// StatsWorkspace is a workspace that has figures.
+// StatsWorkspace is a workspace for which there are statistics.
 type StatsWorkspace struct {
-	ID   string `json:"id"`
+	// The workspace's ID.
+	ID string `json:"id"`
+
+	// The workspace's name, if it is registered.
 	Name string `json:"name,omitzero"`
 }
 
-// StatsFilter selects the notifications to count.
+// StatsFilter is a selection of notifications for [Client.GetKindStats].
 type StatsFilter struct {
-	Days      int    // how old they may be, 1 to 365; default 30
-	Workspace string // default: all
+	// How many days of history to count, from 1 to 365. The default is 30.
+	Days int
+
+	// Counts only this workspace. The default is all workspaces.
+	Workspace string
 }
 
-// GetKindStats says which kinds users read, get by e-mail and turn off. It needs the scope timeline or support.
+// GetKindStats counts, for each kind of notification, how many were read and emailed, and how many
+// users have turned the kind off.
+//
+// It returns the statistics, which can be up to five minutes old.
+//
+// The API key needs the scope "timeline" or "support".
 func (c *Client) GetKindStats(ctx context.Context, f StatsFilter) (KindStats, error) {
 	r := to("GET", "stats", "kinds")
 	r.query = url.Values{}

@@ -13,23 +13,54 @@ import (
 // allUsersWait is added to the timeout of a change for all users, whose duration grows with their number.
 const allUsersWait = time.Minute
 
-// RecallFilter narrows a recall of a thing's notifications. The zero value selects all that have no workspace.
+// RecallFilter is a selection of a resource's notifications for [Client.RecallAbout] and
+// [Client.RecallAboutForUser]. The zero value selects all that have no workspace.
 type RecallFilter struct {
-	Ref       *string  // only this event; a pointer, so that an empty name is rejected instead of selecting all
-	Workspace string   // exactly this one
-	Kinds     []string // a final * makes a prefix; an empty slice is rejected, but nil selects all
-	Kind      *string  // one kind, which is added to Kinds; a pointer for the same reason as Ref
-}
+	// Selects one event, such as "comment:9". It is a pointer, so that an empty name is rejected
+	// instead of selecting all events.
+	Ref *string
 
-// UpdateFilter narrows an edit. Its fields are as in RecallFilter.
-type UpdateFilter struct {
+	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
+	// no workspace.
 	Workspace string
-	Kinds     []string
-	Kind      *string
+
+	// Selects these kinds. A final "*" matches every kind that starts with the text before it. An
+	// empty list is rejected, but nil selects all kinds.
+	Kinds []string
+
+	// Selects one kind, in addition to those in Kinds. It is a pointer, so that an empty name is
+	// rejected instead of selecting all kinds.
+	Kind *string
 }
 
-// RecallAbout recalls all users' notifications about a thing, including scheduled ones, and returns how many its
-// last attempt found. A broadcast counts as one. An attempt may take a minute longer than Options.Timeout.
+// UpdateFilter is a selection of a resource's notifications for [Client.UpdateAbout]. The zero
+// value selects all that have no workspace.
+type UpdateFilter struct {
+	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
+	// no workspace.
+	Workspace string
+
+	// Selects these kinds. A final "*" matches every kind that starts with the text before it. An
+	// empty list is rejected, but nil selects all kinds.
+	Kinds []string
+
+	// Selects one kind, in addition to those in Kinds. It is a pointer, so that an empty name is
+	// rejected instead of selecting all kinds.
+	Kind *string
+}
+
+// RecallAbout recalls (deletes) every user's notifications about a resource, including scheduled
+// ones.
+//
+// Use it when an issue or a comment is deleted in your app. Because it can affect many users, each
+// attempt may take a minute longer than the client's timeout.
+//
+// about is your name for the resource, such as "issue:17".
+//
+// It returns the number of notifications that were recalled. A broadcast counts as one. After a
+// retry, the number covers only the last attempt.
+//
+// The API key needs both of the scopes "publish" and "broadcast".
 func (c *Client) RecallAbout(ctx context.Context, about string, f RecallFilter) (int, error) {
 	r := to("DELETE", "notifications")
 	r.wait = allUsersWait
@@ -38,14 +69,33 @@ func (c *Client) RecallAbout(ctx context.Context, about string, f RecallFilter) 
 	return changed.Recalled, err
 }
 
-// RecallAboutForUser is RecallAbout for one user.
+// RecallAboutForUser recalls (deletes) one user's notifications about a resource, including
+// archived and scheduled ones.
+//
+// about is your name for the resource, such as "issue:17".
+//
+// It returns the number of notifications that were recalled.
+//
+// The API key needs the scope "publish".
 func (c *Client) RecallAboutForUser(ctx context.Context, userID, about string, f RecallFilter) (int, error) {
 	changed, err := c.changeAbout(ctx, to("DELETE", "users", userID, "notifications"), about, f, nil)
 
 	return changed.Recalled, err
 }
 
-// UpdateAbout replaces the message of an event for all users. It counts and waits as RecallAbout does.
+// UpdateAbout replaces the message of an event for every user who was notified of it.
+//
+// Use it when a comment is edited in your app. Because it can affect many users, each attempt may
+// take a minute longer than the client's timeout. To replace the email's content too, pass a
+// [MessageWithEmail] as the message.
+//
+// about is your name for the resource, such as "issue:17". ref is your name for the event, such as
+// "comment:9". message is the new message, which replaces the whole old one.
+//
+// It returns the number of notifications that were edited. A broadcast counts as one. After a
+// retry, the number covers only the last attempt.
+//
+// The API key needs both of the scopes "publish" and "broadcast".
 func (c *Client) UpdateAbout(ctx context.Context, about, ref string, message any, f UpdateFilter) (int, error) {
 	r := to("PATCH", "notifications")
 	r.wait = allUsersWait
@@ -80,17 +130,30 @@ func withKind(kinds []string, kind *string) []string {
 	return append(slices.Clone(kinds), *kind)
 }
 
-// MuteOptions complete the name of a thing.
+// MuteOptions is the workspace of a resource, for [Client.Mute] and [Client.Unmute].
 type MuteOptions struct {
-	Workspace string // exactly this one; "" is a thing without a workspace
+	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
+	// no workspace.
+	Workspace string
 }
 
-// Mute makes the gateway skip a user's notifications about a thing.
+// Mute mutes a resource for a user, so that Herald skips their notifications about it.
+//
+// Kinds that are locked or have "ignoreMutes" in the kinds file are still delivered. A user can
+// mute up to 10,000 resources.
+//
+// about is your name for the resource, such as "issue:17".
+//
+// The API key needs the scope "publish".
 func (c *Client) Mute(ctx context.Context, userID, about string, o MuteOptions) error {
 	return c.setMute(ctx, "PUT", userID, about, o)
 }
 
-// Unmute undoes Mute.
+// Unmute unmutes a resource, so that the user gets notifications about it again.
+//
+// about is your name for the resource, such as "issue:17".
+//
+// The API key needs the scope "publish".
 func (c *Client) Unmute(ctx context.Context, userID, about string, o MuteOptions) error {
 	return c.setMute(ctx, "DELETE", userID, about, o)
 }
@@ -116,21 +179,37 @@ func (c *Client) setMute(ctx context.Context, method, userID, about string, o Mu
 	return c.do(ctx, r, nil)
 }
 
-// Mute is a thing that a user has muted.
+// Mute is a resource that a user has muted.
 type Mute struct {
-	About        string     `json:"about"`
-	Workspace    string     `json:"workspace,omitzero"`
-	MutedAt      int64      `json:"mutedAt"`               // Unix milliseconds
-	Notification *InboxItem `json:"notification,omitzero"` // the newest one that is left, without its marks
+	// Your name for the resource.
+	About string `json:"about"`
+
+	// The resource's workspace.
+	Workspace string `json:"workspace,omitzero"`
+
+	// When the user muted the resource, in Unix milliseconds.
+	MutedAt int64 `json:"mutedAt"`
+
+	// The user's newest remaining notification about the resource, without its read or archived
+	// state.
+	Notification *InboxItem `json:"notification,omitzero"`
 }
 
-// MuteFilter selects what ListMutes lists. The zero value selects all.
+// MuteFilter is a selection of muted resources for [Client.ListMutes]. The zero value selects all.
 type MuteFilter struct {
-	Workspace string   // this one, and things without one; with About, exactly this one
-	About     []string // only these things, up to 100
+	// Selects this workspace, and resources that have no workspace. Together with About, it selects
+	// exactly this workspace.
+	Workspace string
+
+	// Selects only these resources, up to 100.
+	About []string
 }
 
-// ListMutes lists the things that a user has muted, newest first.
+// ListMutes lists the resources that a user has muted.
+//
+// It returns an iterator over the muted resources, newest first.
+//
+// The API key needs the scope "publish".
 func (c *Client) ListMutes(ctx context.Context, userID string, f MuteFilter) iter.Seq2[Mute, error] {
 	r := to("GET", "users", userID, "inbox", "mutes")
 	r.query = Selection{Workspace: f.Workspace, About: f.About}.query()

@@ -7,105 +7,230 @@ import (
 	"time"
 )
 
-// Timeline is a page of what became of a user's notifications, newest first.
+// Timeline is one page of a user's timeline, which explains what happened to each of their
+// notifications.
 type Timeline struct {
-	Notifications     []TimelineEntry     `json:"notifications"`
-	Next              *int64              `json:"next"` // the next page's Before; nil on the last
-	Contact           *Contact            `json:"contact"`
-	StoredPreferences *Preferences        `json:"storedPreferences"`
-	Topics            []string            `json:"topics"`
-	Note              string              `json:"note,omitzero"` // what an empty or trimmed timeline lacks
-	MoreTopics        bool                `json:"moreTopics,omitzero"`
-	MobileDevices     []Device            `json:"mobileDevices"`
-	Scheduled         []TimelineScheduled `json:"scheduled"` // the next 20
+	// The notifications, newest first.
+	Notifications []TimelineEntry `json:"notifications"`
 
-	Summary TimelineSummary  `json:"summary,omitzero"` // a node of 0.7.0 sends none
-	Repairs []TimelineRepair `json:"repairs,omitzero"` // the last 20, newest first
+	// The value to pass as Before for the next page. It is nil on the last page.
+	Next *int64 `json:"next"`
+
+	// The user's contact, if they have one.
+	Contact *Contact `json:"contact"`
+
+	// The user's stored preferences, if they have any.
+	StoredPreferences *Preferences `json:"storedPreferences"`
+
+	// Up to 1,000 topics that the user is a member of.
+	Topics []string `json:"topics"`
+
+	// An explanation of what is missing, if the timeline is empty or was trimmed.
+	Note string `json:"note,omitzero"`
+
+	// Whether the user has more topics than Topics lists.
+	MoreTopics bool `json:"moreTopics,omitzero"`
+
+	// The devices that the user has registered for mobile push.
+	MobileDevices []Device `json:"mobileDevices"`
+
+	// The user's next 20 scheduled notifications.
+	Scheduled []TimelineScheduled `json:"scheduled"`
+
+	// The user's current situation, which is the same on every page. Older gateways don't send it.
+	Summary TimelineSummary `json:"summary,omitzero"`
+
+	// The last 20 times that someone resubscribed the user or resent a notification, newest first.
+	Repairs []TimelineRepair `json:"repairs,omitzero"`
 }
 
-// TimelineEntry is what became of one notification. Times in numbers are Unix milliseconds.
+// TimelineEntry is an explanation of what happened to one notification.
 type TimelineEntry struct {
-	UserID      string                  `json:"userId"`
-	ID          int64                   `json:"id,omitzero"` // 0 if it was never stored
-	Kind        string                  `json:"kind,omitzero"`
-	Workspace   string                  `json:"workspace,omitzero"`
-	About       string                  `json:"about,omitzero"`
-	Ref         string                  `json:"ref,omitzero"`
-	Title       string                  `json:"title,omitzero"`
-	Broadcast   string                  `json:"broadcast,omitzero"`
-	SentAt      int64                   `json:"sentAt"`
-	At          time.Time               `json:"at,omitzero"` // the same as SentAt, or when it is scheduled for; SentAt is 0 then
-	DeliveredAt *int64                  `json:"deliveredAt"`
-	ReadAt      *int64                  `json:"readAt"`
-	Cause       string                  `json:"cause"`
-	Text        string                  `json:"text"`
-	Advice      string                  `json:"advice,omitzero"`
-	Note        string                  `json:"note,omitzero"`
-	Also        string                  `json:"also,omitzero"` // Note, and Channels in sentences
-	Channels    map[string]TimelineStep `json:"channels"`
+	// The user's ID.
+	UserID string `json:"userId"`
 
-	WorkspaceName string `json:"workspaceName,omitzero"`
-	Group         int64  `json:"group,omitzero"` // the same for all events of a group
-	GroupCount    int    `json:"groupCount,omitzero"`
-	PlainAdvice   string `json:"plainAdvice,omitzero"` // the advice without HTTP requests
-	PlainText     string `json:"plainText,omitzero"`   // Text in support's words
-	PlainNote     string `json:"plainNote,omitzero"`   // Note in support's words
-}
+	// The notification's ID. It isn't set if the notification was never stored.
+	ID int64 `json:"id,omitzero"`
 
-// TimelineStep is what became of a notification on a channel, or at one of its receivers.
-type TimelineStep struct {
-	State     string                  `json:"state"` // "pending", "sent", "skipped" or "failed"
-	At        *int64                  `json:"at"`    // Unix milliseconds: until when it is pending, or when it ended
-	Reason    string                  `json:"reason"`
-	Detail    string                  `json:"detail"`
-	Receivers map[string]TimelineStep `json:"receivers,omitzero"`
+	// The notification's kind.
+	Kind string `json:"kind,omitzero"`
 
-	MessageID   string `json:"messageId,omitzero"`   // an e-mail's Message-ID, if it is known
-	PlainDetail string `json:"plainDetail,omitzero"` // Detail in support's words
-}
+	// The notification's workspace.
+	Workspace string `json:"workspace,omitzero"`
 
-// TimelineScheduled is a notification that is not due yet.
-type TimelineScheduled struct {
-	ID        string    `json:"id"`
-	DeliverAt time.Time `json:"deliverAt"`
-	Kind      string    `json:"kind,omitzero"`
-	Workspace string    `json:"workspace,omitzero"`
-	About     string    `json:"about,omitzero"`
-	Ref       string    `json:"ref,omitzero"`
-	Title     string    `json:"title,omitzero"`
+	// Your name for the resource that the notification is about.
+	About string `json:"about,omitzero"`
 
-	WorkspaceName string `json:"workspaceName,omitzero"`
-}
+	// Your name for the event within that resource.
+	Ref string `json:"ref,omitzero"`
 
-// TimelineFinding is why a user gets no e-mail, or that nothing is wrong.
-type TimelineFinding struct {
-	Reason string `json:"reason"` // such as "turned_off", or "ok"
-	Text   string `json:"text"`
+	// The message's title, or its text if it has no title.
+	Title string `json:"title,omitzero"`
+
+	// The ID of the broadcast that the notification belongs to.
+	Broadcast string `json:"broadcast,omitzero"`
+
+	// When the notification was sent, skipped or canceled, in Unix milliseconds. It is 0 if the
+	// time is unknown or the notification is still scheduled.
+	SentAt int64 `json:"sentAt"`
+
+	// The same time as SentAt, or the time that the notification is scheduled for.
+	At time.Time `json:"at,omitzero"`
+
+	// When a device first received the notification, in Unix milliseconds. It is nil if none has,
+	// or if the time is no longer known.
+	DeliveredAt *int64 `json:"deliveredAt"`
+
+	// When the user read the notification, in Unix milliseconds. It is nil if they haven't, or if
+	// the time is no longer known.
+	ReadAt *int64 `json:"readAt"`
+
+	// A code for the notification's state, such as "delivered", "read", "muted" or "offline".
+	Cause string `json:"cause"`
+
+	// The state, explained in a sentence.
+	Text string `json:"text"`
+
+	// What you can do about it.
 	Advice string `json:"advice,omitzero"`
 
-	PlainText   string `json:"plainText,omitzero"`   // Text in support's words
-	PlainAdvice string `json:"plainAdvice,omitzero"` // Advice in support's words
+	// Anything else that Herald knows, or can't know.
+	Note string `json:"note,omitzero"`
+
+	// The Note together with the state of each channel, in sentences.
+	Also string `json:"also,omitzero"`
+
+	// What happened on each channel of the fallback, by channel name.
+	Channels map[string]TimelineStep `json:"channels"`
+
+	// The workspace's name, if it is registered.
+	WorkspaceName string `json:"workspaceName,omitzero"`
+
+	// A number that is the same for all events of one group.
+	Group int64 `json:"group,omitzero"`
+
+	// The number of events that a grouped notification stands for.
+	GroupCount int `json:"groupCount,omitzero"`
+
+	// The Advice without HTTP requests, worded for support staff.
+	PlainAdvice string `json:"plainAdvice,omitzero"`
+
+	// The Text, worded for support staff.
+	PlainText string `json:"plainText,omitzero"`
+
+	// The Note, worded for support staff.
+	PlainNote string `json:"plainNote,omitzero"`
 }
 
-// TimelineSummary is how things stand for a user now.
+// TimelineStep is an explanation of what happened to a notification on one channel, or at one
+// browser or device.
+type TimelineStep struct {
+	// One of "pending", "sent", "skipped" and "failed". With several receivers, it is the best
+	// state that any of them has reached.
+	State string `json:"state"`
+
+	// When a pending message is due, or when the step ended, in Unix milliseconds. It is nil if the
+	// time is unknown.
+	At *int64 `json:"at"`
+
+	// A code for the reason, such as "digest", "quiet_hours", "read" or "rejected".
+	Reason string `json:"reason"`
+
+	// The reason, explained in sentences.
+	Detail string `json:"detail"`
+
+	// The same information for each browser or device, by its ID.
+	Receivers map[string]TimelineStep `json:"receivers,omitzero"`
+
+	// The email's "Message-ID" header. Herald knows it for seven days.
+	MessageID string `json:"messageId,omitzero"`
+
+	// The Detail, worded for support staff.
+	PlainDetail string `json:"plainDetail,omitzero"`
+}
+
+// TimelineScheduled is a scheduled notification, as the timeline lists it.
+type TimelineScheduled struct {
+	// The ID that you can pass to [Client.CancelScheduled].
+	ID string `json:"id"`
+
+	// When the notification will be delivered.
+	DeliverAt time.Time `json:"deliverAt"`
+
+	// The notification's kind.
+	Kind string `json:"kind,omitzero"`
+
+	// The notification's workspace.
+	Workspace string `json:"workspace,omitzero"`
+
+	// Your name for the resource that the notification is about.
+	About string `json:"about,omitzero"`
+
+	// Your name for the event within that resource.
+	Ref string `json:"ref,omitzero"`
+
+	// The message's title, or its text if it has no title.
+	Title string `json:"title,omitzero"`
+
+	// The workspace's name, if it is registered.
+	WorkspaceName string `json:"workspaceName,omitzero"`
+}
+
+// TimelineFinding is the reason why a user gets no email, or a confirmation that nothing is wrong.
+type TimelineFinding struct {
+	// A code such as "turned_off" or "suppressed". It is "ok" if nothing is wrong.
+	Reason string `json:"reason"`
+
+	// The reason, explained in words.
+	Text string `json:"text"`
+
+	// What you can do about it.
+	Advice string `json:"advice,omitzero"`
+
+	// The Text, worded for support staff.
+	PlainText string `json:"plainText,omitzero"`
+
+	// The Advice, worded for support staff.
+	PlainAdvice string `json:"plainAdvice,omitzero"`
+}
+
+// TimelineSummary is a summary of a user's current situation.
 type TimelineSummary struct {
+	// Whether the user gets email, and if not, why.
 	Email TimelineFinding `json:"email"`
 }
 
-// TimelineRepair is a resubscribe or a resend, and who made it.
+// TimelineRepair is a record that someone resubscribed a user or resent a notification.
 type TimelineRepair struct {
-	At   time.Time `json:"at"`
-	Text string    `json:"text"`
+	// When it happened.
+	At time.Time `json:"at"`
+
+	// What was done, and by whom.
+	Text string `json:"text"`
 }
 
-// TimelineFilter selects a part of a timeline. The zero value selects the newest page.
+// TimelineFilter is a selection of entries for [Client.GetTimeline]. The zero value selects the
+// newest page.
 type TimelineFilter struct {
-	Notification string // only this one: its id, a scheduled id, a broadcast's id, or a time in RFC 3339
-	Before       int64  // Timeline.Next of the previous page
-	Limit        int    // 1 to 100; default 20
+	// Selects one notification by its ID, its scheduled ID or its broadcast's ID. A time in RFC
+	// 3339 format selects the notification nearest to it.
+	Notification string
+
+	// The value of Next from the previous page.
+	Before int64
+
+	// The size of the page, from 1 to 100. The default is 20.
+	Limit int
 }
 
-// GetTimeline says what became of a user's notifications, and why. It needs the scope timeline.
+// GetTimeline explains what happened to a user's notifications, and why.
+//
+// Use it to find out why a notification or an email didn't arrive. It also covers notifications
+// that were muted, recalled or replaced, or that have expired.
+//
+// It returns one page of the timeline, newest first.
+//
+// The API key needs the scope "timeline" or "support".
 func (c *Client) GetTimeline(ctx context.Context, userID string, f TimelineFilter) (Timeline, error) {
 	r := to("GET", "users", userID, "timeline")
 	r.query = url.Values{}

@@ -11,16 +11,24 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// TokenOptions configure UserToken. The zero value works.
+// TokenOptions is the set of options for [UserToken]. The zero value uses the defaults.
 type TokenOptions struct {
-	TTL    time.Duration  // how long the token is valid; the default is an hour
-	Claims map[string]any // more claims, such as "aud"; they cannot replace "sub", "iat" and "exp"
+	// How long the token is valid. The default is one hour.
+	TTL time.Duration
+
+	// Extra claims, such as "aud". They can't replace "sub", "iat" or "exp".
+	Claims map[string]any
 }
 
 var keyEntry = regexp.MustCompile(`(?s)^([\w.~+/@=-]+)=((?:HS|RS|PS|ES)(?:256|384|512)|EdDSA):(.*)$`)
 
-// UserToken signs a JWT with which a browser connects as the user. keys is the value of
-// HERALD_JWT_KEYS, whose first HMAC key is used, or just an HS256 secret.
+// UserToken signs a JWT with which a browser connects to Herald as a user. It makes no request to
+// the gateway.
+//
+// keys is the value of HERALD_JWT_KEYS, whose first HMAC key is used. You can also pass just an
+// HS256 secret. The secret must have at least 32 bytes.
+//
+// It returns the signed token.
 func UserToken(keys, userID string, o TokenOptions) (string, error) {
 	id, alg, secret, err := signingKey(strings.TrimSpace(keys))
 	switch {

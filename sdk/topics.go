@@ -8,20 +8,35 @@ import (
 	"time"
 )
 
-// MemberChange adds and removes any number of a topic's members.
+// MemberChange is a change to the members of a topic.
 type MemberChange struct {
-	Add    []string `json:"add,omitzero"`
+	// The IDs of any number of users to add.
+	Add []string `json:"add,omitzero"`
+
+	// The IDs of any number of users to remove.
 	Remove []string `json:"remove,omitzero"`
-	Recall bool     `json:"recall,omitzero"` // also recalls the removed members' copies of the topic's broadcasts
+
+	// Also recalls (deletes) the notifications that the removed users got through this topic,
+	// unless another of their topics got the same broadcast.
+	Recall bool `json:"recall,omitzero"`
 }
 
-// MemberCount is a topic's size after a change.
+// MemberCount is the result of [Client.ChangeMembers].
 type MemberCount struct {
-	Members  int      `json:"members"`
+	// The number of members after the change.
+	Members int `json:"members"`
+
+	// Descriptions of anything that Herald accepted but that probably won't work as you intended.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// ChangeMembers adds members, and then removes members. A user may be in only one of the lists.
+// ChangeMembers adds users to a topic, and then removes other users from it.
+//
+// topic is the topic's name.
+//
+// It returns the number of members after the change, with any warnings.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) ChangeMembers(ctx context.Context, topic string, change MemberChange) (MemberCount, error) {
 	add, remove := distinct(change.Add), distinct(change.Remove)
 	if len(distinct(slices.Concat(add, remove))) < len(add)+len(remove) { // the gateway gets them in separate requests
@@ -48,38 +63,75 @@ func (c *Client) ChangeMembers(ctx context.Context, topic string, change MemberC
 	return all, nil
 }
 
-// AddMembers adds any number of users to a topic, and returns its number of members.
+// AddMembers adds users to a topic. You don't have to create the topic first.
+//
+// topic is the topic's name. userIDs is a list of user IDs, of any length.
+//
+// It returns the number of members after the change.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) AddMembers(ctx context.Context, topic string, userIDs []string) (int, error) {
 	count, err := c.ChangeMembers(ctx, topic, MemberChange{Add: userIDs})
 	return count.Members, err
 }
 
-// RemoveMembers removes any number of users from a topic, and returns its number of members.
+// RemoveMembers removes users from a topic.
+//
+// They keep the notifications that they already have. To recall those too, use
+// [Client.ChangeMembers].
+//
+// topic is the topic's name. userIDs is a list of user IDs, of any length.
+//
+// It returns the number of members after the change.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) RemoveMembers(ctx context.Context, topic string, userIDs []string) (int, error) {
 	count, err := c.ChangeMembers(ctx, topic, MemberChange{Remove: userIDs})
 	return count.Members, err
 }
 
-// ListMembers lists the user ids of a topic's members.
+// ListMembers lists the members of a topic.
+//
+// topic is the topic's name.
+//
+// It returns an iterator over the members' user IDs.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) ListMembers(ctx context.Context, topic string) iter.Seq2[string, error] {
 	r := to("GET", "topics", topic, "members")
 	r.query = url.Values{"limit": {"1000"}}
 	return list(ctx, c, r, func(p struct{ UserIDs []string }) []string { return p.UserIDs })
 }
 
-// ListTopics lists a user's topics.
+// ListTopics lists the topics that a user is a member of.
+//
+// It returns an iterator over the topics' names.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) ListTopics(ctx context.Context, userID string) iter.Seq2[string, error] {
 	r := to("GET", "users", userID, "topics")
 	r.query = url.Values{"limit": {"1000"}}
 	return list(ctx, c, r, func(p struct{ Topics []string }) []string { return p.Topics })
 }
 
-// DeleteTopic removes all of a topic's members. Earlier broadcasts still reach their inboxes, but their fallbacks stop.
+// DeleteTopic deletes a topic by removing all of its members.
+//
+// Broadcasts that you have already sent still reach the members' inboxes, but their fallbacks stop.
+// To let those go out, use [Client.DeleteTopicAndSendPending].
+//
+// topic is the topic's name.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) DeleteTopic(ctx context.Context, topic string) error {
 	return c.do(ctx, to("DELETE", "topics", topic), nil)
 }
 
-// DeleteTopicAndSendPending is DeleteTopic, but the fallbacks of earlier broadcasts still go out.
+// DeleteTopicAndSendPending deletes a topic like [Client.DeleteTopic], but still sends the
+// fallbacks of earlier broadcasts.
+//
+// topic is the topic's name.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) DeleteTopicAndSendPending(ctx context.Context, topic string) error {
 	r := to("DELETE", "topics", topic)
 	r.query = url.Values{"pending": {"send"}}
@@ -87,63 +139,138 @@ func (c *Client) DeleteTopicAndSendPending(ctx context.Context, topic string) er
 	return c.do(ctx, r, nil)
 }
 
-// Broadcast is the status of a publish to topics or everyone.
+// Broadcast is the status of a broadcast, which is a notification to topics or to everyone.
 type Broadcast struct {
-	ID         string    `json:"id"`
-	State      string    `json:"state"` // "scheduled", "running", "paused", "done" or "recalled"
-	Delivered  int       `json:"delivered"`
-	Skipped    int       `json:"skipped"`
-	Failed     int       `json:"failed,omitzero"`
-	Workspace  string    `json:"workspace,omitzero"`
-	Kind       string    `json:"kind,omitzero"`
-	About      string    `json:"about,omitzero"`
-	Ref        string    `json:"ref,omitzero"`
-	Topics     []string  `json:"topics,omitzero"`
-	Everyone   bool      `json:"everyone,omitzero"`
-	Members    int       `json:"members,omitzero"`
-	Reason     string    `json:"reason,omitzero"`   // why it is paused
-	Changing   string    `json:"changing,omitzero"` // "edit" or "recall", until that has reached every copy
-	DeliverAt  time.Time `json:"deliverAt"`
+	// The broadcast's ID.
+	ID string `json:"id"`
+
+	// One of "scheduled", "running", "paused", "done" and "recalled".
+	State string `json:"state"`
+
+	// The number of copies that have been stored in inboxes.
+	Delivered int `json:"delivered"`
+
+	// The number of members who were skipped because of their preferences.
+	Skipped int `json:"skipped"`
+
+	// The number of members who got no copy because their Redis keys hold another program's data.
+	Failed int `json:"failed,omitzero"`
+
+	// The notification's workspace.
+	Workspace string `json:"workspace,omitzero"`
+
+	// The notification's kind.
+	Kind string `json:"kind,omitzero"`
+
+	// Your name for the resource that the notification is about.
+	About string `json:"about,omitzero"`
+
+	// Your name for the event within that resource.
+	Ref string `json:"ref,omitzero"`
+
+	// The topics that the broadcast was sent to.
+	Topics []string `json:"topics,omitzero"`
+
+	// Whether the broadcast is an announcement to all users.
+	Everyone bool `json:"everyone,omitzero"`
+
+	// The sum of the topics' sizes when the broadcast began.
+	Members int `json:"members,omitzero"`
+
+	// Why the broadcast is paused.
+	Reason string `json:"reason,omitzero"`
+
+	// Set to "edit" or "recall" until that change has reached every copy.
+	Changing string `json:"changing,omitzero"`
+
+	// When the broadcast is or was due.
+	DeliverAt time.Time `json:"deliverAt"`
+
+	// When the broadcast finished.
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	ExpiresAt  time.Time `json:"expiresAt,omitzero"`
-	Warnings   []string  `json:"warnings,omitempty"` // only after an edit
+
+	// When an announcement ends.
+	ExpiresAt time.Time `json:"expiresAt,omitzero"`
+
+	// Descriptions of anything that Herald accepted but that probably won't work as you intended.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
-// BroadcastList has up to 100 unfinished broadcasts.
+// BroadcastList is the result of [Client.ListBroadcasts].
 type BroadcastList struct {
+	// Up to 100 unfinished broadcasts, starting with those that have begun.
 	Broadcasts []Broadcast `json:"broadcasts"`
-	Unfinished int         `json:"unfinished"` // how many there are in all
+
+	// The total number of unfinished broadcasts.
+	Unfinished int `json:"unfinished"`
 }
 
-// ListBroadcasts returns the unfinished broadcasts.
+// ListBroadcasts lists the broadcasts that haven't finished. A broadcast is a notification to
+// topics or to everyone.
+//
+// It returns up to 100 unfinished broadcasts, and their total number.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) ListBroadcasts(ctx context.Context) (BroadcastList, error) {
 	return call[BroadcastList](ctx, c, to("GET", "broadcasts"), nil)
 }
 
-// ListAllBroadcasts lists unfinished and finished broadcasts and live announcements, newest first.
+// ListAllBroadcasts lists unfinished broadcasts, finished broadcasts and current announcements.
+//
+// Herald keeps the last 10,000 finished broadcasts that are within the retention period.
+//
+// It returns an iterator over the broadcasts, newest first.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) ListAllBroadcasts(ctx context.Context) iter.Seq2[Broadcast, error] {
 	r := to("GET", "broadcasts")
 	r.query = url.Values{"state": {"all"}, "before": {""}, "limit": {"100"}}
 	return list(ctx, c, r, func(p BroadcastList) []Broadcast { return p.Broadcasts })
 }
 
-// GetBroadcast returns the status of the broadcast that Receipt.Broadcast names.
+// GetBroadcast gets the status of a broadcast.
+//
+// id is the value of Broadcast in the notification's receipt.
+//
+// It returns the broadcast's state, and how many copies it has delivered.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) GetBroadcast(ctx context.Context, id string) (Broadcast, error) {
 	return call[Broadcast](ctx, c, to("GET", "broadcasts", id), nil)
 }
 
-// UpdateBroadcast replaces the message of every copy.
+// UpdateBroadcast replaces the message in every recipient's copy of a broadcast.
+//
+// The call waits up to three seconds for the copies to change, and the rest follow in the
+// background. You can't edit a broadcast that you have recalled. To replace the email's content
+// too, pass a [MessageWithEmail] as the message.
+//
+// id is the value of Broadcast in the notification's receipt. message is the new message, which
+// replaces the whole old one.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) UpdateBroadcast(ctx context.Context, id string, message any) error {
 	return c.do(ctx, to("PATCH", "broadcasts", id), editBody(message))
 }
 
-// RecallBroadcast stops a broadcast, and recalls every copy. A copy that is the newest event of a group takes the
-// whole group with it, which causes a warning; prefer RecallBroadcastEvent.
+// RecallBroadcast stops a broadcast, and recalls (deletes) every recipient's copy.
+//
+// If a copy is the newest event of a group, the whole group is deleted with it, and you get a
+// warning. For grouped notifications, use [Client.RecallBroadcastEvent] instead.
+//
+// id is the value of Broadcast in the notification's receipt.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) RecallBroadcast(ctx context.Context, id string) error {
 	return c.do(ctx, to("DELETE", "broadcasts", id), nil)
 }
 
-// RecallBroadcastEvent is RecallBroadcast, but leaves the other events of the copies' groups.
+// RecallBroadcastEvent recalls a broadcast like [Client.RecallBroadcast], but keeps the other
+// events in the recipients' groups.
+//
+// id is the value of Broadcast in the notification's receipt.
+//
+// The API key needs the scope "broadcast".
 func (c *Client) RecallBroadcastEvent(ctx context.Context, id string) error {
 	return c.do(ctx, onlyEvent(to("DELETE", "broadcasts", id)), nil)
 }

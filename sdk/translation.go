@@ -2,19 +2,33 @@ package sdk
 
 import "encoding/json"
 
-// Translations is the field "translations" of a message: its strings by language tag, such as "de" or "pt-BR".
-// Give the message the field "lang" too, the tag of its own text, so that fr-CA finds fr-FR.
+// Translations is the "translations" field of a message, which maps language tags such as "de" or
+// "pt-BR" to translated text.
+//
+// Also set the message's "lang" field to the language of its own text. Herald needs it to find the
+// closest match, such as "fr-FR" for a user with "fr-CA".
 type Translations map[string]Translation
 
-// Translation has a message's strings in one language. What is empty falls back to a less specific tag, and
-// then to the message.
+// Translation is a message's text in one language. Anything that you leave out comes from a less
+// specific language tag, or from the message itself.
 type Translation struct {
-	Title      string            `json:"title,omitzero"`
-	Text       string            `json:"text,omitzero"`
-	Body       string            `json:"body,omitzero"` // another name of Text
-	URL        string            `json:"url,omitzero"`
-	Actions    map[string]string `json:"actions,omitempty"` // labels by action id
-	ActionURLs map[string]string `json:"-"`                 // by action id; in JSON they are part of actions
+	// The translated title.
+	Title string `json:"title,omitzero"`
+
+	// The translated text.
+	Text string `json:"text,omitzero"`
+
+	// Another name for Text.
+	Body string `json:"body,omitzero"`
+
+	// The link for this language.
+	URL string `json:"url,omitzero"`
+
+	// The buttons' translated labels, by action ID.
+	Actions map[string]string `json:"actions,omitempty"`
+
+	// The buttons' links for this language, by action ID. In JSON, they are part of "actions".
+	ActionURLs map[string]string `json:"-"`
 }
 
 // translationJSON is a Translation whose actions are labels or translatedActions.

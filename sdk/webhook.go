@@ -15,54 +15,104 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// WebhookEvent is what the gateway reports to a backend.
+// WebhookEvent is an event that Herald sends to your webhook.
 type WebhookEvent struct {
-	ID        string      `json:"id"`   // the webhook-id, which stays the same when the gateway retries
-	Type      string      `json:"type"` // such as "notification.action"
-	Timestamp time.Time   `json:"timestamp"`
-	Data      WebhookData `json:"data"`
+	// The event's ID. It stays the same when Herald retries, so use it to ignore duplicates.
+	ID string `json:"id"`
+
+	// One of "notification.unacked", "notification.action", "notification.read",
+	// "notification.expired", "user.online", "user.offline" and "contact.bounced".
+	Type string `json:"type"`
+
+	// When the event happened.
+	Timestamp time.Time `json:"timestamp"`
+
+	// The event's details.
+	Data WebhookData `json:"data"`
 }
 
-// WebhookData has the fields of all events. The event's type decides which are set.
+// WebhookData is the payload of a webhook event. The event's type determines which fields are set.
 type WebhookData struct {
-	UserID       string         `json:"userId"`
-	ID           int64          `json:"id,omitzero"`
-	IDs          []int64        `json:"ids,omitzero"`
-	Things       []WebhookThing `json:"things,omitzero"` // those of IDs that are about a thing
-	UpTo         int64          `json:"upTo,omitzero"`
-	Count        int            `json:"count,omitzero"`
-	Action       string         `json:"action,omitzero"`
-	Notification *InboxItem     `json:"notification,omitzero"`
-	Digest       *Digest        `json:"digest,omitzero"`
-	Email        string         `json:"email,omitzero"`
-	Detail       string         `json:"detail,omitzero"`
+	// The user's ID.
+	UserID string `json:"userId"`
+
+	// The notification's ID, in "notification.unacked" and "notification.action".
+	ID int64 `json:"id,omitzero"`
+
+	// The notifications' IDs, in "notification.read" and "notification.expired".
+	IDs []int64 `json:"ids,omitzero"`
+
+	// The resources that the notifications in IDs are about.
+	Things []WebhookThing `json:"things,omitzero"`
+
+	// The ID up to which the user has read everything. A "notification.read" event has either this
+	// field or IDs.
+	UpTo int64 `json:"upTo,omitzero"`
+
+	// The number of notifications up to UpTo that were unread until then.
+	Count int `json:"count,omitzero"`
+
+	// The ID of the button that the user clicked, in "notification.action".
+	Action string `json:"action,omitzero"`
+
+	// The notification, in "notification.unacked" and "notification.action". For a digest, it is
+	// the newest one.
+	Notification *InboxItem `json:"notification,omitzero"`
+
+	// The digest, if a "notification.unacked" event covers one.
+	Digest *Digest `json:"digest,omitzero"`
+
+	// The suppressed address, in "contact.bounced".
+	Email string `json:"email,omitzero"`
+
+	// The reason for the bounce, in "contact.bounced".
+	Detail string `json:"detail,omitzero"`
 }
 
-// WebhookThing says what one of an event's notifications is about.
+// WebhookThing is the resource that one of a webhook event's notifications is about.
 type WebhookThing struct {
-	ID        int64  `json:"id"`
-	About     string `json:"about"`
+	// The notification's ID.
+	ID int64 `json:"id"`
+
+	// Your name for the resource that the notification is about.
+	About string `json:"about"`
+
+	// The notification's workspace.
 	Workspace string `json:"workspace,omitzero"`
-	Ref       string `json:"ref,omitzero"`
+
+	// Your name for the event within that resource.
+	Ref string `json:"ref,omitzero"`
 }
 
-// Digest has the notifications of one window, newest first.
+// Digest is a digest of notifications in a webhook event.
 type Digest struct {
-	Window        int64       `json:"window"`
-	Count         int         `json:"count"`
+	// The ID of the digest window. It stays the same when Herald retries.
+	Window int64 `json:"window"`
+
+	// The number of notifications in the digest, which can be more than are listed.
+	Count int `json:"count"`
+
+	// Up to 50 of the notifications, newest first.
 	Notifications []InboxItem `json:"notifications"`
 }
 
-// WebhookOptions configure VerifyWebhook. The zero value works.
+// WebhookOptions is the set of options for [VerifyWebhook]. The zero value uses the defaults.
 type WebhookOptions struct {
-	Tolerance time.Duration // how far the webhook's time may be from now; the default is five minutes
+	// How far the request's timestamp may be from the current time. The default is five minutes.
+	Tolerance time.Duration
 }
 
 var secretSeparator = regexp.MustCompile(`[,\s]+`)
 
-// VerifyWebhook returns the event of an authentic webhook, and otherwise an [*Error] with the code
-// "invalid_webhook". secrets is the value of HERALD_WEBHOOK_SECRET: one or several, separated by
-// commas. body must be exactly what was received.
+// VerifyWebhook checks that a webhook request comes from Herald, and parses its event.
+//
+// It fails with the code "invalid_webhook" if the signature doesn't match, or if the request's
+// timestamp is too far from the current time.
+//
+// secrets is the value of HERALD_WEBHOOK_SECRET: one secret, or several separated by commas. body
+// is the request's body exactly as it arrived, not parsed JSON.
+//
+// It returns the event.
 func VerifyWebhook(secrets string, body []byte, header http.Header, o WebhookOptions) (WebhookEvent, error) {
 	var verifiers []*standardwebhooks.Webhook
 	for _, secret := range secretSeparator.Split(strings.TrimSpace(secrets), -1) {

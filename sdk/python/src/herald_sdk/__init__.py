@@ -1,4 +1,4 @@
-"""A client for the backend routes of a Herald gateway. The JSON's types are in `schema`."""
+"""Herald's client for Python backends. The types of requests and results are in `schema`."""
 
 from ._client import Herald
 from ._error import HeraldError

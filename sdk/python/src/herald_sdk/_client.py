@@ -26,22 +26,34 @@ _ALL_EVENTS: Any = object()
 
 
 class Herald:
-    """A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError.
+    """A client for one Herald gateway.
 
-    It keeps no connections, so threads and forked processes can share it.
+    Create it once, and use it for all of your calls. It keeps no connections open, so threads and
+    forked processes can share it.
 
-    It retries network errors, timeouts, cut responses, 408, 429, 502, 503, 504 and
-    `idempotency_in_progress`. create_session, resend_notification and a discard_messages without
-    `before` are retried only after a 429 or if no connection was made. Large lists of users are
-    sent in chunks, in order, until one fails.
+    A failed call raises a `HeraldError`. The client first retries network errors, timeouts,
+    incomplete responses, the statuses 408, 429, 502, 503 and 504, and the code
+    `idempotency_in_progress`.
 
-    Requests and results are dictionaries with the JSON's field names, typed in `schema`. A
-    timedelta is sent as a duration, a datetime with a time zone as a time for deliverAt, an Enum as
-    its value, a set as an array, and a lazy translation, Decimal, UUID, date or time as a string.
-    Pass `user.pk`, not `user`: an object with `pk` or `id` in place of an id causes a warning.
+    A few calls would take effect twice if they were repeated: `create_session`,
+    `resend_notification`, `resend_and_lift_suppression`, and `discard_messages` without `before`.
+    The client retries them only after a 429, or if it couldn't connect.
 
-    Redirects are not followed. HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply, except to a loopback
-    address.
+    Long lists of users are split into several requests. The client sends them in order, and stops
+    at the first one that fails.
+
+    Requests and results are dictionaries with the field names of the HTTP API, such as `userId`.
+    Their types are in `herald_sdk.schema`. The client converts these values for you:
+
+    - A `timedelta` becomes a duration, and a `datetime` with a time zone becomes a time for
+      `deliverAt`.
+    - An `Enum` becomes its value, and a `set` becomes an array.
+    - A lazy translation, `Decimal`, `UUID`, `date` or `time` becomes a string.
+
+    Pass `user.pk` as an ID, not `user`. An object with a `pk` or `id` attribute causes a warning.
+
+    The client doesn't follow redirects. It uses `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, except
+    for a loopback address.
     """
 
     def __init__(
@@ -56,19 +68,31 @@ class Herald:
         ssl_context: ssl.SSLContext | None = None,
         on_warning: Callable[[str], object] | None = None,
     ) -> None:
-        """
+        """Creates a client. It makes no request until you call a method.
+
         Args:
-            url: The gateway, such as http://127.0.0.1:3000. It may have a path.
-            api_key: An API key, or a JWT with scopes.
-            retry_for: No retry of a request starts later than this many seconds after its first
-                attempt; 0 turns retries off. The default is 30, or 180 once the request has been
-                rate-limited.
-            timeout: The seconds to wait for a connection, and for each read or write.
-            chunk_size: The most recipients in one request. Keep it within HERALD_PUBLISH_LIMIT.
-            cancel: While it is set, calls end with the code `cancelled` before their next attempt.
-            ssl_context: For a private certificate authority, or a client certificate.
-            on_warning: Gets each warning about a call, such as a field that was ignored. By
-                default, each distinct one is logged once, to the logger herald_sdk.
+            url: The gateway's address, such as `http://127.0.0.1:3000`. It can have a path.
+            api_key: The secret of an API key, or a JWT with scopes.
+            retry_for: How long after a request's first attempt a retry may still start, in seconds.
+                The default is 30 seconds, or 3 minutes once the request has been rate-limited. Set
+                it to 0 to turn off retries.
+            timeout: How long to wait for a connection, and for each read or write, in seconds. The
+                default is 10 seconds.
+            chunk_size: The most recipients in one request. The default and the maximum is 1,000. If
+                `HERALD_PUBLISH_LIMIT` is lower, set it to that limit.
+            cancel: While this event is set, calls fail with the code `cancelled` before their next
+                attempt.
+            ssl_context: The TLS settings for a private certificate authority or a client
+                certificate.
+            on_warning: A function that receives each warning, for example about an option that was
+                ignored. By default, each distinct warning is logged once, to the logger
+                `herald_sdk`.
+
+        Example:
+            herald = Herald(os.environ["GATEWAY_URL"], os.environ["GATEWAY_KEY"])
+
+            presence = herald.get_presence("ana")
+            print(presence["online"])
         """
         self._transport = Transport(
             url, api_key, retry_for, timeout, cancel, ssl_context, on_warning
@@ -85,14 +109,36 @@ class Herald:
         wait_for_ack: float = 0,
         traceparent: str | None = None,
     ) -> Receipt:
-        """Publishes a notification once. It succeeds only if all recipients were served.
+        """Sends a notification to users, to topics or to everyone.
+
+        The call succeeds only if Herald accepted the notification for every recipient. Every
+        request has an idempotency key, so a retry never sends a duplicate. A long list of `userIds`
+        is split into several requests.
+
+        The API key needs the scope `publish`, or `broadcast` to send to topics or everyone.
 
         Args:
-            idempotency_key: Makes it safe to repeat the whole call, for example after a crash.
-                The default is a random key.
-            wait_for_ack: Waits up to this many seconds, at most 30, for a device to acknowledge
-                it. Needs one userId.
-            traceparent: W3C trace context, which travels with the notification.
+            notification: The recipients, the message and how to deliver it.
+            idempotency_key: Your own key for this call. It makes it safe to repeat the whole call,
+                for example after a crash. The default is a random key.
+            wait_for_ack: How long to wait for one of the user's devices to acknowledge the
+                notification, in seconds. The maximum is 30 seconds. It requires a single `userId`.
+            traceparent: A W3C trace context, which travels with the notification.
+
+        Returns:
+            A receipt with the notification's ID. With `userIds`, the receipt's `results` has an
+            entry for each user.
+
+        Example:
+            herald.notify(
+                {
+                    "userId": "ana",
+                    "kind": "order.shipped",
+                    "message": {"title": "Order 17 has shipped", "url": "/orders/17"},
+                    "fallback": {"after": "10m", "unless": "read", "via": ["email"]},
+                },
+                idempotency_key="order-17-shipped",
+            )
         """
         path = "/notify"
         if wait_for_ack > 0:
@@ -110,9 +156,28 @@ class Herald:
         idempotency_key: str | None = None,
         traceparent: str | None = None,
     ) -> Receipt:
-        """Publishes any number of notifications to users, and returns a result for each.
+        """Sends many different notifications in one call.
 
-        If one is invalid, it publishes the others and then fails.
+        If a notification is invalid, Herald still sends the others, and then the call fails. The
+        error's `partial` tells you which notifications were sent.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            notifications: Any number of notifications. Each must be addressed to users, not to
+                topics or everyone.
+            idempotency_key: Your own key for this call. It makes it safe to repeat the whole call,
+                for example after a crash. The default is a random key.
+            traceparent: A W3C trace context, which travels with the notification.
+
+        Returns:
+            A receipt whose `results` has an entry for each notification, in order.
+
+        Example:
+            herald.notify_batch([
+                {"userId": "ana", "message": "You were assigned issue 17"},
+                {"userId": "bo", "message": "Ana is working on your issue"},
+            ])
         """
         items = list(notifications)
         pieces = [p for i, item in enumerate(items) for p in split(item, i, self._chunk_size)]
@@ -125,7 +190,18 @@ class Herald:
         return publish(self._transport, calls, merge, idempotency_key, traceparent)
 
     def get_notification(self, user_id: UserId, id: int) -> schema.NotificationStatus:
-        """Returns a notification, and who has it."""
+        """Gets a notification and its delivery status: which devices have received or read it, and
+        what happened to its fallback.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            id: The notification's ID, from its receipt or from `list_inbox`.
+
+        Returns:
+            The notification with its status.
+        """
         path = _path("users", user_id, "notifications", id)
         return cast(schema.NotificationStatus, self._send("GET", path))
 
@@ -137,19 +213,64 @@ class Herald:
         before: int | None = None,
         limit: int | None = None,
     ) -> schema.Timeline:
-        """Says what became of a user's notifications, and why. It needs the scope timeline."""
+        """Explains what happened to a user's notifications, and why.
+
+        Use it to find out why a notification or an email didn't arrive. It also covers
+        notifications that were muted, recalled or replaced, or that have expired.
+
+        The API key needs the scope `timeline` or `support`.
+
+        Args:
+            user_id: The user's ID.
+            notification: Selects one notification by its ID, its scheduled ID or its broadcast's
+                ID. A time in RFC 3339 format selects the notification nearest to it.
+            before: The value of `next` from the previous page.
+            limit: The size of the page, from 1 to 100. The default is 20.
+
+        Returns:
+            One page of the timeline, newest first.
+
+        Example:
+            timeline = herald.get_timeline("bo", limit=1)
+
+            for entry in timeline["notifications"]:
+                print(entry["cause"], entry["text"])
+        """
         query = _search({"notification": notification, "before": before, "limit": limit})
         return cast(schema.Timeline, self._send("GET", _path("users", user_id, "timeline") + query))
 
     def get_failures(
         self, *, channel: str | None = None, before: str | None = None, limit: int | None = None
     ) -> schema.FailurePage:
-        """Says which users were missed, and why. It needs the scope timeline."""
+        """Lists the emails, push notifications and webhooks that have failed permanently.
+
+        Herald keeps the last 1,000 failures of each channel. Messages that were skipped or are
+        still being retried aren't listed.
+
+        The API key needs the scope `timeline` or `support`.
+
+        Args:
+            channel: One of `email`, `webpush`, `mobile` and `webhook`. The default is all channels.
+            before: The value of `next` from the previous page.
+            limit: The size of the page, from 1 to 100. The default is 50.
+
+        Returns:
+            One page of failures, newest first.
+        """
         query = _search({"channel": channel, "before": before, "limit": limit})
         return cast(schema.FailurePage, self._send("GET", _path("failures") + query))
 
     def search_contacts(self, email: str) -> schema.ContactMatches:
-        """Finds users by their whole address. It needs the scope timeline or support."""
+        """Finds the users who have an email address.
+
+        The API key needs the scope `timeline` or `support`.
+
+        Args:
+            email: The whole address. Case is ignored.
+
+        Returns:
+            The IDs of the matching users.
+        """
         found = self._send("POST", _path("contacts", "search"), {"email": email})
         return cast(schema.ContactMatches, found)
 
@@ -161,10 +282,24 @@ class Herald:
         kind: str | None = None,
         user_asked: bool = False,
     ) -> list[schema.Unsubscribe]:
-        """Ends all of a user's unsubscribes, or that from a workspace or a kind, and returns them.
+        """Turns email back on for a user who has unsubscribed.
 
-        It needs the scope support or publish. After a spam complaint, or if an origin is unknown,
-        it fails with `needs_consent` unless `user_asked` is set.
+        By default, it ends all of the user's unsubscribes. If the user reported an email as spam,
+        or Herald doesn't know how they unsubscribed, the call fails with the code `needs_consent`
+        unless you set `user_asked`.
+
+        The API key needs the scope `publish` or `support`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Ends only the unsubscribes in this workspace.
+            kind: Ends only the unsubscribe from this kind: in the workspace if you name one, and
+                otherwise in the general preferences.
+            user_asked: Confirms that the user has asked to get email again.
+
+        Returns:
+            The unsubscribes that have ended. After a retry, these are only the ones that the last
+            attempt ended.
         """
         name = None if workspace is None else id_text(workspace)
         body = {"workspace": name, "kind": kind, "userAsked": user_asked}
@@ -172,34 +307,70 @@ class Herald:
         return cast(list[schema.Unsubscribe], response["ended"])
 
     def export_user(self, user_id: UserId) -> dict[str, Any]:
-        """Returns everything that is stored under a user. It needs the scope support."""
+        """Exports everything that Herald stores about a user, for example to answer a data access
+        request.
+
+        The API key needs the scope `support`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The user's data as a JSON object. The object is empty if the user is unknown.
+        """
         return cast(dict[str, Any], self._send("GET", _path("users", user_id, "export")))
 
     def get_kind_stats(
         self, *, days: int | None = None, workspace: str | int | None = None
     ) -> schema.KindStats:
-        """Says which kinds users read, get by e-mail and turn off, by default over 30 days.
+        """Counts, for each kind of notification, how many were read and emailed, and how many users
+        have turned the kind off.
 
-        It needs the scope timeline or support.
+        The API key needs the scope `timeline` or `support`.
+
+        Args:
+            days: How many days of history to count, from 1 to 365. The default is 30.
+            workspace: Counts only this workspace. The default is all workspaces.
+
+        Returns:
+            The statistics, which can be up to five minutes old.
         """
         query = _search({"days": days, "workspace": workspace})
         return cast(schema.KindStats, self._send("GET", _path("stats", "kinds") + query))
 
     def get_sending(self) -> schema.Sending:
-        """Returns the pause, the queues and their largest flows.
+        """Shows whether sending is paused, and how many emails and push notifications are waiting.
 
-        It needs the scope sending, timeline or support.
+        The API key needs the scope `sending`, `timeline` or `support`.
+
+        Returns:
+            The queue of each channel, and the sources that send the most.
         """
         return cast(schema.Sending, self._send("GET", "/sending"))
 
     def pause_sending(self) -> schema.PauseResult:
-        """Holds e-mail and pushes on all nodes until resume_sending. It needs the scope sending."""
+        """Pauses email and push notifications on all nodes, until you call `resume_sending`.
+
+        The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
+        notifications, shows them in the inbox and sends webhooks.
+
+        The API key needs the scope `sending`.
+
+        Returns:
+            The new state.
+        """
         return cast(schema.PauseResult, self._send("POST", "/sending/pause"))
 
     def resume_sending(self) -> schema.PauseResult:
-        """Ends the pause, and warns of nodes that their own setting keeps paused.
+        """Ends the pause that `pause_sending` started.
 
-        It needs the scope sending.
+        A node that runs with `HERALD_SENDING=paused` stays paused, and the result has a warning
+        about it.
+
+        The API key needs the scope `sending`.
+
+        Returns:
+            The new state.
         """
         return cast(schema.PauseResult, self._send("POST", "/sending/resume"))
 
@@ -215,22 +386,35 @@ class Herald:
         since: Time = OMITTED,
         before: Time = OMITTED,
     ) -> schema.DiscardResult:
-        """Discards the unsent e-mails and pushes of the selected notifications, for good.
+        """Discards the unsent emails and push notifications of a workspace and kind.
 
-        Inbox items and webhooks stay. It needs the scope sending, exactly one of the three
-        arguments for the workspace, and one of the three for the kind. None and "" are rejected,
-        so that a missing value cannot select something else.
+        You can't undo this.
+
+        The notifications stay in their inboxes, and their webhooks are still sent. Pass exactly one
+        of `workspace`, `no_workspace` and `all_workspaces`, and exactly one of `kind`, `no_kind`
+        and `all_kinds`. `None` and empty strings are rejected, so that a missing value can't select
+        something else.
+
+        Set `before` to make the call safe to retry. Without it, the SDK doesn't retry a request
+        that may have reached the gateway, because the retry would also discard messages that you
+        have sent in the meantime.
+
+        The API key needs the scope `sending`.
 
         Args:
-            no_workspace: Selects the notifications without a workspace.
-            kind: An exact name, not a prefix.
-            no_kind: Selects the notifications without a kind.
-            all_kinds: Selects all kinds, except for locked e-mail.
-            since: Only what was published at or after this time: Unix milliseconds, or a datetime
-                with a time zone.
-            before: Only what was published before this time; by default, and at the latest, now.
-                Without it the call is not retried once the gateway may have received it, because
-                a retry would also discard what was published meanwhile.
+            workspace: Selects exactly this workspace.
+            no_workspace: Selects the notifications that have no workspace.
+            all_workspaces: Selects notifications whatever their workspace.
+            kind: Selects exactly this kind. It can't be a prefix.
+            no_kind: Selects the notifications that have no kind.
+            all_kinds: Selects all kinds, except for locked email.
+            since: Selects only notifications that were sent at or after this time: Unix
+                milliseconds, or a `datetime` with a time zone.
+            before: Selects only notifications that were sent before this time, in the same form as
+                `since`. The default and the latest value is now.
+
+        Returns:
+            The time up to which messages were discarded.
         """
         body = discard_body(
             (workspace, no_workspace, all_workspaces), (kind, no_kind, all_kinds), since, before
@@ -241,34 +425,114 @@ class Herald:
     def update_notification(
         self, user_id: UserId, id: int, message: Any, *, email: schema.Email | None = None
     ) -> None:
-        """Replaces a notification's message."""
+        """Replaces the message of one user's notification.
+
+        Open pages show the change right away.
+
+        The call fails with the code `not_found` if the notification has expired or was deleted.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            id: The notification's ID, from its receipt or from `list_inbox`.
+            message: The new message, which replaces the whole old one.
+            email: The email's new `html`, `text` and `subject`. An edit replaces all three, so it
+                removes any that you leave out.
+
+        Example:
+            receipt = herald.notify({"userId": "ana", "message": "Exporting"})
+
+            herald.update_notification("ana", receipt["id"], "Export finished")
+        """
         self._send("PATCH", _path("users", user_id, "notifications", id), _edit(message, email))
 
     def resend_notification(self, user_id: UserId, id: int, via: Sequence[str]) -> None:
-        """Sends a notification again. It is not retried once the gateway may have received it."""
+        """Sends a notification again by email, push notification or webhook.
+
+        It adds nothing to the inbox.
+
+        The user's preferences and quiet hours still apply, and Herald skips a notification that the
+        user has read. The SDK doesn't retry a request that may have reached the gateway.
+
+        Resending an email ends the suppression of an address that has bounced. If the API key lacks
+        the scope `publish`, the call fails with the code `needs_consent` instead. Use
+        `resend_and_lift_suppression` in that case.
+
+        The API key needs the scope `publish` or `support`.
+
+        Args:
+            user_id: The user's ID.
+            id: The notification's ID, from its receipt or from `list_inbox`.
+            via: The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+        """
         path = _path("users", user_id, "notifications", id, "resend")
         self._transport.send(Call("POST", path, encode({"via": via}), once=True))
 
     def resend_and_lift_suppression(self, user_id: UserId, id: int, via: Sequence[str]) -> None:
-        """Resends to an address that has bounced.
+        """Resends a notification like `resend_notification`, and confirms that Herald may send
+        email to an address that has bounced.
 
-        Without the scope publish, resend_notification fails with `needs_consent` there.
+        The SDK doesn't retry a request that may have reached the gateway.
+
+        The API key needs the scope `publish` or `support`.
+
+        Args:
+            user_id: The user's ID.
+            id: The notification's ID, from its receipt or from `list_inbox`.
+            via: The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
         """
         path = _path("users", user_id, "notifications", id, "resend")
         body = encode({"via": via, "liftSuppression": True})
         self._transport.send(Call("POST", path, body, once=True))
 
     def recall_notification(self, user_id: UserId, id: int) -> None:
+        """Recalls (deletes) one user's notification.
+
+        It disappears from the inbox and from open pages, and its fallback is canceled.
+
+        Recalling a group removes all of the group's events. To remove only one, use `recall_event`.
+        The call fails with the code `not_found` if the notification is already gone.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            id: The notification's ID, from its receipt or from `list_inbox`.
+
+        Example:
+            receipt = herald.notify({"userId": "ana", "message": "Bo is calling"})
+
+            herald.recall_notification("ana", receipt["id"])
+        """
         self._send("DELETE", _path("users", user_id, "notifications", id))
 
     def recall_event(self, user_id: UserId, id: int) -> None:
-        """Removes an event that its group still holds, and leaves the others."""
+        """Removes one event from a user's grouped notification, and keeps the group's other events.
+
+        A long group keeps the messages of only some events, such as its first and its last six. For
+        an event that is only counted, the call fails with the code `not_found`.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            id: The ID that `notify` returned for the event.
+        """
         self._send("DELETE", _path("users", user_id, "notifications", id) + "?only=event")
 
     def recall_workspace(self, user_id: UserId, workspace: str | int) -> int:
-        """Recalls what has exactly this workspace, also if it is archived or scheduled.
+        """Recalls (deletes) all of a user's notifications in one workspace, including archived and
+        scheduled ones.
 
-        Returns the number of notifications.
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: The workspace's ID. Notifications without a workspace are kept.
+
+        Returns:
+            The number of notifications that were recalled.
         """
         path = _path("users", user_id, "inbox") + _search({"workspace": workspace})
         return int(self._send("DELETE", path)["recalled"])
@@ -282,10 +546,30 @@ class Herald:
         kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
-        """Recalls all users' notifications about a thing, including scheduled ones.
+        """Recalls (deletes) every user's notifications about a resource, including scheduled ones.
 
-        Returns how many its last attempt found. A broadcast counts as one. The workspace is matched
-        exactly. An attempt may take a minute longer than the timeout.
+        Use it when an issue or a comment is deleted in your app. Because it can affect many users,
+        each attempt may take a minute longer than the client's timeout.
+
+        The API key needs both of the scopes `publish` and `broadcast`.
+
+        Args:
+            about: Your name for the resource, such as `issue:17`.
+            ref: Selects one event, such as `comment:9`. To select all events, leave it out. `None`
+                is rejected.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+            kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
+                rejected.
+            kinds: Selects these kinds. A final `*` matches every kind that starts with the text
+                before it. An empty list is rejected.
+
+        Returns:
+            The number of notifications that were recalled. A broadcast counts as one. After a
+            retry, the number covers only the last attempt.
+
+        Example:
+            herald.recall_about("issue:17", ref="comment:9", workspace="acme")
         """
         path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("DELETE", path, wait=_ALL_USERS_WAIT, always_found=True)
@@ -301,7 +585,26 @@ class Herald:
         kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
-        """Like recall_about, for one user."""
+        """Recalls (deletes) one user's notifications about a resource, including archived and
+        scheduled ones.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            about: Your name for the resource, such as `issue:17`.
+            ref: Selects one event, such as `comment:9`. To select all events, leave it out. `None`
+                is rejected.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+            kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
+                rejected.
+            kinds: Selects these kinds. A final `*` matches every kind that starts with the text
+                before it. An empty list is rejected.
+
+        Returns:
+            The number of notifications that were recalled.
+        """
         query = _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("DELETE", _path("users", user_id, "notifications") + query, always_found=True)
         return int(self._transport.send(call)["recalled"])
@@ -317,7 +620,35 @@ class Herald:
         kinds: Sequence[str] | None = None,
         email: schema.Email | None = None,
     ) -> int:
-        """Replaces an event's message for all users. It counts and waits as recall_about does."""
+        """Replaces the message of an event for every user who was notified of it.
+
+        Use it when a comment is edited in your app. Because it can affect many users, each attempt
+        may take a minute longer than the client's timeout.
+
+        The API key needs both of the scopes `publish` and `broadcast`.
+
+        Args:
+            about: Your name for the resource, such as `issue:17`.
+            ref: Your name for the event, such as `comment:9`.
+            message: The new message, which replaces the whole old one.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+            kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
+                rejected.
+            kinds: Selects these kinds. A final `*` matches every kind that starts with the text
+                before it. An empty list is rejected.
+            email: The email's new `html`, `text` and `subject`. An edit replaces all three, so it
+                removes any that you leave out.
+
+        Returns:
+            The number of notifications that were edited. A broadcast counts as one. After a retry,
+            the number covers only the last attempt.
+
+        Example:
+            message = {"title": "Bo commented", "text": "Shall we ship on Friday?"}
+
+            herald.update_about("issue:17", "comment:9", message, workspace="acme")
+        """
         path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
         call = Call("PATCH", path, encode(_edit(message, email)), wait=_ALL_USERS_WAIT)
         return int(self._transport.send(call)["updated"])
@@ -325,12 +656,37 @@ class Herald:
     def mute(
         self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
     ) -> None:
-        """Makes the gateway skip a user's notifications about a thing."""
+        """Mutes a resource for a user, so that Herald skips their notifications about it.
+
+        Kinds that are locked or have `ignoreMutes` in the kinds file are still delivered. A user
+        can mute up to 10,000 resources.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            about: Your name for the resource, such as `issue:17`.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+
+        Example:
+            herald.mute("ana", "issue:17", workspace="acme")
+        """
         self._set_mute("PUT", user_id, about, workspace)
 
     def unmute(
         self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
     ) -> None:
+        """Unmutes a resource, so that the user gets notifications about it again.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            about: Your name for the resource, such as `issue:17`.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+        """
         self._set_mute("DELETE", user_id, about, workspace)
 
     def _set_mute(
@@ -355,17 +711,57 @@ class Herald:
         workspace: str | int | None = None,
         about: Sequence[str | int] | None = None,
     ) -> Iterator[schema.Mute]:
-        """Lists the things that a user has muted, newest first, or only those in `about`."""
+        """Lists the resources that a user has muted.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Selects this workspace, and resources that have no workspace. Together with
+                `about`, it selects exactly this workspace.
+            about: Selects only these resources, up to 100.
+
+        Returns:
+            An iterator over the muted resources, newest first.
+        """
         path = _path("users", user_id, "inbox", "mutes")
         for page in self._pages(path, workspace=workspace, about=about, limit=100):
             yield from page["mutes"]
 
     def list_scheduled(self, user_id: UserId) -> Iterator[schema.ScheduledNotification]:
-        """Lists a user's scheduled notifications in the order of delivery."""
+        """Lists a user's scheduled notifications.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            An iterator over the notifications, in the order in which they will be delivered.
+        """
         for page in self._pages(_path("users", user_id, "scheduled"), limit=100):
             yield from page["scheduled"]
 
     def cancel_scheduled(self, id: str) -> None:
+        """Cancels a scheduled notification.
+
+        The call fails with the code `not_found` if the notification was already delivered or
+        canceled. To cancel a scheduled broadcast, use `recall_broadcast`.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            id: The value of `scheduled` in the notification's receipt.
+
+        Example:
+            receipt = herald.notify({
+                "userId": "ana",
+                "message": "Your trial ends today",
+                "delay": "7d",
+            })
+
+            herald.cancel_scheduled(receipt["scheduled"])
+        """
         self._send("DELETE", _path("scheduled", id))
 
     def list_inbox(
@@ -383,10 +779,36 @@ class Herald:
         about: str | int | None = None,
         ref: str | int | None = None,
     ) -> Iterator[schema.InboxItem]:
-        """Lists a user's notifications, newest first unless `after` is given (0 lists all).
+        """Lists or searches the notifications in a user's inbox.
 
-        Each has `read` and `archived`. A final * of a kind makes a prefix. `q` has words that each
-        item must contain, in at most 256 bytes.
+        Every item has `read` and `archived`. Archived notifications are listed only if you ask for
+        them.
+
+        The API key needs the scope `publish` or `presence`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Selects this workspace, and notifications that have no workspace.
+            kind: Selects one kind, in addition to those in `kinds`.
+            kinds: Selects these kinds. A final `*` matches every kind that starts with the text
+                before it.
+            unread: Selects unread notifications if `True`, or read ones if `False`.
+            archived: Lists the archived notifications instead of the others.
+            after: Lists the notifications after this ID, oldest first. Use 0 to start with the
+                oldest.
+            before: Lists the notifications before this ID, newest first.
+            q: Searches for notifications that contain each of these words. It can have up to 256
+                bytes.
+            about: Selects the notifications about this resource.
+            ref: Selects one event of the resource. It requires `about`.
+
+        Returns:
+            An iterator over the notifications, newest first. If you set `after`, the oldest comes
+            first.
+
+        Example:
+            for item in herald.list_inbox("ana", unread=True):
+                print(item["id"])
         """
         for page in self._pages(
             _path("users", user_id, "inbox"),
@@ -419,13 +841,48 @@ class Herald:
         kinds: Sequence[str] | None = None,
         about: Sequence[str | int] | None = None,
     ) -> schema.InboxCounts:
-        """Counts unread notifications, also by up to 100 things in `about`."""
+        """Counts a user's unread notifications.
+
+        The API key needs the scope `publish` or `presence`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Selects this workspace, and notifications that have no workspace.
+            kind: Selects one kind, in addition to those in `kinds`.
+            kinds: Selects these kinds. A final `*` matches every kind that starts with the text
+                before it.
+            about: Up to 100 resources to count separately. It doesn't affect the other counts.
+
+        Returns:
+            The total, and the counts for each kind and workspace.
+
+        Example:
+            counts = herald.count_inbox("ana")
+            print(counts["unread"])
+        """
         kinds = with_kind(kinds, kind or OMITTED)
         query = _search({"workspace": workspace, "kind": kinds, "about": about})
         path = _path("users", user_id, "inbox", "counts") + query
         return cast(schema.InboxCounts, self._send("GET", path))
 
     def mark_read(self, user_id: UserId, selection: schema.ReadSelection) -> schema.Counts:
+        """Marks all of a user's notifications that match a selection as read.
+
+        For example, mark everything about an issue as read when the user opens that issue. To mark
+        notifications by their IDs, use `mark_notifications`.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            selection: The notifications to mark. An unknown field is an error.
+
+        Returns:
+            The inbox's counts after the change.
+
+        Example:
+            herald.mark_read("ana", {"about": "issue:17"})
+        """
         check_fields(selection, list(schema.ReadSelection.__annotations__))
 
         body: dict[str, Any] = dict(selection)
@@ -436,7 +893,17 @@ class Herald:
         return cast(schema.Counts, self._send("POST", path, body))
 
     def mark_notifications(self, user_id: UserId, marks: schema.Marks) -> schema.Counts:
-        """Marks notifications as read, unread or archived."""
+        """Marks specific notifications as read or unread, or moves them into or out of the archive.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            marks: The notifications' IDs and their new state. An unknown field is an error.
+
+        Returns:
+            The inbox's counts after the change.
+        """
         check_fields(marks, list(schema.Marks.__annotations__))
 
         path = _path("users", user_id, "inbox", "state")
@@ -445,45 +912,135 @@ class Herald:
         return counts
 
     def get_preferences(self, user_id: UserId) -> schema.Preferences:
+        """Gets a user's general preferences, which apply in every workspace.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The stored preferences, together with the kinds from the kinds file.
+        """
         return cast(schema.Preferences, self._send("GET", _path("users", user_id, "preferences")))
 
     def set_preferences(
         self, user_id: UserId, preferences: schema.Preferences
     ) -> schema.Preferences:
-        """Replaces them, except for unsubscribes, and emailSchedule or digestAt if left out."""
+        """Replaces a user's general preferences.
+
+        The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored
+        values if you leave them out. To change only some preferences, use `update_preferences`.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            preferences: The new preferences.
+
+        Returns:
+            The preferences as they are now stored.
+        """
         path = _path("users", user_id, "preferences")
         return cast(schema.Preferences, self._send("PUT", path, preferences))
 
     def update_preferences(
         self, user_id: UserId, patch: schema.PreferencesPatch
     ) -> schema.Preferences:
+        """Changes some of a user's general preferences, and keeps the rest.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            patch: A JSON merge patch with the preferences to change. A value of `None` removes a
+                field, and `muted` is replaced as a whole.
+
+        Returns:
+            The preferences as they are now stored.
+
+        Example:
+            herald.update_preferences("ana", {
+                "emailSchedule": {"comment.*": "daily"},
+                "digestAt": "17:00",
+            })
+        """
         path = _path("users", user_id, "preferences")
         return cast(schema.Preferences, self._send("PATCH", path, patch))
 
     def get_workspace_preferences(
         self, user_id: UserId, workspace: str | int
     ) -> schema.Preferences:
-        """Returns what a user has chosen for one workspace, without what that inherits."""
+        """Gets the preferences that a user has chosen for one workspace.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: The workspace's ID.
+
+        Returns:
+            The workspace's own preferences, without those that it inherits from the general ones.
+        """
         path = _path("users", user_id, "preferences", "workspaces", workspace)
         return cast(schema.Preferences, self._send("GET", path))
 
     def set_workspace_preferences(
         self, user_id: UserId, workspace: str | int, preferences: schema.Preferences
     ) -> schema.Preferences:
-        """Like set_preferences, for one workspace. quietHours and digestAt are rejected."""
+        """Replaces a user's preferences for one workspace.
+
+        It works like `set_preferences`, but rejects `quietHours` and `digestAt`, which exist only
+        in the general preferences.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: The workspace's ID.
+            preferences: The new preferences.
+
+        Returns:
+            The workspace's preferences as they are now stored.
+        """
         path = _path("users", user_id, "preferences", "workspaces", workspace)
         return cast(schema.Preferences, self._send("PUT", path, preferences))
 
     def update_workspace_preferences(
         self, user_id: UserId, workspace: str | int, patch: schema.PreferencesPatch
     ) -> schema.Preferences:
+        """Changes some of a user's preferences for one workspace, and keeps the rest.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: The workspace's ID.
+            patch: A JSON merge patch with the preferences to change. A value of `None` removes a
+                field, and `muted` is replaced as a whole.
+
+        Returns:
+            The workspace's preferences as they are now stored.
+        """
         path = _path("users", user_id, "preferences", "workspaces", workspace)
         return cast(schema.Preferences, self._send("PATCH", path, patch))
 
     def get_preference_options(
         self, user_id: UserId, *, workspace: str | int | None = None
     ) -> schema.PreferenceOptions:
-        """Returns what a settings page can offer a user."""
+        """Gets what you need to build your own preferences page for a user, such as the available
+        channels and email schedules.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Gets the choices for this workspace's preferences. The default is the general
+                preferences.
+
+        Returns:
+            The choices that the page can offer.
+        """
         path = _path("users", user_id, "preferences")
         if workspace is not None:
             path += _path("workspaces", workspace)
@@ -492,52 +1049,164 @@ class Herald:
         return cast(schema.PreferenceOptions, response["options"])
 
     def set_workspace(self, id: str | int, workspace: schema.Workspace) -> schema.Workspace:
-        """Registers a workspace, or replaces its name and look. It then has its own digests."""
+        """Registers a workspace, or replaces its name and branding.
+
+        A registered workspace gets its own emails and digests, under its own name.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            id: The workspace's ID, which you also use as `workspace` in notifications.
+            workspace: The name and branding.
+
+        Returns:
+            The workspace as it is now stored.
+
+        Example:
+            herald.set_workspace("acme", {"name": "Acme", "accent": "#2b5fde"})
+        """
         return cast(schema.Workspace, self._send("PUT", _path("workspaces", id), workspace))
 
     def get_workspace(self, id: str | int) -> schema.Workspace:
-        """Fails with not_found if the workspace is not registered."""
+        """Gets a registered workspace.
+
+        The call fails with the code `not_found` if the workspace isn't registered.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            id: The workspace's ID.
+
+        Returns:
+            The workspace's name and branding.
+        """
         return cast(schema.Workspace, self._send("GET", _path("workspaces", id)))
 
     def delete_workspace(self, id: str | int) -> None:
-        """Removes a workspace's name and look.
+        """Removes a workspace's name and branding.
 
-        Its notifications, pending e-mails and preferences stay: to close it, first recall its
-        unfinished broadcasts, and call leave_workspace for each of its users.
+        The workspace's notifications, pending emails and preferences are kept. To close a workspace
+        completely, first recall its unfinished broadcasts, and call `leave_workspace` for each of
+        its users.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            id: The workspace's ID.
         """
         self._transport.send(Call("DELETE", _path("workspaces", id), always_found=True))
 
     def leave_workspace(
         self, user_id: UserId, workspace: str | int, *, topics: Sequence[str] | None = None
     ) -> schema.LeaveResult:
-        """Removes a user's notifications, scheduled ones, mutes and preferences in a workspace.
+        """Removes a user from a workspace.
 
-        Unsubscribes stay. The user also leaves `topics`, in which a final * makes a prefix. They
-        need the scope `broadcast`.
+        Herald deletes the user's notifications, scheduled notifications, mutes and preferences in
+        that workspace, and sends nothing that was pending. The user's unsubscribes stay in force.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: The workspace's ID.
+            topics: Topics that the user also leaves. A final `*` matches a prefix, as in `acme:*`.
+                The API key then also needs the scope `broadcast`.
+
+        Returns:
+            The numbers of notifications and topic memberships that were removed.
         """
         path = _path("users", user_id, "workspaces", workspace) + _search({"topics": topics})
         call = Call("DELETE", path, always_found=True)
         return cast(schema.LeaveResult, self._transport.send(call))
 
     def invalidate_preferences(self, user_id: UserId) -> None:
-        """Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL."""
+        """Clears the preferences that Herald has cached for a user from `HERALD_RECIPIENTS_URL`.
+
+        If your app stores preferences itself, call this whenever they change.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+        """
         self._send("DELETE", _path("users", user_id, "preferences", "cache"))
 
     def get_contact(self, user_id: UserId) -> schema.Contact:
+        """Gets a user's contact: their email address, language and time zone.
+
+        The call fails with the code `not_found` if the user has no contact.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The stored contact.
+        """
         return cast(schema.Contact, self._send("GET", _path("users", user_id, "contact")))
 
     def set_contact(self, user_id: UserId, contact: schema.Contact) -> schema.Contact:
+        """Saves a user's contact: their email address, language and time zone.
+
+        It replaces any earlier contact.
+
+        Herald doesn't verify the address. If the previous address had bounced, saving a different
+        one ends the suppression.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+            contact: The address, and optionally a language and a time zone.
+
+        Returns:
+            The stored contact.
+
+        Example:
+            herald.set_contact("ana", {
+                "email": "ana@example.com",
+                "locale": "de",
+                "timezone": "Europe/Berlin",
+            })
+        """
         return cast(schema.Contact, self._send("PUT", _path("users", user_id, "contact"), contact))
 
     def delete_contact(self, user_id: UserId) -> None:
+        """Deletes a user's contact, so that Herald no longer has an email address for them.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            user_id: The user's ID.
+        """
         self._send("DELETE", _path("users", user_id, "contact"))
 
     def report_email_event(self, event: schema.EmailEvent) -> None:
-        """Passes on an event from a provider whose webhook the gateway cannot read."""
+        """Reports a permanent bounce or a spam complaint.
+
+        Use it if Herald can't read your email provider's webhooks. Herald ignores the event if it
+        has sent no email to the address in the last seven days.
+
+        The API key needs the scope `publish`.
+
+        Args:
+            event: The address and what happened.
+        """
         self._send("POST", _path("email", "events"), event)
 
     def change_members(self, topic: str, change: schema.MemberChange) -> schema.MemberCount:
-        """Adds members, and then removes members. A user may be in only one of the lists."""
+        """Adds users to a topic, and then removes other users from it.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+            change: The users to add and to remove. A user can be in only one of the two lists.
+
+        Returns:
+            The number of members after the change, with any warnings.
+        """
         for field in sorted(change.keys() - {"add", "remove", "recall"}):
             self._transport.warn(f"the field {field} is ignored: a change has add, remove, recall")
 
@@ -556,103 +1225,362 @@ class Herald:
         return total
 
     def add_members(self, topic: str, user_ids: Iterable[UserId]) -> int:
-        """Adds any number of users to a topic, and returns its number of members."""
+        """Adds users to a topic. You don't have to create the topic first.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+            user_ids: A list of user IDs, of any length.
+
+        Returns:
+            The number of members after the change.
+
+        Example:
+            herald.add_members("issue:17", ["ana", "bo"])
+
+            herald.notify({
+                "topics": ["issue:17"],
+                "except": ["bo"],
+                "message": "Bo commented on issue 17",
+            })
+        """
         return self.change_members(topic, {"add": user_ids})["members"]
 
     def remove_members(self, topic: str, user_ids: Iterable[UserId]) -> int:
-        """Removes any number of users from a topic, and returns its number of members."""
+        """Removes users from a topic.
+
+        They keep the notifications that they already have. To recall those too, use
+        `change_members`.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+            user_ids: A list of user IDs, of any length.
+
+        Returns:
+            The number of members after the change.
+        """
         return self.change_members(topic, {"remove": user_ids})["members"]
 
     def list_members(self, topic: str) -> Iterator[str]:
+        """Lists the members of a topic.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+
+        Returns:
+            An iterator over the members' user IDs.
+        """
         for page in self._pages(_path("topics", topic, "members"), limit=1000):
             yield from page["userIds"]
 
     def list_topics(self, user_id: UserId) -> Iterator[str]:
+        """Lists the topics that a user is a member of.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            An iterator over the topics' names.
+        """
         for page in self._pages(_path("users", user_id, "topics"), limit=1000):
             yield from page["topics"]
 
     def delete_topic(self, topic: str) -> None:
-        """Earlier broadcasts still reach the members' inboxes, but their fallbacks stop."""
+        """Deletes a topic by removing all of its members.
+
+        Broadcasts that you have already sent still reach the members' inboxes, but their fallbacks
+        stop. To let those go out, use `delete_topic_and_send_pending`.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+        """
         self._send("DELETE", _path("topics", topic))
 
     def delete_topic_and_send_pending(self, topic: str) -> None:
-        """Like `delete_topic`, but the fallbacks of earlier broadcasts still go out."""
+        """Deletes a topic like `delete_topic`, but still sends the fallbacks of earlier broadcasts.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            topic: The topic's name.
+        """
         self._send("DELETE", _path("topics", topic) + "?pending=send")
 
     def list_broadcasts(self) -> schema.BroadcastList:
-        """Returns the unfinished broadcasts."""
+        """Lists the broadcasts that haven't finished.
+
+        A broadcast is a notification to topics or to everyone.
+
+        The API key needs the scope `broadcast`.
+
+        Returns:
+            Up to 100 unfinished broadcasts, and their total number.
+        """
         return cast(schema.BroadcastList, self._send("GET", "/broadcasts"))
 
     def list_all_broadcasts(self) -> Iterator[schema.Broadcast]:
-        """Lists unfinished and finished broadcasts and live announcements, newest first."""
+        """Lists unfinished broadcasts, finished broadcasts and current announcements.
+
+        Herald keeps the last 10,000 finished broadcasts that are within the retention period.
+
+        The API key needs the scope `broadcast`.
+
+        Returns:
+            An iterator over the broadcasts, newest first.
+        """
         for page in self._pages("/broadcasts", state="all", before="", limit=100):
             yield from page["broadcasts"]
 
     def get_broadcast(self, id: str) -> schema.Broadcast:
+        """Gets the status of a broadcast.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            id: The value of `broadcast` in the notification's receipt.
+
+        Returns:
+            The broadcast's state, and how many copies it has delivered.
+        """
         return cast(schema.Broadcast, self._send("GET", _path("broadcasts", id)))
 
     def update_broadcast(self, id: str, message: Any, *, email: schema.Email | None = None) -> None:
-        """Replaces the message of every copy."""
+        """Replaces the message in every recipient's copy of a broadcast.
+
+        The call waits up to three seconds for the copies to change, and the rest follow in the
+        background. You can't edit a broadcast that you have recalled.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            id: The value of `broadcast` in the notification's receipt.
+            message: The new message, which replaces the whole old one.
+            email: The email's new `html`, `text` and `subject`. An edit replaces all three, so it
+                removes any that you leave out.
+        """
         self._send("PATCH", _path("broadcasts", id), _edit(message, email))
 
     def recall_broadcast(self, id: str) -> None:
-        """Stops a broadcast, and recalls every copy."""
+        """Stops a broadcast, and recalls (deletes) every recipient's copy.
+
+        If a copy is the newest event of a group, the whole group is deleted with it, and you get a
+        warning. For grouped notifications, use `recall_broadcast_event` instead.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            id: The value of `broadcast` in the notification's receipt.
+        """
         self._send("DELETE", _path("broadcasts", id))
 
     def recall_broadcast_event(self, id: str) -> None:
-        """Like recall_broadcast, but leaves the other events of the copies' groups."""
+        """Recalls a broadcast like `recall_broadcast`, but keeps the other events in the
+        recipients' groups.
+
+        The API key needs the scope `broadcast`.
+
+        Args:
+            id: The value of `broadcast` in the notification's receipt.
+        """
         self._send("DELETE", _path("broadcasts", id) + "?only=event")
 
     def create_session(
         self, user_id: UserId, data: Mapping[str, Any] | None = None
     ) -> schema.Session:
-        """Logs a user in. It is not retried once the gateway may have received it."""
+        """Creates a gateway session, which logs a user in to Herald.
+
+        Set the result's `sessionId` as the browser's cookie `sid`. The SDK doesn't retry a request
+        that may have reached the gateway.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+            data: An optional set of your own fields to store with the session: at most 128 fields
+                and 64 KiB.
+
+        Returns:
+            The new session. No other call returns its `sessionId`.
+        """
         call = Call("POST", "/sessions", encode({"userId": user_id, "data": data}), once=True)
         return cast(schema.Session, self._transport.send(call))
 
     def update_session(self, handle: str, data: Mapping[str, Any]) -> schema.Session:
-        """Replaces fields of a session's data. None removes one."""
+        """Changes the data that is stored with a session.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            handle: The session's handle, from `create_session` or `list_sessions`.
+            data: The set of fields to replace. A value of `None` removes a field.
+
+        Returns:
+            The session after the change.
+        """
         return cast(schema.Session, self._send("PATCH", _path("sessions", handle), {"data": data}))
 
     def list_sessions(self, user_id: UserId) -> list[schema.Session]:
+        """Lists a user's gateway sessions.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The sessions, newest first and without their secrets.
+        """
         return list(self._send("GET", _path("users", user_id, "sessions"))["sessions"])
 
     def revoke_session(self, handle: str) -> None:
+        """Ends one session.
+
+        Herald closes the session's connections, and removes its push subscriptions.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            handle: The session's handle, from `create_session` or `list_sessions`.
+        """
         self._send("DELETE", _path("sessions", handle))
 
     def revoke_sessions(self, user_id: UserId) -> None:
-        """Logs a user out everywhere."""
+        """Logs a user out everywhere.
+
+        Herald ends all of the user's sessions, closes their connections, and removes the push
+        subscriptions that weren't made with a JWT. With `HERALD_AUTH_URL`, it also forgets the
+        user's cached logins.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+        """
         self._send("DELETE", _path("users", user_id, "sessions"))
 
     def list_push_subscriptions(self, user_id: UserId) -> list[schema.PushSubscription]:
+        """Lists the browsers in which a user has subscribed to Web Push.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The subscriptions, newest first and without their endpoints and keys.
+        """
         path = _path("users", user_id, "push", "subscriptions")
         return list(self._send("GET", path)["subscriptions"])
 
     def remove_push_subscription(self, user_id: UserId, id: str) -> None:
+        """Removes one Web Push subscription, so that its browser gets no more push notifications.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+            id: The subscription's ID, from `list_push_subscriptions`.
+        """
         self._send("DELETE", _path("users", user_id, "push", "subscriptions", id))
 
     def remove_push_subscriptions(self, user_id: UserId) -> None:
+        """Removes all of a user's Web Push subscriptions.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+        """
         self._send("DELETE", _path("users", user_id, "push", "subscriptions"))
 
     def register_device(self, user_id: UserId, device: schema.DeviceRegistration) -> str:
-        """Stores or renews a user's phone, and returns its id. Another user loses the token."""
+        """Registers a user's device for mobile push, or renews its registration.
+
+        A token belongs to one user, so anyone else who had registered it loses it. A user can have
+        ten devices, and another one replaces the oldest.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+            device: The app and the device's push token.
+
+        Returns:
+            The device's ID.
+        """
         return str(self._send("POST", _path("users", user_id, "devices"), device)["id"])
 
     def list_devices(self, user_id: UserId) -> list[schema.Device]:
+        """Lists the devices that a user has registered for mobile push.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The devices without their tokens, the most recently renewed first.
+        """
         return list(self._send("GET", _path("users", user_id, "devices"))["devices"])
 
     def remove_device(self, user_id: UserId, id: str) -> None:
+        """Removes one device, so that it gets no more push notifications.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+            id: The device's ID, from `register_device` or `list_devices`.
+        """
         self._send("DELETE", _path("users", user_id, "devices", id))
 
     def remove_devices(self, user_id: UserId) -> int:
-        """Removes all of a user's phones, and returns their number."""
+        """Removes all the devices that a user has registered for mobile push.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The number of devices that were removed.
+        """
         return int(self._send("DELETE", _path("users", user_id, "devices"))["removed"])
 
     def get_presence(self, user_id: UserId) -> schema.Presence:
+        """Checks whether a user is online, which means that they have an open connection to any
+        node.
+
+        The API key needs the scope `online` or `presence`.
+
+        Args:
+            user_id: The user's ID.
+
+        Returns:
+            The user's presence.
+        """
         return cast(schema.Presence, self._send("GET", _path("users", user_id, "presence")))
 
     def query_presence(self, user_ids: Iterable[UserId]) -> list[schema.Presence]:
-        """Returns the presence of any number of users, in order and without duplicates."""
+        """Checks which of several users are online.
+
+        The API key needs the scope `online` or `presence`.
+
+        Args:
+            user_ids: A list of user IDs, of any length.
+
+        Returns:
+            The presence of each user, in the order of the list and without duplicates.
+        """
         return [
             presence
             for ids in chunks(distinct(user_ids), MAX_RECIPIENTS)
@@ -660,7 +1588,16 @@ class Herald:
         ]
 
     def erase_user(self, user_id: UserId) -> None:
-        """Closes a user's connections, and removes all that is stored for the user."""
+        """Deletes everything that Herald stores for a user, and closes their connections.
+
+        The user's ID, name and avatar remain in other users' grouped notifications in which they
+        are an actor. JWTs and your app's own logins stay valid.
+
+        The API key needs the scope `sessions`.
+
+        Args:
+            user_id: The user's ID.
+        """
         self._send("DELETE", _path("users", user_id))
 
     def _send(self, method: str, path: str, body: object = None) -> Any:

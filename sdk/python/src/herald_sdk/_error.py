@@ -4,7 +4,7 @@ from .schema import Receipt
 
 
 class HeraldError(Exception):
-    """A failed call, or a webhook that is not authentic."""
+    """The error of a failed call, or of a webhook request that isn't authentic."""
 
     def __init__(
         self,
@@ -17,19 +17,27 @@ class HeraldError(Exception):
     ) -> None:
         super().__init__(code, detail)  # so that task queues can pickle it
         self.status = status
-        """The HTTP status, or 0 without a response. 200 if only some recipients or items failed."""
+        """The HTTP status, or 0 if there was no response. It is 200 if only some recipients or
+        items failed.
+        """
         self.code = code
-        """The gateway's `error`, or network, cancelled, unexpected_response or invalid_webhook."""
+        """The gateway's error code, such as `not_found`, or one of the SDK's own: `network`,
+        `cancelled`, `unexpected_response` and `invalid_webhook`.
+        """
         self.detail = detail
-        """For people."""
+        """An explanation for people to read."""
         self.retryable = retryable
         """Whether the same call may succeed later."""
         self.retry_after = retry_after
-        """The seconds that the gateway asked to wait."""
+        """How long the gateway asked you to wait, in seconds."""
         self.idempotency_key: str | None = None
-        """Of a publish. Repeat the call with this key, and nobody gets the notification twice."""
+        """The key that `notify` or `notify_batch` used. Repeat the call with this key, and nobody
+        gets the notification twice.
+        """
         self.partial: Receipt | None = None
-        """Of a publish: the results so far, in order. Those after them are unknown."""
+        """The results that `notify` or `notify_batch` received before it failed, in order. The
+        outcome of any later recipients or items is unknown.
+        """
 
     def __str__(self) -> str:
         return f"{self.code}: {self.detail}"

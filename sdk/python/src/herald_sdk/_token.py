@@ -18,10 +18,23 @@ _ENTRY = re.compile(r"([\w.~+/@=-]+)=((?:HS|RS|PS|ES)(?:256|384|512)|EdDSA):(.*)
 def user_token(
     keys: str, user_id: UserId, *, ttl: float = 3600, claims: Mapping[str, Any] | None = None
 ) -> str:
-    """Signs a JWT with which a browser connects as the user, for `ttl` seconds.
+    """Signs a JWT with which a browser connects to Herald as a user.
 
-    `keys` is the value of HERALD_JWT_KEYS, whose first HMAC key is used, or just an HS256 secret.
-    `claims` are more claims, such as aud. They cannot replace sub, iat and exp.
+    It makes no request to the gateway.
+
+    Args:
+        keys: The value of `HERALD_JWT_KEYS`, whose first HMAC key is used. You can also pass just
+            an HS256 secret. The secret must have at least 32 bytes.
+        user_id: The user's ID.
+        ttl: How long the token is valid, in seconds. The default is one hour.
+        claims: Extra claims, such as `aud`. They can't replace `sub`, `iat` or `exp`.
+
+    Returns:
+        The signed token.
+
+    Example:
+        token = user_token(os.environ["HERALD_JWT_KEYS"], "ana", ttl=900)
+        print(token)
     """
     kid, alg, secret = _signing_key((keys or "").strip())
     if len(secret.encode()) < 32:

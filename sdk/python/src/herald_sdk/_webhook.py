@@ -21,10 +21,24 @@ class Headers(Protocol):
 def verify_webhook(
     secrets: str, body: bytes | str, headers: Headers, *, tolerance: float = 300
 ) -> WebhookEvent:
-    """Returns the event of an authentic webhook, or raises HeraldError with invalid_webhook.
+    """Checks that a webhook request comes from Herald, and parses its event.
 
-    `secrets` is the value of HERALD_WEBHOOK_SECRET: one or several, separated by commas. `body`
-    must be exactly what was received. Its time may be `tolerance` seconds from now.
+    It fails with the code `invalid_webhook` if the signature doesn't match, or if the request's
+    timestamp is too far from the current time.
+
+    Args:
+        secrets: The value of `HERALD_WEBHOOK_SECRET`: one secret, or several separated by commas.
+        body: The request's body exactly as it arrived, not parsed JSON.
+        headers: The request's headers, as a dictionary or your web framework's header object.
+        tolerance: How far the request's timestamp may be from the current time, in seconds. The
+            default is five minutes.
+
+    Returns:
+        The event.
+
+    Example:
+        event = verify_webhook(secret, body, headers)
+        print(event["id"], event["type"], event["data"]["userId"])
     """
     texts = re.split(r"[,\s]+", (secrets or "").strip())
     keys = [_from_base64(text.removeprefix("whsec_")) for text in texts]

@@ -9,930 +9,1449 @@ from datetime import datetime, timedelta
 from typing import Any, Literal, Optional, TypedDict, Union
 
 UserId = Union[str, int]
-"""1-128 bytes without control characters. A number means its decimal string."""
+"""A user's ID in your app: 1 to 128 bytes without control characters. The number `42` and the
+string `"42"` are the same user.
+"""
 Duration = Union[int, str, timedelta]
-"""Seconds, a timedelta, or a string such as "10m" or "1d"."""
+"""A length of time: a number of seconds, a `timedelta`, or a string such as `"10m"` or `"1d"`."""
 
 
 class _Actor(TypedDict):
     id: UserId
+    """The person's ID, by which Herald counts distinct actors."""
 
 
 class Actor(_Actor, total=False):
+    """A person who caused an event in a group."""
+
     name: str
+    """The name to display."""
     avatar: str
+    """The URL of the person's picture."""
 
 
 class _GroupEvent(TypedDict):
     key: Union[str, int]
+    """The group's name. Herald counts the event in the user's unread notification with the same
+    key, workspace and resource.
+    """
 
 
 class GroupEvent(_GroupEvent, total=False):
-    """Counts a notification in the user's unread item with the same key."""
+    """The part of a notification that adds it to a group, such as "Ana and 4 others liked your
+    post".
+    """
 
     actor: Actor
+    """The person who caused the event."""
 
 
 class Group(TypedDict):
+    """A summary of the events in a grouped notification."""
+
     key: str
+    """The group's name."""
     count: int
+    """The number of events since the group started."""
     actorCount: int
+    """The number of distinct actors, up to 1,000."""
     actors: list[Actor]
+    """The last three distinct actors, newest first."""
 
 
 class _Fallback(TypedDict):
     after: Duration
+    """How long to wait, from one second to seven days."""
 
 
 class Fallback(_Fallback, total=False):
-    """How to reach a user who does not have a notification in time."""
+    """A rule that tells Herald when and how to contact a user who has missed a notification."""
 
     unless: Literal["acked", "seen", "read", "never"]
+    """What cancels the fallback: `acked` (a device received the notification, which is the
+    default), `seen` (the user opened the inbox), `read` or `never`.
+    """
     via: Sequence[Literal["webpush", "mobile", "webhook", "email"]]
+    """The channels to use: `email`, `webpush`, `mobile` or `webhook`. The default is all but email,
+    with mobile push only if you have set it up.
+    """
     digest: Duration
+    """Collects notifications for this long, and sends them as one message. It can be from one
+    second to seven days.
+    """
     digestBy: Literal["about"]
+    """Set it to `about` to send a separate digest email for each resource. It requires `digest`."""
 
 
 class Translation(TypedDict, total=False):
-    """A message's strings in one language. Missing ones come from the message."""
+    """A message's text in one language.
+
+    Anything that you leave out comes from a less specific language tag, or from the message itself.
+    """
 
     title: str
+    """The translated title."""
     text: str
+    """The translated text."""
     body: str
+    """Another name for `text`."""
     url: str
+    """The link for this language."""
     actions: Mapping[str, Union[str, Mapping[Literal["label", "url"], str]]]
-    """By action id: a label, or a label and a URL."""
+    """The translated buttons, by action ID. Each is a label, or a label and a URL."""
 
 
 Translations = Mapping[str, Translation]
-"""The field "translations" of a message, by language tag, such as "de" or "pt-BR".
+"""The `translations` field of a message, which maps language tags such as `de` or `pt-BR` to
+translated text.
 
-Give the message a "lang" too, the tag of its own text, so that fr-CA finds fr-FR.
+Also set the message's `lang` field to the language of its own text. Herald needs it to find the
+closest match, such as `fr-FR` for a user with `fr-CA`.
 """
 
 
 class PushOptions(TypedDict, total=False):
-    """The field "push" of a message. What is invalid is left out, with a warning."""
+    """The `push` field of a message, which has options for its push notifications.
+
+    Herald leaves out invalid values, and returns a warning.
+    """
 
     data: Mapping[str, Union[str, int, float, bool]]
-    """Reaches the app as strings, also in Web Push. Up to 1,024 bytes as JSON."""
+    """Your own strings, numbers and booleans, up to 1,024 bytes as JSON. Your app receives them as
+    strings, in mobile push and Web Push. Some keys, such as `id` and `url`, are reserved.
+    """
     sound: Union[str, Literal[False]]
-    """The sound file that an iPhone plays, or False for none."""
+    """The name of the sound file that iOS plays, or `False` for silence."""
     androidChannel: str
-    """The id of a channel that the Android app has created."""
+    """The ID of a notification channel that your Android app has created."""
 
 
 class EmailReader(TypedDict, total=False):
-    """The values of an e-mail that may differ by reader."""
+    """The parts of an email that can differ for each recipient.
+
+    A recipient's own values take precedence over those of the `Email`.
+    """
 
     subject: str
+    """The subject. Herald shortens it to 150 characters."""
     fromName: str
-    """The author."""
+    """The author's name, for the From line."""
     replyTo: str
+    """The address that replies go to."""
     headers: Mapping[str, Union[str, int]]
-    """List-Id, List-Archive, List-Post, and names with one of HERALD_EMAIL_HEADER_PREFIXES."""
+    """Extra headers: `List-Id`, `List-Archive`, `List-Post`, and names that start with a prefix in
+    `HERALD_EMAIL_HEADER_PREFIXES`.
+    """
 
 
 class Email(EmailReader, total=False):
-    """The content of a notification's e-mail. An edit replaces html, text and subject."""
+    """The content of a notification's email.
+
+    All fields are optional, and none of them reaches a web page or a push notification.
+    """
 
     html: str
-    """A fragment of up to 256 KiB, which the gateway cleans."""
+    """The body, as an HTML fragment of up to 256 KiB. Herald sanitizes it."""
     text: str
-    """Up to 64 KiB. By default it is written from html."""
+    """The plain-text body, up to 64 KiB. By default, Herald generates it from `html`."""
     readers: Mapping[Any, EmailReader]
-    """By user id. The only place for personal tokens."""
+    """Values for individual recipients, by user ID. This is the only place for personal tokens,
+    such as one in a reply address.
+    """
 
 
 class _Message(TypedDict):
     message: Any
+    """The content: any JSON value of up to 64 KiB. The inbox shows a string, or an object with
+    fields such as `title`, `text`, `url` and `actions`.
+    """
 
 
 _Except = TypedDict("_Except", {"except": Sequence[UserId]}, total=False)
 
 
 class Notification(_Message, _Except, total=False):
-    """What to publish. It needs exactly one of userId, userIds, topics and everyone."""
+    """A notification to send.
+
+    It needs a `message`, and exactly one of `userId`, `userIds`, `topics` and `everyone`. The key
+    `except` lists up to 1,000 users to leave out of `topics` or `everyone`.
+    """
 
     userId: UserId
+    """The ID of a single recipient."""
     userIds: Sequence[UserId]
-    """Any number of users. Duplicates are dropped."""
+    """The IDs of any number of recipients. Duplicates are dropped, and an empty list sends nothing.
+    """
     topics: Sequence[str]
+    """Up to 100 topics, whose members each get a copy."""
     everyone: bool
+    """Sends an announcement to all users."""
     kind: str
+    """Your name for this type of notification, such as `order.shipped`. Users set their preferences
+    by kind.
+    """
     ttl: Duration
+    """How long until the notification expires and disappears, up to 366 days."""
     ephemeral: bool
+    """Delivers the notification only to connections that are open now, and doesn't store it."""
     inbox: bool
+    """Set it to `False` to send only an email, with nothing in the inbox."""
     workspace: Union[str, int]
+    """The ID of the workspace (tenant) that the notification belongs to."""
     about: Union[str, int]
-    """Your name for the thing, such as "issue:17"."""
+    """Your name for the resource that the notification is about, such as `issue:17`."""
     ref: Union[str, int]
-    """Your name for this event within the thing."""
+    """Your name for this event within the resource, such as `comment:9`. It requires `about`."""
     collapseKey: Union[str, int]
+    """Makes the notification replace the user's unread notification with the same key."""
     group: GroupEvent
+    """Combines the notification with similar ones into one inbox item."""
     fallback: Fallback
+    """When and how to contact a user who misses the notification."""
     email: Email
+    """The content of the notification's email."""
     urgency: Literal["low", "normal", "high"]
+    """One of `low`, `normal` (the default) and `high`. High urgency ignores quiet hours."""
     deliverAt: Union[datetime, str]
-    """A datetime needs a time zone."""
+    """Schedules the notification for this time, up to 366 days ahead. A string must be in RFC 3339
+    format. A `datetime` must have a time zone.
+    """
     delay: Duration
+    """Schedules the notification for this long from now. You can't combine it with `deliverAt`."""
 
 
 class _Receipt(TypedDict):
     ok: bool
+    """Whether Herald accepted the notification."""
 
 
 class Receipt(_Receipt, total=False):
-    """The result of a publish, of an item of a batch, or for one of several users."""
+    """The result of sending a notification.
+
+    The same type describes one user or one item of a batch in `results`.
+    """
 
     userId: str
+    """The recipient. It is set in the `results` of a notification with `userIds`."""
     id: int
+    """The ID of the stored notification. A notification that is ephemeral, scheduled or skipped has
+    none.
+    """
     nodes: int
+    """The number of subscriptions to which Redis announced the notification. To learn whether the
+    user is connected, use `online`.
+    """
     online: bool
+    """Whether the user has an open connection."""
     skipped: Literal["muted", "quiet"]
+    """Why the notification wasn't delivered: `muted` if the user has muted its kind or resource, or
+    `quiet` for an ephemeral notification during quiet hours.
+    """
     scheduled: str
+    """The ID of a scheduled notification, which you can pass to `cancel_scheduled`."""
     deliverAt: str
+    """When a scheduled notification will be delivered, in RFC 3339 format."""
     broadcast: str
+    """The ID of a notification to topics or everyone, which you can pass to `get_broadcast`."""
     acknowledged: bool
+    """Whether a device received the notification in time. It is set if you passed `wait_for_ack`.
+    """
     failedOpen: bool
+    """Whether Herald delivered the notification without checking the user's preferences, because
+    they were unavailable.
+    """
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
     error: str
+    """Why this item or recipient failed."""
     results: list["Receipt"]
+    """One receipt for each user or each item of a batch, in order."""
 
 
 class _InboxItem(_Message):
     type: Literal["notification"]
+    """Always `notification`."""
     id: int
+    """The notification's ID. Each user's IDs increase over time."""
     prev: int
+    """The ID of the user's previous notification, or 0 for their first."""
     ts: int
+    """When the notification was sent or changed, in Unix milliseconds."""
 
 
 class InboxItem(_InboxItem, total=False):
-    """A notification as its user gets it. Times are Unix ms."""
+    """A notification as it appears in a user's inbox."""
 
     expiresAt: int
+    """When the notification expires, in Unix milliseconds."""
     rev: int
+    """The version of the message. It is set once the message has changed."""
     action: str
+    """The ID of the button that the user clicked."""
     collapseKey: str
+    """The key by which a later notification replaces this one."""
     emailId: str
+    """An opaque value, which is set if the notification was sent with its own email content."""
     unless: Literal["never"]
+    """Set to `never` if the fallback is sent even when the user has read the notification."""
     workspace: str
+    """The notification's workspace."""
     about: str
+    """Your name for the resource that the notification is about."""
     ref: str
+    """Your name for the event within that resource."""
     group: Group
+    """The events that this item combines, if it is a group."""
     kind: str
+    """The notification's kind."""
     urgency: Literal["low", "high"]
+    """Either `low` or `high`. It isn't set for normal urgency."""
     traceparent: str
+    """The W3C trace context that was sent with the notification."""
     broadcast: str
+    """The ID of the broadcast that this notification is a copy of."""
     sentAt: int
-    """When the broadcast was published or came due."""
+    """When that broadcast was sent or became due, in Unix milliseconds."""
     quiet: bool
+    """Whether the notification was imported, or was sent during the user's quiet hours."""
     read: bool
+    """Whether the notification is read."""
     archived: bool
+    """Whether the notification is archived."""
 
 
 class _DeviceReceipt(TypedDict):
     device: str
+    """The handle of the device's session. The value `token` stands for all clients that use a JWT,
+    and `backend` for your backend.
+    """
     written: bool
+    """Whether the gateway wrote the notification to one of the device's connections."""
     acknowledged: bool
+    """Whether the device confirmed that it received the notification."""
     read: bool
+    """Whether this device marked the notification as read."""
 
 
 class DeviceReceipt(_DeviceReceipt, total=False):
-    """What a device has done with a notification. Times are Unix ms."""
+    """A record of what one device has done with a notification.
+
+    Times that Herald no longer knows aren't set.
+    """
 
     writtenAt: int
+    """When it was written, in Unix milliseconds."""
     acknowledgedAt: int
+    """When the device confirmed it, in Unix milliseconds."""
     hidden: bool
+    """Whether only a hidden page has confirmed it."""
     readAt: int
+    """When the device marked it as read, in Unix milliseconds."""
 
 
 class _Delivery(TypedDict):
     outcome: str
+    """One of `sent`, `waiting`, `refused`, `expired`, `given_up` (retries exhausted), `cancelled`,
+    `muted`, `turned_off` and `quiet`.
+    """
     at: int
+    """The time of the outcome, in Unix milliseconds."""
 
 
 class Delivery(_Delivery, total=False):
-    """The outcome of a fallback by push, webhook or e-mail."""
+    """The outcome of one fallback: an email, a push notification or a webhook."""
 
     status: int
+    """The HTTP status or SMTP reply code of the last response."""
     subscription: str
+    """The ID of the push subscription or device. It is `*` if the user's preferences decided the
+    outcome.
+    """
     host: str
+    """The host of the push service or mail server."""
     detail: str
+    """The service's response, with email addresses masked."""
     retryAt: int
+    """The earliest time of the next attempt, in Unix milliseconds."""
     paused: bool
+    """Whether the message is waiting because the service is accepting no messages at all."""
 
 
 class _NotificationStatus(InboxItem):
     acknowledged: bool
+    """Whether any device has received the notification."""
     devices: list[DeviceReceipt]
+    """The devices that have received or read the notification."""
     push: list[Delivery]
+    """What happened to the Web Push fallback, for each browser."""
     webhook: Optional[Delivery]
+    """What happened to the webhook fallback. It is `None` until the webhook is due."""
 
 
 class NotificationStatus(_NotificationStatus, total=False):
-    """A notification, and who has it."""
+    """A notification together with its delivery status."""
 
     inbox: bool
+    """Set to `False` for an email-only notification."""
     channels: dict[str, list[Delivery]]
+    """What happened to the `email` and `mobile` fallbacks, by channel."""
 
 
 class _ScheduledNotification(_Message):
     id: str
+    """The ID that you can pass to `cancel_scheduled`."""
     deliverAt: str
+    """When the notification will be delivered, in RFC 3339 format."""
 
 
 class ScheduledNotification(_ScheduledNotification, total=False):
+    """A notification that isn't due yet. It has the fields of the `Notification` that you sent."""
+
     kind: str
+    """The notification's kind."""
     ttl: int
+    """How long after its delivery the notification expires, in seconds."""
     ephemeral: bool
+    """Whether the notification goes only to open connections, without being stored."""
     inbox: bool
+    """Set to `False` for an email-only notification."""
     collapseKey: str
+    """The key by which a later notification replaces this one."""
     workspace: str
+    """The notification's workspace."""
     about: str
+    """Your name for the resource that the notification is about."""
     ref: str
+    """Your name for the event within that resource."""
     group: GroupEvent
+    """The group that the notification will join."""
     urgency: Literal["low", "high"]
+    """Either `low` or `high`. It isn't set for normal urgency."""
     fallback: Fallback
+    """The notification's fallback."""
     traceparent: str
+    """The W3C trace context that was sent with the notification."""
     broadcast: str
+    """The ID of the broadcast that the notification belongs to."""
 
 
 class _InboxCounts(TypedDict):
     unread: int
+    """The total number of unread notifications."""
     kinds: dict[str, int]
+    """The number for each kind."""
     workspaces: dict[str, int]
+    """The number for each workspace."""
 
 
 class InboxCounts(_InboxCounts, total=False):
-    """Numbers of unread notifications."""
+    """A count of a user's unread notifications."""
 
     about: dict[str, int]
-    """By the things that the call has named."""
+    """The number for each resource that you asked about. Resources with no unread notifications are
+    left out.
+    """
 
 
 class _Mute(TypedDict):
     about: str
+    """Your name for the resource."""
     mutedAt: int
+    """When the user muted the resource, in Unix milliseconds."""
 
 
 class Mute(_Mute, total=False):
-    """A thing that a user has muted. Times are Unix ms."""
+    """A resource that a user has muted."""
 
     workspace: str
+    """The resource's workspace."""
     notification: InboxItem
-    """The newest one that is left, without its marks."""
+    """The user's newest remaining notification about the resource, without its read or archived
+    state.
+    """
 
 
 class ReadSelection(TypedDict, total=False):
-    """What to mark as read. It needs at least one field."""
+    """A selection of notifications for `mark_read`. Set at least one field."""
 
     upTo: int
+    """Selects the notifications up to and including this ID."""
     shownKinds: Sequence[str]
-    """Reads `about` as a stacked row does that showed the labels of these kinds."""
+    """Marks `about` as read in the way that clicking a stack in the inbox does. List the kinds
+    whose labels the stack showed. Archived notifications and those with unanswered buttons stay
+    unread, as do other kinds that are locked or ignore mutes.
+    """
     workspace: Union[str, int]
+    """Selects this workspace, and notifications that have no workspace."""
     kind: str
-    """One kind, which is added to `kinds`."""
+    """Selects one kind, in addition to those in `kinds`."""
     kinds: Sequence[str]
+    """Selects these kinds. A final `*` matches every kind that starts with the text before it."""
     about: Union[str, int]
+    """Selects the notifications about this resource."""
     ref: Union[str, int]
+    """Selects one event of the resource. It requires `about`."""
 
 
 class _Marks(TypedDict):
     ids: Sequence[int]
+    """The IDs of any number of notifications."""
 
 
 class Marks(_Marks, total=False):
-    """Marks for one or more notifications. It needs read or archived."""
+    """The new read or archived state of some notifications. Set `read`, `archived` or both."""
 
     read: bool
+    """Set it to `True` to mark them as read, or to `False` to mark them as unread."""
     archived: bool
+    """Set it to `True` to archive them, or to `False` to move them back to the inbox."""
 
 
 class Counts(TypedDict):
-    """An inbox after marking. It is read up to the id `read`."""
+    """The state of an inbox after you have marked notifications."""
 
     read: int
+    """The user's read position: the ID up to which they have read the inbox."""
     unread: int
+    """The number of unread notifications."""
     unseen: int
+    """The number of unread notifications that arrived after the user last opened the inbox."""
 
 
 _Times = TypedDict("_Times", {"from": str, "to": str})
 
 
 class QuietHours(_Times, total=False):
+    """A daily period in which a user's email and push notifications wait.
+
+    `from` and `to` are times of day, such as `22:00` and `07:00`. For the whole day, use `00:00`
+    and `24:00`.
+    """
+
     timezone: str
+    """A time zone such as `Europe/Berlin`, or an offset. The default is UTC."""
 
 
 class _Kind(TypedDict):
     kind: str
+    """The kind, or a prefix followed by `*`."""
 
 
 class Kind(_Kind, total=False):
+    """A kind's settings in the kinds file, `HERALD_KINDS_FILE`."""
+
     label: Union[str, dict[str, str]]
+    """The name that users see: a string, or one string for each language."""
     locked: bool
+    """Whether users are prevented from muting the kind or turning it off in their inbox."""
     lockedChannels: list[str]
+    """Other channels that users can't turn off for the kind."""
     channels: list[str]
-    """The only channels that a settings page offers for it."""
+    """The only channels that the preferences panel offers for the kind."""
     ignoreMutes: bool
+    """Whether the kind also reaches users who have muted its resource."""
     oneClick: Literal["thing", "entry"]
+    """What the Unsubscribe button of an email client does: `thing` mutes the resource, and `entry`
+    stops this kind's email.
+    """
     default: dict[str, bool]
+    """Whether each channel is on for users who haven't made a choice."""
 
 
 EmailSchedule = Literal["immediate", "daily", "weekly"]
+"""How often a user gets email: for each notification, or in a daily or weekly digest."""
 
 
 class Preferences(TypedDict, total=False):
+    """A user's choices about which notifications they get, and how.
+
+    Several fields use kind patterns. A pattern is a kind, or a prefix followed by `*`, such as
+    `comment.*`.
+    """
+
     muted: Sequence[str]
+    """The kind patterns that the user doesn't want at all."""
     channels: dict[str, dict[str, bool]]
-    """On or off, by kind pattern and channel."""
+    """Turns channels on or off, by kind pattern and then by channel: `inbox`, `email`, `webpush`,
+    `mobile` or `webhook`.
+    """
     quietHours: QuietHours
-    """Not in a workspace's preferences."""
+    """The time of day when the user doesn't want to be disturbed. A workspace's preferences can't
+    have it.
+    """
     emailSchedule: dict[str, EmailSchedule]
-    """By kind pattern. A replacement that leaves it out keeps it."""
+    """How often the user gets email, by kind pattern: `immediate`, `daily` or `weekly`. If you
+    leave it out, `set_preferences` keeps the stored value. Use `update_preferences` to remove it.
+    """
     digestAt: str
-    """Such as "09:00". A replacement that leaves it out keeps it. Not for a workspace."""
+    """The time of daily and weekly digests, in the contact's time zone. The default is `09:00`. If
+    you leave it out, `set_preferences` keeps the stored value. A workspace's preferences can't have
+    it.
+    """
     unsubscribed: list[str]
-    """Patterns whose e-mail stays off until it is turned on by name. Writes ignore it."""
+    """The kind patterns that the user has unsubscribed from. Their email stays off until it is
+    turned on for exactly that pattern. This field is read-only.
+    """
     kinds: list[Kind]
-    """The catalogue. Writes ignore it."""
+    """The kinds in the kinds file. This field is read-only."""
     warnings: list[str]
-    """In the result of a write, which ignores it."""
+    """Probable mistakes in the preferences that you have just saved. This field is read-only."""
 
 
 class PreferencesPatch(TypedDict, total=False):
-    """A JSON merge patch: None removes."""
+    """A change to some of a user's `Preferences`, as a JSON merge patch.
+
+    A value of `None` removes a field.
+    """
 
     muted: Optional[Sequence[str]]
+    """Replaces the whole list of muted kind patterns."""
     channels: Optional[Mapping[str, Optional[Mapping[str, Optional[bool]]]]]
+    """The channels to turn on or off, by kind pattern and then by channel."""
     quietHours: Optional[Mapping[str, Optional[str]]]
+    """The parts of the quiet hours to change."""
     emailSchedule: Optional[Mapping[str, Optional[EmailSchedule]]]
+    """The email schedules to change, by kind pattern."""
     digestAt: Optional[str]
+    """The time of daily and weekly digests, such as `17:00`."""
 
 
 class _WorkspaceOff(TypedDict):
     id: str
+    """The workspace's ID."""
 
 
 class WorkspaceOff(_WorkspaceOff, total=False):
-    """A workspace whose preferences turn a user's e-mail off."""
+    """A workspace in which a user has turned off email."""
 
     name: str
-    """If the workspace is registered, and the user has a notification in it."""
+    """The workspace's name, if it is registered and the user has a notification in it."""
     partly: bool
-    """Only for some kinds."""
+    """Whether email is off for only some kinds."""
 
 
 class _WorkspaceChanged(TypedDict):
     id: str
+    """The workspace's ID."""
 
 
 class WorkspaceChanged(_WorkspaceChanged, total=False):
-    """A workspace for which a user has preferences."""
+    """A workspace for which a user has separate preferences."""
 
     name: str
-    """If the workspace is registered, and the user has a notification in it."""
+    """The workspace's name, if it is registered and the user has a notification in it."""
     schedules: list[EmailSchedule]
-    """The distinct values of its `emailSchedule`."""
+    """The distinct values in `emailSchedule`."""
     emailSchedule: dict[str, EmailSchedule]
-    """Those schedules by pattern."""
+    """The user's email schedules in this workspace, by kind pattern."""
     switches: bool
-    """It has `muted` or `channels`."""
+    """Whether the workspace's preferences have `muted` or `channels`."""
 
 
 class _PreferenceOptions(TypedDict):
     channels: list[str]
+    """The channels on which this gateway can reach users."""
     schedules: list[EmailSchedule]
+    """The available email schedules. The schedule `weekly` needs a retention period of at least two
+    weeks.
+    """
     timezone: str
-    """Of the user's digests."""
+    """The time zone of the user's digests."""
 
 
 class PreferenceOptions(_PreferenceOptions, total=False):
-    """What a settings page can offer a user."""
+    """The set of choices that a preferences page can offer a user."""
 
     workspaceName: str
-    """If the workspace is registered, and the user has a notification in it."""
+    """The workspace's name, if it is registered and the user has a notification in it."""
     address: Literal["missing", "suppressed"]
-    """If e-mail cannot reach the user."""
+    """Why email can't reach the user: `missing` or `suppressed`. It isn't set if email can reach
+    them.
+    """
     asPublished: list[str]
-    """The patterns whose "immediate" in emailSchedule only exempts them from a wider schedule."""
+    """The kind patterns whose `immediate` schedule only exempts them from a broader pattern's
+    schedule. The digest in their fallback still applies.
+    """
     browsers: int
-    """How many have subscribed to Web Push. Only without a workspace."""
+    """The number of browsers in which the user has subscribed to Web Push. It is set only for the
+    general preferences.
+    """
     workspacesChanged: list[WorkspaceChanged]
-    """Up to 50. Only without a workspace."""
+    """Up to 50 workspaces for which the user has separate preferences. It is set only for the
+    general preferences.
+    """
     workspacesOff: list[WorkspaceOff]
-    """Up to 50. Only without a workspace."""
+    """Up to 50 workspaces in which the user has turned off email. It is set only for the general
+    preferences.
+    """
 
 
 class _Workspace(TypedDict):
     name: str
+    """The workspace's name, which emails show as the sender. It is required."""
 
 
 class Workspace(_Workspace, total=False):
-    """The name and look of a workspace's e-mails. The defaults are the deployment's settings."""
+    """The name and branding of a workspace's emails.
+
+    For anything that you leave out, Herald uses the gateway's settings.
+    """
 
     logoUrl: Optional[str]
+    """The absolute URL of the logo."""
     accent: Optional[str]
-    """Such as "#2b5fde"."""
+    """The accent color, such as `#2b5fde`."""
     replyTo: Optional[str]
+    """The address that replies go to."""
     appUrl: Optional[str]
-    """The base of relative links in e-mails. The bell resolves them against the page."""
+    """The base URL for relative links in emails. The inbox resolves relative links against its own
+    page instead.
+    """
     warnings: list[str]
-    """In the result of a write, which ignores it."""
+    """Probable mistakes in the workspace that you have just saved. This field is read-only."""
 
 
 class _LeaveResult(TypedDict):
     recalled: int
+    """The number of notifications that were deleted."""
     topicsLeft: int
+    """The number of topics from which the user was removed."""
 
 
 class LeaveResult(_LeaveResult, total=False):
-    """What the last attempt to leave a workspace has removed."""
+    """The result of `leave_workspace`. After a retry, the numbers cover only the last attempt."""
 
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
 
 
 class Bounce(TypedDict):
+    """The reason why Herald has stopped sending email to an address."""
+
     at: int
+    """When the 30 days of suppression began, in Unix milliseconds."""
     detail: str
+    """The reason for the bounce, with email addresses masked."""
 
 
 class _Contact(TypedDict):
     email: str
+    """The email address."""
 
 
 class Contact(_Contact, total=False):
+    """A user's email address, language and time zone."""
+
     locale: str
+    """The language of the user's emails, such as `de` or `pt-BR`."""
     timezone: str
-    """Of the times in e-mail, such as "Europe/Berlin"."""
+    """The time zone for times in emails, such as `Europe/Berlin`. The default is the time zone of
+    the user's quiet hours, or UTC.
+    """
     bounced: Bounce
-    """From get_contact, while the address is suppressed. set_contact ignores it."""
+    """Set by `get_contact` while the address is suppressed after a bounce. `set_contact` ignores
+    it.
+    """
 
 
 class _EmailEvent(TypedDict):
     email: str
+    """The recipient's address."""
     type: Literal["bounce", "complaint"]
+    """Either `bounce` or `complaint`."""
 
 
 class EmailEvent(_EmailEvent, total=False):
-    """A permanent bounce or a spam complaint."""
+    """A permanent bounce or a spam complaint, for `report_email_event`."""
 
     detail: str
-    """The receiving server's reply."""
+    """The receiving server's reply. Herald suppresses the address if the reply blames it. If the
+    reply blames the domain or nothing, Herald waits for a second bounce.
+    """
 
 
 class _TimelineStep(TypedDict):
     state: Literal["pending", "sent", "skipped", "failed"]
+    """One of `pending`, `sent`, `skipped` and `failed`. With several receivers, it is the best
+    state that any of them has reached.
+    """
     at: Optional[int]
-    """Until when it is pending, or when it ended, in Unix ms."""
+    """When a pending message is due, or when the step ended, in Unix milliseconds. It is `None` if
+    the time is unknown.
+    """
     reason: str
+    """A code for the reason, such as `digest`, `quiet_hours`, `read` or `rejected`."""
     detail: str
+    """The reason, explained in sentences."""
 
 
 class TimelineStep(_TimelineStep, total=False):
-    """What became of a notification on a channel, or at one of its receivers."""
+    """An explanation of what happened to a notification on one channel, or at one browser or
+    device.
+    """
 
     plainDetail: str
-    """`detail` in support's words."""
+    """The `detail`, worded for support staff."""
     receivers: dict[str, "TimelineStep"]
+    """The same information for each browser or device, by its ID."""
     messageId: str
-    """An e-mail's Message-ID, if it is known."""
+    """The email's `Message-ID` header. Herald knows it for seven days."""
 
 
 class _TimelineEntry(TypedDict):
     userId: str
+    """The user's ID."""
     sentAt: int
+    """When the notification was sent, skipped or canceled, in Unix milliseconds. It is 0 if the
+    time is unknown or the notification is still scheduled.
+    """
     deliveredAt: Optional[int]
+    """When a device first received the notification, in Unix milliseconds. It is `None` if none
+    has, or if the time is no longer known.
+    """
     readAt: Optional[int]
+    """When the user read the notification, in Unix milliseconds. It is `None` if they haven't, or
+    if the time is no longer known.
+    """
     cause: str
+    """A code for the notification's state, such as `delivered`, `read`, `muted` or `offline`."""
     text: str
+    """The state, explained in a sentence."""
     channels: dict[str, TimelineStep]
+    """What happened on each channel of the fallback, by channel name."""
 
 
 class TimelineEntry(_TimelineEntry, total=False):
-    """What became of one notification. Times in numbers are Unix ms."""
+    """An explanation of what happened to one notification."""
 
     id: int
+    """The notification's ID. It isn't set if the notification was never stored."""
     kind: str
+    """The notification's kind."""
     workspace: str
+    """The notification's workspace."""
     about: str
+    """Your name for the resource that the notification is about."""
     ref: str
+    """Your name for the event within that resource."""
     title: str
+    """The message's title, or its text if it has no title."""
     broadcast: str
+    """The ID of the broadcast that the notification belongs to."""
     at: str
+    """The same time as `sentAt`, or the time that the notification is scheduled for, in RFC 3339
+    format.
+    """
     advice: str
+    """What you can do about it."""
     note: str
+    """Anything else that Herald knows, or can't know."""
     also: str
+    """The `note` together with the state of each channel, in sentences."""
     workspaceName: str
+    """The workspace's name, if it is registered."""
     group: int
-    """The same for all events of a group."""
+    """A number that is the same for all events of one group."""
     groupCount: int
+    """The number of events that a grouped notification stands for."""
     plainText: str
-    """`text` in support's words."""
+    """The `text`, worded for support staff."""
     plainNote: str
-    """`note` in support's words."""
+    """The `note`, worded for support staff."""
     plainAdvice: str
-    """The advice without HTTP requests."""
+    """The `advice` without HTTP requests, worded for support staff."""
 
 
 class _TimelineScheduled(TypedDict):
     id: str
+    """The ID that you can pass to `cancel_scheduled`."""
     deliverAt: str
+    """When the notification will be delivered, in RFC 3339 format."""
 
 
 class TimelineScheduled(_TimelineScheduled, total=False):
+    """A scheduled notification, as the timeline lists it."""
+
     kind: str
+    """The notification's kind."""
     workspace: str
+    """The notification's workspace."""
     about: str
+    """Your name for the resource that the notification is about."""
     ref: str
+    """Your name for the event within that resource."""
     title: str
+    """The message's title, or its text if it has no title."""
     workspaceName: str
+    """The workspace's name, if it is registered."""
 
 
 class _TimelineFinding(TypedDict):
     reason: str
-    """Such as "turned_off", or "ok"."""
+    """A code such as `turned_off` or `suppressed`. It is `ok` if nothing is wrong."""
     text: str
+    """The reason, explained in words."""
 
 
 class TimelineFinding(_TimelineFinding, total=False):
-    """Why a user gets no e-mail, or that nothing is wrong."""
+    """The reason why a user gets no email, or a confirmation that nothing is wrong."""
 
     advice: str
+    """What you can do about it."""
     plainText: str
-    """`text` in support's words."""
+    """The `text`, worded for support staff."""
     plainAdvice: str
-    """`advice` in support's words."""
+    """The `advice`, worded for support staff."""
 
 
 class TimelineSummary(TypedDict):
-    """How things stand for a user now."""
+    """A summary of a user's current situation."""
 
     email: TimelineFinding
+    """Whether the user gets email, and if not, why."""
 
 
 class TimelineRepair(TypedDict):
-    """A resubscribe or a resend, and who made it."""
+    """A record that someone resubscribed a user or resent a notification."""
 
     at: str
+    """When it happened, in RFC 3339 format."""
     text: str
+    """What was done, and by whom."""
 
 
 class _Timeline(TypedDict):
     notifications: list[TimelineEntry]
+    """The notifications, newest first."""
     next: Optional[int]
-    """The next page's `before`."""
+    """The value to pass as `before` for the next page. It is `None` on the last page."""
     contact: Optional[Contact]
+    """The user's contact, if they have one."""
     storedPreferences: Optional[Preferences]
+    """The user's stored preferences, if they have any."""
     topics: list[str]
+    """Up to 1,000 topics that the user is a member of."""
     mobileDevices: list["Device"]
+    """The devices that the user has registered for mobile push."""
     scheduled: list[TimelineScheduled]
+    """The user's next 20 scheduled notifications."""
 
 
 class Timeline(_Timeline, total=False):
-    """A page of what became of a user's notifications, newest first."""
+    """One page of a user's timeline, which explains what happened to each of their notifications.
+    """
 
     note: str
+    """An explanation of what is missing, if the timeline is empty or was trimmed."""
     moreTopics: bool
+    """Whether the user has more topics than `topics` lists."""
     summary: TimelineSummary
-    """A node of 0.7.0 sends none."""
+    """The user's current situation, which is the same on every page. Older gateways don't send it.
+    """
     repairs: list[TimelineRepair]
-    """The last 20, newest first."""
+    """The last 20 times that someone resubscribed the user or resent a notification, newest first.
+    """
 
 
 class Failure(TypedDict):
-    """A message that has failed for good, at one receiver. `at` is in Unix milliseconds."""
+    """An email, push notification or webhook that has failed permanently.
+
+    Each browser or device has its own entry.
+    """
 
     userId: str
+    """The user's ID."""
     notification: int
+    """The notification's ID."""
     channel: str
+    """One of `email`, `webpush`, `mobile` and `webhook`."""
     at: int
+    """When the message failed, in Unix milliseconds."""
     reason: str
+    """One of `rejected`, `receiver_gone` and `given_up` (retries exhausted)."""
     detail: str
+    """The service's response, with email addresses masked. It can be empty."""
 
 
 class FailurePage(TypedDict):
-    """A page of failures, newest first. `next` is the next page's `before`."""
+    """One page of the messages that have failed permanently."""
 
     failures: list[Failure]
+    """The failures, newest first."""
     next: Optional[str]
+    """The value to pass as `before` for the next page. It is `None` on the last page."""
 
 
 class ContactMatches(TypedDict):
-    """The list of users who have an address."""
+    """The result of a search for an email address."""
 
     userIds: list[str]
-    """At most 100."""
+    """The IDs of up to 100 users who have the address."""
     complete: bool
-    """False while the index may lack a contact."""
+    """Whether the search covered every contact. It is `False` while Herald checks its index, after
+    a node has started or data was lost.
+    """
 
 
 class _Unsubscribe(TypedDict):
     kind: str
-    """A kind, or "*" for all."""
+    """The kind that it applied to, or `*` for all kinds."""
     how: str
-    """One of link, panel, complaint, backend, import and unknown."""
+    """How the user unsubscribed: `link`, `panel`, `complaint`, `backend`, `import` or `unknown`."""
 
 
 class Unsubscribe(_Unsubscribe, total=False):
-    """An unsubscribe that has ended."""
+    """An unsubscribe that `resubscribe` has ended."""
 
     workspace: str
+    """The workspace that it applied to, if it applied to only one."""
     at: int
-    """When it was made, in Unix ms."""
+    """When the user unsubscribed, in Unix milliseconds, if that is known."""
 
 
 class _KindCounts(TypedDict):
     kind: str
+    """The kind. It is empty for notifications without one."""
     stored: int
+    """The number of stored notifications."""
     read: int
+    """The number of notifications that were read."""
     emailed: int
+    """The number of notifications whose last email was accepted by the mail server and didn't
+    bounce.
+    """
     failed: int
+    """The number of notifications whose last email was rejected, bounced or exhausted its retries.
+    """
     usersOff: int
-    """The users who have the kind or its e-mail turned off now."""
+    """The number of users who currently have this kind, or its email, turned off."""
 
 
 class KindCounts(_KindCounts, total=False):
-    """One kind's figures. A group counts as one notification."""
+    """The statistics for one kind of notification. A group counts as one notification."""
 
     label: str
+    """The kind's label in the kinds file."""
     usersOffByName: int
-    """Those of usersOff who chose this kind or its category, and not only "*"."""
+    """How many of those users turned off this kind or its category specifically, rather than all
+    kinds.
+    """
     usersLeft: int
-    """The users who unsubscribed from everything through an e-mail with this kind."""
+    """The number of users who unsubscribed from all email, or from all of a workspace's email,
+    through an email of this kind.
+    """
 
 
 class _StatsWorkspace(TypedDict):
     id: str
+    """The workspace's ID."""
 
 
 class StatsWorkspace(_StatsWorkspace, total=False):
-    """A workspace that has figures."""
+    """A workspace for which there are statistics."""
 
     name: str
+    """The workspace's name, if it is registered."""
 
 
 class _KindStats(TypedDict):
     users: int
+    """The number of users who have notifications or preferences, whatever the period."""
     sampled: bool
-    """All numbers are estimates."""
+    """Whether the numbers are estimates from a sample, which can happen with over 2,000 users."""
     countedAt: str
+    """When the numbers were counted, in RFC 3339 format."""
     kinds: list[KindCounts]
+    """The statistics for each kind, starting with the kind that has the most notifications."""
 
 
 class KindStats(_KindStats, total=False):
-    """The stored history by kind. It may be five minutes old."""
+    """A set of statistics about the stored notification history, by kind.
+
+    It can be up to five minutes old.
+    """
 
     sampleSize: int
+    """The number of users in the sample."""
     usersAllOff: int
-    """The users who have turned e-mail off as a whole."""
+    """The number of users who have turned off email as a whole."""
     truncated: bool
-    """Rare kinds, or the oldest notifications of very large inboxes, are left out."""
+    """Whether rare kinds, or the oldest notifications of very large inboxes, were left out."""
     workspaces: list[StatsWorkspace]
+    """The workspaces for which there are statistics. It is set only if you didn't select a
+    workspace.
+    """
 
 
 class _Flow(TypedDict):
     workspace: Optional[str]
+    """The workspace, or `None` for notifications without one."""
     kind: Optional[str]
+    """The kind, or `None` for digests and for notifications without a kind."""
     waiting: int
-    """It may be an estimate."""
+    """The number of waiting messages. It can be an estimate."""
 
 
 class Flow(_Flow, total=False):
-    """The queued messages of one workspace and kind."""
+    """The part of a queue that comes from one source, which is a workspace and a kind."""
 
     digest: bool
-    """These are the workspace's digests, which cannot be discarded as a flow."""
+    """Whether these messages are the workspace's digests. You can't discard those as a source of
+    their own.
+    """
     discarded: bool
-    """A discard covers its oldest and newest message."""
+    """Whether `discard_messages` has covered both the oldest and the newest message."""
     locked: bool
-    """Its kind's e-mail is locked, so a discard must name the kind."""
+    """Whether the kind's email is locked. To discard locked email, you must name its kind."""
     since: int
-    """When its first message in line was published, in Unix milliseconds."""
+    """When the notification of the first message in line was sent, in Unix milliseconds."""
 
 
 FlowSpan = TypedDict("FlowSpan", {"from": int, "to": int, "count": int})
-"""The recipients from one publish to another, in Unix milliseconds."""
+"""A period in the activity of one source.
+
+`from` and `to` are the times of its first and last notification, in Unix milliseconds. `count` is
+the number of recipients.
+"""
 
 
 class _RecentFlow(TypedDict):
     workspace: Optional[str]
+    """The workspace, or `None` for notifications without one."""
     kind: Optional[str]
+    """The kind, or `None` for notifications without one."""
     count: int
-    """Recipients in the last 24 hours."""
+    """The number of recipients in the last 24 hours."""
     course: list[FlowSpan]
-    """Oldest first."""
+    """The source's volume over time, oldest period first. A period ends where the rate changes."""
     burst: FlowSpan
-    """The time that stands out most, such as a flood."""
+    """The period that stands out most, such as a spike."""
 
 
 class RecentFlow(_RecentFlow, total=False):
-    """An estimate of what a workspace and kind has published for e-mail and pushes."""
+    """An estimate of how much email and how many push notifications one source has requested
+    recently, whether or not they were sent.
+
+    A source is a workspace and a kind.
+    """
 
     surge: bool
-    """The burst is recent, large and not discarded."""
+    """Whether that period is a spike: recent, unusually large and not discarded."""
     discarded: bool
-    """A discard covers the burst."""
+    """Whether `discard_messages` has covered that period."""
     locked: bool
+    """Whether the kind's email is locked. To discard locked email, you must name its kind."""
 
 
 class SendingQueue(TypedDict):
-    """One channel's queue."""
+    """The queue of one channel."""
 
     waiting: int
-    """Includes retries and resends."""
+    """The number of waiting messages, including retries and resends."""
     oldestAgeMs: int
-    """How long the oldest message has been due."""
+    """How long the oldest message has been due, in milliseconds."""
     flows: list[Flow]
-    """The ten largest, largest first."""
+    """The ten sources with the most waiting messages, largest first."""
 
 
 class Sending(TypedDict):
-    """What all nodes have yet to send."""
+    """The state of outgoing email and push notifications, across all nodes."""
 
     paused: bool
-    """By pause_sending, not by a node's own HERALD_SENDING."""
+    """Whether `pause_sending` has paused sending. It doesn't reflect a node's own `HERALD_SENDING`
+    setting.
+    """
     notDue: int
-    """About how many fallbacks and digests are waiting for their time. 0 means there are none."""
+    """An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact."""
     channels: dict[str, SendingQueue]
-    """By name: email, webpush and mobile."""
+    """The queue of each channel: `email`, `webpush` and `mobile`."""
     recent: list[RecentFlow]
-    """The largest flows of the last day and of the last ten minutes."""
+    """The sources with the most recipients in the last 24 hours, and in the last ten minutes."""
 
 
 class _PauseResult(TypedDict):
     paused: bool
+    """Whether sending is now paused."""
 
 
 class PauseResult(_PauseResult, total=False):
+    """The result of `pause_sending` or `resume_sending`."""
+
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
 
 
 class _DiscardResult(TypedDict):
     before: int
-    """What is published from this time on is sent as usual. Unix milliseconds."""
+    """The end of the discarded period, in Unix milliseconds. Notifications from this time on are
+    sent as usual.
+    """
 
 
 class DiscardResult(_DiscardResult, total=False):
+    """The result of `discard_messages`."""
+
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
 
 
 class MemberChange(TypedDict, total=False):
-    """Adds and removes any number of a topic's members."""
+    """A change to the members of a topic."""
 
     add: Iterable[UserId]
+    """The IDs of any number of users to add."""
     remove: Iterable[UserId]
+    """The IDs of any number of users to remove."""
     recall: bool
-    """Also recalls the removed members' copies of the topic's broadcasts."""
+    """Also recalls (deletes) the notifications that the removed users got through this topic,
+    unless another of their topics got the same broadcast.
+    """
 
 
 class _MemberCount(TypedDict):
     members: int
+    """The number of members after the change."""
 
 
 class MemberCount(_MemberCount, total=False):
-    """A topic's size after a change."""
+    """The result of `change_members`."""
 
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
 
 
 class _Broadcast(TypedDict):
     id: str
+    """The broadcast's ID."""
     state: Literal["scheduled", "running", "paused", "done", "recalled"]
+    """One of `scheduled`, `running`, `paused`, `done` and `recalled`."""
     delivered: int
+    """The number of copies that have been stored in inboxes."""
     skipped: int
+    """The number of members who were skipped because of their preferences."""
     deliverAt: str
+    """When the broadcast is or was due, in RFC 3339 format."""
 
 
 class Broadcast(_Broadcast, total=False):
+    """The status of a broadcast, which is a notification to topics or to everyone."""
+
     failed: int
+    """The number of members who got no copy because their Redis keys hold another program's data.
+    """
     workspace: str
+    """The notification's workspace."""
     kind: str
+    """The notification's kind."""
     about: str
+    """Your name for the resource that the notification is about."""
     ref: str
+    """Your name for the event within that resource."""
     topics: list[str]
+    """The topics that the broadcast was sent to."""
     everyone: bool
+    """Whether the broadcast is an announcement to all users."""
     members: int
+    """The sum of the topics' sizes when the broadcast began."""
     reason: str
+    """Why the broadcast is paused."""
     changing: Literal["edit", "recall"]
+    """Set to `edit` or `recall` until that change has reached every copy."""
     finishedAt: str
+    """When the broadcast finished, in RFC 3339 format."""
     expiresAt: str
+    """When an announcement ends, in RFC 3339 format."""
     warnings: list[str]
+    """Descriptions of anything that Herald accepted but that probably won't work as you intended.
+    """
 
 
 class BroadcastList(TypedDict):
-    """Up to 100 unfinished broadcasts, and how many there are in all."""
+    """The result of `list_broadcasts`."""
 
     broadcasts: list[Broadcast]
+    """Up to 100 unfinished broadcasts, starting with those that have begun."""
     unfinished: int
+    """The total number of unfinished broadcasts."""
 
 
 class _Session(TypedDict):
     handle: str
+    """The name by which you update or revoke the session. It grants no access."""
     userId: str
+    """The user's ID."""
     createdAt: str
+    """When the session was created, in RFC 3339 format."""
     lastUsedAt: str
+    """When the session was last used, in RFC 3339 format."""
     expiresAt: str
+    """When the session expires unless it is used again, in RFC 3339 format."""
     absoluteExpiresAt: str
+    """When the session expires even if it is in use, in RFC 3339 format."""
 
 
 class Session(_Session, total=False):
+    """A user's login to the gateway."""
+
     sessionId: str
-    """The secret for the cookie. Only create_session returns it."""
+    """The secret to set as the browser's cookie. Only `create_session` returns it."""
     data: dict[str, Any]
+    """The fields that your backend has stored with the session."""
 
 
 class _PushSubscription(TypedDict):
     id: str
+    """The subscription's ID."""
     host: str
+    """The host of the browser's push service."""
     renewedAt: str
+    """When a page last renewed the subscription, in RFC 3339 format."""
 
 
 class PushSubscription(_PushSubscription, total=False):
+    """A browser in which a user has subscribed to Web Push."""
+
     origin: str
+    """The origin of the page that subscribed."""
     locale: str
+    """The language of the browser's push notifications."""
     session: str
+    """The handle of the session that subscribed."""
     suspended: bool
+    """Whether the browser gets no push notifications until a page renews the subscription."""
 
 
 class _DeviceRegistration(TypedDict):
     app: str
-    """A name in HERALD_MOBILE_APPS_FILE."""
+    """The name of your app in `HERALD_MOBILE_APPS_FILE`."""
     token: str
+    """The device's push token from FCM, APNs or Expo."""
 
 
 class DeviceRegistration(_DeviceRegistration, total=False):
-    """How to reach a phone."""
+    """A device to register for mobile push."""
 
     locale: str
+    """The device's language, which selects a message's translation."""
     platform: Literal["ios", "android"]
-    """Only on iOS does the badge follow the inbox. A device of APNs needs none."""
+    """Either `ios` or `android`. Herald keeps the app's badge in step with the inbox only on iOS.
+    You don't have to set it for APNs.
+    """
 
 
 class _Device(TypedDict):
     id: str
+    """The device's ID."""
     app: str
+    """The name of your app in `HERALD_MOBILE_APPS_FILE`."""
     renewedAt: str
+    """When the device was last registered, in RFC 3339 format."""
 
 
 class Device(_Device, total=False):
-    """A phone that gets pushes. The gateway never returns its token."""
+    """A device that is registered for mobile push. Herald never returns its token."""
 
     locale: str
+    """The device's language."""
     platform: Literal["ios", "android"]
+    """Either `ios` or `android`, if the platform is known."""
     suspended: bool
+    """Whether the device gets no push notifications because Herald can't confirm that its user is
+    still logged in.
+    """
 
 
 class Presence(TypedDict, total=False):
+    """A user's online status, across all nodes."""
+
     userId: str
-    """Only from query_presence."""
+    """The user's ID. Only `query_presence` sets it."""
     online: bool
+    """Whether the user has an open connection."""
     connections: int
+    """The number of open connections."""
     nodes: int
+    """The number of nodes that the user is connected to."""
     error: str
-    """Instead of the presence, if the user's shard of a Redis Cluster is down."""
+    """Set instead of the status if the user's shard of a Redis Cluster is down."""
 
 
 class Digest(TypedDict):
+    """A digest of notifications in a webhook event."""
+
     window: int
+    """The ID of the digest window. It stays the same when Herald retries."""
     count: int
+    """The number of notifications in the digest, which can be more than are listed."""
     notifications: list[InboxItem]
+    """Up to 50 of the notifications, newest first."""
 
 
 class _WebhookThing(TypedDict):
     id: int
+    """The notification's ID."""
     about: str
+    """Your name for the resource that the notification is about."""
 
 
 class WebhookThing(_WebhookThing, total=False):
-    """What one of an event's notifications is about."""
+    """The resource that one of a webhook event's notifications is about."""
 
     workspace: str
+    """The notification's workspace."""
     ref: str
+    """Your name for the event within that resource."""
 
 
 class _WebhookData(TypedDict):
     userId: str
+    """The user's ID."""
 
 
 class WebhookData(_WebhookData, total=False):
-    """The event's type decides which fields are present."""
+    """The payload of a webhook event. The event's type determines which fields are set."""
 
     id: int
+    """The notification's ID, in `notification.unacked` and `notification.action`."""
     ids: list[int]
+    """The notifications' IDs, in `notification.read` and `notification.expired`."""
     things: list[WebhookThing]
+    """The resources that the notifications in `ids` are about."""
     upTo: int
+    """The ID up to which the user has read everything. A `notification.read` event has either this
+    field or `ids`.
+    """
     count: int
+    """The number of notifications up to `upTo` that were unread until then."""
     action: str
+    """The ID of the button that the user clicked, in `notification.action`."""
     notification: InboxItem
+    """The notification, in `notification.unacked` and `notification.action`. For a digest, it is
+    the newest one.
+    """
     digest: Digest
+    """The digest, if a `notification.unacked` event covers one."""
     email: str
+    """The suppressed address, in `contact.bounced`."""
     detail: str
+    """The reason for the bounce, in `contact.bounced`."""
 
 
 class WebhookEvent(TypedDict):
+    """An event that Herald sends to your webhook."""
+
     id: str
-    """The webhook-id, which stays the same when the gateway retries."""
+    """The event's ID. It stays the same when Herald retries, so use it to ignore duplicates."""
     type: str
+    """One of `notification.unacked`, `notification.action`, `notification.read`,
+    `notification.expired`, `user.online`, `user.offline` and `contact.bounced`.
+    """
     timestamp: str
+    """When the event happened, in RFC 3339 format."""
     data: WebhookData
+    """The event's details."""

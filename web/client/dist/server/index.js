@@ -15,20 +15,33 @@ var hmacKey = (secret, bits) => crypto.subtle.importKey("raw", secret, { name: "
 // src/server/error.ts
 var HeraldError = class extends Error {
   name = "HeraldError";
-  /** The HTTP status, or 0 without a response. It is 200 if only some recipients or items failed. */
+  /**
+   * The HTTP status, or 0 if there was no response. It is 200 if only some recipients or items
+   * failed.
+   */
   status;
-  /** The gateway's `error`, or `network`, `cancelled`, `unexpected_response` or `invalid_webhook`. */
+  /**
+   * The gateway's error code, such as `not_found`, or one of the SDK's own: `network`, `cancelled`,
+   * `unexpected_response` and `invalid_webhook`.
+   */
   code;
-  /** For people. */
+  /** An explanation for people to read. */
   detail;
   /** Whether the same call may succeed later. */
   retryable;
-  /** The seconds that the gateway asked to wait. */
+  /** How long the gateway asked you to wait, in seconds. */
   retryAfter;
-  /** Of a publish. Repeat the call with this key, and nobody gets the notification twice. */
+  /**
+   * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and nobody gets the
+   * notification twice.
+   */
   idempotencyKey;
-  /** Of a publish: the results so far, in order. Those after them are unknown. */
+  /**
+   * The results that `notify` or `notifyBatch` received before it failed, in order. The outcome of
+   * any later recipients or items is unknown.
+   */
   partial;
+  /** The SDK creates these errors. You only need the constructor to imitate one in a test. */
   constructor(code, detail, more = {}) {
     super(`${code}: ${detail}`, "cause" in more ? { cause: more.cause } : {});
     this.status = more.status ?? 0;
@@ -418,116 +431,405 @@ var INBOX_FILTER = ["kind", "kinds", "workspace", "about", "ref", "q", "unread",
 var Herald = class {
   #transport;
   #chunkSize;
+  /**
+   * Creates a client. It makes no request until you call a method.
+   *
+   * @param options The gateway's address, your API key, and optional settings such as timeouts.
+   * @example
+   * ```ts
+   * const herald = new Herald({
+   *   url: process.env.GATEWAY_URL!,
+   *   apiKey: process.env.GATEWAY_KEY!,
+   * });
+   *
+   * const presence = await herald.getPresence('ana');
+   * console.log(presence.online);
+   * ```
+   */
   constructor(options) {
     this.#transport = new Transport(options);
     this.#chunkSize = options.chunkSize ?? MAX_RECIPIENTS;
     if (!Number.isInteger(this.#chunkSize) || this.#chunkSize < 1 || this.#chunkSize > MAX_RECIPIENTS) throw new TypeError("chunkSize must be 1 to 1000");
   }
-  /** Publishes a notification once. It succeeds only if all recipients were served. */
+  /**
+   * Sends a notification to users, to topics or to everyone.
+   *
+   * The call succeeds only if Herald accepted the notification for every recipient. Every request
+   * has an idempotency key, so a retry never sends a duplicate. A long list of `userIds` is split
+   * into several requests.
+   *
+   * The API key needs the scope `publish`, or `broadcast` to send to topics or everyone.
+   *
+   * @param notification The recipients, the message and how to deliver it.
+   * @param options An idempotency key and other options for this call.
+   * @returns A receipt with the notification's ID. With `userIds`, the receipt's `results` has an
+   *   entry for each user.
+   * @example
+   * ```ts
+   * await herald.notify(
+   *   {
+   *     userId: 'ana',
+   *     kind: 'order.shipped',
+   *     message: {title: 'Order 17 has shipped', url: '/orders/17'},
+   *     fallback: {after: '10m', unless: 'read', via: ['email']},
+   *   },
+   *   {idempotencyKey: 'order-17-shipped'},
+   * );
+   * ```
+   */
   async notify(notification, options = {}) {
     return notify(this.#transport, this.#chunkSize, notification, options);
   }
-  /** Publishes any number of notifications to users. If one is invalid, it publishes the others and then fails. */
+  /**
+   * Sends many different notifications in one call.
+   *
+   * If a notification is invalid, Herald still sends the others, and then the call fails. The
+   * error's `partial` tells you which notifications were sent.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param notifications Any number of notifications. Each must be addressed to users, not to
+   *   topics or everyone.
+   * @param options An idempotency key and other options for this call.
+   * @returns A receipt whose `results` has an entry for each notification, in order.
+   * @example
+   * ```ts
+   * await herald.notifyBatch([
+   *   {userId: 'ana', message: 'You were assigned issue 17'},
+   *   {userId: 'bo', message: 'Ana is working on your issue'},
+   * ]);
+   * ```
+   */
   async notifyBatch(notifications, options = {}) {
     return notifyBatch(this.#transport, this.#chunkSize, notifications, options);
   }
-  /** Returns a notification, and who has it. */
+  /**
+   * Gets a notification and its delivery status: which devices have received or read it, and what
+   * happened to its fallback.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @returns The notification with its status.
+   */
   async getNotification(userId, id, options) {
     return this.#send("GET", path`/users/${userId}/notifications/${id}`, options);
   }
-  /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
+  /**
+   * Explains what happened to a user's notifications, and why.
+   *
+   * Use it to find out why a notification or an email didn't arrive. It also covers notifications
+   * that were muted, recalled or replaced, or that have expired.
+   *
+   * The API key needs the scope `timeline` or `support`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects one notification, or a page.
+   * @returns One page of the timeline, newest first.
+   * @example
+   * ```ts
+   * const timeline = await herald.getTimeline('bo', {limit: 1});
+   *
+   * for (const entry of timeline.notifications) {
+   *   console.log(entry.cause, entry.text);
+   * }
+   * ```
+   */
   async getTimeline(userId, filter = {}, options) {
     const { notification, before, limit } = this.#transport.checked(filter, ["notification", "before", "limit"]);
     return this.#send("GET", path`/users/${userId}/timeline` + search({ notification, before, limit }), options);
   }
-  /** Says which users were missed, and why. It needs the scope `timeline`. */
+  /**
+   * Lists the emails, push notifications and webhooks that have failed permanently.
+   *
+   * Herald keeps the last 1,000 failures of each channel. Messages that were skipped or are still
+   * being retried aren't listed.
+   *
+   * The API key needs the scope `timeline` or `support`.
+   *
+   * @param filter Selects a channel, or a page.
+   * @returns One page of failures, newest first.
+   */
   async getFailures(filter = {}, options) {
     const { channel, before, limit } = this.#transport.checked(filter, ["channel", "before", "limit"]);
     return this.#send("GET", `/failures${search({ channel, before, limit })}`, options);
   }
-  /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
+  /**
+   * Finds the users who have an email address.
+   *
+   * The API key needs the scope `timeline` or `support`.
+   *
+   * @param email The whole address. Case is ignored.
+   * @returns The IDs of the matching users.
+   */
   async searchContacts(email, options) {
     return this.#send("POST", "/contacts/search", options, { email });
   }
-  /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
+  /**
+   * Turns email back on for a user who has unsubscribed.
+   *
+   * By default, it ends all of the user's unsubscribes. If the user reported an email as spam, or
+   * Herald doesn't know how they unsubscribed, the call fails with the code `needs_consent` unless
+   * you set `userAsked`.
+   *
+   * The API key needs the scope `publish` or `support`.
+   *
+   * @param userId The user's ID.
+   * @param which Selects the unsubscribes to end.
+   * @returns The unsubscribes that have ended. After a retry, these are only the ones that the last
+   *   attempt ended.
+   */
   async resubscribe(userId, which = {}, options) {
     return (await this.#send("POST", path`/users/${userId}/resubscribe`, options, which)).ended;
   }
-  /** Returns everything that is stored under a user. It needs the scope `support`. */
+  /**
+   * Exports everything that Herald stores about a user, for example to answer a data access
+   * request.
+   *
+   * The API key needs the scope `support`.
+   *
+   * @param userId The user's ID.
+   * @returns The user's data as a JSON object. The object is empty if the user is unknown.
+   */
   async exportUser(userId, options) {
     return this.#send("GET", path`/users/${userId}/export`, options);
   }
-  /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
+  /**
+   * Counts, for each kind of notification, how many were read and emailed, and how many users have
+   * turned the kind off.
+   *
+   * The API key needs the scope `timeline` or `support`.
+   *
+   * @param filter Selects a period or a workspace.
+   * @returns The statistics, which can be up to five minutes old.
+   */
   async getKindStats(filter = {}, options) {
     const { days, workspace } = this.#transport.checked(filter, ["days", "workspace"]);
     return this.#send("GET", `/stats/kinds${search({ days, workspace })}`, options);
   }
-  /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
+  /**
+   * Shows whether sending is paused, and how many emails and push notifications are waiting.
+   *
+   * The API key needs the scope `sending`, `timeline` or `support`.
+   *
+   * @returns The queue of each channel, and the sources that send the most.
+   */
   async getSending(options) {
     return this.#send("GET", "/sending", options);
   }
-  /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
+  /**
+   * Pauses email and push notifications on all nodes, until you call `resumeSending`.
+   *
+   * The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
+   * notifications, shows them in the inbox and sends webhooks.
+   *
+   * The API key needs the scope `sending`.
+   *
+   * @returns The new state.
+   */
   async pauseSending(options) {
     return this.#send("POST", "/sending/pause", options);
   }
-  /** Ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope `sending`. */
+  /**
+   * Ends the pause that `pauseSending` started.
+   *
+   * A node that runs with `HERALD_SENDING=paused` stays paused, and the result has a warning about
+   * it.
+   *
+   * The API key needs the scope `sending`.
+   *
+   * @returns The new state.
+   */
   async resumeSending(options) {
     return this.#send("POST", "/sending/resume", options);
   }
   /**
-   * Discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox items and
-   * webhooks stay. It needs the scope `sending`.
+   * Discards the unsent emails and push notifications of a workspace and kind. You can't undo this.
    *
-   * Without `before` it is not retried once the gateway may have received it, because a retry would also discard
-   * what was published meanwhile.
+   * The notifications stay in their inboxes, and their webhooks are still sent.
+   *
+   * Set `before` to make the call safe to retry. Without it, the SDK doesn't retry a request that
+   * may have reached the gateway, because the retry would also discard messages that you have sent
+   * in the meantime.
+   *
+   * The API key needs the scope `sending`.
+   *
+   * @param selection The workspace, kind and period to discard.
+   * @returns The time up to which messages were discarded.
    */
   async discardMessages(selection, options) {
     const body = discardBody(selection);
     const once = !("before" in body);
     return this.#transport.send({ method: "POST", path: "/sending/discard", body: encode(body), once, signal: this.#signalOf(options) });
   }
-  /** Replaces a notification's message. */
+  /**
+   * Replaces the message of one user's notification. Open pages show the change right away.
+   *
+   * The call fails with the code `not_found` if the notification has expired or was deleted.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @param message The new message, which replaces the whole old one.
+   * @param options New content for the notification's email.
+   * @example
+   * ```ts
+   * const {id} = await herald.notify({userId: 'ana', message: 'Exporting'});
+   *
+   * if (id) await herald.updateNotification('ana', id, 'Export finished');
+   * ```
+   */
   async updateNotification(userId, id, message, options) {
     await this.#transport.send(this.#edit(path`/users/${userId}/notifications/${id}`, message, options));
   }
-  /** Sends a notification again. It is not retried once the gateway may have received it. */
+  /**
+   * Sends a notification again by email, push notification or webhook. It adds nothing to the
+   * inbox.
+   *
+   * The user's preferences and quiet hours still apply, and Herald skips a notification that the
+   * user has read. The SDK doesn't retry a request that may have reached the gateway.
+   *
+   * Resending an email ends the suppression of an address that has bounced. If the API key lacks
+   * the scope `publish`, the call fails with the code `needs_consent` instead. Use
+   * `resendAndLiftSuppression` in that case.
+   *
+   * The API key needs the scope `publish` or `support`.
+   *
+   * @param userId The user's ID.
+   * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+   */
   async resendNotification(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
     await this.#transport.send({ method: "POST", path: target, body: encode({ via }), once: true, signal: this.#signalOf(options) });
   }
-  /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
+  /**
+   * Resends a notification like `resendNotification`, and confirms that Herald may send email to an
+   * address that has bounced.
+   *
+   * The SDK doesn't retry a request that may have reached the gateway.
+   *
+   * The API key needs the scope `publish` or `support`.
+   *
+   * @param userId The user's ID.
+   * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+   */
   async resendAndLiftSuppression(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
     await this.#transport.send({ method: "POST", path: target, body: encode({ via, liftSuppression: true }), once: true, signal: this.#signalOf(options) });
   }
+  /**
+   * Recalls (deletes) one user's notification. It disappears from the inbox and from open pages,
+   * and its fallback is canceled.
+   *
+   * Recalling a group removes all of the group's events. To remove only one, use `recallEvent`. The
+   * call fails with the code `not_found` if the notification is already gone.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @example
+   * ```ts
+   * const {id} = await herald.notify({userId: 'ana', message: 'Bo is calling'});
+   *
+   * if (id) await herald.recallNotification('ana', id);
+   * ```
+   */
   async recallNotification(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);
   }
-  /** Removes an event that its group still holds, and leaves the others. */
+  /**
+   * Removes one event from a user's grouped notification, and keeps the group's other events.
+   *
+   * A long group keeps the messages of only some events, such as its first and its last six. For an
+   * event that is only counted, the call fails with the code `not_found`.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param id The ID that `notify` returned for the event.
+   */
   async recallEvent(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/notifications/${id}?only=event`, options);
   }
-  /** Recalls what has exactly this workspace, including archived and scheduled notifications, and returns their number. */
+  /**
+   * Recalls (deletes) all of a user's notifications in one workspace, including archived and
+   * scheduled ones.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param workspace The workspace's ID. Notifications without a workspace are kept.
+   * @returns The number of notifications that were recalled.
+   */
   async recallWorkspace(userId, workspace, options) {
     return (await this.#send("DELETE", path`/users/${userId}/inbox` + search({ workspace }), options)).recalled;
   }
   /**
-   * Recalls all users' notifications about a thing, including scheduled ones, and returns how many its last attempt
-   * found. A broadcast counts as one. An attempt may take a minute longer than `timeoutMs`.
+   * Recalls (deletes) every user's notifications about a resource, including scheduled ones.
+   *
+   * Use it when an issue or a comment is deleted in your app. Because it can affect many users,
+   * each attempt may take a minute longer than the client's timeout.
+   *
+   * The API key needs both of the scopes `publish` and `broadcast`.
+   *
+   * @param about Your name for the resource, such as `issue:17`.
+   * @param filter Names the resource's workspace, and can select one event or some kinds.
+   * @returns The number of notifications that were recalled. A broadcast counts as one. After a
+   *   retry, the number covers only the last attempt.
+   * @example
+   * ```ts
+   * await herald.recallAbout('issue:17', {ref: 'comment:9', workspace: 'acme'});
+   * ```
    */
   async recallAbout(about, filter = {}, options) {
     const target = `/notifications${search(thingQuery(about, filter, ["ref"]))}`;
     const call = { method: "DELETE", path: target, alwaysFound: true, waitMs: ALL_USERS_WAIT_MS, signal: this.#signalOf(options) };
     return (await this.#transport.send(call)).recalled;
   }
-  /** Like `recallAbout`, for one user. */
+  /**
+   * Recalls (deletes) one user's notifications about a resource, including archived and scheduled
+   * ones.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param about Your name for the resource, such as `issue:17`.
+   * @param filter Names the resource's workspace, and can select one event or some kinds.
+   * @returns The number of notifications that were recalled.
+   */
   async recallAboutForUser(userId, about, filter = {}, options) {
     const target = path`/users/${userId}/notifications` + search(thingQuery(about, filter, ["ref"]));
     return (await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) })).recalled;
   }
   /**
-   * Replaces the message of an event for all users. It counts and waits as `recallAbout` does. `email` and `signal`
-   * may be in either of the last two arguments.
+   * Replaces the message of an event for every user who was notified of it.
+   *
+   * Use it when a comment is edited in your app. Because it can affect many users, each attempt may
+   * take a minute longer than the client's timeout.
+   *
+   * The API key needs both of the scopes `publish` and `broadcast`.
+   *
+   * @param about Your name for the resource, such as `issue:17`.
+   * @param ref Your name for the event, such as `comment:9`.
+   * @param message The new message, which replaces the whole old one.
+   * @param filter Names the resource's workspace, and can select some kinds. You can also pass
+   *   `email` and `signal` here.
+   * @param options New content for the notifications' email.
+   * @returns The number of notifications that were edited. A broadcast counts as one. After a
+   *   retry, the number covers only the last attempt.
+   * @example
+   * ```ts
+   * const message = {title: 'Bo commented', text: 'Shall we ship on Friday?'};
+   *
+   * await herald.updateAbout('issue:17', 'comment:9', message, {
+   *   workspace: 'acme',
+   * });
+   * ```
    */
   async updateAbout(about, ref, message, filter = {}, options) {
     const query = thingQuery(about, filter, ["ref", "email", "signal"]);
@@ -537,10 +839,34 @@ var Herald = class {
     const call = { ...this.#edit(`/notifications${search({ ...query, ref })}`, message, both), waitMs: ALL_USERS_WAIT_MS };
     return (await this.#transport.send(call)).updated;
   }
-  /** Makes the gateway skip a user's notifications about a thing. */
+  /**
+   * Mutes a resource for a user, so that Herald skips their notifications about it.
+   *
+   * Kinds that are locked or have `ignoreMutes` in the kinds file are still delivered. A user can
+   * mute up to 10,000 resources.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param about Your name for the resource, such as `issue:17`.
+   * @param where Names the resource's workspace.
+   * @example
+   * ```ts
+   * await herald.mute('ana', 'issue:17', {workspace: 'acme'});
+   * ```
+   */
   async mute(userId, about, where = {}, options) {
     await this.#setMute("PUT", userId, about, where, options);
   }
+  /**
+   * Unmutes a resource, so that the user gets notifications about it again.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param about Your name for the resource, such as `issue:17`.
+   * @param where Names the resource's workspace.
+   */
   async unmute(userId, about, where = {}, options) {
     await this.#setMute("DELETE", userId, about, where, options);
   }
@@ -556,19 +882,73 @@ var Herald = class {
       await send(path`/users/${userId}/inbox/mutes/${about}` + search({ workspace }));
     }
   }
-  /** Lists the things that a user has muted, newest first. */
+  /**
+   * Lists the resources that a user has muted.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects a workspace, or specific resources.
+   * @returns An async iterator over the muted resources, newest first.
+   */
   async *listMutes(userId, filter = {}, options) {
     const { workspace, about } = this.#transport.checked(filter, ["workspace", "about"]);
     for await (const page of this.#pages(path`/users/${userId}/inbox/mutes`, { workspace, about, limit: 100 }, options)) yield* page.mutes;
   }
-  /** Lists a user's scheduled notifications in the order of delivery. */
+  /**
+   * Lists a user's scheduled notifications.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @returns An async iterator over the notifications, in the order in which they will be
+   *   delivered.
+   */
   async *listScheduled(userId, options) {
     for await (const page of this.#pages(path`/users/${userId}/scheduled`, { limit: 100 }, options)) yield* page.scheduled;
   }
+  /**
+   * Cancels a scheduled notification.
+   *
+   * The call fails with the code `not_found` if the notification was already delivered or canceled.
+   * To cancel a scheduled broadcast, use `recallBroadcast`.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param id The value of `scheduled` in the notification's receipt.
+   * @example
+   * ```ts
+   * const receipt = await herald.notify({
+   *   userId: 'ana',
+   *   message: 'Your trial ends today',
+   *   delay: '7d',
+   * });
+   *
+   * if (receipt.scheduled) await herald.cancelScheduled(receipt.scheduled);
+   * ```
+   */
   async cancelScheduled(id, options) {
     await this.#send("DELETE", path`/scheduled/${id}`, options);
   }
-  /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
+  /**
+   * Lists or searches the notifications in a user's inbox.
+   *
+   * Every item has `read` and `archived`. Archived notifications are listed only if you ask for
+   * them.
+   *
+   * The API key needs the scope `publish` or `presence`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects the notifications to list.
+   * @returns An async iterator over the notifications, newest first. If you set `after`, the oldest
+   *   comes first.
+   * @example
+   * ```ts
+   * for await (const item of herald.listInbox('ana', {unread: true})) {
+   *   console.log(item.id);
+   * }
+   * ```
+   */
   async *listInbox(userId, filter = {}, options) {
     const { workspace, unread, archived, after, q, about, ref } = this.#transport.checked(filter, INBOX_FILTER);
     const before = filter.before ?? (after == null ? "" : void 0);
@@ -578,86 +958,305 @@ var Herald = class {
       yield* page.items.map((item) => ({ read: item.id <= page.read, archived: false, ...item }));
     }
   }
+  /**
+   * Counts a user's unread notifications.
+   *
+   * The API key needs the scope `publish` or `presence`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects a workspace or some kinds, and can ask for counts by resource.
+   * @returns The total, and the counts for each kind and workspace.
+   * @example
+   * ```ts
+   * const counts = await herald.countInbox('ana');
+   * console.log(counts.unread);
+   * ```
+   */
   async countInbox(userId, filter = {}, options) {
     const { workspace, about } = this.#transport.checked(filter, ["kind", "kinds", "workspace", "about"]);
     return this.#send("GET", path`/users/${userId}/inbox/counts` + search({ kind: kindsOf(filter), workspace, about }), options);
   }
+  /**
+   * Marks all of a user's notifications that match a selection as read.
+   *
+   * For example, mark everything about an issue as read when the user opens that issue. To mark
+   * notifications by their IDs, use `markNotifications`.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param selection The notifications to mark. An unknown field is an error.
+   * @returns The inbox's counts after the change.
+   * @example
+   * ```ts
+   * await herald.markRead('ana', {about: 'issue:17'});
+   * ```
+   */
   async markRead(userId, selection, options) {
     checkFilter(selection, ["upTo", "kind", "kinds", "workspace", "about", "ref", "shownKinds"]);
     return this.#send("POST", path`/users/${userId}/inbox/read`, options, { ...selection, kind: void 0, kinds: kindsOf(selection) });
   }
-  /** Marks notifications as read, unread or archived. */
+  /**
+   * Marks specific notifications as read or unread, or moves them into or out of the archive.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param marks The notifications' IDs and their new state. An unknown field is an error.
+   * @returns The inbox's counts after the change.
+   */
   async markNotifications(userId, marks, options) {
     checkFilter(marks, ["ids", "read", "archived"]);
     const bodies = chunks(marks.ids, 100).map((ids) => ({ ...marks, ids }));
     return (await this.#postEach(path`/users/${userId}/inbox/state`, bodies, marks, options))[0];
   }
+  /**
+   * Gets a user's general preferences, which apply in every workspace.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @returns The stored preferences, together with the kinds from the kinds file.
+   */
   async getPreferences(userId, options) {
     return this.#send("GET", path`/users/${userId}/preferences`, options);
   }
-  /** Replaces a user's preferences, except for unsubscribes, and `emailSchedule` or `digestAt` if they are left out. */
+  /**
+   * Replaces a user's general preferences.
+   *
+   * The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored values
+   * if you leave them out. To change only some preferences, use `updatePreferences`.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param preferences The new preferences.
+   * @returns The preferences as they are now stored.
+   */
   async setPreferences(userId, preferences, options) {
     return this.#send("PUT", path`/users/${userId}/preferences`, options, preferences);
   }
+  /**
+   * Changes some of a user's general preferences, and keeps the rest.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param patch A JSON merge patch with the preferences to change. A value of `null` removes a
+   *   field, and `muted` is replaced as a whole.
+   * @returns The preferences as they are now stored.
+   * @example
+   * ```ts
+   * await herald.updatePreferences('ana', {
+   *   emailSchedule: {'comment.*': 'daily'},
+   *   digestAt: '17:00',
+   * });
+   * ```
+   */
   async updatePreferences(userId, patch, options) {
     return this.#send("PATCH", path`/users/${userId}/preferences`, options, patch);
   }
-  /** Returns what a user has chosen for one workspace, without what that inherits. */
+  /**
+   * Gets the preferences that a user has chosen for one workspace.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param workspace The workspace's ID.
+   * @returns The workspace's own preferences, without those that it inherits from the general ones.
+   */
   async getWorkspacePreferences(userId, workspace, options) {
     return this.#send("GET", path`/users/${userId}/preferences/workspaces/${workspace}`, options);
   }
-  /** Like `setPreferences`, for one workspace. `quietHours` and `digestAt` are rejected. */
+  /**
+   * Replaces a user's preferences for one workspace.
+   *
+   * It works like `setPreferences`, but rejects `quietHours` and `digestAt`, which exist only in
+   * the general preferences.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param workspace The workspace's ID.
+   * @param preferences The new preferences.
+   * @returns The workspace's preferences as they are now stored.
+   */
   async setWorkspacePreferences(userId, workspace, preferences, options) {
     return this.#send("PUT", path`/users/${userId}/preferences/workspaces/${workspace}`, options, preferences);
   }
+  /**
+   * Changes some of a user's preferences for one workspace, and keeps the rest.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param workspace The workspace's ID.
+   * @param patch A JSON merge patch with the preferences to change. A value of `null` removes a
+   *   field, and `muted` is replaced as a whole.
+   * @returns The workspace's preferences as they are now stored.
+   */
   async updateWorkspacePreferences(userId, workspace, patch, options) {
     return this.#send("PATCH", path`/users/${userId}/preferences/workspaces/${workspace}`, options, patch);
   }
-  /** Returns what a settings page can offer a user. */
+  /**
+   * Gets what you need to build your own preferences page for a user, such as the available
+   * channels and email schedules.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects a workspace.
+   * @returns The choices that the page can offer.
+   */
   async getPreferenceOptions(userId, filter = {}, options) {
     const { workspace } = this.#transport.checked(filter, ["workspace"]);
     const target = path`/users/${userId}/preferences` + (workspace == null ? "" : path`/workspaces/${workspace}`);
     return (await this.#send("GET", `${target}?include=options`, options)).options;
   }
-  /** Registers a workspace, or replaces its name and look. It then has its own digests. */
+  /**
+   * Registers a workspace, or replaces its name and branding.
+   *
+   * A registered workspace gets its own emails and digests, under its own name.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param id The workspace's ID, which you also use as `workspace` in notifications.
+   * @param workspace The name and branding.
+   * @returns The workspace as it is now stored.
+   * @example
+   * ```ts
+   * await herald.setWorkspace('acme', {name: 'Acme', accent: '#2b5fde'});
+   * ```
+   */
   async setWorkspace(id, workspace, options) {
     return this.#send("PUT", path`/workspaces/${id}`, options, workspace);
   }
-  /** Fails with `not_found` if the workspace is not registered. */
+  /**
+   * Gets a registered workspace.
+   *
+   * The call fails with the code `not_found` if the workspace isn't registered.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param id The workspace's ID.
+   * @returns The workspace's name and branding.
+   */
   async getWorkspace(id, options) {
     return this.#send("GET", path`/workspaces/${id}`, options);
   }
   /**
-   * Removes a workspace's name and look. Its notifications, pending e-mails and preferences stay: to close it, first
-   * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
+   * Removes a workspace's name and branding.
+   *
+   * The workspace's notifications, pending emails and preferences are kept. To close a workspace
+   * completely, first recall its unfinished broadcasts, and call `leaveWorkspace` for each of its
+   * users.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param id The workspace's ID.
    */
   async deleteWorkspace(id, options) {
     await this.#transport.send({ method: "DELETE", path: path`/workspaces/${id}`, alwaysFound: true, signal: this.#signalOf(options) });
   }
-  /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
+  /**
+   * Removes a user from a workspace.
+   *
+   * Herald deletes the user's notifications, scheduled notifications, mutes and preferences in that
+   * workspace, and sends nothing that was pending. The user's unsubscribes stay in force.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param workspace The workspace's ID.
+   * @param more Topics that the user also leaves.
+   * @returns The numbers of notifications and topic memberships that were removed.
+   */
   async leaveWorkspace(userId, workspace, more = {}, options) {
     const { topics } = this.#transport.checked(more, ["topics"]);
     const target = path`/users/${userId}/workspaces/${workspace}` + search({ topics });
     return this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
-  /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
+  /**
+   * Clears the preferences that Herald has cached for a user from `HERALD_RECIPIENTS_URL`.
+   *
+   * If your app stores preferences itself, call this whenever they change.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   */
   async invalidatePreferences(userId, options) {
     await this.#send("DELETE", path`/users/${userId}/preferences/cache`, options);
   }
+  /**
+   * Gets a user's contact: their email address, language and time zone.
+   *
+   * The call fails with the code `not_found` if the user has no contact.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @returns The stored contact.
+   */
   async getContact(userId, options) {
     return this.#send("GET", path`/users/${userId}/contact`, options);
   }
+  /**
+   * Saves a user's contact: their email address, language and time zone. It replaces any earlier
+   * contact.
+   *
+   * Herald doesn't verify the address. If the previous address had bounced, saving a different one
+   * ends the suppression.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   * @param contact The address, and optionally a language and a time zone.
+   * @returns The stored contact.
+   * @example
+   * ```ts
+   * await herald.setContact('ana', {
+   *   email: 'ana@example.com',
+   *   locale: 'de',
+   *   timezone: 'Europe/Berlin',
+   * });
+   * ```
+   */
   async setContact(userId, contact, options) {
     return this.#send("PUT", path`/users/${userId}/contact`, options, contact);
   }
+  /**
+   * Deletes a user's contact, so that Herald no longer has an email address for them.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param userId The user's ID.
+   */
   async deleteContact(userId, options) {
     await this.#send("DELETE", path`/users/${userId}/contact`, options);
   }
-  /** Passes on an event from a provider whose webhook the gateway cannot read. */
+  /**
+   * Reports a permanent bounce or a spam complaint.
+   *
+   * Use it if Herald can't read your email provider's webhooks. Herald ignores the event if it has
+   * sent no email to the address in the last seven days.
+   *
+   * The API key needs the scope `publish`.
+   *
+   * @param event The address and what happened.
+   */
   async reportEmailEvent(event, options) {
     await this.#send("POST", path`/email/events`, options, event);
   }
-  /** Adds members, and then removes members. A user may be in only one of the lists. */
+  /**
+   * Adds users to a topic, and then removes other users from it.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   * @param change The users to add and to remove. A user can be in only one of the two lists.
+   * @returns The number of members after the change, with any warnings.
+   */
   async changeMembers(topic, change, options) {
     const { recall } = this.#transport.checked(change, ["add", "remove", "recall"]);
     const add = distinct(change.add === void 0 ? [] : change.add);
@@ -671,96 +1270,322 @@ var Herald = class {
     const warnings = counts.flatMap((count) => count.warnings ?? []);
     return { members: counts[0].members, ...warnings.length > 0 && { warnings } };
   }
-  /** Adds any number of users to a topic, and returns its number of members. */
+  /**
+   * Adds users to a topic. You don't have to create the topic first.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   * @param userIds A list of user IDs, of any length.
+   * @returns The number of members after the change.
+   * @example
+   * ```ts
+   * await herald.addMembers('issue:17', ['ana', 'bo']);
+   *
+   * await herald.notify({
+   *   topics: ['issue:17'],
+   *   except: ['bo'],
+   *   message: 'Bo commented on issue 17',
+   * });
+   * ```
+   */
   async addMembers(topic, userIds, options) {
     return (await this.changeMembers(topic, { add: distinct(userIds) }, options)).members;
   }
-  /** Removes any number of users from a topic, and returns its number of members. */
+  /**
+   * Removes users from a topic.
+   *
+   * They keep the notifications that they already have. To recall those too, use `changeMembers`.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   * @param userIds A list of user IDs, of any length.
+   * @returns The number of members after the change.
+   */
   async removeMembers(topic, userIds, options) {
     return (await this.changeMembers(topic, { remove: distinct(userIds) }, options)).members;
   }
+  /**
+   * Lists the members of a topic.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   * @returns An async iterator over the members' user IDs.
+   */
   async *listMembers(topic, options) {
     for await (const page of this.#pages(path`/topics/${topic}/members`, { limit: 1e3 }, options)) yield* page.userIds;
   }
+  /**
+   * Lists the topics that a user is a member of.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param userId The user's ID.
+   * @returns An async iterator over the topics' names.
+   */
   async *listTopics(userId, options) {
     for await (const page of this.#pages(path`/users/${userId}/topics`, { limit: 1e3 }, options)) yield* page.topics;
   }
-  /** Earlier broadcasts still reach the members' inboxes, but their fallbacks stop. */
+  /**
+   * Deletes a topic by removing all of its members.
+   *
+   * Broadcasts that you have already sent still reach the members' inboxes, but their fallbacks
+   * stop. To let those go out, use `deleteTopicAndSendPending`.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   */
   async deleteTopic(topic, options) {
     await this.#send("DELETE", path`/topics/${topic}`, options);
   }
-  /** Like `deleteTopic`, but the fallbacks of earlier broadcasts still go out. */
+  /**
+   * Deletes a topic like `deleteTopic`, but still sends the fallbacks of earlier broadcasts.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param topic The topic's name.
+   */
   async deleteTopicAndSendPending(topic, options) {
     await this.#send("DELETE", path`/topics/${topic}?pending=send`, options);
   }
-  /** Returns the unfinished broadcasts. */
+  /**
+   * Lists the broadcasts that haven't finished. A broadcast is a notification to topics or to
+   * everyone.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @returns Up to 100 unfinished broadcasts, and their total number.
+   */
   async listBroadcasts(options) {
     return this.#send("GET", "/broadcasts", options);
   }
-  /** Lists unfinished and finished broadcasts and live announcements, newest first. */
+  /**
+   * Lists unfinished broadcasts, finished broadcasts and current announcements.
+   *
+   * Herald keeps the last 10,000 finished broadcasts that are within the retention period.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @returns An async iterator over the broadcasts, newest first.
+   */
   async *listAllBroadcasts(options) {
     for await (const page of this.#pages("/broadcasts", { state: "all", before: "", limit: 100 }, options)) yield* page.broadcasts;
   }
+  /**
+   * Gets the status of a broadcast.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param id The value of `broadcast` in the notification's receipt.
+   * @returns The broadcast's state, and how many copies it has delivered.
+   */
   async getBroadcast(id, options) {
     return this.#send("GET", path`/broadcasts/${id}`, options);
   }
-  /** Replaces the message of every copy. */
+  /**
+   * Replaces the message in every recipient's copy of a broadcast.
+   *
+   * The call waits up to three seconds for the copies to change, and the rest follow in the
+   * background. You can't edit a broadcast that you have recalled.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param id The value of `broadcast` in the notification's receipt.
+   * @param message The new message, which replaces the whole old one.
+   * @param options New content for the broadcast's email.
+   */
   async updateBroadcast(id, message, options) {
     await this.#transport.send(this.#edit(path`/broadcasts/${id}`, message, options));
   }
-  /** Stops a broadcast, and recalls every copy. */
+  /**
+   * Stops a broadcast, and recalls (deletes) every recipient's copy.
+   *
+   * If a copy is the newest event of a group, the whole group is deleted with it, and you get a
+   * warning. For grouped notifications, use `recallBroadcastEvent` instead.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param id The value of `broadcast` in the notification's receipt.
+   */
   async recallBroadcast(id, options) {
     await this.#send("DELETE", path`/broadcasts/${id}`, options);
   }
-  /** Like `recallBroadcast`, but leaves the other events of the copies' groups. */
+  /**
+   * Recalls a broadcast like `recallBroadcast`, but keeps the other events in the recipients'
+   * groups.
+   *
+   * The API key needs the scope `broadcast`.
+   *
+   * @param id The value of `broadcast` in the notification's receipt.
+   */
   async recallBroadcastEvent(id, options) {
     await this.#send("DELETE", path`/broadcasts/${id}?only=event`, options);
   }
-  /** Logs a user in. It is not retried once the gateway may have received it. */
+  /**
+   * Creates a gateway session, which logs a user in to Herald.
+   *
+   * Set the result's `sessionId` as the browser's cookie `sid`. The SDK doesn't retry a request
+   * that may have reached the gateway.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @param data An optional set of your own fields to store with the session: at most 128 fields
+   *   and 64 KiB.
+   * @returns The new session. No other call returns its `sessionId`.
+   */
   async createSession(userId, data, options) {
     return this.#transport.send({ method: "POST", path: "/sessions", body: encode({ userId, data }), once: true, signal: this.#signalOf(options) });
   }
-  /** Replaces fields of a session's data. `null` removes one. */
+  /**
+   * Changes the data that is stored with a session.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param handle The session's handle, from `createSession` or `listSessions`.
+   * @param data The set of fields to replace. A value of `null` removes a field.
+   * @returns The session after the change.
+   */
   async updateSession(handle, data, options) {
     return this.#send("PATCH", path`/sessions/${handle}`, options, { data });
   }
+  /**
+   * Lists a user's gateway sessions.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @returns The sessions, newest first and without their secrets.
+   */
   async listSessions(userId, options) {
     return (await this.#send("GET", path`/users/${userId}/sessions`, options)).sessions;
   }
+  /**
+   * Ends one session. Herald closes the session's connections, and removes its push subscriptions.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param handle The session's handle, from `createSession` or `listSessions`.
+   */
   async revokeSession(handle, options) {
     await this.#send("DELETE", path`/sessions/${handle}`, options);
   }
-  /** Logs a user out everywhere. */
+  /**
+   * Logs a user out everywhere.
+   *
+   * Herald ends all of the user's sessions, closes their connections, and removes the push
+   * subscriptions that weren't made with a JWT. With `HERALD_AUTH_URL`, it also forgets the user's
+   * cached logins.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   */
   async revokeSessions(userId, options) {
     await this.#send("DELETE", path`/users/${userId}/sessions`, options);
   }
+  /**
+   * Lists the browsers in which a user has subscribed to Web Push.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @returns The subscriptions, newest first and without their endpoints and keys.
+   */
   async listPushSubscriptions(userId, options) {
     return (await this.#send("GET", path`/users/${userId}/push/subscriptions`, options)).subscriptions;
   }
+  /**
+   * Removes one Web Push subscription, so that its browser gets no more push notifications.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @param id The subscription's ID, from `listPushSubscriptions`.
+   */
   async removePushSubscription(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/push/subscriptions/${id}`, options);
   }
+  /**
+   * Removes all of a user's Web Push subscriptions.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   */
   async removePushSubscriptions(userId, options) {
     await this.#send("DELETE", path`/users/${userId}/push/subscriptions`, options);
   }
-  /** Stores or renews a user's phone, and returns its id. Another user who has registered the token loses it. */
+  /**
+   * Registers a user's device for mobile push, or renews its registration.
+   *
+   * A token belongs to one user, so anyone else who had registered it loses it. A user can have ten
+   * devices, and another one replaces the oldest.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @param device The app and the device's push token.
+   * @returns The device's ID.
+   */
   async registerDevice(userId, device, options) {
     return (await this.#send("POST", path`/users/${userId}/devices`, options, device)).id;
   }
+  /**
+   * Lists the devices that a user has registered for mobile push.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @returns The devices without their tokens, the most recently renewed first.
+   */
   async listDevices(userId, options) {
     return (await this.#send("GET", path`/users/${userId}/devices`, options)).devices;
   }
+  /**
+   * Removes one device, so that it gets no more push notifications.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @param id The device's ID, from `registerDevice` or `listDevices`.
+   */
   async removeDevice(userId, id, options) {
     await this.#send("DELETE", path`/users/${userId}/devices/${id}`, options);
   }
-  /** Removes all of a user's phones, and returns their number. */
+  /**
+   * Removes all the devices that a user has registered for mobile push.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   * @returns The number of devices that were removed.
+   */
   async removeDevices(userId, options) {
     return (await this.#send("DELETE", path`/users/${userId}/devices`, options)).removed;
   }
+  /**
+   * Checks whether a user is online, which means that they have an open connection to any node.
+   *
+   * The API key needs the scope `online` or `presence`.
+   *
+   * @param userId The user's ID.
+   * @returns The user's presence.
+   */
   async getPresence(userId, options) {
     return this.#send("GET", path`/users/${userId}/presence`, options);
   }
-  /** Returns the presence of any number of users, in order and without duplicates. */
+  /**
+   * Checks which of several users are online.
+   *
+   * The API key needs the scope `online` or `presence`.
+   *
+   * @param userIds A list of user IDs, of any length.
+   * @returns The presence of each user, in the order of the list and without duplicates.
+   */
   async queryPresence(userIds, options) {
     const all = [];
     for (const chunk of chunks(distinct(userIds), MAX_RECIPIENTS)) {
@@ -768,7 +1593,16 @@ var Herald = class {
     }
     return all;
   }
-  /** Closes a user's connections, and removes all that is stored for the user. */
+  /**
+   * Deletes everything that Herald stores for a user, and closes their connections.
+   *
+   * The user's ID, name and avatar remain in other users' grouped notifications in which they are
+   * an actor. JWTs and your app's own logins stay valid.
+   *
+   * The API key needs the scope `sessions`.
+   *
+   * @param userId The user's ID.
+   */
   async eraseUser(userId, options) {
     await this.#send("DELETE", path`/users/${userId}`, options);
   }

@@ -4,10 +4,17 @@ import type {Name} from './things.js';
 type OneOf<T> = {[K in keyof T]: Pick<T, K> & {[Other in Exclude<keyof T, K>]?: never}}[keyof T];
 
 /**
- * Selects notifications by exactly one field for the workspace, and one for the kind. `noWorkspace` and `noKind` select
- * those without one. `kind` is an exact name, and `allKinds` leaves out locked e-mail.
+ * A selection of messages for `discardMessages`.
  *
- * `undefined`, `null`, `''` and unknown fields are rejected, so that a missing value cannot select something else.
+ * - Set exactly one of `workspace`, `noWorkspace` and `allWorkspaces`. `noWorkspace` selects the
+ *   notifications that have no workspace.
+ * - Set exactly one of `kind`, `noKind` and `allKinds`. `kind` is an exact name, not a prefix.
+ *   `noKind` selects the notifications that have no kind, and `allKinds` leaves out locked email.
+ * - To limit the period, set `since` and `before` to a `Date` or to Unix milliseconds. The default
+ *   and the latest value of `before` is now.
+ *
+ * `undefined`, `null`, empty strings and unknown fields are rejected, so that a missing value can't
+ * select something else.
  */
 export type DiscardSelection =
   & OneOf<{workspace: Name; noWorkspace: true; allWorkspaces: true}>

@@ -4,12 +4,19 @@ import {HeraldError} from './error.js';
 import type {Notification, Receipt} from './schema.js';
 import type {CallOptions, Transport} from './transport.js';
 
+/** The options for `notify` and `notifyBatch`. */
 export interface NotifyOptions extends CallOptions {
-  /** Makes it safe to repeat the whole call, for example after a crash. The default is a random key. */
+  /**
+   * Your own key for this call. It makes it safe to repeat the whole call, for example after a
+   * crash. The default is a random key.
+   */
   idempotencyKey?: string;
-  /** Waits up to this long, at most 30 s, for a device to acknowledge it. Needs one `userId`. */
+  /**
+   * How long to wait for one of the user's devices to acknowledge the notification, in
+   * milliseconds. The maximum is 30 seconds. It requires a single `userId`.
+   */
   waitForAckMs?: number;
-  /** W3C trace context, which travels with the notification. */
+  /** A W3C trace context, which travels with the notification. */
   traceparent?: string;
 }
 

@@ -3,234 +3,1088 @@ import type { NotifyOptions } from './publish.js';
 import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
 import type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
 import type { CallOptions, Options } from './transport.js';
+/** The options for editing a notification. */
 export interface UpdateOptions extends CallOptions {
-    /** The e-mail's new body and subject. An edit drops what it leaves out. */
+    /**
+     * The email's new `html`, `text` and `subject`. An edit replaces all three, so it removes any
+     * that you leave out.
+     */
     email?: Pick<Email, 'html' | 'text' | 'subject'>;
 }
+/** A selection of notifications by workspace and kind. */
 export interface Selection {
-    /** This workspace, and notifications without one. */
+    /** Selects this workspace, and notifications that have no workspace. */
     workspace?: string | number;
-    /** One kind, which is added to `kinds`. */
+    /** Selects one kind, in addition to those in `kinds`. */
     kind?: string;
-    /** A final `*` makes a prefix. */
+    /** Selects these kinds. A final `*` matches every kind that starts with the text before it. */
     kinds?: readonly string[];
 }
+/** A selection of notifications for `countInbox`. */
 export interface CountFilter extends Selection {
-    /** Also counts by these things, up to 100. It narrows no other count. */
+    /** Up to 100 resources to count separately. It doesn't affect the other counts. */
     about?: readonly Name[];
 }
+/** A selection of notifications for `listInbox`. */
 export interface InboxFilter extends Selection {
-    /** Lists those about this thing. */
+    /** Selects the notifications about this resource. */
     about?: Name;
-    /** With `about`, lists this event. */
+    /** Selects one event of the resource. It requires `about`. */
     ref?: Name;
-    /** Lists those that contain each of these words. At most 256 bytes. */
+    /** Searches for notifications that contain each of these words. It can have up to 256 bytes. */
     q?: string;
+    /** Selects unread notifications if `true`, or read ones if `false`. */
     unread?: boolean;
     /** Lists the archived notifications instead of the others. */
     archived?: boolean;
-    /** Lists those after this id, oldest first. 0 lists all. */
+    /** Lists the notifications after this ID, oldest first. Use 0 to start with the oldest. */
     after?: number;
-    /** Lists those before this id. */
+    /** Lists the notifications before this ID, newest first. */
     before?: number;
 }
+/** A selection of entries for `getTimeline`. */
 export interface TimelineFilter {
-    /** Only this one: its id, a scheduled id, a broadcast's id, or a time in RFC 3339. */
+    /**
+     * Selects one notification by its ID, its scheduled ID or its broadcast's ID. A time in RFC 3339
+     * format selects the notification nearest to it.
+     */
     notification?: string | number;
-    /** The `next` of the previous page. */
+    /** The value of `next` from the previous page. */
     before?: number;
-    /** 1 to 100. Default: 20. */
+    /** The size of the page, from 1 to 100. The default is 20. */
     limit?: number;
 }
+/** A selection of failures for `getFailures`. */
 export interface FailureFilter {
-    /** `email`, `webpush`, `mobile` or `webhook`. Default: all. */
+    /** One of `email`, `webpush`, `mobile` and `webhook`. The default is all channels. */
     channel?: string;
-    /** The `next` of the previous page. */
+    /** The value of `next` from the previous page. */
     before?: string;
-    /** 1 to 100. Default: 50. */
+    /** The size of the page, from 1 to 100. The default is 50. */
     limit?: number;
 }
+/** A selection of unsubscribes for `resubscribe`. */
 export interface ResubscribeOptions {
-    /** Ends only this workspace's unsubscribe. */
+    /** Ends only the unsubscribes in this workspace. */
     workspace?: string;
-    /** Ends only that from this kind. It excludes `workspace`. */
+    /**
+     * Ends only the unsubscribe from this kind: in the workspace if you name one, and otherwise in
+     * the general preferences.
+     */
     kind?: string;
-    /** Without it, a spam complaint or an unknown origin fails with `needs_consent`. */
+    /** Confirms that the user has asked to get email again. */
     userAsked?: boolean;
 }
+/** A selection of notifications for `getKindStats`. */
 export interface StatsFilter {
-    /** How old the notifications may be, 1 to 365. Default: 30. */
+    /** How many days of history to count, from 1 to 365. The default is 30. */
     days?: number;
+    /** Counts only this workspace. The default is all workspaces. */
     workspace?: Name;
 }
+/** A selection of preferences for `getPreferenceOptions`. */
 export interface OptionsFilter {
-    /** Without it, the options of the general preferences. */
+    /** Gets the choices for this workspace's preferences. The default is the general preferences. */
     workspace?: Name;
 }
+/** The options for `leaveWorkspace`. */
 export interface LeaveOptions {
-    /** Also leaves these topics. A final `*` makes a prefix. It needs the scope `broadcast`. */
+    /**
+     * Topics that the user also leaves. A final `*` matches a prefix, as in `acme:*`. The API key
+     * then also needs the scope `broadcast`.
+     */
     topics?: readonly Name[];
 }
 /**
- * A client for a gateway's backend routes. Its calls retry, and fail with a HeraldError.
+ * A client for one Herald gateway. Create it once, and use it for all of your calls.
  *
- * It retries network errors, timeouts, cut responses, 408, 429, 502, 503, 504 and
- * `idempotency_in_progress`. `createSession`, `resendNotification` and a `discardMessages` without
- * `before` are retried only after a 429 or if no connection was made. Large lists of users are sent
- * in chunks, in order, until one fails.
+ * Never import it into a web page, because it holds your API key.
  *
- * A BigInt is sent as a string; use one of the two for an id of 2^53 or more. A Set is sent as an
- * array, and a Map as an object.
+ * A failed call throws a `HeraldError`. The client first retries network errors, timeouts,
+ * incomplete responses, the statuses 408, 429, 502, 503 and 504, and the code
+ * `idempotency_in_progress`.
  *
- * Redirects are not followed. Deno and Bun honour HTTPS_PROXY, HTTP_PROXY and NO_PROXY, except for a
- * loopback address. Node uses no proxy unless you tell it to; then set NO_PROXY too.
+ * A few calls would take effect twice if they were repeated: `createSession`, `resendNotification`,
+ * `resendAndLiftSuppression`, and `discardMessages` without `before`. The client retries them only
+ * after a 429, or if it couldn't connect.
+ *
+ * Long lists of users are split into several requests. The client sends them in order, and stops at
+ * the first one that fails.
+ *
+ * A `BigInt` is sent as a string, a `Set` as an array, and a `Map` as an object. For an ID of 2^53
+ * or more, use a string or a `BigInt`.
+ *
+ * The client doesn't follow redirects. On Deno and Bun, it uses `HTTPS_PROXY`, `HTTP_PROXY` and
+ * `NO_PROXY`, except for a loopback address. Node uses a proxy only if you tell it to. If you do,
+ * also set `NO_PROXY`.
  */
 export declare class Herald {
     #private;
+    /**
+     * Creates a client. It makes no request until you call a method.
+     *
+     * @param options The gateway's address, your API key, and optional settings such as timeouts.
+     * @example
+     * ```ts
+     * const herald = new Herald({
+     *   url: process.env.GATEWAY_URL!,
+     *   apiKey: process.env.GATEWAY_KEY!,
+     * });
+     *
+     * const presence = await herald.getPresence('ana');
+     * console.log(presence.online);
+     * ```
+     */
     constructor(options: Options);
-    /** Publishes a notification once. It succeeds only if all recipients were served. */
+    /**
+     * Sends a notification to users, to topics or to everyone.
+     *
+     * The call succeeds only if Herald accepted the notification for every recipient. Every request
+     * has an idempotency key, so a retry never sends a duplicate. A long list of `userIds` is split
+     * into several requests.
+     *
+     * The API key needs the scope `publish`, or `broadcast` to send to topics or everyone.
+     *
+     * @param notification The recipients, the message and how to deliver it.
+     * @param options An idempotency key and other options for this call.
+     * @returns A receipt with the notification's ID. With `userIds`, the receipt's `results` has an
+     *   entry for each user.
+     * @example
+     * ```ts
+     * await herald.notify(
+     *   {
+     *     userId: 'ana',
+     *     kind: 'order.shipped',
+     *     message: {title: 'Order 17 has shipped', url: '/orders/17'},
+     *     fallback: {after: '10m', unless: 'read', via: ['email']},
+     *   },
+     *   {idempotencyKey: 'order-17-shipped'},
+     * );
+     * ```
+     */
     notify(notification: Notification, options?: NotifyOptions): Promise<Receipt>;
-    /** Publishes any number of notifications to users. If one is invalid, it publishes the others and then fails. */
+    /**
+     * Sends many different notifications in one call.
+     *
+     * If a notification is invalid, Herald still sends the others, and then the call fails. The
+     * error's `partial` tells you which notifications were sent.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param notifications Any number of notifications. Each must be addressed to users, not to
+     *   topics or everyone.
+     * @param options An idempotency key and other options for this call.
+     * @returns A receipt whose `results` has an entry for each notification, in order.
+     * @example
+     * ```ts
+     * await herald.notifyBatch([
+     *   {userId: 'ana', message: 'You were assigned issue 17'},
+     *   {userId: 'bo', message: 'Ana is working on your issue'},
+     * ]);
+     * ```
+     */
     notifyBatch(notifications: readonly Notification[], options?: Omit<NotifyOptions, 'waitForAckMs'>): Promise<Receipt>;
-    /** Returns a notification, and who has it. */
+    /**
+     * Gets a notification and its delivery status: which devices have received or read it, and what
+     * happened to its fallback.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @returns The notification with its status.
+     */
     getNotification(userId: UserId, id: number, options?: CallOptions): Promise<NotificationStatus>;
-    /** Says what became of a user's notifications, and why. It needs the scope `timeline`. */
+    /**
+     * Explains what happened to a user's notifications, and why.
+     *
+     * Use it to find out why a notification or an email didn't arrive. It also covers notifications
+     * that were muted, recalled or replaced, or that have expired.
+     *
+     * The API key needs the scope `timeline` or `support`.
+     *
+     * @param userId The user's ID.
+     * @param filter Selects one notification, or a page.
+     * @returns One page of the timeline, newest first.
+     * @example
+     * ```ts
+     * const timeline = await herald.getTimeline('bo', {limit: 1});
+     *
+     * for (const entry of timeline.notifications) {
+     *   console.log(entry.cause, entry.text);
+     * }
+     * ```
+     */
     getTimeline(userId: UserId, filter?: TimelineFilter, options?: CallOptions): Promise<Timeline>;
-    /** Says which users were missed, and why. It needs the scope `timeline`. */
+    /**
+     * Lists the emails, push notifications and webhooks that have failed permanently.
+     *
+     * Herald keeps the last 1,000 failures of each channel. Messages that were skipped or are still
+     * being retried aren't listed.
+     *
+     * The API key needs the scope `timeline` or `support`.
+     *
+     * @param filter Selects a channel, or a page.
+     * @returns One page of failures, newest first.
+     */
     getFailures(filter?: FailureFilter, options?: CallOptions): Promise<FailurePage>;
-    /** Finds users by their whole address, ignoring case. It needs the scope `timeline` or `support`. */
+    /**
+     * Finds the users who have an email address.
+     *
+     * The API key needs the scope `timeline` or `support`.
+     *
+     * @param email The whole address. Case is ignored.
+     * @returns The IDs of the matching users.
+     */
     searchContacts(email: string, options?: CallOptions): Promise<ContactMatches>;
-    /** Ends a user's unsubscribes, by default all, and returns them. It needs the scope `support` or `publish`. */
+    /**
+     * Turns email back on for a user who has unsubscribed.
+     *
+     * By default, it ends all of the user's unsubscribes. If the user reported an email as spam, or
+     * Herald doesn't know how they unsubscribed, the call fails with the code `needs_consent` unless
+     * you set `userAsked`.
+     *
+     * The API key needs the scope `publish` or `support`.
+     *
+     * @param userId The user's ID.
+     * @param which Selects the unsubscribes to end.
+     * @returns The unsubscribes that have ended. After a retry, these are only the ones that the last
+     *   attempt ended.
+     */
     resubscribe(userId: UserId, which?: ResubscribeOptions, options?: CallOptions): Promise<Unsubscribe[]>;
-    /** Returns everything that is stored under a user. It needs the scope `support`. */
+    /**
+     * Exports everything that Herald stores about a user, for example to answer a data access
+     * request.
+     *
+     * The API key needs the scope `support`.
+     *
+     * @param userId The user's ID.
+     * @returns The user's data as a JSON object. The object is empty if the user is unknown.
+     */
     exportUser(userId: UserId, options?: CallOptions): Promise<Record<string, unknown>>;
-    /** Says which kinds users read, get by e-mail and turn off. It needs the scope `timeline` or `support`. */
+    /**
+     * Counts, for each kind of notification, how many were read and emailed, and how many users have
+     * turned the kind off.
+     *
+     * The API key needs the scope `timeline` or `support`.
+     *
+     * @param filter Selects a period or a workspace.
+     * @returns The statistics, which can be up to five minutes old.
+     */
     getKindStats(filter?: StatsFilter, options?: CallOptions): Promise<KindStats>;
-    /** Returns the pause, the queues and their largest flows. It needs the scope `sending`, `timeline` or `support`. */
+    /**
+     * Shows whether sending is paused, and how many emails and push notifications are waiting.
+     *
+     * The API key needs the scope `sending`, `timeline` or `support`.
+     *
+     * @returns The queue of each channel, and the sources that send the most.
+     */
     getSending(options?: CallOptions): Promise<Sending>;
-    /** Holds e-mail and pushes on all nodes until `resumeSending`. It needs the scope `sending`. */
+    /**
+     * Pauses email and push notifications on all nodes, until you call `resumeSending`.
+     *
+     * The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
+     * notifications, shows them in the inbox and sends webhooks.
+     *
+     * The API key needs the scope `sending`.
+     *
+     * @returns The new state.
+     */
     pauseSending(options?: CallOptions): Promise<PauseResult>;
-    /** Ends the pause, and warns of nodes that their own setting keeps paused. It needs the scope `sending`. */
+    /**
+     * Ends the pause that `pauseSending` started.
+     *
+     * A node that runs with `HERALD_SENDING=paused` stays paused, and the result has a warning about
+     * it.
+     *
+     * The API key needs the scope `sending`.
+     *
+     * @returns The new state.
+     */
     resumeSending(options?: CallOptions): Promise<PauseResult>;
     /**
-     * Discards the unsent e-mails and pushes of the selected notifications. That cannot be undone. Inbox items and
-     * webhooks stay. It needs the scope `sending`.
+     * Discards the unsent emails and push notifications of a workspace and kind. You can't undo this.
      *
-     * Without `before` it is not retried once the gateway may have received it, because a retry would also discard
-     * what was published meanwhile.
+     * The notifications stay in their inboxes, and their webhooks are still sent.
+     *
+     * Set `before` to make the call safe to retry. Without it, the SDK doesn't retry a request that
+     * may have reached the gateway, because the retry would also discard messages that you have sent
+     * in the meantime.
+     *
+     * The API key needs the scope `sending`.
+     *
+     * @param selection The workspace, kind and period to discard.
+     * @returns The time up to which messages were discarded.
      */
     discardMessages(selection: DiscardSelection, options?: CallOptions): Promise<DiscardResult>;
-    /** Replaces a notification's message. */
+    /**
+     * Replaces the message of one user's notification. Open pages show the change right away.
+     *
+     * The call fails with the code `not_found` if the notification has expired or was deleted.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @param message The new message, which replaces the whole old one.
+     * @param options New content for the notification's email.
+     * @example
+     * ```ts
+     * const {id} = await herald.notify({userId: 'ana', message: 'Exporting'});
+     *
+     * if (id) await herald.updateNotification('ana', id, 'Export finished');
+     * ```
+     */
     updateNotification(userId: UserId, id: number, message: unknown, options?: UpdateOptions): Promise<void>;
-    /** Sends a notification again. It is not retried once the gateway may have received it. */
+    /**
+     * Sends a notification again by email, push notification or webhook. It adds nothing to the
+     * inbox.
+     *
+     * The user's preferences and quiet hours still apply, and Herald skips a notification that the
+     * user has read. The SDK doesn't retry a request that may have reached the gateway.
+     *
+     * Resending an email ends the suppression of an address that has bounced. If the API key lacks
+     * the scope `publish`, the call fails with the code `needs_consent` instead. Use
+     * `resendAndLiftSuppression` in that case.
+     *
+     * The API key needs the scope `publish` or `support`.
+     *
+     * @param userId The user's ID.
+     * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+     */
     resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
-    /** Resends to an address that has bounced. Without the scope `publish`, `resendNotification` fails with `needs_consent` there. */
+    /**
+     * Resends a notification like `resendNotification`, and confirms that Herald may send email to an
+     * address that has bounced.
+     *
+     * The SDK doesn't retry a request that may have reached the gateway.
+     *
+     * The API key needs the scope `publish` or `support`.
+     *
+     * @param userId The user's ID.
+     * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+     */
     resendAndLiftSuppression(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
+    /**
+     * Recalls (deletes) one user's notification. It disappears from the inbox and from open pages,
+     * and its fallback is canceled.
+     *
+     * Recalling a group removes all of the group's events. To remove only one, use `recallEvent`. The
+     * call fails with the code `not_found` if the notification is already gone.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @example
+     * ```ts
+     * const {id} = await herald.notify({userId: 'ana', message: 'Bo is calling'});
+     *
+     * if (id) await herald.recallNotification('ana', id);
+     * ```
+     */
     recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void>;
-    /** Removes an event that its group still holds, and leaves the others. */
+    /**
+     * Removes one event from a user's grouped notification, and keeps the group's other events.
+     *
+     * A long group keeps the messages of only some events, such as its first and its last six. For an
+     * event that is only counted, the call fails with the code `not_found`.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param id The ID that `notify` returned for the event.
+     */
     recallEvent(userId: UserId, id: number, options?: CallOptions): Promise<void>;
-    /** Recalls what has exactly this workspace, including archived and scheduled notifications, and returns their number. */
+    /**
+     * Recalls (deletes) all of a user's notifications in one workspace, including archived and
+     * scheduled ones.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param workspace The workspace's ID. Notifications without a workspace are kept.
+     * @returns The number of notifications that were recalled.
+     */
     recallWorkspace(userId: UserId, workspace: string | number, options?: CallOptions): Promise<number>;
     /**
-     * Recalls all users' notifications about a thing, including scheduled ones, and returns how many its last attempt
-     * found. A broadcast counts as one. An attempt may take a minute longer than `timeoutMs`.
+     * Recalls (deletes) every user's notifications about a resource, including scheduled ones.
+     *
+     * Use it when an issue or a comment is deleted in your app. Because it can affect many users,
+     * each attempt may take a minute longer than the client's timeout.
+     *
+     * The API key needs both of the scopes `publish` and `broadcast`.
+     *
+     * @param about Your name for the resource, such as `issue:17`.
+     * @param filter Names the resource's workspace, and can select one event or some kinds.
+     * @returns The number of notifications that were recalled. A broadcast counts as one. After a
+     *   retry, the number covers only the last attempt.
+     * @example
+     * ```ts
+     * await herald.recallAbout('issue:17', {ref: 'comment:9', workspace: 'acme'});
+     * ```
      */
     recallAbout(about: Name, filter?: RecallFilter, options?: CallOptions): Promise<number>;
-    /** Like `recallAbout`, for one user. */
+    /**
+     * Recalls (deletes) one user's notifications about a resource, including archived and scheduled
+     * ones.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param about Your name for the resource, such as `issue:17`.
+     * @param filter Names the resource's workspace, and can select one event or some kinds.
+     * @returns The number of notifications that were recalled.
+     */
     recallAboutForUser(userId: UserId, about: Name, filter?: RecallFilter, options?: CallOptions): Promise<number>;
     /**
-     * Replaces the message of an event for all users. It counts and waits as `recallAbout` does. `email` and `signal`
-     * may be in either of the last two arguments.
+     * Replaces the message of an event for every user who was notified of it.
+     *
+     * Use it when a comment is edited in your app. Because it can affect many users, each attempt may
+     * take a minute longer than the client's timeout.
+     *
+     * The API key needs both of the scopes `publish` and `broadcast`.
+     *
+     * @param about Your name for the resource, such as `issue:17`.
+     * @param ref Your name for the event, such as `comment:9`.
+     * @param message The new message, which replaces the whole old one.
+     * @param filter Names the resource's workspace, and can select some kinds. You can also pass
+     *   `email` and `signal` here.
+     * @param options New content for the notifications' email.
+     * @returns The number of notifications that were edited. A broadcast counts as one. After a
+     *   retry, the number covers only the last attempt.
+     * @example
+     * ```ts
+     * const message = {title: 'Bo commented', text: 'Shall we ship on Friday?'};
+     *
+     * await herald.updateAbout('issue:17', 'comment:9', message, {
+     *   workspace: 'acme',
+     * });
+     * ```
      */
     updateAbout(about: Name, ref: Name, message: unknown, filter?: UpdateFilter & UpdateOptions, options?: UpdateOptions): Promise<number>;
-    /** Makes the gateway skip a user's notifications about a thing. */
+    /**
+     * Mutes a resource for a user, so that Herald skips their notifications about it.
+     *
+     * Kinds that are locked or have `ignoreMutes` in the kinds file are still delivered. A user can
+     * mute up to 10,000 resources.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param about Your name for the resource, such as `issue:17`.
+     * @param where Names the resource's workspace.
+     * @example
+     * ```ts
+     * await herald.mute('ana', 'issue:17', {workspace: 'acme'});
+     * ```
+     */
     mute(userId: UserId, about: Name, where?: MuteOptions, options?: CallOptions): Promise<void>;
+    /**
+     * Unmutes a resource, so that the user gets notifications about it again.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param about Your name for the resource, such as `issue:17`.
+     * @param where Names the resource's workspace.
+     */
     unmute(userId: UserId, about: Name, where?: MuteOptions, options?: CallOptions): Promise<void>;
-    /** Lists the things that a user has muted, newest first. */
+    /**
+     * Lists the resources that a user has muted.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param filter Selects a workspace, or specific resources.
+     * @returns An async iterator over the muted resources, newest first.
+     */
     listMutes(userId: UserId, filter?: MuteFilter, options?: CallOptions): AsyncGenerator<Mute, void>;
-    /** Lists a user's scheduled notifications in the order of delivery. */
+    /**
+     * Lists a user's scheduled notifications.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @returns An async iterator over the notifications, in the order in which they will be
+     *   delivered.
+     */
     listScheduled(userId: UserId, options?: CallOptions): AsyncGenerator<ScheduledNotification, void>;
+    /**
+     * Cancels a scheduled notification.
+     *
+     * The call fails with the code `not_found` if the notification was already delivered or canceled.
+     * To cancel a scheduled broadcast, use `recallBroadcast`.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param id The value of `scheduled` in the notification's receipt.
+     * @example
+     * ```ts
+     * const receipt = await herald.notify({
+     *   userId: 'ana',
+     *   message: 'Your trial ends today',
+     *   delay: '7d',
+     * });
+     *
+     * if (receipt.scheduled) await herald.cancelScheduled(receipt.scheduled);
+     * ```
+     */
     cancelScheduled(id: string, options?: CallOptions): Promise<void>;
-    /** Lists a user's notifications, newest first unless the filter has `after`. Each has `read` and `archived`. */
+    /**
+     * Lists or searches the notifications in a user's inbox.
+     *
+     * Every item has `read` and `archived`. Archived notifications are listed only if you ask for
+     * them.
+     *
+     * The API key needs the scope `publish` or `presence`.
+     *
+     * @param userId The user's ID.
+     * @param filter Selects the notifications to list.
+     * @returns An async iterator over the notifications, newest first. If you set `after`, the oldest
+     *   comes first.
+     * @example
+     * ```ts
+     * for await (const item of herald.listInbox('ana', {unread: true})) {
+     *   console.log(item.id);
+     * }
+     * ```
+     */
     listInbox(userId: UserId, filter?: InboxFilter, options?: CallOptions): AsyncGenerator<InboxItem, void>;
+    /**
+     * Counts a user's unread notifications.
+     *
+     * The API key needs the scope `publish` or `presence`.
+     *
+     * @param userId The user's ID.
+     * @param filter Selects a workspace or some kinds, and can ask for counts by resource.
+     * @returns The total, and the counts for each kind and workspace.
+     * @example
+     * ```ts
+     * const counts = await herald.countInbox('ana');
+     * console.log(counts.unread);
+     * ```
+     */
     countInbox(userId: UserId, filter?: CountFilter, options?: CallOptions): Promise<InboxCounts>;
+    /**
+     * Marks all of a user's notifications that match a selection as read.
+     *
+     * For example, mark everything about an issue as read when the user opens that issue. To mark
+     * notifications by their IDs, use `markNotifications`.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param selection The notifications to mark. An unknown field is an error.
+     * @returns The inbox's counts after the change.
+     * @example
+     * ```ts
+     * await herald.markRead('ana', {about: 'issue:17'});
+     * ```
+     */
     markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts>;
-    /** Marks notifications as read, unread or archived. */
+    /**
+     * Marks specific notifications as read or unread, or moves them into or out of the archive.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param marks The notifications' IDs and their new state. An unknown field is an error.
+     * @returns The inbox's counts after the change.
+     */
     markNotifications(userId: UserId, marks: Marks, options?: CallOptions): Promise<Counts>;
+    /**
+     * Gets a user's general preferences, which apply in every workspace.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @returns The stored preferences, together with the kinds from the kinds file.
+     */
     getPreferences(userId: UserId, options?: CallOptions): Promise<Preferences>;
-    /** Replaces a user's preferences, except for unsubscribes, and `emailSchedule` or `digestAt` if they are left out. */
+    /**
+     * Replaces a user's general preferences.
+     *
+     * The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored values
+     * if you leave them out. To change only some preferences, use `updatePreferences`.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param preferences The new preferences.
+     * @returns The preferences as they are now stored.
+     */
     setPreferences(userId: UserId, preferences: Preferences, options?: CallOptions): Promise<Preferences>;
+    /**
+     * Changes some of a user's general preferences, and keeps the rest.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param patch A JSON merge patch with the preferences to change. A value of `null` removes a
+     *   field, and `muted` is replaced as a whole.
+     * @returns The preferences as they are now stored.
+     * @example
+     * ```ts
+     * await herald.updatePreferences('ana', {
+     *   emailSchedule: {'comment.*': 'daily'},
+     *   digestAt: '17:00',
+     * });
+     * ```
+     */
     updatePreferences(userId: UserId, patch: PreferencesPatch, options?: CallOptions): Promise<Preferences>;
-    /** Returns what a user has chosen for one workspace, without what that inherits. */
+    /**
+     * Gets the preferences that a user has chosen for one workspace.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param workspace The workspace's ID.
+     * @returns The workspace's own preferences, without those that it inherits from the general ones.
+     */
     getWorkspacePreferences(userId: UserId, workspace: Name, options?: CallOptions): Promise<Preferences>;
-    /** Like `setPreferences`, for one workspace. `quietHours` and `digestAt` are rejected. */
+    /**
+     * Replaces a user's preferences for one workspace.
+     *
+     * It works like `setPreferences`, but rejects `quietHours` and `digestAt`, which exist only in
+     * the general preferences.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param workspace The workspace's ID.
+     * @param preferences The new preferences.
+     * @returns The workspace's preferences as they are now stored.
+     */
     setWorkspacePreferences(userId: UserId, workspace: Name, preferences: Preferences, options?: CallOptions): Promise<Preferences>;
+    /**
+     * Changes some of a user's preferences for one workspace, and keeps the rest.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param workspace The workspace's ID.
+     * @param patch A JSON merge patch with the preferences to change. A value of `null` removes a
+     *   field, and `muted` is replaced as a whole.
+     * @returns The workspace's preferences as they are now stored.
+     */
     updateWorkspacePreferences(userId: UserId, workspace: Name, patch: PreferencesPatch, options?: CallOptions): Promise<Preferences>;
-    /** Returns what a settings page can offer a user. */
+    /**
+     * Gets what you need to build your own preferences page for a user, such as the available
+     * channels and email schedules.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param filter Selects a workspace.
+     * @returns The choices that the page can offer.
+     */
     getPreferenceOptions(userId: UserId, filter?: OptionsFilter, options?: CallOptions): Promise<PreferenceOptions>;
-    /** Registers a workspace, or replaces its name and look. It then has its own digests. */
+    /**
+     * Registers a workspace, or replaces its name and branding.
+     *
+     * A registered workspace gets its own emails and digests, under its own name.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param id The workspace's ID, which you also use as `workspace` in notifications.
+     * @param workspace The name and branding.
+     * @returns The workspace as it is now stored.
+     * @example
+     * ```ts
+     * await herald.setWorkspace('acme', {name: 'Acme', accent: '#2b5fde'});
+     * ```
+     */
     setWorkspace(id: Name, workspace: Workspace, options?: CallOptions): Promise<Workspace>;
-    /** Fails with `not_found` if the workspace is not registered. */
+    /**
+     * Gets a registered workspace.
+     *
+     * The call fails with the code `not_found` if the workspace isn't registered.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param id The workspace's ID.
+     * @returns The workspace's name and branding.
+     */
     getWorkspace(id: Name, options?: CallOptions): Promise<Workspace>;
     /**
-     * Removes a workspace's name and look. Its notifications, pending e-mails and preferences stay: to close it, first
-     * recall its unfinished broadcasts, and call `leaveWorkspace` for each of its users.
+     * Removes a workspace's name and branding.
+     *
+     * The workspace's notifications, pending emails and preferences are kept. To close a workspace
+     * completely, first recall its unfinished broadcasts, and call `leaveWorkspace` for each of its
+     * users.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param id The workspace's ID.
      */
     deleteWorkspace(id: Name, options?: CallOptions): Promise<void>;
-    /** Removes a user's notifications, scheduled ones, mutes and preferences in a workspace. Unsubscribes stay. */
+    /**
+     * Removes a user from a workspace.
+     *
+     * Herald deletes the user's notifications, scheduled notifications, mutes and preferences in that
+     * workspace, and sends nothing that was pending. The user's unsubscribes stay in force.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param workspace The workspace's ID.
+     * @param more Topics that the user also leaves.
+     * @returns The numbers of notifications and topic memberships that were removed.
+     */
     leaveWorkspace(userId: UserId, workspace: Name, more?: LeaveOptions, options?: CallOptions): Promise<LeaveResult>;
-    /** Invalidates what the gateway has cached from HERALD_RECIPIENTS_URL. */
+    /**
+     * Clears the preferences that Herald has cached for a user from `HERALD_RECIPIENTS_URL`.
+     *
+     * If your app stores preferences itself, call this whenever they change.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     */
     invalidatePreferences(userId: UserId, options?: CallOptions): Promise<void>;
+    /**
+     * Gets a user's contact: their email address, language and time zone.
+     *
+     * The call fails with the code `not_found` if the user has no contact.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @returns The stored contact.
+     */
     getContact(userId: UserId, options?: CallOptions): Promise<Contact>;
+    /**
+     * Saves a user's contact: their email address, language and time zone. It replaces any earlier
+     * contact.
+     *
+     * Herald doesn't verify the address. If the previous address had bounced, saving a different one
+     * ends the suppression.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     * @param contact The address, and optionally a language and a time zone.
+     * @returns The stored contact.
+     * @example
+     * ```ts
+     * await herald.setContact('ana', {
+     *   email: 'ana@example.com',
+     *   locale: 'de',
+     *   timezone: 'Europe/Berlin',
+     * });
+     * ```
+     */
     setContact(userId: UserId, contact: Contact, options?: CallOptions): Promise<Contact>;
+    /**
+     * Deletes a user's contact, so that Herald no longer has an email address for them.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param userId The user's ID.
+     */
     deleteContact(userId: UserId, options?: CallOptions): Promise<void>;
-    /** Passes on an event from a provider whose webhook the gateway cannot read. */
+    /**
+     * Reports a permanent bounce or a spam complaint.
+     *
+     * Use it if Herald can't read your email provider's webhooks. Herald ignores the event if it has
+     * sent no email to the address in the last seven days.
+     *
+     * The API key needs the scope `publish`.
+     *
+     * @param event The address and what happened.
+     */
     reportEmailEvent(event: EmailEvent, options?: CallOptions): Promise<void>;
-    /** Adds members, and then removes members. A user may be in only one of the lists. */
+    /**
+     * Adds users to a topic, and then removes other users from it.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     * @param change The users to add and to remove. A user can be in only one of the two lists.
+     * @returns The number of members after the change, with any warnings.
+     */
     changeMembers(topic: string, change: MemberChange, options?: CallOptions): Promise<MemberCount>;
-    /** Adds any number of users to a topic, and returns its number of members. */
+    /**
+     * Adds users to a topic. You don't have to create the topic first.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     * @param userIds A list of user IDs, of any length.
+     * @returns The number of members after the change.
+     * @example
+     * ```ts
+     * await herald.addMembers('issue:17', ['ana', 'bo']);
+     *
+     * await herald.notify({
+     *   topics: ['issue:17'],
+     *   except: ['bo'],
+     *   message: 'Bo commented on issue 17',
+     * });
+     * ```
+     */
     addMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number>;
-    /** Removes any number of users from a topic, and returns its number of members. */
+    /**
+     * Removes users from a topic.
+     *
+     * They keep the notifications that they already have. To recall those too, use `changeMembers`.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     * @param userIds A list of user IDs, of any length.
+     * @returns The number of members after the change.
+     */
     removeMembers(topic: string, userIds: readonly UserId[], options?: CallOptions): Promise<number>;
+    /**
+     * Lists the members of a topic.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     * @returns An async iterator over the members' user IDs.
+     */
     listMembers(topic: string, options?: CallOptions): AsyncGenerator<string, void>;
+    /**
+     * Lists the topics that a user is a member of.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param userId The user's ID.
+     * @returns An async iterator over the topics' names.
+     */
     listTopics(userId: UserId, options?: CallOptions): AsyncGenerator<string, void>;
-    /** Earlier broadcasts still reach the members' inboxes, but their fallbacks stop. */
+    /**
+     * Deletes a topic by removing all of its members.
+     *
+     * Broadcasts that you have already sent still reach the members' inboxes, but their fallbacks
+     * stop. To let those go out, use `deleteTopicAndSendPending`.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     */
     deleteTopic(topic: string, options?: CallOptions): Promise<void>;
-    /** Like `deleteTopic`, but the fallbacks of earlier broadcasts still go out. */
+    /**
+     * Deletes a topic like `deleteTopic`, but still sends the fallbacks of earlier broadcasts.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param topic The topic's name.
+     */
     deleteTopicAndSendPending(topic: string, options?: CallOptions): Promise<void>;
-    /** Returns the unfinished broadcasts. */
+    /**
+     * Lists the broadcasts that haven't finished. A broadcast is a notification to topics or to
+     * everyone.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @returns Up to 100 unfinished broadcasts, and their total number.
+     */
     listBroadcasts(options?: CallOptions): Promise<BroadcastList>;
-    /** Lists unfinished and finished broadcasts and live announcements, newest first. */
+    /**
+     * Lists unfinished broadcasts, finished broadcasts and current announcements.
+     *
+     * Herald keeps the last 10,000 finished broadcasts that are within the retention period.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @returns An async iterator over the broadcasts, newest first.
+     */
     listAllBroadcasts(options?: CallOptions): AsyncGenerator<Broadcast, void>;
+    /**
+     * Gets the status of a broadcast.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param id The value of `broadcast` in the notification's receipt.
+     * @returns The broadcast's state, and how many copies it has delivered.
+     */
     getBroadcast(id: string, options?: CallOptions): Promise<Broadcast>;
-    /** Replaces the message of every copy. */
+    /**
+     * Replaces the message in every recipient's copy of a broadcast.
+     *
+     * The call waits up to three seconds for the copies to change, and the rest follow in the
+     * background. You can't edit a broadcast that you have recalled.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param id The value of `broadcast` in the notification's receipt.
+     * @param message The new message, which replaces the whole old one.
+     * @param options New content for the broadcast's email.
+     */
     updateBroadcast(id: string, message: unknown, options?: UpdateOptions): Promise<void>;
-    /** Stops a broadcast, and recalls every copy. */
+    /**
+     * Stops a broadcast, and recalls (deletes) every recipient's copy.
+     *
+     * If a copy is the newest event of a group, the whole group is deleted with it, and you get a
+     * warning. For grouped notifications, use `recallBroadcastEvent` instead.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param id The value of `broadcast` in the notification's receipt.
+     */
     recallBroadcast(id: string, options?: CallOptions): Promise<void>;
-    /** Like `recallBroadcast`, but leaves the other events of the copies' groups. */
+    /**
+     * Recalls a broadcast like `recallBroadcast`, but keeps the other events in the recipients'
+     * groups.
+     *
+     * The API key needs the scope `broadcast`.
+     *
+     * @param id The value of `broadcast` in the notification's receipt.
+     */
     recallBroadcastEvent(id: string, options?: CallOptions): Promise<void>;
-    /** Logs a user in. It is not retried once the gateway may have received it. */
+    /**
+     * Creates a gateway session, which logs a user in to Herald.
+     *
+     * Set the result's `sessionId` as the browser's cookie `sid`. The SDK doesn't retry a request
+     * that may have reached the gateway.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @param data An optional set of your own fields to store with the session: at most 128 fields
+     *   and 64 KiB.
+     * @returns The new session. No other call returns its `sessionId`.
+     */
     createSession(userId: UserId, data?: Record<string, unknown> | null, options?: CallOptions): Promise<Session & {
         sessionId: string;
     }>;
-    /** Replaces fields of a session's data. `null` removes one. */
+    /**
+     * Changes the data that is stored with a session.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param handle The session's handle, from `createSession` or `listSessions`.
+     * @param data The set of fields to replace. A value of `null` removes a field.
+     * @returns The session after the change.
+     */
     updateSession(handle: string, data: Record<string, unknown>, options?: CallOptions): Promise<Session>;
+    /**
+     * Lists a user's gateway sessions.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @returns The sessions, newest first and without their secrets.
+     */
     listSessions(userId: UserId, options?: CallOptions): Promise<Session[]>;
+    /**
+     * Ends one session. Herald closes the session's connections, and removes its push subscriptions.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param handle The session's handle, from `createSession` or `listSessions`.
+     */
     revokeSession(handle: string, options?: CallOptions): Promise<void>;
-    /** Logs a user out everywhere. */
+    /**
+     * Logs a user out everywhere.
+     *
+     * Herald ends all of the user's sessions, closes their connections, and removes the push
+     * subscriptions that weren't made with a JWT. With `HERALD_AUTH_URL`, it also forgets the user's
+     * cached logins.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     */
     revokeSessions(userId: UserId, options?: CallOptions): Promise<void>;
+    /**
+     * Lists the browsers in which a user has subscribed to Web Push.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @returns The subscriptions, newest first and without their endpoints and keys.
+     */
     listPushSubscriptions(userId: UserId, options?: CallOptions): Promise<PushSubscription[]>;
+    /**
+     * Removes one Web Push subscription, so that its browser gets no more push notifications.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @param id The subscription's ID, from `listPushSubscriptions`.
+     */
     removePushSubscription(userId: UserId, id: string, options?: CallOptions): Promise<void>;
+    /**
+     * Removes all of a user's Web Push subscriptions.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     */
     removePushSubscriptions(userId: UserId, options?: CallOptions): Promise<void>;
-    /** Stores or renews a user's phone, and returns its id. Another user who has registered the token loses it. */
+    /**
+     * Registers a user's device for mobile push, or renews its registration.
+     *
+     * A token belongs to one user, so anyone else who had registered it loses it. A user can have ten
+     * devices, and another one replaces the oldest.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @param device The app and the device's push token.
+     * @returns The device's ID.
+     */
     registerDevice(userId: UserId, device: DeviceRegistration, options?: CallOptions): Promise<string>;
+    /**
+     * Lists the devices that a user has registered for mobile push.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @returns The devices without their tokens, the most recently renewed first.
+     */
     listDevices(userId: UserId, options?: CallOptions): Promise<Device[]>;
+    /**
+     * Removes one device, so that it gets no more push notifications.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @param id The device's ID, from `registerDevice` or `listDevices`.
+     */
     removeDevice(userId: UserId, id: string, options?: CallOptions): Promise<void>;
-    /** Removes all of a user's phones, and returns their number. */
+    /**
+     * Removes all the devices that a user has registered for mobile push.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     * @returns The number of devices that were removed.
+     */
     removeDevices(userId: UserId, options?: CallOptions): Promise<number>;
+    /**
+     * Checks whether a user is online, which means that they have an open connection to any node.
+     *
+     * The API key needs the scope `online` or `presence`.
+     *
+     * @param userId The user's ID.
+     * @returns The user's presence.
+     */
     getPresence(userId: UserId, options?: CallOptions): Promise<Presence>;
-    /** Returns the presence of any number of users, in order and without duplicates. */
+    /**
+     * Checks which of several users are online.
+     *
+     * The API key needs the scope `online` or `presence`.
+     *
+     * @param userIds A list of user IDs, of any length.
+     * @returns The presence of each user, in the order of the list and without duplicates.
+     */
     queryPresence(userIds: readonly UserId[], options?: CallOptions): Promise<Presence[]>;
-    /** Closes a user's connections, and removes all that is stored for the user. */
+    /**
+     * Deletes everything that Herald stores for a user, and closes their connections.
+     *
+     * The user's ID, name and avatar remain in other users' grouped notifications in which they are
+     * an actor. JWTs and your app's own logins stay valid.
+     *
+     * The API key needs the scope `sessions`.
+     *
+     * @param userId The user's ID.
+     */
     eraseUser(userId: UserId, options?: CallOptions): Promise<void>;
 }

@@ -1,21 +1,34 @@
 import type { Receipt } from './schema.js';
-/** A failed call, or a webhook that is not authentic. */
+/** The error of a failed call, or of a webhook request that isn't authentic. */
 export declare class HeraldError extends Error {
     name: string;
-    /** The HTTP status, or 0 without a response. It is 200 if only some recipients or items failed. */
+    /**
+     * The HTTP status, or 0 if there was no response. It is 200 if only some recipients or items
+     * failed.
+     */
     readonly status: number;
-    /** The gateway's `error`, or `network`, `cancelled`, `unexpected_response` or `invalid_webhook`. */
+    /**
+     * The gateway's error code, such as `not_found`, or one of the SDK's own: `network`, `cancelled`,
+     * `unexpected_response` and `invalid_webhook`.
+     */
     readonly code: string;
-    /** For people. */
+    /** An explanation for people to read. */
     readonly detail: string;
     /** Whether the same call may succeed later. */
     readonly retryable: boolean;
-    /** The seconds that the gateway asked to wait. */
+    /** How long the gateway asked you to wait, in seconds. */
     readonly retryAfter: number | undefined;
-    /** Of a publish. Repeat the call with this key, and nobody gets the notification twice. */
+    /**
+     * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and nobody gets the
+     * notification twice.
+     */
     idempotencyKey: string | undefined;
-    /** Of a publish: the results so far, in order. Those after them are unknown. */
+    /**
+     * The results that `notify` or `notifyBatch` received before it failed, in order. The outcome of
+     * any later recipients or items is unknown.
+     */
     partial: Receipt | undefined;
+    /** The SDK creates these errors. You only need the constructor to imitate one in a test. */
     constructor(code: string, detail: string, more?: {
         status?: number;
         retryable?: boolean;

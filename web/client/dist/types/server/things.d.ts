@@ -1,23 +1,48 @@
-/** Your name for a thing, or for an event within it. A number means its decimal string. */
+/**
+ * Your own name for a resource, an event, a workspace or a topic. A number means the same as its
+ * decimal string.
+ */
 export type Name = string | number | bigint;
+/** The workspace of a resource, for `mute` and `unmute`. */
 export interface MuteOptions {
-    /** The thing's workspace, matched exactly. Without it, the thing has none. */
+    /**
+     * The resource's workspace, which must match exactly. Leave it out only if the resource has no
+     * workspace.
+     */
     workspace?: string | number;
 }
+/** A selection of a resource's notifications for `updateAbout`. An unknown field is an error. */
 export interface UpdateFilter extends MuteOptions {
-    /** One kind, which is added to `kinds`. `undefined` is rejected. */
+    /**
+     * Selects one kind, in addition to those in `kinds`. An empty string or an explicit `undefined`
+     * is rejected.
+     */
     kind?: string;
-    /** A final `*` makes a prefix. An empty array is rejected. */
+    /**
+     * Selects these kinds. A final `*` matches every kind that starts with the text before it. An
+     * empty list is rejected.
+     */
     kinds?: readonly string[];
 }
+/**
+ * A selection of a resource's notifications for `recallAbout` and `recallAboutForUser`. An unknown
+ * field is an error.
+ */
 export interface RecallFilter extends UpdateFilter {
-    /** Only this event. To select all, leave the field out: `undefined` is rejected. */
+    /**
+     * Selects one event, such as `comment:9`. To select all events, leave it out. An explicit
+     * `undefined` is rejected.
+     */
     ref?: Name;
 }
+/** A selection of muted resources for `listMutes`. */
 export interface MuteFilter {
-    /** This workspace, and things without one. With `about`, exactly this workspace. */
+    /**
+     * Selects this workspace, and resources that have no workspace. Together with `about`, it selects
+     * exactly this workspace.
+     */
     workspace?: string | number;
-    /** Only these things, up to 100. */
+    /** Selects only these resources, up to 100. */
     about?: readonly Name[];
 }
 /** Is added to the timeout of a change for all users, whose duration grows with their number. */

@@ -1,24 +1,33 @@
+/** The configuration of a client. */
 export interface Options {
-    /** The gateway, such as `http://127.0.0.1:3000`. It may have a path. */
+    /** The gateway's address, such as `http://127.0.0.1:3000`. It can have a path. */
     url: string | URL;
-    /** An API key, or a JWT with scopes. */
+    /** The secret of an API key, or a JWT with scopes. */
     apiKey: string;
     /**
-     * No retry of a request starts later than this after its first attempt; 0 turns retries off.
-     * The default is 30 s, or 3 minutes once the request has been rate-limited.
+     * How long after a request's first attempt a retry may still start, in milliseconds. The default
+     * is 30 seconds, or 3 minutes once the request has been rate-limited. Set it to 0 to turn off
+     * retries.
      */
     retryForMs?: number;
-    /** Of one attempt. The default is 10 s. */
+    /** How long one attempt may take, in milliseconds. The default is 10 seconds. */
     timeoutMs?: number;
-    /** The most recipients in one request, by default 1,000. Keep it within HERALD_PUBLISH_LIMIT. */
+    /**
+     * The most recipients in one request. The default and the maximum is 1,000. If
+     * `HERALD_PUBLISH_LIMIT` is lower, set it to that limit.
+     */
     chunkSize?: number;
-    /** Replaces the global fetch. */
+    /** A function to use instead of the global `fetch`. */
     fetch?: (url: string, init: RequestInit) => Promise<Response>;
-    /** Gets each warning about a call, such as an option that was ignored. By default, each distinct one is logged once. */
+    /**
+     * A function that receives each warning, for example about an option that was ignored. By
+     * default, each distinct warning is logged once, with `console.warn`.
+     */
     onWarning?: (text: string) => void;
 }
+/** The options that every method accepts in its last argument. */
 export interface CallOptions {
-    /** Ends the call with the code `cancelled`. */
+    /** Cancels the call, which then fails with the code `cancelled`. */
     signal?: AbortSignal;
 }
 export interface Call<T> extends CallOptions {
