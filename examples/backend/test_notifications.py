@@ -62,13 +62,14 @@ class Notifications(unittest.TestCase):
     def setUp(self) -> None:
         url = start_gateway(self)
         eventually(lambda: ready(url))
-        self.herald = Herald(url, KEY)  # give your app this URL and key too
+        self.herald = Herald(url, KEY)  # give your app the same two
 
     def inbox(self, user: str) -> list[object]:
         return [item["message"] for item in self.herald.list_inbox(user)]
 
     def test_the_customer_is_told(self) -> None:
-        self.herald.notify({"userId": "ana", "message": "Shipped"})  # call your app here
+        # Call your app here instead.
+        self.herald.notify({"userId": "ana", "message": "Shipped"})
         self.assertEqual(self.inbox("ana"), ["Shipped"])
 
     def test_the_author_is_left_out(self) -> None:

@@ -111,11 +111,11 @@ func startMariaDB(t *testing.T) string {
 	return dir
 }
 
-// importGuide has the commands of docs/backend.md for an import, and the files that it links to.
+// importGuide has the commands of docs/import.md, and the files that it links to.
 type importGuide struct{ table, psql, mysql, dryRun, store, show string }
 
 func readImportGuide(t *testing.T) importGuide {
-	_, guide, _ := strings.Cut(string(bytesOf(t, "../../docs/backend.md")), "\n## Import your notifications table\n")
+	guide := string(bytesOf(t, "../../docs/import.md"))
 
 	b := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(b) != 3 {
@@ -178,7 +178,7 @@ func followImportGuide(t *testing.T, guide importGuide, recipe, variable, toTime
 	check(t, os.Symlink(gatewaytest.Build(t), filepath.Join(work, "gateway")))
 
 	shell := func(script string) string {
-		script = strings.ReplaceAll(script, "go run ./cmd/gateway", "gateway")
+		script = strings.ReplaceAll(script, "scripts/run.sh", "gateway")
 		cmd := exec.Command("sh", "-ec", strings.ReplaceAll(script, "/var/lib/herald", data))
 		cmd.Dir = work
 		cmd.Env = []string{"PATH=" + work + ":" + os.Getenv("PATH"), variable, "API_KEY=" + gatewaytest.Key}

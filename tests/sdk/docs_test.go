@@ -16,14 +16,8 @@ import (
 	"herald/sdk"
 )
 
-// outboxHeading begins the part of docs/backend.md that TestOutbox runs.
-const outboxHeading = "\n## Notify from a database transaction\n"
-
-// guide returns the part of docs/backend.md that is about the SDKs.
-func guide() string {
-	text, _, _ := strings.Cut(page("backend"), outboxHeading)
-	return text
-}
+// guide returns docs/backend.md without the examples that TestGuides runs.
+func guide() string { return sdkExample.ReplaceAllString(page("backend"), "") }
 
 // backendExample returns a file of examples/backend.
 func backendExample(name string) string {
@@ -72,7 +66,7 @@ func TestCodeOfTheGuide(t *testing.T) {
 	})
 }
 
-// TestIntegrationPipInstallsTheSDK installs from a git URL, as the guide does, without a network.
+// TestIntegrationPipInstallsTheSDK installs from a git URL, as docs/install.md does, without a network.
 func TestIntegrationPipInstallsTheSDK(t *testing.T) {
 	t.Parallel()
 	p, git := newProject(t), redistest.Require(t, "git")
@@ -82,7 +76,7 @@ func TestIntegrationPipInstallsTheSDK(t *testing.T) {
 	p.env = []string{"GIT_CONFIG_GLOBAL=/dev/null", "PYTHONPATH=site"}
 	p.copy("../../sdk/python", "herald.git/sdk/python")
 	p.run("sh", "-ec", `cd herald.git; "$0" init; "$0" add .; "$0" -c user.name=ana -c user.email=ana@example.com commit -m sdk`, git)
-	address := regexp.MustCompile(`pip install '(.*)'`).FindStringSubmatch(guide())[1]
+	address := regexp.MustCompile(`pip install \\\n +'(.*)'`).FindStringSubmatch(page("install"))[1]
 	p.run(python(t), "-m", "pip", "--isolated", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", "--disable-pip-version-check",
 		"--target", "site", strings.Replace(address, "https://git.example.com/you", "file://"+p.dir, 1))
 	if _, err := os.Stat(filepath.Join(p.dir, "site/herald_sdk/py.typed")); err != nil {

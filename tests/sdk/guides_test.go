@@ -40,7 +40,7 @@ type guideProgram struct {
 
 var guidePrograms = []guideProgram{{
 	fence: "ts", file: "main.mts",
-	head: `import {Herald, verifyWebhook} from 'herald-client/server';
+	head: `import {Herald, HeraldError, userToken, verifyWebhook} from 'herald-client/server';
 declare const process: {env: Record<string, string>};
 const {url, key, secret, body} = process.env;
 const headers: Record<string, string> = JSON.parse(process.env.headers);
@@ -56,7 +56,7 @@ const herald = new Herald({url, apiKey: key, timeoutMs: 120_000});
 }, {
 	fence: "python", file: "main.py",
 	head: `import json, os
-from herald_sdk import Herald, verify_webhook
+from herald_sdk import Herald, HeraldError, user_token, verify_webhook
 secret, body, headers = os.environ["secret"], os.environ["body"], json.loads(os.environ["headers"])
 herald = Herald(os.environ["url"], os.environ["key"], timeout=120)
 `,
@@ -68,8 +68,9 @@ herald = Herald(os.environ["url"], os.environ["key"], timeout=120)
 }, {
 	fence: "go", file: "main.go",
 	head: `package main
-import ("context"; "encoding/json"; "fmt"; "net/http"; "os"; "time"; "herald/sdk")
-func check(err error) { if err != nil { panic(err) } }
+import ("context"; "encoding/json"; "errors"; "fmt"; "log"; "net/http"; "os"; "time"; "herald/sdk")
+var _ = errors.New
+func check(err error) { if err != nil { log.Panic(err) } }
 func main() {
 ctx, secret, body, headers := context.Background(), os.Getenv("secret"), []byte(os.Getenv("body")), http.Header{}
 var fields map[string]string
@@ -91,15 +92,24 @@ check(err)
 // languages must send the same requests and print the same.
 func TestGuides(t *testing.T) {
 	t.Parallel()
+	runInEveryLanguage(t, guideProgram.source)
+}
+
+// generatedValue matches a JWT or a notification's ID in lower case.
+var generatedValue = regexp.MustCompile(`\beyj[\w-]+\.[\w-]+\.[\w-]+|\b\d{13,}\b`)
+
+func runInEveryLanguage(t *testing.T, source func(guideProgram, *testing.T) string) {
 	var first []string
 	for _, p := range guidePrograms {
 		t.Run(p.fence, func(t *testing.T) {
 			reader := newProject(t)
-			reader.write(p.file, p.source(t))
+			reader.write(p.file, source(p, t))
 			program, args := p.build(reader)
 			s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("")...))
 			reader.env = slices.Concat(reader.env, signedWebhook(), []string{"url=http://" + s.proxy.Addr, "key=" + gatewaytest.Key})
-			did := strings.Split(strings.ToLower(reader.run(program, args...)), "\n") // Python prints False
+			reader.env = append(reader.env, "GATEWAY_URL=http://"+s.proxy.Addr, "GATEWAY_KEY="+gatewaytest.Key, "HERALD_JWT_KEYS="+gatewaytest.JWTSecret)
+			printed := strings.ToLower(reader.run(program, args...)) // Python prints False
+			did := strings.Split(generatedValue.ReplaceAllString(printed, "generated"), "\n")
 			for _, r := range s.sent(-1) {
 				did = append(did, r.inAnyLanguage())
 			}
@@ -166,7 +176,11 @@ func (r request) inAnyLanguage() string {
 func TestTheGatewayAsATestDouble(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.write("test_notifications.py", backendExample("test_notifications.py"))
+	example := backendExample("test_notifications.py")
+	p.write("test_notifications.py", example)
+	if excerpt := fenced(t, page("testing"), "python")[0]; !strings.Contains(example, excerpt) {
+		t.Errorf("docs/testing.md shows code that the example lacks:\n%s", excerpt)
+	}
 	gatewaytest.WriteScript(t, filepath.Join(p.dir, "gateway"),
 		fmt.Sprintf("#!/bin/sh\nRUNTIME_DIRECTORY='%s' exec '%s'\n", p.dir, gatewaytest.Build(t)))
 	p.env = append(pythonSDK(), "PATH="+p.dir, "REDIS_URL=the app's own, which the gateway must not get")

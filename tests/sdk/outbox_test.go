@@ -13,13 +13,12 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// TestOutbox runs examples/backend/outbox.py and the code of docs/backend.md through each failure that they name.
+// TestOutbox runs examples/backend/outbox.py and the code of docs/outbox.md through each failure that they name.
 func TestOutbox(t *testing.T) {
 	t.Parallel()
-	_, section, _ := strings.Cut(page("backend"), outboxHeading)
 	p := newProject(t)
 	p.write("outbox.py", backendExample("outbox.py"))
-	p.write("shop.py", fenced(t, section, "python")[0])
+	p.write("shop.py", fenced(t, page("outbox"), "python")[0])
 	p.env = pythonSDK()
 	s := newScene(t, nil, gatewaytest.Start(t, gatewaytest.Settings("", "HERALD_PUBLISH_LIMIT=500/1m")...))
 	s.allowInvalid()
