@@ -212,7 +212,7 @@ func (l *layout) addTable(title string, members []member, owner string) {
 var (
 	identifier = regexp.MustCompile(`[\w.]+`)
 	nameInCode = regexp.MustCompile("`\\w+`")
-	word       = regexp.MustCompile("(?:`[^`]*`|\\[[^\\]]*\\]|\\S)+") // code and links stay on one line
+	word       = regexp.MustCompile("(?:`[^`]*`|\\[[^\\]`]*\\]|\\S)+") // code and links stay on one line
 )
 
 // linkType returns a type as code, which links to the first of the SDK's types that it names.
