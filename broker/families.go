@@ -24,7 +24,7 @@ var (
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback2", Pending: family.Fallbacks,
-		Doc: "fallbacks of [groups](publishing.md#a-groups-push-and-e-mail) and digests",
+		Doc: "fallbacks of [groups](groups.md#send-one-email-or-push-notification-for-a-group) and digests",
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback3", Pending: family.Fallbacks,

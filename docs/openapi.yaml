@@ -1112,7 +1112,7 @@ paths:
       description: |
         Registers a workspace (tenant), or replaces its name and branding.
 
-        A registered workspace gets [its own emails and digests](audiences.md#name-and-look). Those
+        A registered workspace gets [its own emails and digests](workspaces.md#send-email-under-each-workspaces-name). Those
         emails have a stable `List-Id` header, unless they are locked so that users can't turn them
         off.
       security:
@@ -1165,7 +1165,7 @@ paths:
         mutes and preferences all stay, and the response always has a warning that says so.
 
         To remove those too, follow the steps to
-        [close a workspace](audiences.md#close-a-workspace).
+        [close a workspace](workspaces.md#close-a-workspace).
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1272,7 +1272,7 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](preferences.md#unsubscribes) lasts until a write explicitly sets `email`
+        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
         - `emailSchedule` and `digestAt` keep their values unless the body includes them.
       security:
@@ -1346,7 +1346,7 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](preferences.md#unsubscribes) lasts until a write explicitly sets `email`
+        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
         - `emailSchedule` keeps its value unless the body includes it.
       security:
@@ -1752,7 +1752,7 @@ paths:
       summary: Mute a resource for a user
       description: |
         Mutes a resource, such as an issue, so that Herald
-        [skips new notifications about it](publishing.md#muting).
+        [skips new notifications about it](resources.md#let-users-mute-a-resource).
 
         A user can mute up to 10,000 resources. Beyond that, the response is a 400.
       security:
@@ -1797,7 +1797,7 @@ paths:
       tags: [User mutes]
       summary: Mute a resource for a user (by path)
       description: |
-        Mutes a resource, so that Herald [skips new notifications about it](publishing.md#muting).
+        Mutes a resource, so that Herald [skips new notifications about it](resources.md#let-users-mute-a-resource).
         This route takes the resource's name in the path. Prefer the route with `?about=`, which
         also works behind a proxy that decodes slashes.
 
@@ -1910,7 +1910,7 @@ paths:
         deletes an issue. Add `ref` to delete only one event, such as a comment.
 
         The request covers
-        [every notification that Herald had accepted before it](publishing.md#recall-and-edit),
+        [every notification that Herald had accepted before it](editing.md#edit-or-recall-an-event-for-all-users),
         whether that notification is stored, scheduled, in a group or in a broadcast. Herald may
         finish deleting a broadcast's copies in the background.
 
@@ -3361,7 +3361,7 @@ paths:
       tags: [Broadcasts]
       summary: Get a broadcast's status
       description: |
-        Returns the [status of a broadcast](audiences.md#follow-edit-and-recall-a-broadcast):
+        Returns the [status of a broadcast](announcements.md#check-a-broadcasts-progress):
         whether it has finished, and how many users have received their copy. After the broadcast
         has finished, Herald keeps its status for the retention period.
       security:
@@ -4867,7 +4867,7 @@ paths:
       summary: Mute a resource
       description: |
         Mutes a resource, such as an issue, so that Herald
-        [skips new notifications about it](publishing.md#muting).
+        [skips new notifications about it](resources.md#let-users-mute-a-resource).
 
         A user can mute up to 10,000 resources. Beyond that, the response is a 400.
       security:
@@ -4913,7 +4913,7 @@ paths:
       tags: [Mutes]
       summary: Mute a resource (by path)
       description: |
-        Mutes a resource, so that Herald [skips new notifications about it](publishing.md#muting).
+        Mutes a resource, so that Herald [skips new notifications about it](resources.md#let-users-mute-a-resource).
         This route takes the resource's name in the path. Prefer the route with `?about=`, which
         also works behind a proxy that decodes slashes.
 
@@ -5004,7 +5004,7 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](preferences.md#unsubscribes) lasts until a write explicitly sets `email`
+        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
         - `emailSchedule` and `digestAt` keep their values unless the body includes them.
       security:
@@ -5136,7 +5136,7 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](preferences.md#unsubscribes) lasts until a write explicitly sets `email`
+        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
         - `emailSchedule` keeps its value unless the body includes it.
       security:
@@ -6878,7 +6878,7 @@ components:
     WorkspacePreferences:
       description: |
         A user's preferences for one workspace. Wherever they match a notification, they
-        [override the general preferences](audiences.md#preferences-for-each-workspace). The
+        [override the general preferences](workspaces.md#set-preferences-for-each-workspace). The
         workspace doesn't have to be registered.
 
         They can have at most 16 KiB, and a user can have preferences for up to 1,000 workspaces.
@@ -7285,7 +7285,7 @@ components:
           Retry after the time in `Retry-After`.
         - `schedule_full`: a user would have more than 1,000 scheduled notifications.
         - `outdated_node`: another running node is too old for this request. This happens only
-          during [some upgrades](../CHANGELOG.md). In a batch, it appears as the `error` of the
+          during [some upgrades](upgrades.md). In a batch, it appears as the `error` of the
           affected notification.
       headers:
         Retry-After:
@@ -7371,7 +7371,7 @@ components:
     OutdatedNode:
       description: |
         `outdated_node`: another running node is too old for this change and would ignore it. This
-        happens only during [some upgrades](../CHANGELOG.md).
+        happens only during [some upgrades](upgrades.md).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -7380,7 +7380,7 @@ components:
       description: |
         - `conflict`: there have already been 1,000 different discards within 90 days.
         - `outdated_node`: another running node is too old and would ignore the discard. This
-          happens only during [some upgrades](../CHANGELOG.md).
+          happens only during [some upgrades](upgrades.md).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -7623,7 +7623,7 @@ components:
         platform:
           enum: [ios, android, null]
           description: |
-            The device's platform. Only on iOS does [the badge](push.md#the-badge) show the inbox's
+            The device's platform. Only on iOS does [the badge](mobile-push.md#show-the-unread-count-on-the-app-icon) show the inbox's
             unread count. A device that uses APNs is always `ios`.
     UserId:
       description: |
@@ -7841,7 +7841,7 @@ components:
             a request.
     EmailSchedule:
       description: |
-        [When the user gets email](preferences.md#e-mail-schedules), for up to 200 kinds or
+        [When the user gets email](preferences.md#send-email-daily-or-weekly), for up to 200 kinds or
         patterns. If no pattern matches a notification, its fallback decides.
       type: [object, 'null']
       additionalProperties: { type: string, enum: [immediate, daily, weekly] }
@@ -8631,7 +8631,7 @@ components:
 
     PushOptions:
       description: |
-        Extra [options for this message's push notifications](publishing.md#options-for-pushes).
+        Extra [options for this message's push notifications](mobile-push.md#add-data-a-sound-or-an-android-channel).
       type: object
       properties:
         data:
@@ -8811,7 +8811,7 @@ components:
         email: { $ref: '#/components/schemas/Email' }
         inbox:
           description: |
-            Set this to `false` to send [only an email](fallbacks.md#e-mail-that-is-no-reminder),
+            Set this to `false` to send [only an email](fallbacks.md#send-only-an-email),
             with nothing in the inbox. You can't combine that with `group`, `collapseKey`,
             `ephemeral`, `everyone`, `wait=ack`, or a channel other than `email` in `fallback.via`.
           type: [boolean, 'null']
@@ -8836,7 +8836,7 @@ components:
             digestBy:
               description: |
                 Set this to `about` to send
-                [a separate email for each resource](fallbacks.md#an-e-mail-for-each-thing). It
+                [a separate email for each resource](digests.md#send-a-separate-digest-for-each-issue). It
                 requires `digest`.
               enum: [about, null]
             unless:

@@ -8,7 +8,7 @@ import (
 var (
 	resendsFamily = family.Declare(family.Family{
 		Name: "user:{id}:resends", Type: family.Hash, Ends: family.AfterTime, Life: resendLife,
-		Doc:   "pending [resends](fallbacks.md#resend-a-notification) by channel and notification",
+		Doc:   "pending [resends](pause-sending.md#resend-a-notification) by channel and notification",
 		Shows: family.Each("pendingResends", showResend),
 	})
 	_ = delayed.Declare(delayed.Declaration{

@@ -9,7 +9,7 @@ var (
 	})
 	reportedFamily = family.Declare(family.Family{
 		Name: "user:{id}:reported", Type: family.String, Ends: family.AfterTime,
-		Doc:   "with [webhooks](fallbacks.md#webhooks): odd if the user was reported online",
+		Doc:   "with [webhooks](webhooks.md): odd if the user was reported online",
 		Shows: family.Whole("presence", showReported),
 	})
 	reportingFamily = family.Declare(family.Family{

@@ -33,7 +33,7 @@ var (
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:mobile1", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
 		Counted: family.Noun{One: "user with mobile devices", Many: "users with mobile devices"},
-		Doc:     "id → a [mobile device](push.md#phones) with its token, as JSON; 270 days",
+		Doc:     "id → a [mobile device](mobile-push.md) with its token, as JSON; 270 days",
 		Shows:   family.Each("phones", showReceiver),
 	})
 	_ = family.Declare(family.Family{

@@ -15,7 +15,7 @@ type gatherCommand struct{}
 
 // Help implements kong.HelpProvider.
 func (gatherCommand) Help() string {
-	return `On a Redis Cluster, Herald spreads finished broadcasts over the shards. Older releases look for them on only one shard, so run this command before you roll back, if the changelog tells you to.
+	return `On a Redis Cluster, Herald spreads finished broadcasts over the shards. Older releases look for them on only one shard, so run this command before you roll back, if docs/reference/older-releases.md tells you to.
 
 That shard needs room for the broadcasts, about 2 KB for each. Your nodes can keep running while the command works. They spread the broadcasts out again after 24 hours.
 

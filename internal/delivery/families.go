@@ -5,7 +5,7 @@ import "herald/internal/redis/family"
 var (
 	_ = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:items", Type: family.ZSet, Ends: family.WhenEmpty, Pending: family.Messages,
-		Doc: "a channel's [queue](fallbacks.md#queues), by urgency, source and age, or by the next attempt",
+		Doc: "a channel's [queue](reference/queues.md), by urgency, source and age, or by the next attempt",
 	})
 	_ = family.Declare(family.Family{
 		Name: "delivery1:{<channel>}:flows", Type: family.Hash, Ends: family.AfterTime, Housekeeping: true,

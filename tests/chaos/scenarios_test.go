@@ -63,7 +63,7 @@ var (
 	stalls = promise{Open: true, Ghosts: 1}
 )
 
-// essentialScenarios has one scenario for each promise of docs/concepts.md.
+// essentialScenarios has one scenario for each promise of docs/reference/delivery-rules.md.
 var essentialScenarios = []scenario{
 	// Connections stay open while Redis is down, and catch up afterwards.
 	{

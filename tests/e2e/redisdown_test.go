@@ -47,7 +47,7 @@ var faults = []struct {
 
 var outageFigures = flag.Bool("outage.figures", false, "TestWhileRedisIsAway: use the default Redis timeout, which needs a quiet machine")
 
-// TestWhileRedisIsAway checks the table in docs/concepts.md. With -outage.figures it prints how
+// TestWhileRedisIsAway checks the table in docs/reference/failure-behavior.md. With -outage.figures it prints how
 // long callers wait.
 func TestWhileRedisIsAway(t *testing.T) {
 	t.Parallel()

@@ -5,7 +5,7 @@ import "herald/internal/redis/family"
 var (
 	_ = family.Declare(family.Family{
 		Name: "user:{id}:outbox:webhook", Type: family.Hash, Ends: family.AfterTime, OwnErase: true,
-		Doc:   "pending [webhooks](fallbacks.md#webhooks): `<Unix µs>` → attempts, id, body",
+		Doc:   "pending [webhooks](webhooks.md): `<Unix µs>` → attempts, id, body",
 		Shows: family.Each("pendingWebhooks", showItem),
 	})
 	_ = family.Declare(family.Family{

@@ -22,7 +22,7 @@ var mistaken = []struct {
 	{regexp.MustCompile(`(?i)^\s*(jsonb?_\w+|row_to_json)[(\s]`), "begins with the name of a column: add -N to mysql, or -At to psql"},
 	{regexp.MustCompile(`(?i)^\s*[^\r\n{]*(title|message|text|body|subject)[^\r\n{]*` + separator), csvOfNotifications},
 	{regexp.MustCompile(`(?i)^\s*[^\r\n{]*(topic\w*"?` + separator + `|` + separator + ` ?"?topic)`), csvOfMembers},
-	{regexp.MustCompile(`^\s*[\pL\d"][^\r\n{]*` + separator), csvOfNotifications + "; docs/data.md has the records of memberships, contacts and preferences"},
+	{regexp.MustCompile(`^\s*[\pL\d"][^\r\n{]*` + separator), csvOfNotifications + "; docs/export.md has the records of memberships, contacts and preferences"},
 }
 
 const (

@@ -8,7 +8,7 @@ import (
 var (
 	jobFamily = family.Declare(family.Family{
 		Name: "broadcast:{jobs}:<id>", Type: family.Hash, Ends: family.WithLog,
-		Doc: "a [broadcast](audiences.md#topics) and its progress; `v` is 1",
+		Doc: "a [broadcast](topics.md) and its progress; `v` is 1",
 	})
 	_ = family.Declare(family.Family{
 		Name: "broadcast:{jobs}:<id>:pages", Type: family.ZSet, Ends: family.WithLog,

@@ -10,7 +10,7 @@ var (
 	})
 	failuresFamily = family.Declare(family.Family{
 		Name: "failures1:{<channel>}", Type: family.ZSet, Ends: family.AfterTime,
-		Doc: "the last 1,000 [failures](operating.md#who-was-missed), all with score 0: a cursor that begins with the time (ms), a tab and JSON; for the retention",
+		Doc: "the last 1,000 [failures](troubleshooting.md#resend-the-messages-that-failed), all with score 0: a cursor that begins with the time (ms), a tab and JSON; for the retention",
 	})
 	missedFamily = family.Declare(family.Family{
 		Name: "failures1:{<channel>}:users", Type: family.ZSet, Ends: family.AfterTime,

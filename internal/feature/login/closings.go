@@ -20,7 +20,7 @@ type warning struct{ message, advice string }
 
 var (
 	keepsReplacing = warning{"a cookie that HERALD_AUTH_URL replaces keeps closing connections",
-		"if its old values stay valid, name it in HERALD_AUTH_ROLLING_COOKIES, but never one with a refresh token that rotates: see docs/login.md"}
+		"if its old values stay valid, name it in HERALD_AUTH_ROLLING_COOKIES, but never one with a refresh token that rotates: see docs/login-cookies.md"}
 	endedYoung = warning{"logins keep ending within minutes of connecting",
 		"if the page renews a short-lived cookie, as Clerk does, use JWTs in place of HERALD_AUTH_URL: see docs/login.md#jwts"}
 )

@@ -87,7 +87,7 @@ func (s *outcomes) noteRefusal(o outcome) {
 	n := s.streak.Add(1)
 	if (n >= suspiciousLater || n >= suspiciousAtFirst && !s.proven.Load()) && s.streakDue.Allow() {
 		s.log.Warn("HERALD_AUTH_URL admits nobody", "lookups", n, "last", outcomeTexts[o].label,
-			"advice", "if these visitors were logged in, the app may need more than their cookies: see HERALD_AUTH_FORWARD in docs/login.md; behind a proxy, proto and host also need HERALD_TRUSTED_PROXIES")
+			"advice", "if these visitors were logged in, the app may need more than their cookies: see HERALD_AUTH_FORWARD in docs/login-cookies.md; behind a proxy, proto and host also need HERALD_TRUSTED_PROXIES")
 	}
 }
 

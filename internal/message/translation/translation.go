@@ -1,5 +1,5 @@
 // Package translation puts a message into a user's language, from its fields "translations" and "lang".
-// docs/publishing.md has the rules.
+// docs/translations.md has the rules.
 //
 // The browser client has the same lookup, and both pass web/client/test/translations.json. That is why tags are
 // matched with the tables in cldr.go: a browser cannot repeat what golang.org/x/text/language would infer.

@@ -19,7 +19,7 @@ var (
 	})
 	strikeFamily = family.Declare(family.Family{
 		Name: "user:{id}:strike1", Type: family.String, Ends: family.AfterTime, Life: strikeTTL,
-		Doc:   "a [bounce](email.md#suppression) that takes a second one to suppress the address, which is hashed",
+		Doc:   "a [bounce](bounces.md#when-herald-suppresses-an-address) that takes a second one to suppress the address, which is hashed",
 		Shows: family.Each("emails", showStrike),
 	})
 	sendersFamily = family.Declare(family.Family{

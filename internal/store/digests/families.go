@@ -5,7 +5,7 @@ import "herald/internal/redis/family"
 var (
 	windowsFamily = family.Declare(family.Family{
 		Name: "user:{id}:windows", Type: family.Hash, Ends: family.AfterTime,
-		Doc:   "pending [digests](fallbacks.md#digests): when they close, their groups and retries",
+		Doc:   "pending [digests](digests.md): when they close, their groups and retries",
 		Shows: family.Each("pendingDigests", showWindow),
 	})
 	membersFamily = family.Declare(family.Family{

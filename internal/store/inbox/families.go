@@ -18,7 +18,7 @@ var (
 	})
 	stateKey = family.Declare(family.Family{
 		Name: "user:{id}:state", Type: family.Hash, Ends: family.WithLog, Life: StateAfterLog, Counted: family.Noun{One: "inbox", Many: "inboxes"},
-		Doc:   "`last` `seq` `read` `readAt` `seen` `seenAt` `changed` `undone` `imported` `trimmed` `unlisted` `trim1` `evictedFrom` `evictedUpTo` `np` `nw`, and `badge1` and `badge1:clearing` for an iPhone's [badge](push.md#the-badge)",
+		Doc:   "`last` `seq` `read` `readAt` `seen` `seenAt` `changed` `undone` `imported` `trimmed` `unlisted` `trim1` `evictedFrom` `evictedUpTo` `np` `nw`, and `badge1` and `badge1:clearing` for an iPhone's [badge](mobile-push.md#show-the-unread-count-on-the-app-icon)",
 		Shows: family.Whole("inbox", showState),
 	})
 	expiringKey = family.Declare(family.Family{
@@ -76,7 +76,7 @@ var (
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "expiry",
-		Doc:   "checks of inboxes for [`notification.expired`](fallbacks.md#webhooks)",
+		Doc:   "checks of inboxes for [`notification.expired`](webhooks.md)",
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "retention",

@@ -13,7 +13,7 @@ import "time"
 
 // auto chooses the coverage of a node with RouteAuto. With the pattern the node drops the
 // messages for users elsewhere; with channels it subscribes for each user who comes. One costs
-// about as much as the other (docs/scale.md), so their numbers are compared.
+// about as much as the other (docs/tuning.md), so their numbers are compared.
 //
 // With channels a node does not see what the pattern would bring. It has both for one period
 // every autoLook, and counts.

@@ -13,20 +13,20 @@ var (
 	ContactFamily = family.Declare(family.Family{
 		Name: "user:{id}:contact", Type: family.Hash, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "contact", Many: "contacts"},
-		Doc:     "[email address](email.md#contacts), locale, time zone, the key of unsubscribe links, and a suppression in `bounced1`",
+		Doc:     "[email address](email.md#save-users-email-addresses), locale, time zone, the key of unsubscribe links, and a suppression in `bounced1`",
 		Shows:   family.Whole("contact", showContact),
 	})
 	// WorkspacesFamily is exported in a form of its own.
 	WorkspacesFamily = family.Declare(family.Family{
 		Name: "user:{id}:workspaces", Type: family.Hash, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's workspace preferences", Many: "users' workspace preferences"},
-		Doc:     "workspace → `1`, a compiled rule, a line feed and the JSON of the user's [preferences there](audiences.md#workspaces)",
+		Doc:     "workspace → `1`, a compiled rule, a line feed and the JSON of the user's [preferences there](workspaces.md)",
 		Shows:   family.Each("workspacePreferences", showWorkspace),
 	})
 	// originsFamily is exported with the documents.
 	originsFamily = family.Declare(family.Family{
 		Name: "user:{id}:unsubscribes1", Type: family.Hash, Ends: family.AtErasure,
-		Doc:   "workspace, tab and pattern → when and how an [unsubscribe](preferences.md#unsubscribes) was made, and the switches that it replaced, as JSON",
+		Doc:   "workspace, tab and pattern → when and how an [unsubscribe](unsubscribes.md#reference) was made, and the switches that it replaced, as JSON",
 		Shows: family.Each("unsubscribes", showOrigin),
 	})
 	undoFamily = family.Declare(family.Family{
@@ -38,7 +38,7 @@ var (
 	MutesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mutes", Type: family.ZSet, Ends: family.AtErasure, Exported: true,
 		Counted: family.Noun{One: "user's mutes", Many: "users' mutes"},
-		Doc:     "the [muted resources](publishing.md#muting), each as workspace, tab and name, by the time of the mute (ms)",
+		Doc:     "the [muted resources](resources.md#let-users-mute-a-resource), each as workspace, tab and name, by the time of the mute (ms)",
 		Shows:   family.Each("mutes", showMute),
 	})
 )

@@ -13,7 +13,7 @@ var (
 	})
 	pendingFamily = family.Declare(family.Family{
 		Name: "herald:retention:pending1", Type: family.String, Ends: family.WhenEmpty, Housekeeping: true,
-		Doc: "JSON: a [lower retention or length](data.md#changing-the-retention) that has not deleted yet, and how long nodes have run with it (ms)",
+		Doc: "JSON: a [lower retention or length](data.md#change-the-retention-period) that has not deleted yet, and how long nodes have run with it (ms)",
 	})
 	allowanceFamily = family.Declare(family.Family{
 		Name: "herald:retention:allowance1:<primary…>", Type: family.String, Ends: family.AfterTime, Housekeeping: true,
@@ -25,7 +25,7 @@ var (
 	})
 	recordFamily = family.Declare(family.Family{
 		Name: "herald:retention:policy", Type: family.String, Ends: family.AtErasure, Housekeeping: true,
-		Doc: "JSON: the [remembered](data.md#changing-the-retention) retention and length, and when each was set",
+		Doc: "JSON: the [remembered](data.md#change-the-retention-period) retention and length, and when each was set",
 	})
 	recordCopyFamily = family.Declare(family.Family{
 		Name: "herald:retention:policy:{shard}", Type: family.String, Ends: family.AtErasure, Housekeeping: true,

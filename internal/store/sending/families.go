@@ -8,7 +8,7 @@ import (
 var (
 	stateFamily = family.Declare(family.Family{
 		Name: "sending1", Type: family.Hash, Ends: family.AtErasure, Housekeeping: true,
-		Doc: "the [pause](fallbacks.md#pause-sending), and up to 1,000 discards",
+		Doc: "the [pause](pause-sending.md#pause-all-sending), and up to 1,000 discards",
 	})
 	floodFamily = family.Declare(family.Family{
 		Name: "user:{id}:flood1", Type: family.ZSet, Ends: family.AfterTime, Life: limiter.MaxPer,

@@ -9,7 +9,7 @@ const sweepMargin = 2 * family.Day
 var (
 	ofUserFamily = family.Declare(family.Family{
 		Name: "user:{id}:things", Type: family.ZSet, Ends: family.WithScores, Life: sweepMargin, OwnErase: true,
-		Doc:   "the hashes of the [resources](publishing.md#things) that list the user, for erasures",
+		Doc:   "the hashes of the [resources](resources.md) that list the user, for erasures",
 		Shows: family.Nothing("it is an index of hashes, and the notifications name their resources"),
 	})
 	membersFamily = family.Declare(family.Family{

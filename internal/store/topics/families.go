@@ -28,7 +28,7 @@ var (
 	topicsFamily = family.Declare(family.Family{
 		Name: "user:{id}:topics", Type: family.ZSet, Ends: family.AtErasure, OwnErase: true,
 		Counted: family.Noun{One: "user in topics", Many: "users in topics"},
-		Doc:     "the user's [topics](audiences.md#topics), and after a failure perhaps others",
+		Doc:     "the user's [topics](topics.md), and after a failure perhaps others",
 		Shows:   family.Each("topics", showTopic),
 	})
 )

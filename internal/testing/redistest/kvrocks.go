@@ -38,7 +38,7 @@ var kvrocksLacks = map[string][]string{
 }
 
 // kvrocksCannotPass has the tests that need something else that Kvrocks lacks, or that ask for it with a
-// client of their own. docs/redis.md states each difference that users can notice.
+// client of their own. docs/kvrocks.md states each difference that users can notice.
 var kvrocksCannotPass = map[string]string{
 	"TestBackupAndRestore":                        "snapshots",
 	"TestPatterns":                                "ACLs",

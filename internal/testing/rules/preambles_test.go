@@ -18,9 +18,9 @@ var settingsPreamble = []string{
 	"- **Whitespace** around a value is removed. Secrets are the exception: only a line break at the end is " +
 		"removed from them.",
 	"- **Secrets** can also be read from a file. Add [`_FILE` to the variable's " +
-		"name](security.md#rotate-a-key), and set it to the file's path.",
+		"name](key-rotation.md), and set it to the file's path.",
 	"- **Tracing** is not covered here, because it uses [the standard `OTEL_*` " +
-		"variables](operating.md#logs-and-traces).",
+		"variables](operating.md#export-traces).",
 }
 
 var envFiles = []string{
@@ -86,7 +86,7 @@ var metricsPreamble = []string{
 var alertsPreamble = []string{
 	"Herald comes with Prometheus alerts that warn you about problems such as a disk that is filling up, a " +
 		"missing backup or a failing channel. Each alert says what to do, and [Troubleshooting](operating.md) has " +
-		"the longer procedures. If you don't use Prometheus, [monitor `/health`](operating.md#is-it-healthy) " +
+		"the longer procedures. If you don't use Prometheus, [monitor `/health`](operating.md#check-that-herald-is-up) " +
 		"instead.",
 	"## Set up the alerts",
 	"Add [alerts.yml](../deploy/prometheus/alerts.yml) to Prometheus as a rule file. Have Prometheus scrape " +
@@ -142,7 +142,7 @@ var channelsAndFormats = []string{
 		"| `herald:revoked` | channel | sessions that have been revoked |\n" +
 		"| `herald-sub-<node>` | client name | the name of the node's subscriber connections in `CLIENT LIST` |",
 	"Each node subscribes either to `user:*:events` or to the channels of its own users, depending on its " +
-		"[routing](scale.md#add-nodes). If another program stores the sessions, nodes also subscribe to " +
+		"[routing](tuning.md#choose-a-routing-mode). If another program stores the sessions, nodes also subscribe to " +
 		"`__keyspace@<db>__:<HERALD_SESSION_PREFIX>*`. When your own program publishes to a channel, it must " +
 		"always use `PUBLISH`, not `SPUBLISH`.",
 	"## Formats",
@@ -157,7 +157,7 @@ var channelsAndFormats = []string{
 		"`result`. The record of a broadcast has `print`, `broadcast` and `at`.",
 	"- **Idempotency records on a Cluster.** Unless the request schedules a notification, the key without a " +
 		"suffix has only the field `print`. In that case, Herald doesn't write that key at all if the request has " +
-		"a [unique idempotency key](scale.md#publishing-on-a-cluster).",
+		"a [unique idempotency key](reference/cluster-behavior.md#sending-notifications).",
 	"- **Scheduled notifications.** The ID of a scheduled notification is `<due, Unix ms>-<accepted>-<user " +
 		"id>`.",
 	"- **Queues.** Each queue has 16 shards. On a single Redis server, a user's shard is the FNV-1a hash of " +

@@ -21,7 +21,7 @@ func (f fault) sameAs(o fault) bool {
 	return f.rule == o.rule && f.user == o.user && f.event == o.event
 }
 
-// A judge holds a history against the five sentences of docs/concepts.md. It predicts no message:
+// A judge holds a history against the five rules of docs/reference/delivery-rules.md. It predicts no message:
 // where a race or the manual leaves something open, it allows both outcomes.
 type judge struct {
 	*history

@@ -1,5 +1,5 @@
 // Package owed simulates a few people's lives against a whole gateway, and judges what they received
-// by the five sentences of docs/concepts.md.
+// by the five rules of docs/reference/delivery-rules.md.
 //
 // A seed gives a list of steps (generate), which are played through the public API without waiting
 // for the gateway (play) and leave a history. From it alone the judge works out what is known of each

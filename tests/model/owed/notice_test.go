@@ -129,7 +129,7 @@ func (n *notice) followers(t time.Time) []*notice {
 func (n *notice) buried(t time.Time) bool { return len(n.followers(t)) >= heldEvents }
 
 // onlyCounted reports whether n's group may hold no event of its kind at t, because those that it
-// held were recalled. It cannot send the others (docs/concepts.md).
+// held were recalled. It cannot send the others (docs/reference/delivery-rules.md).
 func (n *notice) onlyCounted(t time.Time) bool {
 	recalled := func(o *notice) bool { return o.Kind == n.Kind && o.was(span{t, t}, "recalled") != no }
 	older := func(o *notice) bool { return recalled(o) && o.before(n) != no }
