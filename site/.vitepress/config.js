@@ -16,6 +16,7 @@ export default defineConfig({
   srcDir: '.pages',
   head: [['link', { rel: 'icon', href: `${base}icon.svg` }]],
   metaChunk: true,
+  vite: { build: { chunkSizeWarningLimit: 4000 } }, // the search index, which loads only when someone searches
 
   // VitePress doesn't know the files in public/, or the reader's own servers. A test checks the links of the built site.
   ignoreDeadLinks: [/(^|\/)api$/, /(^|\/)source\//, 'localhostLinks'],
@@ -44,12 +45,27 @@ export default defineConfig({
       provider: 'local',
       options: {
         detailedView: true,
+        // VitePress sends these functions to the browser as text, so they can't use anything outside themselves.
         miniSearch: {
+          options: {
+            // Ignores filler words, and removes endings so that "not arriving" finds "didn't arrive".
+            processTerm(term) {
+              const word = term.toLowerCase();
+              if (/^(a|an|the|to|how|do|does|i|my|is|not|e|t|s)$/.test(word)) return null;
+
+              return word.replace(/^mail/, 'email').replace(/(?<=\w{4})(ing|ed|es|e|s)$/, '');
+            },
+          },
           searchOptions: {
             combineWith: 'AND',
 
-            // Reference pages repeat a word more often than the guide that explains it.
-            boostDocument: (id) => (/\/(reference\/|changelog|architecture|index|#)/.test(id) ? 0.4 : 1),
+            boostDocument(id, _term, section) {
+              // Reference pages repeat a word more often than the guide that explains it.
+              if (/\/(reference\/|changelog|architecture|index|#)/.test(id)) return 0.4;
+
+              // A guide's introduction is the best place to start.
+              return Array.isArray(section?.titles) && section.titles.length === 0 ? 2 : 1;
+            },
           },
         },
       },
