@@ -60,7 +60,7 @@ export function spanChooser(flow) {
   }
 
   const node = element('div', { className: 'span' }, since.label, before.label,
-    element('label', { className: 'all' }, all, 'Discard all of this flow instead, also older messages that wait for a daily or weekly digest.'));
+    element('label', { className: 'all' }, all, 'Discard everything from this source instead, including older messages that wait for a daily or weekly digest.'));
 
   return { node, span, count };
 }

@@ -72,7 +72,7 @@ const badge = (level, text) => element('span', { className: 'level', data: { lev
 
 /** @param {Flow} flow */
 function badges({ discarded, locked, recent }) {
-  const surge = recent?.surge ? [badge('wait', 'surge')] : [];
+  const surge = recent?.surge ? [badge('wait', 'spike')] : [];
   const burst = recent?.surge || (discarded && recent?.discarded) ? [element('small', {}, burstText(recent.burst))] : [];
   return [...(discarded ? [badge('ok', 'discarded')] : []), ...(locked ? [badge('none', 'locked')] : []), ...surge, ...burst];
 }

@@ -49,7 +49,7 @@ export function group(items, idOf) {
   return [...groups.values()];
 }
 
-const channels = new Map([['email', 'Email'], ['webpush', 'Web Push'], ['mobile', 'Phones'], ['webhook', 'Webhooks']]);
+const channels = new Map([['email', 'Email'], ['webpush', 'Web Push'], ['mobile', 'Mobile push'], ['webhook', 'Webhooks']]);
 export const channelNames = [...channels.keys()];
 export const channelName = (name) => channels.get(name) ?? name;
 

@@ -118,7 +118,7 @@ function workspaces(u) {
 
 /** @param {User} u */
 function mutes(u) {
-  const lines = (u.mutes ?? []).map(({ about, workspace }) => item(element('span', { className: 'soft' }, 'Muted thing: '), element('bdi', {}, about), ...labels({ workspace: workspaceName(u, workspace) })));
+  const lines = (u.mutes ?? []).map(({ about, workspace }) => item(element('span', { className: 'soft' }, 'Muted resource: '), element('bdi', {}, about), ...labels({ workspace: workspaceName(u, workspace) })));
   return u.moreMutes ? [...lines, element('li', { className: 'soft' }, 'and older mutes')] : lines;
 }
 

@@ -61,15 +61,15 @@ function notDueText(count) {
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return `The queues cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}`;
-  if (recent.length) return 'Only the largest flows are listed. A flow is one workspace and kind. The charts end now, and count its emails and pushes when they are published, whether they are sent, queued, in a digest or not due yet.';
+  if (recent.length) return 'Only the largest sources are listed. A source is one kind in one workspace. The charts end now. They count each email and push notification when your backend requested it, whether it is sent, queued, in a digest or not due yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
-  if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by flow.';
-  return 'Each queue’s ten largest flows. A flow is the messages of one workspace and kind, and flows take turns.';
+  if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by source.';
+  return 'Each queue’s ten largest sources. A source is one kind in one workspace, and a queue serves its sources in round-robin order.';
 }
 
 function surges() {
-  if (!maySeeFlows() && withoutFlows?.surging) return [['A possible flood:', 'one flow has far more recipients than usual. Enter your key to see it under Queues.', 'warn']];
+  if (!maySeeFlows() && withoutFlows?.surging) return [['A possible flood:', 'one source has far more recipients than usual. Enter your key to see it under Queues.', 'warn']];
 
   return recent.filter((flow) => flow.surge).map((flow) =>
     ['A possible flood:', `${flowName(flow).textContent} has ${burstText(flow.burst)}. If that is a mistake, discard it under Queues.`, 'warn']);
@@ -81,14 +81,14 @@ function cause() {
   const waiting = queues.reduce((sum, queue) => sum + queue.waiting, 0);
 
   if (!$('rates').textContent) return '';
-  if (!maySeeFlows()) return 'Before you raise a rate, enter your key to see whether one flow has caused the backlog.';
+  if (!maySeeFlows()) return 'Before you raise a rate, enter your key to see whether one source has caused the backlog.';
   return first && 2 * first.total > waiting ? `Most of the backlog is ${flowName(first).textContent}. If that is a flood, discard it instead of raising the rate.` : '';
 }
 
 function problems() {
   const found = queues.filter(isOld).map(({ name, oldestAgeMs }) =>
     [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood under Queues.`, 'warn']);
-  if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an email or a push until you click “Resume sending” under Queues.', 'warn']);
+  if (paused) found.unshift(['Sending is paused', 'on all nodes. Nobody gets an email or a push notification until you click “Resume sending” under Queues.', 'warn']);
 
   return [...surges(), ...found];
 }

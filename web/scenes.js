@@ -191,7 +191,7 @@ export const scenes = {
   },
 
   workspaces: {
-    about: 'The bell shows the chosen workspace, and what has none. Switch to the other one to see its notification.',
+    about: 'The inbox shows the chosen workspace’s notifications, and those without a workspace. Switch to the other one to see its notification.',
     async play({userId, here, other, request, show}) {
       // Not sent: the demo's names are built in, so that it changes no workspace of a real deployment.
       show('How a backend names a workspace', 'PUT', `workspaces/${other.id}`, {name: other.name, accent: other.accent});

@@ -51,9 +51,9 @@ function discardPlan(flow, chooser) {
   return [
     element('p', { className: 'target' }, flowName(flow), element('br'), flow.total ? `Queued: ${counts(flow)}` : ''),
     chooser,
-    paragraph('The unsent emails and pushes of that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
+    paragraph('The unsent emails and push notifications from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
-    paragraph('Inbox items and webhooks stay, and other flows are not affected.'),
+    paragraph('Inbox items and webhooks stay, and other sources are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
   ];
 }
@@ -64,7 +64,7 @@ function discardPlan(flow, chooser) {
  */
 export async function discard(flow) {
   const { node, span, count } = spanChooser(flow);
-  const question = () => (span().since ? `Discard about ${plural(count(), 'message')}?` : 'Discard all messages of this flow?');
+  const question = () => (span().since ? `Discard about ${plural(count(), 'message')}?` : 'Discard all messages from this source?');
   node.oninput = () => { $('question').textContent = question(); };
 
   if (!await confirm(question(), 'Discard', discardPlan(flow, node))) return false;
@@ -89,8 +89,8 @@ export async function offerResume(flow, flows) {
   const others = flows.filter((other) => other.id !== flow.id && other.total && !other.discarded).slice(0, namedFlows);
   const items = others.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`));
   const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
-    paragraph('Sending is still paused, so nobody gets an email or a push until you resume.'),
-    ...(items.length ? [paragraph('The largest flows that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
+    paragraph('Sending is still paused, so nobody gets an email or a push notification until you resume.'),
+    ...(items.length ? [paragraph('The largest sources that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
   ], 'Stay paused');
 
   if (agreed) await resume(discarded(flow));

@@ -51,7 +51,7 @@ func TestDashboard(t *testing.T) {
 	p.await("figures for people", legible)
 	p.await("the prefix", textOf("keyspace")+` === "key prefix shop:"`)
 	p.await("the channels", `[...document.querySelectorAll("#channels tbody")].map((e) => e.querySelector("th").textContent + " " + e.querySelector(".level").textContent).join() ===
-		"Email off,Web Push on,Phones off,Webhooks off"`)
+		"Email off,Web Push on,Mobile push off,Webhooks off"`)
 	var job, announcement struct{ Broadcast string }
 	g.Backend("POST", "/notify", `{"topics":["<i>team"],"message":1}`).Decode(t, &job)
 	g.Backend("POST", "/notify", `{"everyone":true,"message":1}`).Decode(t, &announcement)

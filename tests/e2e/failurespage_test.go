@@ -76,7 +76,7 @@ func TestFailuresPage(t *testing.T) {
 	}
 
 	p.submit("channel", "mobile")
-	p.awaitRow("verdict", "No failures are recorded for Phones.")
+	p.awaitRow("verdict", "No failures are recorded for Mobile push.")
 	p.picture("failures-empty.png")
 	p.submit("channel", "")
 	p.awaitRow("verdict", "55 failures are recorded on all channels.")
