@@ -20,76 +20,154 @@ import {words} from './words.js';
 const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class {});
 
 /**
- * `<herald-inbox src="/ws">`: a bell with a badge, and a panel with the user's notifications.
+ * `<herald-inbox>` is the ready-made inbox. It shows a bell with a badge, which opens a panel with the user's
+ * notifications.
  *
- * It fires `notificationclick` with the notification as `detail`, before it marks it as read and
- * follows its link; `preventDefault()` prevents both. It fires `notificationaction` with
- * `{notification, action}` once the gateway has stored an action; `preventDefault()` prevents following its link.
- * A click that asks for a new tab fires `notificationopen` instead. Each event's `url` is where the click leads.
+ * When the inbox displays a message, it follows these rules:
  *
- * It ignores a message's values of the wrong type, and requests images without a referrer. A group's actors without a
- * `name` count among the others. Without a picture in the message, it shows the newest two avatars or initials. If
- * the names do not tell how many events there are, it adds "2 updates".
+ * - It ignores any field whose value has the wrong type.
+ * - It loads images without sending a referrer.
+ * - For a group, it names the people involved, as in "Ana, Bo and 3 others". People who have no `name` are counted
+ *   among the others.
+ * - If a group's message has no picture, it shows the avatars or initials of the two most recent people.
+ * - If the names don't reveal how many events a group has, it adds a count such as "2 updates".
  *
- * @attr src the gateway's address or its `/ws`. Default: `/ws`.
- * @attr token-url returns the user's JWT, as text or `{"token":…}`. Default: the page's cookies decide.
- * @attr inline shows the panel in the page, without a bell
- * @attr stack shows one row for each thing, with one of its items, its unread count and its kinds. It loads up to 2,000
- *   notifications while the panel is open, and others on scrolling.
- * @attr search shows a search field, which takes 85 characters. Escape clears it. A user who opens a result finds the
- *   search again when the panel reopens, unless a notification has arrived since.
- * @attr toasts `off` disables them
- * @attr sound plays two notes, or the given file
- * @attr push `off`, or the path of your service worker. Default: `/herald-sw.js`. To use a `Push` of your own, assign
- *   it to `herald.push`.
- * @attr tabs the tabs, as JSON. Default: all, unread, archived.
- * @attr workspace shows one workspace. Default: all of them.
- * @attr viewing the thing that the page shows, for the client's `view` with the element's `workspace`
- * @attr settings `off` hides the settings button. Otherwise `#herald-settings` in the page's URL opens the settings.
- * @attr channels the columns of the settings, as in `inbox email`. Default: all.
- * @attr lang the language. Default: the page's. Where English is the fallback, times and numbers are English too,
- *   unless you set `text-now`.
- * @attr text-… replaces a text, as in `text-title="Updates"`. `{n}` is a count, and `{text}` the notification.
- *   `others-…` and `events-…` take every category of `Intl.PluralRules`, such as `text-others-few`.
- * @fires notificationclick the user clicked an item, a toast or a push, or pressed Enter. `detail` is the
- *   notification. `url` is the absolute URL of the clicked link or button, or else the message's. It is undefined if
- *   there is none, and for a plain click on a link with `target="_blank"` or `download`. After `preventDefault()`,
- *   `markRead()` marks what the click would have, which with `stack` is the row.
- * @fires notificationaction the gateway has stored an action. `detail` is `{notification, action}`.
- * @fires notificationopen instead of either, if there is a URL and the user used the middle button, Ctrl, ⌘, Shift or
- *   Alt. The panel stays open, and the event cannot be cancelled. `detail` is `{notification}`, with `action` for a
- *   button.
- * @cssprop --herald-accent the accent colour. Text on it is black or white, and accent-coloured text stays readable.
- *   The bell inherits `color`.
- * @cssprop --herald-radius the corners
- * @cssprop --herald-font the font
- * @cssprop --herald-surface the background, light or dark
- * @cssprop --herald-ink,--herald-soft text, and secondary text
- * @cssprop --herald-line,--herald-hover,--herald-unread,--herald-shadow lines, highlights and the shadow
- * @cssprop --herald-badge,--herald-on-badge the badge, and its text
- * @cssprop --herald-width,--herald-height the panel's size. By default, its height follows the window's.
- * @cssprop --herald-success,--herald-warning,--herald-error the severities
- * @slot bell the bell's icon
- * @slot title the panel's heading
- * @slot actions extra buttons in the header
- * @slot empty,empty-search what an empty list, or a search without results, shows
- * @slot footer below the list
- * @csspart bell,icon,badge,toasts,toast the bell and toasts
- * @csspart header,title,settings,back,close,search,search-input the header
- * @csspart bulk,read-all,archive-read its buttons for the whole list
- * @csspart view,tab,selected,count the tabs; `view` is their row
- * @csspart panel,notice,retry,scroller,list,day,older,empty,empty-title,empty-hint,preferences the panel
- * @csspart item,unread,content,actors,item-title,item-text,link,more the item
- * @csspart progress,progress-bar,time,events,read,archive,mute,muted an item's details
- * @csspart stack,nested with `stack`: a row, and an item of an open row; both are also an `item`
- * @csspart stack-summary,stack-count,stack-toggle,kinds,kind,urgent a row's details; `urgent` is an unread kind that ignores mutes
- * @csspart arrivals,workspace the button "2 new"; a row's workspace, if another has a thing of the same name
- * @csspart status,undo-notice,undo-subject,undo,dismiss below the list: what the user has just done, and its buttons
- * @csspart mute-notice,mute-undo the same notice and its button, after a mute
- * @csspart keys,keys-button,key the list of the keys
- * @csspart figure,avatar,picture,severity,info,success,warning,error the picture
- * @csspart item-actions,action,primary,action-taken,action-said the actions
- * @csspart push,push-label,push-switch,push-said the push switch
+ * @attr src The address of the gateway, with or without `/ws` at the end. The default is `/ws`.
+ * @attr token-url A URL in your app that returns the user's JWT, either as plain text or as `{"token": "…"}`. Without
+ *   this attribute, the page's cookies identify the user.
+ * @attr inline Shows the panel directly in the page, without a bell.
+ * @attr stack Shows one row for each resource, instead of one for each notification. A row shows one of the resource's
+ *   notifications, the number that are unread, and their kinds. While the panel is open, the inbox loads up to 2,000
+ *   notifications to fill the rows, and it loads more as the user scrolls.
+ * @attr search Shows a search field, which accepts up to 85 characters. The Escape key clears it. If the user opens a
+ *   result and later reopens the panel, their search is still there, unless a notification has arrived in the meantime.
+ * @attr toasts Set it to `off` to stop the inbox from showing toasts for new notifications.
+ * @attr sound Plays a sound when a notification arrives. Without a value, the inbox plays two short notes. To use your
+ *   own sound, set it to the URL of an audio file.
+ * @attr push The path of the service worker for Web Push. The default is `/herald-sw.js`. Set it to `off` to hide the
+ *   Web Push switch. If you have created your own `Push` object, assign it to `herald.push` so that the switch uses it.
+ * @attr tabs The inbox's tabs, as JSON in the same format as the `tabs` property. The default is
+ *   `["all", "unread", "archived"]`.
+ * @attr workspace Shows only this workspace's notifications, and notifications that have no workspace. By default, the
+ *   inbox shows all workspaces.
+ * @attr viewing The resource that the page is showing, such as `issue:17`. Its notifications are marked as read while
+ *   the user looks at the page. The element calls the client's `view()` method with this value and its own `workspace`.
+ * @attr settings Set it to `off` to hide the settings button, which opens the preferences panel. Unless it is `off`,
+ *   the preferences panel also opens when the page's URL ends in `#herald-settings`.
+ * @attr channels The channels that have a column in the preferences panel, separated by spaces, as in `inbox email`. By
+ *   default, the panel shows all available channels.
+ * @attr lang The language of the inbox. The default is the page's language. If Herald doesn't have that language, the
+ *   inbox uses English for its texts, and also for times and numbers. To get times and numbers in your language anyway,
+ *   set `text-now`.
+ * @attr text-… Replaces one of the inbox's texts, as in `text-title="Updates"`. In a text, `{n}` stands for a number
+ *   and `{text}` for the notification's text. The texts whose names start with `others-` and `events-` accept every
+ *   plural category of `Intl.PluralRules`, as in `text-others-few`.
+ * @fires notificationclick The user has clicked a notification in the list, a toast or a push notification, or has
+ *   pressed Enter on a notification. `event.detail` is the notification.
+ *
+ *   `event.url` is the absolute URL of the link or button that was clicked, or otherwise the message's URL. It is
+ *   `undefined` if there is no URL, and for a plain click on a link that has `target="_blank"` or `download`.
+ *
+ *   After the event, the inbox marks the notification as read and follows its link. Call `event.preventDefault()` to
+ *   prevent both. You can then call `event.markRead()` to mark what the click would have marked: the notification or,
+ *   with `stack`, its whole row.
+ * @fires notificationaction The user has clicked one of a notification's buttons, and the gateway has saved that
+ *   action. `event.detail` is `{notification, action}`, and `event.url` is the button's link. Call
+ *   `event.preventDefault()` to stop the inbox from following the link.
+ * @fires notificationopen The user has asked to open a link somewhere else, such as in a new tab, by clicking with the
+ *   middle button or holding Ctrl, ⌘, Shift or Alt. If the notification or button has a URL, this event fires instead
+ *   of `notificationclick` or `notificationaction`.
+ *
+ *   `event.detail` is `{notification}`, and also has `action` if the user clicked a button. `event.url` is the link.
+ *   The panel stays open, and you can't cancel the event.
+ * @cssprop --herald-accent The accent color. The inbox makes text on this color black or white, and adjusts text in
+ *   this color so that it stays readable. The bell doesn't use it, and inherits your page's `color`.
+ * @cssprop --herald-radius How round the corners are. The default is `14px`.
+ * @cssprop --herald-font The font, written as for the CSS `font` property.
+ * @cssprop --herald-surface The background color, which can be light or dark.
+ * @cssprop --herald-ink The color of text.
+ * @cssprop --herald-soft The color of secondary text.
+ * @cssprop --herald-line The color of borders and dividing lines.
+ * @cssprop --herald-hover The background of a notification or button under the pointer.
+ * @cssprop --herald-unread The background of unread notifications.
+ * @cssprop --herald-shadow The shadow of the panel and of toasts, written as for `box-shadow`.
+ * @cssprop --herald-badge The background of the badge.
+ * @cssprop --herald-on-badge The color of the number on the badge.
+ * @cssprop --herald-width The width of the panel. The default is `400px`.
+ * @cssprop --herald-height The height of the panel. By default, it adapts to the height of the window.
+ * @cssprop --herald-success,--herald-warning,--herald-error The colors for messages with that `severity`.
+ * @slot bell Replaces the bell icon.
+ * @slot title Replaces the panel's heading.
+ * @slot actions Adds your own buttons to the header.
+ * @slot empty Replaces what the panel shows when the list is empty.
+ * @slot empty-search Replaces what the panel shows when a search has no results.
+ * @slot footer Adds content below the list.
+ * @csspart bell The button that opens the panel.
+ * @csspart badge The number on the bell.
+ * @csspart icon Each built-in icon, including the bell's.
+ * @csspart toasts The container of all toasts.
+ * @csspart toast One toast.
+ * @csspart panel The whole panel.
+ * @csspart header The panel's header.
+ * @csspart title The heading in the header.
+ * @csspart settings The button that opens the preferences panel.
+ * @csspart back The button that returns from the preferences panel to the list.
+ * @csspart close The button that closes the panel or a toast.
+ * @csspart search,search-input The search field, and the input element inside it.
+ * @csspart bulk The container of the buttons that change the whole list.
+ * @csspart read-all,archive-read The "Mark all read" and "Archive all read" buttons.
+ * @csspart view The row of tabs.
+ * @csspart tab,selected Each tab, and the selected tab.
+ * @csspart count The unread count in a tab.
+ * @csspart notice,retry The line that reports a problem, such as a lost connection, and its "Try again" button.
+ * @csspart preferences The container of the preferences panel.
+ * @csspart scroller The area that scrolls.
+ * @csspart list The list of notifications.
+ * @csspart day A date heading in the list, such as "Today".
+ * @csspart arrivals The button that reveals new notifications, such as "2 new".
+ * @csspart older The "Show older" button at the end of the list.
+ * @csspart empty,empty-title,empty-hint What the panel shows when the list is empty, and its two lines of text.
+ * @csspart item,unread Each notification in the list, and each unread one.
+ * @csspart content The content of a notification or a toast.
+ * @csspart item-title,item-text A message's title and text.
+ * @csspart link The title, or the text if there is no title, when it links to the message's `url`.
+ * @csspart more The "Show more" button that expands a long text.
+ * @csspart actors The names of the people in a group.
+ * @csspart events The number of events in a group, such as "2 updates".
+ * @csspart progress,progress-bar A message's progress with its percentage, and the bar itself.
+ * @csspart time The time of a notification.
+ * @csspart workspace The name of a row's workspace. It appears if the list has a resource with the same name from
+ *   another workspace.
+ * @csspart read The button that marks a notification as read or unread.
+ * @csspart archive The button that archives a notification, or moves it back to the inbox.
+ * @csspart mute,muted The mute button, and that button while the resource is muted.
+ * @csspart figure The container of the pictures beside a message.
+ * @csspart avatar A person's picture or initial.
+ * @csspart picture The message's `icon`, or the default picture.
+ * @csspart severity The symbol for a message's `severity`.
+ * @csspart info,success,warning,error The symbol for one particular severity.
+ * @csspart item-actions The container of a notification's buttons.
+ * @csspart action,primary Each of those buttons, and the first one.
+ * @csspart action-taken The action that the user has chosen, which replaces the buttons.
+ * @csspart action-said The error message that appears when an action or another change fails.
+ * @csspart stack With the `stack` attribute, the row for a resource. It is also an `item`.
+ * @csspart nested A notification inside an expanded row. It is also an `item`.
+ * @csspart stack-summary The container of a row's kinds and its expand button.
+ * @csspart stack-count The number of unread notifications in a row.
+ * @csspart stack-toggle The button that expands or collapses a row.
+ * @csspart kinds,kind The labels of the kinds in a row, and each label.
+ * @csspart urgent The label of a kind that ignores mutes, while the row has an unread notification of that kind.
+ * @csspart status The area below the list that holds the undo notice and the keyboard shortcuts.
+ * @csspart undo-notice The notice that says what the user has just done.
+ * @csspart undo-subject The title of the row that was changed, in that notice.
+ * @csspart undo The "Undo" button.
+ * @csspart mute-notice,mute-undo The undo notice and its "Undo" button after the user has muted or unmuted a resource.
+ * @csspart dismiss The button that closes the undo notice or the list of keyboard shortcuts.
+ * @csspart keys,keys-button The list of keyboard shortcuts, and the button that opens it.
+ * @csspart key The symbol for one key.
+ * @csspart push The section with the Web Push switch.
+ * @csspart push-label,push-switch The switch's label, and the switch itself.
+ * @csspart push-said The message that explains why Web Push couldn't be turned on or off.
  */
 export class HeraldInbox extends Base {
   static observedAttributes = ['lang', 'inline', 'stack', 'src', 'token-url', 'workspace', 'viewing', 'tabs', 'settings', 'search',
@@ -106,7 +184,10 @@ export class HeraldInbox extends Base {
     this.#view = new View(this);
   }
 
-  /** The client. By default the element creates one; set it to share yours. `null`: wait for it. */
+  /**
+   * The client that the element uses. By default, the element creates its own. To share a client that you have created,
+   * assign it to this property. If your client isn't ready yet, assign `null`, and the element waits for it.
+   */
   get herald() { return this.#herald; }
   set herald(herald) {
     if (herald === this.#herald) return;
@@ -116,8 +197,9 @@ export class HeraldInbox extends Base {
   }
 
   /**
-   * The options of the client that the element creates. Another `user`, or another `token` that is a
-   * string, makes a new client. Set the others in the task that adds the element to the page.
+   * The options for the client that the element creates. If you change `user`, or change a `token` that is a string,
+   * the element creates a new client. The other options are only read when a client is created, so set them before you
+   * add the element to the page, or immediately afterward in the same task.
    */
   get options() { return this.#options; }
   set options(options) {
@@ -126,9 +208,12 @@ export class HeraldInbox extends Base {
   }
 
   /**
-   * How to draw the notifications of a kind: `{'order.shipped': (n) => ({title: …})}`. Links in a node that it
-   * returns behave like the inbox's own, and its buttons and fields keep their clicks. If a renderer throws, the
-   * error is reported and the default is shown. Renderers run again when the language changes.
+   * Functions that decide how notifications are displayed, one for each kind. For example:
+   * `{'order.shipped': (n) => ({title: …})}`.
+   *
+   * If a renderer returns a DOM node, links in that node behave like the inbox's own links, and clicking a button or
+   * form field in it doesn't open the notification. If a renderer throws an error, the inbox reports the error and
+   * displays the notification in the default way. Renderers run again when the language changes.
    */
   get renderers() { return this.#view.presenter.renderers; }
   set renderers(renderers) {
@@ -137,10 +222,15 @@ export class HeraldInbox extends Base {
   }
 
   /**
-   * The tabs: `['all', {label: 'Mentions', kinds: ['mention.*']}, 'archived']`. The attribute takes the same as JSON.
-   * A tab has 1–100 `kinds`, each with an optional final `*`. With a single tab, the row is hidden. An invalid value
-   * is reported to the console and changes nothing. Tabs show their unread count, except `archived`, and `all` if
-   * there is an `unread` tab.
+   * The inbox's tabs, for example `['all', {label: 'Mentions', kinds: ['mention.*']}, 'archived']`. The `tabs`
+   * attribute takes the same value as JSON.
+   *
+   * Each tab is `'all'`, `'unread'`, `'archived'`, or an object with a `label` and 1 to 100 `kinds`. End a kind with
+   * `*` to match a prefix. If the value is invalid, the inbox reports an error in the console and keeps its current
+   * tabs.
+   *
+   * Each tab shows its unread count, with two exceptions: `archived` never does, and `all` doesn't if there is also an
+   * `unread` tab. If there is only one tab, the row of tabs is hidden.
    */
   get tabs() { return this.#view.panel.tabs.given; }
   set tabs(tabs) {
@@ -149,28 +239,34 @@ export class HeraldInbox extends Base {
     this.#view.later();
   }
 
-  /** Limits the list, the badge, toasts and "mark all read" to this workspace, and to what has none. */
+  /**
+   * Limits the list, the badge, toasts and "Mark all read" to this workspace's notifications, and notifications that
+   * have no workspace. It reflects the `workspace` attribute.
+   */
   get workspace() { return this.getAttribute('workspace') || undefined; }
   set workspace(workspace) {
     if (workspace) this.setAttribute('workspace', workspace);
     else this.removeAttribute('workspace');
   }
 
-  /** The thing that the page shows: its notifications become read while the user looks at the page. */
+  /**
+   * The resource that the page is showing. Its notifications are marked as read while the user looks at the page. It
+   * reflects the `viewing` attribute.
+   */
   get viewing() { return this.getAttribute('viewing') || undefined; }
   set viewing(viewing) {
     if (viewing) this.setAttribute('viewing', viewing);
     else this.removeAttribute('viewing');
   }
 
-  /** Whether the panel is shown. */
+  /** Whether the panel is open. This property is read-only: use `show()` and `hide()` to change it. */
   get open() { return this.inline || this.#view.shown; }
 
-  /** The panel is a part of the page, without a bell. */
+  /** Whether the panel appears directly in the page, without a bell. It reflects the `inline` attribute. */
   get inline() { return this.hasAttribute('inline'); }
   set inline(inline) { this.toggleAttribute('inline', Boolean(inline)); }
 
-  /** The list has one row for each thing. */
+  /** Whether the list has one row for each resource. It reflects the `stack` attribute. */
   get stack() { return this.hasAttribute('stack'); }
   set stack(stack) { this.toggleAttribute('stack', Boolean(stack)); }
 

@@ -14,9 +14,11 @@ import {Tab} from './tab.js';
  */
 
 /**
- * One user's notifications. Connects in the next microtask, so listeners added right after `new`
- * miss nothing. `url` is the gateway's address or its `/ws`, absolute or relative. The errors of
- * methods that send a request have the HTTP `status`.
+ * The client connects to the gateway and receives one user's notifications. `url` is the address of the gateway, with
+ * or without `/ws` at the end. It can be absolute, or relative to the page.
+ *
+ * The client starts to connect in the next microtask, so listeners that you add right after `new` don't miss any
+ * events. When the gateway rejects a method's request, the error has the HTTP status in its `status` property.
  *
  * @template [Message=any]
  * @extends {Emitter<import('./types.js').Events<Message>>}
@@ -39,26 +41,37 @@ export class Client extends Emitter {
     }, url, options, parts);
   }
 
-  /** The state of the connection, which all tabs share. */
+  /** The state of the connection: `connecting`, `open`, `waiting` or `closed`. All tabs share the same state. */
   get state() { return this.#tab.status.state; }
 
-  /** Whose notifications these are. It is undefined before the first `open`, and from `clear` to the next. */
+  /**
+   * The ID of the user whose notifications the client receives. It is `undefined` before the first `open` event, and
+   * between a `clear` event and the next `open`.
+   */
   get userId() { return this.#tab.login.userId; }
 
-  /** Whose stored position the client resumes from. It is undefined unless the first connection is opening, and after `reconnect()`. */
+  /**
+   * The ID of the user that the client expects to connect as, because it is resuming from that user's saved position.
+   * It only has a value while the first connection is opening. At any other time, including after `reconnect()`, it is
+   * `undefined`.
+   */
   get expectedUserId() { return this.state === 'closed' ? undefined : this.#tab.login.guess; }
 
-  /** The id to resume from: what an app without `store` may keep, and pass as `since`. */
+  /**
+   * The notification ID from which the client would resume. If you turn off the `store` option, you can save this ID
+   * yourself and pass it as the `since` option next time.
+   */
   get lastId() { return this.#tab.stream.last; }
 
-  /** How many notifications are unread, on any device. */
+  /** The number of notifications that the user hasn't read on any device. */
   get unread() { return this.#tab.stream.counts.unread; }
 
-  /** How many of them have come since the user last looked at the inbox. */
+  /** The number of unread notifications that have arrived since the user last opened the inbox. */
   get unseen() { return this.#tab.stream.counts.unseen; }
 
   /**
-   * Resolves once connected, and rejects if the connection is closed.
+   * Returns a promise that resolves to a `Hello` once the client is connected. The promise rejects if the connection's
+   * state is, or becomes, `closed`.
    *
    * @returns {Promise<import('./types.js').Hello>}
    */
@@ -77,41 +90,43 @@ export class Client extends Emitter {
   }
 
   /**
-   * Marks everything up to an id as read, on all of the user's devices. Without a connection, it is
-   * sent with the next one.
+   * Marks a notification and all older ones as read, on all of the user's devices. If the client is offline, it sends
+   * the change when it reconnects.
    *
-   * @param {number} upTo
+   * @param {number} upTo The ID of the newest notification to mark.
    */
   read(upTo) {
     if (!Number.isSafeInteger(upTo) || upTo < 0) throw new TypeError('read: upTo must be a notification id');
     this.#tab.stream.read(upTo);
   }
 
-  /** Marks everything as read. */
+  /** Marks all of the user's notifications as read. */
   readAll() { this.read(this.#tab.stream.highestId); }
 
   /**
-   * The user has looked at the inbox: clears `unseen`, and marks nothing as read.
+   * Tells Herald that the user has opened the inbox. This resets the `unseen` count, but doesn't mark anything as read.
    *
-   * @param {unknown} [upTo] the newest id that was shown. Anything else, such as a listener's event, means all.
+   * @param {unknown} [upTo] The ID of the newest notification that you showed. Any value that isn't a number means all
+   *   notifications, so it does no harm if an event listener passes on its event.
    */
   seen(upTo) { this.#tab.stream.seen(typeof upTo === 'number' ? upTo : undefined); }
 
   /**
-   * Marks one notification as read, unread, archived or not. Without a connection, it is sent with the
-   * next one.
+   * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
+   * `true` or `false`. If the client is offline, it sends the change when it reconnects.
    *
    * @remarks A gateway older than 0.2 can only mark it and all older ones as read.
-   * @param {number} id
+   * @param {number} id The notification's ID.
    * @param {{read?: boolean, archived?: boolean}} as
    * @returns {undefined}
    */
   mark(id, {read, archived}) { this.#tab.stream.mark(id, {read, archived}); }
 
   /**
-   * Fetches a page of the stored notifications: the newest first or, with `after`, the oldest first.
+   * Fetches one page of the user's stored notifications, and resolves to a `Page`. The newest notification comes first,
+   * unless you set `after`, in which case the oldest comes first.
    *
-   * @param {import('./types.js').Query} [query]
+   * @param {import('./types.js').Query} [query] Which notifications to fetch.
    * @returns {Promise<import('./types.js').Page<Message>>}
    */
   async inbox(query = {}) {
@@ -123,28 +138,37 @@ export class Client extends Emitter {
   }
 
   /**
-   * Fetches how many notifications are unread, by kind, by workspace, and for the things in `about`.
+   * Fetches the number of unread notifications. It resolves to an object with the total in `unread`, the count for each
+   * kind in `kinds`, and the count for each workspace in `workspaces`. If you name resources in `about`, the result's
+   * `about` has their counts too.
    *
-   * @param {Pick<import('./types.js').Query, 'workspace'|'kind'> & {about?: string|number|(string|number)[]}} [query] `about`: up to 100 things
+   * @param {Pick<import('./types.js').Query, 'workspace'|'kind'> & {about?: string|number|(string|number)[]}} [query]
+   *   `workspace` and `kind` select notifications as they do in a `Query`. `about` names up to 100 resources.
    * @returns {Promise<{unread: number, kinds: Record<string, number>, workspaces: Record<string, number>, about?: Record<string, number>}>}
    */
   counts(query) { return this.#tab.api.ask('inbox/counts', query); }
 
   /**
-   * Marks a thing's notifications as read, on all devices. Without a connection it rejects, and is not sent later.
+   * Marks the notifications about one resource as read, on all of the user's devices. If the client is offline, the
+   * promise rejects, and the client doesn't send the request later.
    *
-   * @param {string|number} about
-   * @param {{ref?: string|number, workspace?: string, upTo?: number}} [only]
+   * @param {string|number} about Your name for the resource, such as `issue:17`.
+   * @param {{ref?: string|number, workspace?: string, upTo?: number}} [only] Limits the change to one event (`ref`), to
+   *   one workspace and the notifications that have none (`workspace`), or to the notifications up to an ID (`upTo`).
    * @returns {Promise<void>}
    */
   async readAbout(about, only) { await this.#tab.api.ask('inbox/read', {workspace: []}, {...only, about: about ?? null}); }
 
   /**
-   * Says that the page shows a thing. While the page is visible, focused and was used in the last two minutes, the
-   * thing's notifications become read, without a toast in any tab. Returns a function that ends it.
+   * Tells the client that the page is showing a resource, such as an issue. While the user is looking at the page, the
+   * client marks the resource's notifications as read, and no tab shows a toast for them. The user counts as looking if
+   * the page is visible, has the focus, and was used in the last two minutes.
    *
-   * @param {string|number} about
-   * @param {{workspace?: string}} [options] only this workspace's notifications, and those without one
+   * Returns a function to call when the page no longer shows the resource.
+   *
+   * @param {string|number} about Your name for the resource.
+   * @param {{workspace?: string}} [options] With `workspace`, the call affects only that workspace's notifications, and
+   *   notifications that have no workspace.
    * @returns {() => void}
    */
   view(about, options = {}) {
@@ -158,26 +182,32 @@ export class Client extends Emitter {
   }
 
   /**
-   * Stops a thing's notifications for this user. It rejects with `status` if the gateway has not stored that.
-   * Without a connection it is not sent later.
+   * Mutes a resource, so that the user gets no more notifications about it. If the gateway doesn't save the mute, the
+   * promise rejects with an error that has a `status`. If the client is offline, it doesn't send the request later.
    *
-   * @param {string|number} about
-   * @param {{workspace?: string}} [options] the thing's; without it, the thing that has none
+   * @param {string|number} about Your name for the resource.
+   * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
+   *   has no workspace.
    */
   async mute(about, options) { await this.#setMute('PUT', about, options); }
 
   /**
-   * Undoes `mute`.
+   * Unmutes a resource, so that the user gets notifications about it again.
    *
-   * @param {string|number} about
-   * @param {{workspace?: string}} [options]
+   * @param {string|number} about Your name for the resource.
+   * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
+   *   has no workspace.
    */
   async unmute(about, options) { await this.#setMute('DELETE', about, options); }
 
   /**
-   * Fetches a page of the user's mutes, newest first. With `about`, it has those of up to 100 things in exactly that workspace.
+   * Fetches one page of the resources that the user has muted, newest first. It resolves to `{mutes, next}`, where
+   * `mutes` is an array of `Mute` objects, and `next` is `null` on the last page.
    *
-   * @param {{after?: string, limit?: number, workspace?: string, about?: string|number|(string|number)[]}} [query]
+   * @param {{after?: string, limit?: number, workspace?: string, about?: string|number|(string|number)[]}} [query] To
+   *   get the following page, pass the previous page's `next` as `after`. `limit` is the size of a page. To check
+   *   whether particular resources are muted, name up to 100 of them in `about`. `workspace` must then be exactly the
+   *   workspace of those resources.
    * @returns {Promise<{mutes: import('./types.js').Mute<Message>[], next: string|null}>}
    */
   mutes(query) { return this.#tab.api.ask('inbox/mutes', {...query, workspace: query?.workspace || []}); }
@@ -201,31 +231,40 @@ export class Client extends Emitter {
   }
 
   /**
-   * Takes one of a notification's `actions`, and marks it as read on all devices. Repeating it is harmless.
-   * It rejects with `status` 409 if another action was taken. Without a connection it rejects too, and is not sent later.
+   * Records that the user has chosen one of a notification's `actions` (buttons), and marks the notification as read on
+   * all of their devices.
    *
-   * @param {number} id
-   * @param {string} action
+   * It is safe to repeat the call. If the user has already chosen a different action, the promise rejects with an error
+   * whose `status` is 409. If the client is offline, the promise rejects, and the client doesn't send the request
+   * later.
+   *
+   * @param {number} id The notification's ID.
+   * @param {string} action The action's ID.
    * @returns {Promise<void>}
    */
   async act(id, action) { await this.#tab.api.ask('inbox/action', {}, {id, action}); }
 
   /**
-   * Sends a request to the gateway with the user's credentials.
+   * Sends an HTTP request to the gateway with the user's credentials, and resolves to the `Response`. Use it for routes
+   * that have no method of their own.
    *
-   * @param {string} path such as `push/key`
-   * @param {RequestInit} [init]
+   * @param {string} path The path, relative to the gateway's address, such as `push/key`.
+   * @param {RequestInit} [init] The method, body and other options, as for `fetch()`.
    */
   async request(path, init) { return this.#tab.api.request(path, init); }
 
   /**
-   * Calls the function with each notification in one tab of the browser only: in the one that the user
-   * sees, if there is one, and never in quiet hours. Returns a function that ends it.
-   * It shows a notification once, with its latest text, and leaves out what has been read, archived or recalled. `shows` is as for `on`,
-   * and a tab that would show the notification is preferred.
+   * Calls your function for each new notification, but in only one of the browser's tabs. Use it to show a toast or
+   * play a sound. If one of the tabs is visible, the client chooses that tab.
    *
-   * @param {(notification: import('./types.js').Notification<Message>) => void} show
-   * @param {import('./types.js').Shows} [shows]
+   * Your function is called once for each notification, with the notification's latest text. It is never called during
+   * the user's quiet hours, or for a notification that has already been read, archived or recalled.
+   *
+   * Returns a function that stops the calls.
+   *
+   * @param {(notification: import('./types.js').Notification<Message>) => void} show The function that shows the toast.
+   * @param {import('./types.js').Shows} [shows] A filter that says which notifications your function displays, as in
+   *   `on()`. The client prefers a tab whose filter accepts the notification.
    * @returns {() => void}
    */
   toast(show, shows) {
@@ -239,21 +278,27 @@ export class Client extends Emitter {
     };
   }
 
-  /** Connects anew, with fresh credentials: after the user has logged in again, or as another user. */
+  /**
+   * Opens a new connection with fresh credentials. Call it after the user has logged in again, or after a different
+   * user has logged in.
+   */
   reconnect() { this.#tab.reconnect(); }
 
   /**
-   * Ends what the login has set up in this browser: the connection and the list in all of the user's
-   * tabs, the stored position, and the subscription of a `Push`. It revokes no session or token.
+   * Logs the user out of Herald in this browser. It closes the connection and clears the list of notifications in all
+   * of the user's tabs, and deletes the saved position. If you use Web Push through the `Push` class, it also ends the
+   * browser's subscription.
+   *
+   * It doesn't revoke the user's session or token.
    */
   logout() { this.#tab.logout(); }
 
-  /** Ends the connection of this tab. */
+  /** Disconnects this tab. The user's other tabs stay connected. */
   close() { this.#tab.close(); }
 
   /**
-   * The notifications to come. The loop ends with `close()`, and throws if the connection is closed
-   * for another reason.
+   * Lets you receive new notifications in a loop: `for await (const notification of herald)`. The loop ends when you
+   * call `close()`, and throws an error if the connection closes for any other reason.
    *
    * @returns {AsyncIterator<import('./types.js').Notification<Message>, undefined, undefined>}
    */

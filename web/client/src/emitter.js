@@ -57,14 +57,19 @@ export class Emitter extends Target {
   #filtered = false; // a listener has had a filter, so a page without listeners shows nothing
 
   /**
-   * Calls the listener with the event's detail, until the returned function is called. A listener for `notification`
-   * that displays only some passes `shows`, so that the others keep their e-mail and push. That is a function of a
-   * notification's `id`, `workspace`, `kind`, `about` and `ref`. The listener still gets all.
+   * Adds a listener for an event, such as `notification`. The listener is called with the event's value. Returns a
+   * function that removes the listener.
+   *
+   * The client assumes that a `notification` listener displays every notification, and acknowledging a displayed
+   * notification can cancel its email and push notification. If your listener displays only some notifications, pass a
+   * `shows` filter so that the email and push notifications for the others are still sent. Your listener is still
+   * called for every notification.
    *
    * @template {keyof Map_ & string} K
    * @param {K} type
    * @param {(detail: Map_[K]) => void} listener
-   * @param {import('./types.js').Shows} [shows]
+   * @param {import('./types.js').Shows} [shows] A function that returns whether your listener displays a notification.
+   *   It receives an object with the notification's `id`, `workspace`, `kind`, `about` and `ref`.
    * @returns {() => void}
    */
   on(type, listener, shows) {
@@ -84,9 +89,11 @@ export class Emitter extends Target {
   }
 
   /**
-   * Whether a listener displays such a notification. It is undefined if there is none, and none has had a filter.
+   * Returns whether any of your `notification` listeners would display a notification, according to their `shows`
+   * filters. It returns `undefined` if there is no such listener and no listener has ever had a filter.
    *
-   * @param {import('./types.js').Labels} [labels]
+   * @param {import('./types.js').Labels} [labels] An object with the notification's `id`, `workspace`, `kind`, `about`
+   *   and `ref`.
    */
   shows(labels) {
     if (!labels || (!this.#filtered && !this.#consumers.size)) return undefined;

@@ -5,71 +5,90 @@
  */
 
 /**
- * A notification.
+ * A notification, as the client receives it.
  *
  * @template [Message=any]
  * @typedef {object} Notification
  * @property {'notification'} type
- * @property {number} [id] orders the user's notifications; absent: ephemeral, never stored
- * @property {number} [prev] the id before it
- * @property {number} ts when it was published, in Unix ms
- * @property {number} [sentAt] when its broadcast was published or came due, in Unix ms; `ts` is then the time of this copy
- * @property {boolean} [quiet] it was published in the user's quiet hours: list it, but do not alert the user
- * @property {number} [expiresAt] when its ttl is over, by the clock of `ts`
- * @property {string} [kind] what the publisher called it
- * @property {'low'|'high'} [urgency] absent: normal, or ephemeral
- * @property {string} [traceparent] W3C Trace Context of the publisher
- * @property {string} [collapseKey] it replaces the unread notification with the same key
- * @property {EventGroup} [group] the events that it stands for; it then also has an opaque `collapseKey`
- * @property {string} [workspace] absent: it shows in every workspace
- * @property {string} [about] the app's name for the thing that it is about
- * @property {string} [ref] the app's name for this event within the thing
- * @property {string} [broadcast] the id of the broadcast of which it is a copy
- * @property {number} [rev] from 2 on, how often it was published or updated
- * @property {boolean} [read] if it was marked by itself; otherwise the position tells
- * @property {boolean} [archived] likewise
- * @property {string} [action] the id of the action that the user has taken
- * @property {Message} message what was published
+ * @property {number} [id] The notification's ID. Each user's IDs increase, so they give the order of the notifications.
+ *   An ephemeral notification, which Herald never stores, has no ID.
+ * @property {number} [prev] The ID of the user's previous notification.
+ * @property {number} ts When the notification was sent, as a Unix time in milliseconds.
+ * @property {number} [sentAt] If the notification is part of a broadcast to many users: when the broadcast was sent, or
+ *   when its scheduled time came, as a Unix time in milliseconds. `ts` is then the time at which this user's copy was
+ *   stored.
+ * @property {boolean} [quiet] `true` if the notification was sent during the user's quiet hours. Show it in your list,
+ *   but don't alert the user.
+ * @property {number} [expiresAt] When the notification's `ttl` runs out, as a Unix time in milliseconds. Like `ts`, it
+ *   uses Herald's clock and not the device's.
+ * @property {string} [kind] Your name for this type of notification, such as `comment.new`.
+ * @property {'low'|'high'} [urgency] How urgent the notification is. The field is absent for normal urgency, and on
+ *   ephemeral notifications.
+ * @property {string} [traceparent] The W3C Trace Context of the request that sent the notification.
+ * @property {string} [collapseKey] If this is set, the notification replaces the user's unread notification that has
+ *   the same key.
+ * @property {EventGroup} [group] The events that the notification combines, if it is a group. A group also has a
+ *   `collapseKey`, whose value you shouldn't interpret.
+ * @property {string} [workspace] The workspace that the notification belongs to. A notification without one appears in
+ *   every workspace.
+ * @property {string} [about] Your name for the resource that the notification is about, such as `issue:17`.
+ * @property {string} [ref] Your name for this event within the resource, such as `comment:9`.
+ * @property {string} [broadcast] The ID of the broadcast, if the notification is this user's copy of one.
+ * @property {number} [rev] The notification's version number. It is absent at first, is 2 after the first edit, and
+ *   increases with each further edit.
+ * @property {boolean} [read] Whether the notification is read, if it was marked individually. If the field is absent,
+ *   compare `id` with the read position, which is the ID up to which the user has read everything.
+ * @property {boolean} [archived] Whether the notification is archived. The field is only present if the notification
+ *   was marked individually.
+ * @property {string} [action] The ID of the action (button) that the user has chosen.
+ * @property {Message} message The message that your backend sent.
  */
 
 /**
- * The events that one notification stands for.
+ * Describes a group: several similar events that Herald has combined into one notification.
  *
  * @typedef {object} EventGroup
- * @property {string} key what the publisher called the group
- * @property {number} count how many events it has
- * @property {number} actorCount how many distinct actors they have; exact up to 1,000
- * @property {Actor[]} actors the last three distinct ones, newest first
+ * @property {string} key The key that your backend gave the group.
+ * @property {number} count The number of events in the group.
+ * @property {number} actorCount The number of different people who caused those events. It is exact up to 1,000.
+ * @property {Actor[]} actors The three most recent of those people, newest first.
  */
 
 /**
- * Who caused an event of a group.
+ * A person who caused one of the events in a group.
  *
  * @typedef {object} Actor
- * @property {string} id
- * @property {string} [name]
- * @property {string} [avatar] the URL of a picture, as the publisher sent it
+ * @property {string} id Your ID for the person.
+ * @property {string} [name] The person's name.
+ * @property {string} [avatar] The URL of the person's picture, exactly as your backend sent it.
  */
 
 /**
- * The position of the user, when a connection opens.
+ * The first message that the gateway sends on a new connection. It identifies the user and describes their inbox. You
+ * get it from `ready()`, and with the `open` and `rewind` events.
  *
  * @typedef {object} Hello
  * @property {'hello'} type
- * @property {string} userId
- * @property {string} connectionId
- * @property {number} last the newest id
- * @property {number} read everything up to this id is read
- * @property {number} unread how many are not
- * @property {number} [unseen] how many of them came after the last look at the inbox
- * @property {number} [changed] when a notification last changed; a poll gives it back
- * @property {number} ping seconds between the gateway's pings
- * @property {string} [ticket] replaces the credentials of the next connect, for ten minutes
- * @property {string[]} [features] the optional fields that the gateway supports, such as `ack.after`
- * @property {number} [retention] ms after which a notification ends
- * @property {number} [oldest] every notification below this id is gone; absent with `room`: all are
- * @property {number} [expiresIn] ms until the next one ends by its ttl or the retention
- * @property {number} [room] at least this many more fit before the oldest is trimmed
+ * @property {string} userId The ID of the user.
+ * @property {string} connectionId The ID of this connection.
+ * @property {number} last The ID of the user's newest notification.
+ * @property {number} read The read position: every notification up to and including this ID is read.
+ * @property {number} unread The number of unread notifications.
+ * @property {number} [unseen] The number of unread notifications that have arrived since the user last opened the
+ *   inbox.
+ * @property {number} [changed] Marks when one of the user's notifications last changed. With long polling, the client
+ *   sends this value back in its next request to get the changes since then.
+ * @property {number} ping The number of seconds between the gateway's pings.
+ * @property {string} [ticket] A resume ticket, which the client can send instead of the user's credentials when it next
+ *   connects. It is valid for ten minutes.
+ * @property {string[]} [features] The optional protocol fields that this gateway supports, such as `ack.after`.
+ * @property {number} [retention] How long Herald keeps a notification, in milliseconds.
+ * @property {number} [oldest] Every notification with a lower ID than this has been removed. If `room` is present and
+ *   `oldest` is absent, all of the user's notifications have been removed.
+ * @property {number} [expiresIn] The number of milliseconds until the next notification expires, because its `ttl` or
+ *   the retention period runs out.
+ * @property {number} [room] The user's notification history has room for at least this many more notifications before
+ *   Herald removes the oldest.
  */
 
 /**
@@ -79,37 +98,41 @@
  */
 
 /**
- * The user's credentials have ended, or may have changed. Drop what the page shows of the user, and
- * fetch it again at the next `open`.
+ * The value of the `clear` event. The user's credentials are no longer valid, or may have changed. Remove the user's
+ * data from the page, and fetch it again after the next `open` event.
  *
  * @typedef {object} Clear
- * @property {string|undefined} userId who it was; undefined after a logout by a page that never learned it
- * @property {boolean} loggedOut the user has logged out, or another one has logged in
- * @property {boolean} [byGateway] the gateway has reported the logout, not `logout()`
- * @property {(path: string, init?: RequestInit) => Promise<Response>} request as `herald.request`, with
- *   the token that this user had
+ * @property {string|undefined} userId The ID of the user whose data you should remove. It is `undefined` if the page
+ *   logged out before it had learned who the user was.
+ * @property {boolean} loggedOut `true` if the user has logged out, or a different user has logged in.
+ * @property {boolean} [byGateway] `true` if the gateway reported the logout, for example because the session was
+ *   revoked. It is absent after a call of `logout()`.
+ * @property {(path: string, init?: RequestInit) => Promise<Response>} request Works like `herald.request()`, but sends
+ *   the token that this user had. Use it to clean up after the user.
  */
 
 /**
- * The gateway no longer has some notifications.
+ * The value of the `gap` event. It describes a range of notifications that the client can't catch up on.
  *
  * @template [Message=any]
  * @typedef {object} Gap
  * @property {'gap'} type
- * @property {number} after the last id before what is missing
- * @property {number} next the first id after it; 0: nothing that is stored follows
- * @property {Notification<Message>[]} [items] the newest 50 of the inbox, newest first, unless they could not be fetched
+ * @property {number} after The last ID before the missing range.
+ * @property {number} next The first ID after the missing range, or 0 if no stored notification follows it.
+ * @property {Notification<Message>[]} [items] The 50 newest notifications in the inbox, newest first. The field is
+ *   absent if the client couldn't fetch them.
  */
 
 /**
- * One of the user's devices has read.
+ * The value of the `read` event. The user has marked notifications as read on one of their devices.
  *
  * @typedef {object} Read
  * @property {'read'} type
- * @property {number} upTo everything up to this id is read
- * @property {number} [last] the counts cover the ids up to this one
- * @property {number} unread how many are not
- * @property {number} [unseen] how many of them came after the last look at the inbox
+ * @property {number} upTo Every notification up to and including this ID is read.
+ * @property {number} [last] The newest ID that the counts `unread` and `unseen` include.
+ * @property {number} unread The number of unread notifications.
+ * @property {number} [unseen] The number of unread notifications that have arrived since the user last opened the
+ *   inbox.
  */
 
 /**
@@ -119,95 +142,126 @@
  */
 
 /**
+ * The value of the `state` event. It describes the client's connection to the gateway.
+ *
  * @typedef {object} StateChange
- * @property {State} state `connecting`, `open`, `waiting` or `closed`
- * @property {string} [reason] why, in a sentence
- * @property {number} [code] a WebSocket close code or, under 1000, an HTTP status
- * @property {number} [retryInMs] with `waiting`: when the next attempt begins
- * @property {boolean} [returns] with `closed`: it tries again when the page is shown
+ * @property {State} state The new state: `connecting`, `open`, `waiting` (before the next attempt to connect) or
+ *   `closed`.
+ * @property {string} [reason] A sentence that explains why the state has changed.
+ * @property {number} [code] An HTTP status if the number is below 1000, and otherwise a WebSocket close code.
+ * @property {number} [retryInMs] In the state `waiting`, the number of milliseconds until the next attempt to connect.
+ * @property {boolean} [returns] In the state `closed`, `true` if the client will try again when the page next becomes
+ *   visible.
  */
 
 /**
- * All of a user's stored preferences. A pattern is a kind, or a prefix followed by `*`.
+ * The value of the `preferences` event: all of the user's stored preferences. A *pattern* is either a kind, or a prefix
+ * followed by `*`, such as `comment.*`.
  *
  * @typedef {object} Preferences
  * @property {'preferences'} type
- * @property {string[]} [muted] patterns
- * @property {Record<string, Record<string, boolean>>} [channels] on or off, by pattern and channel
- * @property {{from: string, to: string, timezone?: string}} [quietHours]
- * @property {Record<string, Schedule>} [emailSchedule] by pattern
- * @property {string} [digestAt] HH:MM
- * @property {string[]} [unsubscribed] patterns whose e-mail stays off until it is turned on for exactly that pattern
+ * @property {string[]} [muted] The patterns of the kinds that the user has muted.
+ * @property {Record<string, Record<string, boolean>>} [channels] Whether each channel is on or off, by pattern and then
+ *   by channel.
+ * @property {{from: string, to: string, timezone?: string}} [quietHours] When the user's quiet hours start and end, and
+ *   in which time zone.
+ * @property {Record<string, Schedule>} [emailSchedule] How often the user gets email, by pattern: `immediate`, `daily`
+ *   or `weekly`.
+ * @property {string} [digestAt] The time of day at which daily and weekly digests are sent, as `HH:MM`.
+ * @property {string[]} [unsubscribed] The patterns that the user has unsubscribed from. Their email stays off until it
+ *   is turned on for exactly that pattern.
  */
 
 /** @typedef {'immediate'|'daily'|'weekly'} Schedule */
 
 /**
- * The events, and what their listeners get.
+ * The client's events, and the value that each one passes to its listeners.
  *
  * @template [Message=any]
  * @typedef {object} Events
- * @property {Hello} open connected, for the first time or again
- * @property {Notification<Message>} notification a notification, each once and in order
- * @property {Notification<Message>} notificationclick its Web Push was clicked; a router calls `preventDefault()`, or a new window opens
- * @property {Gap<Message>} gap the gateway no longer has some notifications, or too many have changed: redraw from `items`
- * @property {Hello} rewind after a reconnect, notifications are unread again, as after a restore: fetch the list again
- * @property {Read} read one of the user's devices marked as read
- * @property {Preferences} preferences the user's stored preferences changed
- * @property {number} unread the number of unread notifications changed
- * @property {number} unseen how many of them came after the last look at the inbox: it changed
- * @property {StateChange} state the connection changed
- * @property {Clear} clear the page must drop what it shows of the user, because the credentials have ended or
- *   may have changed, as in `reconnect()`. The counts are 0 until the next `open`. It fires with `loggedOut`,
- *   perhaps for a second time, once a logout or another user is certain.
- * @property {{type: string, [member: string]: any}} frame another frame: `state`, `update` and `recall`
- *   change a notification, `seen` is a look at the inbox on any device, `counts` says that some
- *   notifications may have ended, `mute` that a thing was muted or unmuted, `workspace` that the
- *   preferences for a workspace changed
+ * @property {Hello} open The client has connected, either for the first time or after an interruption.
+ * @property {Notification<Message>} notification A notification has arrived. You get each notification once, and in
+ *   order.
+ * @property {Notification<Message>} notificationclick The user has clicked a Web Push notification. To open its link
+ *   with your own router, listen with `addEventListener()`, call `event.preventDefault()` and go to `event.url`.
+ *   Otherwise the link opens in a new window.
+ * @property {Gap<Message>} gap The client can't catch up on everything that it missed, because Herald no longer has
+ *   some of the notifications, or because too many have changed. Redraw your list from `items`.
+ * @property {Hello} rewind After reconnecting, the client has found that notifications which were read are unread
+ *   again. This can happen when Herald's data is restored from a backup. Fetch your list again.
+ * @property {Read} read The user has marked notifications as read on one of their devices.
+ * @property {Preferences} preferences The user's stored preferences have changed.
+ * @property {number} unread The number of unread notifications has changed. The value is the new number.
+ * @property {number} unseen The number of unread notifications that have arrived since the user last opened the inbox
+ *   has changed. The value is the new number.
+ * @property {StateChange} state The state of the connection has changed.
+ * @property {Clear} clear Your page must remove the user's notifications and other data, because the user's credentials
+ *   are no longer valid or may have changed, for example after `reconnect()`. The counts `unread` and `unseen` are 0
+ *   until the next `open` event. Once the client is certain that the user has logged out or a different user has logged
+ *   in, the event fires with `loggedOut: true`, even if it has already fired with `loggedOut: false`.
+ * @property {{type: string, [member: string]: any}} frame The gateway has reported another change, in a message called
+ *   a frame. The frame's `type` says what has changed:
+ *
+ *   - `state`: A notification's read or archived state has changed.
+ *   - `update`: A notification was edited.
+ *   - `recall`: A notification was deleted.
+ *   - `seen`: The user has opened the inbox on one of their devices.
+ *   - `counts`: Some notifications may have expired or been removed.
+ *   - `mute`: A resource was muted or unmuted.
+ *   - `workspace`: The user's preferences for a workspace have changed.
  */
 
 /**
- * Which page of the inbox to fetch. Without `unread` or `archived` it has what is not archived.
+ * Selects the notifications that `inbox()` fetches. Unless you set `unread` or `archived`, you get the notifications
+ * that aren't archived.
  *
  * @typedef {object} Query
- * @property {number} [before] the newest first, before this id
- * @property {number} [after] the oldest first, after this id
- * @property {number} [limit] 1–100, default 50
- * @property {string} [q] only those that contain each of these words; at most 256 bytes
- * @property {boolean} [unread] only the unread ones, or only the others
- * @property {boolean} [archived] only the archived ones
- * @property {string|string[]} [kind] only those of these kinds; a final `*` makes one a prefix
- * @property {string} [workspace] only those of this workspace, and those without one
- * @property {string|number} [about] only those about this thing
- * @property {string|number} [ref] with `about`: only those of this event
+ * @property {number} [before] Returns the notifications before this ID, newest first.
+ * @property {number} [after] Returns the notifications after this ID, oldest first.
+ * @property {number} [limit] The maximum number of notifications on the page, from 1 to 100. The default is 50.
+ * @property {string} [q] Searches for notifications that contain all of these words. The text can have at most 256
+ *   bytes.
+ * @property {boolean} [unread] `true` returns only unread notifications, and `false` only the others.
+ * @property {boolean} [archived] `true` returns only archived notifications.
+ * @property {string|string[]} [kind] Returns only notifications of these kinds. End a kind with `*` to match a prefix,
+ *   as in `comment.*`.
+ * @property {string} [workspace] Returns only this workspace's notifications, and notifications that have no workspace.
+ * @property {string|number} [about] Returns only the notifications about this resource.
+ * @property {string|number} [ref] Together with `about`, returns only the notifications for this event.
  */
 
 /**
- * A thing that the user has muted.
+ * A resource that the user has muted, as `mutes()` returns it.
  *
  * @template [Message=any]
  * @typedef {object} Mute
- * @property {string} about
- * @property {string} [workspace]
- * @property {number} mutedAt Unix ms
- * @property {Notification<Message>} [notification] the newest one that is left
+ * @property {string} about Your name for the resource.
+ * @property {string} [workspace] The resource's workspace, if it has one.
+ * @property {number} mutedAt When the user muted the resource, as a Unix time in milliseconds.
+ * @property {Notification<Message>} [notification] The newest notification about the resource that is still stored.
  */
 
 /**
- * A page of the inbox.
+ * One page of the user's notifications, as `inbox()` returns it.
  *
  * @template [Message=any]
  * @typedef {object} Page
- * @property {Notification<Message>[]} items
- * @property {number} last the newest id
- * @property {number} read everything up to this id is read
- * @property {number} unread how many are not
- * @property {string} [q] what was searched for; the page may then be empty although it has a `next`
- * @property {number|null} next `before`, or `after`, of the following page; null after the last one
- * @property {number} [unseen] how many of the unread ones came after the last look at the inbox
- * @property {number} [oldest] every notification below this id is gone; absent with `room`: all are
- * @property {number} [expiresIn] ms until the next one ends by its ttl or the retention
- * @property {number} [room] at least this many more fit before the oldest is trimmed
+ * @property {Notification<Message>[]} items The notifications on this page.
+ * @property {number} last The ID of the user's newest notification.
+ * @property {number} read The read position: every notification up to and including this ID is read.
+ * @property {number} unread The number of unread notifications.
+ * @property {string} [q] The words that you searched for. A page of search results can be empty even though `next`
+ *   leads to more.
+ * @property {number|null} next To get the following page, pass this value as `before`, or as `after` if your query used
+ *   `after`. It is `null` on the last page.
+ * @property {number} [unseen] The number of unread notifications that have arrived since the user last opened the
+ *   inbox.
+ * @property {number} [oldest] Every notification with a lower ID than this has been removed. If `room` is present and
+ *   `oldest` is absent, all of the user's notifications have been removed.
+ * @property {number} [expiresIn] The number of milliseconds until the next notification expires, because its `ttl` or
+ *   the retention period runs out.
+ * @property {number} [room] The user's notification history has room for at least this many more notifications before
+ *   Herald removes the oldest.
  */
 
 /**
@@ -228,21 +282,30 @@
  */
 
 /**
+ * The options of `new Herald(url, options)`.
+ *
  * @typedef {object} Options
- * @property {string|(() => string|Promise<string>)} [token] a JWT, or what fetches a fresh one:
- *   called for every connect and before the JWT expires. Default: the page's cookies decide. The
- *   token is never in a URL. If the function throws an error with `status` 401, the inbox is cleared.
- * @property {string|number|null} [user] for `<herald-inbox>` and `useHerald`: who is logged in, by any name.
- *   Another value makes a new client, and `null` logs out. It is not sent.
- * @property {number} [since] the last id that your app has, 0 for everything stored. Default: what
- *   `store` remembers, else live only.
- * @property {boolean|Storage} [store] where the position is kept, so that a reload or a restart of the
- *   browser misses and repeats nothing. Default: the browser's storage. `false`: nowhere. Any object
- *   with `getItem`, `setItem` and optionally `removeItem` works, also an asynchronous one such as AsyncStorage.
- * @property {boolean} [share] one connection for all tabs of the browser. Default: true.
- * @property {AppState} [appState] React Native's `AppState`, in place of the page's visibility. Without either, an app in the
- *   background acks as visible, which cancels its own pushes.
- * @property {typeof WebSocket} [WebSocket] the class to use. Default: the runtime's.
+ * @property {string|(() => string|Promise<string>)} [token] The user's JWT, or a function that fetches a fresh one. The
+ *   client calls the function each time it connects, and before the JWT expires. If the function throws an error whose
+ *   `status` is 401, the inbox is cleared. The client never puts the token in a URL. Without this option, the page's
+ *   cookies identify the user.
+ * @property {string|number|null} [user] Tells `<herald-inbox>` and `useHerald` who is logged in. You can use any value
+ *   that identifies the user, because it is never sent to the gateway. When the value changes, the element or the hook
+ *   creates a new client. `null` logs the user out.
+ * @property {number} [since] The ID of the last notification that your app already has. The client delivers everything
+ *   after it, so 0 delivers all stored notifications. By default, the client resumes from the ID that it saved in
+ *   `store`. If there is none, it delivers only new notifications.
+ * @property {boolean|Storage} [store] Where the client saves its position, which is the ID of the last notification
+ *   that it received. The position keeps it from missing or repeating notifications after a reload or a browser
+ *   restart. The default is the browser's storage, and `false` saves nothing. You can also pass any object that has
+ *   `getItem`, `setItem` and optionally `removeItem`, including an asynchronous one such as React Native's
+ *   AsyncStorage.
+ * @property {boolean} [share] Whether all of the browser's tabs share one connection. The default is `true`.
+ * @property {AppState} [appState] In React Native, pass `AppState` so that the client knows whether your app is in the
+ *   foreground. In a browser, the client uses the page's visibility instead. If it has neither, it tells Herald that
+ *   notifications were displayed even while your app is in the background, which cancels the app's own push
+ *   notifications.
+ * @property {typeof WebSocket} [WebSocket] The WebSocket class to connect with. The default is the runtime's own.
  */
 
 /**

@@ -2,44 +2,60 @@ import { Herald } from 'herald-client';
 import { List } from './list.js';
 import { Store } from './preferences/store.js';
 /**
- * A client that lives as long as the component. It is undefined while the page is rendered on a server
- * and until the component is mounted.
+ * Creates a client and returns it. The client stays connected for as long as the component is mounted. The hook returns
+ * `undefined` during server rendering, and until the component has mounted.
  *
- * Another `url`, `user`, or `token` that is a string makes a new client. `user: null` logs out, and there
- * is no client. Other options count once.
+ * The hook creates a new client when `url` or `options.user` changes, or when `options.token` is a string and changes.
+ * The other options are only read when a client is created. Setting `user` to `null` logs the user out, and the hook
+ * then returns `undefined`.
  *
  * @template [Message=any]
- * @param {string} [url]
- * @param {import('herald-client').Options} [options]
+ * @param {string} [url] The address of the gateway. The default is `/ws`.
+ * @param {import('herald-client').Options} [options] The same options as for `new Herald()`.
  * @returns {Herald<Message>|undefined}
  */
 export declare function useHerald<Message = any>(url?: string, options?: import('herald-client').Options): Herald<Message> | undefined;
 /**
- * The user's notifications, and what can be done with them, for a list of your own.
+ * Returns the user's notifications and functions that change them, so that you can build your own list.
  *
- * It returns:
+ * To list only some notifications, set a filter with the options `workspace`, `kinds`, `about` and `ref`. To search,
+ * set `q`. The filter and the search limit what `items` contains, and also what `read()` and `readAll()` mark. Each new
+ * value of `q` sends a request, so debounce what the user types.
  *
- * - `items`, `readUpTo`: newest first; an item is read if `n.read ?? n.id <= readUpTo`
- * - `unread`, `unseen`: the whole inbox's counts; 0 until connected, so wait for `loaded` before you clear a badge
- * - `unreadHere`: how many that the filter selects are unread, listed or not, whatever the view and the search
- * - `view`, `show(view)`: `'inbox'`, `'unread'` or `'archived'`
- * - `more`, `older()`: whether there is another page, and its loader
- * - `loading`, `loaded`, `failed`, `offline`, `connection`: the state
- * - `mark(id, { read, archived })`: marks one item
- * - `read(upToId)`, `readAll()`: mark many as read
- * - `seen()`: clears `unseen`, up to the oldest notification that the filter leaves out
- * - `act(id, action)`: takes an action
- * - `linkProps(item, {url, navigate})`: props for the item's `<a>`. `url` defaults to the message's, and only HTTP,
- *   HTTPS and `mailto:` URLs become links. `navigate` gets the path after a plain click on a link to your own origin.
+ * The hook returns an object with these properties:
  *
- * The filter is `workspace`, `kinds`, `about` and `ref`. With one, `unreadHere` is fetched after each change, but
- * not while the page is hidden, and keeps its value if that fails. Each new `q` sends a request, so debounce what
- * the user types.
+ * - `items`: The notifications, newest first.
+ * - `readUpTo`: The ID up to which the user has read everything. A notification `n` is read if
+ *   `n.read ?? n.id <= readUpTo`.
+ * - `unread`, `unseen`: The counts for the whole inbox, regardless of the filter. They are 0 until the client has
+ *   connected, so wait for `loaded` before you clear a badge.
+ * - `unreadHere`: The number of unread notifications that match the filter, including those that aren't in `items`. The
+ *   view and the search don't affect it. With a filter, the hook fetches this number after each change, but not while
+ *   the page is hidden. If that request fails, the number keeps its last value.
+ * - `view`: Which notifications are listed: `'inbox'`, `'unread'` or `'archived'`.
+ * - `show(view)`: Switches to another view.
+ * - `more`: Whether there are older notifications to load.
+ * - `older()`: Loads the next page of older notifications.
+ * - `loading`: Whether a page is being loaded.
+ * - `loaded`: Whether the first page has arrived.
+ * - `failed`: Whether the last attempt to load a page failed.
+ * - `offline`: Whether the client has no connection and is trying to get one.
+ * - `connection`: The state of the connection, as a `StateChange`.
+ * - `mark(id, {read, archived})`: Changes one notification's read or archived state.
+ * - `read(upToId)`: Marks a notification and all older ones as read.
+ * - `readAll()`: Marks all notifications as read.
+ * - `seen()`: Tells Herald that the user has seen the list, which resets `unseen`. With a filter, it stops at the
+ *   oldest unseen notification that the filter leaves out.
+ * - `act(id, action)`: Records that the user has chosen one of a notification's actions (buttons).
+ * - `linkProps(item, {url, navigate})`: Returns the props for a notification's `<a>` element. `url` defaults to the
+ *   message's URL, and only HTTP, HTTPS and `mailto:` URLs become links. If you pass your router's `navigate` function,
+ *   it is called with the path after a plain click on a link to your own origin.
  *
  * @template [Message=any]
- * @param {Herald<Message>|undefined} herald from `useHerald`
- * @param {import('./filter.js').Filter & {locale?: string, q?: string}} [options] the filter and the search `q` limit `items`, `read()` and `readAll()`;
- *   `locale` translates the messages of `items`
+ * @param {Herald<Message>|undefined} herald The client from `useHerald`.
+ * @param {import('./filter.js').Filter & {locale?: string, q?: string}} [options] `kinds` is an array of kinds, each of
+ *   which can end with `*` to match a prefix. `workspace`, `about`, `ref` and `q` work as they do in a `Query`.
+ *   `locale` is the language into which the hook translates the messages in `items`.
  */
 export declare function useInbox<Message = any>(herald: Herald<Message> | undefined, { workspace, kinds, about, ref, locale, q }?: import('./filter.js').Filter & {
     locale?: string;
@@ -116,36 +132,47 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
     }[];
 };
 /**
- * How many notifications are unread about each of up to 100 things, from one request and kept up to date.
- * A thing without any is absent.
+ * Counts the unread notifications about each of up to 100 resources, for example to show a badge beside each issue in a
+ * list. The hook fetches all of the counts in one request, and keeps them up to date.
  *
- * @param {Herald|undefined} herald from `useHerald`
- * @param {(string|number)[]} about
- * @param {{workspace?: string}} [options] counts this workspace's notifications, and those without one
+ * It returns an object that maps each resource's name to its count. Resources that have no unread notifications are
+ * left out.
+ *
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {(string|number)[]} about Your names for the resources, such as `issue:17`.
+ * @param {{workspace?: string}} [options] With `workspace`, the hook counts only that workspace's notifications, and
+ *   notifications that have no workspace.
  * @returns {Record<string, number>}
  */
 export declare function useUnread(herald: Herald | undefined, about: (string | number)[], { workspace }?: {
     workspace?: string;
 }): Record<string, number>;
 /**
- * Says that the component shows a thing, as the client's `view` does.
+ * Tells the client that the component is showing a resource, so that the resource's notifications are marked as read
+ * while the user looks at the page. It works like the client's `view()` method.
  *
- * @param {Herald|undefined} herald from `useHerald`
- * @param {string|number|null|undefined} about without it, nothing is viewed
- * @param {{workspace?: string}} [options] the thing's; without it, that name is viewed in every workspace
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
+ *   marks nothing.
+ * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Without it, the hook marks the
+ *   notifications about resources with this name in every workspace.
  */
 export declare function useViewing(herald: Herald | undefined, about: string | number | null | undefined, { workspace }?: {
     workspace?: string;
 }): void;
 /**
- * Whether the user has muted a thing, and what changes that. The functions resolve to whether they succeeded.
+ * Tells you whether the user has muted a resource, and lets you change that.
  *
- * It returns `muted` (undefined until known), `mute()` and `unmute()`, and `saving`, `failed` and `error` as
- * `usePreferences` does.
+ * The hook returns an object with these properties:
  *
- * @param {Herald|undefined} herald from `useHerald`
- * @param {string|number} about
- * @param {{workspace?: string}} [options] the thing's; without it, the thing that has none
+ * - `muted`: Whether the resource is muted. It is `undefined` until the gateway has answered.
+ * - `mute()`, `unmute()`: Mute or unmute the resource. Each returns a promise that resolves to whether it succeeded.
+ * - `saving`, `failed`, `error`: The same as in `usePreferences`.
+ *
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {string|number} about Your name for the resource.
+ * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
+ *   has no workspace.
  */
 export declare function useMute(herald: Herald | undefined, about: string | number, { workspace }?: {
     workspace?: string;
@@ -160,11 +187,18 @@ export declare function useMute(herald: Herald | undefined, about: string | numb
     unmute: () => Promise<boolean>;
 };
 /**
- * Web Push in this browser, for a switch of your own. `state` is undefined until the client and the
- * code are there. Call `enable()` when the user clicks.
+ * Turns Web Push on and off in this browser, so that you can build your own switch.
  *
- * @param {(Herald & {push?: import('herald-client/push').Push})|undefined} herald from `useHerald`
- * @param {{worker?: string}} [options] as those of `Push`; they count once
+ * The hook returns an object with these properties:
+ *
+ * - `state`: `'on'`, `'off'`, `'denied'` or `'unsupported'`. It is `undefined` until the client exists and the code for
+ *   Web Push has loaded.
+ * - `enable()`: Asks the user for permission if necessary, and subscribes the browser. Call it in response to a click.
+ * - `disable()`: Ends the browser's subscription.
+ *
+ * @param {(Herald & {push?: import('herald-client/push').Push})|undefined} herald The client from `useHerald`.
+ * @param {{worker?: string}} [options] The same options as for the `Push` class. `worker` is the path of the service
+ *   worker, and its default is `/herald-sw.js`. The hook only reads the options once for each client.
  */
 export declare function usePush(herald: (Herald & {
     push?: import('herald-client/push').Push;
@@ -176,38 +210,62 @@ export declare function usePush(herald: (Herald & {
     state: import("herald-client/push").PushState | undefined;
 };
 /**
- * Registers this phone for the user's pushes once the client is connected, and again when the
- * registration changes. A logout removes it, and so does taking the token away; unmounting does not. Use it in
- * one component per client.
+ * Registers this device for the user's mobile push notifications. The hook registers it once the client has connected,
+ * and again whenever the registration changes. Use it in only one component for each client.
  *
- * @param {Herald|undefined} herald from `useHerald`
- * @param {import('./device.js').Registration} registration
+ * The device is removed when the user logs out, or when you stop passing a `token`. Unmounting the component doesn't
+ * remove it.
+ *
+ * The hook returns `{id, error}`. `id` is the device's ID while it is registered, and `error` says why the last request
+ * failed.
+ *
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {import('./device.js').Registration} registration `app` is your app's name in the gateway's apps file, and
+ *   `token` is the device's token from FCM, APNs or Expo. Optionally, set `locale` to the language for its push
+ *   notifications, and `platform` to `'ios'` or `'android'`.
  * @returns {import('./device.js').DeviceState}
  */
 export declare function useDevice(herald: Herald | undefined, { app, token, locale, platform }: import('./device.js').Registration): import('./device.js').DeviceState;
 /**
- * The user's preferences, and what changes them, for a settings page of your own. A change shows at once
- * and is undone if it cannot be saved. The functions resolve to whether they succeeded.
+ * Returns the user's preferences and functions that change them, so that you can build your own preferences page. A
+ * change appears at once, and the hook undoes it if it can't be saved.
  *
- * They never reject. It returns:
+ * The hook returns an object with these values:
  *
- * - `rows`: the panel's rows, `*` first: `kind`, `label`, `locked` and `channels`
- * - a row's `channels`: `on`, `mixed`, `disabled`, `offered` and `inherited` for each of `channels`
- * - a row's `schedule`: `chosen` and `inherited`, one of `options.schedules` or `''`; absent if its e-mail is off or
- *   locked
- * - `channels`: `inbox`, `webpush`, `email`, and `mobile` if the gateway has apps
- * - `preferences`, `kinds`: the document and the catalogue
- * - `loaded`, `saving`, `offline`, `connection`: the state
- * - `failed`, `error`: `'load'`, `'save'` or `''`, and why; `error.status` may have the HTTP status
- * - `setChannel(kind, channel, on)`: switches one row, or all with `*`
- * - `setSchedule(kind, schedule)`: sets when a row's e-mail comes; `''` removes the choice
- * - `resubscribe(kind)`: ends one unsubscribe and restores what it replaced; by default, that from all e-mail or the workspace
- * - `reset(kind)`: removes a row's switches, or all with `*`
- * - `update(patch)`: saves a merge patch, such as `{ quietHours: null }`
- * - `reload()`: reads the preferences again
+ * - `rows`: The same rows as in the preferences panel. Each row has a `kind`, a `label`, `locked` and `channels`, and
+ *   may have a `schedule`. The first row has the kind `*`, and stands for all notifications.
+ * - `rows[i].channels`: The state of the row's checkbox for each channel. `on` says whether the channel is on, and
+ *   `mixed` that it is on for only some of the row's kinds. `disabled` says that the user can't change it, and
+ *   `offered` that the channel is available for this kind. In a workspace, `inherited` says that it follows the user's
+ *   general preferences.
+ * - `rows[i].schedule`: The row's email schedule. `chosen` is the user's choice for this row, and `inherited` is what
+ *   applies if they haven't made one. Each is one of the values in `options.schedules`, or `''` for none. `schedule` is
+ *   absent if the row's email is off or locked.
+ * - `channels`: The names of the channels: `inbox`, `webpush` and `email`, and also `mobile` if the gateway has apps
+ *   for mobile push.
+ * - `preferences`: The user's stored preferences.
+ * - `kinds`: The kinds in the gateway's kinds file, with their settings.
+ * - `options`: What the gateway supports, such as the email schedules in `options.schedules`.
+ * - `loaded`: Whether the preferences have arrived.
+ * - `saving`: Whether a change is being saved.
+ * - `offline`: Whether the client has no connection and is trying to get one.
+ * - `connection`: The state of the connection, as a `StateChange`.
+ * - `failed`: `'load'` if loading failed, `'save'` if saving failed, and otherwise `''`.
+ * - `error`: The reason for that failure. If the gateway responded, `error.status` is the HTTP status.
  *
- * @param {Herald|undefined} herald from `useHerald`
- * @param {{workspace?: string}} [options] edits this workspace's preferences, which inherit from the general ones
+ * The object also has these functions. Each returns a promise that resolves to whether it succeeded, and never rejects:
+ *
+ * - `setChannel(kind, channel, on)`: Turns a channel on or off for one row, or for all rows if `kind` is `*`.
+ * - `setSchedule(kind, schedule)`: Sets a row's email schedule. Pass `''` to remove the user's choice.
+ * - `resubscribe(kind)`: Undoes one unsubscribe, and restores the choices that the user had before it. Without `kind`,
+ *   it undoes the unsubscribe from all email or, if you passed `workspace` to the hook, from that workspace.
+ * - `reset(kind)`: Removes the user's channel choices for one row, or for all rows if `kind` is `*`.
+ * - `update(patch)`: Saves a JSON merge patch of the preferences, such as `{quietHours: null}`.
+ * - `reload()`: Fetches the preferences again.
+ *
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {{workspace?: string}} [options] With `workspace`, the hook edits the user's preferences for that workspace.
+ *   Anything that the user hasn't set there follows their general preferences.
  */
 export declare function usePreferences(herald: Herald | undefined, { workspace }?: {
     workspace?: string;
@@ -253,14 +311,20 @@ export type ElementProps = {
  * @property {import('react').ReactNode} [children]
  */
 /**
- * `<herald-inbox>` as a component. Attributes of the element are props: `src`, `inline`, `stack`, `lang`, …
+ * Renders `<herald-inbox>`, and loads the element's code when the component mounts. It takes these props:
  *
- * It loads the element when it mounts. `tabs` and `channels` may be arrays, and `false` for `toasts`, `push` or
- * `settings` means `off`. The events are `onNotificationClick`, `onNotificationAction` and `onNotificationOpen`.
+ * - The element's attributes, such as `src`, `inline`, `stack` and `lang`. `tabs` and `channels` can also be arrays.
+ *   For `toasts`, `push` and `settings`, `false` means the same as `off`.
+ * - `herald`: The client from `useHerald`. Without this prop, the element creates its own client.
+ * - `options`: The options for the client that the element creates.
+ * - `renderers`: The same as the element's `renderers` property, except that a renderer can also return JSX.
+ * - `onNotificationClick`, `onNotificationAction`, `onNotificationOpen`: Listeners for the element's events
+ *   `notificationclick`, `notificationaction` and `notificationopen`. Each receives the DOM event.
  *
- * A renderer's JSX, in the list or a toast, keeps its state when the notification is updated, and unmounts when the
- * item or toast goes. If it throws, or while it suspends, the message's `title` and `text` are shown. Screen readers
- * also announce those when the notification arrives.
+ * The JSX that a renderer returns is shown both in the list and in toasts. It keeps its state when the notification is
+ * edited, and unmounts when the list item or toast is removed. If it throws an error, or while it is suspended, the
+ * inbox shows the message's `title` and `text` instead. Screen readers also announce `title` and `text`, not your JSX,
+ * when the notification arrives.
  *
  * @param {ElementProps & {
  *   renderers?: Record<string, import('./react-slots.js').Renderer>,
@@ -299,7 +363,8 @@ export declare function HeraldInbox(props: ElementProps & {
     ref: import("react").RefObject<any>;
 }, any>;
 /**
- * `<herald-preferences>` as a component. Attributes of the element are props: `src`, `channels`, `lang`, …
+ * Renders `<herald-preferences>`. Pass the element's attributes as props, such as `src`, `channels` and `lang`. The
+ * props `herald` and `options` work as they do for `HeraldInbox`.
  *
  * @param {ElementProps & {[attribute: string]: unknown}} props
  */
