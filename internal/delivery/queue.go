@@ -152,6 +152,9 @@ func (q *Queue) Run(ctx context.Context) {
 	var tending sync.WaitGroup
 	defer tending.Wait()
 	tending.Go(func() { q.tend(ctx) })
+	if channel, ok := q.channel.(Reconnector); ok {
+		tending.Go(func() { q.watchForRecovery(ctx, channel) })
+	}
 	q.runner.Run(ctx)
 	if q.Len() > 0 || q.HasBacklog() { // the others may not know of what is left
 		q.signal()

@@ -73,6 +73,7 @@ type Channel struct {
 	pool     pool
 
 	connections, failedLogins    atomic.Uint64
+	unreachable                  atomic.Bool     // the last dial failed before the login
 	broken, rejections, relative redisx.Throttle // of log lines
 	untracked, debranded         redisx.Throttle
 }
@@ -195,6 +196,22 @@ func (c *Channel) outcome(ctx context.Context, m delivery.Message, f *Failure) d
 	return o
 }
 
+// Reconnect implements delivery.Reconnector. It never repeats a rejected login, which could lock the account.
+func (c *Channel) Reconnect(ctx context.Context) bool {
+	if !c.unreachable.Load() {
+		return false
+	}
+
+	conn, f, _ := c.dial(ctx, c.refusal.Load())
+	if f != nil {
+		return false
+	}
+
+	conn.quit()
+
+	return true
+}
+
 // dial returns a new connection. Attempts that are under way share a failure, so that a wrong password is tried once
 // and not for each message.
 func (c *Channel) dial(ctx context.Context, known *Failure) (_ *connection, _ *Failure, shared bool) {
@@ -208,6 +225,7 @@ func (c *Channel) dial(ctx context.Context, known *Failure) (_ *connection, _ *F
 		return nil, f, true
 	}
 	conn, f := c.o.Server.dial(ctx, c.o.From.Address)
+	c.unreachable.Store(f != nil && !f.Login())
 	if f == nil {
 		c.connections.Add(1)
 		return conn, nil, false
