@@ -8,4 +8,7 @@ cd "$(dirname "$0")/.."
 # The commands that the gateway suggests then use this compilation too.
 export GATEWAY_INVOCATION=scripts/run.sh
 
-exec go run ./cmd/gateway "$@"
+# `go run` would not pass on a SIGTERM, so the gateway would outlive this process.
+program=${GATEWAY_PROGRAM:-bin/gateway-dev}
+go build -buildvcs=false -o "$program" ./cmd/gateway
+exec "$program" "$@"

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -63,8 +62,11 @@ func serve(cfg *app.Config, hangups chan<- os.Signal) int {
 
 // invocation returns what a user types to run the program that was started as name.
 func invocation(name string) string {
+	if script := os.Getenv("GATEWAY_INVOCATION"); script != "" { // scripts/run.sh sets it
+		return script
+	}
 	if strings.Contains(name, "go-build") { // go run may delete this file
-		return cmp.Or(os.Getenv("GATEWAY_INVOCATION"), "go run ./cmd/gateway") // scripts/run.sh sets it
+		return "go run ./cmd/gateway"
 	}
 	if strings.Contains(name, " ") {
 		return `"` + name + `"`

@@ -237,16 +237,16 @@ func newReader(t *testing.T, addresses ...string) *reader {
 	n := rand.Uint32()
 	host := fmt.Sprintf("127.%d.%d.%d", 1+n>>16%250, n>>8&0xff, 1+n%250)
 	r.addresses = strings.NewReplacer(append(addresses, "127.0.0.1:6379", redistest.StartAlone(t).Addr, "127.0.0.1:3", host+":3", "bind 127.0.0.1", "bind "+host, "bin/gateway", "gateway")...)
-	// `go run ./cmd/gateway` and `gateway` are the program that these tests built; curl
+	// `go run ./cmd/gateway`, `scripts/run.sh` and `gateway` are the program that these tests built; curl
 	// fails on a refusal, and a stream that --max-time ends is no failure.
 	r.shim("gateway", `exec "`+gatewaytest.Build(t)+`" "$@"`)
 	goProgram, err := exec.LookPath("go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.shim("go", `if [ "$1 $2" = "run ./cmd/gateway" ]; then shift 2; exec gateway "$@"; fi; exec "`+goProgram+`" "$@"`)
+	r.shim("go", `if [ "$1 $2" = "run ./cmd/gateway" ]; then shift 2; exec gateway "$@"; fi; [ "$4" != "$GATEWAY_PROGRAM" ] || exit 0; exec "`+goProgram+`" "$@"`)
 	r.shim("curl", `code=0; "`+redistest.Require(t, "curl")+`" -sS --fail-with-body "$@" || code=$?; [ $code -eq 28 ] || exit $code`)
-	r.env = append(os.Environ(), "PATH="+r.dir+":"+os.Getenv("PATH"), "HERALD_LOG_FORMAT=text", patientWithRedis, "RUNTIME_DIRECTORY="+t.TempDir(), "TMPDIR="+t.TempDir(),
+	r.env = append(os.Environ(), "GATEWAY_PROGRAM="+r.dir+"/gateway", "PATH="+r.dir+":"+os.Getenv("PATH"), "HERALD_LOG_FORMAT=text", patientWithRedis, "RUNTIME_DIRECTORY="+t.TempDir(), "TMPDIR="+t.TempDir(),
 		r.addresses.Replace("HERALD_LISTEN=127.0.0.1:3000"), r.addresses.Replace("HERALD_ADMIN_LISTEN=127.0.0.1:3001"))
 	r.write("state", "")
 	return r
