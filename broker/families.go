@@ -16,7 +16,7 @@ var (
 	})
 	searchedKey = family.Declare(family.Family{
 		Name: "herald:searched1", Type: family.String, Ends: family.AtErasure, Housekeeping: true,
-		Doc: "on a large Cluster: exists once a search has found no idempotency record of [a single server](scale.md#move-to-a-cluster)",
+		Doc: "on a large Cluster: exists once a search has found no idempotency record of [a single server](cluster.md#2-copy-your-data)",
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback", Pending: family.Fallbacks,

@@ -53,7 +53,7 @@ func (exportCommand) Help() string { return notExported + "\n\n" + backupHelp }
 
 const notExported = `An export leaves out inboxes, pending and scheduled messages, broadcasts, sessions, mobile devices, push subscriptions, ` +
 	`the Web Push key, idempotency keys and the retention. To keep everything, use "gateway backup" if you have a data directory, and otherwise ` +
-	`save the RDB file of each Redis primary. To move everything to a Cluster, see docs/scale.md#move-to-a-cluster.`
+	`save the RDB file of each Redis primary. To move everything to a Cluster, see docs/cluster.md.`
 
 // Help implements kong.HelpProvider.
 func (importCommand) Help() string { return importHelp + "\n\n" + backupHelp }

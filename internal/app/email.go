@@ -131,7 +131,7 @@ const maxBaseURL = 300
 func parseBaseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSpace(text))
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(text, "?#<>") || len(u.String()) > maxBaseURL {
-		return nil, fmt.Errorf("must be a URL such as https://example.com/herald, without credentials or a query, of at most %d bytes", maxBaseURL)
+		return nil, fmt.Errorf("must be a URL such as https://example.com/herald, without credentials, a query or a fragment, of at most %d bytes", maxBaseURL)
 	}
 	display.ASCIIHost(u)
 	return u, nil

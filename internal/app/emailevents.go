@@ -84,7 +84,7 @@ func (s *emailEventSettings) storedFindings(rdb redisx.Commands, keys redisx.Key
 	case last.IsZero():
 		finding.Level = redisinfo.Unknown
 		finding.Text = "no event has come in the last " + retention.SpellDays(bounces.LastEventTTL)
-		finding.Advice = "test the webhook as docs/email.md#bounces-and-complaints describes"
+		finding.Advice = "test the webhook as docs/bounces.md describes"
 	case len(s.secrets) == 0:
 		finding.Level = redisinfo.Unknown
 		finding.Text += ", but the providers' routes are off"

@@ -14,7 +14,7 @@ import (
 
 type serverSettings struct {
 	AllowedOrigins string `basic:"" placeholder:"ORIGINS" help:"Lists the origins whose pages may use the gateway, separated by commas, such as \"https://app.example.com\". The gateway's own origin is always allowed. You can also list a wildcard such as \"https://*.example.com\", or an app's origin such as \"capacitor://localhost\". The origin \"null\" works only with tokens, not with cookies."`
-	RequireOrigin  bool   `default:"off" placeholder:"on|off" help:"Rejects every WebSocket or other stream that has a cookie but no Origin header, even if the client is not a browser."`
+	RequireOrigin  bool   `default:"off" placeholder:"on|off" help:"Rejects WebSockets and event streams that have a cookie but no Origin header, even if the client is not a browser. An event stream from a page on the gateway's own origin is still accepted."`
 	TrustedProxies string `basic:"" placeholder:"CIDRS" help:"Lists the addresses or CIDR ranges of your reverse proxies, separated by commas. The gateway trusts X-Forwarded-* and Forwarded headers only from these proxies. Add \"unix\" to trust connections on Unix sockets."`
 	ProxyProtocol  bool   `default:"off" placeholder:"on|off" help:"Makes the gateway expect a PROXY protocol header, version 1 or 2, on connections from HERALD_TRUSTED_PROXIES."`
 	EventLoop      string `enum:"auto,on,off" default:"auto" placeholder:"auto|off" help:"Chooses how the gateway handles open connections. With \"auto\", it uses event loops on Linux. With \"off\", it uses one goroutine for each connection, as it always does on other systems."`

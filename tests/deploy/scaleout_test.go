@@ -27,7 +27,7 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 
 	for _, command := range []string{"gateway export --help", "gateway export --data var/lib/herald first.jsonl"} {
 		out := strings.Join(strings.Fields(s.shell(command)), " ")
-		if !strings.Contains(out, "leaves out inboxes") || !strings.Contains(out, "docs/scale.md") {
+		if !strings.Contains(out, "leaves out inboxes") || !strings.Contains(out, "docs/cluster.md") {
 			t.Errorf("%s does not say what it leaves out, and how to keep it: %s", command, out)
 		}
 	}

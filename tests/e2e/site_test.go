@@ -34,6 +34,7 @@ var searches = map[string]string{
 	"schedule":            "scheduling.html",
 	"load balancer":       "scale.html",
 	"email not arriving":  "troubleshooting.html",
+	"mail server is down": "troubleshooting.html",
 	"tenant":              "workspaces.html",
 	"backup":              "backups.html",
 }

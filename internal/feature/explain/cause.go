@@ -115,7 +115,7 @@ var advice = map[Cause]string{
 	ConnectionLost: "The client gets it when it reconnects. If that happens often, set HERALD_PING below the idle time-out of your proxies.",
 	Misuse:         "Correct the client; docs/protocol.md has the frames.",
 	Restarted:      "The client should be back within seconds. Look whether the load balancer has a gateway that is ready.",
-	ConnectRefused: "Look at error and detail of the answer to the client; docs/operating.md#users-cannot-connect has the causes.",
+	ConnectRefused: "Look at error and detail of the answer to the client; docs/server-problems.md#users-cant-connect has the causes.",
 	OpenedLater:    "Let the page resume with since, or load the inbox. herald.js does both.",
 	Unacknowledged: "The page may be frozen, or a proxy may hold the data back. Clients without herald.js must send ack.",
 	NodeDeaf:       "Look at /health/ready of that gateway. It delivers what it has missed as soon as it hears Redis again.",

@@ -9,7 +9,7 @@ var (
 	})
 	notesFamily = family.Declare(family.Family{
 		Name: "user:{id}:mailed1", Type: family.ZSet, Ends: family.AfterTime, Life: noteTTL, OwnErase: true,
-		Doc:   "the last 500 notes about the user's emails and their [bounces](email.md#bounces-and-complaints), with addresses hashed",
+		Doc:   "the last 500 notes about the user's emails and their [bounces](bounces.md), with addresses hashed",
 		Shows: family.Each("emails", showNote),
 	})
 	lockFamily = family.Declare(family.Family{

@@ -20,7 +20,7 @@ var (
 	})
 	newerFamily = family.Declare(family.Family{
 		Name: "schedule:{shard}:due2", Type: family.ZSet, Ends: family.WhenEmpty, Pending: family.Schedule,
-		Doc: "as `due`, for scheduled notifications with [newer fields](upgrades.md#skip-releases)",
+		Doc: "as `due`, for scheduled notifications with [newer fields](reference/older-releases.md#queues-that-older-releases-dont-read)",
 	})
 	leaseFamily = family.Declare(family.Family{
 		Name: "schedule:{shard}:lease", Type: family.String, Ends: family.AfterTime, Housekeeping: true,

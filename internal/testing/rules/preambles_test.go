@@ -18,7 +18,7 @@ var settingsPreamble = []string{
 	"- **Whitespace** around a value is removed. Secrets are the exception: only a line break at the end is " +
 		"removed from them.",
 	"- **Secrets** can also be read from a file. Add [`_FILE` to the variable's " +
-		"name](key-rotation.md), and set it to the file's path.",
+		"name](key-rotation.md#keep-your-secrets-in-files), and set it to the file's path.",
 	"- **Tracing** is not covered here, because it uses [the standard `OTEL_*` " +
 		"variables](operating.md#export-traces).",
 }
@@ -62,8 +62,8 @@ var commandsPreamble = []string{
 		"Redis server of the gateway that is running on that directory. If no gateway is running, the command " +
 		"starts a Redis server of its own for as long as it needs one. A gateway can't start on the directory " +
 		"during that time.",
-	"Only `import` and `restore` create the directory if it doesn't exist. Run these commands as the " +
-		"directory's owner or as root. If you run them as root, they start the Redis server as the owner.",
+	"Only `import` and `restore` create the directory if it doesn't exist. Run any command that uses the " +
+		"directory as its owner or as root. If you run it as root, it starts the Redis server as the owner.",
 	"These commands, and `serve` too, exit with 2 when trying again can't help. That happens if the Redis " +
 		"server program is missing or too old, if `redis.conf` in the directory has a mistake, or if the server " +
 		"can't read the data.",
@@ -85,8 +85,8 @@ var metricsPreamble = []string{
 
 var alertsPreamble = []string{
 	"Herald comes with Prometheus alerts that warn you about problems such as a disk that is filling up, a " +
-		"missing backup or a failing channel. Each alert says what to do, and [Troubleshooting](operating.md) has " +
-		"the longer procedures. If you don't use Prometheus, [monitor `/health`](operating.md#check-that-herald-is-up) " +
+		"missing backup or a failing channel. Each alert says what to do. For longer procedures, see " +
+		"[server problems](server-problems.md) and [missing notifications](troubleshooting.md). If you don't use Prometheus, [monitor `/health`](operating.md#check-that-herald-is-up) " +
 		"instead.",
 	"## Set up the alerts",
 	"Add [alerts.yml](../deploy/prometheus/alerts.yml) to Prometheus as a rule file. Have Prometheus scrape " +
