@@ -59,7 +59,10 @@ export default defineConfig({
           searchOptions: {
             combineWith: 'AND',
 
-            boostDocument(id, _term, section) {
+            boostDocument(id, term, section) {
+              // Someone who types a setting's name wants its description.
+              if (term === 'herald' && id.includes('/settings.html#herald_')) return 10;
+
               // Reference pages repeat a word more often than the guide that explains it.
               if (/\/(reference\/|changelog|architecture|index|#)/.test(id)) return 0.4;
 

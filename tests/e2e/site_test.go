@@ -35,6 +35,7 @@ var searches = map[string]string{
 	"load balancer":       "scale.html",
 	"email not arriving":  "troubleshooting.html",
 	"mail server is down": "troubleshooting.html",
+	"HERALD_SMTP_URL":     "reference/settings.html",
 	"tenant":              "workspaces.html",
 	"backup":              "backups.html",
 }
