@@ -203,7 +203,7 @@ func TestTheTimelineNamesTheReasonAfterARestart(t *testing.T) {
 	if line := timelineOf(t, g, "paused", ""); len(line.MobileDevices) != 1 {
 		t.Errorf("%+v", line)
 	}
-	for _, step := range [][2]string{{`{"channels":{"news":{"email":false}}}`, "can turn on email"}, {`{}`, "no need to turn on email"}} {
+	for _, step := range [][2]string{{`{"channels":{"news":{"email":false}}}`, "can turn on email"}, {`{}`, "no need to turn on email"}, {`{}`, "so resend it"}} {
 		succeed(t, g, "PUT", "/users/off/preferences", step[0])
 		if a := timelineOf(t, g, "off", "").Notifications[0]; !strings.Contains(a.Advice, step[1]) {
 			t.Errorf("with %s the advice is %q", step[0], a.Advice)

@@ -196,7 +196,7 @@ func (f *facts) received(a Answer, n inbox.Notification) Answer {
 	case n.Archived:
 		return a.because(Archived, "It was archived%s.", receipt(n))
 	case n.Read && reader == backendDevice:
-		a = a.because(Read, "A backend marked it as read%s.", receipt(n))
+		a = a.because(Read, "A backend marked it as read%s.", strings.Replace(receipt(n), ":", ". Separately,", 1))
 		a.Advice = "The user may not have seen it. Check why your backend marked it."
 		a.readByBackend = true
 		return a

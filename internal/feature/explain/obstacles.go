@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery"
+	"herald/internal/store/recipients"
 	"herald/notify"
 )
 
@@ -49,7 +50,24 @@ func (e *Explainer) clearing(ctx context.Context, f *facts, a Answer, channel st
 		receiver = "HERALD_KINDS_FILE now locks email for this kind, so " + passesSuppression
 	}
 
-	return sentences(muted, off, receiver)
+	return sentences(muted, off, receiver, e.resending(ctx, f, a, channel, s))
+}
+
+// resending advises a resend once an email's obstacle is gone, because Herald does not return to what it has skipped.
+func (e *Explainer) resending(ctx context.Context, f *facts, a Answer, channel string, s Step) string {
+	wasStopped := s.Reason == delivery.TurnedOff || s.Reason == delivery.NoReceiver
+	if channel != recipients.Email || !a.stored || s.State != Skipped || !wasStopped {
+		return ""
+	}
+
+	l := a.labels()
+	isBlocked := f.wishes(l, channel).TurnedOff != "" || e.unmutingSteps(f, l) != ""
+	isUnreachable := e.channelFacts(ctx, f, channel).noReceiver || f.choiceFor(l).Suppressed(f.contact, l.Kind, channel)
+	if isBlocked || isUnreachable {
+		return ""
+	}
+
+	return "This email was skipped, so resend it with " + resendRoute + " if the user still needs it."
 }
 
 // sentences joins those that are not empty.
