@@ -20,7 +20,8 @@ type Reconnector interface {
 // they were withdrawn. Otherwise this node would go on reporting an outage that is over.
 func (q *Queue) watchForRecovery(ctx context.Context, channel Reconnector) {
 	for redisx.Sleep(ctx, recoveryEvery) {
-		isIdle := q.Len() == 0 && !q.paused()
+		// While messages are due, each one that fails opens the breaker again at once.
+		isIdle := q.gate.state() != open && !q.paused()
 
 		if isIdle && q.gate.Report().Paused && channel.Reconnect(ctx) {
 			q.gate.Reset()

@@ -225,7 +225,7 @@ func (c *Channel) dial(ctx context.Context, known *Failure) (_ *connection, _ *F
 		return nil, f, true
 	}
 	conn, f := c.o.Server.dial(ctx, c.o.From.Address)
-	c.unreachable.Store(f != nil && !f.Login())
+	c.unreachable.Store(f != nil && f.step != loggingIn)
 	if f == nil {
 		c.connections.Add(1)
 		return conn, nil, false
