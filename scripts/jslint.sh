@@ -20,7 +20,7 @@ unexempt() {
 		"$scripts/lint/exempt.txt" -
 }
 
-files=$(find . \( -name node_modules -o -name '.?*' \) -prune -o -type f -print |
+files=$(find . \( -name node_modules -o -path ./site/dist -o -name '.?*' ! -name .vitepress \) -prune -o -type f -print |
 	sed -nE 's#^\./(.*\.([cm]?[jt]s|[jt]sx))$#\1#p' | unexempt | sort)
 [ -n "$files" ] || exit 0
 

@@ -77,6 +77,7 @@ func (c *Client) AddMembers(ctx context.Context, topic string, userIDs []string)
 
 // RemoveMembers removes users from a topic.
 //
+// Their waiting emails and push notifications about the topic's broadcasts are not sent.
 // They keep the notifications that they already have. To recall those too, use
 // [Client.ChangeMembers].
 //

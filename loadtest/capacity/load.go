@@ -26,12 +26,12 @@ type Load struct {
 	Emailed        float64       `placeholder:"SHARE" help:"Share of stored notifications that were also emailed (default 0)."`
 	Things         float64       `placeholder:"SHARE" help:"Share of stored notifications with about, ref and workspace (default 0)."`
 	Grouped        float64       `placeholder:"SHARE" help:"Share of stored notifications that are events of groups. Count each event in --stored (default 0)."`
-	Body           int           `placeholder:"BYTES" help:"Size of the HTML in each emailed publish (default: none has a body)."`
-	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of publishes with an Idempotency-Key (default 1)."`
+	Body           int           `placeholder:"BYTES" help:"Size of the HTML in each emailed notification (default: none has a body)."`
+	Keyed          float64       `default:"1" placeholder:"SHARE" help:"Share of requests with an Idempotency-Key (default 1)."`
 	IdempotencyTTL time.Duration `name:"idempotency-ttl" default:"24h" placeholder:"TIME" help:"The gateways' HERALD_IDEMPOTENCY_TTL (default 24h)."`
 
-	Broadcasts float64       `placeholder:"N" help:"Publishes to topics per second. Count their copies in --publishes and --stored too."`
-	Members    float64       `default:"5" placeholder:"N" help:"Members that such a publish reaches, on average (default 5)."`
+	Broadcasts float64       `placeholder:"N" help:"Broadcasts to topics per second. Count their copies in --publishes and --stored too."`
+	Members    float64       `default:"5" placeholder:"N" help:"Members that such a broadcast reaches, on average (default 5)."`
 	Retention  time.Duration `default:"168h" placeholder:"TIME" help:"The gateways' HERALD_LOG_RETENTION, such as 30d (default 7d). For auto, give the days that you want to keep."`
 
 	Emails    float64       `placeholder:"N" help:"Emails per second, if digests make them fewer (default: --publishes times --emailed)."`

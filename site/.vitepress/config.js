@@ -16,6 +16,7 @@ export default defineConfig({
   srcDir: '.pages',
   head: [['link', { rel: 'icon', href: `${base}icon.svg` }]],
   metaChunk: true,
+  buildConcurrency: 1, // keeps the search index in one order, so that two builds of a release are equal
   vite: { build: { chunkSizeWarningLimit: 4000 } }, // the search index, which loads only when someone searches
 
   // VitePress doesn't know the files in public/, or the reader's own servers. A test checks the links of the built site.

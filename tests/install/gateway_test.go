@@ -27,8 +27,11 @@ func testGateway(t *testing.T, r repository) {
 	t.Run("release", func(t *testing.T) {
 		downloads := t.TempDir()
 		siteTools, err := filepath.Abs(top + "/site/node_modules")
+		if err == nil {
+			_, err = os.Stat(siteTools)
+		}
 		if err != nil {
-			t.Fatal(err)
+			redistest.Missing(t, "the site's tools are not installed: run `make deps`")
 		}
 
 		r.with("SITE_TOOLS="+siteTools, "SBOM=off", "TOOLCHAIN=local", "PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH).run(t, downloads,
@@ -58,7 +61,7 @@ func testGateway(t *testing.T, r repository) {
 		if !strings.HasSuffix(version, "-"+commit[:12]+"\n") {
 			t.Errorf("the version is %q at commit %s", version, commit)
 		}
-		r.followReadme(t, dir, start, gatewaytest.CodeBlocks(read(t, top+"/README.md"), "sh")[1:2])
+		r.followReadme(t, dir, start, gatewaytest.CodeBlocks(read(t, top+"/README.md"), "sh")[2:3])
 	})
 }
 

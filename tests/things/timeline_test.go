@@ -80,7 +80,7 @@ func TestTimelineNamesAMute(t *testing.T) {
 	if body := s.publish("x", thing+`,"userId":"ana"`); strings.Contains(body, "skipped") {
 		t.Errorf("after following the advice: %s", body)
 	}
-	if r := rowOf("copy", ""); !strings.Contains(r.Advice, "Neither this kind nor a/b 1 is muted now") || !strings.Contains(r.Text, "thing") {
+	if r := rowOf("copy", ""); !strings.Contains(r.Advice, "Neither this kind nor a/b 1 is muted now") || !strings.Contains(r.Text, "resource") {
 		t.Errorf("after following the advice: %+v", r)
 	}
 }

@@ -1,4 +1,4 @@
-"""A site in production, behind a proxy that terminates TLS. The test appends docs/login-cookies.md."""
+"""A production site behind a TLS proxy. The test appends docs/login-cookies.md."""
 
 SECRET_KEY = "only for tests"
 ALLOWED_HOSTS = ["app.example.com"]

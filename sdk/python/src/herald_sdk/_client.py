@@ -1250,6 +1250,7 @@ class Herald:
     def remove_members(self, topic: str, user_ids: Iterable[UserId]) -> int:
         """Removes users from a topic.
 
+        Their waiting emails and push notifications about the topic's broadcasts are not sent.
         They keep the notifications that they already have. To recall those too, use
         `change_members`.
 

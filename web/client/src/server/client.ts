@@ -1080,6 +1080,7 @@ export class Herald {
   /**
    * Removes users from a topic.
    *
+   * Their waiting emails and push notifications about the topic's broadcasts are not sent.
    * They keep the notifications that they already have. To recall those too, use `changeMembers`.
    *
    * The API key needs the scope `broadcast`.
