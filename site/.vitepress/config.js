@@ -29,6 +29,18 @@ export default defineConfig({
     config(md) {
       // Vue would evaluate {{ … }} in inline code.
       md.renderer.rules.code_inline = (tokens, i) => `<code v-pre>${md.utils.escapeHtml(tokens[i].content)}</code>`;
+
+      // VitePress gives tabs random IDs, with which two builds of a release would differ.
+      const renderTabs = md.renderer.rules['container_code-group_open'];
+
+      md.renderer.rules['container_code-group_open'] = (tokens, i, ...rest) => {
+        const tabs = renderTabs?.(tokens, i, ...rest) ?? '';
+        const ids = tabs.match(/(?<=id=")tab-[\w-]+/g) ?? [];
+
+        return tabs
+          .replace(/(?<=name=")group-[\w-]+/g, `group-${i}`)
+          .replace(/(?<=(id|for)=")tab-[\w-]+/g, (id) => `tab-${i}-${ids.findIndex((other) => other === id)}`);
+      };
     },
   },
 
