@@ -39,7 +39,7 @@ func TestPairTableHasNoRatioOfCappedCounts(t *testing.T) {
 	var table strings.Builder
 	printPairs(&table, []paired{{loadNamed("flood"), [2]measure.Result{side(measure.Cap + 1), side(measure.Cap)}}})
 
-	const want = "| flood | emails before Acme's mention | over 500 | 500 |  |\n"
+	const want = "| flood | e-mails before Acme's mention | over 500 | 500 |  |\n"
 	if !strings.Contains(table.String(), want) {
 		t.Errorf("the table lacks %q:\n%s", want, &table)
 	}

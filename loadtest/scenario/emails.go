@@ -14,7 +14,7 @@ import (
 
 // Metrics of EmailBystander, besides BystanderP99.
 const (
-	BystanderAlone = "bystander p50 without email"
+	BystanderAlone = "bystander p50 without e-mail"
 	BystanderP50   = "bystander p50"
 )
 

@@ -16,7 +16,7 @@ import (
 
 // Metrics of Flood, besides Rate. Each counts the e-mails between one e-mail's due time and its arrival.
 const (
-	Overtaken    = "emails before " // the prefix of all
+	Overtaken    = "e-mails before " // the prefix of all
 	OtherMention = Overtaken + "Beta's mention"
 	OtherComment = Overtaken + "Beta's comment"
 	OwnMention   = Overtaken + "Acme's mention"

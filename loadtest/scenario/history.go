@@ -16,9 +16,9 @@ import (
 const (
 	BytesPerNotification = "redis memory per notification"
 	BytesPerFrame        = "frame of a notification"
-	BytesPerEmail        = "an email adds, 90 per user"
-	BytesPerEmailOfMany  = "an email adds, 450 per user"
-	BytesPerBounceNote   = "an email adds for a week"
+	BytesPerEmail        = "an e-mail adds, 90 per user"
+	BytesPerEmailOfMany  = "an e-mail adds, 450 per user"
+	BytesPerBounceNote   = "an e-mail adds for a week"
 )
 
 // The numbers of notifications per user at which History measures: one and five a day for 90 days.
