@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
+
+	"herald/internal/base/dataurl"
 )
 
 // Limits of the field email.
 const (
-	MaxEmailHTMLBytes = 256 << 10
+	MaxEmailHTMLBytes = 256 << 10 // what older releases accept; now only the request's own limit applies
 	MaxEmailTextBytes = 64 << 10
 	MaxEmailHeaders   = 24 // of one reader's e-mail
 
@@ -56,7 +59,8 @@ func parseEmail(value []byte) (*Email, error) {
 	err := eachField(value, func(name string, v []byte) (err error) {
 		switch name {
 		case "html":
-			e.HTML, err = parseBody(v, MaxEmailHTMLBytes)
+			e.HTML, err = parseBody(v, math.MaxInt)
+			e.HTML = dataurl.Empty(e.HTML)
 		case "text":
 			e.Text, err = parseBody(v, MaxEmailTextBytes)
 		case "readers":

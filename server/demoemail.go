@@ -45,9 +45,6 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 
 	app, _ := url.Parse(c.BaseURL() + "/") // nil, and so no default link, if Host is malformed
 	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), app)
-	if size := len(page.Given.HTML); size > notify.MaxEmailHTMLBytes {
-		page.Warnings = []string{fmt.Sprintf("a request would get 413: email.html is %d bytes long; the limit is %d", size, notify.MaxEmailHTMLBytes)}
-	}
 
 	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)
 	m := delivery.Message{UserID: "preview"}

@@ -225,7 +225,7 @@ func TestMistakesInEmailAreNamed(t *testing.T) {
 		`"userId":1,"email":{"html":"\ud83d","text":null}`:  "200.*no email is sent",
 
 		`"userId":1,"email":{"html":"` + strings.Repeat("a", 256<<10) + `"}`:  "200.*is cut",
-		`"userId":1,"email":{"html":"a` + strings.Repeat("a", 256<<10) + `"}`: "413.*email.html",
+		`"userId":1,"email":{"html":"a` + strings.Repeat("a", 256<<10) + `"}`: "200.*is cut",
 	} {
 		a := s.Backend("POST", "/notify", `{"message":1,`+fields+`}`)
 		s.expect(fmt.Sprint(a.Status, a.Body), want)

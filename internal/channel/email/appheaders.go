@@ -103,6 +103,11 @@ var (
 	outsideASCII   = regexp.MustCompile(`[^ -~]+`)
 	unbracketed    = regexp.MustCompile(`^[^<> ]+[.:][^<> ]+$`)
 	listIdentifier = regexp.MustCompile(`<[^<>]{1,255}>$`)
+
+	// phrase matches what may precede a list's identifier: words without special characters, or a quoted string
+	// (RFC 2919 and RFC 5322). Encoded words have no special characters.
+	phrase      = regexp.MustCompile(`^([^()<>\[\]:;@\\,."]*|"([^"\\]|\\.)*")$`)
+	quotedPairs = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 )
 
 // encodeHeader returns a user's text as a header's value. Filters and mail programs read what is in the angle brackets
@@ -133,6 +138,9 @@ func encodeHeader(name, value string) string {
 	for length := maxHeaderValue; length > 0; length = length * 3 / 4 {
 		words := mime.BEncoding.Encode("utf-8", asText(display.OneLine(value, length)))
 		words = strings.ReplaceAll(words, "?= =?", "?=\r\n =?")
+		if identifier != "" && !phrase.MatchString(words) {
+			words = `"` + quotedPairs.Replace(words) + `"`
+		}
 
 		if encoded := strings.TrimSpace(words + " " + identifier); len(encoded) <= maxHeaderValue {
 			return encoded

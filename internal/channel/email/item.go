@@ -59,6 +59,9 @@ func (it Item) Preview() string {
 	return display.OneLine(it.Text, maxTitle)
 }
 
+// TimeDir returns the direction of Time, which is that of its first letter. A month's name may come before the time zone's.
+func (it Item) TimeDir() string { return cmp.Or(direction.FirstLetter(it.Time), "ltr") }
+
 // Indented reports whether Text has spaces that HTML would collapse.
 func (it Item) Indented() bool {
 	return strings.Contains(it.Text, "  ") || strings.Contains(it.Text, "\n ")

@@ -83,7 +83,9 @@ func (w *Words) time(t time.Time, locale string) string {
 	pattern := w.Email.DateTime
 
 	region, sure := language.Make(locale).Region()
-	if w.Lang == "en" && sure == language.Exact && region.String() == "US" && pattern == english.Email.DateTime {
+	isEnglish := w.Lang == "en" || strings.HasPrefix(w.Lang, "en-")
+
+	if isEnglish && sure == language.Exact && region.String() == "US" && pattern == english.Email.DateTime {
 		pattern = "{MMM} {d}, {yyyy}, {h}:{mm} {a}"
 	}
 

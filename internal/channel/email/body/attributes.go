@@ -2,6 +2,7 @@ package body
 
 import (
 	"cmp"
+	"iter"
 	"regexp"
 	"strconv"
 	"strings"
@@ -59,10 +60,51 @@ func (a attributes) boxForm(name string) string {
 	switch {
 	case name == "details":
 		return name
+	case name == "aside" && !a.hasClass("quote"): // such as a link's preview, which is not the author's words
+		return name
 	case isAlert && (name == "div" || name == "blockquote"):
 		return "alert"
 	default:
 		return ""
+	}
+}
+
+// isInline reports whether a division is part of the sentence around it, as Trix's mentions are.
+func (a attributes) isInline() bool {
+	for name, value := range declarations(strings.ToLower(a["style"])) {
+		if name == "display" {
+			return strings.HasPrefix(value, "inline")
+		}
+	}
+
+	return a.hasClass("attachment--content")
+}
+
+// playerSource matches the attributes from which a page's script builds a player.
+var playerSource = regexp.MustCompile(`^data-.*(video|audio|embed).*-(src|url)$`)
+
+// player returns the address of the video that an element is a placeholder for, or "".
+func (a attributes) player() (address string) {
+	for name, value := range a {
+		if strings.HasPrefix(name, "data-") && playerSource.MatchString(name) {
+			address = max(address, value) // the same one each time, if there are several
+		}
+	}
+
+	return address
+}
+
+// declarations returns the properties of a style with their values.
+func declarations(style string) iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for declaration := range strings.SplitSeq(style, ";") {
+			name, value, _ := strings.Cut(declaration, ":")
+			value, _, _ = strings.Cut(value, "!")
+
+			if !yield(strings.TrimSpace(name), strings.TrimSpace(value)) {
+				return
+			}
+		}
 	}
 }
 
@@ -97,6 +139,10 @@ func (s *state) readAttributes(a attributes, r role) {
 			s.hidden = s.hidden || s.href != ""
 		case "line-through", "bbcode-s":
 			s.marks |= struck
+		case "deletion", "del", "diff-del":
+			s.setMarkOutsideCode(struck)
+		case "addition", "ins", "diff-ins":
+			s.setMarkOutsideCode(underlined)
 		case "bbcode-b":
 			s.marks |= bold
 		case "bbcode-i":
@@ -118,12 +164,10 @@ func (s *state) readAttributes(a attributes, r role) {
 func (s *state) readStyle(style string, r role) {
 	clips := strings.Contains(style, "overflow") && strings.Contains(style, "hidden")
 
-	for declaration := range strings.SplitSeq(style, ";") {
-		name, value, _ := strings.Cut(declaration, ":")
-		value, _, _ = strings.Cut(value, "!")
-		value = strings.TrimSpace(value)
-
-		switch strings.TrimSpace(name) {
+	for name, value := range declarations(style) {
+		switch name {
+		case "mso-list": // Word writes a list as paragraphs, each with its marker as text
+			s.isMarker = value == "ignore"
 		case "font-weight":
 			weight, _ := strconv.Atoi(value)
 			if value != "inherit" {
@@ -183,6 +227,13 @@ func isZero(length string) bool {
 func (s *state) setMark(m marks, on bool) {
 	s.marks &^= m
 	if on {
+		s.marks |= m
+	}
+}
+
+// setMarkOutsideCode leaves a block of code alone, whose diff has its own signs.
+func (s *state) setMarkOutsideCode(m marks) {
+	if s.textTag != "pre" {
 		s.marks |= m
 	}
 }

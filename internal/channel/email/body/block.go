@@ -23,7 +23,7 @@ type block struct {
 	number int    // of an item in an ordered list
 	check  string // of an item: checked, unchecked or ""
 
-	colspan, rowspan int
+	column, colspan, rowspan int // of a cell
 }
 
 // run is text or an image in one format.
@@ -36,11 +36,6 @@ type run struct {
 type format struct {
 	marks marks
 	href  string
-}
-
-type image struct {
-	src   string
-	width int // in pixels; 0: unknown
 }
 
 // The variation selector keeps phones from drawing only one of the two as an emoji.
@@ -72,6 +67,10 @@ func (b *block) tidy() (shows bool) {
 
 		return !childShows && !child.isCell() && child.tag != "tr" // a cell above may span it
 	})
+
+	if b.tag == "table" {
+		placeCells(b)
+	}
 
 	if b.tag == "ol" && b.list.endsAtOne {
 		for i, child := range b.children {
@@ -126,7 +125,7 @@ func (c *cutter) take(b *block) *block {
 	head.children = nil
 
 	for _, child := range b.children {
-		c.left -= markupSize + len(blockForms[child.tag].style)
+		c.left -= markupSize + len(blockForms[child.tag].style) + len(blockForms[child.tag].frame)
 		if c.cut || c.left < 0 {
 			c.cut = true
 			break

@@ -16,7 +16,7 @@ var issue, _ = url.Parse("https://app.example/issues/17")
 
 func render(source string) Parts { return Parse(source, "", issue, "View").Render(MaxSize, "#00f") }
 
-var looks = regexp.MustCompile(` (style|class)="[^"]*"|\n`)
+var looks = regexp.MustCompile(`<table role="presentation"[^>]*><tr><td[^>]*>|</td></tr></table>\n| (style|class)="[^"]*"|\n`)
 
 // Each case has the input, the plain part, and a piece of the HTML part without its looks.
 var meanings = [][3]string{
@@ -29,7 +29,7 @@ var meanings = [][3]string{
 	{`<ol><li data-list=bullet>a<li data-list=checked class=ql-indent-1>b<li data-list=ordered>c</ol>`, "- a\n  - [x] b\n\n1. c", "</ul><ol><li>c"},
 	{`<table><caption>T</caption><tr><th colspan=2>a<tr><td><td><input type=checkbox checked></table>`, "*T*\n\n| a |\n|  | [x] |", `<th colspan="2">a</th></tr><tr><td></td>`},
 	{`<table role=presentation><tr><td style="font-size:0"><div style="font-size:13px">a</div><td>b</table>`, "a\n\nb", "<p>a</p><p>b</p>"},
-	{"<pre>\n<code><b>if</b> a &lt; b {\n\tc()  \n}\n</code></pre>", "```\nif a < b {\n\tc()  \n}\n```", "<pre>if a &lt; b {\tc()  }</pre>"},
+	{"<pre>\n<code><b>if</b> a &lt; b {\n\tc()  \n}\n</code></pre>", "```\nif a < b {\n\tc()  \n}\n```", "<pre>if a &lt; b {  c()  }</pre>"},
 	{"<pre><code class=language-diff>-a\n+b\n c</code></pre>", "```\n-a\n+b\n c\n```", "<span>-a</span><span>+b</span> c"},
 	{`<div class=ql-code-block-container><div>a</div><div><br></div><div>&nbsp; b</div></div>c`, "```\na\n\n  b\n```\n\nc", "</pre><p>c"},
 	{`<blockquote>a<br>b<blockquote>c`, "> a\n> b\n> \n> > c", "<blockquote><p>a<br>b</p><blockquote>"},
@@ -42,6 +42,16 @@ var meanings = [][3]string{
 	{`<a href=" java&#10;script:x" onclick=x>a</a><form action=/x><input value=x></form>`, "a", "<p>a</p>"},
 	{`<a href="/h/email/%75nsubscribe?token=x">Stop</a> https://n.example/email/<wbr>unsubscribe?token=x.y b`, "Stop … b", "<p>Stop … b</p>"},
 	{`<a href="https://scan.example/?u=https%3A%2F%2Fn.example%2Femail%2Funsubscribe%3Ftoken%3Dx">Stop</a>`, "Stop", "<p>Stop</p>"},
+	{`<img src=/a height=20><img src=/b width=512 height=256 style="height:1em"><img src=/c class="user-avatar" width=500>`, "<https://app.example/a><https://app.example/b><https://app.example/c>", `height="20"><img src="https://app.example/b" alt="" width="30"><img src="https://app.example/c" alt="" width="20">`},
+	{`<img src=/a style="width:50%"><p><img src=/b>`, "<https://app.example/a>\n\n<https://app.example/b>", `width="255"></p><p><img src="https://app.example/b" alt="" width="510">`},
+	{`<p>Look</p><aside class=onebox><header>news.example</header><article><img src=/t width=690 height=400><h3>Title</h3></article></aside>`, "Look\n\n| news.example\n| <https://app.example/t>\n| ### Title", `width="64">`},
+	{`<p>a</p><div class=video-placeholder-container data-video-src=/v.mp4> </div>b`, "a\n\n[View] <https://app.example/v.mp4>\n\nb", `v.mp4">[View]</a></p><p>b`},
+	{`one</br>two</p>three <div style="display:inline-block">four</div> five`, "one\ntwo\n\nthree four five", "one<br>two</p><p>three four five"},
+	{`<math><msup><mn>10</mn><mn>3</mn></msup><mo>=</mo><mfrac><mi>a</mi><msqrt><mi>b</mi><mn>2</mn></msqrt></mfrac></math>`, "10^3=(a)/(√(b2))", "10<sup>3</sup>="},
+	{`<math><semantics><mi>x</mi></semantics></math>`, "[View] <https://app.example/issues/17>", "[View]"},
+	{`<span class="idiff left deletion">Monday</span> <span class="idiff addition">Friday</span>`, "~~Monday~~ Friday", "<s>Monday</s> <u>Friday</u>"},
+	{`<p style="mso-list:l0 level1 lfo1"><![if !supportLists]><span style="font-family:Wingdings"><span style="mso-list:Ignore">§<span style="font:7.0pt Times">&nbsp; </span></span></span><![endif]>Milk<o:p></o:p></p>`, "• Milk", "• Milk"},
+	{`<table><tr><td colspan=2>a<td>b<tr><td>c<td>d<td>e`, "| a |  | b |\n| c | d | e |", "<td>c</td>"},
 	{`<details><summary>Log</summary><video src=/v></video></details>b`, "*Log*\n\n[View] <https://app.example/v>\n\nb", "[View]</a></p></div><p>b"},
 	{`<table><tr><td rowspan=2>a<td>b<tr><td class=blob-code-deletion>  c`, "| a | b |\n|  | `-  c` |", "<span>-  c</span>"},
 	{`Hi <mention-component label=Ana></mention-component>, <span class=theme__textStrikethrough>2<sup>n+1</sup></span>`, "Hi @Ana, ~~2^(n+1)~~", "@Ana, <s>2"},
@@ -116,13 +126,17 @@ func costly(size int) map[string]string {
 		"long link":   fill("<a href="+strings.Repeat("é", 900)+">", "<p>x"),
 		"escapes":     fill("", "<a href='"+strings.Repeat("^", 1900)+"'>x"),
 		"cells":       fill("<table>", "<th>x"),
+		"labels":      fill("<table><th>"+strings.Repeat("<>", 20)+strings.Repeat("<th>"+strings.Repeat("x", 40), 8), "<tr><td>x<td>x<td>x"),
+		"tables":      fill(strings.Repeat("<table><td>", 45), "word "),
+		"styles":      fill("", "<img style="+strings.Repeat("a:b;", 200)+">"),
+		"formulas":    fill("<math><mfenced>", "<mi></mi>"),
 		"quoted diff": fill(strings.Repeat("<blockquote>", 45)+"<pre lang=diff>", "+\n"),
 		"unsubscribe": fill("", "/email/unsubscribe"),
 	}
 }
 
 func BenchmarkCostliestBodies(b *testing.B) {
-	for _, size := range []int{64 << 10, 256 << 10} {
+	for _, size := range []int{256 << 10, 1 << 20} {
 		for name, source := range costly(size) {
 			b.Run(fmt.Sprint(name, "/", size), func(b *testing.B) {
 				b.ReportAllocs()
@@ -135,12 +149,13 @@ func BenchmarkCostliestBodies(b *testing.B) {
 }
 
 var (
-	listedElements   = strings.Fields("html head body div p h1 h2 h3 h4 h5 h6 pre hr blockquote ul ol li table tbody tr td th a img br wbr span s b i u sup sub code")
+	listedElements   = strings.Fields("html head body div p h1 h2 h3 h4 h5 h6 pre hr blockquote ul ol li table tbody tr td th a img br span s b i u sup sub code")
 	listedAttributes = map[string]*regexp.Regexp{
 		"href": regexp.MustCompile(`^(https?://|mailto:)`), "src": regexp.MustCompile(`^https?://`), "alt": regexp.MustCompile(``),
 		"style": regexp.MustCompile(`^[\w #%:;,.-]+$`), "class": regexp.MustCompile(`^[a-z ]+$`),
 		"dir": regexp.MustCompile(`^(ltr|rtl|auto)$`), "type": regexp.MustCompile(`^[aAiI]$`),
-		"start": integer, "value": integer, "width": integer, "colspan": integer, "rowspan": integer,
+		"role": regexp.MustCompile(`^presentation$`), "width": regexp.MustCompile(`^\d+%?$`), "cellpadding": integer, "cellspacing": integer,
+		"start": integer, "value": integer, "height": integer, "colspan": integer, "rowspan": integer,
 	}
 	integer = regexp.MustCompile(`^-?\d+$`)
 )

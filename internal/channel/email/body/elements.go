@@ -107,22 +107,24 @@ var inlineForms = []struct {
 	{code, "code", ` dir="ltr" class="shaded" style="padding:1px 4px;border-radius:4px;` + monospace + ";" + shaded + `"`, "`", "`"},
 }
 
-// blockForms say how blocks are written. In indent, "left" stands for the side where lines begin.
-var blockForms = map[string]struct{ class, style, indent string }{
+// blockForms say how blocks are written. Classic Outlook pads only table cells, so a block that has a frame is put into
+// a cell with that style. In a frame, "left" stands for the side where lines begin.
+var blockForms = map[string]struct{ class, style, frame string }{
 	"h1":         {style: "font-size:20px;line-height:1.3"},
 	"h2":         {style: "font-size:18px;line-height:1.3"},
 	"h3":         {style: "font-size:16px"},
 	"h4":         {style: "font-size:15px"},
 	"h5":         {style: "font-size:14px"},
 	"h6":         {style: "font-size:13px"},
-	"pre":        {class: "shaded", style: "padding:10px 12px;border-radius:6px;white-space:pre-wrap;text-indent:6ch hanging each-line;tab-size:2;" + monospace + ";" + shaded},
+	"pre":        {class: "shaded code", style: "white-space:pre-wrap;text-indent:6ch hanging each-line;" + monospace, frame: "padding:10px 12px;border-radius:6px;" + shaded},
 	"hr":         {class: "ruled", style: "border:0;border-top:1px solid #dfe2e8"},
-	"blockquote": {class: "soft ruled", style: "color:#596170", indent: "padding-left:12px;border-left:3px solid #dfe2e8"},
-	"alert":      {indent: "padding-left:12px;border-left:3px solid #c98a1b"},
-	"details":    {class: "ruled", indent: "padding:8px;border:1px solid #dfe2e8;border-radius:6px"},
-	"ul":         {style: "padding:0", indent: "padding-left:24px"},
-	"ol":         {style: "padding:0", indent: "padding-left:24px"},
-	"table":      {style: "border-collapse:collapse;word-break:normal;font-size:14px"},
+	"blockquote": {class: "soft ruled", frame: "color:#596170;padding-left:12px;border-left:3px solid #dfe2e8"},
+	"alert":      {frame: "padding-left:12px;border-left:3px solid #c98a1b"},
+	"details":    {class: "ruled", frame: "padding:8px;border:1px solid #dfe2e8;border-radius:6px"},
+	"aside":      {class: "soft ruled", frame: "color:#596170;font-size:14px;padding:8px;border:1px solid #dfe2e8;border-radius:6px"},
+	"ul":         {style: "padding:0"},
+	"ol":         {style: "padding:0"},
+	"table":      {style: "border-collapse:collapse;font-size:14px"},
 	"td":         {class: "ruled", style: bordered},
 	"th":         {class: "shaded ruled", style: bordered + ";" + shaded},
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 )
 
 type htmlWriter struct {
@@ -19,7 +18,8 @@ type htmlWriter struct {
 type position struct {
 	dir, align string
 	indents    int
-	inTable    bool
+	columns    *columns // of the innermost table, if it is too wide for a phone
+	firstRow   bool
 	gap        int // above the block, in pixels
 }
 
@@ -40,22 +40,35 @@ func (w *htmlWriter) block(b *block, outer position, attributes string) {
 	inner := outer
 	inner.dir = cmp.Or(b.dir, outer.dir, "ltr")
 	inner.align = cmp.Or(b.align, lineStart[inner.dir])
-	inner.inTable = outer.inTable || b.tag == "table"
 
 	if b.tag == "li" || b.tag == "tr" { // markers and columns stay in line
 		inner.dir = outer.dir
 		inner.align = outer.align
 	}
-	if blockForms[cmp.Or(b.form, b.tag)].indent != "" {
-		inner.indents++
-	}
 	if inner.dir != outer.dir {
 		attributes += ` dir="` + inner.dir + `"`
 	}
+	if b.tag == "table" {
+		inner.columns = columnsOf(b, outer.indents)
+	}
+	if b.tag == "table" && inner.columns != nil && !inner.columns.stacked() {
+		attributes += ` class="wide"`
+	}
 
-	if b.tag == "table" { // a wide one scrolls, because narrow columns would break every word
-		w.WriteString(`<div style="overflow-x:auto">`)
-		defer w.WriteString("</div>")
+	form := blockForms[cmp.Or(b.form, b.tag)]
+	if b.list != nil || (form.frame != "" && b.tag != "pre") {
+		inner.indents++
+	}
+
+	if form.frame != "" && (inner.indents <= maxIndents || b.tag == "pre") {
+		fmt.Fprintf(w, `<table role="presentation" width="100%%" cellpadding="0" cellspacing="0" style="table-layout:fixed;margin:%dpx 0 0">`, outer.gap)
+		fmt.Fprintf(w, `<tr><td%s style="%s">`, classAttribute(form.class), strings.ReplaceAll(form.frame, "left", lineStart[inner.dir]))
+		defer w.WriteString("</td></tr></table>\n")
+
+		outer.gap = 0
+		outer.align = "" // a cell need not inherit it
+	} else {
+		attributes += classAttribute(form.class)
 	}
 
 	w.WriteString("<" + b.tag + attributes + ownAttributes(b))
@@ -64,16 +77,30 @@ func (w *htmlWriter) block(b *block, outer position, attributes string) {
 	}
 	w.WriteString(">")
 
-	if b.tag != "hr" {
+	switch {
+	case b.tag == "hr":
+		return
+	case b.tag == "table" && inner.columns.stacked():
+		w.stackedRows(b, inner)
+	case b.isCell() && inner.columns != nil && !inner.firstRow:
+		w.WriteString(inner.columns.label(b))
 		w.content(b, inner)
-		w.WriteString("</" + b.tag + ">\n")
+	default:
+		w.content(b, inner)
 	}
+
+	w.WriteString("</" + b.tag + ">\n")
+}
+
+func classAttribute(class string) string {
+	if class == "" {
+		return ""
+	}
+
+	return ` class="` + class + `"`
 }
 
 func ownAttributes(b *block) (attributes string) {
-	if class := blockForms[cmp.Or(b.form, b.tag)].class; class != "" {
-		attributes += ` class="` + class + `"`
-	}
 	if b.colspan > 1 {
 		attributes += fmt.Sprintf(` colspan="%d"`, b.colspan)
 	}
@@ -95,12 +122,22 @@ func styleOf(b *block, outer, inner position) string {
 	start := lineStart[inner.dir]
 	styles := []string{form.style}
 
-	if b.tag != "tr" && !b.isCell() {
+	switch {
+	case b.list != nil && inner.indents <= maxIndents: // classic Outlook draws the markers in the margin
+		styles = append(styles, fmt.Sprintf("margin:%dpx 0 0;margin-%s:%dpx", outer.gap, start, indentWidth))
+	case b.tag != "tr" && !b.isCell():
 		styles = append(styles, "margin:"+strconv.Itoa(outer.gap)+"px 0 0")
 	}
-	if inner.indents <= maxIndents {
-		styles = append(styles, strings.ReplaceAll(form.indent, "left", start))
+
+	switch {
+	case b.tag == "table" && inner.columns == nil:
+		styles = append(styles, "word-break:normal")
+	case b.tag == "table":
+		styles = append(styles, "width:100%;table-layout:fixed")
+	case b.isCell() && inner.columns != nil && inner.firstRow:
+		styles = append(styles, inner.columns.share(b))
 	}
+
 	if b.list != nil && (inner.indents > maxIndents || (b.tag == "ol" && b.last().number > 99)) { // the markers have no room
 		styles = append(styles, "list-style-position:inside")
 	}
@@ -127,18 +164,22 @@ func (w *htmlWriter) content(b *block, at position) {
 		w.WriteString(b.check + " ")
 	}
 
-	w.runs(b, at)
+	w.runs(b)
 
 	for i, child := range b.children {
 		inLine := cmp.Or(child.dir, at.dir) == at.dir && cmp.Or(child.align, at.align) == at.align
 		if i == 0 && child.tag == "p" && inLine && (b.tag == "li" || b.isCell()) {
-			w.runs(child, at)
+			w.runs(child)
 			continue
 		}
 
 		value := ""
 		if b.tag == "ol" && i > 0 && child.number != b.children[i-1].number+1 {
 			value = fmt.Sprintf(` value="%d"`, child.number)
+		}
+
+		if b.tag == "table" {
+			at.firstRow = i == 0
 		}
 
 		at.gap = gapBefore(b, i)
@@ -159,7 +200,7 @@ func gapBefore(parent *block, i int) int {
 	}
 }
 
-func (w *htmlWriter) runs(b *block, at position) {
+func (w *htmlWriter) runs(b *block) {
 	for link := range links(b.runs) {
 		href := link[0].href
 		if href != "" {
@@ -167,7 +208,7 @@ func (w *htmlWriter) runs(b *block, at position) {
 		}
 
 		for _, r := range link {
-			w.run(r, b, at)
+			w.run(r, b)
 		}
 
 		if href != "" {
@@ -176,7 +217,7 @@ func (w *htmlWriter) runs(b *block, at position) {
 	}
 }
 
-func (w *htmlWriter) run(r run, b *block, at position) {
+func (w *htmlWriter) run(r run, b *block) {
 	closing := ""
 	for _, form := range inlineForms {
 		if r.marks&form.mark != 0 {
@@ -187,26 +228,14 @@ func (w *htmlWriter) run(r run, b *block, at position) {
 
 	switch {
 	case r.image != nil:
-		w.image(r)
+		w.image(r, len(b.runs) == 1)
 	case b.tag == "pre":
 		w.code(string(r.text), b.diff)
 	default:
-		w.words(string(r.text), at.inTable)
+		w.WriteString(words.Replace(string(r.text)))
 	}
 
 	w.WriteString(closing)
-}
-
-// columnWidth is that of the default template's text, in pixels. Classic Outlook ignores max-width.
-const columnWidth = 510
-
-func (w *htmlWriter) image(r run) {
-	w.WriteString(`<img src="` + html.EscapeString(r.image.src) + `" alt="` + html.EscapeString(string(r.text)) + `"`)
-	if r.image.width > 0 {
-		fmt.Fprintf(w, ` width="%d"`, min(r.image.width, columnWidth))
-	}
-
-	w.WriteString(` style="max-width:100%;vertical-align:middle">`)
 }
 
 func (w *htmlWriter) code(text string, diff bool) {
@@ -214,6 +243,8 @@ func (w *htmlWriter) code(text string, diff bool) {
 	diff = diff && strings.Count(text, "\n") < maxColoredLines
 
 	for line := range strings.Lines(text) {
+		line = strings.ReplaceAll(line, "\t", "  ") // Outlook.com removes tabs
+
 		if form := diffForms[line[0]]; diff && form != "" {
 			w.WriteString("<span" + form + ">" + html.EscapeString(line) + "</span>")
 		} else {
@@ -222,32 +253,4 @@ func (w *htmlWriter) code(text string, diff bool) {
 	}
 }
 
-// words writes running text. The template breaks long words, but in a table they would widen their column.
-func (w *htmlWriter) words(text string, inTable bool) {
-	const longWord = 20
-	length := 0
-
-	for _, r := range text {
-		length++
-		if r == ' ' || r > unicode.MaxLatin1 {
-			length = 0
-		}
-		if inTable && length > longWord {
-			w.WriteString("<wbr>")
-			length = 0
-		}
-
-		switch r {
-		case '\n':
-			w.WriteString("<br>")
-		case '<':
-			w.WriteString("&lt;")
-		case '>':
-			w.WriteString("&gt;")
-		case '&':
-			w.WriteString("&amp;")
-		default:
-			w.WriteRune(r)
-		}
-	}
-}
+var words = strings.NewReplacer("\n", "<br>", "<", "&lt;", ">", "&gt;", "&", "&amp;")

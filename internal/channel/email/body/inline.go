@@ -25,9 +25,9 @@ func (p *parser) beginInline(s *state, a attributes) {
 		p.addImage(s, a)
 	case "mention-component": // Plane's
 		s.label = "@" + cmp.Or(a["label"], "…")
-		s.labelAt = p.texts
 	case "semantics": // MathML without its layout would misstate a formula, so its source is shown
 		s.invisible = true
+		s.media = "#"
 	case "annotation":
 		s.invisible = false
 		s.marks |= code
@@ -48,7 +48,9 @@ func (p *parser) resolve(reference string, lost *bool, moreSchemes ...string) st
 		return ""
 	}
 
-	p.nodes += 3 + len(reference)/8
+	const longestURL = 2048 // a longer one is not kept
+
+	p.nodes += 3 + min(len(reference), longestURL)/8
 	if reference == "#" && p.base != nil {
 		return p.base.String()
 	}
@@ -64,28 +66,6 @@ func (p *parser) resolve(reference string, lost *bool, moreSchemes ...string) st
 	}
 
 	return target
-}
-
-// emojiWidth is that of an image which stands for a character, in pixels.
-const emojiWidth = 20
-
-func (p *parser) addImage(s *state, a attributes) {
-	width, hasWidth := a.number("width")
-	if hasWidth && width <= 1 { // it only tracks the reader
-		return
-	}
-	if strings.Contains(a["class"], "emoji") {
-		width = emojiWidth
-	}
-
-	src := p.resolve(a["src"], &p.image)
-	if src == "" {
-		p.addMedia(s, "#", a["alt"])
-		return
-	}
-
-	line := p.openLine(s)
-	line.runs = append(line.runs, run{format{href: s.href}, []byte(display.OneLine(a["alt"], maxLabel)), &image{src, width}})
 }
 
 const maxLabel = 300 // characters
@@ -104,6 +84,10 @@ func (p *parser) text(text []byte) {
 	}
 
 	text = withoutControls(text)
+	if s.isMarker && utf8.RuneCount(bytes.TrimSpace(text)) == 1 { // a letter of a symbol font
+		text = []byte("•")
+	}
+
 	if p.line == nil && s.textTag != "pre" && len(bytes.TrimSpace(text)) == 0 {
 		return
 	}

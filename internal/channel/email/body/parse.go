@@ -20,7 +20,9 @@ const maxAttributes = 100
 
 // state is what an open element passes on to its content.
 type state struct {
-	name string
+	name     string
+	role     role
+	children int // the elements that have begun directly in it
 	format
 
 	parent  *block // gets new blocks
@@ -34,8 +36,12 @@ type state struct {
 	invisible  bool // its text, unless a child undoes that
 	keepsLines bool
 	label      string // is shown if the element has no content
+	media      string // is linked to if the element has no content
 	labelAt    int    // parser.texts when it began
 	diff       bool
+	isInline   bool // divisions within it begin no paragraph
+	isMarker   bool // it is the bullet or number of a list's item
+	maxWidth   int  // of images, in pixels; 0: none
 }
 
 type parser struct {
@@ -132,15 +138,30 @@ func (p *parser) start(name string, a attributes) {
 		return
 	}
 
+	isInline := e.role == division && name != "details" && (p.top().isInline || (name != "p" && a.isInline()))
+	if isInline {
+		e.role = inline
+	}
+
 	p.closeImplied(name, e.role)
+	e.marks |= p.beginOperand()
 
 	s := *p.top()
 	s.name = name
+	s.role = e.role
+	s.children = 0
 	s.label = ""
+	s.media = a.player()
+	s.labelAt = p.texts
+	s.isInline = isInline || (s.isInline && e.role < division)
 	s.marks |= e.marks
 	s.hidden = s.hidden || e.role == dropped || (name == "button" && p.innermost("form", "pre") > 0)
 	if e.role == table {
 		s.align = ""
+	}
+
+	if width := a.length("width"); name == "figure" && width > 0 {
+		s.maxWidth = width
 	}
 
 	s.readAttributes(a, e.role)
@@ -177,6 +198,10 @@ func (p *parser) closeImplied(name string, r role) {
 }
 
 func (p *parser) end(name string) {
+	if name == "br" || (name == "p" && p.innermost("p") == 0) { // browsers take these for whole elements
+		p.start(name, nil)
+	}
+
 	p.closeWithin(p.innermost(name), "table", "template")
 }
 
@@ -191,11 +216,17 @@ func (p *parser) closeWithin(index int, barriers ...string) {
 		if s.label != "" && s.labelAt == p.texts {
 			p.text([]byte(s.label))
 		}
+		if s.media != "" && s.labelAt == p.texts && !s.hidden {
+			p.addMedia(s, s.media, "")
+		}
+		if after := mathForms[s.name].after; after != "" && s.children > 0 {
+			p.text([]byte(after))
+		}
 
 		p.stack = p.stack[:len(p.stack)-1]
 		p.open[s.name] = p.open[s.name][:len(p.open[s.name])-1]
 
-		if !s.hidden && (elements[s.name].role >= division || s.textTag != p.top().textTag) {
+		if !s.hidden && (s.role >= division || s.textTag != p.top().textTag) {
 			p.endLine()
 		}
 	}
@@ -214,8 +245,12 @@ func (p *parser) begin(s *state, r role, a attributes) {
 		return
 	}
 
-	if form := a.boxForm(s.name); form != "" && s.textTag != "pre" {
+	if form := a.boxForm(s.name); form != "" && s.textTag != "pre" && r >= division {
 		s.enter(p.add(s.parent, &block{tag: "div", form: form, dir: s.dir}))
+		if form == "aside" {
+			s.maxWidth = previewWidth
+		}
+
 		return
 	}
 

@@ -125,6 +125,9 @@ func (p *parser) beginCell(s *state, a attributes) {
 	columns, _ := a.number("colspan")
 	rows, _ := a.number("rowspan")
 	c := &block{tag: s.name, align: s.align, colspan: min(columns, maxSpan), rowspan: min(rows, maxSpan)}
+	if p.innermost("thead") > p.innermost("table") {
+		c.tag = "th"
+	}
 
 	s.enter(p.add(s.grid.table.last(), c))
 }

@@ -1,6 +1,7 @@
 package body
 
 import (
+	"cmp"
 	"iter"
 	"strconv"
 	"strings"
@@ -17,7 +18,9 @@ var inCell = strings.NewReplacer("```\n", "`", "\n```", "`", "\n", " ")
 func writeText(root *block) string { return blockText(root, 0) }
 
 func blockText(b *block, indents int) string {
-	switch b.tag {
+	switch cmp.Or(b.form, b.tag) {
+	case "aside":
+		return indent(childrenText(b, indents+1, "\n"), "| ", "| ", indents)
 	case "p":
 		return direction.Mark(runsText(b), b.dir)
 	case "h1", "h2", "h3", "h4", "h5", "h6":
@@ -52,21 +55,13 @@ func childrenText(b *block, indents int, separator string) string {
 
 // tableText writes an empty cell where a merged one continues, so that values stay in their columns.
 func tableText(table *block, indents int) string {
-	var coveredUntil [maxSpan]int // the first free row, by column
 	lines := make([]string, len(table.children))
 
 	for y, tr := range table.children {
 		var cells []string
 
 		for _, c := range tr.children {
-			for len(cells) < maxSpan && coveredUntil[len(cells)] > y {
-				cells = append(cells, "")
-			}
-
-			for x := len(cells); x < min(len(cells)+max(1, c.colspan), maxSpan); x++ {
-				coveredUntil[x] = y + max(1, c.rowspan)
-			}
-
+			cells = append(cells, make([]string, max(0, min(c.column, maxSpan)-len(cells)))...)
 			cells = append(cells, blockText(c, indents))
 		}
 

@@ -1,0 +1,42 @@
+package body
+
+// mathForm says how an element of MathML is written on one line. Without it, 10³ would read as 103.
+type mathForm struct {
+	before []string // each child, by its index; the last one also serves all further children
+	marks  []marks  // of each child
+	after  string
+}
+
+var mathForms = map[string]mathForm{
+	"msup":       {marks: []marks{0, superscript}},
+	"mover":      {marks: []marks{0, superscript}},
+	"msub":       {marks: []marks{0, subscript}},
+	"munder":     {marks: []marks{0, subscript}},
+	"msubsup":    {marks: []marks{0, subscript, superscript}},
+	"munderover": {marks: []marks{0, subscript, superscript}},
+	"mfrac":      {before: []string{"(", ")/("}, after: ")"},
+	"mroot":      {before: []string{"(", ")^(1/"}, after: ")"},
+	"msqrt":      {before: []string{"√(", ""}, after: ")"},
+	"mfenced":    {before: []string{"(", ", "}, after: ")"},
+	"mtable":     {before: []string{"[", "; "}, after: "]"},
+	"mtr":        {before: []string{"", ", "}},
+}
+
+// beginOperand writes what precedes the next child of the innermost element, and returns the child's marks.
+func (p *parser) beginOperand() marks {
+	parent := p.top()
+	form := mathForms[parent.name]
+
+	index := parent.children
+	parent.children++
+
+	if len(form.before) > 0 {
+		p.text([]byte(form.before[min(index, len(form.before)-1)]))
+	}
+
+	if index < len(form.marks) {
+		return form.marks[index]
+	}
+
+	return 0
+}

@@ -1,0 +1,184 @@
+package body
+
+import (
+	"fmt"
+	"html"
+	"strings"
+	"unicode"
+
+	"herald/internal/delivery/display"
+)
+
+// Some mail programs cannot scroll a box, so a table must fit the screen. One that is too wide for a phone gets fixed
+// columns, in which words break. On a phone, the template's style sheet then turns each row into a list of its cells,
+// each with its column's heading. A table with very many columns is such a list everywhere.
+
+// In pixels.
+const (
+	phoneColumn = 256 // the text of the default template on a screen of 320
+	letterWidth = 9   // a little over the average
+	cellSpacing = 22  // padding and borders
+	indentWidth = 24
+)
+
+// maxColumns is the most that are shown side by side.
+const maxColumns = 10
+
+// columns is the layout of a table that is too wide for a phone.
+type columns struct {
+	widths   []int    // the least that each needs
+	total    int      // of widths
+	headings []string // nil if the first row is not one of headings
+}
+
+func (c *columns) stacked() bool { return c != nil && len(c.widths) > maxColumns }
+
+// placeCells sets the column of each of a table's cells.
+func placeCells(table *block) {
+	var coveredUntil [maxSpan]int // the first free row, by column
+
+	for y, tr := range table.children {
+		x := 0
+
+		for _, c := range tr.children {
+			for x < maxSpan && coveredUntil[x] > y {
+				x++
+			}
+
+			c.column = x
+
+			for end := x + max(1, c.colspan); x < end; x++ {
+				if x < maxSpan {
+					coveredUntil[x] = y + max(1, c.rowspan)
+				}
+			}
+		}
+	}
+}
+
+// columnsOf returns nil for a table that fits a phone as it is.
+func columnsOf(table *block, indents int) *columns {
+	c := &columns{}
+
+	for _, tr := range table.children {
+		for _, cell := range tr.children {
+			span := max(1, cell.colspan)
+			needed := (letterWidth*longestWord(cell) + cellSpacing) / span
+
+			for x := cell.column; x < min(cell.column+span, maxSpan); x++ {
+				c.widths = append(c.widths, make([]int, max(0, x+1-len(c.widths)))...)
+				c.widths[x] = max(c.widths[x], needed, cellSpacing)
+			}
+		}
+	}
+
+	const mostPerColumn = 20*letterWidth + cellSpacing // so that one long word leaves room for the other columns
+
+	needed := 0
+	for x, width := range c.widths {
+		needed += width
+		c.widths[x] = min(width, mostPerColumn)
+		c.total += c.widths[x]
+	}
+
+	if needed <= phoneColumn-indents*indentWidth || c.total == 0 {
+		return nil
+	}
+
+	c.headings = headingsOf(table)
+
+	return c
+}
+
+// longestWord counts letters. A line can break between any two of the scripts that write no spaces.
+func longestWord(b *block) (longest int) {
+	length := 0
+
+	for _, r := range b.runs {
+		for _, letter := range string(r.text) {
+			length++
+			if r.image != nil || letter == ' ' || letter == '\n' {
+				length = 0
+			} else if letter > unicode.MaxLatin1 && unicode.In(letter, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai) {
+				length = 2
+			}
+
+			longest = max(longest, length)
+		}
+	}
+
+	for _, child := range b.children {
+		if b.tag == "tr" { // of a table within the cell
+			longest += longestWord(child) + cellSpacing/letterWidth + 1
+		} else {
+			longest = max(longest, longestWord(child))
+		}
+	}
+
+	return longest
+}
+
+// headingsOf returns the first row's text by column, if it is a row of headings above others.
+func headingsOf(table *block) []string {
+	const maxHeading = 40 // characters, because each row repeats it
+
+	if len(table.children) < 2 || len(table.children[0].children) == 0 {
+		return nil
+	}
+
+	headings := make([]string, maxSpan)
+
+	for _, cell := range table.children[0].children {
+		if cell.tag != "th" {
+			return nil
+		}
+
+		for x := cell.column; x < min(cell.column+max(1, cell.colspan), maxSpan); x++ {
+			headings[x] = display.OneLine(preview(cell), maxHeading)
+		}
+	}
+
+	return headings
+}
+
+// share returns a cell's part of the table's width.
+func (c *columns) share(cell *block) string {
+	width := 0
+	for x := cell.column; x < min(cell.column+max(1, cell.colspan), len(c.widths)); x++ {
+		width += c.widths[x]
+	}
+
+	return fmt.Sprintf("width:%d%%", max(1, 100*width/c.total))
+}
+
+// label returns the heading that precedes a cell's content once its row has become a list.
+func (c *columns) label(cell *block) string {
+	if cell.column >= len(c.headings) || strings.TrimSpace(c.headings[cell.column]) == "" {
+		return ""
+	}
+
+	heading := html.EscapeString(c.headings[cell.column]) + ": "
+	if c.stacked() {
+		return "<b>" + heading + "</b>"
+	}
+
+	return `<b class="label" style="display:none;mso-hide:all">` + heading + "</b>"
+}
+
+// stackedRows writes each row as a box with a line for each of its cells.
+func (w *htmlWriter) stackedRows(table *block, at position) {
+	for y, tr := range table.children {
+		w.WriteString(`<tr><td class="ruled" style="` + bordered + `">`)
+
+		for _, cell := range tr.children {
+			w.WriteString("<div>")
+			if y > 0 {
+				w.WriteString(at.columns.label(cell))
+			}
+			w.content(cell, at)
+			w.WriteString("</div>")
+		}
+
+		w.WriteString("</td></tr>\n")
+	}
+}
