@@ -24,6 +24,8 @@ type piece struct {
 }
 
 func (c *Client) split(n Notification, item int) ([]piece, *Error) {
+	n.Email = n.Email.withoutData()
+
 	users := n.UserIDs
 	many := users != nil && n.UserID == "" && len(n.Topics) == 0 && !n.Everyone
 	email := n.Email

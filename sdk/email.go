@@ -4,6 +4,8 @@ import (
 	"errors"
 	"maps"
 	"slices"
+
+	"herald/internal/base/dataurl"
 )
 
 // Email is the content of a notification's email. All fields are optional, and none of them reaches
@@ -66,7 +68,7 @@ type MessageWithEmail struct {
 func editBody(message any) Notification {
 	switch both := message.(type) {
 	case MessageWithEmail:
-		return Notification{Message: both.Message, Email: &both.Email}
+		return Notification{Message: both.Message, Email: both.Email.withoutData()}
 	case *MessageWithEmail:
 		return editBody(*both)
 	default:
@@ -90,4 +92,17 @@ func (e *Email) forChunk(chunk []string, recipients map[string]bool) *Email {
 	maps.DeleteFunc(part.Readers, func(id string, _ EmailReader) bool { return recipients[id] && !slices.Contains(chunk, id) })
 
 	return &part
+}
+
+// withoutData returns a copy without the pictures that an editor has pasted into the HTML. They could exceed the limit of
+// a request, and the gateway would remove them anyway.
+func (e *Email) withoutData() *Email {
+	if e == nil {
+		return nil
+	}
+
+	emptied := *e
+	emptied.HTML = dataurl.Empty(e.HTML)
+
+	return &emptied
 }

@@ -15,6 +15,7 @@ import (
 	"log"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -49,15 +50,18 @@ type comment struct {
 
 type event struct {
 	Action  string
+	IsPull  bool `json:"is_pull"`
 	Comment comment
 	Issue   struct {
 		ID, Number int
 		Title      string
 		User       user
 		Assignees  []user
+		URL        string `json:"html_url"`
 	}
 	Repository struct {
 		Name string `json:"full_name"`
+		URL  string `json:"html_url"`
 	}
 }
 
@@ -149,16 +153,18 @@ func (b *bridge) forward(ctx context.Context, e event) error {
 	author := cmp.Or(e.Comment.User.FullName, e.Comment.User.Login)
 	text := fmt.Sprintf("%s: %.300s", author, strings.Join(strings.Fields(e.Comment.Body), " "))
 	message := map[string]string{"title": e.Issue.Title, "text": text, "url": e.Comment.URL, "avatar": e.Comment.User.Avatar}
-	subject := fmt.Sprintf("Re: [%s] %s (#%d)", e.Repository.Name, e.Issue.Title, e.Issue.Number)
-	email := sdk.Email{Subject: subject, HTML: string(html)}
 
 	if e.Action == "edited" {
-		edit := sdk.MessageWithEmail{Message: message, Email: email}
-		_, err = b.herald.UpdateAbout(ctx, about, ref, edit, sdk.UpdateFilter{})
+		for _, kind := range []string{"comment", "mention"} {
+			edit := sdk.MessageWithEmail{Message: message, Email: e.email(kind, string(html))}
+			_, failed := b.herald.UpdateAbout(ctx, about, ref, edit, sdk.UpdateFilter{Kind: &kind})
+			err = errors.Join(err, failed)
+		}
+
 		return err
 	}
 
-	candidates, err := b.candidates(ctx, e, email.HTML)
+	candidates, err := b.candidates(ctx, e, string(html))
 	if err != nil {
 		return err
 	}
@@ -168,14 +174,58 @@ func (b *bridge) forward(ctx context.Context, e event) error {
 		return err
 	}
 
-	email.FromName = author
-	for kind, ids := range readers { // HERALD_FALLBACK says when they are e-mailed
+	for kind, ids := range readers { // HERALD_FALLBACK says when they are emailed
+		email := e.email(kind, string(html))
+		email.FromName = author
+		email.Headers = e.headers()
+
 		n := sdk.Notification{UserIDs: ids, Kind: kind, About: about, Ref: ref, Message: message, Email: &email}
 		_, failed := b.herald.Notify(ctx, n, sdk.NotifyOptions{IdempotencyKey: "gitea:" + ref + ":" + kind})
 		err = errors.Join(err, failed)
 	}
 
 	return err
+}
+
+// email returns the parts of an email that an edit can change, in Gitea's own words.
+func (e event) email(kind, html string) sdk.Email {
+	number := fmt.Sprintf("#%d", e.Issue.Number)
+	if e.IsPull {
+		number = "PR " + number
+	}
+
+	if kind == "mention" { // a login has no characters that HTML would need to escape
+		html = "<p><b>@" + e.Comment.User.Login + "</b> mentioned you:</p>" + html
+	}
+
+	return sdk.Email{Subject: fmt.Sprintf("Re: [%s] %s (%s)", e.Repository.Name, e.Issue.Title, number), HTML: html}
+}
+
+// headers returns those of Gitea's own emails by which people filter their mail.
+func (e event) headers() map[string]string {
+	owner, name, _ := strings.Cut(e.Repository.Name, "/")
+
+	host := ""
+	if address, err := url.Parse(e.Repository.URL); err == nil {
+		host = address.Hostname()
+	}
+
+	reason := "issue"
+	if e.IsPull {
+		reason = "pull"
+	}
+
+	return map[string]string{
+		"List-Id":                 fmt.Sprintf("%s <%s.%s.%s>", e.Repository.Name, name, owner, host),
+		"List-Archive":            "<" + e.Repository.URL + ">",
+		"X-Gitea-Reason":          reason,
+		"X-Gitea-Sender":          e.Comment.User.Login,
+		"X-Gitea-Repository":      name,
+		"X-Gitea-Repository-Path": e.Repository.Name,
+		"X-Gitea-Repository-Link": e.Repository.URL,
+		"X-Gitea-Issue-ID":        strconv.Itoa(e.Issue.Number),
+		"X-Gitea-Issue-Link":      e.Issue.URL,
+	}
 }
 
 func (e event) issuePath() string {

@@ -135,7 +135,7 @@ REDIS_URL='' HERALD_API_KEYS=gitea:$GATEWAY_KEY HERALD_LOG_LEVEL=warn \
 	HERALD_SMTP_URL=smtp://127.0.0.1:$SMTP_PORT HERALD_EMAIL_FROM='Herald <herald@example.com>' \
 	HERALD_FALLBACK="mention=$EMAIL_AFTER:never:email,*=1s:never:email:$EMAIL_AFTER:about" HERALD_KINDS_FILE=kinds.json \
 	HERALD_AUTH_URL=$gitea_url/api/swagger HERALD_ALLOWED_ORIGINS=$gitea_url \
-	HERALD_EMAIL_APP_URL=$gitea_url HERALD_PUBLIC_URL=$gateway_url \
+	HERALD_EMAIL_HEADER_PREFIXES=X-Gitea- HERALD_EMAIL_APP_URL=$gitea_url HERALD_PUBLIC_URL=$gateway_url \
 	"${GATEWAY:-$dir/gateway}" serve --listen "127.0.0.1:$GATEWAY_PORT" --admin-listen off --demo off >/dev/null &
 pids="$pids $!"
 
@@ -154,13 +154,13 @@ for user in 'ana:Ana Alves' 'bo:Bo Björk' 'cy:Cy Chen' 'dee:Dee Diaz' 'eve:Eve 
 		\"email\": \"$login@example.com\", \"password\": \"$PASSWORD\", \"must_change_password\": false}"
 done
 
-api ana POST /user/repos '{"name": "shop", "private": true}'
+api ana POST /user/repos '{"name": "shop", "private": true, "auto_init": true}'
 api ana POST /repos/ana/shop/issues '{"title": "Login fails", "body": "It began on Monday."}'
 for login in bo cy dee; do
 	api ana PUT "/repos/ana/shop/collaborators/$login" '{"permission": "write"}'
 done
 api cy PUT /repos/ana/shop/subscription
-api ana POST /repos/ana/shop/hooks "{\"type\": \"gitea\", \"active\": true, \"events\": [\"issue_comment\"],
+api ana POST /repos/ana/shop/hooks "{\"type\": \"gitea\", \"active\": true, \"events\": [\"issue_comment\", \"pull_request_comment\"],
 	\"config\": {\"url\": \"http://127.0.0.1:$BRIDGE_PORT/\", \"content_type\": \"json\", \"secret\": \"$WEBHOOK_SECRET\"}}"
 
 echo "Log in as bo with the password $PASSWORD, and write a comment:"

@@ -169,6 +169,7 @@ type email struct {
 	From                    mail.Address
 	To                      []mail.Address
 	thread                  string
+	header                  http.Header
 }
 
 // emails waits for a sender's e-mails about a comment, checks that exactly the readers have one, and returns them in
@@ -182,7 +183,8 @@ func (e example) emails(t *testing.T, sender string, c comment, readers ...strin
 		for _, summary := range decode[struct{ Messages []email }](t, e.mailbox(t, search)).Messages {
 			m := decode[email](t, e.mailbox(t, "/message/"+summary.ID))
 			if strings.Contains(m.HTML, c.URL+`"`) {
-				m.thread = decode[http.Header](t, e.mailbox(t, "/message/"+m.ID+"/headers")).Get("References")
+				m.header = decode[http.Header](t, e.mailbox(t, "/message/"+m.ID+"/headers"))
+				m.thread = m.header.Get("References")
 				list = append(list, m)
 			}
 		}

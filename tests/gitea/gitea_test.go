@@ -55,6 +55,10 @@ func (e example) emailsMatch(t *testing.T) {
 	post("bo", 2, "Cy has unsubscribed.", "ana", "dee")
 	post("bo", 2, "A mention still reaches @Cy but not @nobody.", "ana", "cy", "dee")
 
+	e.gitea(t, "ana", "POST", "/repos/ana/shop/contents/fix.txt", object{"content": "Zml4", "new_branch": "fix"})
+	e.gitea(t, "ana", "POST", "/repos/ana/shop/pulls", object{"title": "Fix the login", "head": "fix", "base": "main"})
+	post("bo", 3, "This pull request looks good, @dee.", "ana", "cy", "dee")
+
 	e.gitea(t, "ana", "DELETE", "/repos/ana/shop/collaborators/dee", nil)
 	post("bo", 2, "Now @dee has lost access.", "ana")
 
@@ -80,8 +84,8 @@ func (e example) emailsMatch(t *testing.T) {
 }
 
 var (
-	// The comment stands between an optional line about a mention and the footer.
-	giteasComment = regexp.MustCompile(`(?s)<body>(?:.*mentioned you:)?(.*)---`)
+	// The comment, with a line about a mention before it, ends at the footer.
+	giteasComment = regexp.MustCompile(`(?s)<body>(.*)---`)
 	markup        = regexp.MustCompile(`<div style="display:\s*none[^<]*|<[^>]*>|[☑☐\x{fe0e}]`)
 	link          = regexp.MustCompile(`href="[^"]*"`)
 )
@@ -103,6 +107,13 @@ func compare(t *testing.T, theirs, ours email) {
 	}
 	if ours.Subject != theirs.Subject {
 		t.Errorf("subject %q, Gitea has %q", ours.Subject, theirs.Subject)
+	}
+
+	for name := range theirs.header {
+		isFilter := name == "List-Id" || name == "List-Archive" || strings.HasPrefix(name, "X-Gitea-")
+		if isFilter && !strings.Contains(name, "Recipient") && ours.header.Get(name) != theirs.header.Get(name) {
+			t.Errorf("%s: %q, Gitea has %q", name, ours.header.Get(name), theirs.header.Get(name))
+		}
 	}
 
 	match := giteasComment.FindStringSubmatch(theirs.HTML)

@@ -13,7 +13,12 @@ func emailRoutes(s *scene, user string) {
 	email := obj{"html": "<b>Hi</b>", "readers": obj{user: obj{"replyTo": "r@example.com"}}}
 	edited := with{"email": obj{"html": "Edited"}}
 
-	id := s.ok("notify", obj{"userId": user, "message": 1, "about": user, "ref": "a", "email": email}).at("id").v
+	pasted := obj{"html": `<img src="data:image/png;base64,` + strings.Repeat("A", 2<<20) + `">Hi`}
+	id := s.ok("notify", obj{"userId": user, "message": 1, "email": pasted}).at("id").v
+	s.ok("updateNotification", user, id, 2, with{"email": pasted})
+	s.ok("recallNotification", user, id)
+
+	id = s.ok("notify", obj{"userId": user, "message": 1, "about": user, "ref": "a", "email": email}).at("id").v
 	s.ok("updateNotification", user, id, 2, edited)
 	s.ok("updateAbout", user, "a", 3, edited).is(1)
 	s.stored(user).is(list{3})

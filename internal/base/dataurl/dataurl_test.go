@@ -8,7 +8,7 @@ import (
 )
 
 func TestOnlyAttributesLoseTheirData(t *testing.T) {
-	text, err := os.ReadFile("testdata/cases.json") // the SDKs' tests read them too
+	text, err := os.ReadFile("testdata/cases.json")
 	if err != nil {
 		t.Fatal(err)
 	}

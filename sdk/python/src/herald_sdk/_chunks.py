@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple, TypeVar
 
+from ._data_urls import without_data
 from ._error import HeraldError
 from ._ids import id_text
 from ._json import encode, is_text
@@ -45,7 +46,10 @@ def distinct(ids: Iterable[UserId]) -> list[UserId]:
 
 
 def split(notification: Notification, item: int, chunk_size: int) -> list[Piece]:
-    email = notification.get("email") or {}
+    email = without_data(notification.get("email") or {})
+    if email:
+        notification = {**notification, "email": email}
+
     readers = {id_text(id): values for id, values in (email.get("readers") or {}).items()}
     if readers:
         notification = {**notification, "email": {**email, "readers": readers}}

@@ -10,6 +10,7 @@ from urllib.parse import quote, urlencode
 
 from . import schema
 from ._chunks import MAX_MEMBERS, MAX_RECIPIENTS, chunks, distinct, pack, split
+from ._data_urls import without_data
 from ._discard import OMITTED, Time, discard_body
 from ._error import HeraldError
 from ._filters import check_fields, with_kind
@@ -1615,7 +1616,10 @@ class Herald:
 
 
 def _edit(message: Any, email: schema.Email | None) -> dict[str, Any]:
-    return {"message": message} if email is None else {"message": message, "email": email}
+    if email is None:
+        return {"message": message}
+
+    return {"message": message, "email": without_data(email)}
 
 
 def _path(*segments: UserId) -> str:

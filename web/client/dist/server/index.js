@@ -12,6 +12,20 @@ function fromBase64(text) {
 }
 var hmacKey = (secret, bits) => crypto.subtle.importKey("raw", secret, { name: "HMAC", hash: `SHA-${bits}` }, false, ["sign"]);
 
+// src/server/data-urls.ts
+var START_TAG = /<[a-zA-Z](?:[^=>]+|=\s*(?:"[^"]*"|'[^']*')?)*/g;
+var ATTRIBUTE = /=\s*(?:"[^"]*"|'[^']*'|[^\s>]*)/g;
+var IN_STYLE = /url\(\s*(?:&quot;|["'])?data:[^)]*\)?/gi;
+var IS_DATA = /^=\s*["']?\s*data:[\w+.-]*[/,;]/i;
+function withoutData(email) {
+  if (typeof email.html !== "string" || !/data:/i.test(email.html)) return email;
+  return { ...email, html: email.html.replace(START_TAG, (tag) => tag.replace(ATTRIBUTE, emptyAttribute)) };
+}
+function emptyAttribute(value) {
+  if (IS_DATA.test(value)) return '="data:,"';
+  return value.replace(IN_STYLE, (url) => url.endsWith(")") ? "url()" : url);
+}
+
 // src/server/error.ts
 var HeraldError = class extends Error {
   name = "HeraldError";
@@ -74,7 +88,8 @@ function distinct(ids) {
   if (!Array.isArray(ids)) throw new TypeError("userIds must be an array");
   return [...new Map(ids.map((id) => [String(id), id])).values()];
 }
-function split(notification, item, chunkSize) {
+function split(given, item, chunkSize) {
+  const notification = given.email ? { ...given, email: withoutData(given.email) } : given;
   const { userIds, ...rest } = notification;
   const size = utf8(encode({ ...rest, email: void 0 })).length;
   if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {
@@ -1615,7 +1630,7 @@ var Herald = class {
   }
   #edit(target, message, options) {
     const { email, signal } = this.#transport.checked(options, ["email", "signal"]) ?? {};
-    return { method: "PATCH", path: target, body: encode({ message, email }), signal };
+    return { method: "PATCH", path: target, body: encode({ message, email: email && withoutData(email) }), signal };
   }
   /** Posts each body, or `empty` if there is none. Returns the responses, last first. */
   async #postEach(target, bodies, empty, options) {

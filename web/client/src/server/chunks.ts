@@ -1,6 +1,7 @@
 // Splitting by the gateway's limits. A chunk's idempotency key comes from its position, so changing
 // where chunks end breaks the retries that span an upgrade of the SDK.
 import {utf8} from './bytes.js';
+import {withoutData} from './data-urls.js';
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
 import type {Email, Notification, UserId} from './schema.js';
@@ -29,7 +30,8 @@ export function distinct(ids: readonly UserId[]): UserId[] {
   return [...new Map(ids.map((id) => [String(id), id])).values()];
 }
 
-export function split(notification: Notification, item: number, chunkSize: number): Piece[] {
+export function split(given: Notification, item: number, chunkSize: number): Piece[] {
+  const notification = given.email ? {...given, email: withoutData(given.email)} : given;
   const {userIds, ...rest} = notification;
   const size = utf8(encode({...rest, email: undefined})).length; // more than the message and group, which count
   if (!Array.isArray(userIds) || rest.userId != null || rest.topics || rest.everyone) {

@@ -1,4 +1,5 @@
 import {chunks, distinct, MAX_MEMBERS, MAX_RECIPIENTS} from './chunks.js';
+import {withoutData} from './data-urls.js';
 import {discardBody} from './discard.js';
 import type {DiscardSelection} from './discard.js';
 import {HeraldError} from './error.js';
@@ -1429,7 +1430,7 @@ export class Herald {
   #edit(target: string, message: unknown, options?: UpdateOptions) {
     const {email, signal} = this.#transport.checked(options, ['email', 'signal']) ?? {};
 
-    return {method: 'PATCH', path: target, body: encode({message, email}), signal};
+    return {method: 'PATCH', path: target, body: encode({message, email: email && withoutData(email)}), signal};
   }
 
   /** Posts each body, or `empty` if there is none. Returns the responses, last first. */
