@@ -2688,7 +2688,8 @@ paths:
                         reason:
                           type: string
                           description: |
-                            Why the message failed: `rejected`, `receiver_gone` or `given_up`
+                            Why the message failed: `no_receiver` (an email-only notification whose
+                            user has no address), `rejected`, `receiver_gone` or `given_up`
                             (retries exhausted). The timeline uses the same values.
                         detail:
                           type: string
@@ -8899,7 +8900,8 @@ components:
       properties:
         html:
           description: |
-            The email's body, as an HTML fragment of at most 256 KiB. Herald cuts the body, and
+            The email's body, as an HTML fragment. Only the size of the request limits it. Herald
+            empties the `data:` URLs in its attributes before it stores it. It cuts the body, and
             gives you a warning, where it exceeds one of these limits:
 
             - 80 KB for the HTML and plain text parts together, after encoding.

@@ -19,19 +19,47 @@ func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
 		return
 	}
 
-	m.items = slices.DeleteFunc(m.items, func(v *verdict.Verdict) bool {
-		unlisted := notify.NoBell(v.Frame) && attempts[0].Listing.OmitsItem(v.ID)
-		if unlisted {
-			m.unlisted = append(m.unlisted, v.ID)
-		}
+	isUnlisted := func(v *verdict.Verdict) bool { return notify.NoBell(v.Frame) && attempts[0].Listing.OmitsItem(v.ID) }
+	if !slices.ContainsFunc(m.items, isUnlisted) {
+		return
+	}
 
-		return unlisted
-	})
+	var ids []notify.ID
+	for _, v := range m.items {
+		if isUnlisted(v) {
+			ids = append(ids, v.ID)
+		}
+	}
+
+	m.items = slices.DeleteFunc(m.items, isUnlisted)
+
+	// Each further email gets about as many as this one has shown. If the next one got them all, it would judge and
+	// carry all but a few of them again, and the cost would grow with the square of their number.
+	m.unlisted = slices.Collect(slices.Chunk(ids, max(minCarried, len(m.items))))
 }
 
-// carryUnlisted gives them a window of their own, which is due at once.
-func (s *summary) carryUnlisted(ctx context.Context) error {
-	if len(s.unlisted) == 0 {
+// minCarried keeps one large notification from giving each of the small ones after it an email of its own.
+const minCarried = 10
+
+// carryOver moves all that is needed of a continued digest to a later window, and ends this one.
+func (s *summary) carryOver(ctx context.Context, after time.Duration) error {
+	var ids []notify.ID
+	for _, v := range s.items {
+		ids = append(ids, v.ID)
+	}
+
+	if err := s.carry(ctx, [][]notify.ID{ids}, after); err != nil {
+		return err
+	}
+
+	s.f.recordSkipped(ctx, s.skipped, s.receivers)
+
+	return s.f.persist(ctx, func() error { return s.f.windows.SettleAs(ctx, s.stored(), nil, s.holder()) })
+}
+
+// carry gives each part of a window's members a window of its own, which is due after a time.
+func (s *summary) carry(ctx context.Context, parts [][]notify.ID, after time.Duration) error {
+	if len(parts) == 0 {
 		return nil
 	}
 
@@ -49,23 +77,32 @@ func (s *summary) carryUnlisted(ctx context.Context) error {
 		return err
 	}
 
-	next := digests.Timer{Window: s.stored(), Closes: now.UnixMilli(), Scheduled: s.scheduled}
-
 	// Other windows are named after notifications, whose ids are times. Several may be continued at once.
-	next.ID = notify.ID(now.Add(time.Hour + rand.N(time.Hour)).UnixMilli())
+	first := now.Add(after + time.Hour + rand.N(time.Hour)).UnixMilli()
 
+	for i, ids := range parts {
+		next := digests.Timer{Window: s.stored(), Closes: now.Add(after).UnixMilli() + int64(i), Scheduled: s.scheduled}
+		next.ID = notify.ID(first + int64(i))
+
+		if err := s.f.persist(ctx, func() error { return s.carryTo(ctx, next, ids) }); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (s *summary) carryTo(ctx context.Context, next digests.Timer, ids []notify.ID) error {
 	// If the node dies before it has added the timer, this one adds it.
 	spare := next
-	spare.Closes = now.Add(time.Minute).UnixMilli()
+	spare.Closes += time.Minute.Milliseconds()
 
-	return s.f.persist(ctx, func() error {
-		if err := s.f.addTimer(ctx, spare); err != nil {
-			return err
-		}
-		if err := s.f.windows.Carry(ctx, s.stored(), s.unlisted, next); err != nil {
-			return err
-		}
+	if err := s.f.addTimer(ctx, spare); err != nil {
+		return err
+	}
+	if err := s.f.windows.Carry(ctx, s.stored(), ids, next); err != nil {
+		return err
+	}
 
-		return s.f.addTimer(ctx, next)
-	})
+	return s.f.addTimer(ctx, next)
 }

@@ -153,9 +153,10 @@ type Fallback struct {
 	while       delayed.While
 	urge        func(ctx context.Context, e delayed.Entry, name string) []delayed.Next
 
-	changed  changes
-	dropped  recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
-	failures redisx.Throttle          // of log lines
+	changed     changes
+	dropped     recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
+	failures    redisx.Throttle          // of log lines
+	unaddressed redisx.Throttle
 }
 
 // named returns the channel of a name, or nil.

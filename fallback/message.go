@@ -21,10 +21,11 @@ type message struct {
 	window    notify.ID          // of a digest
 	receivers []string           // that have not got it yet; everyReceiver before the first attempt
 	items     []*verdict.Verdict // those that are needed, newest first
-	unlisted  []notify.ID        // see setAsideUnlisted
+	unlisted  [][]notify.ID      // see setAsideUnlisted
 
 	empty bool // the user has no receiver, so the channel need not be asked
 
+	continued bool // see digests.State
 	scheduled bool // it is a daily or weekly digest, of which many are due at once
 }
 
@@ -71,6 +72,7 @@ func (m *message) withDigest(c delivery.Message) delivery.Message {
 	c.Digest, c.Groups = delivery.NewDigest(lines)
 	c.Groups.Event = newest.ID
 	c.Digest.Window = m.window
+	c.Digest.Continued = m.continued
 	c.Digest.Schedule = m.schedule()
 	c.Digest.OneThing = newest.Labels.About != ""
 

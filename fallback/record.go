@@ -91,12 +91,28 @@ func (f *Fallback) record(ctx context.Context, verdicts []*verdict.Verdict, o ou
 			noted = append(noted, it.Channel.Name)
 		}
 		if len(noted) > 0 && (i == len(items)-1 || items[i+1].ID != it.ID) {
-			f.past.Add(history.Event{
-				At: recordTime(it), What: history.Channel, UserID: it.UserID, ID: it.ID, Ref: strings.Join(noted, "+"), Why: o.Reason, Detail: string(o.By),
-			})
+			f.note(it, o, noted)
 			noted = nil
 		}
 	}
+}
+
+// note writes a decision about some of an item's channels to the journal.
+func (f *Fallback) note(it *verdict.Item, o outcome, channels []string) {
+	detail := string(o.By)
+
+	if o.Reason == delivery.NoReceiver && notify.NoBell(it.Frame) {
+		detail = verdict.EmailOnlyNote
+
+		if f.unaddressed.Allow() {
+			f.log.Warn("an email-only notification was not sent, because its user has no email address",
+				"kind", it.Kind, "advice", "store the address, and resend the notification from the failures page")
+		}
+	}
+
+	f.past.Add(history.Event{
+		At: recordTime(it), What: history.Channel, UserID: it.UserID, ID: it.ID, Ref: strings.Join(channels, "+"), Why: o.Reason, Detail: detail,
+	})
 }
 
 func (f *Fallback) channelOf(it *verdict.Item) *channel { return named(f.channels, it.Channel.Name) }

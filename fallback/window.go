@@ -113,6 +113,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	}
 
 	s.ofThing = state.OfThing
+	s.continued = state.Continued
 	s.scheduled = !state.Hour.IsZero()
 	if s.scheduled && state.Open && s.ch.turn == nil {
 		if moved, err := f.moveIfEarly(ctx, w, state.Hour); moved || err != nil {
@@ -174,7 +175,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		if waiting, again, err = s.sendToEach(ctx, first); err != nil {
 			return 0, err
 		}
-		if err := s.carryUnlisted(ctx); err != nil {
+		if err := s.carry(ctx, s.unlisted, 0); err != nil {
 			return 0, err
 		}
 	}
@@ -201,7 +202,8 @@ func (s *summary) holder() string {
 	return s.ch.turn.ID()
 }
 
-// wait is postpone, except that a thing's window which is over the flood limit joins the ordinary one.
+// wait is postpone, except for a window that is over the flood limit. A thing's window joins the ordinary one, and a
+// continued digest waits by itself.
 func (s *summary) wait(ctx context.Context) (again time.Duration, _ error) {
 	if slices.ContainsFunc(s.items, func(v *verdict.Verdict) bool { return !v.Flooded }) {
 		return s.postpone(ctx)
@@ -209,13 +211,17 @@ func (s *summary) wait(ctx context.Context) (again time.Duration, _ error) {
 
 	soonest := slices.MinFunc(s.items, func(a, b *verdict.Verdict) int { return cmp.Compare(a.Digest, b.Digest) })
 
+	for _, v := range s.items {
+		s.f.noteFlooded(v)
+	}
+
+	if s.continued {
+		return 0, s.carryOver(ctx, soonest.Digest)
+	}
+
 	timer, err := s.f.windows.Merge(ctx, s.stored(), soonest.Digest)
 	if err != nil {
 		return 0, err
-	}
-
-	for _, v := range s.items {
-		s.f.noteFlooded(v)
 	}
 
 	return 0, s.f.addTimer(ctx, timer)

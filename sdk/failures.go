@@ -30,7 +30,7 @@ type Failure struct {
 	// When the message failed, in Unix milliseconds.
 	At int64 `json:"at"`
 
-	// One of "rejected", "receiver_gone" and "given_up" (retries exhausted).
+	// One of "no_receiver", "rejected", "receiver_gone" and "given_up" (retries exhausted).
 	Reason string `json:"reason"`
 
 	// The service's response, with email addresses masked. It can be empty.

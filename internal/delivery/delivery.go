@@ -162,6 +162,8 @@ type Digest struct {
 
 	OneThing bool   // they are all about the same thing
 	Schedule string // "daily" or "weekly", if the reader's schedule has collected them
+
+	Continued bool // it has the email-only notifications for which an earlier digest had no room
 }
 
 // MaxDigest is the most notifications that a digest lists.

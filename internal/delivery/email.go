@@ -1,6 +1,10 @@
 package delivery
 
-import "herald/notify"
+import (
+	"hash/maphash"
+
+	"herald/notify"
+)
 
 // EmailContent is the field email of a publish, as one reader gets it. None of it is clean.
 type EmailContent struct {
@@ -16,3 +20,10 @@ func (c EmailContent) HasBody() bool { return c.HTML != "" || c.Text != "" }
 
 // EmailPreview is an e-mail that is not sent, as a mail program would show it.
 type EmailPreview struct{ From, Subject, Text, HTML string }
+
+// Fingerprint is equal for two contents with the same body.
+func (c EmailContent) Fingerprint() [2]uint64 {
+	return [2]uint64{maphash.String(fingerprintSeed, c.HTML), maphash.String(fingerprintSeed, c.Text)}
+}
+
+var fingerprintSeed = maphash.MakeSeed()

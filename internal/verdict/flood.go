@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/store/digests"
 	"herald/internal/store/sending"
 	"herald/notify"
 )
@@ -18,15 +19,19 @@ import (
 // delivery.Queued.
 const FloodNote = "flood_limit"
 
+// EmailOnlyNote is the detail of the note that a user has no address, if the notification is only an email. Nothing then
+// reaches the user, so the list of failures has it.
+const EmailOnlyNote = "email_only"
+
 // expiryMargin is the most time that a window leaves for its digest's turn, before an item expires.
 const expiryMargin = time.Minute
 
-// loadRecent gives all cases of single e-mails, and of things' own digests, the same Recent, to which a forecast adds.
+// loadRecent gives all cases that the flood limit covers the same Recent, to which a forecast adds.
 func (s *Sources) loadRecent(ctx context.Context, cases []*Case) (err error) {
 	var recent *sending.Recent
 
 	for _, c := range cases {
-		single := c.Trigger == EntryDue || c.Trigger == EntryTurn || c.OfThing
+		single := c.Trigger == EntryDue || c.Trigger == EntryTurn || c.Limited
 		if s.Flood == nil || !single || !slices.ContainsFunc(neededItems(c), (*Item).IsEmail) {
 			continue
 		}
@@ -53,15 +58,21 @@ func (c *Case) mayFlood(others int) bool {
 func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 	isLocked := func(it *Item) bool { return it.lockedEmail }
 	exempt := v.Urgency == notify.UrgencyHigh || isLocked(due) || slices.ContainsFunc(v.Ended, isLocked)
-	if c.recent == nil || v.Action != delivery.Send || exempt {
+	joinsThing := v.Reason == InDigest && v.Lane.Thing.About != ""
+	if c.recent == nil || exempt || (v.Action != delivery.Send && !joinsThing) {
 		return
 	}
 
 	email := sending.EmailOf(v.Flow(), cmp.Or(c.Window, v.ID))
 	now := due.Reader.now()
 
+	// Beyond ten things, the rest would join the ordinary window, and send it after their own short digest.
+	if joinsThing && c.recent.Admits(email, now.Add(v.Digest)) {
+		return
+	}
+
 	v.Counted = email
-	if c.recent.Admits(email, now) {
+	if !joinsThing && c.recent.Admits(email, now) {
 		return
 	}
 
@@ -74,11 +85,8 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 
 	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 	v.Flooded = true
-	v.Lane.Workspace = c.workspace
+	v.Lane = digests.Lane{Workspace: c.workspace}
 	v.Digest = max(time.Second, due.longestDelay(c.recent.Limit.Per, ends).Truncate(time.Second))
-	if c.OfThing {
-		v.Digest = min(v.Digest, c.Entry.Digest)
-	}
 }
 
 // CountedAs returns what the flood limit counts for a message with these verdicts, or "" if one of them is exempt.

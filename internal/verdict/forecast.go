@@ -64,7 +64,7 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		m.next = m.first(now)
 		for _, c := range m.Cases {
 			c.dueAt = m.Due
-			c.OfThing = m.Window != nil && m.Window.OfThing
+			c.Limited = m.Window != nil && (m.Window.OfThing || m.Window.Continued)
 			cases = append(cases, c)
 		}
 	}
@@ -278,18 +278,18 @@ func (p *player) join(m *Pending, c *Case, v *Verdict) {
 	v.Lane = v.Lane.Beside(windows)
 
 	if v.Flooded {
-		c.flooded = !c.OfThing
+		c.flooded = true
 		p.flooded = append(p.flooded, Forecast{At: m.next, counted: v.Counted})
 	}
 
-	if c.OfThing { // it has waited in its own window before
+	if c.Limited { // it has waited in its own window before
 		c.Entry.Digest += v.Digest
 	} else {
 		c.Entry.Digest = v.Digest
 	}
 
-	c.OfThing = v.Lane.Thing.About != ""
-	if !c.OfThing {
+	c.Limited = v.Lane.Thing.About != ""
+	if !c.Limited {
 		c.recent = nil
 	}
 

@@ -87,6 +87,7 @@ func (c *Case) message(due []*Item) *Verdict {
 	}
 
 	v.Item = new(*v.Shown[len(v.Shown)-1])
+	v.heads = true
 	v.Frame = c.group.FrameWithout(c.discarded, events)
 	v.Earlier = c.earlierLines(v.Shown)
 	v.Urgency = c.urgency(v.Shown, v.LeftOut)
@@ -123,9 +124,12 @@ func (c *Case) urgency(shown, leftOut []*Item) notify.Urgency {
 	return c.group.Plans.Without(EventIDs(leftOut)).Urgency(urgency, since, c.Channel.Name)
 }
 
-// earlierLines returns the events that an e-mail lists below the newest, newest first. Those before the last six are
-// listed only if they are owed or resent, and would vanish among unlike ones, as a mention would among comments. It
-// marks the others as unquoted.
+// usualLines is how many earlier events an email lists in any case.
+const usualLines = 5
+
+// earlierLines returns the events that an email lists below the newest, newest first. Those before the last six are
+// listed only if they are owed or resent, and either skipped events have left room for them, or they would vanish among
+// unlike ones, as a mention would among comments.
 func (c *Case) earlierLines(shown []*Item) []delivery.GroupEvent {
 	newest := shown[len(shown)-1]
 	mixed := slices.ContainsFunc(shown, func(it *Item) bool { return it.Kind != newest.Kind })
@@ -133,10 +137,10 @@ func (c *Case) earlierLines(shown []*Item) []delivery.GroupEvent {
 	var lines []delivery.GroupEvent
 	for _, it := range slices.Backward(shown[:len(shown)-1]) {
 		standsOut := mixed || !newest.Event.Recent || (it.Important() && !newest.Important())
-		if it.Event.Recent || (standsOut && (it.owed || c.Trigger == Resent)) {
+		hasRoom := standsOut || len(lines) < usualLines
+
+		if it.Event.Recent || (hasRoom && (it.owed || c.Trigger == Resent)) {
 			lines = append(lines, delivery.GroupEvent{Frame: it.Event.JSON, HasActor: it.Event.HasActor, Important: it.Important()})
-		} else {
-			it.unquoted = true
 		}
 	}
 

@@ -69,7 +69,8 @@ func TestGroupRules(t *testing.T) {
 		{"a later event keeps its schedule", due, "mention planned, daily pending", "lists [1] ends [1]"},
 		{"an earlier one comes forward", due, "daily pending, mention planned", "lists [2 1] ends [1 2]"},
 
-		{"old events are counted", due, "comment planned old, comment planned", "lists [2] ends [1 2]"},
+		{"old events are counted", due, "comment planned old, comment, comment, comment, comment, comment, comment planned", "lists [7 6 5 4 3 2] ends [1 7]"},
+		{"an old event is listed if there is room", due, "comment planned old, comment planned", "lists [2 1] ends [1 2]"},
 		{"an old mention is listed", due, "mention planned old, comment old, comment", "lists [3 1] ends [1]"},
 		{"so is an old urgent event", due, "comment planned old urgent, comment", "lists [2 1] ends [1] urgently"},
 

@@ -31,7 +31,7 @@ type Item struct {
 	due         bool      // the entry or window is about it
 	owed        bool      // it is due, or another entry or window will be about it
 	hidden      bool      // this message must not show it
-	unquoted    bool      // it is among the events of its group's message, but too old to have a line there
+	heads       bool      // it is the newest event that its group's message shows
 }
 
 func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }
@@ -58,11 +58,7 @@ func (it *Item) Important() bool { return it.locked || it.Urgency == notify.Urge
 
 // OnlyCounted reports whether a message had no room to list the item.
 func (it *Item) OnlyCounted(l *delivery.Listing) bool {
-	if it.unquoted && it.IsEmail() {
-		return true
-	}
-
-	return l.OmitsItem(it.InboxID) || (it.Event != nil && l.OmitsEvent(it.Event.JSON))
+	return l.OmitsItem(it.InboxID) || (it.Event != nil && !it.heads && l.OmitsEvent(it.Event.JSON))
 }
 
 // obey sets the facts that follow from what a reader wants.

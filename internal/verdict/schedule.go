@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/store/digests"
 	"herald/internal/store/recipients"
 	"herald/notify"
 )
@@ -33,6 +34,17 @@ func (c *Case) applyDigest(v *Verdict, due *Item, urgency notify.Urgency) {
 		v.Lane.Closes = v.Until.UnixMilli()
 	} else if c.Entry.DigestBy != "" && due.IsEmail() {
 		v.Lane.Thing = due.Labels.Thing()
+	}
+
+	// What is only an email would be lost if it expired, so it waits in an ordinary window for as long as it can.
+	if schedule != "" && notify.NoBell(due.Frame) && !due.ends.IsZero() {
+		wait := v.Until.Sub(due.Reader.now())
+
+		if longest := due.longestDelay(wait, due.ends); longest < wait {
+			v.Lane = digests.Lane{Workspace: c.workspace}
+			v.Until = time.Time{}
+			v.Digest = max(time.Second, longest.Truncate(time.Second))
+		}
 	}
 }
 

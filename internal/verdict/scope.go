@@ -33,7 +33,7 @@ type Scope struct {
 
 	// With WindowCloses.
 	Window   notify.ID
-	OfThing  bool // the window is one thing's own
+	Limited  bool // the flood limit covers the window, because it is one thing's own or continues a digest
 	Repeated bool // the digest has been sent before, or stored by its channel
 	whole    bool // release 0.7.0 has added the group, without noting which events have joined
 }

@@ -118,6 +118,7 @@ func (c *Channel) letter(ctx context.Context, m delivery.Message, to Contact) Le
 		l.Frames, l.Count = d.Frames, d.Count
 		l.Items = d.Items
 		l.OneThing, l.Schedule = d.OneThing, d.Schedule
+		l.Continued = d.Continued
 	}
 	if m.Groups != nil {
 		l.Earlier, l.NoActor = m.Groups.Earlier, m.Groups.NoActor
@@ -186,6 +187,16 @@ func (l Letter) countedFrames() []string {
 		for _, event := range it.Earlier {
 			frames = append(frames, event.Frame)
 		}
+	}
+
+	return frames
+}
+
+// itemFrames returns the frame of each item, also of those that a digest does not list.
+func (l Letter) itemFrames() []string {
+	frames := slices.Clone(l.Frames)
+	for _, it := range l.Items[min(len(frames), len(l.Items)):] {
+		frames = append(frames, it.Frame)
 	}
 
 	return frames

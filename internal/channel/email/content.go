@@ -36,7 +36,34 @@ func (c *Channel) readContents(ctx context.Context, userID string, l Letter) (ma
 
 	slices.SortFunc(frames, func(a, b string) int { return compareAge(b, a) })
 
-	return c.o.Contents(ctx, userID, frames)
+	return c.o.Contents(ctx, userID, append(frames, l.unlistedTwins()...))
+}
+
+// unlistedTwins returns the email-only items beyond Frames that look like a listed one. Those that also have its body
+// share its row.
+func (l Letter) unlistedTwins() (frames []string) {
+	if len(l.Items) <= len(l.Frames) {
+		return nil
+	}
+
+	for i, original := range delivery.Originals(l.Items) {
+		frame := l.Items[i].Frame
+		id, _ := notify.EmailOf(frame)
+
+		if i >= len(l.Frames) && original < len(l.Frames) && id != "" && notify.NoBell(frame) {
+			frames = append(frames, frame)
+		}
+	}
+
+	return frames
+}
+
+// isUnread reports whether a frame has content that was not read, because the email had enough already.
+func (l Letter) isUnread(frame string) bool {
+	id, _ := notify.EmailOf(frame)
+	_, isRead := l.Contents[id]
+
+	return id != "" && !isRead
 }
 
 // mixed reports whether the letter is a digest about several things.

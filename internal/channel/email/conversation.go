@@ -36,7 +36,7 @@ func (t *Template) withBodies(p Page, rows []row, l Letter) ([]row, error) {
 	}
 
 	kept := slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
-		return r.item.Body == nil && notify.NoBell(r.item.frame) && !bodyOf(&r.item).Empty()
+		return r.item.Body == nil && notify.NoBell(r.item.frame) && (l.isUnread(r.item.frame) || !bodyOf(&r.item).Empty())
 	})
 	if len(kept) > 0 {
 		return kept, nil
@@ -71,7 +71,7 @@ func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) 
 
 	slices.SortStableFunc(events, func(a, b *Item) int { return compareAge(b.frame, a.frame) })
 
-	bare, err := t.execute(p.withRows(rows, nil).shortened(maxText))
+	bare, err := t.execute(p.withRows(rows).shortened(maxText))
 	if err != nil {
 		return err
 	}
@@ -91,6 +91,9 @@ func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) 
 		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
 		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
 		if p.mixed && !isNewest && !parts.Whole() && room > 0 { // a shorter one may fit
+			continue
+		}
+		if len(events) > 1 && !parts.Whole() && notify.NoBell(it.frame) { // it has more room in an email of its own
 			continue
 		}
 		if parts.Text == "" || (!parts.Whole() && !isNewest) {

@@ -6,6 +6,7 @@ import (
 
 	"herald/internal/channel/email/body"
 	"herald/internal/delivery/display"
+	"herald/notify"
 )
 
 // In characters.
@@ -18,7 +19,7 @@ const (
 func (t *Template) fit(p Page, rows []row) (Rendered, error) {
 	shortest := minText
 	longest := maxBody
-	page := p.withRows(rows, nil)
+	page := p.withRows(rows)
 
 	if p.Count > 1 {
 		longest = maxText
@@ -58,7 +59,8 @@ func (t *Template) overflows(p Page) bool {
 	return err == nil && r.size() > p.room // the final rendering reports an error
 }
 
-// shortened returns a copy whose texts have at most so many characters. A single notification keeps more of its own.
+// shortened returns a copy whose texts have at most so many characters. A single notification keeps more of its own,
+// and one that is only an email keeps everything, because its user can read it nowhere else.
 func (p Page) shortened(length int) Page {
 	own := length
 	if p.Count == 1 {
@@ -67,7 +69,9 @@ func (p Page) shortened(length int) Page {
 
 	p.Items = slices.Clone(p.Items)
 	for i, it := range p.Items {
-		p.Items[i] = it.cut(min(own, maxTitle), own, length)
+		if !notify.NoBell(it.frame) {
+			p.Items[i] = it.cut(min(own, maxTitle), own, length)
+		}
 	}
 
 	return p

@@ -34,11 +34,14 @@ func (it *Item) addEarlier(events []GroupEvent, l Letter, w *Words, t *Template)
 		}
 		earlier = append(earlier, e)
 	}
-	if len(events) == 0 && it.Actors != it.Author { // "and 11 others" stands for the events that it only counts
-		return nil
-	}
 	if len(events) > 0 && !differs {
 		it.Author, it.AuthorAvatar = it.Actors, it.Avatar
+		it.alike = earlier
+
+		if it.events > it.actorCount { // the names do not tell how many there are
+			it.Repeats = w.count(w.Email.Notifications, it.events)
+		}
+
 		return nil
 	}
 

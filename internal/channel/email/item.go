@@ -44,10 +44,12 @@ type Item struct {
 
 	Body *Body // with Page.Conversation; Text is then empty
 
-	frame     string
-	fromName  string
-	events    int    // of its group
-	ownAvatar string // the message's, whoever its actor is
+	frame      string
+	fromName   string
+	events     int    // of its group
+	alike      []Item // its group's earlier events, if they all say what it says
+	actorCount int
+	ownAvatar  string // the message's, whoever its actor is
 }
 
 // Preview returns the beginning of Text, for the line that mail programs show beside the subject.
@@ -107,7 +109,7 @@ func item(frame string, l Letter, w *Words) (Item, error) {
 	message := translation.Parse(f.Message)
 	found, m := message.In(l.Locale), localize(f.Message, message, l.Locale)
 	it := Item{
-		Kind: f.Kind, Workspace: f.Workspace, About: f.About, Ref: f.Ref, Message: m, events: f.Group.Count,
+		Kind: f.Kind, Workspace: f.Workspace, About: f.About, Ref: f.Ref, Message: m, events: f.Group.Count, actorCount: f.Group.ActorCount,
 		Title: display.OneLine(found.Title, maxBody), Text: display.Clean(found.Text, maxBody),
 		URL: display.URL(found.URL, base, "mailto"),
 	}

@@ -35,7 +35,10 @@ type mailWords struct {
 	Locked, LockedFor     string
 	EssentialReason       string // Words.Reason of an e-mail that cannot be turned off
 
+	Continues string // in the email that Follows has announced
+
 	Unread, More  display.Forms
+	Follows       display.Forms // counts the email-only notifications for which a digest has no room
 	Notifications display.Forms // counts what is no reminder, and a folded row
 	Important     display.Forms // Page.Heading of an e-mail that cannot be turned off
 

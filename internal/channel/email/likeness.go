@@ -19,8 +19,11 @@ func (t *Template) distinction(frame string, l Letter) string {
 
 	if len(l.Contents) > 0 && !t.ignoresBodies {
 		id, _ := notify.EmailOf(frame)
-		content, isRead := l.Contents[id]
-		if content.HasBody() || (id != "" && !isRead) {
+		content := l.Contents[id]
+
+		if notify.NoBell(frame) && !l.isUnread(frame) {
+			parts = append(parts, content.Fingerprint(), content.FromName, content.ReplyTo)
+		} else if content.HasBody() || l.isUnread(frame) {
 			parts = append(parts, id)
 		} else if !strings.Contains(frame, `"group":{`) { // a group names its actors itself
 			parts = append(parts, content.FromName)

@@ -13,9 +13,12 @@ var templateNames = []string{"subject.txt", "body.txt", "body.html"}
 // laterField matches an action with a field that templates did not get in 0.7.0. The manual marks them in
 // docs/reference/email-template-fields.md. Comments, and text such as a style sheet's selectors, do not count.
 var laterField = regexp.MustCompile(fieldPrefix + `(Subject|Headline|Summary|SharedTitle|SharedLink|Why|` +
-	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle|TimeDir|Repeats)\b`)
+	`Settings|SettingsURL|EarlierLabel|Author|AuthorAvatar|Events|TextIsTitle|TimeDir|Repeats|Follows|Continues)\b`)
 
-var repeatsField = regexp.MustCompile(fieldPrefix + `Repeats\b`)
+var (
+	repeatsField = regexp.MustCompile(fieldPrefix + `Repeats\b`)
+	followsField = regexp.MustCompile(fieldPrefix + `Follows\b`)
+)
 
 // fieldPrefix matches an action up to the name of a field.
 const fieldPrefix = `\{\{([^}/]*[\s(|])?(\$\w*)?\.`

@@ -39,6 +39,7 @@ type Letter struct {
 
 	OneThing   bool     // the notifications beyond Frames are about the thing of the first
 	Schedule   string   // "daily" or "weekly", if it is that digest of the reader
+	Continued  bool     // it has what an earlier digest had no room for
 	KindLabels []string // of all its kinds; optional
 
 	Workspaces    map[string]Workspace // of the frames, by id; optional
@@ -82,6 +83,9 @@ type Page struct {
 
 	SettingsURL, Settings, EarlierLabel string
 
+	Follows   string // "5 more follow in another email"; More then leaves those out
+	Continues string // says that this is that other email
+
 	// forContent chooses the defaults for these, so they are not in laterField.
 	Conversation bool   // Items are single events, oldest first, and may have a Body
 	ReadMore     string // the link after a Body that is cut
@@ -90,10 +94,11 @@ type Page struct {
 	Heading string // "3 unread notifications"
 	Reason  string // the same for all kinds
 
-	mixed    bool // it is about several things, so its Items stay as they are in any digest
-	listing  *delivery.Listing
-	unlisted int // the number in More
-	room     int // for both encoded parts, in bytes
+	mixed     bool // it is about several things, so its Items stay as they are in any digest
+	listing   *delivery.Listing
+	unlisted  int // the number in More
+	emailOnly int // of all notifications, if the template shows Follows
+	room      int // for both encoded parts, in bytes
 }
 
 // Template makes e-mails. It is safe for concurrent use.
@@ -101,6 +106,7 @@ type Template struct {
 	subject, text, html executor
 	languages           languageSet
 
+	announces bool // both bodies show Page.Follows
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
 
 	ignoresBodies bool
@@ -244,6 +250,7 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 
 	return &Template{
 		subject: subject, text: text, html: html, own: own, languages: languages,
+		announces: followsField.MatchString(sources["body.txt"]) && followsField.MatchString(sources["body.html"]),
 		condenses: repeatsField.MatchString(sources["body.txt"]) && repeatsField.MatchString(sources["body.html"]),
 		printed:   printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
 	}, nil
@@ -284,6 +291,13 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	p.mixed = l.mixed()
 	p.room = maxBody - l.reserved
 
+	if l.Continued {
+		p.Continues = w.Email.Continues
+	}
+	if t.announces && p.Count > 1 {
+		p.emailOnly = countEmailOnly(l.itemFrames())
+	}
+
 	for i, frame := range l.Frames {
 		it, err := item(frame, l, w)
 		if err != nil {
@@ -312,7 +326,7 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 	}
 
 	if p.mixed && len(rows) < listed {
-		kept := p.withRows(rows, nil)
+		kept := p.withRows(rows)
 		p.Subject = kept.digestSubject()
 	}
 

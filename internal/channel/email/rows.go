@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"herald/internal/delivery"
+	"herald/notify"
 )
 
 // row is an item of an e-mail, with what it was made from.
@@ -111,7 +112,6 @@ func (p Page) withEntries(rows []row, entries []entry) Page {
 	}
 
 	var kept []row
-	var dropped []string
 
 	for _, i := range order {
 		r := rows[i]
@@ -121,8 +121,6 @@ func (p Page) withEntries(rows []row, entries []entry) Page {
 		for j, event := range earlier {
 			if slices.Contains(entries, entry{i, j}) {
 				r.item.Earlier = append(r.item.Earlier, event)
-			} else {
-				dropped = append(dropped, r.source.Earlier[j].Frame)
 			}
 		}
 
@@ -133,12 +131,12 @@ func (p Page) withEntries(rows []row, entries []entry) Page {
 		kept = append(kept, r)
 	}
 
-	return p.withRows(kept, dropped)
+	return p.withRows(kept)
 }
 
-// withRows returns the page that lists rows and counts the rest. droppedEvents are the frames that the rows have lost.
-func (p Page) withRows(rows []row, droppedEvents []string) Page {
-	var listed []string
+// withRows returns the page that lists rows and counts the rest. Its listing is all that the timeline knows of it.
+func (p Page) withRows(rows []row) Page {
+	var listed, events []string
 	p.Items = nil
 
 	for _, r := range rows {
@@ -148,17 +146,33 @@ func (p Page) withRows(rows []row, droppedEvents []string) Page {
 
 		p.Items = append(p.Items, r.item)
 		listed = append(listed, r.frames...)
+
+		for _, event := range slices.Concat(r.item.Earlier, r.item.alike) {
+			events = append(events, event.frame)
+		}
 	}
 
-	rest := p.Count - len(listed)
-	if rest > 0 {
-		p.unlisted = rest
-		p.More = p.count(p.Email.More, rest)
+	p.listing = delivery.NewEventListing(listed, events)
+	p.unlisted = p.Count - len(listed)
+
+	if following := p.emailOnly - countEmailOnly(listed); following > 0 {
+		p.Follows = p.count(p.Email.Follows, following)
+		p.unlisted -= following
 	}
 
-	if rest > 0 || len(droppedEvents) > 0 {
-		p.listing = delivery.NewListing(listed, droppedEvents)
+	if p.unlisted > 0 {
+		p.More = p.count(p.Email.More, p.unlisted)
 	}
 
 	return p
+}
+
+func countEmailOnly(frames []string) (n int) {
+	for _, frame := range frames {
+		if notify.NoBell(frame) {
+			n++
+		}
+	}
+
+	return n
 }

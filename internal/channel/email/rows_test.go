@@ -2,6 +2,7 @@ package email
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,7 +49,7 @@ func TestIdenticalItemsShareARow(t *testing.T) {
 		r := mustRender(t, l)
 
 		want := words.Email.Notifications.Count(locale, 55)
-		if strings.Count(r.Text, "Failed") != 4 || !strings.Contains(r.Text, want) || !strings.Contains(r.HTML, want) || r.listing != nil {
+		if strings.Count(r.Text, "Failed") != 4 || !strings.Contains(r.Text, want) || !strings.Contains(r.HTML, want) || omitsAny(r, l) {
 			t.Errorf("%s: %s", locale, r.Text)
 		}
 	}
@@ -59,7 +60,7 @@ func TestDigestShortensTextsBeforeItDropsItems(t *testing.T) {
 	r := mustRender(t, letterOfItems(items))
 
 	before, _, found := strings.Cut(r.Text, "Locked")
-	if !found || strings.Count(before, "Job ") != 12 || r.size() > maxBody || r.listing != nil {
+	if !found || strings.Count(before, "Job ") != 12 || r.size() > maxBody || omitsAny(r, letterOfItems(items)) {
 		t.Errorf("%d bytes: %s", r.size(), r.Text)
 	}
 }
@@ -135,4 +136,12 @@ func TestLongGroupKeepsImportantEventsAndEveryKind(t *testing.T) {
 	if r.listing.OmitsItem(200) || r.listing.OmitsEvent(lockedFrame) || !r.listing.OmitsEvent(events[89].Frame) {
 		t.Errorf("%+v", r.listing)
 	}
+}
+
+func omitsAny(r Rendered, l Letter) bool {
+	return slices.ContainsFunc(l.itemFrames(), func(frame string) bool {
+		id, _, _ := notify.ParseStored(frame)
+
+		return r.listing.OmitsItem(id)
+	})
 }

@@ -28,5 +28,5 @@ func (t Text) FitBody(fits func(body string) bool) (string, *delivery.Listing) {
 
 	count := sort.Search(len(lines), func(i int) bool { return i > 0 && !fits(strings.Join(lines[:i+1], "\n")) })
 
-	return strings.Join(lines[:count], "\n"), delivery.NewListing(frames[:count], nil)
+	return strings.Join(lines[:count], "\n"), delivery.NewListing(frames[:count])
 }

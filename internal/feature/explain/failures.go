@@ -22,6 +22,7 @@ import (
 	"herald/internal/redis/redisx"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/verdict"
 	"herald/notify"
 )
 
@@ -101,6 +102,10 @@ func failuresOf(e history.Event) (list []Failure) {
 	switch {
 	case e.What == history.Outcome && e.Why != string(inbox.DeliverySent):
 		add(e.Ref, recordOf(e).Delivery)
+	case e.What == history.Channel && e.Why == delivery.NoReceiver && e.Detail == verdict.EmailOnlyNote:
+		const detail = "no email address is stored for the user, and the notification is not in the inbox"
+
+		list = append(list, Failure{strings.Clone(e.UserID), e.ID, e.Ref, e.At.UnixMilli(), e.Why, detail, messageHash(e.ID, e.Ref, "")})
 	case e.What == history.Channel && e.Why == delivery.GivenUp:
 		for channel := range strings.SplitSeq(e.Ref, "+") {
 			add(channel, inbox.Delivery{Outcome: inbox.DeliveryGivenUp})

@@ -11,6 +11,9 @@ import (
 
 var carryScript = lua.Script("digest", "carry.lua")
 
+// continuedMark begins the lane of a window that Carry has made (carry.lua).
+const continuedMark = "+"
+
 // Carry moves some members of w to the window of next, which it creates. It can be repeated.
 func (s *Store) Carry(ctx context.Context, w Window, members []notify.ID, next Timer) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)

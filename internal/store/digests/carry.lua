@@ -20,9 +20,10 @@ for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
   end
 end
 
-local lane = call('HGET', windows, from .. ' l')
-if lane and call('HEXISTS', windows, to) == 1 then
-  call('HSET', windows, to .. ' l', lane)
+-- The mark comes first, because older nodes read the hour from the end of a lane.
+local lane = call('HGET', windows, from .. ' l') or ''
+if call('HEXISTS', windows, to) == 1 then
+  call('HSET', windows, to .. ' l', '+' .. string.gsub(lane, '^%+', ''))
 end
 
 call('PEXPIRE', windows, longerLife(windows, keep))

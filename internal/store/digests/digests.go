@@ -172,6 +172,8 @@ type State struct {
 
 	Hour    time.Time // as in Lane
 	OfThing bool      // its lane has a thing
+
+	Continued bool // Carry has made it
 }
 
 // State returns the state of a window.
@@ -189,6 +191,7 @@ func stateIn(fields map[string]string, w Window) State {
 	open := fields[strings.TrimSuffix(w.Channel+"/"+lane, "/")]
 
 	state := State{Open: w.Channel+" "+open == name, Groups: map[string]Member{}, Hour: hourOf(lane), OfThing: strings.Contains(lane, thingMark)}
+	state.Continued = strings.HasPrefix(lane, continuedMark)
 	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
 	if receivers, ok := fields[name+" r"]; ok {
 		state.Waiting = strings.Split(receivers, " ")

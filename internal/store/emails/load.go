@@ -13,11 +13,12 @@ import (
 // Load returns a reader's content for frames that have an emailId, by that id. It takes one command for each, and stops
 // when it has more than an e-mail can show.
 func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[string]delivery.EmailContent, error) {
-	const perTrip = 8 // each may have 320 KiB
+	const perTrip = 8 // each may have a megabyte
 
 	const enough = 1 << 20 // bytes of bodies, of which highlighted code keeps a tenth
 
 	size := 0
+	bodies := map[[2]uint64]delivery.EmailContent{} // by fingerprint
 	contents := map[string]delivery.EmailContent{}
 
 	for some := range slices.Chunk(frames, perTrip) {
@@ -34,8 +35,18 @@ func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[s
 		for i, frame := range some {
 			id, _ := notify.EmailOf(frame)
 			fields, _ := reads[i].Slice() // send has checked it
-			contents[id] = contentOf(fields, frame)
-			size += len(contents[id].HTML) + len(contents[id].Text)
+			content := contentOf(fields, frame)
+
+			// An email shows equal bodies once, so they share their memory and count once.
+			if first, seen := bodies[content.Fingerprint()]; seen {
+				content.HTML = first.HTML
+				content.Text = first.Text
+			} else {
+				bodies[content.Fingerprint()] = content
+				size += len(content.HTML) + len(content.Text)
+			}
+
+			contents[id] = content
 		}
 
 		if size > enough {

@@ -151,7 +151,7 @@ class Email(EmailReader, total=False):
     """
 
     html: str
-    """The body, as an HTML fragment of up to 256 KiB. Herald sanitizes it."""
+    """The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long."""
     text: str
     """The plain-text body, up to 64 KiB. By default, Herald generates it from `html`."""
     readers: Mapping[Any, EmailReader]
@@ -970,7 +970,7 @@ class Failure(TypedDict):
     at: int
     """When the message failed, in Unix milliseconds."""
     reason: str
-    """One of `rejected`, `receiver_gone` and `given_up` (retries exhausted)."""
+    """One of `no_receiver`, `rejected`, `receiver_gone` and `given_up` (retries exhausted)."""
     detail: str
     """The service's response, with email addresses masked. It can be empty."""
 
