@@ -189,23 +189,18 @@ func (b *bridge) forward(ctx context.Context, e event) error {
 
 // email returns the parts of an email that an edit can change, in Gitea's own words.
 func (e event) email(kind, html string) sdk.Email {
-	number := fmt.Sprintf("#%d", e.Issue.Number)
-	if e.IsPull {
-		number = "PR " + number
-	}
-
 	if kind == "mention" { // a login has no characters that HTML would need to escape
 		html = "<p><b>@" + e.Comment.User.Login + "</b> mentioned you:</p>" + html
 	}
 
-	return sdk.Email{Subject: fmt.Sprintf("Re: [%s] %s (%s)", e.Repository.Name, e.Issue.Title, number), HTML: html}
+	return sdk.Email{Subject: fmt.Sprintf("Re: [%s] %s (#%d)", e.Repository.Name, e.Issue.Title, e.Issue.Number), HTML: html}
 }
 
 // headers returns those of Gitea's own emails by which people filter their mail.
 func (e event) headers() map[string]string {
 	owner, name, _ := strings.Cut(e.Repository.Name, "/")
 
-	host := ""
+	host := "" // Gitea's DOMAIN, which is normally the host of its URLs
 	if address, err := url.Parse(e.Repository.URL); err == nil {
 		host = address.Hostname()
 	}

@@ -64,6 +64,7 @@ echo "Starting. The first build takes a few minutes."
 mkdir "$dir/home"
 cat >"$dir/home/app.ini" <<END
 [server]
+DOMAIN = 127.0.0.1
 HTTP_ADDR = 127.0.0.1
 HTTP_PORT = $GITEA_PORT
 ROOT_URL = $gitea_url/

@@ -181,8 +181,8 @@ func (e example) redeliver(t *testing.T) {
 		{"deleted", "another secret", http.StatusUnauthorized},
 		{"created", webhookSecret, http.StatusOK},
 	} {
-		body := fmt.Appendf(nil, `{"action":%q,"comment":{"id":%d},"issue":%s,"repository":{"full_name":"ana/shop"}}`,
-			delivery.action, c.ID, issue)
+		body := fmt.Appendf(nil, `{"action":%q,"comment":{"id":%d},"issue":%s,"repository":{"full_name":"ana/shop","html_url":%q}}`,
+			delivery.action, c.ID, issue, e.giteaURL+"/ana/shop")
 		mac := hmac.New(sha256.New, []byte(delivery.secret))
 		mac.Write(body)
 		header := http.Header{"X-Gitea-Signature": {hex.EncodeToString(mac.Sum(nil))}}

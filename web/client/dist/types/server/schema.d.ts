@@ -137,7 +137,7 @@ export interface EmailReader {
  * page or a push notification.
  */
 export interface Email extends EmailReader {
-    /** The body, as an HTML fragment of up to 256 KiB. Herald sanitizes it. */
+    /** The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long. */
     html?: string;
     /** The plain-text body, up to 64 KiB. By default, Herald generates it from `html`. */
     text?: string;
@@ -718,7 +718,7 @@ export interface Failure {
     channel: string;
     /** When the message failed, in Unix milliseconds. */
     at: number;
-    /** One of `rejected`, `receiver_gone` and `given_up` (retries exhausted). */
+    /** One of `no_receiver`, `rejected`, `receiver_gone` and `given_up` (retries exhausted). */
     reason: string;
     /** The service's response, with email addresses masked. It can be empty. */
     detail: string;
