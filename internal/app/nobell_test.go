@@ -172,7 +172,7 @@ func TestEachThingHasItsOwnDigestWithinBothBounds(t *testing.T) {
 			await.True(t, "the things' windows to end", func() bool {
 				return !strings.Contains(fmt.Sprint(server.Client().HGetAll(t.Context(), "user:{ana}:windows").Val()), "#")
 			})
-			clock.Set(22 * time.Minute)
+			clock.Set(75 * time.Minute) // what is over the flood limit waits for the end of its hour
 
 			for i, id := range ids {
 				m.awaitEmail(id, "sent")
