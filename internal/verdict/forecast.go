@@ -278,7 +278,7 @@ func (p *player) join(m *Pending, c *Case, v *Verdict) {
 	v.Lane = v.Lane.Beside(windows)
 
 	if v.Flooded {
-		c.flooded = true
+		c.flooded = !c.Limited
 		p.flooded = append(p.flooded, Forecast{At: m.next, counted: v.Counted})
 	}
 
