@@ -177,3 +177,52 @@ func TestShortDigestsOfOneResourceCannotPassTheFloodLimit(t *testing.T) {
 		return step.At != nil && time.Until(time.UnixMilli(*step.At)) > 30*time.Minute
 	})
 }
+
+func TestALoopOfEmailOnlyBodiesEndsInOneDigest(t *testing.T) {
+	t.Parallel()
+
+	const count, limit = 60, 5
+
+	m := newMailroom(t, fmt.Sprintf("HERALD_FLOOD_LIMIT=%d/6s", limit))
+	succeed(t, m.g, "POST", "/sending/pause", "")
+
+	for range count {
+		m.notify(`"inbox":false,"message":"Failed","email":{"html":"` + strings.Repeat("word ", 800) + `end."}`)
+	}
+	m.awaitWaiting(count)
+	succeed(t, m.g, "POST", "/sending/resume", "")
+
+	digest := m.awaitTexts(limit + 1)[limit]
+	if strings.Count(digest, "end.") != 1 || !strings.Contains(digest, fmt.Sprint(count-limit, " notifications")) || strings.Contains(digest, "another email") {
+		t.Error(strings.ReplaceAll(digest, "word ", ""))
+	}
+}
+
+func TestContinuedDigestsCannotPassTheFloodLimit(t *testing.T) {
+	t.Parallel()
+
+	m := newMailroom(t, "HERALD_FLOOD_LIMIT=1/1h")
+	succeed(t, m.g, "POST", "/sending/pause", "")
+
+	var ids []string
+	for i := range 60 {
+		body := strings.Repeat(fmt.Sprint("word", i, " "), 2000)
+		ids = append(ids, m.notify(fmt.Sprintf(`"inbox":false,"message":"Report","email":{"html":%q},"fallback":{"after":1,"via":["email"],"digest":1}`, body)))
+	}
+
+	await.True(t, "the last one to join the digest", func() bool {
+		return !strings.Contains(m.g.Backend("GET", "/users/ana/timeline?notification="+ids[59], "").Body, "The fallback is due")
+	})
+	succeed(t, m.g, "POST", "/sending/resume", "")
+
+	await.True(t, "the rest to wait for the end of the hour", func() bool {
+		step := m.awaitEmail(ids[30], "digest")
+
+		return step.At != nil && time.Until(time.UnixMilli(*step.At)) > 30*time.Minute
+	})
+
+	// The limit does not count the digest itself.
+	if n := len(m.awaitTexts(2)); n != 2 {
+		t.Errorf("%d emails", n)
+	}
+}
