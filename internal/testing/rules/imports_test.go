@@ -52,8 +52,8 @@ var layers = [][]string{
 	{"internal/net"},
 	{"auth", "internal/store/history"}, // history is in memory, and push.Options exposes it
 	{"notify"},
-	{"internal/message"},
-	{"internal/base", "patterns/cache", "patterns/lock", "patterns/idempotent", "sdk", "web"},
+	{"internal/message", "sdk"},
+	{"internal/base", "patterns/cache", "patterns/lock", "patterns/idempotent", "web"},
 }
 
 var (
