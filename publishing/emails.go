@@ -96,6 +96,8 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 	body, replayed, err = p.store(ctx, r)
 	if (replayed && err == nil) || r.isRejection(err) {
 		_ = p.Emails.Discard(ctx, publishes) // or they expire
+	} else if store, ok := p.Emails.(*emails.Store); ok {
+		_ = store.Stamp(ctx, publishes) // likewise
 	}
 
 	return body, replayed, err

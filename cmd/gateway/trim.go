@@ -23,6 +23,8 @@ When you lower HERALD_LOG_RETENTION or HERALD_LOG_LENGTH, Herald deletes the ext
 
 When memory is short, HERALD_LOG_RETENTION=auto deletes nothing if that would not make enough room, or if Redis's maxmemory was lowered. With --yes, this command deletes the oldest history anyway, but never the last 7 days.
 
+The command also deletes the email bodies that no email needs any more, such as those of discarded emails. Running nodes do that by themselves, but this command returns only when they are gone.
+
 ` + backupHelp
 }
 

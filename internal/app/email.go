@@ -275,6 +275,11 @@ func (s *emailSettings) warnOfRelativeURLs(p *publishing.Publisher, log *slog.Lo
 	})
 }
 
+// locksEmail reports whether users cannot turn off a kind's email.
+func (g *Gateway) locksEmail(kind string) bool {
+	return g.broker.Preferences().Catalogue().Locks(kind, email.Via.Name)
+}
+
 // Module implements Feature. Contacts and unsubscribe links also work on a node that sends no e-mail.
 func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	store := g.broker.Preferences()
@@ -292,6 +297,7 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 		Warnings: func(e *notify.Email, message []byte) []string {
 			return email.BodyWarnings(e.HTML, e.Text, message, o.AppURL)
 		},
+		Locked:        g.locksEmail,
 		AwaitReplicas: g.broker.AwaitReplicas,
 	})
 	g.add(api.EmailContents(g.emails))
@@ -320,7 +326,7 @@ func (s *emailSettings) Module(g *Gateway) (module.Module, error) {
 	o.Tracker = g.bounces
 	o.RateInMemory = g.alone() && o.Rate.Per <= time.Second // a longer window, such as a daily quota, must outlast a restart
 	o.Log, o.Zone = g.log, store.Zone
-	o.Locked = func(kind string) bool { return store.Catalogue().Locks(kind, email.Via.Name) }
+	o.Locked = g.locksEmail
 	o.Mutable = func(l notify.Labels) bool { return api.Mutable(store.Catalogue(), l) }
 	o.OneClick = func(kinds []string) email.Choice { return api.OneClick(store.Catalogue(), kinds) }
 	o.Workspaces = g.workspaceLook

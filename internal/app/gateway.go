@@ -29,6 +29,7 @@ import (
 	"herald/internal/app/config"
 	"herald/internal/base/ceiling"
 	"herald/internal/channel/mobile"
+	"herald/internal/feature/bodies"
 	"herald/internal/feature/broadcast"
 	"herald/internal/feature/explain"
 	"herald/internal/feature/login"
@@ -110,6 +111,7 @@ type Gateway struct {
 	topics        *topics.Store
 	things        *things.Store
 	emails        *emails.Store
+	bodies        *bodies.Sweeper
 	hub           *hub.Hub
 	repairer      *broker.Repairer
 	waker         *quiet.Waker

@@ -10,6 +10,7 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/feature/bodies"
 	"herald/internal/feature/explain"
 	"herald/internal/redis/janitor"
 	"herald/internal/store/inbox"
@@ -62,6 +63,13 @@ func (s *janitorSettings) Module(g *Gateway) (module.Module, error) {
 	limits := func() string { return fmt.Sprintf("%s:%d", g.retention().Duration, g.retention().Length) }
 	reclaimer = janitor.NewReclaimer(j, limits, g.broker.Bus().Full)
 
+	g.bodies = &bodies.Sweeper{
+		Emails: g.emails, Inbox: g.broker.Boxes(), Schedule: g.schedule, Broadcasts: g.broadcasts, Sending: g.sending,
+		Janitor: j, Locked: g.locksEmail, Log: g.log,
+	}
+	g.add(module.Module{Run: g.bodies.Run})
+	reclaimer.MakeRoom = g.bodies.MakeRoom
+
 	if !g.cfg.embedded {
 		g.newKeeper(j, reclaimer)
 	}
@@ -88,6 +96,7 @@ func (g *Gateway) newKeeper(j *janitor.Janitor, reclaimer *janitor.Reclaimer) {
 		Nodes:     HistoryNodes(g.members.Running),
 		Rejecting: g.broker.Bus().Full,
 		History:   userHistory{inbox.Evictor{Boxes: boxes}, journal},
+		MakeRoom:  g.bodies.MakeRoom,
 		Log:       g.log,
 		Apply: func(p retention.Policy) {
 			boxes.Keep(p.Duration, p.Length)

@@ -5,6 +5,7 @@ import (
 	"net"
 	"sync"
 
+	"herald/internal/feature/bodies"
 	"herald/internal/store/retention"
 )
 
@@ -33,6 +34,9 @@ func (v *Visitor) Keeper() (*retention.Keeper, retention.Policy, error) {
 
 	return v.g.keeper, v.g.retention(), nil
 }
+
+// Bodies returns what frees email bodies.
+func (v *Visitor) Bodies() *bodies.Sweeper { return v.g.bodies }
 
 // GatherBroadcasts is broadcast.Broadcasts.Gather.
 func (v *Visitor) GatherBroadcasts(ctx context.Context) (int, error) {

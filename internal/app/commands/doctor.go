@@ -79,6 +79,7 @@ func examineRedis(cfg *app.Config) Diagnosis {
 			d.Findings = append(d.Findings, examineHistory(cfg, rdb, r, policy)...)
 		}
 
+		d.Findings = append(d.Findings, examineBodies(cfg, rdb, r)...)
 		d.Findings = append(d.Findings, examineNodes(cfg, rdb, policy)...)
 		d.Findings = append(d.Findings, examineNodeZones(cfg, rdb)...)
 		d.Findings = append(d.Findings, cfg.StoredFindings(rdb)...)

@@ -31,6 +31,11 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		return "", fmt.Errorf("read the retention from %s: %w", cfg.RedisName(), err)
 	}
 
+	_, freed, err := v.Bodies().Sweep(ctx, !confirmed) // first, because it may make enough room
+	if err != nil {
+		return "", fmt.Errorf("%w; it is safe to run this command again", err)
+	}
+
 	plan, err := keeper.Plan(ctx, cfg.ExplicitRetention())
 	if err != nil {
 		return "", err
@@ -41,7 +46,22 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		return "", fmt.Errorf("%w; it is safe to run this command again", err)
 	}
 
-	return describeTrim(cfg.RedisName(), kept, plan.Verdict, amount, confirmed), nil
+	history := describeTrim(cfg.RedisName(), kept, plan.Verdict, amount, confirmed)
+	if freed.Count == 0 {
+		return history, nil
+	}
+
+	verb := "gateway trim --yes would delete"
+	if confirmed {
+		verb = "Deleted"
+	}
+
+	text := fmt.Sprintf("%s the bodies of %s (about %s) that no longer need them.", verb, plural(freed.Count, "email"), redisinfo.Bytes(freed.Bytes))
+	if amount.Notifications == 0 && (plan.Verdict.Reason == "" || !confirmed) {
+		return text, nil
+	}
+
+	return text + "\n" + history, nil
 }
 
 func describeTrim(where string, kept retention.Policy, v retention.Verdict, amount retention.Amount, confirmed bool) string {

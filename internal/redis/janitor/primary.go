@@ -30,6 +30,13 @@ func (j *Janitor) Primaries(ctx context.Context) ([]Primary, error) {
 // Memory returns what a primary uses. It is zero if the primary does not say.
 func (p Primary) Memory(ctx context.Context) Memory { return p.janitor.memoryOf(ctx, p.Redis) }
 
+// IsShort reports whether a primary uses so much of its memory that a Reclaimer would clean it.
+func (p Primary) IsShort(ctx context.Context) bool {
+	m := p.Memory(ctx)
+
+	return m.pressure(false) > relaxed || (m.Limit == 0 && p.Rejects(ctx))
+}
+
 // Yield is Options.Yield.
 func (p Primary) Yield(ctx context.Context) error { return p.janitor.o.Yield(ctx) }
 

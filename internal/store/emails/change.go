@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"herald/internal/redis/redisx"
+	"herald/internal/store/things"
 	"herald/notify"
 )
 
@@ -109,7 +110,7 @@ func (s *Store) listReader(ctx context.Context, id, userID string) error {
 func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, _ error) {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		within, cancel := context.WithTimeout(ctx, s.o.Budget)
-		pairs, next, err := s.rdb.ZScan(within, s.thingKey(sel.Thing()), cursor, "", 1000).Result()
+		pairs, next, err := s.rdb.ZScan(within, s.thingKey(things.Name(sel.Thing())), cursor, "", 1000).Result()
 		cancel()
 
 		if err != nil {

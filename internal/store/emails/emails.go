@@ -12,6 +12,7 @@ import (
 	"context"
 	"embed"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -31,12 +32,15 @@ var (
 	listScript  = lua.Script("emails", "list.lua")
 	editScript  = lua.Script("emails", "edit.lua")
 	eraseScript = lua.Script("emails", "erase.lua")
+
+	describeScript = lua.Script("emails", "describe.lua")
+	stampScript    = lua.Script("emails", "stamp.lua")
 )
 
 // Ability is that of a node which knows the field email.
 const Ability = "email1"
 
-// Options configures a Store. The functions and Budget are required.
+// Options configures a Store. Budget is required, and so are the functions unless the Store only reads.
 type Options struct {
 	Keys   redisx.Keyspace
 	Budget time.Duration // the timeout of one call to Redis
@@ -44,6 +48,9 @@ type Options struct {
 	// Validate and Warnings are the rules of the channel; see the methods of Store.
 	Validate func(*notify.Email) error
 	Warnings func(e *notify.Email, message []byte) []string
+
+	// Locked reports whether users cannot turn off a kind's email.
+	Locked func(kind string) bool
 
 	// AwaitReplicas returns when the replicas have what was written.
 	AwaitReplicas func(context.Context, redisx.SlotRange) error
@@ -53,6 +60,8 @@ type Options struct {
 type Store struct {
 	rdb redisx.Commands
 	o   Options
+
+	added atomic.Int64
 }
 
 // New returns a Store.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"herald/internal/redis/family"
-	"herald/internal/store/things"
 	"herald/notify"
 )
 
@@ -15,7 +14,7 @@ const keptAfterDue = 16 * family.Day
 var (
 	contentFamily = family.Declare(family.Family{
 		Name: "email1:{<emailId>}", Type: family.Hash, Ends: family.AfterTime,
-		Doc: "the field [`email`](email-content.md) of one request, with its values for each recipient; 16 days after its fallback is due",
+		Doc: "the field [`email`](email-content.md) of one request, with its values for each recipient; until no email needs it, and at most 16 days after its fallback is due",
 	})
 	ofThingFamily = family.Declare(family.Family{
 		Name: "email1:of:{<hash of about>}:<hash of the workspace>", Type: family.ZSet, Ends: family.AfterTime,
@@ -24,7 +23,7 @@ var (
 	ofUserFamily = family.Declare(family.Family{
 		Name: "user:{id}:email1", Type: family.ZSet, Ends: family.AfterTime, OwnErase: true,
 		Life:  notify.MaxAheadSeconds*time.Second + notify.MaxFallback + keptAfterDue,
-		Doc:   "each `emailId` that has values of the user, for erasures, by its end (ms)",
+		Doc:   "each `emailId` that names the user, for erasures, by its end (ms)",
 		Shows: family.Nothing("it is an index of random ids, and reply addresses are credentials"),
 	})
 )
@@ -33,6 +32,7 @@ func (s *Store) key(id string) string { return contentFamily.Key(s.o.Keys, id) }
 
 func (s *Store) userKey(userID string) string { return ofUserFamily.Of(s.o.Keys, userID) }
 
-func (s *Store) thingKey(t notify.Thing) string {
-	return ofThingFamily.Key(s.o.Keys, strings.Split(things.Name(t), ":")...)
+// thingKey takes a things.Name.
+func (s *Store) thingKey(name string) string {
+	return ofThingFamily.Key(s.o.Keys, strings.Split(name, ":")...)
 }

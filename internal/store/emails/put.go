@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"herald/internal/redis/redisx"
+	"herald/internal/store/things"
 	"herald/notify"
 )
 
@@ -30,27 +31,47 @@ func lifeOf(p notify.Request) time.Duration {
 	return life
 }
 
-// lists returns the member for each list that leads to a publish's hash, by key.
-func (s *Store) lists(p notify.Request) map[string]string {
-	members := map[string]string{}
+func (s *Store) originOf(p notify.Request) origin {
+	o := origin{Workspace: p.Workspace, Kind: p.Kind, EmailOnly: p.NoBell, Locked: s.o.Locked(p.Kind), Listed: listsRecipients(p)}
 	if p.About != "" {
-		members[s.thingKey(p.Labels().Thing())] = p.EmailID + "\n" + p.Kind + "\n" + p.Ref
+		o.Thing = things.Name(p.Labels().Thing())
+		o.Ref = p.Ref
 	}
 
-	userIDs := p.Users
-	if len(userIDs) > 1 {
-		userIDs = slices.Collect(maps.Keys(p.Email.Readers))
+	return o
+}
+
+// namedUsers returns the users whom a publish's hash names.
+func namedUsers(p notify.Request) []string {
+	if len(p.Users) == 1 {
+		return p.Users
 	}
+
+	userIDs := slices.Collect(maps.Keys(p.Email.Readers))
+	if listsRecipients(p) {
+		userIDs = append(userIDs, p.Users...)
+	}
+
+	return userIDs
+}
+
+// lists returns the member for each list that leads to a hash, by key.
+func (s *Store) lists(id string, o origin, userIDs []string) map[string]string {
+	members := map[string]string{}
+	if o.Thing != "" {
+		members[s.thingKey(o.Thing)] = id + "\n" + o.Kind + "\n" + o.Ref
+	}
+
 	for _, userID := range userIDs {
-		members[s.userKey(userID)] = p.EmailID
+		members[s.userKey(userID)] = id
 	}
 
 	return members
 }
 
 // fieldsOf returns the fields of a new hash, each followed by its value.
-func fieldsOf(p notify.Request) []any {
-	encode := func(f notify.EmailFields) string {
+func fieldsOf(p notify.Request, o origin) []any {
+	encode := func(f any) string {
 		text, _ := json.Marshal(f) // strings cannot fail
 
 		return string(text)
@@ -60,9 +81,13 @@ func fieldsOf(p notify.Request) []any {
 	common := p.Email.EmailFields
 	common.Subject = ""
 
-	fields := []any{valuesField, encode(common)}
+	fields := []any{valuesField, encode(common), originField, encode(o)}
 	if len(p.Users) == 1 {
 		fields = append(fields, ownerField, p.Users[0])
+	} else if o.Listed {
+		for _, userID := range p.Users { // a reader's values replace this below
+			fields = append(fields, valuesField+":"+userID, "")
+		}
 	}
 
 	for userID, own := range p.Email.Readers {
@@ -81,12 +106,15 @@ func (s *Store) Put(ctx context.Context, publishes []notify.Request) error {
 	for _, p := range publishes {
 		ids = append(ids, p.EmailID)
 		life := lifeOf(p).Milliseconds()
-		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, fieldsOf(p)...)...))
+		o := s.originOf(p)
+		hashes = append(hashes, scripted(ctx, putScript, s.key(p.EmailID), append([]any{life}, fieldsOf(p, o)...)...))
 
-		for key, member := range s.lists(p) {
+		for key, member := range s.lists(p.EmailID, o, namedUsers(p)) {
 			lists = append(lists, scripted(ctx, listScript, key, life, member))
 		}
 	}
+
+	s.added.Add(int64(len(publishes)))
 
 	const what = "store an email"
 	if !redisx.Clustered(s.rdb) { // one pipeline keeps the order
@@ -105,17 +133,12 @@ func (s *Store) Put(ctx context.Context, publishes []notify.Request) error {
 
 // Discard undoes Put for publishes of which no notification was stored.
 func (s *Store) Discard(ctx context.Context, publishes []notify.Request) error {
-	var lists, hashes []command
-
+	var bodies []*Body
 	for _, p := range publishes {
-		hashes = append(hashes, plain(ctx, "unlink", s.key(p.EmailID)))
-
-		for key, member := range s.lists(p) {
-			lists = append(lists, plain(ctx, "zrem", key, member))
-		}
+		bodies = append(bodies, &Body{origin: s.originOf(p), ID: p.EmailID, Recipients: namedUsers(p)})
 	}
 
-	return s.remove(ctx, hashes, lists)
+	return s.Free(ctx, bodies)
 }
 
 // remove changes hashes before their lists, so that a retry finds what is left.

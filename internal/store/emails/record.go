@@ -14,6 +14,7 @@ const (
 	valuesField  = "f"     // notify.EmailFields in JSON; a reader's subject counts only until an edit
 	versionField = "v"     // see version.encode
 	ownerField   = "owner" // the only recipient, if there is only one
+	originField  = "m"     // see origin, in JSON; stamp.lua adds "at"
 )
 
 // version is what an edit replaces.

@@ -3,8 +3,10 @@ package sending
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"herald/notify"
 )
@@ -41,6 +43,9 @@ type Discard struct {
 	Before int64 `json:"-"`
 }
 
+// Covers reports whether the discard's period has a time, Unix ms.
+func (d Discard) Covers(published int64) bool { return d.Since <= published && published < d.Before }
+
 // field returns the name under which Before is stored, so a repeated discard only grows.
 func (d Discard) field() string {
 	text, _ := json.Marshal(d) // strings and numbers cannot fail
@@ -70,23 +75,33 @@ func parseState(fields map[string]string) *State {
 	return s
 }
 
-// Discards reports whether a discard covers a notification that was published at a time, Unix ms. A locked message is
-// covered only by one that names its kind.
+// Discards reports whether a discard covers a notification that was published at a time, Unix ms.
 func (s *State) Discards(l notify.Labels, published int64, locked bool) bool {
-	selectors := []Selector{{Workspace: l.Workspace, Kind: l.Kind}, {AllWorkspaces: true, Kind: l.Kind}}
-	if !locked {
-		selectors = append(selectors, Selector{Workspace: l.Workspace, AllKinds: true})
+	return slices.ContainsFunc(s.Naming(l, locked), func(d Discard) bool { return d.Covers(published) })
+}
+
+// Naming returns the discards of a source, whatever their times. A locked message is covered only by one that names its
+// kind.
+func (s *State) Naming(l notify.Labels, locked bool) []Discard {
+	named := slices.Concat(s.discards[Selector{Workspace: l.Workspace, Kind: l.Kind}], s.discards[Selector{AllWorkspaces: true, Kind: l.Kind}])
+	if locked {
+		return named
 	}
 
-	for _, selector := range selectors {
-		for _, d := range s.discards[selector] {
-			if d.Since <= published && published < d.Before {
-				return true
-			}
+	return append(named, s.discards[Selector{Workspace: l.Workspace, AllKinds: true}]...)
+}
+
+// DiscardSum returns a number that each new discard changes, and the latest time up to which one reaches.
+func (s *State) DiscardSum() (sum int64, newest time.Time) {
+	var before int64
+	for _, discards := range s.discards {
+		for _, d := range discards {
+			sum += d.Before
+			before = max(before, d.Before)
 		}
 	}
 
-	return false
+	return sum, time.UnixMilli(before)
 }
 
 // PublishedAt returns when a notification was published or came due, Unix ms. A broadcast's copy may be stored much later.

@@ -1,0 +1,46 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+
+	"herald/internal/app"
+	"herald/internal/feature/bodies"
+	"herald/internal/redis/redisinfo"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
+)
+
+// examineBodies warns if Redis is filling up, and email bodies are a large part of the cause.
+func examineBodies(cfg *app.Config, rdb redisx.Commands, report redisinfo.Report) []redisinfo.Finding {
+	const fullPercent, largePercent = 70, 25
+
+	var used int64
+	isFilling := false
+
+	for _, server := range report.Primaries() {
+		info := server.Info
+		used += info.UsedMemory
+		isFilling = isFilling || info.HidesLimit || (info.MaxMemory > 0 && info.UsedMemory*100 > info.MaxMemory*fullPercent)
+	}
+	if !isFilling {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 5*cfg.DoctorTimeout())
+	defer cancel()
+
+	store := emails.New(rdb, emails.Options{Keys: cfg.Keyspace(), Budget: cfg.DoctorTimeout()})
+	stored, _ := bodies.Measure(ctx, store) // what it has seen is a lower bound
+	if stored.Bytes*100 <= used*largePercent {
+		return nil
+	}
+
+	return []redisinfo.Finding{{
+		Name:  "email bodies",
+		Level: redisinfo.Warn,
+		Text:  fmt.Sprintf("%d email bodies take about %s of the %s that Redis uses", stored.Count, redisinfo.Bytes(stored.Bytes), redisinfo.Bytes(used)),
+		Advice: "if your backend sent them by mistake, stop it, discard its emails with gateway sending discard, and then run gateway trim --yes; " +
+			"otherwise give Redis more memory",
+	}}
+}

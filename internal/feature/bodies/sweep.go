@@ -1,0 +1,249 @@
+// Package bodies frees the email bodies that no email needs any more, so that a loop in the backend cannot fill Redis.
+//
+// A body is stored once for all recipients, and nothing tells it when their notifications go. So a sweep works like a
+// garbage collector: it lists the bodies, reads which of them their recipients still hold, and deletes the others. A
+// body with too many recipients for that goes only with a discard, or when it expires. If Redis fails, a sweep stops
+// and is repeated; whatever is in doubt is kept.
+package bodies
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"herald/internal/feature/broadcast"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
+	"herald/internal/store/sending"
+	"herald/notify"
+)
+
+const (
+	// settleTime outlasts a request, which stores its body before its notifications.
+	settleTime = 5 * time.Second
+	// roundSize bounds the memory of a sweep.
+	roundSize = 100_000
+	// manyBodies is how many a user must have before a routine sweep reads the user's history.
+	manyBodies = 50
+	// discardsMatterFor outlasts the bodies that a discard can cover.
+	discardsMatterFor = 20 * 24 * time.Hour
+)
+
+// Amount counts bodies.
+type Amount struct {
+	Count int64
+	Bytes int64
+}
+
+func (a *Amount) add(bodies []*emails.Body) {
+	for _, b := range bodies {
+		a.Count++
+		a.Bytes += b.Bytes
+	}
+}
+
+// Measure returns how many bodies are stored. After an error it returns those that it has seen.
+func Measure(ctx context.Context, store *emails.Store) (all Amount, _ error) {
+	err := store.Scan(ctx, func(bodies []*emails.Body) error {
+		all.add(bodies)
+
+		return nil
+	})
+
+	return all, err
+}
+
+// sweep is one pass over all bodies.
+type sweep struct {
+	*Sweeper
+	discards *sending.State
+	short    bool // Redis is short of memory
+	dryRun   bool
+
+	seen, freed Amount
+}
+
+func (s *sweep) run(ctx context.Context) error {
+	round := map[string]*emails.Body{}
+
+	err := s.Emails.Scan(ctx, func(bodies []*emails.Body) error {
+		s.seen.add(bodies)
+		for _, b := range bodies {
+			round[b.ID] = b
+		}
+
+		if len(round) < roundSize {
+			return nil
+		}
+		defer clear(round)
+
+		return s.collect(ctx, round)
+	})
+	if err != nil {
+		return err
+	}
+
+	return s.collect(ctx, round)
+}
+
+// collect frees those of some bodies that are not needed.
+func (s *sweep) collect(ctx context.Context, bodies map[string]*emails.Body) error {
+	settled := time.Now().Add(settleTime)
+
+	if err := s.addBroadcasts(ctx, bodies); err != nil {
+		return err
+	}
+
+	var garbage []*emails.Body
+	for id, b := range bodies {
+		if s.isDiscarded(b) {
+			garbage = append(garbage, b)
+			delete(bodies, id)
+		}
+	}
+
+	if err := s.free(ctx, garbage); err != nil {
+		return err
+	}
+
+	suspects, users := s.suspects(bodies)
+	if len(suspects) == 0 {
+		return nil
+	}
+
+	if !redisx.Sleep(ctx, time.Until(settled)) {
+		return context.Cause(ctx)
+	}
+
+	for userID := range users {
+		if err := s.spareNeeded(ctx, userID, suspects); err != nil {
+			return err
+		}
+	}
+
+	return s.free(ctx, slices.Collect(maps.Values(suspects)))
+}
+
+// addBroadcasts completes the bodies of broadcasts with what their records know.
+func (s *sweep) addBroadcasts(ctx context.Context, bodies map[string]*emails.Body) error {
+	isUnknown := func(b *emails.Body) bool { return b != nil && !b.Listed && b.From == 0 }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(bodies)), isUnknown) {
+		return nil
+	}
+
+	return s.Broadcasts.ScanEmails(ctx, func(e broadcast.Email) (err error) {
+		b := bodies[e.ID]
+		if !isUnknown(b) {
+			return nil
+		}
+
+		b.Workspace = e.Labels.Workspace
+		b.Kind = e.Labels.Kind
+		b.From = e.SentAt
+		b.To = e.SentAt
+
+		recipients, complete, err := e.Recipients(ctx, emails.MaxListed)
+		b.Recipients = append(b.Recipients, recipients...)
+		b.Listed = complete
+
+		return err
+	})
+}
+
+// discardsOf returns the recent discards that name the source of a body.
+func (s *sweep) discardsOf(b *emails.Body) []sending.Discard {
+	named := s.discards.Naming(notify.Labels{Workspace: b.Workspace, Kind: b.Kind}, b.Locked || s.Locked(b.Kind))
+
+	return slices.DeleteFunc(named, func(d sending.Discard) bool { return time.Since(time.UnixMilli(d.Before)) > discardsMatterFor })
+}
+
+// isDiscarded reports whether a body may go, whoever still has its notification.
+func (s *sweep) isDiscarded(b *emails.Body) bool {
+	if b.From == 0 || (b.EmailOnly && !s.short) {
+		return false
+	}
+
+	return slices.ContainsFunc(s.discardsOf(b), func(d sending.Discard) bool { return d.Covers(b.From) && d.Covers(b.To) })
+}
+
+// suspects returns the bodies for which it is worth reading their recipients' histories, and those recipients.
+func (s *sweep) suspects(bodies map[string]*emails.Body) (suspects map[string]*emails.Body, users map[string]bool) {
+	counts := map[string]int{}
+	for _, b := range bodies {
+		for _, userID := range b.Recipients {
+			counts[userID]++
+		}
+	}
+
+	hasMany := func(userID string) bool { return counts[userID] >= manyBodies }
+	_, newestDiscard := s.discards.DiscardSum()
+	anyDiscard := time.Since(newestDiscard) < discardsMatterFor
+
+	suspects = map[string]*emails.Body{}
+	users = map[string]bool{}
+
+	for id, b := range bodies {
+		mayBeDiscarded := len(s.discardsOf(b)) > 0 || (b.Older && anyDiscard)
+		isWorthIt := s.short || mayBeDiscarded || len(b.Recipients) == 0 || slices.ContainsFunc(b.Recipients, hasMany)
+		if !b.Listed || !isWorthIt {
+			continue
+		}
+
+		suspects[id] = b
+		for _, userID := range b.Recipients {
+			users[userID] = true
+		}
+	}
+
+	return suspects, users
+}
+
+// spareNeeded removes the bodies that a user needs from suspects. A notification moves from the schedule to the history
+// in one step, so they are read in that order.
+func (s *sweep) spareNeeded(ctx context.Context, userID string, suspects map[string]*emails.Body) error {
+	if err := s.Janitor.Yield(ctx); err != nil {
+		return err
+	}
+
+	for after, more := "", true; more; {
+		entries, hasMore, err := s.Schedule.List(ctx, userID, after, 100)
+		if err != nil {
+			return err
+		}
+
+		for _, e := range entries {
+			delete(suspects, e.Draft.EmailID)
+			after = e.ID
+		}
+		more = hasMore
+	}
+
+	return s.Inbox.EachFrame(ctx, userID, func(frame string) {
+		id, _ := notify.EmailOf(frame)
+		b := suspects[id]
+		if b == nil {
+			return
+		}
+
+		labels := notify.LabelsOf(frame)
+		discarded := s.discards.Discards(labels, sending.PublishedAt(frame), b.Locked || s.Locked(labels.Kind))
+		keptForResend := notify.NoBell(frame) && !s.short
+
+		if !discarded || keptForResend {
+			delete(suspects, id)
+		}
+	})
+}
+
+func (s *sweep) free(ctx context.Context, garbage []*emails.Body) error {
+	if !s.dryRun {
+		if err := s.Emails.Free(ctx, garbage); err != nil {
+			return err
+		}
+	}
+
+	s.freed.add(garbage)
+
+	return nil
+}

@@ -1,0 +1,115 @@
+package bodies
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"herald/internal/feature/broadcast"
+	"herald/internal/redis/janitor"
+	"herald/internal/redis/redisinfo"
+	"herald/internal/redis/redisx"
+	"herald/internal/store/emails"
+	"herald/internal/store/inbox"
+	"herald/internal/store/schedule"
+	"herald/internal/store/sending"
+)
+
+const (
+	// minGrowth is how many bodies a node stores, at least, between two routine sweeps.
+	minGrowth = 500
+	// retryDelay follows a sweep that has failed, or that another node was doing.
+	retryDelay = 10 * time.Second
+)
+
+// Sweeper frees bodies. All its fields are required. It is safe for concurrent use.
+type Sweeper struct {
+	Emails     *emails.Store
+	Inbox      *inbox.Boxes
+	Schedule   *schedule.Scheduler
+	Broadcasts *broadcast.Broadcasts
+	Sending    *sending.Store
+	Janitor    *janitor.Janitor
+	Locked     func(kind string) bool // reports whether users cannot turn off a kind's email
+	Log        *slog.Logger
+}
+
+// Run sweeps after each discard, and whenever this node has added a quarter to the bodies, until ctx ends.
+func (s *Sweeper) Run(ctx context.Context) {
+	var sweptDiscards, sweptAdded int64
+	growth := int64(minGrowth)
+
+	for redisx.Sleep(ctx, time.Second) {
+		added := s.Emails.Added()
+		discards, newest := s.Sending.Known().DiscardSum()
+
+		if sweptDiscards == 0 && time.Since(newest) > time.Hour { // the nodes that ran then have swept
+			sweptDiscards = discards
+		}
+		if discards == sweptDiscards && added-sweptAdded < growth {
+			continue
+		}
+
+		began := time.Now()
+		left, err := s.sweepExclusively(ctx)
+		if err != nil {
+			redisx.Sleep(ctx, retryDelay)
+			continue
+		}
+
+		sweptDiscards = discards
+		sweptAdded = added
+		growth = max(minGrowth, left/4)
+
+		redisx.Sleep(ctx, min(time.Minute, 3*(time.Since(began)-settleTime)))
+	}
+}
+
+// MakeRoom sweeps now. It fails with janitor.ErrTaken while another sweep runs, and only logs other errors.
+func (s *Sweeper) MakeRoom(ctx context.Context) error {
+	if _, err := s.sweepExclusively(ctx); errors.Is(err, janitor.ErrTaken) {
+		return err
+	}
+
+	return nil
+}
+
+// sweepExclusively returns how many bodies are left.
+func (s *Sweeper) sweepExclusively(ctx context.Context) (left int64, _ error) {
+	err := s.Janitor.Exclusively(ctx, "bodies", func(ctx context.Context) error {
+		seen, freed, err := s.Sweep(ctx, false)
+		left = seen.Count - freed.Count
+
+		if freed.Count > 0 {
+			s.Log.Info("deleted email bodies that no email needs any more", "count", freed.Count, "size", redisinfo.Bytes(freed.Bytes))
+		}
+		if err != nil && ctx.Err() == nil {
+			s.Log.Warn("cannot check which email bodies are still needed; will retry", "error", err)
+		}
+
+		return err
+	})
+
+	return left, err
+}
+
+// Sweep frees the bodies that no email needs, or with dryRun only counts them.
+func (s *Sweeper) Sweep(ctx context.Context, dryRun bool) (seen, freed Amount, _ error) {
+	discards, err := s.Sending.Refresh(ctx)
+	if err != nil {
+		return seen, freed, err
+	}
+
+	primaries, err := s.Janitor.Primaries(ctx)
+	if err != nil {
+		return seen, freed, err
+	}
+
+	pass := &sweep{Sweeper: s, discards: discards, dryRun: dryRun}
+	pass.short = slices.ContainsFunc(primaries, func(p janitor.Primary) bool { return p.IsShort(ctx) })
+	err = pass.run(ctx)
+
+	return pass.seen, pass.freed, err
+}

@@ -1,0 +1,21 @@
+-- Describes a hash without its body (record.go).
+--
+-- KEYS  the hash
+-- Returns nothing without a hash. Otherwise it returns the size of the body, the fields 'm', 'at' and 'owner', and the
+-- readers who have values.
+
+local hash = KEYS[1]
+local names = redis.call('HKEYS', hash)
+if #names == 0 then
+  return {}
+end
+
+local fields = redis.call('HMGET', hash, 'v', 'm', 'at', 'owner')
+local reply = { tostring(#(fields[1] or '')), fields[2] or '', fields[3] or '', fields[4] or '' }
+
+for _, name in ipairs(names) do
+  if string.sub(name, 1, 2) == 'f:' then
+    table.insert(reply, string.sub(name, 3))
+  end
+end
+return reply

@@ -1,0 +1,52 @@
+package inbox
+
+import (
+	"context"
+	"strings"
+
+	"herald/internal/redis/redisx"
+	"herald/notify"
+)
+
+// EachFrame calls f with each notification that a user holds, including those without a bell and the earlier events of
+// groups. It may pass one more than once. It fails with redisx.ErrUnavailable.
+func (b *Boxes) EachFrame(ctx context.Context, userID string, f func(frame string)) error {
+	const pageBytes = 1 << 20
+
+	// A recall moves a group's event into the log, and a newer event moves it out. So the events are read twice.
+	if err := b.eachEarlierEvent(ctx, userID, f); err != nil {
+		return err
+	}
+
+	for after, more := notify.ID(0), true; more; {
+		page, err := b.StoredAfter(ctx, userID, after, MaxPage, pageBytes)
+		if err != nil {
+			return err
+		}
+
+		for _, e := range page.Entries {
+			f(e.JSON)
+			after = e.ID
+		}
+		more = page.Full && len(page.Entries) > 0
+	}
+
+	return b.eachEarlierEvent(ctx, userID, f)
+}
+
+func (b *Boxes) eachEarlierEvent(ctx context.Context, userID string, f func(frame string)) error {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	members, err := b.rdb.ZRangeByScore(ctx, b.keys.Changes(userID), scores(sortEarlier, 0, 1<<sortBits-1)).Result()
+	if err != nil {
+		return redisx.Unavailable("read a group's events", err)
+	}
+
+	for _, member := range members {
+		_, frame, _ := strings.Cut(member, " ")
+		f(frame)
+	}
+
+	return nil
+}
