@@ -61,3 +61,24 @@ func TestLockedEmailHasNoListHeaders(t *testing.T) {
 		}
 	}
 }
+
+// A List-Id has the syntax of an address without its @ (RFC 2919), so the parser for addresses can read it.
+func TestAppsListIDCanBeParsed(t *testing.T) {
+	for given, want := range map[string]string{
+		"Acme, Inc.: Shop":   "Acme, Inc.: Shop",
+		`"Acme, Inc."`:       "Acme, Inc.",
+		`The "A" team \ ops`: `The "A" team \ ops`,
+		"Shop (EU) <beta>":   "Shop (EU) <beta>",
+		"bo@acme; [ops]":     "bo@acme; [ops]",
+		"Zoë, Inc.: Shop":    "Zoë, Inc.: Shop",
+		"Shop":               "Shop",
+		"":                   "",
+	} {
+		value := encodeHeader("List-Id", given+" <shop.example>")
+
+		parsed, err := mail.ParseAddress(strings.TrimSuffix(value, ">") + "@list>")
+		if err != nil || parsed.Name != want || parsed.Address != "shop.example@list" {
+			t.Errorf("%s: %v, %v", value, parsed, err)
+		}
+	}
+}

@@ -48,6 +48,31 @@ func TestWordFilesAddAndChangeLanguages(t *testing.T) {
 	}
 }
 
+func TestDatesKeepTheirOrderAndClockWithAddedWords(t *testing.T) {
+	template, err := parseWordFiles(map[string]string{
+		"words.he.json":    `{"email":{"months":{"12":"דצמבר"}}}`,
+		"words.en-US.json": `{"open":"View"}`,
+		"words.en-GB.json": `{"open":"View"}`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	frames := []string{`{"ts":1797712200000,"message":"Hi"}`, `{"ts":1797712200000,"message":"Ho"}`}
+
+	for locale, want := range map[string]string{
+		"he":    `dir="rtl">19 דצמבר 2026, 20:30 UTC<`,
+		"ar":    `dir="ltr">2026/12/19 20:30 UTC<`,
+		"en-US": `dir="ltr">Dec 19, 2026, 8:30 PM UTC<`,
+		"en-GB": `dir="ltr">19 Dec 2026, 20:30 UTC<`,
+	} {
+		r, err := template.Render(Letter{Frames: frames, Count: 2, Locale: locale})
+		if err != nil || !strings.Contains(r.HTML, want) {
+			t.Errorf("%s: %v, no %s in %s", locale, err, want, r.Text)
+		}
+	}
+}
+
 func TestTheEnglishFileHasEveryWordThatAReaderSees(t *testing.T) {
 	original, _ := files.ReadFile("template/words.en.json")
 	translated := regexp.MustCompile(`: "[^"{]*"`).ReplaceAllStringFunc(string(original), func(text string) string {
