@@ -9,6 +9,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 
+	"herald/internal/base/dataurl"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
 	"herald/notify"
@@ -38,7 +39,7 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 	page.Given = email.Content{HTML: comment, EmailFields: notify.EmailFields{FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}}
 
 	if c.Method() == fiber.MethodPost {
-		page.Given.HTML = strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n")
+		page.Given.HTML = dataurl.Empty(strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n"))
 		page.Given.FromName = c.FormValue("fromName")
 		page.Given.Subject = c.FormValue("subject")
 	}

@@ -13,7 +13,8 @@ func emailRoutes(s *scene, user string) {
 	email := obj{"html": "<b>Hi</b>", "readers": obj{user: obj{"replyTo": "r@example.com"}}}
 	edited := with{"email": obj{"html": "Edited"}}
 
-	pasted := obj{"html": `<img src="data:image/png;base64,` + strings.Repeat("A", 2<<20) + `">Hi`}
+	picture := "data:image/png;base64," + strings.Repeat("A", 1<<20)
+	pasted := obj{"html": `<figure data-trix-attachment="{&quot;url&quot;:&quot;` + picture + `&quot;}"><img src="` + picture + `">Hi`}
 	id := s.ok("notify", obj{"userId": user, "message": 1, "email": pasted}).at("id").v
 	s.ok("updateNotification", user, id, 2, with{"email": pasted})
 	s.ok("recallNotification", user, id)

@@ -1,37 +1,110 @@
 // Package dataurl empties the data: URLs in HTML. Editors write a pasted picture as such a URL, which can be larger than a
 // whole request may be, and which no email can show.
+//
+// The SDKs for TypeScript and Python do the same with regular expressions, for which Go would need half a second
+// on a large request.
 package dataurl
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
-// The SDKs for TypeScript and Python have the same patterns. Each matches in linear time.
-var (
-	startTag  = regexp.MustCompile(`<[a-zA-Z](?:[^=>]+|=\s*(?:"[^"]*"|'[^']*')?)*`)
-	attribute = regexp.MustCompile(`=\s*(?:"[^"]*"|'[^']*'|[^\s>]*)`)
-	inStyle   = regexp.MustCompile(`(?i)url\(\s*(?:&quot;|["'])?data:[^)]*\)`)
-
-	isData = regexp.MustCompile(`(?i)^=\s*["']?\s*data:[\w+.-]*[/,;]`)
+const (
+	spaces    = " \t\n\f\r"
+	letters   = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	typeChars = letters + "0123456789_+.-"
+	dataChars = letters + "0123456789+/="
 )
 
 // Empty returns HTML in which each data: URL in an attribute has no content. The text stays as it is.
 func Empty(html string) string {
-	if !strings.Contains(strings.ToLower(html), "data:") {
+	if indexData(html) < 0 {
 		return html
 	}
 
-	return startTag.ReplaceAllStringFunc(html, func(tag string) string {
-		return attribute.ReplaceAllStringFunc(tag, emptyAttribute)
-	})
-}
+	var out strings.Builder
+	copied := 0
+	inTag := false
 
-// emptyAttribute takes a value with the equals sign before it.
-func emptyAttribute(value string) string {
-	if isData.MatchString(value) {
-		return `="data:,"`
+	for i := 0; i < len(html); i++ {
+		switch c := html[i]; {
+		case c == '<' && i+1 < len(html) && strings.IndexByte(letters, html[i+1]) >= 0:
+			inTag = true
+		case c == '>':
+			inTag = false
+		case c == '=' && inTag:
+			end := len(html) - len(afterValue(html[i+1:]))
+
+			out.WriteString(html[copied : i+1])
+			writeValue(&out, html[i+1:end])
+
+			copied = end
+			i = end - 1
+		}
 	}
 
-	return inStyle.ReplaceAllString(value, "url()")
+	return out.String() + html[copied:]
+}
+
+// afterValue returns what follows the attribute's value at the start of html.
+func afterValue(html string) string {
+	html = strings.TrimLeft(html, spaces)
+
+	if html != "" && (html[0] == '"' || html[0] == '\'') {
+		if _, rest, closed := strings.Cut(html[1:], html[:1]); closed {
+			return rest
+		}
+	}
+
+	if end := strings.IndexAny(html, spaces+">"); end >= 0 {
+		return html[end:]
+	}
+
+	return ""
+}
+
+// writeValue writes an attribute's value without its data. The value may be a URL, a style, or contain URLs in base64,
+// as the JSON of Trix's attachments does.
+func writeValue(out *strings.Builder, value string) {
+	lastParenthesis := strings.LastIndexByte(value, ')')
+
+	for rest := value; ; {
+		start := indexData(rest)
+		if start < 0 {
+			out.WriteString(rest)
+			return
+		}
+
+		isFirst := len(rest) == len(value)
+		before := rest[:start]
+		scheme := rest[start : start+len("data:")]
+		rest = rest[start+len(scheme):]
+
+		opening := strings.TrimRight(strings.TrimSuffix(before, "&quot;"), spaces+`"'`)
+		afterType := strings.TrimLeft(rest, typeChars)
+		data, isBase64 := strings.CutPrefix(strings.TrimLeft(strings.TrimPrefix(afterType, "/"), typeChars), ";base64,")
+
+		switch {
+		case isFirst && opening == "" && afterType != "" && strings.Contains("/,;", afterType[:1]):
+			out.WriteString(`"data:,"`)
+			return
+		case strings.EqualFold(opening[max(0, len(opening)-4):], "url(") && lastParenthesis >= len(value)-len(rest):
+			out.WriteString(opening[:len(opening)-4] + "url(")
+			rest = rest[strings.IndexByte(rest, ')'):]
+		case isBase64:
+			out.WriteString(before + "data:,")
+			rest = strings.TrimLeft(data, dataChars)
+		default:
+			out.WriteString(before + scheme)
+		}
+	}
+}
+
+// indexData returns the index of the first "data:" in any case, or -1.
+func indexData(text string) int {
+	for i := len("data"); i < len(text); i++ {
+		if text[i] == ':' && strings.EqualFold(text[i-len("data"):i], "data") {
+			return i - len("data")
+		}
+	}
+
+	return -1
 }

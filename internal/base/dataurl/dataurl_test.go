@@ -25,14 +25,16 @@ func TestOnlyAttributesLoseTheirData(t *testing.T) {
 	}
 }
 
-func BenchmarkEmpty(b *testing.B) {
-	for name, piece := range map[string]string{"one URL": "A", "tags": `"><a b="`, "quotes": `" a='`, "styles": "url(data:"} {
-		html := `<img src="data:` + strings.Repeat(piece, 1<<20/len(piece)) + `">`
-
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				Empty(html)
-			}
-		})
+func FuzzEmptyKeepsTheTextBeforeTags(f *testing.F) {
+	for _, html := range []string{`data:a/b<a b=`, `a<a b="data:`, `<a b='url(data:' c=url("DATA:)data:;base64,>`, `<a b=data:`} {
+		f.Add(html)
 	}
+
+	f.Fuzz(func(t *testing.T, html string) {
+		text, _, _ := strings.Cut(html, "<")
+
+		if got := Empty(html); !strings.HasPrefix(got, text) || len(got) > 2*len(html) {
+			t.Errorf("%q", got)
+		}
+	})
 }

@@ -1,6 +1,6 @@
 """An editor writes a pasted picture as a data: URL, which can be larger than a request may be.
 
-No email can show it, so the gateway would empty it anyway. The patterns are those of
+No email can show it, so the gateway would empty it anyway. The rules are those of
 internal/base/dataurl.
 """
 
@@ -13,6 +13,7 @@ from .schema import Email
 _START_TAG = re.compile(r"""<[a-zA-Z](?:[^=>]+|=\s*(?:"[^"]*"|'[^']*')?)*""")
 _ATTRIBUTE = re.compile(r"""=\s*(?:"[^"]*"|'[^']*'|[^\s>]*)""")
 _IN_STYLE = re.compile(r"""url\(\s*(?:&quot;|["'])?data:[^)]*\)?""", re.IGNORECASE)
+_EMBEDDED = re.compile(r"data:[\w+.-]*(?:/[\w+.-]*)?;base64,[a-z\d+/=]*", re.IGNORECASE)
 _IS_DATA = re.compile(r"""=\s*["']?\s*data:[\w+.-]*[/,;]""", re.IGNORECASE)
 
 
@@ -31,4 +32,6 @@ def _empty_attribute(value: re.Match[str]) -> str:
     if _IS_DATA.match(value[0]):
         return '="data:,"'
 
-    return _IN_STYLE.sub(lambda url: "url()" if url[0].endswith(")") else url[0], value[0])
+    emptied = _IN_STYLE.sub(lambda url: "url()" if url[0].endswith(")") else url[0], value[0])
+
+    return _EMBEDDED.sub("data:,", emptied)

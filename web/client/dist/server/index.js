@@ -16,6 +16,7 @@ var hmacKey = (secret, bits) => crypto.subtle.importKey("raw", secret, { name: "
 var START_TAG = /<[a-zA-Z](?:[^=>]+|=\s*(?:"[^"]*"|'[^']*')?)*/g;
 var ATTRIBUTE = /=\s*(?:"[^"]*"|'[^']*'|[^\s>]*)/g;
 var IN_STYLE = /url\(\s*(?:&quot;|["'])?data:[^)]*\)?/gi;
+var EMBEDDED = /data:[\w+.-]*(?:\/[\w+.-]*)?;base64,[a-z\d+/=]*/gi;
 var IS_DATA = /^=\s*["']?\s*data:[\w+.-]*[/,;]/i;
 function withoutData(email) {
   if (typeof email.html !== "string" || !/data:/i.test(email.html)) return email;
@@ -23,7 +24,7 @@ function withoutData(email) {
 }
 function emptyAttribute(value) {
   if (IS_DATA.test(value)) return '="data:,"';
-  return value.replace(IN_STYLE, (url) => url.endsWith(")") ? "url()" : url);
+  return value.replace(IN_STYLE, (url) => url.endsWith(")") ? "url()" : url).replace(EMBEDDED, "data:,");
 }
 
 // src/server/error.ts
