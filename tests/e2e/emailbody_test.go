@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"herald/internal/channel/email"
 	"herald/notify"
 	"herald/web"
@@ -29,8 +31,14 @@ func TestBodiesFitAPhoneInLightAndDark(t *testing.T) {
 			"<table><tr>" + strings.Repeat("<td>Column", 12) + "</table>" + strings.Repeat("<blockquote><ul><li>שלום", 20),
 	}
 
-	files, _ := filepath.Glob(*moreBodies)
-	for _, file := range files {
+	for name, cell := range map[string]string{"letters": "WWWWWWWWWWW", "code": "<code>abcdefghijk</code>", "list": "<ul><li>Deployments<ul><li>Deployments"} {
+		bodies["table of "+name] = "<table><tr>" + strings.Repeat("<td>"+cell, 2)
+	}
+
+	files, _ := filepath.Glob("../../internal/channel/email/body/testdata/*.html")
+	more, _ := filepath.Glob(*moreBodies)
+
+	for _, file := range append(files, more...) {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -52,9 +60,17 @@ func TestBodiesFitAPhoneInLightAndDark(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		page, _ := json.Marshal(r.HTML)
-		p.run(fmt.Sprintf(`document.open(); document.write(%s); document.close()`, page))
-		p.await("the images", `[...document.images].every((image) => image.complete)`)
+		for _, program := range []string{"Gmail's app", "Yahoo", "whole"} {
+			page, _ := json.Marshal(mailPrograms[program].ReplaceAllString(r.HTML, ""))
+			p.run(fmt.Sprintf(`document.open(); document.write(%s); document.close()`, page))
+			p.await("the images", `[...document.images].every((image) => image.complete)`)
+			p.emulate("light", 320)
+
+			faults, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](misshapen))
+			if err != nil || len(faults) > 0 {
+				t.Errorf("%s in %s: %q, %v", name, program, faults, err)
+			}
+		}
 
 		for _, scheme := range []string{"light", "dark"} {
 			p.emulate(scheme, 320)
@@ -80,5 +96,5 @@ func TestDemoPreviewsPastedHTML(t *testing.T) {
 	p.do(click("show"))
 
 	p.await("both parts and the warning", `document.getElementById("warnings")?.textContent.includes("image") && `+
-		`document.getElementById("plain")?.textContent.includes("~~Pasted~~") && frames[0].document.querySelector("s")?.textContent === "Pasted"`)
+		`document.getElementById("plain")?.textContent.includes("~~Pasted~~") && frames[0].document.querySelector("del")?.textContent === "Pasted"`)
 }

@@ -35,6 +35,8 @@ const misshapen = `{
 		if (!texts.currentNode.data.trim()) continue;
 
 		range.selectNode(texts.currentNode);
+		if (!range.getClientRects().length) continue; // it is not displayed
+
 		const box = range.getBoundingClientRect();
 		const cell = texts.currentNode.parentElement.closest("td").getBoundingClientRect();
 		const outside = box.left < Math.max(card.left, cell.left) - 1 || box.right > Math.min(card.right, cell.right) + 1;

@@ -2,6 +2,9 @@ package email
 
 import (
 	"fmt"
+	"net/smtp"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -140,6 +143,44 @@ func TestMailProgramsSupportTheHTML(t *testing.T) {
 		for _, want := range []string{`<img src="https://example.com/logo.png" alt=""`, `>Ácme<`, `bgcolor="#ffd400"`, `color:#000000">Accept<`, `<!--[if mso]><table`} {
 			if !strings.Contains(html, want) || strings.Contains(html, "ZgotmplZ") {
 				t.Errorf("no %s in %s", want, html)
+			}
+		}
+	}
+}
+
+func TestMailProgramsSupportTheHTMLOfBodies(t *testing.T) {
+	files, _ := filepath.Glob("body/testdata/*.html")
+	server := mailtest.Start(t, mailtest.Plain)
+
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		r := mustRender(t, Letter{
+			Frames:   []string{`{"ts":1,"emailId":"a","message":{"title":"Hi","url":"https://app.example/"}}`},
+			Contents: map[string]Content{"a": {HTML: string(source)}},
+		})
+
+		message := "Subject: " + file + "\r\nContent-Type: text/html; charset=utf-8\r\n\r\n" + r.HTML
+		if err := smtp.SendMail(server.Addr, nil, "app@example.com", []string{"ana@example.com"}, []byte(message)); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	// A body is readable without these.
+	optional := []string{"css-at-media", "css-word-break", "html-body"}
+
+	for _, m := range server.Await(len(files)) {
+		check := server.CheckHTML(m)
+		if check.Total.Unsupported > 2 {
+			t.Errorf("%s: %+v", m.Subject, check.Total)
+		}
+
+		for _, w := range check.Warnings {
+			if w.Score.Unsupported > 20 && !slices.Contains(optional, w.Slug) {
+				t.Errorf("%s: %+v", m.Subject, w)
 			}
 		}
 	}

@@ -2,8 +2,10 @@ package body
 
 import (
 	"cmp"
+	"encoding/hex"
 	"iter"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -54,14 +56,19 @@ func (a attributes) check() string {
 }
 
 // boxForm returns the entry of blockForms for an element that is set apart, or "".
-func (a attributes) boxForm(name string) string {
+func (a attributes) boxForm(name string, r role) string {
+	if r != division && r != quote {
+		return ""
+	}
+
+	isPreview := containsAny(strings.ToLower(a["class"]), "onebox", "unfurl", "link-preview", "linkpreview", "link-card", "bookmark-card")
 	isAlert := a.hasClass("markdown-alert") || a.hasClass("attention-header") || a.hasClass("notice-block")
 
 	switch {
 	case name == "details":
 		return name
-	case name == "aside" && !a.hasClass("quote"): // such as a link's preview, which is not the author's words
-		return name
+	case (name == "aside" || isPreview) && !a.hasClass("quote"): // it is not the author's words
+		return "aside"
 	case isAlert && (name == "div" || name == "blockquote"):
 		return "alert"
 	default:
@@ -69,24 +76,43 @@ func (a attributes) boxForm(name string) string {
 	}
 }
 
-// isInline reports whether a division is part of the sentence around it, as Trix's mentions are.
-func (a attributes) isInline() bool {
-	for name, value := range declarations(strings.ToLower(a["style"])) {
-		if name == "display" {
-			return strings.HasPrefix(value, "inline")
+func containsAny(text string, pieces ...string) bool {
+	return slices.ContainsFunc(pieces, func(piece string) bool { return strings.Contains(text, piece) })
+}
+
+// style returns the value of a property in an element's style, in lower case.
+func (a attributes) style(property string) (last string) {
+	style := strings.ToLower(a["style"])
+	if !strings.Contains(style, property) {
+		return ""
+	}
+
+	for name, value := range declarations(style) {
+		if name == property {
+			last = value
 		}
 	}
 
-	return a.hasClass("attachment--content")
+	return last
 }
 
-// playerSource matches the attributes from which a page's script builds a player.
-var playerSource = regexp.MustCompile(`^data-.*(video|audio|embed).*-(src|url)$`)
+// display returns that CSS property, or "".
+func (a attributes) display() string {
+	if a.hasClass("attachment--content") { // Trix's mentions
+		return "inline"
+	}
 
-// player returns the address of the video that an element is a placeholder for, or "".
-func (a attributes) player() (address string) {
+	return a.style("display")
+}
+
+// player returns the address of the video or document that an element is a placeholder for, or "". A page's script
+// builds a player from attributes such as data-video-src.
+func (a attributes) player() string {
+	address := a["data"] // of an object
+
 	for name, value := range a {
-		if strings.HasPrefix(name, "data-") && playerSource.MatchString(name) {
+		isAddress := strings.HasSuffix(name, "-src") || strings.HasSuffix(name, "-url")
+		if isAddress && containsAny(name, "video", "audio", "embed") {
 			address = max(address, value) // the same one each time, if there are several
 		}
 	}
@@ -99,6 +125,10 @@ func declarations(style string) iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for declaration := range strings.SplitSeq(style, ";") {
 			name, value, _ := strings.Cut(declaration, ":")
+			if name == "" || value == "" {
+				continue
+			}
+
 			value, _, _ = strings.Cut(value, "!")
 
 			if !yield(strings.TrimSpace(name), strings.TrimSpace(value)) {
@@ -108,14 +138,25 @@ func declarations(style string) iter.Seq2[string, string] {
 	}
 }
 
-// indent returns the level of an item in one of Quill's lists, which are flat.
-func (a attributes) indent() int {
-	_, level, _ := strings.Cut(a["class"], "ql-indent-")
-	if level == "" {
+// level returns how deep an item says that it is, from 0. Some editors write flat lists, and only indent their items.
+func (a attributes) level() (_ int, ok bool) {
+	if level := digitAfter(a["class"], "ql-indent-"); level > 0 {
+		return level, true
+	}
+
+	level := digitAfter(cmp.Or(a["aria-level"], a["data-aria-level"]), "")
+
+	return max(0, level-1), level > 0
+}
+
+// digitAfter returns the digit that follows a prefix in a text, or 0.
+func digitAfter(text, prefix string) int {
+	_, rest, _ := strings.Cut(text, prefix)
+	if rest == "" {
 		return 0
 	}
 
-	return max(0, strings.IndexByte("0123456789", level[0]))
+	return max(0, strings.IndexByte("0123456789", rest[0]))
 }
 
 // readAttributes takes the meaning from what editors and pastes write in place of elements.
@@ -129,20 +170,20 @@ func (s *state) readAttributes(a attributes, r role) {
 		if strings.HasSuffix(strings.ToLower(class), "strikethrough") {
 			s.marks |= struck
 		}
+		if r == inline && s.textTag != "pre" { // a diff of code has its own signs
+			s.marks |= diffMarks[class[strings.LastIndexAny(class, "-_")+1:]]
+		}
 
 		switch class {
 		case "hidden", "tw-hidden", "d-none", "sr-only", "visually-hidden", "katex-html", "heading-anchor":
 			s.hidden = true
 		case "mention", "user-mention":
 			s.marks |= isolated
+			s.limitImages(emojiWidth)
 		case "meta": // Discourse shows it over a linked image
 			s.hidden = s.hidden || s.href != ""
 		case "line-through", "bbcode-s":
 			s.marks |= struck
-		case "deletion", "del", "diff-del":
-			s.setMarkOutsideCode(struck)
-		case "addition", "ins", "diff-ins":
-			s.setMarkOutsideCode(underlined)
 		case "bbcode-b":
 			s.marks |= bold
 		case "bbcode-i":
@@ -158,6 +199,10 @@ func (s *state) readAttributes(a attributes, r role) {
 		}
 	}
 
+	if r == inline && isIconClass(a["class"]) {
+		s.limitImages(emojiWidth)
+	}
+
 	s.readStyle(strings.ToLower(a["style"]), r)
 }
 
@@ -168,6 +213,13 @@ func (s *state) readStyle(style string, r role) {
 		switch name {
 		case "mso-list": // Word writes a list as paragraphs, each with its marker as text
 			s.isMarker = value == "ignore"
+			if level := digitAfter(value, "level"); level > 0 {
+				s.level = level - 1
+			}
+		case "background", "background-color":
+			if r == inline && isHighlighter(value) {
+				s.marks |= highlighted
+			}
 		case "font-weight":
 			weight, _ := strconv.Atoi(value)
 			if value != "inherit" {
@@ -215,6 +267,12 @@ func (s *state) readStyle(style string, r role) {
 var (
 	verticalMarks = map[string]marks{"super": superscript, "sub": subscript}
 
+	// diffMarks are by the last word of a class.
+	diffMarks = map[string]marks{
+		"del": struck, "deletion": struck, "deleted": struck, "removed": struck,
+		"ins": underlined, "addition": underlined, "inserted": underlined, "added": underlined,
+	}
+
 	transparent  = regexp.MustCompile(`^(transparent|rgba\(.*, *0\))$`)
 	offScreen    = regexp.MustCompile(`^-\d{4}`)
 	relativeSize = regexp.MustCompile(`^(inherit|[\d.]+(em|%))$`)
@@ -231,11 +289,27 @@ func (s *state) setMark(m marks, on bool) {
 	}
 }
 
-// setMarkOutsideCode leaves a block of code alone, whose diff has its own signs.
-func (s *state) setMarkOutsideCode(m marks) {
-	if s.textTag != "pre" {
-		s.marks |= m
+// isHighlighter reports whether a background is bright and colorful. That of a page, which a paste from it repeats on
+// every word, is white, gray or dark.
+func isHighlighter(color string) bool {
+	var rgb []byte
+
+	if digits, ok := strings.CutPrefix(color, "#"); ok && len(digits) == 3 {
+		rgb, _ = hex.DecodeString(string([]byte{digits[0], '0', digits[1], '0', digits[2], '0'}))
+	} else if ok {
+		rgb, _ = hex.DecodeString(digits)
+	} else if numbers, ok := strings.CutPrefix(color, "rgb("); ok {
+		for _, number := range strings.SplitN(numbers, ",", 3) {
+			n, _ := strconv.Atoi(strings.Trim(number, " )"))
+			rgb = append(rgb, byte(n))
+		}
 	}
+
+	if len(rgb) != 3 {
+		return slices.Contains([]string{"yellow", "lime", "aqua", "cyan", "fuchsia", "magenta", "red", "orange", "pink"}, color)
+	}
+
+	return slices.Max(rgb) >= 160 && slices.Max(rgb)-slices.Min(rgb) >= 40
 }
 
 func (s *state) setAlign(value string, r role) {

@@ -20,6 +20,7 @@ type block struct {
 	diff       bool // code whose lines begin with + and -
 
 	list   *list  // of a list: where it comes from
+	level  int    // of a list: how deep the input says that it is
 	number int    // of an item in an ordered list
 	check  string // of an item: checked, unchecked or ""
 
@@ -55,6 +56,8 @@ func (b *block) isCell() bool { return b.tag == "td" || b.tag == "th" }
 // shows anything.
 func (b *block) tidy() (shows bool) {
 	b.tidyRuns()
+	findLoneImages(b.runs)
+
 	shows = len(b.runs) > 0 || b.tag == "hr" || b.check != ""
 
 	b.children = slices.DeleteFunc(b.children, func(child *block) bool {

@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"golang.org/x/net/html"
+
+	"herald/internal/base/dataurl"
 )
 
 var issue, _ = url.Parse("https://app.example/issues/17")
@@ -18,10 +22,16 @@ func render(source string) Parts { return Parse(source, "", issue, "View").Rende
 
 var looks = regexp.MustCompile(`<table role="presentation"[^>]*><tr><td[^>]*>|</td></tr></table>\n| (style|class)="[^"]*"|\n`)
 
+// wordItem returns an item of a list as Word writes it.
+func wordItem(level int, marker, text string) string {
+	return fmt.Sprintf(`<p style="mso-list:l0 level%d lfo1"><![if !supportLists]><span><span style="mso-list:Ignore">%s`+
+		`<span style="font:7.0pt Times">&nbsp; </span></span></span><![endif]>%s<o:p></o:p></p>`, level, marker, text)
+}
+
 // Each case has the input, the plain part, and a piece of the HTML part without its looks.
 var meanings = [][3]string{
-	{`<h2>Plan</h2>Go <del>Monday </del><strong>Friday <em>noon</em></strong>`, "## Plan\n\nGo ~~Monday~~ *Friday _noon_*", "<h2>Plan</h2><p>Go <s>Monday </s><b>Friday </b>"},
-	{`<b style="font-weight:normal"><p><span style="color:#000;text-decoration:line-through">a</span> <span style="font-weight:700">b</span></b>`, "~~a~~ *b*", "<p><s>a</s> <b>b</b></p>"},
+	{`<h2>Plan</h2>Go <del>Monday </del><strong>Friday <em>noon</em></strong>`, "## Plan\n\nGo ~~Monday~~ *Friday _noon_*", "<h2>Plan</h2><p>Go <del>Monday </del><b>Friday </b>"},
+	{`<b style="font-weight:normal"><p><span style="color:#000;text-decoration:line-through">a</span> <span style="font-weight:700">b</span></b>`, "~~a~~ *b*", "<p><del>a</del> <b>b</b></p>"},
 	{`<ol start=3><li>a<ul><li>b</ul><li value=9>c</ol>`, "3. a\n   - b\n9. c", `<ol start="3"><li>a<ul><li>b</li></ul></li><li value="9">c`},
 	{`<ol type=A><li>a</li><ol type=i start=4><li>b</ol><li>c</ol>`, "A. a\n   iv. b\nB. c", `<ol start="4" type="i">`},
 	{`<ul><li>a<li><ul><li>b</ul></ul>`, "- a\n  - b", "<li><ul><li>b"},
@@ -49,12 +59,24 @@ var meanings = [][3]string{
 	{`one</br>two</p>three <div style="display:inline-block">four</div> five`, "one\ntwo\n\nthree four five", "one<br>two</p><p>three four five"},
 	{`<math><msup><mn>10</mn><mn>3</mn></msup><mo>=</mo><mfrac><mi>a</mi><msqrt><mi>b</mi><mn>2</mn></msqrt></mfrac></math>`, "10^3=(a)/(√(b2))", "10<sup>3</sup>="},
 	{`<math><semantics><mi>x</mi></semantics></math>`, "[View] <https://app.example/issues/17>", "[View]"},
-	{`<span class="idiff left deletion">Monday</span> <span class="idiff addition">Friday</span>`, "~~Monday~~ Friday", "<s>Monday</s> <u>Friday</u>"},
-	{`<p style="mso-list:l0 level1 lfo1"><![if !supportLists]><span style="font-family:Wingdings"><span style="mso-list:Ignore">§<span style="font:7.0pt Times">&nbsp; </span></span></span><![endif]>Milk<o:p></o:p></p>`, "• Milk", "• Milk"},
+	{`<span class="idiff left deletion">Monday</span> <span class="idiff addition">Friday</span>`, "~~Monday~~ Friday", "<del>Monday</del> <u>Friday</u>"},
+	{wordItem(1, "§", "Milk"), "- Milk", "<ul><li>Milk</li></ul>"},
+	{wordItem(2, "(h)", "a") + wordItem(2, "(i)", "b") + wordItem(3, "I.", "c"), "h. a\ni. b\n   I. c", `<ol start="8" type="a"><li>a</li><li>b<ol type="I">`},
+	{wordItem(1, "1.", "a") + wordItem(2, "1.1.", "b") + wordItem(1, "2.", "") + "c", "1. a\n\n1.1. b\n\nc", "<p>1.1. b</p>"},
+	{`<h2 style="mso-list:l0 level1"><span style="mso-list:Ignore">2.<span>&nbsp; </span></span>Costs</h2><xml><w:View>Normal</w:View></xml>`, "## 2. Costs", "<h2>2. Costs</h2>"},
+	{`<ul><ul><li>a<li>b</ul></ul>`, "- a\n- b", "<li>a</li><li>b</li>"},
+	{`<div><ol><li aria-level=1>a</ol></div><div><ul><li data-aria-level=2>b</ul></div><ol start=2><li aria-level=1>c</ol>`, "1. a\n   - b\n2. c", "</ul></li><li>c"},
+	{`<span style="background:#ff0">a</span> <span style="background-color:rgb(255, 255, 255)">b</span> <span style="background-color:#0d1117">c</span>`, "a b c", "<p><span>a</span> b c</p>"},
+	{`<span style="display:block">a</span><span style="display:block">b</span>`, "a\n\nb", "<p>a</p><p>b</p>"},
+	{`<span class=diff-html-removed>a</span> <span class=diff-html-added>b</span>`, "~~a~~ b", "<del>a</del> <u>b</u>"},
+	{`<math><msup><mn>2</mn><msup><mn>3</mn><mn>4</mn></msup></msup></math> <span data-latex="x^2"></span>`, "2^3^4 x^2", "2<sup>3^4</sup> x^2"},
+	{`<ruby>東<rp>(</rp><rt>ひがし</rt><rp>)</rp></ruby>`, "東^ひがし", "東<sup>ひがし</sup>"},
+	{`<embed src=/a.pdf> <object data=/b.pdf></object>`, "[View] <https://app.example/a.pdf> [View] <https://app.example/b.pdf>", "b.pdf"},
+	{`<figure class=kg-bookmark-card><div class=link-preview-title>Title</div></figure>a`, "| Title\n\na", "<div><p>Title</p></div><p>a"},
 	{`<table><tr><td colspan=2>a<td>b<tr><td>c<td>d<td>e`, "| a |  | b |\n| c | d | e |", "<td>c</td>"},
 	{`<details><summary>Log</summary><video src=/v></video></details>b`, "*Log*\n\n[View] <https://app.example/v>\n\nb", "[View]</a></p></div><p>b"},
 	{`<table><tr><td rowspan=2>a<td>b<tr><td class=blob-code-deletion>  c`, "| a | b |\n|  | `-  c` |", "<span>-  c</span>"},
-	{`Hi <mention-component label=Ana></mention-component>, <span class=theme__textStrikethrough>2<sup>n+1</sup></span>`, "Hi @Ana, ~~2^(n+1)~~", "@Ana, <s>2"},
+	{`Hi <mention-component label=Ana></mention-component>, <span class=theme__textStrikethrough>2<sup>n+1</sup></span>`, "Hi @Ana, ~~2^(n+1)~~", "@Ana, <del>2"},
 	{`<ol reversed style="list-style-type:lower-latin"><li data-checked=true><input type=checkbox>x<li>y`, "b. [x] x\na. y", `start="2" type="a"`},
 	{"<p style=white-space:pre-wrap>a\n  b<i style='height:0;overflow:hidden'>x</i><i style=left:-9999px>x", "a\n\u00a0 b", "<br>\u00a0 b</p>"},
 }
@@ -93,6 +115,14 @@ func TestLossesGetAWarning(t *testing.T) {
 	}
 }
 
+func TestHugeTextIsCutAndNotDropped(t *testing.T) {
+	got := render(strings.Repeat("Some words. ", 80_000))
+
+	if !got.Cut || got.Size < MaxSize/2 {
+		t.Errorf("%d bytes, cut: %v", got.Size, got.Cut)
+	}
+}
+
 func TestLongBodyIsCutAfterAWholePiece(t *testing.T) {
 	for start, piece := range map[string]string{
 		"": "<p>Some words, and their end.", "<pre>": "some code to the end.\n", "<table>": "<tr><td>a<td>end.", "<p>": "日本語end. ",
@@ -108,18 +138,24 @@ func TestLongBodyIsCutAfterAWholePiece(t *testing.T) {
 func costly(size int) map[string]string {
 	fill := func(start, piece string) string { return start + strings.Repeat(piece, (size-len(start))/len(piece)) }
 
-	var fonts, names strings.Builder
+	var fonts, names, elements strings.Builder
 	for i := range 400 {
 		fmt.Fprintf(&fonts, "<font size=%d>", i)
 	}
-	for i := range size / 6 {
-		fmt.Fprintf(&names, " %x", i)
+	for i := 0; names.Len() < size; i++ { // as many different names as fit
+		names.WriteString(" " + strconv.FormatInt(int64(i), 36))
+	}
+	for i := 0; elements.Len() < size; i++ {
+		fmt.Fprintf(&elements, "<x%s/>", strconv.FormatInt(int64(i), 36))
 	}
 
 	return map[string]string{
 		"fonts":       fill(fonts.String(), "<p>x"),
 		"end tags":    fill(fonts.String()+"<table>", "</font>"),
 		"attributes":  "<p" + names.String() + ">x",
+		"wide tag":    fill("<p"+names.String()[:size/4]+">", "<a b>"),
+		"wide tags":   fill("", "<p"+names.String()[:size*45/100]+">"),
+		"late cells":  fill(strings.Repeat("<table><th><b>x<tr><td>", 40), "😀M"),
 		"tags":        fill("", "<br a>"),
 		"marks":       fill("<s><b><i><u><mark><sup><code>", "x<sub>x</sub>"),
 		"links":       fill("", "<a href=x>x"),
@@ -132,6 +168,38 @@ func costly(size int) map[string]string {
 		"formulas":    fill("<math><mfenced>", "<mi></mi>"),
 		"quoted diff": fill(strings.Repeat("<blockquote>", 45)+"<pre lang=diff>", "+\n"),
 		"unsubscribe": fill("", "/email/unsubscribe"),
+		"names":       "<math>" + elements.String(),
+		"paragraphs":  fill("", "</p>"),
+		"void tags":   fill("", "<col>"),
+		"siblings":    fill("", "<a>"),
+		"comments":    fill("", " <!>"),
+		"entities":    fill("", "&nGt;&notit&#1"),
+		"no entities": fill("", "&"+strings.Repeat("a", 31)),
+		"invalid":     fill("<pre>", "\xff\x00"),
+		"classes":     fill("<img src=x class='", "a ") + "'>",
+		"one style":   fill("<img src=x style='", ";") + "'>",
+		"colors":      fill("", "<a style=color:rgba(;background:#ff0;left:-1>"),
+		"players":     fill("", "<a data-"+strings.Repeat("video", 200)+">"),
+		"alt":         fill("<img src=x alt='", "a ") + "'>",
+		"markers":     fill("", wordItem(9, "zz.", "x")),
+		"data URLs":   fill("<a ", "a=data:, ") + ">",
+		"data styles": fill("<a style='", "url(data:") + "'>",
+		"picture":     fill("<img src='data:image/png;base64,", "A") + "'>x",
+	}
+}
+
+// All that is allocated counts, which is more than is ever in use at once.
+func TestCostliestBodiesAllocateUnder64MB(t *testing.T) {
+	for name, source := range costly(1 << 20) {
+		var before, after runtime.MemStats
+
+		runtime.ReadMemStats(&before)
+		render(dataurl.Empty(source))
+		runtime.ReadMemStats(&after)
+
+		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 64e6 {
+			t.Errorf("%s: %d MB", name, allocated/1e6)
+		}
 	}
 }
 
@@ -141,7 +209,7 @@ func BenchmarkCostliestBodies(b *testing.B) {
 			b.Run(fmt.Sprint(name, "/", size), func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
-					render(source)
+					render(dataurl.Empty(source))
 				}
 			})
 		}
@@ -149,7 +217,7 @@ func BenchmarkCostliestBodies(b *testing.B) {
 }
 
 var (
-	listedElements   = strings.Fields("html head body div p h1 h2 h3 h4 h5 h6 pre hr blockquote ul ol li table tbody tr td th a img br span s b i u sup sub code")
+	listedElements   = strings.Fields("html head body div p h1 h2 h3 h4 h5 h6 pre hr blockquote ul ol li table tbody tr td th a img br span del b i u sup sub code")
 	listedAttributes = map[string]*regexp.Regexp{
 		"href": regexp.MustCompile(`^(https?://|mailto:)`), "src": regexp.MustCompile(`^https?://`), "alt": regexp.MustCompile(``),
 		"style": regexp.MustCompile(`^[\w #%:;,.-]+$`), "class": regexp.MustCompile(`^[a-z ]+$`),

@@ -47,12 +47,12 @@ var elements = byName(map[string]element{
 	"s strike del":      {marks: struck},
 	"u ins":             {marks: underlined},
 	"mark":              {marks: highlighted},
-	"sup":               {marks: superscript},
+	"sup rt":            {marks: superscript},
 	"sub":               {marks: subscript},
 	"code kbd samp tt":  {marks: code},
 	"bdi":               {marks: isolated},
 
-	"script style title template noscript noembed noframes svg select datalist textarea canvas dialog": {role: dropped},
+	"script style title template noscript noembed noframes svg select datalist textarea canvas dialog rp xml": {role: dropped},
 
 	"area base br col embed frame img input link meta param source track wbr": {role: void},
 	"video audio iframe oembed": {role: media},
@@ -97,7 +97,7 @@ var inlineForms = []struct {
 	before, after   string // in plain text
 }{
 	{isolated, "span", ` dir="auto"`, "", ""},
-	{struck, "s", "", "~~", "~~"},
+	{struck, "del", "", "~~", "~~"},
 	{bold, "b", "", "*", "*"},
 	{italic, "i", "", "_", "_"},
 	{underlined, "u", "", "", ""},
@@ -116,7 +116,7 @@ var blockForms = map[string]struct{ class, style, frame string }{
 	"h4":         {style: "font-size:15px"},
 	"h5":         {style: "font-size:14px"},
 	"h6":         {style: "font-size:13px"},
-	"pre":        {class: "shaded code", style: "white-space:pre-wrap;text-indent:6ch hanging each-line;" + monospace, frame: "padding:10px 12px;border-radius:6px;" + shaded},
+	"pre":        {class: "shaded code", style: "white-space:pre-wrap;text-indent:3.6em hanging each-line;" + monospace, frame: "padding:10px 12px;border-radius:6px;" + shaded},
 	"hr":         {class: "ruled", style: "border:0;border-top:1px solid #dfe2e8"},
 	"blockquote": {class: "soft ruled", frame: "color:#596170;padding-left:12px;border-left:3px solid #dfe2e8"},
 	"alert":      {frame: "padding-left:12px;border-left:3px solid #c98a1b"},

@@ -20,6 +20,7 @@ type position struct {
 	indents    int
 	columns    *columns // of the innermost table, if it is too wide for a phone
 	firstRow   bool
+	room       int // the width on a large screen, in pixels
 	gap        int // above the block, in pixels
 }
 
@@ -31,7 +32,7 @@ func writeHTML(root *block, linkColor string) string {
 	}
 
 	w := &htmlWriter{linkColor: html.EscapeString(linkColor)}
-	w.block(root, position{}, "")
+	w.block(root, position{room: columnWidth}, "")
 
 	return w.String()
 }
@@ -54,10 +55,17 @@ func (w *htmlWriter) block(b *block, outer position, attributes string) {
 	if b.tag == "table" && inner.columns != nil && !inner.columns.stacked() {
 		attributes += ` class="wide"`
 	}
+	if b.tag == "tr" && outer.firstRow && outer.columns != nil && outer.columns.repeated {
+		attributes += ` class="headings"`
+	}
 
 	form := blockForms[cmp.Or(b.form, b.tag)]
 	if b.list != nil || (form.frame != "" && b.tag != "pre") {
 		inner.indents++
+		inner.room = max(maxIconSize, outer.room-indentWidth)
+	}
+	if b.tag == "tr" {
+		inner.room = max(maxIconSize, outer.room/max(1, len(b.children))-cellSpacing)
 	}
 
 	if form.frame != "" && (inner.indents <= maxIndents || b.tag == "pre") {
@@ -164,12 +172,12 @@ func (w *htmlWriter) content(b *block, at position) {
 		w.WriteString(b.check + " ")
 	}
 
-	w.runs(b)
+	w.runs(b, at)
 
 	for i, child := range b.children {
 		inLine := cmp.Or(child.dir, at.dir) == at.dir && cmp.Or(child.align, at.align) == at.align
 		if i == 0 && child.tag == "p" && inLine && (b.tag == "li" || b.isCell()) {
-			w.runs(child)
+			w.runs(child, at)
 			continue
 		}
 
@@ -200,7 +208,7 @@ func gapBefore(parent *block, i int) int {
 	}
 }
 
-func (w *htmlWriter) runs(b *block) {
+func (w *htmlWriter) runs(b *block, at position) {
 	for link := range links(b.runs) {
 		href := link[0].href
 		if href != "" {
@@ -208,7 +216,7 @@ func (w *htmlWriter) runs(b *block) {
 		}
 
 		for _, r := range link {
-			w.run(r, b)
+			w.run(r, b, at)
 		}
 
 		if href != "" {
@@ -217,7 +225,7 @@ func (w *htmlWriter) runs(b *block) {
 	}
 }
 
-func (w *htmlWriter) run(r run, b *block) {
+func (w *htmlWriter) run(r run, b *block, at position) {
 	closing := ""
 	for _, form := range inlineForms {
 		if r.marks&form.mark != 0 {
@@ -228,7 +236,7 @@ func (w *htmlWriter) run(r run, b *block) {
 
 	switch {
 	case r.image != nil:
-		w.image(r, len(b.runs) == 1)
+		w.image(r, at.room)
 	case b.tag == "pre":
 		w.code(string(r.text), b.diff)
 	default:

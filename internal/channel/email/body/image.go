@@ -1,6 +1,7 @@
 package body
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"html"
@@ -15,6 +16,8 @@ import (
 type image struct {
 	src           string
 	width, height int
+	atMost        bool // it may be narrower than width
+	alone         bool // nothing else is on its line
 }
 
 // In pixels.
@@ -26,8 +29,29 @@ const (
 	previewWidth = 64 // of the images in a link's preview
 )
 
-// iconClass matches the classes with which a page's style sheet makes an image small, whatever its attributes say.
-var iconClass = regexp.MustCompile(`(?i)emoji|emoticon|smil(ey|ie)|avatar|(^|[\s_-])(fav)?icon($|[\s_-])`)
+// isIconClass reports whether a page's style sheet probably makes an image small, whatever its attributes say.
+func isIconClass(classes string) bool {
+	classes = strings.ToLower(classes)
+
+	for class := range strings.FieldsSeq(classes) {
+		prefix, size, _ := strings.Cut(class, "-")
+		isUtility := (prefix == "w" || prefix == "h" || prefix == "size") && len(size) == 1 && size <= "8" // Tailwind's
+
+		if isUtility || prefix == "icon" || class == "favicon" || strings.HasSuffix(class, "-icon") || strings.HasSuffix(class, "_icon") {
+			return true
+		}
+	}
+
+	return containsAny(classes, "emoji", "emoticon", "smiley", "smilie", "avatar", "-icon-")
+}
+
+// emojiText matches the alt text of an emoji: its short code, or the character.
+var emojiText = regexp.MustCompile(`^(:[\w+-]{1,60}:|\p{So}[\p{So}\p{Sk}\x{200d}\x{fe0f}]{0,9})$`)
+
+// limitImages sets the most that the images in an element may be wide.
+func (s *state) limitImages(width int) {
+	s.maxWidth = min(width, cmp.Or(s.maxWidth, width))
+}
 
 func (p *parser) addImage(s *state, a attributes) {
 	if width, ok := a.number("width"); ok && width <= 1 { // it only tracks the reader
@@ -35,6 +59,9 @@ func (p *parser) addImage(s *state, a attributes) {
 	}
 
 	img := sizeOf(a, s.maxWidth)
+	if img.isSmall() && s.parent.check != "" && len(s.parent.children) == 0 { // it draws the item's check box
+		return
+	}
 
 	img.src = p.resolve(a["src"], &p.image)
 	if img.src == "" {
@@ -61,19 +88,21 @@ func sizeOf(a attributes, maxWidth int) image {
 		img = img.withHeight(limit)
 	}
 
-	isSmall := img != image{} && max(img.width, img.height) <= maxIconSize
-	if iconClass.MatchString(a["class"]) && (!isSmall || strings.Contains(a["class"], "emoji")) {
+	isIcon := isIconClass(a["class"]) || emojiText.MatchString(a["alt"])
+	if isIcon && (!img.isSmall() || strings.Contains(a["class"], "emoji")) {
 		return image{width: emojiWidth}
 	}
 
 	for _, limit := range []int{maxWidth, a.length("max-width")} {
 		if limit > 0 && limit < cmp.Or(img.width, img.height, columnWidth) {
-			img = image{width: limit}
+			img = image{width: limit, atMost: limit > emojiWidth && (img.width == 0 || img.atMost)}
 		}
 	}
 
 	return img
 }
+
+func (img image) isSmall() bool { return img != image{} && max(img.width, img.height) <= maxIconSize }
 
 func (img image) withHeight(height int) image {
 	if img.width > 0 && img.height > 0 {
@@ -84,25 +113,23 @@ func (img image) withHeight(height int) image {
 }
 
 // length returns a size in an element's style, in pixels, or 0.
-func (a attributes) length(property string) (size int) {
+func (a attributes) length(property string) int {
 	whole := 0 // a percentage of a height depends on the page
 	if strings.HasSuffix(property, "width") {
 		whole = columnWidth
 	}
 
-	for name, value := range declarations(strings.ToLower(a["style"])) {
-		if name == property {
-			size = pixels(value, whole)
-		}
-	}
-
-	return size
+	return pixels(a.style(property), whole)
 }
 
 // pixels converts a CSS length, of which whole is 100%. It returns 0 for anything else, such as auto.
 func pixels(length string, whole int) int {
 	length = strings.TrimSpace(length)
+
 	number := strings.TrimRight(length, "abcdefghijklmnopqrstuvwxyz%")
+	if number == "" {
+		return 0
+	}
 
 	value, err := strconv.ParseFloat(number, 64)
 	if err != nil || value < 0 || value > 1e5 {
@@ -118,19 +145,36 @@ func pixels(length string, whole int) int {
 
 var pixelsPer = map[string]float64{"": 1, "px": 1, "em": fontSize, "rem": fontSize, "pt": 96.0 / 72, "in": 96, "cm": 96 / 2.54}
 
+// findLoneImages sets image.alone in the runs of a paragraph.
+func findLoneImages(runs []run) {
+	for i, r := range runs {
+		if r.image != nil {
+			beginsLine := i == 0 || bytes.HasSuffix(runs[i-1].text, []byte("\n"))
+			endsLine := i == len(runs)-1 || bytes.HasPrefix(bytes.TrimLeft(runs[i+1].text, " "), []byte("\n"))
+			r.image.alone = beginsLine && endsLine
+		}
+	}
+}
+
 // image writes only one side of an image, so that it keeps its shape when it shrinks. Classic Outlook reads only the
-// attributes, and the other programs let the style win. alone says that nothing else is in its paragraph.
-func (w *htmlWriter) image(r run, alone bool) {
+// attributes, and the other programs let the style win. room is the width of its paragraph on a large screen.
+func (w *htmlWriter) image(r run, room int) {
 	size, style := "", ""
 
 	switch img := r.image; {
+	case img.atMost:
+		fmt.Fprintf(w, `<span style="display:inline-block;max-width:%dpx">`, img.width)
+		defer w.WriteString("</span>")
+
+		size = fmt.Sprintf(` width="%d"`, min(img.width, room))
+		style = "width:auto;"
 	case img.width > 0:
-		size = fmt.Sprintf(` width="%d"`, min(img.width, columnWidth))
+		size = fmt.Sprintf(` width="%d"`, min(img.width, room))
 	case img.height > 0:
-		size = fmt.Sprintf(` height="%d"`, min(img.height, columnWidth))
+		size = fmt.Sprintf(` height="%d"`, min(img.height, room))
 		style = fmt.Sprintf("height:auto;max-height:%dpx;", img.height)
-	case alone: // probably a screenshot, which Outlook would show at its full size
-		size = fmt.Sprintf(` width="%d"`, columnWidth)
+	case img.alone: // probably a screenshot, which Outlook would show at its full size
+		size = fmt.Sprintf(` width="%d"`, room)
 		style = "width:auto;"
 	}
 

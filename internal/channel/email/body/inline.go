@@ -23,6 +23,8 @@ func (p *parser) beginInline(s *state, a attributes) {
 		s.href = p.resolve(a["href"], &p.link, "mailto")
 	case "img", "image-component":
 		p.addImage(s, a)
+	case "embed":
+		p.addMedia(s, cmp.Or(a["src"], "#"), a["title"])
 	case "mention-component": // Plane's
 		s.label = "@" + cmp.Or(a["label"], "…")
 	case "semantics": // MathML without its layout would misstate a formula, so its source is shown
@@ -84,8 +86,9 @@ func (p *parser) text(text []byte) {
 	}
 
 	text = withoutControls(text)
-	if s.isMarker && utf8.RuneCount(bytes.TrimSpace(text)) == 1 { // a letter of a symbol font
-		text = []byte("•")
+	if s.isMarker && p.line == nil && len(p.marker)+len(text) <= maxLabel {
+		p.marker = append(p.marker, bytes.TrimSpace(text)...)
+		return
 	}
 
 	if p.line == nil && s.textTag != "pre" && len(bytes.TrimSpace(text)) == 0 {
@@ -164,7 +167,8 @@ func (p *parser) openLine(s *state) *block {
 	case s.textTag == "pre":
 		p.line = p.add(s.parent, &block{tag: "pre", dir: "ltr", align: "left", diff: s.diff})
 	default:
-		p.line = p.add(s.parent, &block{tag: s.textTag, dir: s.dir, align: s.align})
+		p.line = &block{tag: s.textTag, dir: s.dir, align: s.align}
+		p.add(p.placeMarker(*s), p.line)
 	}
 
 	return p.line
@@ -172,7 +176,12 @@ func (p *parser) openLine(s *state) *block {
 
 // addText keeps text, which must not be empty.
 func (p *parser) addText(s *state, text []byte) {
-	p.texts++
+	if len(text) > MaxSize {
+		text = wholeWords(text, MaxSize)
+		p.size = MaxSize
+	}
+
+	p.size += len(text)
 
 	f := s.format
 	if s.textTag == "pre" {
@@ -191,6 +200,8 @@ func (p *parser) addText(s *state, text []byte) {
 
 // endLine ends a paragraph, or a line of code.
 func (p *parser) endLine() {
+	p.marker = nil
+
 	if p.top().textTag != "pre" {
 		p.line = nil
 	} else if p.lastByte() != '\n' {

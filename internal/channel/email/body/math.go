@@ -31,12 +31,17 @@ func (p *parser) beginOperand() marks {
 	parent.children++
 
 	if len(form.before) > 0 {
+		p.nodes++
 		p.text([]byte(form.before[min(index, len(form.before)-1)]))
 	}
 
-	if index < len(form.marks) {
-		return form.marks[index]
+	if index >= len(form.marks) {
+		return 0
 	}
 
-	return 0
+	if form.marks[index]&parent.marks&superscript != 0 { // text cannot be raised twice
+		p.text([]byte("^"))
+	}
+
+	return form.marks[index]
 }

@@ -2,6 +2,7 @@ package body
 
 import (
 	"cmp"
+	"errors"
 	"net/url"
 	"strings"
 
@@ -10,9 +11,11 @@ import (
 
 // Beyond these the rest of a body is cut.
 const (
-	maxOpen  = 512  // nested elements
-	maxDepth = 48   // nested blocks
-	maxNodes = 8000 // blocks, runs, line breaks and URLs
+	maxOpen     = 512       // nested elements
+	maxDepth    = 48        // nested blocks
+	maxNodes    = 8000      // blocks, runs, line breaks and URLs
+	maxElements = 50_000    // also those that show nothing
+	maxToken    = 512 << 10 // bytes of one tag, comment or text
 )
 
 // maxAttributes is how many of a tag's attributes are read.
@@ -37,11 +40,13 @@ type state struct {
 	keepsLines bool
 	label      string // is shown if the element has no content
 	media      string // is linked to if the element has no content
-	labelAt    int    // parser.texts when it began
+	labelAt    int    // parser.size when it began
 	diff       bool
 	isInline   bool // divisions within it begin no paragraph
-	isMarker   bool // it is the bullet or number of a list's item
-	maxWidth   int  // of images, in pixels; 0: none
+	isMarker   bool // it is the bullet or number of a paragraph
+	level      int  // of the list that such a paragraph is an item of, from 0
+	inPreview  bool
+	maxWidth   int // of images, in pixels; 0: none
 }
 
 type parser struct {
@@ -52,7 +57,9 @@ type parser struct {
 	open       map[string][]int // indexes in stack, by name
 	line       *block           // gets further runs; nil between paragraphs
 	nodes      int
-	texts      int // calls of addText
+	elements   int
+	size       int    // of all text, in bytes
+	marker     []byte // of the paragraph that is about to begin
 
 	attributes attributes // reused for each tag
 }
@@ -61,10 +68,14 @@ func parseHTML(source string, base *url.URL, mediaLabel string) (*block, losses)
 	root := &block{tag: "div"}
 	p := &parser{base: base, mediaLabel: mediaLabel, stack: []state{{parent: root, textTag: "p"}}, open: map[string][]int{}, attributes: attributes{}}
 	tokens := html.NewTokenizer(strings.NewReader(source))
+	tokens.SetMaxBuf(maxToken)
 
 	for !p.cut && p.read(tokens) {
-		p.cut = len(p.stack) > maxOpen || p.top().depth > maxDepth || p.nodes > maxNodes
+		isTooDeep := len(p.stack) > maxOpen || p.top().depth > maxDepth
+		p.cut = isTooDeep || p.nodes > maxNodes || p.elements > maxElements || p.size > MaxSize
 	}
+
+	p.cut = p.cut || errors.Is(tokens.Err(), html.ErrBufferExceeded)
 
 	root.tidy()
 
@@ -115,6 +126,10 @@ func (p *parser) readTag(tokens *html.Tokenizer) (string, attributes) {
 		}
 	}
 
+	if more { // the tokenizer keeps room for all their names, and clears it for every further tag
+		p.elements += len(tokens.Raw()) / 10
+	}
+
 	return string(name), a
 }
 
@@ -132,13 +147,17 @@ func (p *parser) innermost(names ...string) (index int) {
 }
 
 func (p *parser) start(name string, a attributes) {
+	p.elements++
+
 	e := elements[name]
 	if name == "html" || name == "head" || name == "body" {
 		p.document = true
 		return
 	}
 
-	isInline := e.role == division && name != "details" && (p.top().isInline || (name != "p" && a.isInline()))
+	display := a.display()
+
+	isInline := e.role == division && name != "details" && (p.top().isInline || (name != "p" && strings.HasPrefix(display, "inline")))
 	if isInline {
 		e.role = inline
 	}
@@ -146,13 +165,17 @@ func (p *parser) start(name string, a attributes) {
 	p.closeImplied(name, e.role)
 	e.marks |= p.beginOperand()
 
+	if e.role == inline && display == "block" && !p.top().isInline {
+		e.role = division
+	}
+
 	s := *p.top()
 	s.name = name
 	s.role = e.role
 	s.children = 0
-	s.label = ""
+	s.label = a["data-latex"]
 	s.media = a.player()
-	s.labelAt = p.texts
+	s.labelAt = p.size
 	s.isInline = isInline || (s.isInline && e.role < division)
 	s.marks |= e.marks
 	s.hidden = s.hidden || e.role == dropped || (name == "button" && p.innermost("form", "pre") > 0)
@@ -160,8 +183,8 @@ func (p *parser) start(name string, a attributes) {
 		s.align = ""
 	}
 
-	if width := a.length("width"); name == "figure" && width > 0 {
-		s.maxWidth = width
+	if width := a.length("width"); width > 0 && (e.role == inline || e.role == division) {
+		s.limitImages(width)
 	}
 
 	s.readAttributes(a, e.role)
@@ -213,10 +236,10 @@ func (p *parser) closeWithin(index int, barriers ...string) {
 
 	for len(p.stack) > index {
 		s := p.top()
-		if s.label != "" && s.labelAt == p.texts {
+		if s.label != "" && s.labelAt == p.size {
 			p.text([]byte(s.label))
 		}
-		if s.media != "" && s.labelAt == p.texts && !s.hidden {
+		if s.media != "" && s.labelAt == p.size && !s.hidden {
 			p.addMedia(s, s.media, "")
 		}
 		if after := mathForms[s.name].after; after != "" && s.children > 0 {
@@ -245,10 +268,11 @@ func (p *parser) begin(s *state, r role, a attributes) {
 		return
 	}
 
-	if form := a.boxForm(s.name); form != "" && s.textTag != "pre" && r >= division {
+	if form := a.boxForm(s.name, r); form != "" && s.textTag != "pre" && !s.inPreview {
 		s.enter(p.add(s.parent, &block{tag: "div", form: form, dir: s.dir}))
 		if form == "aside" {
-			s.maxWidth = previewWidth
+			s.inPreview = true
+			s.limitImages(previewWidth)
 		}
 
 		return

@@ -2,7 +2,9 @@ package body
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // list is an open list of the input. Its items make the blocks, because in some editors each has its own kind and level.
@@ -14,6 +16,7 @@ type list struct {
 	start     int
 	reversed  bool
 	endsAtOne bool // it is reversed, without a start
+	isPiece   bool // it may continue the list before it
 }
 
 func (s *state) beginList(a attributes) {
@@ -32,11 +35,8 @@ func (s *state) beginList(a attributes) {
 	if len(a["type"]) == 1 && strings.Contains("aAiI", a["type"]) {
 		l.numbering = a["type"]
 	}
-	for _, n := range numberings {
-		if strings.Contains(a["style"], n.style) {
-			l.numbering = n.letter
-		}
-	}
+	l.readNumbering(a)
+
 	if s.list != nil {
 		l.level = s.list.level + 1
 	}
@@ -44,33 +44,44 @@ func (s *state) beginList(a attributes) {
 	s.list = l
 }
 
+func (l *list) readNumbering(a attributes) {
+	for _, n := range numberings {
+		if strings.Contains(a["style"], n.style) {
+			l.numbering = n.letter
+		}
+	}
+}
+
 var numberings = []struct{ style, letter string }{
 	{"lower-alpha", "a"}, {"lower-latin", "a"}, {"upper-alpha", "A"}, {"upper-latin", "A"}, {"lower-roman", "i"}, {"upper-roman", "I"},
 }
 
-// strayItems is the list of items that are in none.
-var strayItems = &list{tag: "ul"}
-
 func (p *parser) beginItem(s *state, a attributes) {
-	l := cmp.Or(s.list, strayItems)
+	l := cmp.Or(s.list, &list{tag: "ul", isPiece: true})
+	l.readNumbering(a) // Google Docs puts it on the items
+
+	level, isFlat := a.level()
+	l.isPiece = l.isPiece || isFlat
 
 	tag := l.tag
 	if a.has("data-list") && a["data-list"] != "ordered" {
 		tag = "ul"
 	}
 
-	for level := l.level + a.indent(); level > 0 && s.parent.last().list != nil; level-- {
-		s.enter(s.parent.last().last())
-	}
+	level = max(level, l.level)
+	owner := s.descend(level)
 
-	owner := s.parent.last()
 	number := owner.last().number + 1
 	if l.reversed {
 		number -= 2
 	}
 
+	if l.isPiece && owner.tag == tag && (tag == "ul" || (l.start == number && l.numbering == owner.list.numbering)) {
+		owner.list = l
+	}
+
 	if owner.list != l || owner.tag != tag {
-		owner = p.add(s.parent, &block{tag: tag, list: l, dir: s.dir})
+		owner = p.add(s.parent, &block{tag: tag, list: l, level: level, dir: s.dir})
 		number = l.start
 	}
 	if value, ok := a.number("value"); ok {
@@ -82,6 +93,75 @@ func (p *parser) beginItem(s *state, a attributes) {
 
 	s.enter(p.add(owner, &block{tag: "li", number: number, check: cmp.Or(a.check(), l.check), dir: s.dir}))
 }
+
+// descend enters the last items of the lists above a level, and returns the last block that it finds there.
+func (s *state) descend(level int) *block {
+	for s.parent.last().list != nil && s.parent.last().level < level {
+		s.enter(s.parent.last().last())
+	}
+
+	return s.parent.last()
+}
+
+// placeMarker returns the parent of the paragraph that begins. That is a new item if the paragraph has a marker which
+// a list can show. Any other marker, such as 1.2 or that of a heading, stays as text.
+func (p *parser) placeMarker(s state) *block {
+	marker := string(p.marker)
+	if marker == "" {
+		return s.parent
+	}
+
+	p.marker = nil
+
+	inner := s
+	previous := inner.descend(s.level)
+	inner.list = listOf(marker, previous)
+
+	if inner.list == nil || s.textTag != "p" {
+		p.line.runs = []run{{text: []byte(marker + " ")}}
+		return s.parent
+	}
+
+	inner.list.level = s.level
+	inner.list.isPiece = true
+	p.beginItem(&inner, nil)
+
+	return inner.parent
+}
+
+// listOf returns a list that begins with a marker, or nil. previous decides whether "i." is a letter.
+func listOf(marker string, previous *block) *list {
+	text := strings.Trim(marker, "().")
+
+	if n, err := strconv.ParseInt(text, 10, 32); err == nil {
+		return &list{tag: "ol", start: int(n)}
+	}
+	if utf8.RuneCountInString(marker) == 1 { // a bullet is a letter of a symbol font
+		return &list{tag: "ul"}
+	}
+	if next := previous.last().number + 1; previous.tag == "ol" && numeral(next, previous.list.numbering) == text {
+		return &list{tag: "ol", start: next, numbering: previous.list.numbering}
+	}
+
+	if l, ok := listsByNumeral[text]; ok {
+		return &l
+	}
+
+	return nil
+}
+
+// listsByNumeral takes a numeral that is both a letter and Roman for the smaller number.
+var listsByNumeral = func() map[string]list {
+	lists := map[string]list{}
+
+	for n := 26; n > 0; n-- {
+		for _, numbering := range []string{"a", "A", "i", "I"} {
+			lists[numeral(n, numbering)] = list{tag: "ol", start: n, numbering: numbering}
+		}
+	}
+
+	return lists
+}()
 
 // onlyNests reports whether an item only holds a list of the next level, and so has no marker.
 func (b *block) onlyNests() bool {

@@ -1,8 +1,10 @@
 package body
 
 import (
+	"cmp"
 	"fmt"
 	"html"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -17,6 +19,7 @@ import (
 const (
 	phoneColumn = 256 // the text of the default template on a screen of 320
 	letterWidth = 9   // a little over the average
+	wideLetter  = 14  // such as W
 	cellSpacing = 22  // padding and borders
 	indentWidth = 24
 )
@@ -29,6 +32,7 @@ type columns struct {
 	widths   []int    // the least that each needs
 	total    int      // of widths
 	headings []string // nil if the first row is not one of headings
+	repeated bool     // the headings have all that the first row shows
 }
 
 func (c *columns) stacked() bool { return c != nil && len(c.widths) > maxColumns }
@@ -63,7 +67,7 @@ func columnsOf(table *block, indents int) *columns {
 	for _, tr := range table.children {
 		for _, cell := range tr.children {
 			span := max(1, cell.colspan)
-			needed := (letterWidth*longestWord(cell) + cellSpacing) / span
+			needed := leastWidth(cell) / span
 
 			for x := cell.column; x < min(cell.column+span, maxSpan); x++ {
 				c.widths = append(c.widths, make([]int, max(0, x+1-len(c.widths)))...)
@@ -85,60 +89,83 @@ func columnsOf(table *block, indents int) *columns {
 		return nil
 	}
 
-	c.headings = headingsOf(table)
+	c.readHeadings(table)
 
 	return c
 }
 
-// longestWord counts letters. A line can break between any two of the scripts that write no spaces.
-func longestWord(b *block) (longest int) {
-	length := 0
+// leastWidth estimates what a block needs so that no word breaks.
+func leastWidth(b *block) (least int) {
+	word := 0
 
 	for _, r := range b.runs {
 		for _, letter := range string(r.text) {
-			length++
-			if r.image != nil || letter == ' ' || letter == '\n' {
-				length = 0
-			} else if letter > unicode.MaxLatin1 && unicode.In(letter, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai) {
-				length = 2
+			switch {
+			case r.image != nil || letter == ' ' || letter == '\n':
+				word = 0
+			case letter > unicode.MaxLatin1 && unicode.In(letter, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai):
+				word = 2 * letterWidth // a line can break between any two
+			case letter > unicode.MaxLatin1 && unicode.In(letter, unicode.Hangul, unicode.So), strings.ContainsRune("MWmw@%", letter):
+				word += wideLetter
+			default:
+				word += letterWidth
 			}
 
-			longest = max(longest, length)
+			least = max(least, word)
 		}
 	}
 
 	for _, child := range b.children {
 		if b.tag == "tr" { // of a table within the cell
-			longest += longestWord(child) + cellSpacing/letterWidth + 1
+			least += leastWidth(child)
 		} else {
-			longest = max(longest, longestWord(child))
+			least = max(least, leastWidth(child))
 		}
 	}
 
-	return longest
+	switch {
+	case b.isCell():
+		return least + cellSpacing
+	case b.list != nil || blockForms[cmp.Or(b.form, b.tag)].frame != "":
+		return least + indentWidth
+	default:
+		return least
+	}
 }
 
-// headingsOf returns the first row's text by column, if it is a row of headings above others.
-func headingsOf(table *block) []string {
+// readHeadings keeps the first row's text by column, if it is a row of headings above others. Word processors have no
+// cells for headings, so bold ones count too.
+func (c *columns) readHeadings(table *block) {
 	const maxHeading = 40 // characters, because each row repeats it
 
 	if len(table.children) < 2 || len(table.children[0].children) == 0 {
-		return nil
+		return
 	}
 
 	headings := make([]string, maxSpan)
+	repeated := true
 
 	for _, cell := range table.children[0].children {
-		if cell.tag != "th" {
-			return nil
+		if cell.tag != "th" && cell.has(func(r run) bool { return r.marks&bold == 0 }) {
+			return
 		}
 
+		heading := display.OneLine(preview(cell), maxHeading)
+		isLeftOut := func(r run) bool { return r.href != "" || r.image != nil || !strings.Contains(heading, string(r.text)) }
+		repeated = repeated && !cell.has(isLeftOut)
+
 		for x := cell.column; x < min(cell.column+max(1, cell.colspan), maxSpan); x++ {
-			headings[x] = display.OneLine(preview(cell), maxHeading)
+			headings[x] = heading
 		}
 	}
 
-	return headings
+	c.headings = headings
+	c.repeated = repeated && table.children[0].last().column < maxSpan
+}
+
+// has reports whether any run within a block matches.
+func (b *block) has(matches func(run) bool) bool {
+	return slices.ContainsFunc(b.runs, matches) || slices.ContainsFunc(b.children, func(child *block) bool { return child.has(matches) })
 }
 
 // share returns a cell's part of the table's width.
@@ -168,6 +195,10 @@ func (c *columns) label(cell *block) string {
 // stackedRows writes each row as a box with a line for each of its cells.
 func (w *htmlWriter) stackedRows(table *block, at position) {
 	for y, tr := range table.children {
+		if y == 0 && at.columns.repeated {
+			continue
+		}
+
 		w.WriteString(`<tr><td class="ruled" style="` + bordered + `">`)
 
 		for _, cell := range tr.children {
