@@ -8907,6 +8907,7 @@ components:
             - 80 KB for the HTML and plain text parts together, after encoding.
             - 512 levels of nested elements, or 48 levels of nested blocks.
             - About 8,000 blocks, runs of text, line breaks and URLs in total.
+            - 50,000 elements, or 512 KiB in a single tag or comment.
           type: [string, 'null']
         text:
           description: |

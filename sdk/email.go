@@ -11,7 +11,8 @@ import (
 // Email is the content of a notification's email. All fields are optional, and none of them reaches
 // a web page or a push notification.
 type Email struct {
-	// The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long.
+	// The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long. The SDK
+	// removes pictures in data: URLs first. The rest counts toward the request's limit of 1 MiB.
 	HTML string `json:"html,omitzero"`
 
 	// The plain-text body, up to 64 KiB. By default, Herald generates it from HTML.

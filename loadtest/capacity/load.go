@@ -66,7 +66,7 @@ func (l Load) Check() error {
 		{"emailed", l.Emailed, 0, 1},
 		{"things", l.Things, 0, 1},
 		{"grouped", l.Grouped, 0, 1},
-		{"body", float64(l.Body), 0, 256 << 10},
+		{"body", float64(l.Body), 0, 1 << 20},
 		{"keyed", l.Keyed, 0, 1},
 		{"idempotency-ttl, in hours,", l.IdempotencyTTL.Hours(), 0, 720},
 		{"broadcasts", l.Broadcasts, 0, most},

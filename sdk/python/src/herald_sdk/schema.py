@@ -151,7 +151,9 @@ class Email(EmailReader, total=False):
     """
 
     html: str
-    """The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long."""
+    """The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long. The SDK
+    removes pictures in `data:` URLs first. The rest counts toward the request's limit of 1 MiB.
+    """
     text: str
     """The plain-text body, up to 64 KiB. By default, Herald generates it from `html`."""
     readers: Mapping[Any, EmailReader]

@@ -143,7 +143,10 @@ export interface EmailReader {
  * page or a push notification.
  */
 export interface Email extends EmailReader {
-  /** The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long. */
+  /**
+   * The body, as an HTML fragment. Herald sanitizes it, and cuts it if it is too long. The SDK
+   * removes pictures in `data:` URLs first. The rest counts toward the request's limit of 1 MiB.
+   */
   html?: string;
   /** The plain-text body, up to 64 KiB. By default, Herald generates it from `html`. */
   text?: string;
