@@ -53,7 +53,10 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	}
 	members = slices.DeleteFunc(members, func(m digests.Member) bool { return judged[m.ID] })
 
-	scope := verdict.Scope{UserID: s.entry.UserID, Channel: s.ch.Spec, Window: s.window, Limited: s.ofThing || s.continued, Repeated: s.repeats}
+	scope := verdict.Scope{UserID: s.entry.UserID, Channel: s.ch.Spec, Window: s.window, Repeated: s.repeats}
+	scope.Limited = s.ofThing || s.continued
+	scope.Continued = s.continued
+
 	cases, err := s.f.sources.WindowCases(ctx, scope, members, followed)
 	if err != nil {
 		return err

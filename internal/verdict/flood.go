@@ -83,10 +83,17 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 		}
 	}
 
+	// A continued digest meets the limit again after every wait, so it must pass before the item expires.
+	delay := due.longestDelay(c.recent.Limit.Per, ends)
+	if c.Continued && delay < min(expiryMargin, c.recent.Limit.Per) {
+		v.Counted = ""
+		return
+	}
+
 	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 	v.Flooded = true
 	v.Lane = digests.Lane{Workspace: c.workspace}
-	v.Digest = max(time.Second, due.longestDelay(c.recent.Limit.Per, ends).Truncate(time.Second))
+	v.Digest = max(time.Second, delay.Truncate(time.Second))
 }
 
 // CountedAs returns what the flood limit counts for a message with these verdicts, or "" if one of them is exempt.

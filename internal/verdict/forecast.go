@@ -65,6 +65,7 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		for _, c := range m.Cases {
 			c.dueAt = m.Due
 			c.Limited = m.Window != nil && (m.Window.OfThing || m.Window.Continued)
+			c.Continued = m.Window != nil && m.Window.Continued
 			cases = append(cases, c)
 		}
 	}

@@ -32,10 +32,11 @@ type Scope struct {
 	ID      notify.ID // of the entry's notification, or of the window's member
 
 	// With WindowCloses.
-	Window   notify.ID
-	Limited  bool // the flood limit covers the window, because it is one thing's own or continues a digest
-	Repeated bool // the digest has been sent before, or stored by its channel
-	whole    bool // release 0.7.0 has added the group, without noting which events have joined
+	Window    notify.ID
+	Limited   bool // the flood limit covers the window, because it is one thing's own or continues a digest
+	Continued bool // it continues a digest
+	Repeated  bool // the digest has been sent before, or stored by its channel
+	whole     bool // release 0.7.0 has added the group, without noting which events have joined
 }
 
 // InGroup reports whether a frame is that of a group's item.
