@@ -109,6 +109,25 @@ func TestOlderEventsShowTheirMessageWhereRoomEnds(t *testing.T) {
 	}
 }
 
+func TestTextsThatFollowLaterTakeNoRoomFromBodies(t *testing.T) {
+	contents := map[string]Content{}
+	digest := &delivery.Digest{Count: 20}
+
+	for n := digest.Count; n > 0; n-- {
+		contents[fmt.Sprint(n)] = ownComment(n)
+
+		frame := strings.Replace(commentFrame(n, ""), `"emailId"`, `"inbox":false,"emailId"`, 1)
+		digest.Frames = append(digest.Frames, strings.Replace(frame, "Short", strings.Repeat("word ", 800), 1))
+	}
+
+	_, content := composed(t, Options{Contents: storing(contents)}, delivery.Message{Digest: digest})
+	plain, _, _ := strings.Cut(content, "text/html")
+
+	if shown := strings.Count(plain, "*Body "); shown < 5 || len(content) > 100_000 {
+		t.Errorf("%d bodies in %d bytes", shown, len(content))
+	}
+}
+
 func TestUsersTextsAddNoHeader(t *testing.T) {
 	text := "Zoë =?x?\r\nBcc: eve@example.com " + strings.Repeat("語", 300)
 	content := Content{EmailFields: notify.EmailFields{Subject: text, FromName: text, Headers: map[string]string{

@@ -71,7 +71,7 @@ func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) 
 
 	slices.SortStableFunc(events, func(a, b *Item) int { return compareAge(b.frame, a.frame) })
 
-	bare, err := t.execute(p.withRows(rows).shortened(maxText))
+	bare, err := t.execute(p.withRows(withoutOptionalTexts(rows, bodyOf)).shortened(maxText))
 	if err != nil {
 		return err
 	}
@@ -88,8 +88,13 @@ func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) 
 			continue
 		}
 
+		ownText := 0 // see withoutOptionalTexts
+		if p.mixed && notify.NoBell(it.frame) && len(events) > 1 {
+			ownText = body.EncodedSize(it.Text) + body.EncodedSize(htmltemplate.HTMLEscapeString(it.Text))
+		}
+
 		room -= bodyMarkup + 2*body.EncodedSize(it.Link)
-		parts := parsed.Render(min(room, body.MaxSize), p.Anchor)
+		parts := parsed.Render(min(room-ownText, body.MaxSize), p.Anchor)
 		if p.mixed && !isNewest && !parts.Whole() && room > 0 { // a shorter one may fit
 			continue
 		}
@@ -105,11 +110,30 @@ func (t *Template) addBodies(p Page, rows []row, bodyOf func(*Item) *body.Body) 
 			it.Text = ""
 		}
 
-		room -= parts.Size
+		room -= parts.Size + ownText
 		isNewest = false
 	}
 
 	return nil
+}
+
+// withoutOptionalTexts returns a copy of rows in which the email-only items with a body have no text. Such an item
+// stays only if its body fits, so its text must not take room from the others before that is known.
+func withoutOptionalTexts(rows []row, bodyOf func(*Item) *body.Body) []row {
+	if len(rows) == 1 {
+		return rows
+	}
+
+	rows = slices.Clone(rows)
+
+	for i := range rows {
+		it := &rows[i].item
+		if notify.NoBell(it.frame) && !bodyOf(it).Empty() {
+			it.Text = ""
+		}
+	}
+
+	return rows
 }
 
 // asConversation returns the page with an item for each event, oldest first.
