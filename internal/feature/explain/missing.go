@@ -32,9 +32,10 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	t.pruned = absent.Pruned
 	switch t.gone = Cause(delivery.Removed); absent.Why {
 	case inbox.Trimmed:
-		return a.because(Trimmed, "Newer notifications have pushed it out of the user's history, which keeps a limited number."), nil
+		return f.trimmed(a, t, "Newer notifications have pushed it out of the user's history, which keeps a limited number."), nil
 	case inbox.Unlisted:
-		return f.unlisted(a, t), nil
+		return f.trimmed(a, t, "Newer ones have pushed it out. Of notifications that are only emailed, a user keeps "+
+			"HERALD_LOG_LENGTH pending ones, and the last 100 others."), nil
 	case inbox.Outlived:
 		return a.because(TooOld, "It is older than %s.", e.retention()), nil
 	case inbox.Evicted:
@@ -123,8 +124,8 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	return e.replaced(ctx, a, absent)
 }
 
-// unlisted explains a notification without a bell that is gone.
-func (f *facts) unlisted(a Answer, t *trail) Answer {
+// trimmed explains a notification of which the log has no trace. Only the journal knows whether it was recalled before.
+func (f *facts) trimmed(a Answer, t *trail, why string) Answer {
 	for _, event := range f.journal {
 		if event.What == wasRecalled && event.ID == a.ID {
 			t.gone = Recalled
@@ -134,8 +135,7 @@ func (f *facts) unlisted(a Answer, t *trail) Answer {
 		}
 	}
 
-	return a.because(Trimmed, "Newer ones have pushed it out. Of notifications that are only emailed, a user keeps "+
-		"HERALD_LOG_LENGTH pending ones, and the last 100 others.")
+	return a.because(Trimmed, "%s", why)
 }
 
 const ownGroupKey = "Use another group key for events that need an item of their own."
