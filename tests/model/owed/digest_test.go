@@ -5,12 +5,24 @@ import "slices"
 // digestLines is how many items a digest lists. It counts the others.
 const digestLines = 50
 
-// mayCount reports whether a message is a full digest that may have counted n without listing it.
+// full reports whether a message may have had no room for another item.
+func (j *judge) full(index int) bool {
+	m := j.Messages[index]
+
+	return len(j.items[index])+m.Follows >= digestLines || m.large()
+}
+
+// mayCount reports whether a message is a full digest that may have counted n without listing it. An email says how
+// many it counts, and never counts a notification that the user can read nowhere else.
 func (j *judge) mayCount(index int, n *notice) bool {
 	m := j.Messages[index]
 	items := j.items[index]
 
-	if len(items) < digestLines || m.User != n.user || j.window(items[0][0]) != j.window(n) {
+	if len(items) == 0 || !j.full(index) || m.User != n.user || j.window(items[0][0]) != j.window(n) {
+		return false
+	}
+
+	if m.Channel == "email" && (n.NoBell || m.Counted == 0) {
 		return false
 	}
 

@@ -108,7 +108,7 @@ func (n *notice) urgent() verdict {
 	return min(maybe, verdictOf(raised))
 }
 
-// delays returns the ways in which n may wait once it is due: immediate, digest, daily or weekly.
+// delays returns the ways in which n may wait once it is due: immediate, digest, daily, weekly or expiry.
 func (j *judge) delays(n *notice, channel string) []string {
 	return remember(j.delayLists, debt{n, channel}, j.findDelays)
 }
@@ -148,8 +148,17 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		}
 
 		// An item that would end before Monday goes with a daily digest.
-		if exempt != yes && schedule == "weekly" && n.was(span{never, never}.add(-day), "expired") != no {
+		if exempt != yes && schedule == "weekly" && n.mayExpire() {
 			found = append(found, "daily")
+		}
+
+		// One that is only an email goes with an ordinary digest, shortly before it would expire.
+		if exempt != yes && schedule != "immediate" && n.NoBell {
+			scheduled := h.closes(n, schedule, h.doneBy(n.due().To))
+
+			if n.TTL != 0 && h.mayExpireWaiting(n, scheduled.To) {
+				found = append(found, "expiry")
+			}
 		}
 	}
 
@@ -168,13 +177,20 @@ func (h *history) closes(n *notice, delay string, t time.Time) span {
 	switch delay {
 	case "immediate":
 		return span{t, t}
-	case "digest":
-		if h.mayFlood(n) && h.mayBeSingle(n) {
-			return span{t, t.Add(max(n.plan.Digest, floodPeriod))}
+	case "expiry":
+		lastChance := later(t, n.expiry().From.Add(-expiryLead))
+		if h.quiet(n.user, span{t, n.expiry().To}) != no {
+			return span{t, lastChance}
 		}
 
-		if h.mayFlood(n) && n.plan.DigestBy != "" { // its own window, and then the ordinary one
-			return span{t, t.Add(n.plan.Digest)}.add(n.plan.Digest)
+		return span{lastChance, lastChance}
+	case "digest":
+		if h.mayFlood(n) && n.ownsWindow() { // its own window, and then the limit's period
+			return span{t, t.Add(n.plan.Digest + floodPeriod)}
+		}
+
+		if h.mayFlood(n) && h.mayBeSingle(n) {
+			return span{t, t.Add(max(n.plan.Digest, floodPeriod))}
 		}
 
 		return span{t, t}.add(n.plan.Digest)
@@ -222,12 +238,21 @@ func (j *judge) companions(n *notice, channel, delay string) []*notice {
 			continue
 		}
 
-		if slices.Contains(j.delays(o, channel), delay) {
+		if len(j.delaysLike(o, channel, delay)) > 0 {
 			found = append(found, o)
 		}
 	}
 
 	return found
+}
+
+// delaysLike returns those of n's delays that use the same windows as another delay.
+func (j *judge) delaysLike(n *notice, channel, delay string) []string {
+	ordinary := func(delay string) bool { return delay == "digest" || delay == "expiry" }
+
+	return slices.DeleteFunc(slices.Clone(j.delays(n, channel)), func(own string) bool {
+		return own != delay && !(ordinary(own) && ordinary(delay))
+	})
 }
 
 // earliest returns the time before which no message may go out for n's sake.
@@ -264,7 +289,9 @@ func (j *judge) ownEarliest(n *notice, channel string) time.Time {
 		first = earlier(first, j.closes(n, delay, due).From)
 
 		for _, o := range j.companions(n, channel, delay) {
-			first = earlier(first, later(due, j.closes(o, delay, o.due().From).From))
+			for _, shared := range j.delaysLike(o, channel, delay) {
+				first = earlier(first, later(due, j.closes(o, shared, o.due().From).From))
+			}
 		}
 	}
 
@@ -337,7 +364,14 @@ func (j *judge) findDeadline(n *notice, channel string) *rest {
 		turn = r
 	}
 
-	return j.firstChance(n, channel, later(r.From, turn.To.Add(floodPeriod+lateSlack)))
+	r = j.firstChance(n, channel, later(r.From, turn.To.Add(floodPeriod+lateSlack)))
+
+	// The further emails of a digest may take several periods.
+	for r != nil && j.mayBeContinued(n, r) && j.mayHoldBack(n, r) {
+		r = j.firstChance(n, channel, r.To.Add(floodPeriod+lateSlack))
+	}
+
+	return r
 }
 
 // firstChance returns the first rest after a time at which nothing may hold n back, or nil.

@@ -3,6 +3,7 @@ package owed
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,10 +19,15 @@ func (l *life) addEmails(seed uint64) {
 // bodyMark is only in bodies. They also have the trace of their version, so the rules for texts apply to them.
 const bodyMark = "own-body"
 
-func bodyOf(id, version int) object {
-	text := textOf(id, version)
+func bodyOf(id, version int, e event) object {
+	text := paddedBody(id, version, e)
 
-	return object{"subject": text, "html": "<b>" + bodyMark + "</b> " + text, "text": bodyMark + " " + text}
+	return object{"subject": textOf(id, version), "html": "<b>" + bodyMark + "</b> " + text, "text": bodyMark + " " + text}
+}
+
+// hasBody reports whether a version of an event was sent with a body. One edit in three has none.
+func hasBody(e event, version int) bool {
+	return e.Email && (version == 0 || version%3 != 0)
 }
 
 func replyAddress(user string, id int) string {
@@ -36,7 +42,7 @@ func emailOf(id int, e event) object {
 		readers[user] = object{"replyTo": replyAddress(user, id), "headers": object{"List-Post": "<mailto:" + replyAddress(user, id) + ">"}}
 	}
 
-	email := bodyOf(id, 0)
+	email := bodyOf(id, 0, e)
 	email["fromName"] = authorOf(id)
 	email["replyTo"] = replyAddress("all", id)
 	email["headers"] = object{"List-Id": "<notes.example.com>"}
@@ -52,9 +58,8 @@ func (j *judge) judgeEmailValues(m message) {
 	}
 
 	addresses := replyTrace.FindAllStringSubmatch(m.Whole, -1)
-	hasBody := strings.Contains(m.Whole, bodyMark)
 
-	if m.Channel != "email" && (hasBody || len(addresses) > 0) {
+	if m.Channel != "email" && (strings.Contains(m.Whole, bodyMark) || len(addresses) > 0) {
 		report("leak", m.Whole)
 	}
 
@@ -70,15 +75,79 @@ func (j *judge) judgeEmailValues(m message) {
 			report("wrong reply address", address[0])
 		}
 	}
+}
 
-	// Nothing but a change or its age may take the body from an e-mail about one event.
-	for id := range m.Traces {
-		published := j.publishOf(id)
-		since := span{published.From, m.At}
-		mayLack := j.did(edit, since) || j.did(recall, since) || j.did(erase, since) || m.At.Sub(published.From) > 16*day
+// judgeBody checks that an email has the body of an event that it shows, and the reply address if it shows no other.
+func (j *judge) judgeBody(index int, n *notice) {
+	m := j.Messages[index]
+	if !n.Email || j.mayBeDeleted(index, n) {
+		return
+	}
 
-		if m.Channel == "email" && len(m.Traces) == 1 && published.Event.Email && !mayLack && (!hasBody || len(addresses) == 0) {
-			report("no body", m.Traces.String())
-		}
+	if len(m.Traces) == 1 && m.Counted+m.Follows == 0 && !replyTrace.MatchString(m.Whole) {
+		j.blame("no reply address", n, "came at %s without one", clock(m.At))
+	}
+
+	// A digest about several things has only the bodies of email-only notifications, and a long conversation only the newest.
+	conversation := j.aboutOneThing(index) == yes && !m.large()
+	if !n.NoBell && !conversation {
+		return
+	}
+
+	version := m.Traces[n.id][0]
+	if !j.mayLack(m, n, version) && !m.has(bodyMark+" "+textOf(n.id, version)) {
+		j.blame("no body", n, "came at %s without the body of %s", clock(m.At), textOf(n.id, version))
+	}
+}
+
+// mayLack reports whether a version of n has no body, or an edit without one was replacing it while m was written.
+func (j *judge) mayLack(m message, n *notice, version int) bool {
+	writing := j.onItsWay(m, n.born.From)
+	removes := func(e revision) bool { return !hasBody(n.event, e.version) && e.overlaps(writing) }
+
+	shown := slices.IndexFunc(n.edits, func(e revision) bool { return e.version == version })
+
+	return !hasBody(n.event, version) || slices.ContainsFunc(n.edits[shown+1:], removes)
+}
+
+// bodyLife is how long a body is kept after its fallback is due.
+const bodyLife = 16 * day
+
+// mayBeDeleted reports whether n's field email may have been deleted before a message was written. A discard frees it,
+// but never for an email that is still pending. So only a later resend may lack it, or an email that was on its way.
+func (j *judge) mayBeDeleted(index int, n *notice) bool {
+	m := j.Messages[index]
+	writing := j.onItsWay(m, n.born.From)
+
+	if m.At.Sub(n.born.From) > bodyLife || n.was(writing, gone...) != no {
+		return true
+	}
+
+	resentAfterDiscard := func(cause *notice) bool { return cause.isResend() && j.discarded(n, "email", cause.born) != no }
+	if slices.ContainsFunc(j.causes[line{index, n.id}], resentAfterDiscard) {
+		return true
+	}
+
+	return j.did(discard, writing) && j.discarded(n, "email", writing) != no
+}
+
+// aboutOneThing says whether all notifications of an email, also those that it does not list, are in one group or have one about.
+func (j *judge) aboutOneThing(index int) verdict {
+	m := j.Messages[index]
+	items := j.items[index]
+	first := items[0][0]
+
+	elsewhere := func(item []*notice) bool { return item[0].About != first.About || item[0].Workspace != first.Workspace }
+	apart := func(n *notice) bool { return n != first && n.sharesItem(first) != yes }
+
+	switch {
+	case len(items) > 1 && (first.About == "" || slices.ContainsFunc(items, elsewhere)):
+		return no
+	case first.About == "" && slices.ContainsFunc(items[0], apart):
+		return maybe
+	case m.Follows > 0 || (m.Counted > 0 && j.full(index)):
+		return maybe
+	default:
+		return yes
 	}
 }

@@ -67,7 +67,7 @@ func (j *judge) judgeForecast(n *notice, channel string, o outcome, r *rest) {
 
 func (j *judge) brokenSkip(n *notice, channel string, _ outcome, r *rest) string {
 	brief := func(o *notice) bool { return o.TTL != 0 && o.Kind == n.Kind } // a later event may prolong the item again
-	mayExpire := n.was(span{never, never}.add(-day), "expired") != no || slices.ContainsFunc(n.followers(r.Looked.To), brief)
+	mayExpire := n.mayExpire() || slices.ContainsFunc(n.followers(r.Looked.To), brief)
 	excused := j.excuses(n, channel, span{n.born.From, r.Looked.To}).atLeast(maybe)
 
 	switch {
@@ -119,7 +119,11 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 	}
 
 	waits := strings.Contains(o.Detail, "waits for a digest") || strings.Contains(o.Detail, "may then wait") || j.hushed(n, channel, then.span)
-	if !waits && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
+
+	// Nobody knows before a digest is written what it will leave for further emails, which the flood limit may hold back.
+	continued := channel == "email" && j.mayFlood(n) && j.mayBeContinued(n, then) && j.mayHoldBack(n, then)
+
+	if !waits && !continued && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
 		return "did not come"
 	}
 
@@ -128,7 +132,7 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 
 // mayBeBroughtForward reports whether n may go out with another event of its group or digest.
 func (j *judge) mayBeBroughtForward(n *notice, channel string) bool {
-	return len(n.peers) > 0 || (slices.Contains(j.delays(n, channel), "digest") && len(j.companions(n, channel, "digest")) > 0)
+	return len(n.peers) > 0 || (len(j.delaysLike(n, channel, "digest")) > 0 && len(j.companions(n, channel, "digest")) > 0)
 }
 
 // lag returns by how much jumps of the clock have delayed the digests that were to open between r and a time.

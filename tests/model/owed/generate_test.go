@@ -31,7 +31,7 @@ type generator struct {
 }
 
 // rareFeatures are in this percentage of lives, because they are slow or excuse much. The others are in most.
-var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 7, "crowd": 5, "two nodes": 20, "ephemeral": 30, "contrast": 35}
+var rareFeatures = map[string]int{"pages": 15, "app": 30, "leaving": 35, "flood": 12, "crowd": 5, "two nodes": 20, "ephemeral": 30, "contrast": 35}
 
 func generate(seed uint64, scenes int, cluster, kills bool) life {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), theme: themes[seed%uint64(len(themes))]}
@@ -82,6 +82,8 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 	if *releaseFlag == "" { // none has the field yet
 		g.addEmails(seed)
 		g.replaceMailer(seed)
+		g.padTexts(seed)
+		g.emailScenes(seed)
 	}
 
 	return g.life

@@ -124,6 +124,7 @@ type message struct {
 	To      string
 	Traces  traces
 	Whole   string // with an e-mail's headers
+	layout
 }
 
 // An item is an entry of GET /inbox.

@@ -31,6 +31,8 @@ type judge struct {
 	items  [][][]*notice      // by message; see itemsOf
 	causes map[line][]*notice // the fallbacks and resends for whose sake a message may have had an event's item
 
+	counted map[int][]*notice // by email: what it must count; see requireCount
+
 	// Of the debts, some must arrive and some must not. The others are open, and either is accepted.
 	debts int
 	open  []string // why each is
@@ -62,6 +64,7 @@ func newJudge(h *history) *judge {
 		history:    h,
 		notices:    noticesOf(h),
 		causes:     map[line][]*notice{},
+		counted:    map[int][]*notice{},
 		delayLists: map[debt][]string{},
 		earliests:  map[debt]time.Time{},
 		deadlines:  map[debt]*rest{},
@@ -90,6 +93,7 @@ func judged(h *history) *judge {
 	for i := range h.Messages {
 		j.judgeMessage(i)
 		j.judgeEmailValues(h.Messages[i])
+		j.judgeLayout(i)
 	}
 
 	j.eachDebt(j.judgeDebt)
@@ -99,6 +103,8 @@ func judged(h *history) *judge {
 	for i := range h.Rests {
 		j.judgeTimelines(&h.Rests[i])
 	}
+
+	j.judgeCounts()
 
 	return j
 }
@@ -135,6 +141,7 @@ func (j *judge) eachDebt(do func(n *notice, channel string)) {
 // judgeDebt checks sentences 1 and 4: what nothing can have excused has arrived by its deadline.
 func (j *judge) judgeDebt(n *notice, channel string) {
 	j.debts++
+	j.judgeLastChance(n)
 
 	r := j.deadline(n, channel)
 	if r == nil {
@@ -149,6 +156,11 @@ func (j *judge) judgeDebt(n *notice, channel string) {
 	}
 
 	j.judgeCounted(n, channel)
+
+	if channel == "email" {
+		j.judgePushedOut(n, r)
+		j.requireCount(n, r)
+	}
 
 	// An e-mail may go to any address that she had meanwhile. A push goes to each device that she kept.
 	receivers := []string{""}
@@ -250,7 +262,7 @@ func (j *judge) pays(index int, n *notice) bool {
 }
 
 // carries reports whether a message shows n, or may count it in its group. Only an e-mail about one group
-// lists that group's earlier events.
+// lists that group's earlier events, and any email says if it counts some.
 func (j *judge) carries(index int, n *notice) bool {
 	m := j.Messages[index]
 	if m.At.Before(n.born.From) {
@@ -259,6 +271,10 @@ func (j *judge) carries(index int, n *notice) bool {
 
 	if m.Traces.shows(n.id) {
 		return true
+	}
+
+	if m.Channel == "email" && m.Counted == 0 {
+		return false
 	}
 
 	shown := func(o *notice) bool { return m.Traces.shows(o.id) }
@@ -313,7 +329,7 @@ func (j *judge) judgeMessage(index int) {
 				n = n.asResend(m.Channel, n.born) // less excuses a resend than a fallback
 			}
 
-			j.judgeLine(m, n, j.onItsWay(m, since))
+			j.judgeLine(index, n, j.onItsWay(m, since))
 		}
 
 		j.judgeOwnDigest(m, item[0], items)
@@ -435,7 +451,8 @@ func (j *judge) paidBefore(index int, n *notice) time.Time {
 }
 
 // judgeLine checks one event that a message names, which in a group need not be due itself.
-func (j *judge) judgeLine(m message, n *notice, decided span) {
+func (j *judge) judgeLine(index int, n *notice, decided span) {
+	m := j.Messages[index]
 	came := fmt.Sprintf("came by %s at %s", m.Channel, clock(m.At))
 
 	if n.stored == no || m.At.Before(n.born.From) {
@@ -445,6 +462,10 @@ func (j *judge) judgeLine(m message, n *notice, decided span) {
 
 	if excused := j.excuses(n, m.Channel, decided).atLeast(yes); len(excused) > 0 {
 		j.blame("excused line ("+excused[0]+")", n, "%s in a group, but was excused: %v", came, excused)
+	}
+
+	if j.waitsForSchedule(index, n) {
+		j.blame("early line", n, "%s with an earlier event of its group, but had to wait for her daily or weekly email", came)
 	}
 
 	for _, version := range m.Traces[n.id] {
@@ -457,6 +478,52 @@ func (j *judge) judgeLine(m message, n *notice, decided span) {
 	if hers == no {
 		j.blame("wrong receiver", n, "%s to %s, which was no longer hers", came, m.To)
 	}
+}
+
+// waitsForSchedule reports whether an email had to leave n for the reader's daily or weekly one, because n arrived later
+// than the events that were due, and those have a shorter schedule (docs/groups.md).
+func (j *judge) waitsForSchedule(index int, n *notice) bool {
+	m := j.Messages[index]
+	life := span{n.born.From, m.At}
+
+	exempt := n.isResend() || n.Urgency == "high" || j.locked(n.Kind, "email")
+	if m.Channel != "email" || !n.asksFor("email") || exempt {
+		return false
+	}
+
+	// An event that is no longer pending may be quoted.
+	if j.shown(n, "email", life) != index || j.doubt(n, "email", life) != "" {
+		return false
+	}
+
+	shortest := slices.Min(j.schedules(n, life))
+	mayTakeAlong := func(cause *notice) bool {
+		return cause == n || cause.isResend() || cause.before(n) != yes || slices.Max(j.schedules(cause, life)) >= shortest
+	}
+
+	return !slices.ContainsFunc(j.causes[line{index, n.id}], mayTakeAlong)
+}
+
+// schedules returns the periods of the schedules that n may have had during s, with 0 for none.
+func (h *history) schedules(n *notice, s span) []time.Duration {
+	var periods []time.Duration
+
+	for _, p := range h.settings(n.user, s) {
+		switch p.schedule(n.event) {
+		case "daily":
+			periods = append(periods, day)
+		case "weekly":
+			periods = append(periods, 7*day)
+		default:
+			periods = append(periods, 0)
+		}
+	}
+
+	if slices.Contains(periods, 7*day) && n.mayExpire() {
+		periods = append(periods, day)
+	}
+
+	return periods
 }
 
 // judgeReceipts checks that a publish to users stores what they have not muted.

@@ -8,12 +8,21 @@ import (
 
 // TestIntegrationShortLives plays the shortest lives of faults that the gateway once had.
 func TestIntegrationShortLives(t *testing.T) {
-	for name, steps := range shortLives() {
+	playShortLives(t, setup{}, shortLives())
+	playShortLives(t, setup{Limits: true}, shortLivesWithLimits())
+	playShortLives(t, setup{ShortLog: true}, shortLivesWithShortLog())
+}
+
+func playShortLives(t *testing.T, s setup, lives map[string][]step) {
+	s.Start = time.Date(2031, time.June, 2, 12, 10, 0, 0, time.UTC)
+	s.Nodes = 1
+
+	for name, steps := range lives {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
 			g := generator{}
-			g.setup = setup{Start: time.Date(2031, time.June, 2, 12, 10, 0, 0, time.UTC), Nodes: 1}
+			g.setup = s
 			g.add(steps...)
 			g.Steps = slices.Insert(g.Steps, 0, step{Do: setAddress, User: "ana"}, step{Do: join, User: "ana", Topic: topics[0]})
 
@@ -22,19 +31,53 @@ func TestIntegrationShortLives(t *testing.T) {
 	}
 }
 
-// shortLives are Ana's. A step's Target is the place of a publish in its list, from 1.
-func shortLives() map[string][]step {
-	comment := func(changes ...func(*event)) step {
-		e := event{Users: []string{"ana"}, Kind: "comment.new", About: "issue:1", Group: "thread"}
-		e.Fallback = fallback{After: 2 * time.Minute, Unless: "read", Via: []string{"email"}}
+func comment(changes ...func(*event)) step {
+	e := event{Users: []string{"ana"}, Kind: "comment.new", About: "issue:1", Group: "thread"}
+	e.Fallback = fallback{After: 2 * time.Minute, Unless: "read", Via: []string{"email"}}
 
-		for _, change := range changes {
-			change(&e)
-		}
-
-		return step{Do: publish, Event: e}
+	for _, change := range changes {
+		change(&e)
 	}
 
+	return step{Do: publish, Event: e}
+}
+
+// emailOnly returns the publish of a long email-only notification that waits for a digest.
+func emailOnly(padding int, ttl time.Duration) step {
+	e := event{Users: []string{"ana"}, Kind: "comment.new", NoBell: true, Padding: padding, TTL: ttl}
+	e.Fallback = fallback{After: 2 * time.Minute, Digest: 10 * time.Minute}
+
+	return step{Do: publish, Event: e}
+}
+
+func pause(d time.Duration) step { return step{Do: wait, Wait: d} }
+
+func shortLivesWithLimits() map[string][]step {
+	ownDigest := comment(func(e *event) {
+		e.Group = ""
+		e.Fallback = fallback{After: time.Second, Digest: time.Minute, DigestBy: "about", Via: []string{"email"}}
+	})
+	closing := pause(2 * time.Minute)
+
+	return map[string][]step{
+		"loop of short digests about one thing": {ownDigest, closing, ownDigest, closing, ownDigest, closing, closing},
+		"continued digest would expire over the flood limit": append(
+			slices.Repeat([]step{emailOnly(5*hugeText, 45*time.Minute)}, 10),
+			pause(3*time.Minute), pause(11*time.Minute), pause(30*time.Minute+30*time.Second),
+		),
+	}
+}
+
+func shortLivesWithShortLog() map[string][]step {
+	return map[string][]step{
+		"inbox is trimmed after an email-only notification was recalled": {
+			emailOnly(0, 0), {Do: recall, How: "id", Target: 1, User: "ana"}, {Do: fillLog, User: "ana"}, {Do: checkpoint},
+		},
+	}
+}
+
+// shortLives are Ana's. A step's Target is the place of a publish in its list, from 1.
+func shortLives() map[string][]step {
 	digest := func(e *event) { e.Fallback.Digest = time.Hour }
 	brief := func(e *event) { e.TTL = 90 * time.Second }
 	webhook := func(e *event) { e.Fallback.Via = []string{"webhook"} }
@@ -144,6 +187,15 @@ func shortLives() map[string][]step {
 		},
 		"resend quotes no discarded event of another kind": {
 			comment(mention), comment(), {Do: discard, Kind: "mention"}, untilDue, on(resend, "", 2), {Do: checkpoint},
+		},
+		"skipped events lie between two mentions": {
+			{Do: prefer, How: "PATCH", User: "ana", Body: `{"channels":{"comment.new":{"email":false}}}`},
+			comment(mention), comment(), comment(), comment(), comment(), comment(), comment(mention),
+		},
+		"long email-only texts share a digest": {emailOnly(longText, 0), emailOnly(longText, 0)},
+		"email-only notification would expire before its daily digest": {
+			{Do: prefer, How: "PATCH", User: "ana", Body: `{"emailSchedule":{"*":"daily"}}`},
+			emailOnly(0, time.Hour), pause(3 * time.Minute), pause(56*time.Minute + 35*time.Second),
 		},
 		"expired event in a living group": {comment(brief), comment()},
 		"webhook for two events":          {comment(webhook), comment(webhook)},

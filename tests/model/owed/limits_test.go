@@ -126,7 +126,7 @@ func (g *generator) insertDiscard() {
 // publishWithinLimit sends a publish. One that its workspace's limit rejects is then for nobody, so that the judge
 // finds any trace of it.
 func (p *player) publishWithinLimit(e *entry, path, body string, key []string) (response site.Response, limited bool) {
-	p.say("POST %s %.600s", path, body)
+	p.say("POST %s %.600s", path, abridged(body))
 
 	response = p.request(func() site.Response {
 		response := p.site.Backend("POST", path, body, key...)
@@ -172,32 +172,151 @@ func (h *history) mayBeSingle(n *notice) bool {
 	return n.plan.Digest == 0 || h.held(n.user, span{n.born.From, never}, immediate) != no
 }
 
-// judgeFloodLimit checks that a reader gets no more single e-mails of a flow within a rest than the limit allows. One
-// more may be a digest that lists a single item.
+// judgeFloodLimit checks that a reader gets no more emails of a flow within a period than the limit allows. It covers
+// single emails, per-resource digests and emails that continue a digest. What exceeds it waits for the whole period.
 func (j *judge) judgeFloodLimit() {
+	type flow struct{ user, workspace, kind string }
 	type burst struct {
-		user, workspace, kind string
-		end                   time.Time
+		flow
+		end time.Time
 	}
-	counts := map[burst]int{}
+
+	limited := map[flow][]time.Time{}
+	bursts := map[burst]int{}
 
 	for i, m := range j.Messages {
-		if !j.Limits || m.Channel != "email" || len(j.items[i]) != 1 || j.mayRepeat(m.At) {
+		if !j.ofOneFlow(i) || j.mayRepeat(m.At) {
 			continue
 		}
 
 		n := j.items[i][0][0]
-		if !j.mayFlood(n) || len(n.peers)+len(n.resends) > 0 || n.plan.Digest > 0 {
-			continue
+		own := flow{m.User, n.Workspace, n.Kind}
+
+		if j.limitCovers(i) {
+			limited[own] = slices.DeleteFunc(limited[own], func(at time.Time) bool { return m.At.Sub(at) > floodPeriod-lateSlack })
+			limited[own] = append(limited[own], m.At)
+
+			if len(limited[own]) > floodCount {
+				j.blame("flood", n, "came at %s, after %d others of its flow within the limit's period", clock(m.At), len(limited[own])-1)
+			}
 		}
 
-		key := burst{m.User, n.Workspace, n.Kind, j.doneBy(m.At.Add(-lateSlack))}
-		counts[key]++
+		// After a long wait, any email may be the combined digest. But only one of those within a rest is.
+		if len(j.items[i]) == 1 && len(n.peers) == 0 && n.plan.Digest == 0 {
+			key := burst{own, j.doneBy(m.At.Add(-lateSlack))}
+			bursts[key]++
 
-		if counts[key] > floodCount+1 {
-			j.blame("flood", n, "came at %s, after %d others of its flow", clock(m.At), counts[key]-1)
+			if bursts[key] > floodCount+1 {
+				j.blame("flood", n, "came at %s, after %d others of its flow", clock(m.At), bursts[key]-1)
+			}
 		}
 	}
+}
+
+// ofOneFlow reports whether a message is an email whose events are of one flow, and none is exempt from the flood limit.
+func (j *judge) ofOneFlow(index int) bool {
+	events := slices.Concat(j.items[index]...)
+	if j.Messages[index].Channel != "email" || len(events) == 0 {
+		return false
+	}
+
+	return !slices.ContainsFunc(events, func(n *notice) bool {
+		resent := slices.ContainsFunc(j.causes[line{index, n.id}], (*notice).isResend)
+		otherFlow := n.Kind != events[0].Kind || n.Workspace != events[0].Workspace
+
+		return otherFlow || resent || n.urgent() != no || !j.mayFlood(n)
+	})
+}
+
+// limitCovers reports whether an email cannot be a combined digest, which the flood limit exempts. A continued digest
+// is exempt only if it goes early for an item that would expire.
+func (j *judge) limitCovers(index int) bool {
+	m := j.Messages[index]
+	events := slices.Concat(j.items[index]...)
+
+	if m.Continues {
+		writing := j.onItsWay(m, j.Start)
+
+		expires := func(n *notice) bool {
+			return n.user == m.User && n.NoBell && n.inBell(writing) != no && j.mayExpireWaiting(n, m.At)
+		}
+
+		return !slices.ContainsFunc(j.notices, expires)
+	}
+
+	scheduled := func(n *notice) bool { return slices.Max(j.schedules(n, span{n.born.From, m.At})) > 0 }
+	if slices.ContainsFunc(events, scheduled) {
+		return false
+	}
+
+	return !slices.ContainsFunc(j.notices, func(n *notice) bool { return j.mayCloseCombined(n, index) })
+}
+
+// mayCloseCombined reports whether n may have ended the window of a combined digest by the time of an email.
+func (j *judge) mayCloseCombined(n *notice, index int) bool {
+	m := j.Messages[index]
+	first := j.items[index][0][0]
+
+	if n.user != m.User || n.stored == no || !n.asksFor("email") || j.window(n) != j.window(first) {
+		return false
+	}
+
+	// A window has ended with the email that showed n, or by n's deadline.
+	writing := j.onItsWay(m, j.Start)
+	sent := j.shown(n, "email", span{n.born.From, writing.From}) >= 0 && len(n.peers)+len(n.resends) == 0
+	deadline := j.deadline(n, "email")
+
+	if sent || (deadline != nil && deadline.Looked.To.Before(writing.From)) {
+		return false
+	}
+
+	due := j.reached(j.clockEnds(n))
+	after := func(d time.Duration) bool { return !m.At.Before(due.Add(d)) }
+
+	switch {
+	case n.plan.Digest > 0 && !n.ownsWindow() && after(n.plan.Digest):
+		return true
+	case j.mayFlood(n) && after(floodPeriod):
+		return true
+	default:
+		return after(0) && j.mayExpireWaiting(n, m.At)
+	}
+}
+
+// expiryLead is how long before its end a notification is sent that would otherwise expire while it waits.
+const expiryLead = 3 * time.Minute
+
+// mayExpireWaiting reports whether n may have had to go at t, because it would have expired if it had waited any longer.
+func (h *history) mayExpireWaiting(n *notice, t time.Time) bool {
+	soon := span{t, t.Add(expiryLead)}
+	beforeQuietHours := n.mayExpire() && h.quiet(n.user, span{n.born.From, soon.To}) != no
+
+	return n.was(soon, "expired", "ttl ended") != no || beforeQuietHours
+}
+
+// mayBeContinued reports whether an email by the end of r may have left n for a further one.
+func (j *judge) mayBeContinued(n *notice, r *rest) bool {
+	waiting := span{n.due().From, r.Looked.To}
+
+	return n.NoBell && slices.ContainsFunc(j.Messages, func(m message) bool {
+		return m.User == n.user && m.Follows > 0 && waiting.overlaps(span{m.At, m.At})
+	})
+}
+
+// mayHoldBack reports whether n has not come by r, and its flow may have been at the limit within the period before.
+func (j *judge) mayHoldBack(n *notice, r *rest) bool {
+	recently := span{r.From.Add(-2 * floodPeriod), r.Looked.To}
+	inFlow := func(o *notice) bool { return o.Kind == n.Kind && o.Workspace == n.Workspace }
+	count := 0
+
+	for i, m := range j.Messages {
+		recent := m.User == n.user && m.Channel == "email" && recently.overlaps(span{m.At, m.At})
+		if recent && slices.ContainsFunc(slices.Concat(j.items[i]...), inFlow) {
+			count++
+		}
+	}
+
+	return count >= floodCount && j.shown(n, "email", span{n.born.From, r.Looked.To}) < 0
 }
 
 // judgeFloodWindow checks that the flood limit only delays an e-mail that could go out now, and does not let it expire.

@@ -87,9 +87,38 @@ func (s setup) narrowed(choice string, events []event) (_, workspace string) {
 	}
 }
 
+// lastChance is how long before it expires an email-only notification must have been sent, if it could be.
+const lastChance = 30 * time.Second
+
+// judgeLastChance checks that neither a schedule nor the flood limit lets an email-only notification expire. That shows
+// only in a rest just before its end, because the gateway can do nothing within a jump of the clock.
+func (j *judge) judgeLastChance(n *notice) {
+	if !n.NoBell || n.TTL == 0 || n.isResend() {
+		return
+	}
+
+	ends := n.expiry().From
+	ready := j.doneBy(n.due().To).Add(n.plan.Digest)
+
+	r := j.restAfter(ends.Add(-lastChance))
+	if r == nil || ready.After(ends.Add(-expiryLead)) {
+		return
+	}
+
+	life := span{n.born.From, r.Looked.To}
+	free := j.doubt(n, "email", life) == "" && !j.delayed("email", life) && j.quiet(n.user, life) == no
+
+	if free && j.shown(n, "email", life) < 0 {
+		j.blame("left to expire", n, "is email-only and ends at %s, but had not come by %s", clock(ends), clock(r.To))
+	}
+}
+
+// ownsWindow reports whether n's fallback asks for a digest of its thing.
+func (n *notice) ownsWindow() bool { return n.plan.DigestBy != "" && n.About != "" }
+
 // judgeOwnDigest checks that a thing's own digest has nothing else. No life has ten things.
 func (j *judge) judgeOwnDigest(m message, n *notice, items [][]*notice) {
-	own := m.Channel == "email" && n.plan.DigestBy != "" && n.About != "" && len(n.peers) == 0
+	own := m.Channel == "email" && n.ownsWindow() && len(n.peers) == 0
 	if !own || j.mayFlood(n) || !slices.Equal(j.delays(n, "email"), []string{"digest"}) {
 		return
 	}

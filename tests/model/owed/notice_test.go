@@ -90,6 +90,9 @@ func (n *notice) inBell(s span) verdict {
 	return min(n.stored, born.during(s), yes-n.was(s, gone...))
 }
 
+// mayExpire reports whether a ttl may end n at some time.
+func (n *notice) mayExpire() bool { return n.was(span{never, never}.add(-day), "expired") != no }
+
 // background reports whether n is stored after the response to its publish.
 func (n *notice) background() bool { return n.Delay > 0 || n.Topics != nil }
 

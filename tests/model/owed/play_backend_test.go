@@ -53,7 +53,7 @@ func refOf(event int) string {
 }
 
 func messageOf(id, version int, e event) object {
-	message := object{"title": textOf(id, version), "text": textOf(id, version)}
+	message := object{"title": textOf(id, version), "text": paddedText(id, version, e)}
 	if e.Buttons {
 		message["actions"] = []object{{"id": "accept", "label": "Accept"}}
 	}
@@ -217,8 +217,8 @@ func (p *player) edit(e *entry) bool {
 
 	target := p.publishOf(e.Target).Event
 	body := object{"message": messageOf(e.Target, e.ID, target)}
-	if target.Email && e.ID%3 != 0 {
-		body["email"] = bodyOf(e.Target, e.ID)
+	if hasBody(target, e.ID) {
+		body["email"] = bodyOf(e.Target, e.ID, target)
 	}
 
 	return p.revise(e, "PATCH", path, string(encode(body)))

@@ -322,6 +322,7 @@ func (p *player) collect() {
 
 		if m.Channel == "email" {
 			p.mailbox[m.User] = got
+			m.layout = layoutOf(got.Plain, got.HTML)
 		}
 
 		p.Messages = append(p.Messages, m)
@@ -351,7 +352,7 @@ func (p *player) request(send func() site.Response) site.Response {
 }
 
 func (p *player) backend(method, path, body string, header ...string) site.Response {
-	p.say("%s %s %.600s", method, path, body)
+	p.say("%s %s %.600s", method, path, abridged(body))
 
 	return p.noted(p.request(func() site.Response { return p.site.Backend(method, path, body, header...) }))
 }

@@ -115,6 +115,7 @@ var (
 		func(e *event) { e.Urgency = "" },
 		func(e *event) { e.Buttons = false },
 		func(e *event) { e.Email = false },
+		func(e *event) { e.Padding = 0 },
 		func(e *event) { e.TTL = 0 },
 		func(e *event) { e.Delay = 0 },
 		func(e *event) { e.Fallback = fallback{} },

@@ -119,6 +119,7 @@ type event struct {
 	Buttons   bool
 	Email     bool // it has the field email
 	NoBell    bool
+	Padding   int // how many characters are added to its text and to its body
 	Ephemeral bool
 	TTL       time.Duration
 	Delay     time.Duration

@@ -46,6 +46,10 @@ func (j *judge) judgeTimelines(r *rest) {
 				continue
 			}
 
+			if channel == "email" && o.State == "sent" {
+				j.judgeSent(n, o, r)
+			}
+
 			j.judgeForecast(n, channel, o, r)
 			j.judgeFloodWindow(n, o, r)
 		}

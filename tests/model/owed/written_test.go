@@ -68,6 +68,7 @@ func (s *story) pass(d time.Duration, mailed ...int) {
 
 	if text != "" {
 		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text)}
+		m.layout = layoutOf(text, text)
 		s.Messages = append(s.Messages, m)
 	}
 

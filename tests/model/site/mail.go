@@ -48,6 +48,8 @@ func parseMail(content string) (Message, error) {
 		m.Text += "\n" + string(text)
 		if strings.HasPrefix(part.Header.Get("Content-Type"), "text/plain") {
 			m.Plain = string(text)
+		} else {
+			m.HTML = string(text)
 		}
 	}
 }

@@ -33,6 +33,7 @@ type Message struct {
 	// Only of an e-mail.
 	Subject string
 	Plain   string // the text part
+	HTML    string // the HTML part
 	Header  mail.Header
 }
 
