@@ -55,20 +55,30 @@ func (s *story) publish(id int, changes ...func(*event)) {
 
 // pass lets time pass between two rests, and brings an e-mail with these events.
 func (s *story) pass(d time.Duration, mailed ...int) {
+	text := ""
+	for _, id := range mailed {
+		text += textOf(id, 0)
+	}
+
+	if text == "" {
+		s.passWith(d)
+	} else {
+		s.passWith(d, text)
+	}
+}
+
+// passWith is pass for emails with these texts.
+func (s *story) passWith(d time.Duration, emails ...string) {
 	s.rest()
 
 	s.do(step{Do: wait, Wait: d})
 	s.now = s.now.Add(d)
 	s.Entries[len(s.Entries)-1].To = s.now
 
-	text := ""
-	for _, id := range mailed {
-		text += textOf(id, 0)
-	}
-
-	if text != "" {
-		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text)}
+	for _, text := range emails {
+		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text), Whole: text}
 		m.layout = layoutOf(text, text)
+
 		s.Messages = append(s.Messages, m)
 	}
 
