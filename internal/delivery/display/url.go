@@ -54,7 +54,7 @@ func URL(reference string, base *url.URL, more ...string) string {
 	}
 
 	web := u.Scheme == "https" || u.Scheme == "http"
-	if (web && u.Host != "") || slices.Contains(more, u.Scheme) {
+	if (web && u.Hostname() != "") || slices.Contains(more, u.Scheme) {
 		return u.String()
 	}
 	return ""

@@ -39,11 +39,11 @@ func TestPastesKeepTheirListsAndEmphasis(t *testing.T) {
 		"word":                {emphasis, highlight, "m^2.\n\n" + bullets + "*Plants*", lettered, resumed, headings, "[Floor plan] <https://app"},
 		"word-tinymce":        {emphasis, highlight, "m^2.\n\n" + bullets + "*Plants*", lettered, resumed, headings},
 		"word-ckeditor":       {emphasis, highlight, bullets, lettered, resumed, headings},
-		"word-quill":          {emphasis, highlight, bullets, numbered, headings},
+		"word-quill":          {emphasis, highlight, bullets, numbered, headings, "[Floor plan] <https://app"},
 		"googledocs":          {emphasis, highlight, "m^2.\n\n" + bullets + "*Plants*", lettered, resumed, headings, tasks, `width="300"`},
 		"googledocs-tinymce":  {bullets, numbered, resumed, tasks},
-		"googledocs-ckeditor": {emphasis, highlight, bullets, numbered, resumed, headings},
-		"googledocs-quill":    {emphasis, highlight, bullets, numbered, headings},
+		"googledocs-ckeditor": {emphasis, highlight, bullets, numbered, resumed, headings, tasks},
+		"googledocs-quill":    {emphasis, highlight, bullets, numbered, headings, tasks},
 	} {
 		checkFile(t, paste, pieces)
 	}

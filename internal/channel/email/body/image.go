@@ -53,14 +53,29 @@ func (s *state) limitImages(width int) {
 	s.maxWidth = min(width, cmp.Or(s.maxWidth, width))
 }
 
+// checkImages has the alt texts of images that stand for a check box.
+var checkImages = map[string]string{"checked": checked, "unchecked": unchecked}
+
+// unbegunItem returns the list item that the parser is in, if that has no content yet.
+func (s *state) unbegunItem() *block {
+	if s.parent.tag == "li" && len(s.parent.children) == 0 {
+		return s.parent
+	}
+
+	return nil
+}
+
 func (p *parser) addImage(s *state, a attributes) {
 	if width, ok := a.number("width"); ok && width <= 1 { // it only tracks the reader
 		return
 	}
 
 	img := sizeOf(a, s.maxWidth)
-	if img.isSmall() && s.parent.check != "" && len(s.parent.children) == 0 { // it draws the item's check box
-		return
+	if item := s.unbegunItem(); item != nil && img.isSmall() {
+		item.check = cmp.Or(item.check, checkImages[a["alt"]])
+		if item.check != "" { // it draws the item's check box
+			return
+		}
 	}
 
 	img.src = p.resolve(a["src"], &p.image)

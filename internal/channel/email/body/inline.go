@@ -37,7 +37,7 @@ func (p *parser) beginInline(s *state, a attributes) {
 
 	switch check := a.check(); {
 	case check == "":
-	case s.parent.tag == "li" && len(s.parent.children) == 0:
+	case s.unbegunItem() != nil:
 		s.parent.check = cmp.Or(s.parent.check, check)
 	default:
 		p.addText(s, []byte(check+" "))
