@@ -24,24 +24,39 @@ func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
 		return
 	}
 
-	var ids []notify.ID
+	var rows [][]notify.ID // of the notifications that an email shows once
+	rowOf := map[notify.ID]int{}
+	shown := map[notify.ID]bool{}
+
 	for _, v := range m.items {
-		if isUnlisted(v) {
-			ids = append(ids, v.ID)
+		first := attempts[0].Listing.FirstAlike(v.ID)
+		if !isUnlisted(v) {
+			shown[first] = true
+			continue
 		}
+
+		if _, known := rowOf[first]; !known {
+			rowOf[first] = len(rows)
+			rows = append(rows, nil)
+		}
+
+		rows[rowOf[first]] = append(rows[rowOf[first]], v.ID)
 	}
 
 	m.items = slices.DeleteFunc(m.items, isUnlisted)
+	m.unlisted = nil
 
-	// Each further email gets about as many as this one has shown. If the next one got them all, it would judge and
-	// carry all but a few of them again, and the cost would grow with the square of their number.
-	m.unlisted = slices.Collect(slices.Chunk(ids, max(minCarried, len(m.items))))
+	// Each further email gets about as many rows as this one has shown. If the next one got them all, it would judge
+	// and carry all but a few of them again, and the cost would grow with the square of their number.
+	for part := range slices.Chunk(rows, max(minCarried, len(shown))) {
+		m.unlisted = append(m.unlisted, slices.Concat(part...))
+	}
 }
 
 // minCarried keeps one large notification from giving each of the small ones after it an email of its own.
 const minCarried = 10
 
-// carryOver moves all that is needed of a continued digest to a later window, and ends this one.
+// carryOver moves the notifications that a continued digest still has to send to a later window, and ends this one.
 func (s *summary) carryOver(ctx context.Context, after time.Duration) error {
 	var ids []notify.ID
 	for _, v := range s.items {

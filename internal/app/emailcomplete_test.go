@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"mime/quotedprintable"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -224,5 +225,31 @@ func TestContinuedDigestsCannotPassTheFloodLimit(t *testing.T) {
 	// The limit does not count the digest itself.
 	if n := len(m.awaitTexts(2)); n != 2 {
 		t.Errorf("%d emails", n)
+	}
+}
+
+func TestIdenticalEmailOnlyBodiesStayTogetherInAFurtherEmail(t *testing.T) {
+	t.Parallel()
+
+	m := newMailroom(t)
+	succeed(t, m.g, "POST", "/sending/pause", "")
+
+	var ids []string
+	for _, word := range append(slices.Repeat([]string{"same "}, 60), "other ", "third ") {
+		ids = append(ids, m.notify(`"inbox":false,"message":"Report","email":{"html":"`+strings.Repeat(word, 2500)+`"},"fallback":{"after":1,"via":["email"],"digest":1}`))
+	}
+
+	await.True(t, "the last one to join the digest", func() bool {
+		return !strings.Contains(m.g.Backend("GET", "/users/ana/timeline?notification="+ids[61], "").Body, "The fallback is due")
+	})
+	succeed(t, m.g, "POST", "/sending/resume", "")
+
+	for _, id := range []string{ids[0], ids[30], ids[59]} {
+		m.awaitEmail(id, "sent")
+	}
+
+	copies := slices.DeleteFunc(m.awaitTexts(1), func(text string) bool { return !strings.Contains(text, "same same") })
+	if len(copies) != 1 || !strings.Contains(copies[0], "60 notifications") {
+		t.Errorf("%d emails have the body", len(copies))
 	}
 }

@@ -1,6 +1,10 @@
 package delivery
 
-import "herald/notify"
+import (
+	"cmp"
+
+	"herald/notify"
+)
 
 // OnlyCounted is the detail in the record of a notification that a sent message has not listed. A timeline puts it
 // after "but".
@@ -10,6 +14,8 @@ const OnlyCounted = "the message only counted this notification, because it had 
 type Listing struct {
 	items  map[notify.ID]bool
 	events map[notify.ID]bool // nil if the message shows a group only as a whole
+
+	firstAlike map[notify.ID]notify.ID
 }
 
 // NewListing takes the frames of the listed items, for a message that shows each group as a whole.
@@ -21,6 +27,21 @@ func NewListing(items []string) *Listing {
 func NewEventListing(items, events []string) *Listing {
 	return &Listing{items: frameIDs(items), events: frameIDs(events)}
 }
+
+// NoteAlike takes sets of frames that a message would show once, with a count.
+func (l *Listing) NoteAlike(sets [][]string) {
+	l.firstAlike = map[notify.ID]notify.ID{}
+
+	for _, frames := range sets {
+		for _, frame := range frames {
+			id, _, _ := notify.ParseStored(frame)
+			l.firstAlike[id], _, _ = notify.ParseStored(frames[0])
+		}
+	}
+}
+
+// FirstAlike returns the same id for all notifications of such a set.
+func (l *Listing) FirstAlike(id notify.ID) notify.ID { return cmp.Or(l.firstAlike[id], id) }
 
 // OmitsItem reports whether a notification, or a group's item with all its events, was only counted.
 func (l *Listing) OmitsItem(id notify.ID) bool {

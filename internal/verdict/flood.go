@@ -66,7 +66,8 @@ func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
 	email := sending.EmailOf(v.Flow(), cmp.Or(c.Window, v.ID))
 	now := due.Reader.now()
 
-	// Beyond ten things, the rest would join the ordinary window, and send it after their own short digest.
+	// Only ten resources get windows of their own. Any further one would join the ordinary window, and its short digest
+	// would send that past the limit, so the limit is checked before it joins.
 	if joinsThing && c.recent.Admits(email, now.Add(v.Digest)) {
 		return
 	}

@@ -330,7 +330,12 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 		p.Subject = kept.digestSubject()
 	}
 
-	return t.fit(p, rows)
+	r, err := t.fit(p, rows)
+	if err == nil && p.emailOnly > 1 {
+		r.listing.NoteAlike(l.alike(t))
+	}
+
+	return r, err
 }
 
 const testReason = "You are receiving this email because somebody ran gateway doctor with your address."

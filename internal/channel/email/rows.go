@@ -16,32 +16,49 @@ type row struct {
 
 // rows returns a row for each of a letter's items or, if the template condenses, for each that differs from those before it.
 func (l Letter) rows(items []Item, t *Template) []row {
-	sources := l.Items
-	if sources == nil {
-		for i, frame := range l.Frames {
-			sources = append(sources, delivery.DigestItem{Frame: frame, Earlier: l.Earlier[i]})
+	sources := l.sources()
+	alike := l.alike(t)
+
+	var rows []row
+	for i, it := range items {
+		if len(alike[i]) > 0 {
+			rows = append(rows, row{item: it, source: sources[i], frames: alike[i]})
 		}
 	}
 
-	rows := make([]row, len(items))
-	for i, it := range items {
-		rows[i] = row{item: it, source: sources[i], frames: []string{l.Frames[i]}}
+	return rows
+}
+
+func (l Letter) sources() []delivery.DigestItem {
+	if l.Items != nil {
+		return l.Items
 	}
 
-	if !t.condenses || len(sources) == 1 {
-		return rows
+	var sources []delivery.DigestItem
+	for i, frame := range l.Frames {
+		sources = append(sources, delivery.DigestItem{Frame: frame, Earlier: l.Earlier[i]})
 	}
 
+	return sources
+}
+
+// alike returns the frames that each of the letter's sources stands for. A source that repeats an earlier one has none.
+func (l Letter) alike(t *Template) [][]string {
 	type look struct {
 		original    int
 		distinction string
 	}
 
+	sources := l.sources()
 	first := map[look]int{}
-	frames := map[int][]string{}
+	frames := make([][]string, len(sources))
 
 	for i, original := range delivery.Originals(sources) {
-		key := look{original, t.distinction(sources[i].Frame, l)}
+		key := look{original: i}
+		if t.condenses && len(sources) > 1 {
+			key = look{original, t.distinction(sources[i].Frame, l)}
+		}
+
 		if _, seen := first[key]; !seen {
 			first[key] = i
 		}
@@ -49,11 +66,7 @@ func (l Letter) rows(items []Item, t *Template) []row {
 		frames[first[key]] = append(frames[first[key]], sources[i].Frame)
 	}
 
-	for i := range rows {
-		rows[i].frames = frames[i]
-	}
-
-	return slices.DeleteFunc(rows, func(r row) bool { return len(r.frames) == 0 })
+	return frames
 }
 
 // entry is what an e-mail can leave out: a row, or one of its earlier events. An event brings its row along.
@@ -134,7 +147,7 @@ func (p Page) withEntries(rows []row, entries []entry) Page {
 	return p.withRows(kept)
 }
 
-// withRows returns the page that lists rows and counts the rest. Its listing is all that the timeline knows of it.
+// withRows returns the page that lists rows and counts the rest. The timeline records what its listing says.
 func (p Page) withRows(rows []row) Page {
 	var listed, events []string
 	p.Items = nil
