@@ -65,7 +65,7 @@ func (s *janitorSettings) Module(g *Gateway) (module.Module, error) {
 
 	g.bodies = &bodies.Sweeper{
 		Emails: g.emails, Inbox: g.broker.Boxes(), Schedule: g.schedule, Broadcasts: g.broadcasts, Sending: g.sending,
-		Janitor: j, Locked: g.locksEmail, Log: g.log,
+		Janitor: j, Locked: g.locksEmail, Log: g.log, Timeout: g.cfg.RedisTimeout, IsCommand: g.o.visiting,
 	}
 	g.add(module.Module{Run: g.bodies.Run})
 	reclaimer.MakeRoom = g.bodies.MakeRoom

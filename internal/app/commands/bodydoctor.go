@@ -13,7 +13,7 @@ import (
 
 // examineBodies warns if Redis is filling up, and email bodies are a large part of the cause.
 func examineBodies(cfg *app.Config, rdb redisx.Commands, report redisinfo.Report) []redisinfo.Finding {
-	const fullPercent, largePercent = 70, 25
+	const fullPercent, largePercent = 80, 25
 
 	var used int64
 	isFilling := false

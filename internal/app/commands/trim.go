@@ -19,6 +19,7 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		return "", ErrEmbedded
 	}
 
+	nodesTimeout := cfg.RedisTimeout
 	cfg.RedisTimeout = max(cfg.RedisTimeout, backupBudget)
 	v, err := app.NewVisitor(cfg)
 	if err != nil {
@@ -31,7 +32,8 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		return "", fmt.Errorf("read the retention from %s: %w", cfg.RedisName(), err)
 	}
 
-	_, freed, err := v.Bodies().Sweep(ctx, !confirmed) // first, because it may make enough room
+	v.Bodies().Timeout = nodesTimeout
+	freed, err := v.Bodies().Sweep(ctx, !confirmed) // first, because it may make enough room
 	if err != nil {
 		return "", fmt.Errorf("%w; it is safe to run this command again", err)
 	}
@@ -56,7 +58,7 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		verb = "Deleted"
 	}
 
-	text := fmt.Sprintf("%s the bodies of %s (about %s) that no longer need them.", verb, plural(freed.Count, "email"), redisinfo.Bytes(freed.Bytes))
+	text := fmt.Sprintf("%s the email content of %s (about %s), which no email needs any more.", verb, plural(freed.Count, "request"), redisinfo.Bytes(freed.Bytes))
 	if amount.Notifications == 0 && (plan.Verdict.Reason == "" || !confirmed) {
 		return text, nil
 	}

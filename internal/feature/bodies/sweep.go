@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// settleTime outlasts a request, which stores its body before its notifications.
-	settleTime = 5 * time.Second
 	// roundSize bounds the memory of a sweep.
 	roundSize = 100_000
 	// manyBodies is how many a user must have before a routine sweep reads the user's history.
@@ -29,6 +27,10 @@ const (
 	// discardsMatterFor outlasts the bodies that a discard can cover.
 	discardsMatterFor = 20 * 24 * time.Hour
 )
+
+// SettleTime outlasts a request, which stores its body before its notifications. timeout is the nodes' for a call to
+// Redis, and a new connection may take five times as long. A sweep may hold up a full Redis, so there is a limit.
+func SettleTime(timeout time.Duration) time.Duration { return min(3*time.Second+6*timeout, 15*time.Second) }
 
 // Amount counts bodies.
 type Amount struct {
@@ -60,6 +62,7 @@ type sweep struct {
 	discards *sending.State
 	short    bool // Redis is short of memory
 	dryRun   bool
+	deadline time.Time // after which it reads no further history; optional
 
 	seen, freed Amount
 }
@@ -89,7 +92,7 @@ func (s *sweep) run(ctx context.Context) error {
 
 // collect frees those of some bodies that are not needed.
 func (s *sweep) collect(ctx context.Context, bodies map[string]*emails.Body) error {
-	settled := time.Now().Add(settleTime)
+	settled := time.Now().Add(SettleTime(s.Timeout))
 
 	if err := s.addBroadcasts(ctx, bodies); err != nil {
 		return err
@@ -116,16 +119,26 @@ func (s *sweep) collect(ctx context.Context, bodies map[string]*emails.Body) err
 		return context.Cause(ctx)
 	}
 
-	for userID := range users {
+	checked := map[string]bool{}
+	for _, userID := range users {
+		if !s.deadline.IsZero() && time.Now().After(s.deadline) && len(checked) > 0 {
+			break
+		}
+
 		if err := s.spareNeeded(ctx, userID, suspects); err != nil {
 			return err
 		}
+		checked[userID] = true
 	}
+
+	maps.DeleteFunc(suspects, func(_ string, b *emails.Body) bool {
+		return slices.ContainsFunc(b.Recipients, func(userID string) bool { return !checked[userID] })
+	})
 
 	return s.free(ctx, slices.Collect(maps.Values(suspects)))
 }
 
-// addBroadcasts completes the bodies of broadcasts with what their records know.
+// addBroadcasts fills in the source, time and recipients of each broadcast's body from its record.
 func (s *sweep) addBroadcasts(ctx context.Context, bodies map[string]*emails.Body) error {
 	isUnknown := func(b *emails.Body) bool { return b != nil && !b.Listed && b.From == 0 }
 	if !slices.ContainsFunc(slices.Collect(maps.Values(bodies)), isUnknown) {
@@ -151,9 +164,14 @@ func (s *sweep) addBroadcasts(ctx context.Context, bodies map[string]*emails.Bod
 	})
 }
 
+// isLocked reports whether only a discard that names its kind may cover a body.
+func (s *sweep) isLocked(b *emails.Body, kind string) bool {
+	return b.Locked || s.Locked(kind) || (b.Older && s.IsCommand)
+}
+
 // discardsOf returns the recent discards that name the source of a body.
 func (s *sweep) discardsOf(b *emails.Body) []sending.Discard {
-	named := s.discards.Naming(notify.Labels{Workspace: b.Workspace, Kind: b.Kind}, b.Locked || s.Locked(b.Kind))
+	named := s.discards.Naming(notify.Labels{Workspace: b.Workspace, Kind: b.Kind}, s.isLocked(b, b.Kind))
 
 	return slices.DeleteFunc(named, func(d sending.Discard) bool { return time.Since(time.UnixMilli(d.Before)) > discardsMatterFor })
 }
@@ -167,8 +185,9 @@ func (s *sweep) isDiscarded(b *emails.Body) bool {
 	return slices.ContainsFunc(s.discardsOf(b), func(d sending.Discard) bool { return d.Covers(b.From) && d.Covers(b.To) })
 }
 
-// suspects returns the bodies for which it is worth reading their recipients' histories, and those recipients.
-func (s *sweep) suspects(bodies map[string]*emails.Body) (suspects map[string]*emails.Body, users map[string]bool) {
+// suspects returns the bodies for which it is worth reading their recipients' histories, and those recipients. The
+// ones with the most bodies come first.
+func (s *sweep) suspects(bodies map[string]*emails.Body) (suspects map[string]*emails.Body, _ []string) {
 	counts := map[string]int{}
 	for _, b := range bodies {
 		for _, userID := range b.Recipients {
@@ -181,7 +200,7 @@ func (s *sweep) suspects(bodies map[string]*emails.Body) (suspects map[string]*e
 	anyDiscard := time.Since(newestDiscard) < discardsMatterFor
 
 	suspects = map[string]*emails.Body{}
-	users = map[string]bool{}
+	users := map[string]bool{}
 
 	for id, b := range bodies {
 		mayBeDiscarded := len(s.discardsOf(b)) > 0 || (b.Older && anyDiscard)
@@ -196,7 +215,7 @@ func (s *sweep) suspects(bodies map[string]*emails.Body) (suspects map[string]*e
 		}
 	}
 
-	return suspects, users
+	return suspects, slices.SortedFunc(maps.Keys(users), func(a, b string) int { return counts[b] - counts[a] })
 }
 
 // spareNeeded removes the bodies that a user needs from suspects. A notification moves from the schedule to the history
@@ -227,7 +246,7 @@ func (s *sweep) spareNeeded(ctx context.Context, userID string, suspects map[str
 		}
 
 		labels := notify.LabelsOf(frame)
-		discarded := s.discards.Discards(labels, sending.PublishedAt(frame), b.Locked || s.Locked(labels.Kind))
+		discarded := s.discards.Discards(labels, sending.PublishedAt(frame), s.isLocked(b, labels.Kind))
 		keptForResend := notify.NoBell(frame) && !s.short
 
 		if !discarded || keptForResend {

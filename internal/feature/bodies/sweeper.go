@@ -22,6 +22,8 @@ const (
 	minGrowth = 500
 	// retryDelay follows a sweep that has failed, or that another node was doing.
 	retryDelay = 10 * time.Second
+	// makeRoomTime is how long other ways of freeing memory wait for a sweep, beyond its SettleTime.
+	makeRoomTime = 10 * time.Second
 )
 
 // Sweeper frees bodies. All its fields are required. It is safe for concurrent use.
@@ -34,6 +36,8 @@ type Sweeper struct {
 	Janitor    *janitor.Janitor
 	Locked     func(kind string) bool // reports whether users cannot turn off a kind's email
 	Log        *slog.Logger
+	Timeout    time.Duration // see SettleTime
+	IsCommand  bool          // it may lack the nodes' kinds file
 }
 
 // Run sweeps after each discard, and whenever this node has added a quarter to the bodies, until ctx ends.
@@ -53,7 +57,7 @@ func (s *Sweeper) Run(ctx context.Context) {
 		}
 
 		began := time.Now()
-		left, err := s.sweepExclusively(ctx)
+		left, err := s.sweepExclusively(ctx, time.Time{})
 		if err != nil {
 			redisx.Sleep(ctx, retryDelay)
 			continue
@@ -63,23 +67,26 @@ func (s *Sweeper) Run(ctx context.Context) {
 		sweptAdded = added
 		growth = max(minGrowth, left/4)
 
-		redisx.Sleep(ctx, min(time.Minute, 3*(time.Since(began)-settleTime)))
+		redisx.Sleep(ctx, min(time.Minute, 3*(time.Since(began)-SettleTime(s.Timeout))))
 	}
 }
 
-// MakeRoom sweeps now. It fails with janitor.ErrTaken while another sweep runs, and only logs other errors.
-func (s *Sweeper) MakeRoom(ctx context.Context) error {
-	if _, err := s.sweepExclusively(ctx); errors.Is(err, janitor.ErrTaken) {
-		return err
-	}
+// MakeRoom does as much of a sweep as it can in a short time, or waits that long for one that is running.
+func (s *Sweeper) MakeRoom(ctx context.Context) {
+	deadline := time.Now().Add(SettleTime(s.Timeout) + makeRoomTime)
 
-	return nil
+	for time.Now().Before(deadline) {
+		_, err := s.sweepExclusively(ctx, deadline)
+		if !errors.Is(err, janitor.ErrTaken) || !redisx.Sleep(ctx, time.Second/4) {
+			return
+		}
+	}
 }
 
-// sweepExclusively returns how many bodies are left.
-func (s *Sweeper) sweepExclusively(ctx context.Context) (left int64, _ error) {
+// sweepExclusively returns how many bodies are left. deadline may be zero.
+func (s *Sweeper) sweepExclusively(ctx context.Context, deadline time.Time) (left int64, _ error) {
 	err := s.Janitor.Exclusively(ctx, "bodies", func(ctx context.Context) error {
-		seen, freed, err := s.Sweep(ctx, false)
+		seen, freed, err := s.run(ctx, &sweep{deadline: deadline})
 		left = seen.Count - freed.Count
 
 		if freed.Count > 0 {
@@ -96,7 +103,13 @@ func (s *Sweeper) sweepExclusively(ctx context.Context) (left int64, _ error) {
 }
 
 // Sweep frees the bodies that no email needs, or with dryRun only counts them.
-func (s *Sweeper) Sweep(ctx context.Context, dryRun bool) (seen, freed Amount, _ error) {
+func (s *Sweeper) Sweep(ctx context.Context, dryRun bool) (freed Amount, err error) {
+	_, freed, err = s.run(ctx, &sweep{dryRun: dryRun})
+
+	return freed, err
+}
+
+func (s *Sweeper) run(ctx context.Context, pass *sweep) (seen, freed Amount, _ error) {
 	discards, err := s.Sending.Refresh(ctx)
 	if err != nil {
 		return seen, freed, err
@@ -107,7 +120,8 @@ func (s *Sweeper) Sweep(ctx context.Context, dryRun bool) (seen, freed Amount, _
 		return seen, freed, err
 	}
 
-	pass := &sweep{Sweeper: s, discards: discards, dryRun: dryRun}
+	pass.Sweeper = s
+	pass.discards = discards
 	pass.short = slices.ContainsFunc(primaries, func(p janitor.Primary) bool { return p.IsShort(ctx) })
 	err = pass.run(ctx)
 

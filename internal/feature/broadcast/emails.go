@@ -50,9 +50,10 @@ func (b *Broadcasts) ScanEmails(ctx context.Context, f func(Email) error) error 
 	})
 }
 
-// Recipients returns who has got a copy. They are complete only if the broadcast has finished with no more than most.
-func (e Email) Recipients(ctx context.Context, most int) (userIDs []string, complete bool, _ error) {
-	if e.r.mode != modeTopics || e.r.finished == 0 || e.r.delivered > int64(most) {
+// Recipients returns who has got a copy. The list is complete only if the broadcast has finished, and its copies do not
+// exceed the limit.
+func (e Email) Recipients(ctx context.Context, limit int) (userIDs []string, complete bool, _ error) {
+	if e.r.mode != modeTopics || e.r.finished == 0 || e.r.delivered > int64(limit) {
 		return nil, false, nil
 	}
 

@@ -21,7 +21,7 @@ const (
 // Reclaimer runs a Janitor's chores when they cannot wait for the daily run. It treats each primary separately.
 type Reclaimer struct {
 	// MakeRoom frees what no chore reaches, when memory is short. It is optional, and must be set before Run.
-	MakeRoom func(context.Context) error
+	MakeRoom func(context.Context)
 
 	// Static after construction.
 	janitor   *Janitor
@@ -92,7 +92,7 @@ func (r *Reclaimer) relieve(ctx context.Context, primary redisx.Commands, before
 	lease := fmt.Sprintf("%s:%d:%s", r.limits(), p, name)
 	err := r.janitor.withLease(ctx, lease, minBackoff, func(ctx context.Context) error {
 		if r.MakeRoom != nil {
-			_ = r.MakeRoom(ctx) // it reports its errors
+			r.MakeRoom(ctx)
 		}
 
 		return r.clean(ctx, primary, "Redis is short of memory")

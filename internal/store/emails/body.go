@@ -119,7 +119,7 @@ func (s *Store) parseBody(id string, fields []string) *Body {
 	return b
 }
 
-// Free deletes bodies with their places in lists. It works in a full Redis.
+// Free deletes bodies, and removes them from the lists of their users and resources. It works in a full Redis.
 func (s *Store) Free(ctx context.Context, bodies []*Body) error {
 	var hashes, lists []command
 

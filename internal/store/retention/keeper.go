@@ -39,8 +39,8 @@ type KeeperOptions struct {
 	Self      *Node       // with its explicit settings; nil for a command
 	Rejecting func() bool // reports, without I/O, whether Redis has just rejected a write for lack of memory
 	History   History
-	// MakeRoom frees what should go before any history does. After an error nothing is deleted yet. It is optional.
-	MakeRoom func(context.Context) error
+	// MakeRoom frees what should go before any history does. It is optional.
+	MakeRoom func(context.Context)
 	// Apply makes this process store so much. It must not block.
 	Apply func(Policy)
 	// Extender configures the Extender of each such policy, whose limits the Keeper fills in.

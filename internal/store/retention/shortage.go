@@ -80,9 +80,7 @@ func (k *Keeper) pollPrimary(ctx context.Context, p janitor.Primary, f Facts) (V
 	// It is decided again under the lease, because another node may have just made room.
 	err = p.Exclusively(ctx, "auto", func(ctx context.Context) error {
 		if k.o.MakeRoom != nil {
-			if err := k.o.MakeRoom(ctx); err != nil {
-				return err
-			}
+			k.o.MakeRoom(ctx)
 		}
 
 		began := time.Now()
