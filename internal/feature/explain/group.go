@@ -10,6 +10,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -193,9 +194,15 @@ func sharedLines(journal, own []history.Event, shown history.Event) (lines []his
 	resent := func(line history.Event) bool { return line.ID == shown.ID && line.Detail == delivery.ResendRequested }
 	decided := func(line history.Event) bool { return line.What == history.Channel }
 
+	// An email is accepted only once, so a further line of this kind is about another email.
+	mailedAgain := func(line history.Event) bool {
+		return line.ID == shown.ID && line.What == verdict.AlsoShown && shown.Ref == recipients.Email
+	}
+	superseded := func(line history.Event) bool { return resent(line) || mailedAgain(line) }
+
 	for _, line := range journal {
 		ofMessage := line.What == history.Outcome && line.ID == shown.ID && line.Ref == shown.Ref && !line.At.Before(shown.At)
-		if ofMessage && !endsBefore(line.At, journal, resent) && !endsBefore(line.At, own, decided) {
+		if ofMessage && !endsBefore(line.At, journal, superseded) && !endsBefore(line.At, own, decided) {
 			line.Detail = strings.Replace(line.Detail, verdict.ForOthers, "", 1) // this event is one of them
 			lines = append(lines, line)
 		}
