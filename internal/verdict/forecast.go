@@ -206,6 +206,9 @@ func (p *player) advance(m *Pending, c *Case) *Case {
 	later := *c
 	later.items = nil
 
+	// An entry that is not due yet has not been postponed, even if the window that it will join has.
+	postponed := m.first(p.now).Equal(p.now) && !c.dueAt.After(p.now)
+
 	var notUrgent []notify.ID
 	for _, it := range c.items {
 		it = it.at(m.next)
@@ -213,7 +216,7 @@ func (p *player) advance(m *Pending, c *Case) *Case {
 
 		// A message that is already postponed is woken only by an urgent event that is owed.
 		_, concluded := p.forecasts[it.key()][c.Channel.Name]
-		if it.Event != nil && (concluded || (!it.owed && m.first(p.now).Equal(p.now))) {
+		if it.Event != nil && (concluded || (!it.owed && postponed)) {
 			it.due = false
 			it.owed = false
 			it.Urgency = notify.UrgencyLow
