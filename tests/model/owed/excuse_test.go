@@ -52,6 +52,13 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["seen"] = no
 	}
 
+	// An event without a fallback takes the unless of the message that shows it (docs/groups.md).
+	sentAnyway := func(o *notice) bool { return o.plan.Unless == "never" && o.asksFor(channel) }
+	if n.plan.After == 0 && !n.isResend() && slices.ContainsFunc(n.peers, sentAnyway) {
+		found["read"] = min(maybe, found["read"])
+		found["archived"] = min(maybe, found["archived"])
+	}
+
 	if channel == "email" {
 		found["rejected"] = min(maybe, held(func(p person) bool { return p.Rejected }))
 	}

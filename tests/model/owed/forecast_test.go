@@ -120,14 +120,25 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 
 	waits := strings.Contains(o.Detail, "waits for a digest") || strings.Contains(o.Detail, "may then wait") || j.hushed(n, channel, then.span)
 
-	// Nobody knows before a digest is written what it will leave for further emails, which the flood limit may hold back.
-	continued := channel == "email" && j.mayFlood(n) && j.mayBeContinued(n, then) && j.mayHoldBack(n, then)
-
-	if !waits && !continued && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
+	if !waits && !j.heldUnforeseeably(n, channel, at, then) && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
 		return "did not come"
 	}
 
 	return ""
+}
+
+// heldUnforeseeably reports whether the flood limit may hold n at r for a reason that a forecast of a time could not know.
+// Nobody knows what a digest will leave for further emails before it is written. And if the limit's period was to
+// follow n's own window, a jump of the clock may have put off its beginning.
+func (j *judge) heldUnforeseeably(n *notice, channel string, forecast time.Time, r *rest) bool {
+	if channel != "email" || !j.mayFlood(n) || !j.mayHoldBack(n, r) {
+		return false
+	}
+
+	begins := forecast.Add(-floodPeriod)
+	putOff := n.ownsWindow() && j.reached(begins).After(begins)
+
+	return putOff || j.mayBeContinued(n, r)
 }
 
 // mayBeBroughtForward reports whether n may go out with another event of its group or digest.

@@ -127,6 +127,10 @@ func (g *generator) reportScene() {
 
 // resourceLoopScene asks for more short per-resource digests than the flood limit allows, in a row or at once.
 func (g *generator) resourceLoopScene() {
+	// In a workspace of its own, nothing that is left from other scenes can bring the combined digest forward.
+	g.base.Workspace = "gamma"
+	g.Registered = append(g.Registered, g.base.Workspace)
+
 	g.base.Fallback.After = time.Second
 	g.base.Fallback.Digest = time.Minute
 	g.base.Fallback.DigestBy = "about"

@@ -192,6 +192,18 @@ func shortLives() map[string][]step {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"channels":{"comment.new":{"email":false}}}`},
 			comment(mention), comment(), comment(), comment(), comment(), comment(), comment(mention),
 		},
+		"read event without a fallback is in a message that is sent anyway": {
+			comment(func(e *event) { e.Fallback.Unless = "never" }), comment(func(e *event) { e.Fallback = fallback{} }), on(mark, "read", 2),
+		},
+		"group with an urgent event will join a postponed window": {
+			browser, {Do: prefer, How: "PATCH", User: "ana", Body: `{"quietHours":{"from":"12:00","to":"20:00","timezone":"UTC"}}`},
+			comment(single, push, digest, func(e *event) { e.TTL = 3 * time.Hour }), untilDue, untilDue,
+			comment(push, digest), comment(func(e *event) { e.Urgency = "high" }), {Do: checkpoint}, pause(3 * time.Minute),
+		},
+		"event that a resend has counted is followed by another email": slices.Concat(
+			[]step{comment(webhook)}, slices.Repeat([]step{comment(digest)}, 7),
+			[]step{untilDue, on(resend, "", 8), {Do: checkpoint}},
+		),
 		"long email-only texts share a digest": {emailOnly(longText, 0), emailOnly(longText, 0)},
 		"email-only notification would expire before its daily digest": {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"emailSchedule":{"*":"daily"}}`},

@@ -261,12 +261,22 @@ func (j *judge) mayCloseCombined(n *notice, index int) bool {
 		return false
 	}
 
-	// A window has ended with the email that showed n, or by n's deadline.
+	if len(j.delaysLike(n, "email", "digest")) == 0 || j.endedBy(n, "email") != "" {
+		return false
+	}
+
+	// A window has ended with the email that showed n, unless that was a resend or its group's. It has by n's deadline.
 	writing := j.onItsWay(m, j.Start)
 	sent := j.shown(n, "email", span{n.born.From, writing.From}) >= 0 && len(n.peers)+len(n.resends) == 0
 	deadline := j.deadline(n, "email")
 
 	if sent || (deadline != nil && deadline.Looked.To.Before(writing.From)) {
+		return false
+	}
+
+	// The digest would have had n, unless n was excused or another email took it along.
+	absent := !j.carries(index, n) && !j.full(index) && len(n.peers) == 0
+	if absent && j.doubt(n, "email", span{n.firstCheck(), m.At}) == "" {
 		return false
 	}
 
