@@ -179,7 +179,7 @@ var heldScenes = map[string]func(o *office){
 		o.recall(early[9])
 
 		o.shows(late[0].entry, "")
-		o.shows(o.timer(), "m m m m m (16 by 1: m)") // the comment is one of the last six
+		o.shows(o.timer(), "m m m m m m (16 by 1: m)") // the skipped comment takes no line
 	},
 	"a recall of any held event lowers the count by one": func(o *office) {
 		o.prefer("alice", noComments)
