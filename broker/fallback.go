@@ -19,7 +19,7 @@ import (
 	"herald/notify"
 )
 
-// A notification with a fallback has an entry in a queue (internal/queue/delayed):
+// A notification with a fallback has an entry for each step in a queue (internal/queue/delayed):
 // "<notify.Fallback's code> <reference>". The reference says which notification it is. On a single
 // server it is the difference between the notification's id and the time of the entry, "" for 0. The
 // script that stores the notification adds the entry, so there is none without the other.
@@ -42,21 +42,44 @@ func planned(d *notify.Draft) bool { return d.Fallback != nil && !d.Ephemeral &&
 // urges reports whether a planned draft may make a message urgent that is waiting already, and its own entry would
 // come too late for that. It then gets an entry with via.UrgeMark, a second later. On a single server group.lua adds it.
 func urges(d *notify.Draft) bool {
-	return d.Group != nil && d.Urgency == notify.UrgencyHigh && d.Fallback.After+d.Fallback.Digest > time.Second
+	return d.Group != nil && d.Urgency == notify.UrgencyHigh && lastSend(d.Fallback) > time.Second
+}
+
+// lastSend returns how long after its publish a fallback's last message is due, with its digest.
+func lastSend(f *notify.Fallback) (last time.Duration) {
+	for step := range f.Steps {
+		last = max(last, step.After+step.Digest)
+	}
+
+	return last
 }
 
 func seconds(d time.Duration) string { return strconv.Itoa(int(math.Ceil(d.Seconds()))) }
 
-func laneOf(d *notify.Draft) string {
-	return via.LaneOf(d.Fallback.Via, d.Group != nil || d.Fallback.Digest > 0)
+func laneOf(d *notify.Draft, step *notify.Fallback) string {
+	return via.LaneOf(step.Via, d.Group != nil || step.Digest > 0)
 }
 
-// appendCode appends what begins the entry of a draft.
-func appendCode(dst []byte, d *notify.Draft) []byte {
-	if dst = d.Fallback.AppendCode(dst, d.Urgency); d.Group != nil {
-		dst = append(dst, via.GroupMark...)
+// codeOf returns what begins the entry of a draft's step.
+func codeOf(d *notify.Draft, step *notify.Fallback) string {
+	code := step.AppendCode(nil, d.Urgency)
+	if d.Group != nil {
+		code = append(code, via.GroupMark...)
 	}
-	return dst
+
+	return string(code)
+}
+
+// stepOf returns the nth step of a draft from 0, or nil if that will have no entry.
+func stepOf(d *notify.Draft, n int) *notify.Fallback {
+	switch {
+	case !planned(d) || n > len(d.Fallback.Later):
+		return nil
+	case n == 0:
+		return d.Fallback
+	}
+
+	return &d.Fallback.Later[n-1]
 }
 
 func anyPlanned(drafts []notify.Draft) bool {
@@ -73,32 +96,40 @@ func (b *Broker) reportPlanned(requests []*request) {
 	lanes := make([]string, 0, 2)
 	for _, r := range requests {
 		for i := range r.drafts {
-			if d := &r.drafts[i]; planned(d) && !slices.Contains(lanes, laneOf(d)) {
-				lanes = append(lanes, laneOf(d))
-				b.o.PlannedIn(laneOf(d))
+			d := &r.drafts[i]
+
+			for step := range stepOf(d, 0).Steps {
+				if lane := laneOf(d, step); !slices.Contains(lanes, lane) {
+					lanes = append(lanes, lane)
+					b.o.PlannedIn(lane)
+				}
 			}
 		}
 	}
 }
 
-// refer adds the entries of the drafts on a Redis Cluster, and returns their references. Each draft
+// refer adds the entries of the drafts on a Redis Cluster, and returns the references of each one's steps. Each draft
 // has its own error.
-func (b *Broker) refer(ctx context.Context, drafts ...*notify.Draft) (references []string, errs []error) {
-	references, errs = make([]string, len(drafts)), make([]error, len(drafts))
+func (b *Broker) refer(ctx context.Context, drafts ...*notify.Draft) (references [][]string, errs []error) {
+	references, errs = make([][]string, len(drafts)), make([]error, len(drafts))
 	var list []delayed.Addition
 	var places []int
 	for i, d := range drafts {
-		if planned(d) {
-			references[i] = referenceMark + rand.Text()[:12]
+		for step := range stepOf(d, 0).Steps {
+			reference := referenceMark + rand.Text()[:12]
 			if d.Group != nil { // group.lua needs the delay in seconds
-				references[i] += ":" + seconds(d.Fallback.After)
+				reference += ":" + seconds(step.After)
 			}
-			code := string(appendCode(nil, d))
-			list = append(list, delayed.Addition{UserID: d.UserID, Text: code + " " + references[i], Delay: d.Fallback.After, Lane: laneOf(d)})
-			if places = append(places, i); urges(d) {
-				text := via.UrgeMark + inbox.CollapseName(d.Replaces())
-				list, places = append(list, delayed.Addition{UserID: d.UserID, Text: text, Delay: time.Second, Lane: laneOf(d)}), append(places, i)
-			}
+
+			references[i] = append(references[i], reference)
+			list = append(list, delayed.Addition{UserID: d.UserID, Text: codeOf(d, step) + " " + reference, Delay: step.After, Lane: laneOf(d, step)})
+			places = append(places, i)
+		}
+
+		if planned(d) && urges(d) {
+			text := via.UrgeMark + inbox.CollapseName(d.Replaces())
+			list = append(list, delayed.Addition{UserID: d.UserID, Text: text, Delay: time.Second, Lane: laneOf(d, d.Fallback)})
+			places = append(places, i)
 		}
 	}
 	if len(list) == 0 {

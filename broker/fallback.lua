@@ -11,19 +11,19 @@
 --#keys fallbackList? fallbackDue? if SINGLE_SERVER
 --#fields user fallback?
 
-local function enqueue(n, id)
+local function enqueue(n, id, code, list, due)
   local offset = id ~= ts and string.format(' +%d', id - ts) or ''
-  local length = redis.pcall('RPUSH', n.fallbackList, ts .. ' ' .. n.user .. ' ' .. n.fallback .. offset)
+  local length = redis.pcall('RPUSH', list, ts .. ' ' .. n.user .. ' ' .. code .. offset)
   if length ~= 1 then
     return length
   end
-  local seconds = string.match(n.fallback, '^%d+')
-  return redis.pcall('ZADD', n.fallbackDue, string.format('%.0f', ts + seconds * 1000), seconds)
+  local seconds = string.match(code, '^%d+')
+  return redis.pcall('ZADD', due, string.format('%.0f', ts + seconds * 1000), seconds)
 end
 
--- Plans the fallback of a notification that was just appended. If Redis rejects that, it undoes the append.
-local function planFallback(n, entry)
-  local reply = CLUSTERED and redis.pcall('HSET', n.state, n.fallback, entry.id) or enqueue(n, entry.id)
+-- Plans a step for a notification that was just appended. If Redis rejects that, it undoes the append.
+local function planStep(n, entry, step, list, due)
+  local reply = CLUSTERED and redis.pcall('HSET', n.state, step, entry.id) or enqueue(n, entry.id, step, list, due)
   if type(reply) == 'table' then
     undo(n, entry)
     error(reply.err, 0)

@@ -40,12 +40,12 @@ type request struct {
 	// Static once queued.
 	script     *redisx.Script // of its job, without features
 	drafts     []notify.Draft
-	places     []int    // of the drafts in their job; nil if they are all of them
-	references []string // of the drafts' fallbacks on a Redis Cluster; may be nil
-	guards     []guard  // nil, or one for each draft, which is then published on its own
-	record     string   // key of the idempotency record; "": none
-	print      string   // of the request with that key
-	commits    bool     // the record is one of Idempotency.First
+	places     []int      // of the drafts in their job; nil if they are all of them
+	references [][]string // of the drafts' steps on a Redis Cluster; may be nil
+	guards     []guard    // nil, or one for each draft, which is then published on its own
+	record     string     // key of the idempotency record; "": none
+	print      string     // of the request with that key
+	commits    bool       // the record is one of Idempotency.First
 	admitKey   string
 	untraced   bool      // another request of its job reports the span of this round trip
 	weight     int       // of the drafts

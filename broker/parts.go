@@ -47,7 +47,7 @@ func (j *Job) userIDs() []string {
 // parts returns the parts of a job, in the order of their first drafts. Those whose fallbacks,
 // expiries or things could not be stored have an error, and must not be run.
 func (b *Broker) parts(ctx context.Context, j *Job) (parts []*request) {
-	references, errs := make([]string, len(j.Drafts)), make([]error, len(j.Drafts))
+	references, errs := make([][]string, len(j.Drafts)), make([]error, len(j.Drafts))
 	if anyPlanned(j.Drafts) {
 		all := make([]*notify.Draft, len(j.Drafts))
 		for i := range j.Drafts {

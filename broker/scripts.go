@@ -41,13 +41,13 @@ var (
 	copiesScript  = lua.Script("publish", "copies.lua")
 
 	// To be printed and linted.
-	_ = publishScript.Variant("all", redisx.Settings{"LIMITED": true, "TTLS": true, "FALLBACKS": true, "COLLAPSES": true, "GROUPS": true, "THINGS": true, "WORKSPACES": true, "SHARDED": true, "CLUSTERED": true})
+	_ = publishScript.Variant("all", redisx.Settings{"LIMITED": true, "TTLS": true, "FALLBACKS": true, "LATER_STEPS": true, "COLLAPSES": true, "GROUPS": true, "THINGS": true, "WORKSPACES": true, "SHARDED": true, "CLUSTERED": true})
 )
 
 // features are the optional parts of those scripts. A call's script has only those that its requests need.
 type features struct {
-	limited, ttls, fallbacks, collapses, groups, things, workspaces bool
-	sharded                                                         bool // notifications may be announced on the users' sharded channels
+	limited, ttls, fallbacks, laterSteps, collapses, groups, things, workspaces bool
+	sharded                                                                     bool // notifications may be announced on the users' sharded channels
 }
 
 func (f *features) add(r *request) {
@@ -56,6 +56,7 @@ func (f *features) add(r *request) {
 		d := &r.drafts[i]
 		f.ttls = f.ttls || d.TTL != 0 || d.NoBell
 		f.fallbacks = f.fallbacks || planned(d)
+		f.laterSteps = f.laterSteps || stepOf(d, 1) != nil
 		f.collapses = f.collapses || d.CollapseKey != "" || d.Group != nil
 		f.groups = f.groups || d.Group != nil
 		f.things = f.things || d.About != ""
@@ -66,7 +67,7 @@ func (f *features) add(r *request) {
 func (f features) settings() redisx.Settings {
 	return redisx.Settings{
 		"LIMITED": f.limited, "TTLS": f.ttls, "FALLBACKS": f.fallbacks, "COLLAPSES": f.collapses, "GROUPS": f.groups, "THINGS": f.things,
-		"WORKSPACES": f.workspaces, "SHARDED": f.sharded,
+		"LATER_STEPS": f.laterSteps, "WORKSPACES": f.workspaces, "SHARDED": f.sharded,
 	}
 }
 

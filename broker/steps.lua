@@ -11,10 +11,11 @@
 
 --#include start.lua append.lua preferences.lua inbox/announce.lua
 --#include fallback.lua if FALLBACKS
+--#include latersteps.lua if LATER_STEPS
 --#include collapse.lua if COLLAPSES
 --#include group.lua if GROUPS
 --#include thing.lua if THINGS
---#settings SHARDED FALLBACKS COLLAPSES GROUPS THINGS NO_RECORD QUIET_FIELD EPHEMERAL_HEAD SKIPPED QUIETLY UNANNOUNCED
+--#settings SHARDED FALLBACKS LATER_STEPS COLLAPSES GROUPS THINGS NO_RECORD QUIET_FIELD EPHEMERAL_HEAD SKIPPED QUIETLY UNANNOUNCED
 --#settings WORKSPACES NO_WORKSPACES CHANNEL_PREFIX CHANNEL_SUFFIX QUIET_MARK SHARDED_PREFIX SHARDED_SUFFIX
 --#keys state presence?
 --#fields user tail quiet:bool? ephemeral:bool? skip? here:bool?
@@ -59,7 +60,10 @@ local function store(n)
     coverFallback(n, entry)
   end
   if FALLBACKS and n.fallback then
-    planFallback(n, entry)
+    planStep(n, entry, n.fallback, n.fallbackList, n.fallbackDue)
+  end
+  if LATER_STEPS and n.fallback then
+    planLaterSteps(n, entry)
   end
   if GROUPS then
     noteEvent(n, entry)

@@ -69,11 +69,11 @@ func (n row) Value(name string) string {
 		return r.guards[n.i].key
 	case "condition":
 		return r.guards[n.i].needs
-	case "fallbackList":
-		list, _ := n.fallbackKeys(d)
+	case "fallbackList", "fallbackList2", "fallbackList3", "fallbackList4":
+		list, _ := n.fallbackKeys(d, stepIn(name))
 		return list
-	case "fallbackDue":
-		_, due := n.fallbackKeys(d)
+	case "fallbackDue", "fallbackDue2", "fallbackDue3", "fallbackDue4":
+		_, due := n.fallbackKeys(d, stepIn(name))
 		return due
 
 	// Fields.
@@ -112,18 +112,18 @@ func (n row) Value(name string) string {
 		return r.print
 	case "name":
 		return r.guards[n.i].field
-	case "fallback":
-		return n.fallback(d)
+	case "fallback", "fallback2", "fallback3", "fallback4":
+		return n.fallback(d, stepIn(name))
 	case "eventUrgency":
 		if d.Group == nil || d.Urgency == notify.UrgencyLow {
 			return ""
 		}
 		return d.Urgency.String()[:1]
 	case "eventDigest":
-		if d.Group == nil || !planned(d) || d.Fallback.Digest == 0 {
+		if d.Group == nil || !planned(d) || lastSend(d.Fallback) == d.Fallback.After {
 			return ""
 		}
-		return seconds(d.Fallback.Digest)
+		return seconds(lastSend(d.Fallback) - d.Fallback.After) // to a group, later steps are like a digest
 	case "eventKind":
 		return inbox.NoteOf(d).Kind
 	case "eventRule":
@@ -160,19 +160,29 @@ func (n row) needsPresence() bool {
 	return n.features.sharded || !n.here && n.r.script != copiesScript
 }
 
-func (n row) fallback(d *notify.Draft) string {
-	switch {
-	case n.r.references != nil:
-		return n.r.references[n.i]
-	case planned(d):
-		return string(appendCode(nil, d))
-	}
-	return ""
+// stepIn returns which step a script's name is about, from 0.
+func stepIn(name string) int {
+	return max(0, strings.IndexByte("1234", name[len(name)-1]))
 }
 
-func (n row) fallbackKeys(d *notify.Draft) (list, due string) {
-	if !planned(d) {
+func (n row) fallback(d *notify.Draft, i int) string {
+	step := stepOf(d, i)
+
+	switch {
+	case step == nil:
+		return ""
+	case n.r.references != nil:
+		return n.r.references[n.i][i]
+	}
+
+	return codeOf(d, step)
+}
+
+func (n row) fallbackKeys(d *notify.Draft, i int) (list, due string) {
+	step := stepOf(d, i)
+	if step == nil {
 		return "", ""
 	}
-	return n.b.fallbacks.In(laneOf(d)).Of(context.Background(), n.b.rdb, d.UserID, d.Fallback.After)
+
+	return n.b.fallbacks.In(laneOf(d, step)).Of(context.Background(), n.b.rdb, d.UserID, step.After)
 }

@@ -20,7 +20,7 @@ import (
 type task struct {
 	verdict.Entry
 	claimed  delayed.Entry
-	channels []*channel // those of Via that this release knows
+	channels []*channel // those of Via that this node knows
 
 	// Set by decide.
 	id        notify.ID // of the notification that Reference means
@@ -56,7 +56,7 @@ func (t *task) tooLate() bool {
 	return t.overdue() >= delivery.LongestWait || (t.hasTurn() && t.channels[0].givesUp(t.overdue()))
 }
 
-// foreign reports whether the entry names a channel that this release does not know.
+// foreign reports whether the entry names a channel that this node does not know.
 func (t *task) foreign() bool {
 	return slices.ContainsFunc(t.Via, func(name string) bool { return named(t.channels, name) == nil })
 }
@@ -89,7 +89,7 @@ func (f *Fallback) handleOn(ctx context.Context, e delayed.Entry, channels []*ch
 	case t.tooLate():
 		f.giveUp(ctx, &t)
 	case t.foreign():
-		next = t.retryAfter(unknownPause) // for a node of a later release
+		next = f.splitForeign(ctx, &t)
 	default:
 		next = f.handleTask(ctx, &t)
 	}
@@ -99,6 +99,31 @@ func (f *Fallback) handleOn(ctx context.Context, e delayed.Entry, channels []*ch
 	}
 
 	return next
+}
+
+// splitForeign replaces an entry by one for the channels that this node knows, and one that leaves the others to a node
+// that has them.
+func (f *Fallback) splitForeign(ctx context.Context, t *task) []delayed.Next {
+	t.claimed.Leave()
+	if len(t.channels) == 0 {
+		return t.retryAfter(unknownPause)
+	}
+
+	id, err := f.d.Inbox.FallbackID(ctx, t.claimed, t.Reference)
+	if err != nil {
+		f.warnDelayed(err)
+		return t.retryAfter(retryPause)
+	}
+	if id == 0 {
+		return nil
+	}
+
+	known, others := t.Entry, t.Entry
+	known.Via = slices.DeleteFunc(slices.Clone(t.Via), func(name string) bool { return named(t.channels, name) == nil })
+	others.Via = slices.DeleteFunc(slices.Clone(t.Via), func(name string) bool { return named(t.channels, name) != nil })
+	others.Reference = broker.KnownReference(t.claimed, id)
+
+	return []delayed.Next{{Text: known.Text()}, {Text: others.Text(), After: unknownPause}}
 }
 
 func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {

@@ -99,7 +99,7 @@ func digestItem(v *verdict.Verdict) delivery.DigestItem {
 // split keeps the tag that older releases give it.
 func (m *message) setOrigin(ctx context.Context, c delivery.Message) error {
 	v := m.items[0]
-	if v.Event == nil || m.window != 0 || m.empty || m.ch.Queued || v.IsEmail() {
+	if v.Event == nil || m.window != 0 || m.empty || !m.ch.Several {
 		return nil
 	}
 
@@ -120,7 +120,7 @@ func (m *message) setOrigin(ctx context.Context, c delivery.Message) error {
 func (m *message) hasContact() bool {
 	newest := m.items[0]
 
-	return newest.IsEmail() && newest.Reader.Contact.Email != ""
+	return newest.Channel.StoredAddress && newest.Reader.Contact.Email != ""
 }
 
 // schedule returns delivery.Digest.Schedule. A Monday's digest that has both daily and weekly kinds is a daily one.
@@ -296,8 +296,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	for _, a := range o.attempts {
 		r.reached = r.reached || a.Result == delivery.Sent || a.Result == delivery.Refused
 		if a.Result.Pending() {
-			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: o.failing})
-			r.later = append(r.later, retry{m.ch.Name, a.Receiver, delay})
+			r.later = append(r.later, retry{m.ch.Name, a.Receiver, a.RetryDelay(o.failing)})
 		}
 	}
 	return r, nil

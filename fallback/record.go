@@ -12,7 +12,6 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
-	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -193,8 +192,7 @@ func (o outcome) deliveries(ch *channel, it *verdict.Item) (list []inbox.Deliver
 		}
 		d.Paused = a.Result == delivery.Pause || a.Blameless
 		if !d.Paused {
-			delay := delivery.RetryDelay(delivery.RetryFacts{RetryAfter: a.RetryAfter, Overdue: o.failing})
-			d.RetryAt = time.Now().Add(delay).UnixMilli()
+			d.RetryAt = time.Now().Add(a.RetryDelay(o.failing)).UnixMilli()
 		}
 		list = append(list, d)
 	}
@@ -202,7 +200,7 @@ func (o outcome) deliveries(ch *channel, it *verdict.Item) (list []inbox.Deliver
 	for i := range list {
 		d := &list[i]
 		d.At = recordTime(it).UnixMilli()
-		if d.Outcome == inbox.DeliverySent && it.Channel.Name == recipients.Email && !o.began.IsZero() {
+		if d.Outcome == inbox.DeliverySent && it.Channel.StoredAddress && !o.began.IsZero() {
 			d.At = max(o.began.UnixMilli(), it.Resend+1) // so a bounce is newer, even if it overtakes the server's reply
 		}
 		if via.Newer(it.Channel.Name) {

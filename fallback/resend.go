@@ -15,11 +15,11 @@ import (
 	"herald/broker"
 	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
+	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
-	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -63,7 +63,7 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 	}
 
 	n := g.Notification
-	if notify.NoBell(n.JSON) && slices.ContainsFunc(channels, func(name string) bool { return name != recipients.Email }) {
+	if notify.NoBell(n.JSON) && slices.ContainsFunc(channels, func(name string) bool { return !via.Of(name).Standalone }) {
 		return true, &notify.FieldError{Field: "via", Problem: `must be ["email"], because it was published with "inbox":false`}
 	}
 
@@ -85,7 +85,7 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 		return true, err
 	}
 
-	if f.d.EndSuppression != nil && slices.Contains(channels, recipients.Email) {
+	if f.d.EndSuppression != nil && slices.ContainsFunc(served, func(ch *channel) bool { return ch.StoredAddress }) {
 		if err := f.d.EndSuppression(ctx, userID); err != nil {
 			return true, err
 		}

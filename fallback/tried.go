@@ -10,9 +10,9 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
+	"herald/internal/message/via"
 	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
-	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
 )
@@ -93,7 +93,7 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 	}
 
 	// All that an e-mail lists have the time of its attempt, so another time is that of a resend.
-	dated := channel == recipients.Email && sent.Outcome == inbox.DeliverySent
+	dated := via.Of(channel).StoredAddress && sent.Outcome == inbox.DeliverySent
 	members := f.membersOf(ctx, w, d, inbox.DeliverySent)
 	delete(members, id)
 

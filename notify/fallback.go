@@ -1,8 +1,6 @@
 package notify
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -24,6 +22,9 @@ type Fallback struct {
 	Digest time.Duration `json:"Digest,omitempty"`
 	// DigestBy is "", or with a Digest DigestByAbout.
 	DigestBy string `json:"DigestBy,omitempty"`
+
+	// Later are the further steps, of which none has a shorter After or a channel of another. They have no Later.
+	Later []Fallback `json:"Later,omitempty"`
 
 	defaultVia bool // the request had no via
 }
@@ -57,9 +58,9 @@ var conditions = []string{FallbackAcked, FallbackSeen, FallbackRead, FallbackNev
 
 const fieldFallback = "fallback"
 
-// parseFallback reads {"after":"60s","unless":"acked","via":["webpush","webhook"],"digest":"1h"}. Only
+// parseStep reads {"after":"60s","unless":"acked","via":["webpush","webhook"],"digest":"1h"}. Only
 // after is required.
-func parseFallback(value []byte) (*Fallback, error) {
+func parseStep(value []byte) (Fallback, error) {
 	f := Fallback{Unless: FallbackAcked, Via: via.Original, defaultVia: true}
 	var seen [5]bool
 	err := members(value, 2, func(name string, v []byte) (err error) {
@@ -92,16 +93,13 @@ func parseFallback(value []byte) (*Fallback, error) {
 	if err == nil && f.After == 0 {
 		err = &FieldError{Field: "after", Problem: "is required"}
 	}
-	if err != nil {
-		return nil, inside(fieldFallback, err)
-	}
-	return &f, nil
+	return f, err
 }
 
 // Names reports whether a channel was asked for by name, and is not merely part of the default via. That
 // is known of a parsed request or rule, not of a code. f may be nil.
 func (f *Fallback) Names(way string) bool {
-	return f != nil && !f.defaultVia && slices.Contains(f.Via, way)
+	return f != nil && !f.defaultVia && f.StepVia(way) != nil
 }
 
 // ExtendDefault adds channels to a fallback whose request had no via. f may be nil.
@@ -136,63 +134,6 @@ func parseVia(value []byte) (names []string, _ error) {
 		err = checkWord("", ways)
 	}
 	return names, err
-}
-
-// FallbackRule is the fallback of all notifications of a kind that name none themselves.
-type FallbackRule struct {
-	Kind string // exact, or a prefix with * behind it
-	Fallback
-}
-
-// matches reports whether the rule is for notifications of a kind.
-func (r FallbackRule) matches(kind string) bool {
-	prefix, open := strings.CutSuffix(r.Kind, "*")
-	return open && strings.HasPrefix(kind, prefix) || kind == r.Kind
-}
-
-// ParseFallbackRules reads a comma-separated list of kind=after:unless:via+via, such as
-// order.*=60s:acked:webpush. A fourth part is the digest, and a fifth digestBy. The first rule that matches counts.
-func ParseFallbackRules(text string) (rules []FallbackRule, _ error) {
-	for entry := range strings.SplitSeq(text, ",") {
-		entry = strings.TrimSpace(entry)
-		kind, how, ok := strings.Cut(entry, "=")
-		parts := strings.Split(how, ":")
-		if !ok || len(parts) < 3 || len(parts) > 5 {
-			return nil, fmt.Errorf("%q must be kind=after:unless:via or kind=after:unless:via:digest, such as order.*=60s:acked:webpush", entry)
-		}
-		r := FallbackRule{Kind: kind, Fallback: Fallback{Unless: parts[1], Via: strings.Split(parts[2], "+")}}
-		var err error
-		r.After, err = parseDuration(parts[0], MaxFallback)
-		err = cmp.Or(err, checkWord(r.Unless, conditions))
-		for _, way := range r.Via {
-			err = cmp.Or(err, checkWord(way, via.Names()))
-		}
-		if len(parts) >= 4 && err == nil {
-			if r.Digest, err = parseDuration(parts[3], MaxFallback); err != nil {
-				err = fmt.Errorf("the digest %w", err)
-			}
-		}
-		if len(parts) == 5 && err == nil {
-			r.DigestBy = parts[4]
-			if r.DigestBy != DigestByAbout {
-				err = errors.New("only :about may follow the digest")
-			}
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%q: %w", entry, err)
-		}
-		rules = append(rules, r)
-	}
-	return rules, nil
-}
-
-// FallbackOf returns the fallback of the first rule for a kind, nil if there is none.
-func FallbackOf(rules []FallbackRule, kind string) *Fallback {
-	i := slices.IndexFunc(rules, func(r FallbackRule) bool { return r.matches(kind) })
-	if i < 0 {
-		return nil
-	}
-	return &rules[i].Fallback
 }
 
 // AppendCode appends a fallback and its notification's urgency in a short form, for Redis: 60a30 means

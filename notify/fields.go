@@ -176,6 +176,7 @@ var fields = [...]field{
 		stored: func(d *Draft) any { return (*negated)(&d.NoBell) },
 	},
 	{name: "unless", framed: framedUnless},
+	{name: "alwaysVia", framed: framedAlwaysVia},
 }
 
 func parseKind(r *parser, value []byte) (err error) {
@@ -203,10 +204,19 @@ func framedUrgency(d Draft) string {
 }
 
 func listedFallback(d *Draft) any {
-	f := d.Fallback
-	if f == nil {
-		return nil
+	var steps []any
+	for step := range d.Fallback.Steps {
+		steps = append(steps, listedStep(step))
 	}
+
+	if len(steps) == 1 {
+		return steps[0]
+	}
+
+	return steps
+}
+
+func listedStep(f *Fallback) any {
 	digest := ""
 	if f.Digest > 0 {
 		digest = strconv.FormatFloat(f.Digest.Seconds(), 'f', -1, 64) + "s"

@@ -17,8 +17,17 @@ const (
 // NoBell reports whether a stored frame is that of a notification which is only e-mailed.
 func NoBell(frame string) bool { return hasField(frame, noBellField) }
 
-// SentAnyway reports whether a stored frame's fallback has FallbackNever.
+// SentAnyway reports whether all steps of a stored frame's fallback have FallbackNever.
 func SentAnyway(frame string) bool { return hasField(frame, `"unless":"never",`) }
+
+// SentAnywayVia reports whether the step with a channel has FallbackNever, or all steps have.
+func SentAnywayVia(frame, channel string) bool {
+	head, _, _ := strings.Cut(frame, `"message":`)
+	_, rest, _ := strings.Cut(head, `,"alwaysVia":"`)
+	channels, _, _ := strings.Cut(rest, `"`)
+
+	return SentAnyway(head) || (channels != "" && strings.Contains("+"+channels+"+", "+"+channel+"+"))
+}
 
 func hasField(frame, field string) bool {
 	head, _, _ := strings.Cut(frame, `"message":`)
@@ -26,13 +35,41 @@ func hasField(frame, field string) bool {
 	return strings.Contains(head, ","+field)
 }
 
+// alwaysVia returns the channels whose steps have FallbackNever, and whether all have.
+func alwaysVia(d *Draft) (channels []string, all bool) {
+	if d.Ephemeral || d.Fallback == nil {
+		return nil, false
+	}
+
+	all = true
+	for step := range d.Fallback.Steps {
+		if step.Unless == FallbackNever {
+			channels = append(channels, step.Via...)
+		} else {
+			all = false
+		}
+	}
+
+	return channels, all
+}
+
 // framedUnless keeps FallbackNever with the notification, for retries and resends.
 func framedUnless(d Draft) string {
-	if d.Ephemeral || d.Fallback == nil || d.Fallback.Unless != FallbackNever {
+	if _, all := alwaysVia(&d); all {
+		return FallbackNever
+	}
+
+	return ""
+}
+
+// framedAlwaysVia is framedUnless for a fallback of which only some steps have FallbackNever.
+func framedAlwaysVia(d Draft) string {
+	channels, all := alwaysVia(&d)
+	if all {
 		return ""
 	}
 
-	return FallbackNever
+	return strings.Join(channels, "+")
 }
 
 // FallbackUnder returns the draft's own fallback, or else that of its rule, or nil. A draft without a bell always has
@@ -49,6 +86,7 @@ func (d *Draft) FallbackUnder(rules []FallbackRule) *Fallback {
 	if d.Fallback == nil && !f.Names(viaEmail) {
 		f = &Fallback{}
 	}
+	f = cmp.Or(f.StepVia(viaEmail), f)
 
 	return &Fallback{After: cmp.Or(f.After, time.Second), Unless: FallbackNever, Via: []string{viaEmail}, Digest: f.Digest, DigestBy: f.DigestBy}
 }
@@ -69,6 +107,8 @@ func (r *Request) completeNoBell() error {
 		conflict = fieldEveryone
 	case f == nil:
 		return nil
+	case len(f.Later) > 0:
+		conflict = "several steps in fallback"
 	case !f.defaultVia && !slices.Equal(f.Via, []string{viaEmail}):
 		conflict = "another channel in fallback.via"
 	default:

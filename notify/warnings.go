@@ -59,9 +59,17 @@ func (f *Fallback) Warning(retention time.Duration) string {
 	return f.outlasts(retention, "HERALD_LOG_RETENTION")
 }
 
-func (f *Fallback) outlasts(life time.Duration, name string) string {
+func (f *Fallback) outlasts(life time.Duration, name string) (warning string) {
+	for step := range f.Steps {
+		warning = cmp.Or(warning, step.stepOutlasts(life, name))
+	}
+
+	return warning
+}
+
+func (f *Fallback) stepOutlasts(life time.Duration, name string) string {
 	switch {
-	case f == nil || f.After+f.Digest < life:
+	case f.After+f.Digest < life:
 		return ""
 	case f.After >= life:
 		return fmt.Sprintf("fallback.after is not shorter than %s (%s), so the notification ends before its fallback is sent", name, durationText(life))

@@ -51,3 +51,12 @@ func RetryDelay(f RetryFacts) time.Duration {
 		return min(max(asked, backoff, minRetryDelay), maxRetryAfter)
 	}
 }
+
+// RetryDelay returns how long a message waits after an attempt with this outcome. failing is RetryFacts.Overdue.
+func (o Outcome) RetryDelay(failing time.Duration) time.Duration {
+	if o.Throttled {
+		failing = 0
+	}
+
+	return RetryDelay(RetryFacts{RetryAfter: o.RetryAfter, Overdue: failing})
+}

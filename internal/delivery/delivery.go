@@ -2,7 +2,7 @@
 // Web Push and webhooks. A message passes Decide, its channel's Queue, Decide again, a Gate and the
 // Channel. Package fallback leads it there, and records the outcome.
 //
-// A new channel is a package below this one. It calls via.Register, implements Channel, and passes the
+// A new channel is a package below internal/channel. It calls via.Register, implements Channel, and passes the
 // tests of internal/testing/channeltest.
 //
 // Only nodes that have a channel claim from its queue, and no more than its rate admits. The queue is
@@ -50,6 +50,12 @@ type Limited interface {
 // a user who has none.
 type Addressed interface {
 	HasReceiver(ctx context.Context, userID string) (bool, error)
+}
+
+// Labelled is a Channel that has a name for the preferences panel: a string, or strings by language. The panel has its own
+// names for the built-in channels.
+type Labelled interface {
+	Label() any
 }
 
 // Suppressor is a Channel that stops using a dead address. Suppress is called for each outcome that still has
@@ -214,6 +220,7 @@ type Outcome struct {
 	Blame       Blame         // with a failure; see Gate.Observe
 	Pace        Pace          // with Pause and without RetryAfter; default: from 2 s to a minute
 	Untried     bool          // it shares the failure of another attempt, so it counts as postponed
+	Throttled   bool          // with Retry: the service works, and asks only this message to wait for RetryAfter
 	Blameless   bool          // with Retry: the service is at fault, so a queue does not count the attempt as a failure
 	Detail      string        // the service's words, without addresses or secrets; optional
 	Address     string        // the Fingerprint of where it went, if the user's address can change; optional

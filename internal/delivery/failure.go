@@ -15,7 +15,7 @@ const (
 type failureKind int
 
 const (
-	noFailure        failureKind = iota // sent, the receiver is gone, or the attempt was interrupted
+	noFailure        failureKind = iota // sent, the receiver is gone, or the attempt was throttled or interrupted
 	messageFailure                      // concerns only this message: an unknown address, a full mailbox
 	serviceError                        // the service has failed, but the channel asks for no pause: a webhook's 500
 	unclearError                        // temporary, with an unknown cause: "451 try later"
@@ -30,7 +30,7 @@ func classify(o Outcome) failureKind {
 	interrupted := o.Result == Retry && o.Status == 0 && o.Detail == ""
 
 	switch {
-	case o.Result == Sent, o.Result == Gone, interrupted:
+	case o.Result == Sent, o.Result == Gone, o.Throttled, interrupted:
 		return noFailure
 
 	case o.Result == Refused && o.Blame == TheMessage:
@@ -59,5 +59,5 @@ func classify(o Outcome) failureKind {
 func isDeferral(o Outcome) bool {
 	kind := classify(o)
 
-	return o.Result == Retry && (kind == messageFailure || (kind == unclearError && o.RetryAfter >= defaultRetryDelay))
+	return o.Result == Retry && (o.Throttled || kind == messageFailure || (kind == unclearError && o.RetryAfter >= defaultRetryDelay))
 }

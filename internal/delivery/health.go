@@ -35,6 +35,11 @@ func (h *health) recordFailure(now time.Time, kind failureKind, o Outcome) {
 // count takes every outcome as the gate returns it.
 func (h *health) count(now time.Time, o Outcome) {
 	r := &h.counters
+	if o.Throttled {
+		r.Attempts.Postponed++
+		return
+	}
+
 	r.Failing = o.Result.Pending()
 
 	switch {

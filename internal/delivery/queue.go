@@ -134,7 +134,7 @@ func NewQueue(rdb redisx.Commands, spec via.Spec, ch Channel, handle Handle, o Q
 	}
 	concurrent := cmp.Or(limits.Concurrent, defaultConcurrent)
 	q.slots = concurrent
-	q.rate = limiter.New(rdb, spec.Name, limits.Rate, limiter.Options{Keys: o.Keys, Log: o.Log, Budget: o.Budget, InMemory: limits.RateInMemory})
+	q.rate = limiter.New(rdb, via.KeyName(spec.Name), limits.Rate, limiter.Options{Keys: o.Keys, Log: o.Log, Budget: o.Budget, InMemory: limits.RateInMemory})
 	q.runner = due.New(rdb, func(lane int) string { return q.itemsKey(Lane(lane)) }, q.claim, due.Options{
 		Shards: int(Lanes), Concurrent: concurrent, Limit: func() int { return q.gate.concurrency(concurrent) },
 		Lease: q.lease, OutagePause: 20 * time.Millisecond, Budget: o.Budget, Pending: pendingLook,

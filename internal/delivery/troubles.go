@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/message/via"
 	"herald/internal/redis/redisx"
 )
 
@@ -21,7 +22,9 @@ type Troubles struct {
 }
 
 // channelKey: string; "1 " and a Trouble in JSON. Exists while a node has one, and for TroubleLasts after it stops.
-func (t Troubles) channelKey(channel string) string { return troubleFamily.Key(t.Keys, channel) }
+func (t Troubles) channelKey(channel string) string {
+	return troubleFamily.Key(t.Keys, via.KeyName(channel))
+}
 
 // appKey: string; why a node has paused an app. Lives as channelKey does.
 func (t Troubles) appKey(app string) string { return pausedAppFamily.Key(t.Keys, app) }

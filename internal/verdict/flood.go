@@ -32,7 +32,7 @@ func (s *Sources) loadRecent(ctx context.Context, cases []*Case) (err error) {
 
 	for _, c := range cases {
 		single := c.Trigger == EntryDue || c.Trigger == EntryTurn || c.Limited
-		if s.Flood == nil || !single || !slices.ContainsFunc(neededItems(c), (*Item).IsEmail) {
+		if s.Flood == nil || !single || !c.Channel.FloodLimited || len(neededItems(c)) == 0 {
 			continue
 		}
 
@@ -56,14 +56,14 @@ func (c *Case) mayFlood(others int) bool {
 
 // applyFloodLimit makes an e-mail that would go out wait in a window, if the reader has had enough of its flow.
 func (c *Case) applyFloodLimit(v *Verdict, due *Item) {
-	isLocked := func(it *Item) bool { return it.lockedEmail }
+	isLocked := func(it *Item) bool { return it.lockedChannel }
 	exempt := v.Urgency == notify.UrgencyHigh || isLocked(due) || slices.ContainsFunc(v.Ended, isLocked)
 	joinsThing := v.Reason == InDigest && v.Lane.Thing.About != ""
 	if c.recent == nil || exempt || (v.Action != delivery.Send && !joinsThing) {
 		return
 	}
 
-	email := sending.EmailOf(v.Flow(), cmp.Or(c.Window, v.ID))
+	email := sending.EmailOf(c.Channel, v.Flow(), cmp.Or(c.Window, v.ID))
 	now := due.Reader.now()
 
 	// Only ten resources get windows of their own. Any further one would join the ordinary window, and its short digest

@@ -24,14 +24,14 @@ type Item struct {
 	Broadcast string // of which it is a copy
 	Reader    *Reader
 
-	unless      string
-	ends        time.Time // when it leaves the inbox; set with Reader
-	locked      bool      // set with Reader
-	lockedEmail bool      // it is an e-mail that the reader cannot turn off; set by Sources.Load
-	due         bool      // the entry or window is about it
-	owed        bool      // it is due, or another entry or window will be about it
-	hidden      bool      // this message must not show it
-	heads       bool      // it is the newest event that its group's message shows
+	unless        string
+	ends          time.Time // when it leaves the inbox; set with Reader
+	locked        bool      // set with Reader
+	lockedChannel bool      // the reader cannot turn off its channel; set by Sources.Load
+	due           bool      // the entry or window is about it
+	owed          bool      // it is due, or another entry or window will be about it
+	hidden        bool      // this message must not show it
+	heads         bool      // it is the newest event that its group's message shows
 }
 
 func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }
@@ -41,8 +41,8 @@ func (it *Item) needed() bool { return it.decide().Action != delivery.Skip }
 // UnlessSeen reports whether the user's seeing the item excuses it.
 func (it *Item) UnlessSeen() bool { return WithoutAcks(it.unless) == notify.FallbackSeen }
 
-// IsEmail reports whether the item's channel is e-mail.
-func (it *Item) IsEmail() bool { return it.Channel.Name == recipients.Email }
+// isLockedEmail reports whether the item is an email that the reader cannot turn off.
+func (it *Item) isLockedEmail() bool { return it.lockedChannel && it.Channel.Standalone }
 
 // DueLater reports whether the item is an owed event that the message of others would bring forward.
 func (it *Item) DueLater() bool { return it.owed && !it.due }

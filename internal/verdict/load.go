@@ -68,7 +68,7 @@ func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 		}
 
 		for _, it := range c.items {
-			it.lockedEmail = it.IsEmail() && s.Preferences.Catalogue().Locks(it.Kind, recipients.Email)
+			it.lockedChannel = s.Preferences.Catalogue().Locks(it.Kind, it.Channel.Name)
 		}
 	}
 
@@ -136,7 +136,7 @@ func (s *Sources) loadDiscards(ctx context.Context, items []*Item) (err error) {
 			continue
 		}
 
-		it.Discarded, err = s.Discarded(ctx, it.Frame, it.lockedEmail)
+		it.Discarded, err = s.Discarded(ctx, it.Frame, it.isLockedEmail())
 		if err != nil {
 			return err
 		}
@@ -164,7 +164,7 @@ func (s *Sources) loadForgotten(ctx context.Context, c *Case) (failed error) {
 		counted[it.Kind] = true
 
 		n := c.group.CountForgotten(it.Kind, func(published int64) bool {
-			discarded, err := s.Discarded(ctx, sending.FrameAt(it.Labels, published), it.lockedEmail)
+			discarded, err := s.Discarded(ctx, sending.FrameAt(it.Labels, published), it.isLockedEmail())
 			failed = cmp.Or(failed, err)
 
 			return discarded
@@ -238,7 +238,9 @@ func (s *Sources) loadReader(ctx context.Context, items []*Item) error {
 		labels[i] = it.Labels
 	}
 
-	choice, contact, err := s.Preferences.ReadUser(ctx, items[0].UserID, slices.ContainsFunc(items, (*Item).IsEmail), labels...)
+	needsContact := func(it *Item) bool { return it.Channel.StoredAddress || it.Channel.Scheduled } // a schedule has its time zone
+
+	choice, contact, err := s.Preferences.ReadUser(ctx, items[0].UserID, slices.ContainsFunc(items, needsContact), labels...)
 	if err != nil {
 		return err
 	}
@@ -271,7 +273,7 @@ func (s *Sources) loadWorkspaces(ctx context.Context, cases []*Case) error {
 
 	for _, c := range cases {
 		mayJoin := func(it *Item) bool {
-			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.scheduleRank() >= 0)
+			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.scheduleRank() >= 0 || c.Channel.QuietDigest)
 			return it.Reader != nil && (collected || c.mayFlood(len(cases)-1))
 		}
 

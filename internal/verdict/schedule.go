@@ -20,19 +20,26 @@ func (c *Case) applyDigest(v *Verdict, due *Item, urgency notify.Urgency) {
 	}
 
 	schedule := due.scheduleWith(urgency)
-	if schedule == recipients.Immediate || (schedule == "" && c.Entry.Digest == 0) {
+	digest := c.Entry.Digest
+
+	// A window stays open for as long as quiet hours hold it, so the shortest one collects all that they hold.
+	if digest == 0 && c.Channel.QuietDigest && v.Reason == delivery.QuietHours {
+		digest = time.Second
+	}
+
+	if schedule == recipients.Immediate || (schedule == "" && digest == 0) {
 		return
 	}
 
 	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 	v.Lane.Workspace = c.workspace
-	v.Digest = c.Entry.Digest
+	v.Digest = digest
 
 	if schedule != "" {
 		v.Lane.Hour = due.nextDigest(schedule)
 		v.Until = recipients.InZone(v.Lane.Hour, due.Reader.Zone())
 		v.Lane.Closes = v.Until.UnixMilli()
-	} else if c.Entry.DigestBy != "" && due.IsEmail() {
+	} else if c.Entry.DigestBy != "" && c.Channel.Scheduled {
 		v.Lane.Thing = due.Labels.Thing()
 	}
 
@@ -57,7 +64,7 @@ func (it *Item) nextDigest(schedule string) time.Time {
 func (it *Item) Schedule() string { return it.scheduleWith(it.Urgency) }
 
 func (it *Item) scheduleWith(urgency notify.Urgency) string {
-	if !it.IsEmail() || it.Reader == nil {
+	if !it.Channel.Scheduled || it.Reader == nil {
 		return ""
 	}
 

@@ -94,7 +94,7 @@ func (s Scope) Grouped(g *inbox.Group) *Case {
 }
 
 func (s Scope) item(n inbox.Notification, unless string) *Item {
-	if notify.SentAnyway(n.JSON) {
+	if notify.SentAnywayVia(n.JSON, s.Channel.Name) {
 		unless = notify.FallbackNever
 	}
 
@@ -109,7 +109,7 @@ func (s Scope) eventItem(g *inbox.Group, e *inbox.GroupEvent) *Item {
 	due, hidden := s.role(g, e)
 	repeated := s.Trigger == Resent || s.Trigger == OutboxRetry // it has one urgency for all events
 
-	unless := e.Unless
+	unless := e.UnlessVia(s.Channel.Name)
 	if e.Planner == 0 || (s.Trigger == Resent && due) {
 		unless = s.Entry.Unless
 	} else if s.Trigger == OutboxRetry && due {

@@ -177,7 +177,9 @@ func (c *Channel) locked(l Letter) bool {
 }
 
 // sentAnyway reports whether the reader may have read some of a letter, or could not.
-func (l Letter) sentAnyway() bool { return slices.ContainsFunc(l.countedFrames(), notify.SentAnyway) }
+func (l Letter) sentAnyway() bool {
+	return slices.ContainsFunc(l.countedFrames(), func(frame string) bool { return notify.SentAnywayVia(frame, Via.Name) })
+}
 
 // countedFrames is allFrames with what a digest only counts. It may repeat some.
 func (l Letter) countedFrames() []string {

@@ -9,7 +9,7 @@ import "herald/internal/message/via"
 
 // Via is the channel's registration.
 var Via = via.Register(via.Spec{
-	Name: "email", Personal: true,
+	Name: "email", Personal: true, StoredAddress: true, Scheduled: true, FloodLimited: true, Standalone: true, Words: &timelineWords,
 	Sent:    via.Report{Label: "emailed", Text: "the mail server accepted an email to the user"},
 	Refused: via.Report{Label: "email_refused", Text: "the mail server rejected the email to the user permanently (the receipt has its status)"},
 })

@@ -30,7 +30,7 @@ import (
 
 // Via describes the channel.
 var Via = via.Register(via.Spec{
-	Name: "mobile", Personal: true, Several: true,
+	Name: "mobile", Personal: true, Several: true, Words: &timelineWords,
 	Sent:    via.Report{Label: "mobile_sent", Text: "a push notification was sent to the user's mobile devices"},
 	Refused: via.Report{Label: "mobile_refused", Text: "the push notification was rejected for all of the user's mobile devices (the receipt has the status)"},
 })

@@ -11,6 +11,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/feature/broadcast"
+	"herald/internal/message/via"
 	"herald/internal/store/recipients"
 	"herald/internal/verdict"
 	"herald/notify"
@@ -42,7 +43,7 @@ func (e *Explainer) elaborate(ctx context.Context, f *facts, a Answer) {
 		if a.resendAs != 0 && a.resendAs != a.ID && strings.Contains(s.remedy, "/resend") {
 			s.remedy += fmt.Sprintf(" In its group, the notification to resend is %d.", a.resendAs)
 		}
-		if name == recipients.Email {
+		if via.Of(name).StoredAddress {
 			s = f.withComplaint(a, s)
 		}
 
@@ -139,11 +140,13 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		return "Shorten the user's quiet hours."
 	}
 
-	w, email := wordingOf(channel), channel == recipients.Email
+	w := wordingOf(channel)
+	hasAddress := via.Of(channel).StoredAddress
+
 	switch cmp.Or(s.foreseen, s.Reason) {
 	case "sent":
-		if email {
-			return f.remailing(s)
+		if hasAddress {
+			return f.remailing(channel, s)
 		}
 		if s.taken || e.allRemoved(ctx, f, channel, s) {
 			return e.registering(ctx, f, channel, s)
@@ -163,10 +166,10 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 	case "paused":
 		return "Fix the channel " + channel + ": the dashboard shows its last error, and gateway doctor checks it. Kept messages are then sent."
 	case "retrying":
-		return "Wait for the retry. If it keeps failing, act on the error of " + w.service + "."
+		return "Wait for the retry. If it keeps failing, act on the error of " + w.Service + "."
 	case "rejected", delivery.GivenUp:
-		if email {
-			return f.remailing(s) + " This email is not retried automatically."
+		if hasAddress {
+			return f.remailing(channel, s) + " This " + w.Message + " is not retried automatically."
 		}
 		if e.allRemoved(ctx, f, channel, s) {
 			return e.registering(ctx, f, channel, s) + " This message is not retried. You can resend it with " + resendRoute + "."

@@ -206,12 +206,13 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 
 // channelFacts say how a channel stands for a user now. What cannot be read is left zero.
 type channelFacts struct {
-	unserved   bool
-	noReceiver bool
-	pause      string // why it is paused
-	quietUntil time.Time
-	now        time.Time      // by Redis's clock
-	zone       *time.Location // of the user's digests
+	unserved    bool
+	noReceiver  bool
+	hasReceiver bool   // the channel has said so
+	pause       string // why it is paused
+	quietUntil  time.Time
+	now         time.Time      // by Redis's clock
+	zone        *time.Location // of the user's digests
 }
 
 func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) channelFacts {
@@ -232,6 +233,7 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 	} else if addressed, ok := e.Channels[i].(delivery.Addressed); ok {
 		has, err := addressed.HasReceiver(ctx, f.userID)
 		c.noReceiver = !has && err == nil
+		c.hasReceiver = has && err == nil
 	}
 	if name == notify.ViaWebPush && e.Browsers != nil { // its channel finds out only by sending
 		browsers, err := e.Browsers(ctx, f.userID)

@@ -102,7 +102,7 @@ func (t *trail) followUp(f Failure, stored bool) FollowUp {
 	switch {
 	case !stored:
 		return FollowUp{Failure: f, State: notificationGone, StateAt: latest.StateAt}
-	case t.Read && !notify.SentAnyway(t.JSON):
+	case t.Read && !notify.SentAnywayVia(t.JSON, f.Channel):
 		return FollowUp{Failure: f, State: notificationRead, StateAt: latest.StateAt}
 	case sentElsewhereAt >= latest.StateAt, sentElsewhereAt != 0 && latest.State != Pending:
 		return FollowUp{Failure: f, State: sentElsewhere, StateAt: max(sentElsewhereAt, latest.StateAt)}

@@ -46,7 +46,7 @@ func planned(fc verdict.Forecast, c channelFacts) Step {
 		s.Detail += " It then waits for " + digestWords(fc, c.zone)
 		s.At = millis(fc.Closes)
 		s.scheduled = true
-	} else if !fc.Closes.IsZero() {
+	} else if !fc.Closes.IsZero() && (fc.Digest > time.Second || fc.QuietUntil.IsZero()) { // else only the quiet hours count
 		s.Detail += " It then waits for a digest, for up to " + fc.Digest.String() + "."
 	}
 
@@ -104,20 +104,21 @@ func (t *trail) foresee(channel string, s Step, fc verdict.Forecast, c channelFa
 		s.Detail += " The channel is paused: " + strings.TrimSuffix(c.pause, ".") + "."
 	}
 
+	messages := wordingOf(channel).Message + "s"
 	noted := t.notes[channel].Detail == verdict.FloodNote && fc.Closes.After(c.now)
 	if joinsAtItsTurn {
 		s.flooded = true
-		s.Detail += " It will probably then wait for a digest, because more such emails are due than HERALD_FLOOD_LIMIT allows."
+		s.Detail += " It will probably then wait for a digest, because more such " + messages + " are due than HERALD_FLOOD_LIMIT allows."
 	} else if fc.Flooded || noted {
 		s.flooded = true
-		s.Detail += " That is because the user has reached the limit for emails of this kind and workspace (HERALD_FLOOD_LIMIT)."
+		s.Detail += " That is because the user has reached the limit for " + messages + " of this kind and workspace (HERALD_FLOOD_LIMIT)."
 	} else if fc.MayFlood {
-		s.Detail += " It may then wait for a digest, because more such emails are due than HERALD_FLOOD_LIMIT allows."
+		s.Detail += " It may then wait for a digest, because more such " + messages + " are due than HERALD_FLOOD_LIMIT allows."
 	}
 
 	switch {
 	case fc.Reason == delivery.NoReceiver:
-		s.Detail += " " + wordingOf(channel).none + ", so nothing can be sent unless that changes."
+		s.Detail += " " + wordingOf(channel).None + ", so nothing can be sent unless that changes."
 	case fc.Action == delivery.Skip:
 		s.Detail += " Unless something changes, it will be skipped, because " + whySkipped(fc) + "."
 	case !fc.QuietUntil.IsZero() && s.Reason != delivery.QuietHours:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
@@ -27,7 +28,7 @@ func (t *trail) event() *inbox.GroupEvent {
 // resendAs returns the id whose resend would send the notification, or 0 if none would. In a group, the newest event of
 // a kind stands for the others.
 func (t *trail) resendAs() notify.ID {
-	if t.gone != "" || ((t.Read || t.Archived) && !notify.SentAnyway(t.JSON)) {
+	if t.gone != "" || ((t.Read || t.Archived) && !anySentAnyway(t.JSON)) {
 		return 0
 	}
 
@@ -42,6 +43,11 @@ func (t *trail) resendAs() notify.ID {
 	return t.id
 }
 
+// anySentAnyway reports whether a step of a frame's fallback is sent although the user has read the notification.
+func anySentAnyway(frame string) bool {
+	return slices.ContainsFunc(via.Names(), func(channel string) bool { return notify.SentAnywayVia(frame, channel) })
+}
+
 // onlyHeaded reports whether a step is left from the time when an event headed the message of others, which has not
 // shown it in the end. A queued channel reports the end to that event in any case.
 func (t *trail) onlyHeaded(channel string, s Step) bool {
@@ -53,7 +59,7 @@ func (t *trail) onlyHeaded(channel string, s Step) bool {
 	_, resent := t.resends[channel]
 	_, forecast := t.forecasts[channel]
 
-	return s.State == Pending && !resent && !forecast && !specOf(channel).Queued
+	return s.State == Pending && !resent && !forecast && !via.Of(channel).Queued
 }
 
 // dropInheritedSkips is for an event that has the id of a recalled one. If it had no fallback or is still owed, a skip
@@ -180,7 +186,7 @@ func isForOthers(line history.Event) bool {
 func sharedLines(journal, own []history.Event, shown history.Event) (lines []history.Event) {
 	onChannel := func(line history.Event) bool { return slices.Contains(strings.Split(line.Ref, "+"), shown.Ref) }
 
-	if specOf(shown.Ref).Queued {
+	if via.Of(shown.Ref).Queued {
 		lines = append(lines, history.Event{At: shown.At, What: history.Channel, Ref: shown.Ref, Why: delivery.Queued})
 	} else if !slices.ContainsFunc(own, onChannel) { // a resend has only quoted it
 		return nil

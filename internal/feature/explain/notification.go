@@ -142,7 +142,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		a = e.withFallback(ctx, f, a.because(EmailOnly, "It was published only as an email, so the inbox does not show it."))
 	case a.Cause == "":
 		a = e.withFallback(ctx, f, f.undelivered(a, fr.Quiet))
-	case notify.SentAnyway(n.JSON):
+	case anySentAnyway(n.JSON):
 		a = e.withFallback(ctx, f, a)
 	default:
 		a = a.withObstacles()

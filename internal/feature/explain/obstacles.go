@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery"
-	"herald/internal/store/recipients"
+	"herald/internal/message/via"
 	"herald/notify"
 )
 
@@ -53,10 +53,12 @@ func (e *Explainer) clearing(ctx context.Context, f *facts, a Answer, channel st
 	return sentences(muted, off, receiver, e.resending(ctx, f, a, channel, s))
 }
 
-// resending advises a resend once an email's obstacle is gone, because Herald does not return to what it has skipped.
+// resending advises a resend once a message's obstacle is gone, because Herald does not return to what it has skipped.
+// A late push notification would help nobody.
 func (e *Explainer) resending(ctx context.Context, f *facts, a Answer, channel string, s Step) string {
 	wasStopped := s.Reason == delivery.TurnedOff || s.Reason == delivery.NoReceiver
-	if channel != recipients.Email || !a.stored || s.State != Skipped || !wasStopped {
+	spec := via.Of(channel)
+	if !spec.Personal || spec.Several || !a.stored || s.State != Skipped || !wasStopped {
 		return ""
 	}
 
@@ -67,7 +69,7 @@ func (e *Explainer) resending(ctx context.Context, f *facts, a Answer, channel s
 		return ""
 	}
 
-	return "This email was skipped, so resend it with " + resendRoute + " if the user still needs it."
+	return "This " + spec.Words.Message + " was skipped, so resend it with " + resendRoute + " if the user still needs it."
 }
 
 // sentences joins those that are not empty.

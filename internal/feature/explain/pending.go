@@ -199,7 +199,7 @@ func (e *Explainer) entryCases(ctx context.Context, f *facts, scope verdict.Scop
 
 	var channels []via.Spec
 	for _, name := range scope.Entry.Via {
-		channels = append(channels, specOf(name))
+		channels = append(channels, via.Of(name))
 	}
 
 	return e.sources(f).EntryCases(ctx, scope, group, channels...)
@@ -217,7 +217,7 @@ func (e *Explainer) pendingWindows(ctx context.Context, f *facts) (pending []*ve
 			return nil, err
 		}
 
-		cases, err := e.sources(f).WindowCases(ctx, verdict.Scope{UserID: f.userID, Channel: specOf(w.Channel), Window: w.ID}, members, w.Groups)
+		cases, err := e.sources(f).WindowCases(ctx, verdict.Scope{UserID: f.userID, Channel: via.Of(w.Channel), Window: w.ID}, members, w.Groups)
 		if err != nil {
 			return nil, err
 		}
@@ -235,7 +235,7 @@ func (e *Explainer) forecastStored(ctx context.Context, f *facts, t *trail, chan
 		return verdict.Forecast{}, err
 	}
 
-	scope := verdict.Scope{Trigger: verdict.EntryTurn, UserID: f.userID, Channel: specOf(channel), ID: t.id}
+	scope := verdict.Scope{Trigger: verdict.EntryTurn, UserID: f.userID, Channel: via.Of(channel), ID: t.id}
 	scope.Entry.Unless = unless
 	scope.Entry.Urgency = notify.UrgencyOf(t.JSON)
 
@@ -255,9 +255,9 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 	event := t.event()
 	switch {
 	case event != nil && event.Window(channel) >= firstID: // see verdict.OutboxMark
-		return event.Unless, nil
+		return event.UnlessVia(channel), nil
 	case event != nil && event.Planner != 0:
-		return verdict.WithoutAcks(event.Unless), nil
+		return verdict.WithoutAcks(event.UnlessVia(channel)), nil
 	}
 
 	_, member, err := e.Digests.WindowOf(ctx, f.userID, channel, t.id)

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
-	"herald/internal/store/recipients"
 	"herald/notify"
 	"herald/push"
 )
@@ -60,13 +60,13 @@ func (f *facts) regained(taken history.Event, before time.Time) bool {
 
 // withReceivers adds to a step what has become of the address, browsers or phones.
 func (e *Explainer) withReceivers(ctx context.Context, f *facts, channel string, s Step) Step {
-	if channel == recipients.Email {
+	if via.Of(channel).StoredAddress {
 		return f.withAddress(s)
 	}
 	if s.State == Skipped && s.Reason != delivery.NoReceiver {
 		return s
 	}
-	r, noun := e.registered(ctx, f, channel), wordingOf(channel).receiver
+	r, noun := e.registered(ctx, f, channel), wordingOf(channel).Receiver
 	for id, one := range s.Receivers {
 		i := slices.IndexFunc(r.taken, func(t history.Event) bool { return t.Ref == id })
 		switch {
@@ -109,15 +109,18 @@ func (e *Explainer) allRemoved(ctx context.Context, f *facts, channel string, s 
 
 // registering says what to do about a receiver that the user lacked, or has lost.
 func (e *Explainer) registering(ctx context.Context, f *facts, channel string, s Step) string {
-	w := wordingOf(channel)
+	spec := via.Of(channel)
+	w := spec.Words
 	active := func(sub push.Subscription) bool { return !sub.Suspended }
 	switch {
 	case s.taken:
-		return "A " + w.receiver + " gets the push notifications of the account that registered it last. To get it back, the user must log in on it again."
-	case channel == recipients.Email && f.contact.Email != "", slices.ContainsFunc(e.registered(ctx, f, channel).now, active):
-		return w.has
+		return "A " + w.Receiver + " gets the push notifications of the account that registered it last. To get it back, the user must log in on it again."
+	case spec.StoredAddress && f.contact.Email != "", slices.ContainsFunc(e.registered(ctx, f, channel).now, active):
+		return w.Has
+	case e.channelFacts(ctx, f, channel).hasReceiver:
+		return w.Has
 	}
-	return w.add
+	return w.Add
 }
 
 // readdressed reports whether an e-mail was for another address than the one that is stored now, if any is.
@@ -139,12 +142,12 @@ func (f *facts) withAddress(s Step) Step {
 }
 
 // remailing says what to do about an e-mail that was sent, or has failed.
-func (f *facts) remailing(s Step) (advice string) {
-	_, known := ruleFor(recipients.Email, s.response)
+func (f *facts) remailing(channel string, s Step) (advice string) {
+	_, known := ruleFor(channel, s.response)
 
 	switch {
 	case f.contact.Email == "":
-		return wordingOf(recipients.Email).add
+		return wordingOf(channel).Add
 	case f.readdressed(s):
 		return "The address has changed since, so resend it with " + resendRoute + " if the user still needs it."
 	case s.State == Sent:
@@ -152,9 +155,9 @@ func (f *facts) remailing(s Step) (advice string) {
 	case !known && s.Reason == delivery.GivenUp:
 		return "Check the mail server with gateway doctor, and resend it with " + resendRoute + " if the user still needs it."
 	case !known && f.contact.Bounce() != nil:
-		advice = correctAddress + thenResend
+		advice = "Check the address against the mail server's error, and correct it with PUT /users/<id>/contact." + thenResend
 	default:
-		advice = adviceOnFailure(recipients.Email, s)
+		advice = adviceOnFailure(channel, s)
 	}
 
 	if s.State == Failed && f.contact.Bounce() != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/redis/membership"
 )
 
@@ -27,7 +28,7 @@ func (p *pauses) add(a membership.Answer) {
 func (p *pauses) allPaused() bool { return p.paused > 0 && p.paused == p.nodes }
 
 // sharedHolds reports whether the shared pause holds a channel's messages.
-func (p *pauses) sharedHolds(channel string) bool { return p.shared && specOf(channel).Personal }
+func (p *pauses) sharedHolds(channel string) bool { return p.shared && via.Of(channel).Personal }
 
 // explain adds to a pending step what the pauses mean for it.
 func (p *pauses) explain(channel string, s Step) Step {

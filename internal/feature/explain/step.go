@@ -11,7 +11,6 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/store/inbox"
-	"herald/notify"
 )
 
 // State says how far a message has got.
@@ -83,43 +82,14 @@ var skips = map[string]string{
 	string(Replaced): "a newer notification replaced it first",
 }
 
-// wording has the words that differ between channels.
-type wording struct {
-	receiver, service string
-	none, noneThen    string // that the user has no receiver, and had none
-	add               string // how to get one
-	has               string // that the user has one now
-	gone              string // why a receiver has ceased to be one
-}
-
-func wordingOf(channel string) wording {
-	switch channel {
-	case "email":
-		return wording{"address", "the mail server",
-			"No email address is stored for the user", "No email address was stored for the user",
-			"Store an address with PUT /users/<id>/contact.", "An address is stored now, so later notifications can be emailed.", ""}
-	case notify.ViaWebPush:
-		return wording{"browser", "the push service",
-			"The user has no browser with a push subscription", "The user had no browser with a push subscription",
-			"Ask the user to turn on push notifications in a browser.", "The user has a browser with a push subscription now, which later notifications can reach.",
-			"its subscription had ended"}
-	case notify.ViaWebhook:
-		return wording{"backend", "your backend",
-			"No backend takes the event notification.unacked", "No backend took the event notification.unacked",
-			"Check that your webhook takes the event notification.unacked.", "", ""}
-	}
-	return wording{"device", "the service",
-		"The user has no registered device", "The user had no registered device",
-		"Let your app register the device's current token.", "The user has a registered device now, which later notifications can reach.",
-		"its token was no longer valid, or it was unregistered"}
-}
+func wordingOf(channel string) *via.Words { return via.Of(channel).Words }
 
 // skipped describes a decision to send nothing. by is "" if it is not known who has made it.
 func skipped(channel string, at time.Time, reason string, by delivery.Party) Step {
 	s := step(Skipped, at, reason, "Not sent, because %s.",
 		cmp.Or(skips[reason], delivery.Decision{Reason: reason, By: by}.Because(), "of a reason that this version does not know: "+reason))
 	if s.by = by; reason == delivery.NoReceiver {
-		s.Detail = wordingOf(channel).noneThen + " at the time, so nothing was sent."
+		s.Detail = wordingOf(channel).NoneThen + " at the time, so nothing was sent."
 	}
 	return s
 }
@@ -132,7 +102,7 @@ func givenUp(at time.Time, response string) Step {
 func attempted(d inbox.Delivery) Step {
 	w, at := wordingOf(d.Via()), time.UnixMilli(d.At)
 	response := ""
-	switch responded := fmt.Sprintf(": %s responded with %d", w.service, d.Status); {
+	switch responded := fmt.Sprintf(": %s responded with %d", w.Service, d.Status); {
 	case d.Detail == "" && d.Status == 0:
 	case d.Detail == "":
 		response = responded
@@ -144,16 +114,21 @@ func attempted(d inbox.Delivery) Step {
 	switch d.Outcome {
 	case inbox.DeliverySent:
 		if d.Subscription == "" {
-			return step(Sent, at, "sent", "At %s %s%s.", clock(at), specOf(d.Via()).Sent.Text, sentRemark(d))
+			return step(Sent, at, "sent", "At %s %s%s.", clock(at), via.Of(d.Via()).Sent.Text, sentRemark(d))
 		}
-		return step(Sent, at, "sent", "At %s %s accepted it%s.", clock(at), w.service, sentRemark(d))
+		return step(Sent, at, "sent", "At %s %s accepted it%s.", clock(at), w.Service, sentRemark(d))
 	case inbox.DeliveryRefused:
 		return step(Failed, at, "rejected", "It was rejected permanently at %s%s.", clock(at), response)
 	case inbox.DeliveryExpired:
-		if w.gone == "" {
-			return skipped(d.Via(), at, delivery.NoReceiver, "")
+		if w.Gone == "" {
+			s := skipped(d.Via(), at, delivery.NoReceiver, "")
+			if d.Status != 0 {
+				s.Detail = "Not sent, because the user had no receiver" + response + "."
+			}
+
+			return s
 		}
-		return step(Failed, at, "receiver_gone", "It was not delivered at %s, because %s%s.", clock(at), w.gone, response)
+		return step(Failed, at, "receiver_gone", "It was not delivered at %s, because %s%s.", clock(at), w.Gone, response)
 	case inbox.DeliveryGivenUp:
 		return givenUp(at, response)
 	case inbox.DeliveryWaiting:
@@ -179,15 +154,6 @@ func queued(since time.Time) Step {
 	return step(Pending, time.Time{}, delivery.Queued, "It has been waiting for its turn in the channel's queue since %s.", clock(since))
 }
 
-func specOf(channel string) via.Spec {
-	for _, s := range via.All() {
-		if s.Name == channel {
-			return s
-		}
-	}
-	return via.Spec{Name: channel, Sent: via.Report{Text: "it was sent"}} // by a node of a later release
-}
-
 // combine returns the step of a channel from those of its receivers. Its state is the best that any has reached, and
 // its detail names them all.
 func combine(channel string, receivers map[string]Step) (all Step) {
@@ -201,7 +167,7 @@ func combine(channel string, receivers map[string]Step) (all Step) {
 		if slices.Index(order, s.State) < slices.Index(order, all.State) {
 			all = s
 		}
-		details = append(details, fmt.Sprintf("To the %s %s: %s", wordingOf(channel).receiver, name, s.Detail))
+		details = append(details, fmt.Sprintf("To the %s %s: %s", wordingOf(channel).Receiver, name, s.Detail))
 	}
 	all.Detail, all.Receivers = strings.Join(details, " "), receivers
 	return all

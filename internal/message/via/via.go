@@ -2,11 +2,10 @@
 // configured them. The list decides which names a fallback's "via" accepts, and supplies the labels of
 // the fallback metric and the sentences of "gateway explain". Package delivery defines how a channel sends.
 //
-// The list is process-wide because requests are parsed without a gateway.
+// The list is process-wide because requests are parsed without a gateway. It also has the custom channels that a
+// gateway's settings declare.
 //
-// A channel registers its name and traits. A personal channel respects quiet hours and ignores hidden acks. A queued
-// channel (webhooks, through package outbox) stores messages in order, and reports its attempts later to
-// fallback.Fallback.Tried, as Expo's receipts do.
+// A channel registers its name, its traits and its words. Other packages ask for a trait, and never for a name.
 package via
 
 import (
@@ -14,6 +13,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 )
 
 // Spec describes a channel. Only Name is required.
@@ -31,6 +32,23 @@ type Spec struct {
 	// Several is true if a user can have more than one receiver, each with its own record in receipts.
 	Several bool
 
+	// StoredAddress channels send to the address in the user's contact, which can bounce and be suppressed.
+	StoredAddress bool
+	// Scheduled channels follow the user's daily or weekly schedule, and a fallback's digestBy.
+	Scheduled bool
+	// FloodLimited channels obey HERALD_FLOOD_LIMIT, each with a count of its own.
+	FloodLimited bool
+	// Standalone channels can carry a notification that is not in the inbox. A kind that is locked on such a channel
+	// is therefore discarded only by name.
+	Standalone bool
+	// QuietDigest channels collect what becomes due in quiet hours in one message.
+	QuietDigest bool
+	// Custom channels are declared by the operator, and delivered by the app. Release 0.10.0 does not know them.
+	Custom bool
+
+	// Words are for the timeline; default: general ones. The pointer keeps Spec comparable.
+	Words *Words
+
 	Sent    Report // default label: <name>_sent
 	Refused Report // every receiver has refused the message; default label: <name>_refused
 }
@@ -41,24 +59,15 @@ type Report struct {
 	Text  string // completes "At 12:00 …" in an explanation
 }
 
-// The channels of release 0.2.0.
-var (
-	WebPush = Register(Spec{
-		Name: "webpush", Personal: true, Several: true,
-		Sent:    Report{"pushed", "a push notification was sent to the user's browsers"},
-		Refused: Report{"push_refused", "push services rejected the message to the user's browsers"},
-	})
-	Webhook = Register(Spec{
-		Name: "webhook", Queued: true,
-		Sent: Report{"told", "your backend was told that nobody has it (notification.unacked)"},
-	})
-)
-
 // Original names the channels that release 0.2.0 knows. They are the default "via", and a stored
 // fallback has a bit for each, in this order. The list must never change.
 var Original = []string{WebPush.Name, Webhook.Name}
 
-var registered []Spec // written only during initialization
+// registry has the channels. Declare may add one while others read, so the slice is replaced and never changed.
+var registry struct {
+	adding sync.Mutex
+	specs  atomic.Pointer[[]Spec]
+}
 
 // Register adds a channel and returns its Spec with the defaults filled in. Call it only to initialize
 // a package-level variable. It panics if the name is invalid or taken.
@@ -66,13 +75,45 @@ var registered []Spec // written only during initialization
 // The fallbacks and receipts of such a channel are stored where a 0.2.0 node does not read them, and
 // such a node does not publish a scheduled notification that names the channel.
 func Register(s Spec) Spec {
-	if !Valid(s.Name) || slices.Contains(Names(), s.Name) {
+	s = s.withDefaults()
+	if !Valid(s.Name) || !add(s) {
 		panic(fmt.Sprintf("via: the name %q is invalid or taken", s.Name))
 	}
+
+	return s
+}
+
+func (s Spec) withDefaults() Spec {
 	s.Sent = cmp.Or(s.Sent, Report{s.Name + "_sent", "a message was sent via " + s.Name})
 	s.Refused = cmp.Or(s.Refused, Report{s.Name + "_refused", "the message via " + s.Name + " was rejected"})
-	registered = append(registered, s)
+	s.Words = cmp.Or(s.Words, &generalWords)
+
 	return s
+}
+
+// add reports false if the name is taken.
+func add(s Spec) bool {
+	registry.adding.Lock()
+	defer registry.adding.Unlock()
+
+	if slices.Contains(Names(), s.Name) {
+		return false
+	}
+
+	registry.specs.Store(new(append(slices.Clip(All()), s)))
+
+	return true
+}
+
+// Of returns the channel of a name. A name that is not registered is taken for a custom channel of other nodes.
+func Of(name string) Spec {
+	for _, s := range All() {
+		if s.Name == name {
+			return s
+		}
+	}
+
+	return custom(name)
 }
 
 // Valid reports whether a channel could have this name.
@@ -81,14 +122,21 @@ func Valid(name string) bool {
 }
 
 // All returns the registered channels. The caller must not change the slice.
-func All() []Spec { return registered }
+func All() []Spec {
+	if specs := registry.specs.Load(); specs != nil {
+		return *specs
+	}
+
+	return nil
+}
 
 // Names returns the names of the registered channels.
 func Names() []string {
-	names := make([]string, len(registered))
-	for i, s := range registered {
-		names[i] = s.Name
+	var names []string
+	for _, s := range All() {
+		names = append(names, s.Name)
 	}
+
 	return names
 }
 

@@ -22,7 +22,7 @@ local function moveEvents(member, target)
   local origin = string.match(member, '^%d+ %S+ (%d+)$')
   if origin then
     rewriteEvents(keys.changes, origin, function(event)
-      return (string.gsub(event, channel .. '@' .. window, channel .. '@' .. target))
+      return (string.gsub(event, '([ ,;]' .. channel .. '@)' .. window, '%1' .. target))
     end)
   end
 end

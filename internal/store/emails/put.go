@@ -23,12 +23,7 @@ func NewID() string {
 }
 
 func lifeOf(p notify.Request) time.Duration {
-	life := max(p.When.Delay, time.Until(p.When.At)) + keptAfterDue
-	if p.Fallback != nil {
-		life += p.Fallback.After
-	}
-
-	return life
+	return max(p.When.Delay, time.Until(p.When.At)) + p.Fallback.LastAfter() + keptAfterDue
 }
 
 func (s *Store) originOf(p notify.Request) origin {

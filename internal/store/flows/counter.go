@@ -37,7 +37,7 @@ func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Count
 
 // Count is broker.Options.StoredFallback. A broadcast's copy counts at the time by which a discard judges it.
 func (c *Counter) Count(d *notify.Draft, at int64) {
-	if !slices.ContainsFunc(d.Fallback.Via, func(name string) bool { return name != notify.ViaWebhook }) {
+	if !slices.ContainsFunc(d.Fallback.Channels(), func(name string) bool { return name != notify.ViaWebhook }) {
 		return
 	}
 

@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -30,10 +31,11 @@ type GroupEvent struct {
 	// fields below are zero.
 	Noted     bool
 	Planner   notify.ID // whose entry stands for its fallback; 0 without a fallback
-	Unless    string
+	Unless    string    // but see UnlessVia
 	Urgency   notify.Urgency
 	Forgotten int // how many owed events like it the group no longer holds
 
+	rule     string // see NoteOf
 	tally    tally
 	channels map[string]channelState
 }
@@ -65,12 +67,40 @@ func NoteOf(d *notify.Draft) (note EventNote) {
 	}
 
 	note.Kind = shortDigest([]byte(d.Kind))
-	if f := d.Fallback; f != nil {
-		note.Rule = f.Unless[:1] + strconv.Itoa(int(d.Urgency)) + shortDigest(f.AppendCode(nil, d.Urgency))
-		note.Channels = strings.Join(f.Via, ",") + ","
+	if d.Fallback == nil {
+		return note
 	}
 
+	// Release 0.10.0 applies the first condition to all channels, and must not skip an email for that of a push.
+	unless := cmp.Or(d.Fallback.StepVia("email"), d.Fallback).Unless
+
+	var codes []byte
+	exceptions := ""
+
+	for step := range d.Fallback.Steps {
+		codes = step.AppendCode(codes, d.Urgency)
+
+		for _, channel := range step.Via {
+			if step.Unless != unless {
+				exceptions += ":" + channel + "." + step.Unless[:1]
+			}
+		}
+	}
+
+	note.Rule = unless[:1] + strconv.Itoa(int(d.Urgency)) + shortDigest(codes) + exceptions
+	note.Channels = strings.Join(d.Fallback.Channels(), ",") + ","
+
 	return note
+}
+
+// UnlessVia returns the condition of the event's fallback on a channel.
+func (e *GroupEvent) UnlessVia(channel string) string {
+	_, letter, _ := strings.Cut(e.rule, ":"+channel+".")
+	if letter == "" {
+		return e.Unless
+	}
+
+	return conditions[letter[0]]
 }
 
 // shortDigest tells apart the few kinds and fallbacks of one group.
@@ -110,6 +140,7 @@ func parseEvent(match []string) GroupEvent {
 	}
 
 	rule := words[1]
+	e.rule = rule
 	e.Unless = conditions[rule[0]]
 	e.Urgency = notify.Urgency(rule[1] - '0')
 	e.Planner = e.ID - idIn(words[2])

@@ -12,7 +12,7 @@ var (
 	})
 	floodFamily = family.Declare(family.Family{
 		Name: "user:{id}:flood1", Type: family.ZSet, Ends: family.AfterTime, Life: limiter.MaxPer,
-		Doc:   "the emails that count for `HERALD_FLOOD_LIMIT`, by time (ms)",
+		Doc:   "the messages that count for `HERALD_FLOOD_LIMIT`, by time (ms)",
 		Shows: family.Nothing("it only counts recent emails, which the export has"),
 	})
 )

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
 	"herald/notify"
@@ -43,9 +44,14 @@ func (l *FloodLimit) key(userID string) string { return floodFamily.Of(l.keys, u
 // Email identifies one among a reader's: a hash of its flow, a space and its notification's id.
 type Email string
 
-// EmailOf returns the Email of a notification.
-func EmailOf(flow delivery.Flow, id notify.ID) Email {
-	sum := sha256.Sum256([]byte(flow.String()))
+// EmailOf returns the Email of a notification. Each channel has flows of its own.
+func EmailOf(channel via.Spec, flow delivery.Flow, id notify.ID) Email {
+	name := flow.String()
+	if !channel.Standalone { // release 0.10.0 counts email without the channel's name
+		name += "\n" + channel.Name
+	}
+
+	sum := sha256.Sum256([]byte(name))
 
 	return Email(fmt.Sprintf("%x %d", sum[:8], id))
 }

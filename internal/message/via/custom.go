@@ -1,0 +1,60 @@
+package via
+
+import "errors"
+
+// The lengths of a custom channel's name.
+const (
+	minCustomName = 2
+	maxCustomName = 16
+)
+
+// CheckCustom returns why no custom channel can have a name, or nil. The error continues the name of a field.
+func CheckCustom(name string) error {
+	switch {
+	case !Valid(name) || len(name) < minCustomName || len(name) > maxCustomName:
+		return errors.New("must have 2 to 16 letters from a to z")
+	case name == "inbox" || !Of(name).Custom:
+		return errors.New("is the name of a built-in channel")
+	}
+
+	return nil
+}
+
+// Declare adds a custom channel, unless it has been added before. CheckCustom must accept its name.
+func Declare(name string) { add(custom(name)) }
+
+// IsCustom reports whether a name is not that of a built-in channel.
+func IsCustom(name string) bool { return Of(name).Custom }
+
+// KeyName returns a channel's name for the Redis keys that it shares with other features, so that no custom name can
+// collide with theirs.
+func KeyName(name string) string {
+	if IsCustom(name) {
+		return "channel-" + name
+	}
+
+	return name
+}
+
+func custom(name string) Spec {
+	s := Spec{Name: name, Personal: true, FloodLimited: true, QuietDigest: true, Custom: true, Words: &customWords}
+	s.Sent = Report{name + "_sent", "your app accepted the message via " + name}
+
+	return s.withDefaults()
+}
+
+var customWords = Words{
+	Message:  "message",
+	Receiver: "receiver",
+	Service:  "your app",
+	None:     "The user is not linked to this channel",
+	NoneThen: "The user was not linked to this channel",
+	Add:      "Link the user to the channel with PATCH /users/<id>/preferences and the field linked.",
+	Has:      "Herald passes the user's later messages to your app, so check that your app has a receiver for the user.",
+	Rejections: []Rejection{
+		WhenTooLarge(`^413\b`),
+		WhenResponse(`^4(00|22)\b`, "Your app rejected this message. Find the reason in its log."),
+		WhenResponse(`^40[13]\b`, "Check that your app verifies the signature with the channel's secret, and asks for no other login."),
+		WhenResponse(`^(30\d|40[45])\b`, "Check that the channel's url in HERALD_CHANNELS_FILE accepts a POST, without a redirect."),
+	},
+}
