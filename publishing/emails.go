@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 
 	"herald/broker"
 	"herald/internal/redis/redisx"
@@ -122,7 +121,7 @@ func (p *Publisher) warnOfEmail(item *notify.BatchItem, f *notify.Fallback) []st
 	}
 
 	warnings := p.Emails.Warnings(item.Email, item.Message)
-	if f == nil || !slices.Contains(f.Via, recipients.Email) {
+	if f.StepVia(recipients.Email) == nil {
 		warnings = append(warnings, `email is set, but no email is sent: add a fallback with "via":["email"], or a rule in HERALD_FALLBACK`)
 	}
 

@@ -2,8 +2,7 @@ package publishing
 
 import "context"
 
-// Nodes says whether all living nodes understand what this release stores. A gateway needs none,
-// because the last release does.
+// Nodes says whether all living nodes understand what this release stores.
 type Nodes interface {
 	// Check returns an error if one does not.
 	Check(ctx context.Context) error

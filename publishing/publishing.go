@@ -68,6 +68,9 @@ type Publisher struct {
 	Emails      Emails                                    // nil: the field email is rejected
 	Nodes       Nodes                                     // nil: all nodes are of this release
 
+	// Updated fails while a node runs that knows neither steps nor custom channels. nil: none does.
+	Updated Nodes
+
 	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.
 	WorkspaceLimit *limiter.Limiter
 
@@ -129,6 +132,7 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 	if p.needsAllNodes(r) {
 		r.Refused = p.Nodes.Check(ctx)
 	}
+	p.checkNodes(ctx, r)
 	if p.needsReservation(r) {
 		if out, err := p.admitToWorkspaces(ctx, client, r); err != nil {
 			return out, err
@@ -298,9 +302,6 @@ func (p *Publisher) plan(drafts []notify.Draft) {
 		}
 	}
 }
-
-// FallbackOf returns the fallback with which a draft is published now, or nil.
-func (p *Publisher) FallbackOf(d *notify.Draft) *notify.Fallback { return d.FallbackUnder(p.Fallbacks) }
 
 // publishNow publishes drafts that are marked. Those that a recipient does not want go to the
 // broker too: their receipts are part of the answer that it stores with the idempotency key.

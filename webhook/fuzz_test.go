@@ -6,6 +6,8 @@ import (
 	"time"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"herald/internal/net/signature"
 )
 
 // FuzzParseSecrets: with each accepted secret the receiver's library computes the same signature.
@@ -22,7 +24,7 @@ func FuzzParseSecrets(f *testing.F) {
 			t.Fatalf("%q: %v", text, err)
 		}
 		want, err := library.Sign("msg", time.Unix(1764000000, 0), []byte("{}"))
-		if got := sign(secrets, "msg", time.Unix(1764000000, 0), []byte("{}")); err != nil || got != want {
+		if got := signature.Header(secrets, "msg", time.Unix(1764000000, 0), []byte("{}")).Get("webhook-signature"); err != nil || got != want {
 			t.Errorf("%q signs with %s, want %s, %v", text, got, want, err)
 		}
 	})

@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
-
-	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
 // Secret signs events.
@@ -30,17 +27,4 @@ func ParseSecrets(texts []string) (secrets []Secret, _ error) {
 		return nil, errors.New("is needed to sign webhooks: make one with echo whsec_$(openssl rand -base64 32)")
 	}
 	return secrets, nil
-}
-
-// sign returns the header webhook-signature: a signature with each secret. An empty secret, which
-// ParseSecrets rejects, signs nothing.
-func sign(secrets []Secret, id string, at time.Time, body []byte) string {
-	var list []string
-	for _, secret := range secrets {
-		if signer, err := standardwebhooks.NewWebhookRaw(secret); err == nil {
-			signature, _ := signer.Sign(id, at, body) // never fails
-			list = append(list, signature)
-		}
-	}
-	return strings.Join(list, " ")
 }

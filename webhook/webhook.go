@@ -19,7 +19,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +31,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
+	"herald/internal/net/signature"
 	"herald/internal/net/tracing"
 	"herald/internal/redis/redisx"
 	"herald/notify"
@@ -242,13 +242,7 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	if wait := s.gate.Admit(); wait > 0 {
 		return outbox.Untried(errDisabled, wait)
 	}
-	now := time.Now()
-	header := http.Header{}
-	header.Set("Content-Type", "application/json")
-	header.Set("User-Agent", "Herald")
-	header.Set("webhook-id", it.ID)
-	header.Set("webhook-timestamp", strconv.FormatInt(now.Unix(), 10))
-	header.Set("webhook-signature", sign(*s.secrets.Load(), it.ID, now, it.Body))
+	header := signature.Header(*s.secrets.Load(), it.ID, time.Now(), it.Body)
 	span := s.trace(it.Body)
 	if span != nil {
 		header.Set("traceparent", span.TraceParent())

@@ -24,6 +24,7 @@ import (
 
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
+	"herald/internal/net/signature"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
@@ -207,7 +208,7 @@ func TestSign(t *testing.T) {
 	}
 	const signature = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
 	for want, keys := range map[string][]Secret{signature: {key}, signature + " " + signature: {key, key}} {
-		if got := sign(keys, "msg_p5jXN8AQM9LWM0D4loKWxJek", time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`)); got != want {
+		if got := signature.Header(keys, "msg_p5jXN8AQM9LWM0D4loKWxJek", time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`)).Get("webhook-signature"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -7,10 +7,12 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 )
 
 var (
 	metricFailing       = module.NewMetric("delivery_failing", "1 while the messages of a channel, or of one of its apps, have failed for each of the last 20 recipients on this node.", "channel")
+	metricPaused        = module.NewMetric("delivery_paused", "1 from a failure that pauses a custom channel until your app accepts a message.", "channel")
 	metricEmailAttempts = module.NewMetric("email_attempts_total", "Attempts to send an email: sent, refused (final), deferred (retried by itself), failed (it paused the channel) or postponed (a pause had just begun).", "result")
 	metricEmailPaused   = module.NewMetric("email_paused", "1 from a failure that pauses email until the mail server accepts a message.")
 	metricMobilePaused  = module.NewMetric("mobile_paused", "1 from a rejection of an app's credentials until they change or are accepted.", "app")
@@ -43,6 +45,9 @@ func channelMetrics(m module.Metrics, channel string, r delivery.Report) {
 	m.Gauge(metricFailing, module.OneIf(r.Trouble.Run), channel)
 	for app, why := range r.PausedApps() {
 		m.Gauge(metricMobilePaused, module.OneIf(why != ""), app)
+	}
+	if via.IsCustom(channel) {
+		m.Gauge(metricPaused, module.OneIf(r.Paused), channel)
 	}
 	if a := r.Attempts; channel == email.Via.Name {
 		m.Gauge(metricEmailPaused, module.OneIf(r.Paused))

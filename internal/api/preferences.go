@@ -8,6 +8,7 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/redis/janitor"
 	"herald/internal/store/recipients"
+	"herald/notify"
 )
 
 // PreferencesDeps are what the routes for preferences work with.
@@ -15,19 +16,22 @@ type PreferencesDeps struct {
 	Store     *recipients.Store
 	Directory *recipients.Directory // may be nil; its decisions are exported with the store's
 	// ExtraChannels names the channels that a settings page should offer besides the inbox, Web Push and e-mail.
-	ExtraChannels func() []string
+	ExtraChannels func(ctx context.Context, userID string) ([]string, error)
+	// Updated fails while a node runs that would drop links and custom channels' switches.
+	Updated func(context.Context) error
 	// Options returns what a settings page can offer a user; workspace may be "".
 	Options func(ctx context.Context, userID, workspace string) (PanelOptions, error)
 }
 
 // PanelOptions is the field options of GET /preferences?include=options.
 type PanelOptions struct {
-	Channels      []string `json:"channels"`                // on which this gateway can reach a person, and the inbox
-	Schedules     []string `json:"schedules"`               // the values of emailSchedule that have an effect of their own
-	Timezone      string   `json:"timezone"`                // of the user's digests
-	WorkspaceName string   `json:"workspaceName,omitempty"` // if it is registered, and the user has a notification in it
-	Address       string   `json:"address,omitempty"`       // "missing" or "suppressed", if e-mail cannot reach the user
-	AsPublished   []string `json:"asPublished,omitempty"`   // see recipients.Document.AsPublished
+	Channels      []string       `json:"channels"`                // on which this gateway can reach the user, and the inbox
+	Labels        map[string]any `json:"labels,omitempty"`        // of those channels that have one; see delivery.Labelled
+	Schedules     []string       `json:"schedules"`               // the values of emailSchedule that have an effect of their own
+	Timezone      string         `json:"timezone"`                // of the user's digests
+	WorkspaceName string         `json:"workspaceName,omitempty"` // if it is registered, and the user has a notification in it
+	Address       string         `json:"address,omitempty"`       // "missing" or "suppressed", if e-mail cannot reach the user
+	AsPublished   []string       `json:"asPublished,omitempty"`   // see recipients.Document.AsPublished
 
 	// Only with the general preferences.
 	Browsers      *int           `json:"browsers,omitempty"` // that have subscribed to Web Push; nil if that is unknown
@@ -128,8 +132,13 @@ func (a preferencesAPI) get(r module.Request, userID string) (_ any, err error) 
 	}
 
 	if a.workspace == "" && !a.backend {
-		response.Extra = a.ExtraChannels()
+		response.Document = response.ForPages()
+		response.Extra, err = a.ExtraChannels(r.Context(), userID)
 	}
+	if err != nil {
+		return nil, err
+	}
+
 	if slices.Contains(r.Query("include"), "options") {
 		response.Options, err = a.Options(r.Context(), userID, a.workspace)
 		response.Options.AsPublished = response.AsPublished()
@@ -165,16 +174,29 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 		return nil, err
 	}
 
-	change := func(d *recipients.Document) error { return apply(d, body) }
+	checked := func(d *recipients.Document, body []byte) error {
+		err := apply(d, body)
+
+		switch {
+		case d.NamesLinked() && !a.backend:
+			return &notify.FieldError{Field: "linked", Problem: "can be set only by your backend"}
+		case err == nil && d.NeedsUpdatedNodes():
+			return a.Updated(r.Context())
+		}
+
+		return err
+	}
+	change := func(d *recipients.Document) error { return checked(d, body) }
 
 	var d recipients.Document
 	var overrides []string
 
 	switch {
 	case a.backend:
-		d, overrides, err = a.Store.UpdateForBackend(r.Context(), userID, a.workspace, body, apply)
+		d, overrides, err = a.Store.UpdateForBackend(r.Context(), userID, a.workspace, body, checked)
 	case a.workspace == "":
 		d, err = a.Store.Update(r.Context(), userID, change)
+		d = d.ForPages()
 	default:
 		d, err = a.Store.UpdateWorkspace(r.Context(), userID, a.workspace, change)
 	}

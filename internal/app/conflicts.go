@@ -81,6 +81,10 @@ const (
 
 // warnOfRules warns of the rules of HERALD_FALLBACK whose messages are never sent.
 func (c *Config) warnOfRules() {
+	for _, problem := range c.shadowedRules() {
+		c.Warn("in HERALD_FALLBACK, " + problem + ": " + shadowedAdvice)
+	}
+
 	for _, missing := range []struct{ channel, why string }{
 		{notify.ViaWebhook, findFeature[*webhookSettings](c).noFallbacks()},
 		{email.Via.Name, unless(findFeature[*emailSettings](c).SMTPURL != "", noSMTP)},

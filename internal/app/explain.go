@@ -6,8 +6,8 @@ import (
 
 	"herald/internal/api"
 	"herald/internal/api/module"
-	"herald/internal/channel/email"
 	"herald/internal/feature/explain"
+	"herald/internal/message/via"
 	"herald/internal/store/digests"
 	"herald/internal/store/sending"
 	"herald/internal/store/topics"
@@ -23,7 +23,7 @@ func explainer(g *Gateway) module.Module {
 		Redis: g.commands, Keys: g.keys, Journal: explain.NewJournal(g.commands, g.keys, g.budget, g.retention().Duration, g.log),
 		Topics: topics.New(g.commands, topics.Options{Keys: g.keys, Budget: g.budget}), Phones: g.phones.Devices, Subscriptions: g.push.ListAll,
 		Paused: func(ctx context.Context, channel string) string {
-			if channel != email.Via.Name { // the receipts of the others tell
+			if spec := via.Of(channel); spec.Several || spec.Queued { // the receipts of the others tell
 				return ""
 			}
 			if t := g.troubles().Of(ctx, channel); t.Paused {

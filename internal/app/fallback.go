@@ -2,6 +2,7 @@ package app
 
 import (
 	"fmt"
+	"slices"
 
 	"herald/fallback"
 	"herald/internal/api"
@@ -10,15 +11,17 @@ import (
 	"herald/internal/base/ceiling"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisinfo"
 	"herald/internal/store/sending"
 	"herald/limiter"
 	"herald/notify"
 )
 
 type fallbackSettings struct {
-	Fallback   string `placeholder:"RULES" help:"Sets default fallbacks, the rules for when Herald contacts a user outside your app, so that you do not have to repeat them in every request. Write each rule as \"kind=after:unless:via\", and separate rules with commas. For example, \"order.*=60s:acked:webpush\" sends a push notification about an order unless a device acknowledges the notification within 60 seconds. To collect notifications in a digest, append its length, such as \":1h\". Append \":about\" after that for one digest per resource."`
-	FloodLimit string `default:"off" help:"Protects users from a flood of email. It limits how many emails one user gets for each kind in each workspace in a sliding window, such as \"20/1h\". Further notifications are collected in a digest. The number can be at most 1000, and the window at most 24h. Set it to \"off\" for no limit."`
+	Fallback   string `placeholder:"RULES" help:"Sets default fallbacks, the rules for when Herald contacts a user outside your app, so that you do not have to repeat them in every request. Write each rule as \"kind=after:unless:via\", and separate rules with commas. For example, \"order.*=60s:acked:webpush\" sends a push notification about an order unless a device acknowledges the notification within 60 seconds. To collect notifications in a digest, append its length, such as \":1h\". Append \":about\" after that for one digest per resource. To give a rule up to four steps, separate them with slashes, as in \"mention=30s:acked:webpush/10m:read:email\". The first rule that matches a kind applies."`
+	FloodLimit string `default:"off" help:"Protects users from a flood of email. It limits how many emails one user gets for each kind in each workspace in a sliding window, such as \"20/1h\". Further notifications are collected in a digest. Each custom channel has the same limit, and its own count. The number can be at most 1000, and the window at most 24h. Set it to \"off\" for no limit."`
 
 	flood    limiter.Limit
 	fallback []notify.FallbackRule
@@ -30,6 +33,28 @@ func (s *fallbackSettings) Checks(*Config) []config.Check {
 		config.IfSet("HERALD_FALLBACK", s.Fallback, func(v string) (err error) { s.fallback, err = notify.ParseFallbackRules(v); return }),
 		config.That("HERALD_FLOOD_LIMIT", s.parseFloodLimit),
 	}
+}
+
+// shadowedRules describes each rule that can never match.
+func (s *fallbackSettings) shadowedRules() (problems []string) {
+	for i, rule := range s.fallback {
+		first := slices.IndexFunc(s.fallback[:i], func(earlier notify.FallbackRule) bool { return earlier.Shadows(rule) })
+		if first >= 0 {
+			problems = append(problems, fmt.Sprintf("the rule for %q can never match, because the rule for %q comes first", rule.Kind, s.fallback[first].Kind))
+		}
+	}
+
+	return problems
+}
+
+const shadowedAdvice = "put the narrower rule first, or join the rules of one kind with a slash to use both, as in mention=30s:acked:webpush/10m:read:email"
+
+func (s *fallbackSettings) findings() (found []redisinfo.Finding) {
+	for _, problem := range s.shadowedRules() {
+		found = append(found, redisinfo.Finding{Name: "fallback rules", Level: redisinfo.Warn, Text: "in HERALD_FALLBACK, " + problem, Advice: shadowedAdvice})
+	}
+
+	return found
 }
 
 func (s *fallbackSettings) parseFloodLimit() (err error) {
@@ -56,7 +81,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	})
 
 	m := api.Fallback(g.fallback)
-	m.Routes = append(m.Routes, api.Resend(g.fallback))
+	m.Routes = append(m.Routes, api.Resend(g.fallback, g.updated.Check))
 
 	for _, pool := range g.fallback.Pools() {
 		m.Pools = append(m.Pools, describeChannel(g.cfg, pool.(ceiling.Pool)))
@@ -70,6 +95,10 @@ func describeChannel(c *Config, pool ceiling.Pool) ceiling.Pool {
 	if pool.Name != email.Via.Name {
 		pool.Problem = "Messages via " + pool.Name + " are queued"
 		pool.Work = "messages"
+
+		if via.IsCustom(pool.Name) {
+			pool.RateSetting = "the channel's rate in HERALD_CHANNELS_FILE"
+		}
 
 		return pool
 	}

@@ -27,6 +27,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(sendingState),
 		&c.limitSettings,
 		new(webhookSettings),
+		new(channelSettings), // it declares names that the kinds file and the rules may use
 		&c.logSettings,
 		&c.connectionSettings,
 		FeatureFunc(online),

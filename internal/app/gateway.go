@@ -112,6 +112,7 @@ type Gateway struct {
 	things        *things.Store
 	emails        *emails.Store
 	bodies        *bodies.Sweeper
+	updated       *updatedNodes
 	hub           *hub.Hub
 	repairer      *broker.Repairer
 	waker         *quiet.Waker

@@ -6,10 +6,12 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"herald/internal/api/module"
 	"herald/internal/base/zones"
+	"herald/internal/channel/custom"
 	"herald/internal/redis/membership"
 	"herald/internal/store/emails"
 	"herald/internal/store/retention"
@@ -29,7 +31,37 @@ func nodes(g *Gateway) module.Module {
 		},
 	})
 
+	g.updated = &updatedNodes{check: g.members.Requirement(stepsAbility)}
+
 	return module.Module{Run: g.members.Run, Channels: g.members.Channels()}
+}
+
+// stepsAbility is that of a node which knows fallback steps, custom channels and users' pauses.
+const stepsAbility = "steps1"
+
+// updatedNodes is the publishing.Nodes for stepsAbility.
+type updatedNodes struct {
+	check    func(context.Context) error
+	passedAt atomic.Pointer[time.Time]
+}
+
+func (u *updatedNodes) Open() bool {
+	at := u.passedAt.Load()
+
+	return at != nil && time.Since(*at) < time.Second/2
+}
+
+func (u *updatedNodes) Check(ctx context.Context) error {
+	if u.Open() {
+		return nil
+	}
+
+	err := u.check(ctx)
+	if err == nil {
+		u.passedAt.Store(new(time.Now()))
+	}
+
+	return err
 }
 
 // abilities returns what other nodes may ask for with membership.Requirement. Keep an ability for as long as the last
@@ -37,6 +69,7 @@ func nodes(g *Gateway) module.Module {
 func (g *Gateway) abilities() []string {
 	return []string{
 		g.cfg.permitsAbility(),
+		stepsAbility,
 
 		// Only release 0.10.0 asks for these.
 		emails.Ability,
@@ -88,6 +121,7 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 		}
 	}
 
+	shared.Set("HERALD_CHANNELS_FILE", custom.Fingerprint(findFeature[*channelSettings](c).declared))
 	shared.Set("HERALD_LOG_LENGTH", fmt.Sprint(policy.Length))
 	shared.Set("HERALD_LOG_RETENTION", policy.Duration.String())
 	if policy.Duration == retention.AutoDuration { // under its own name, as the nodes of the last release compare it

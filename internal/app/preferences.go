@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/channel/email"
+	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/store/recipients"
@@ -28,7 +30,7 @@ func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 	}
 	use(s.kinds)
 	m := api.Preferences(api.PreferencesDeps{
-		Store: store, Directory: g.directory, ExtraChannels: g.extraChannels, Options: g.panelOptions,
+		Store: store, Directory: g.directory, ExtraChannels: g.extraChannels, Options: g.panelOptions, Updated: g.updated.Check,
 	})
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_KINDS_FILE", OtherFiles: config.Readable(s.KindsFile),
@@ -49,26 +51,62 @@ func (s *recipientSettings) findings() (found []redisinfo.Finding) {
 	return found
 }
 
-// extraChannels names the configured channels that reach users, except those that pages offer anyway.
-// It needs all modules, so it must not be called while they are built.
-func (g *Gateway) extraChannels() (names []string) {
-	for _, m := range g.modules {
-		if m.Delivery == nil {
-			continue
+// switchableChannels returns the channels for which a user gets switches. It needs all modules, so it must not be called
+// while they are built.
+func (g *Gateway) switchableChannels(ctx context.Context, userID string) (list []delivery.Channel, _ error) {
+	for _, ch := range g.channels() {
+		offered := ch.Spec().Personal
+
+		// The panel helps a user to add an address or a browser, but only the app can link a user.
+		if addressed, ok := ch.(delivery.Addressed); ok && ch.Spec().Custom {
+			linked, err := addressed.HasReceiver(ctx, userID)
+			if err != nil {
+				return nil, err
+			}
+
+			offered = linked
 		}
-		if spec := m.Delivery.Spec(); spec.Personal && spec != via.WebPush && spec != email.Via {
+
+		if offered {
+			list = append(list, ch)
+		}
+	}
+
+	// The custom channels are built first, but their switches come last.
+	slices.SortStableFunc(list, func(a, b delivery.Channel) int {
+		return int(module.OneIf(a.Spec().Custom) - module.OneIf(b.Spec().Custom))
+	})
+
+	return list, nil
+}
+
+// extraChannels names those channels, except the ones that pages offer anyway.
+func (g *Gateway) extraChannels(ctx context.Context, userID string) (names []string, _ error) {
+	channels, err := g.switchableChannels(ctx, userID)
+	for _, ch := range channels {
+		if spec := ch.Spec(); spec != via.WebPush && spec != email.Via {
 			names = append(names, spec.Name)
 		}
 	}
-	return names
+
+	return names, err
 }
 
 // panelOptions implements api.PreferencesDeps.Options.
 func (g *Gateway) panelOptions(ctx context.Context, userID, workspace string) (o api.PanelOptions, _ error) {
+	channels, err := g.switchableChannels(ctx, userID)
+	if err != nil {
+		return o, err
+	}
+
 	o.Channels = []string{recipients.Inbox}
-	for _, ch := range g.channels() {
-		if spec := ch.Spec(); spec.Personal {
-			o.Channels = append(o.Channels, spec.Name)
+	o.Labels = map[string]any{}
+
+	for _, ch := range channels {
+		o.Channels = append(o.Channels, ch.Spec().Name)
+
+		if labelled, ok := ch.(delivery.Labelled); ok && labelled.Label() != nil {
+			o.Labels[ch.Spec().Name] = labelled.Label()
 		}
 	}
 

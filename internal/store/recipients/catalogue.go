@@ -7,14 +7,12 @@ import (
 	"slices"
 
 	"herald/internal/base/input"
+	"herald/internal/message/translation"
 	"herald/notify"
 )
 
-// Limits of a Catalogue.
-const (
-	maxKinds      = 1000
-	maxLabelBytes = 256
-)
+// maxKinds is the limit of a Catalogue.
+const maxKinds = 1000
 
 // Kind is an entry of the operator's catalogue. What it leaves open is decided by the closest wider entry.
 type Kind struct {
@@ -112,14 +110,14 @@ func parseKind(entry []byte, at string) (k Kind, err error) {
 		case name == "kind":
 			k.Kind, err = parsePattern(value)
 		case name == "label":
-			k.Label, err = parseLabel(value)
+			k.Label, err = translation.ParseLabel(value)
 		case name == "lockedChannels":
 			k.LockedChannels, err = parseChannels(value, path)
 		case name == "channels":
 			k.Channels, err = parseChannels(value, path)
 		case name == "default":
 			k.Default = Switches{}
-			err = eachSwitch(value, path, func(channel string, on *bool) {
+			err = eachSwitch(value, path, nil, func(channel string, on *bool) {
 				if on != nil {
 					k.Default[channel] = *on
 				}
@@ -165,25 +163,6 @@ func parseChannels(value []byte, at string) (channels []string, _ error) {
 }
 
 var kindFields = []string{"kind", "label", "locked", "lockedChannels", "default", "ignoreMutes", "channels", "oneClick"}
-
-var errLabel = fmt.Errorf(`must be a string of at most %d bytes, or such strings by language: {"en":"Billing"}`, maxLabelBytes)
-
-func parseLabel(value []byte) (any, error) {
-	var text string
-	if json.Unmarshal(value, &text) == nil && len(text) <= maxLabelBytes {
-		return text, nil
-	}
-	var byLanguage map[string]string
-	if json.Unmarshal(value, &byLanguage) != nil {
-		return nil, errLabel
-	}
-	for language, text := range byLanguage {
-		if language == "" || max(len(language), len(text)) > maxLabelBytes {
-			return nil, errLabel
-		}
-	}
-	return byLanguage, nil
-}
 
 // Kinds returns the entries in the operator's order. The caller must not change them.
 func (c *Catalogue) Kinds() []Kind {

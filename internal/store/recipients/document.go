@@ -25,6 +25,8 @@ type Document struct {
 	// preferences, that for every kind is not listed.
 	Unsubscribed []string `json:"unsubscribed,omitempty"`
 
+	Linked map[string]Link `json:"linked,omitempty"` // by custom channel
+
 	revocable bool // if e-mail is off for every kind, that is no unsubscribe (optout.go)
 	scoped    bool // it is for one workspace, and so has neither quiet hours nor DigestAt
 
@@ -34,7 +36,9 @@ type Document struct {
 	spared      []spared // release 0.9.0 drops it, so that their values count as chosen
 
 	// Whether the last patch has named these fields. A replacement keeps those that it leaves out.
-	namesSchedule, namesDigestAt bool
+	namesSchedule, namesDigestAt, namesLinked bool
+
+	needsUpdatedNodes bool // see NeedsUpdatedNodes
 
 	intent intent // of the write that is under way (origin.go)
 }
@@ -44,7 +48,7 @@ type Switches map[string]bool
 
 // Empty reports whether the user has no preferences.
 func (d *Document) Empty() bool {
-	return len(d.Muted) == 0 && len(d.Channels) == 0 && d.QuietHours == nil && !d.HasNewFields()
+	return len(d.Muted) == 0 && len(d.Channels) == 0 && d.QuietHours == nil && !d.HasNewFields() && len(d.Linked) == 0
 }
 
 // HasNewFields reports whether the document has something that release 0.6.0 would drop.

@@ -132,7 +132,7 @@ func (d *Document) dropOptIns(stored, general *Document) {
 	}
 }
 
-// optsOut reports whether d mutes a pattern or turns off a switch that the document before did not.
+// optsOut reports whether d mutes a pattern, turns off a switch or lacks a link, unlike the document before.
 func (d *Document) optsOut(before *Document) bool {
 	for pattern, switches := range d.Channels {
 		for channel, on := range switches {
@@ -148,5 +148,5 @@ func (d *Document) optsOut(before *Document) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(d.Muted, func(pattern string) bool { return !slices.Contains(before.Muted, pattern) })
+	return len(d.Linked) < len(before.Linked) || slices.ContainsFunc(d.Muted, func(pattern string) bool { return !slices.Contains(before.Muted, pattern) })
 }

@@ -50,12 +50,12 @@ func ParseWorkspaceDocument(body []byte) (Document, error) {
 	return d, err
 }
 
-// Replace is Patch for a whole document. It keeps EmailSchedule and DigestAt unless the body names them, because
+// Replace is Patch for a whole document. It keeps EmailSchedule, DigestAt and Linked unless the body names them, because
 // released programs and pages do not know them.
 func (d *Document) Replace(body []byte) error {
 	before := *d
 	*d = Document{scoped: before.scoped, Unsubscribed: before.Unsubscribed}
-	if err := d.Patch(body); err != nil {
+	if err := d.patchKnowing(body, false, before.namesChannel); err != nil {
 		return err
 	}
 	d.keepUnnamed(&before)
@@ -69,6 +69,10 @@ func (d *Document) keepUnnamed(before *Document) {
 	}
 	if !d.namesDigestAt && d.DigestAt == "" {
 		d.DigestAt = before.DigestAt
+	}
+
+	if !d.namesLinked && len(d.Linked) == 0 {
+		d.Linked = before.Linked
 	}
 
 	d.asPublished = slices.Clone(before.asPublished)
@@ -89,11 +93,23 @@ func (d *Document) keepUnnamed(before *Document) {
 func (d *Document) Patch(body []byte) error { return d.patch(body, false) }
 
 func (d *Document) patch(body []byte, exported bool) error {
+	if exported {
+		return d.patchKnowing(body, true, func(channel string) bool { return via.CheckCustom(channel) == nil })
+	}
+
+	before := d.clone()
+
+	return d.patchKnowing(body, false, before.namesChannel)
+}
+
+// patchKnowing also accepts the channels that this node lacks, but for which kept reports true. They may have been
+// removed, or be declared on other nodes. Any other name is taken for a typo.
+func (d *Document) patchKnowing(body []byte, exported bool, kept func(channel string) bool) error {
 	if err := notify.CheckJSON(body); err != nil {
 		return &notify.FieldError{Problem: err.Error()}
 	}
 	err := eachField(body, "", func(name, path string, value []byte) error {
-		if d.scoped && (name == "quietHours" || name == "digestAt") {
+		if d.scoped && slices.Contains(generalFields, name) {
 			return errors.New("holds for the person in all workspaces: set it in the general preferences")
 		}
 
@@ -113,7 +129,10 @@ func (d *Document) patch(body []byte, exported bool) error {
 		case "muted":
 			return d.patchMuted(value)
 		case "channels":
-			return d.patchChannels(value)
+			return d.patchChannels(value, kept)
+		case "linked":
+			d.namesLinked = true
+			return d.patchLinked(value, kept)
 		case "quietHours":
 			return d.patchQuietHours(value)
 		case "options":
@@ -124,13 +143,16 @@ func (d *Document) patch(body []byte, exported bool) error {
 		case "kinds", "extraChannels", "warnings":
 			return nil
 		}
-		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt")
+		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt", "linked")
 	})
 	if err != nil {
 		return err
 	}
 	return d.checkSize()
 }
+
+// generalFields are those that a workspace's preferences cannot have.
+var generalFields = []string{"quietHours", "digestAt", "linked"}
 
 // checkSize leaves out the switches for every kind and the unsubscribes, so that there is always room to turn a
 // channel off.
@@ -141,6 +163,7 @@ func (d Document) checkSize() error {
 		delete(d.Channels, pattern)
 	}
 	d.Unsubscribed = nil
+	d.Linked = nil // it has its own limit
 
 	if len(d.EmailSchedule) > maxPatterns {
 		return &notify.FieldError{Field: "emailSchedule", Problem: fmt.Sprintf("must have at most %d patterns, not %d", maxPatterns, len(d.EmailSchedule))}
@@ -194,7 +217,7 @@ func (d *Document) patchMuted(value []byte) error {
 	return nil
 }
 
-func (d *Document) patchChannels(value []byte) error {
+func (d *Document) patchChannels(value []byte, kept func(string) bool) error {
 	if isNull(value) {
 		d.Channels = nil
 		return nil
@@ -207,11 +230,12 @@ func (d *Document) patchChannels(value []byte) error {
 			delete(d.Channels, pattern)
 			return nil
 		}
-		return eachSwitch(value, path, func(channel string, on *bool) {
+		return eachSwitch(value, path, kept, func(channel string, on *bool) {
 			if on == nil {
 				d.unset(pattern, channel)
 			} else {
 				d.set(pattern, channel, *on)
+				d.needsUpdatedNodes = d.needsUpdatedNodes || (channel != Inbox && channel != Email && via.IsCustom(channel))
 			}
 			if on != nil && channel == Email {
 				d.choose(pattern, false)
@@ -342,11 +366,13 @@ func channelNames() []string {
 	return slices.Compact(names)
 }
 
-// eachSwitch calls f for each channel of an object such as {"email":false}. on is nil for null.
-func eachSwitch(value []byte, at string, f func(channel string, on *bool)) error {
+// eachSwitch calls f for each channel of an object such as {"email":false}. on is nil for null. kept is as in
+// patchKnowing, and may be nil.
+func eachSwitch(value []byte, at string, kept func(string) bool, f func(channel string, on *bool)) error {
 	return eachField(value, at, func(channel, _ string, value []byte) error {
 		var on *bool
-		if names := channelNames(); !slices.Contains(names, channel) {
+		isKept := kept != nil && (kept(channel) || (isNull(value) && via.CheckCustom(channel) == nil))
+		if names := channelNames(); !isKept && !slices.Contains(names, channel) {
 			return unknown("channel", names...)
 		}
 		if json.Unmarshal(value, &on) != nil {

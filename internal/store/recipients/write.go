@@ -182,6 +182,7 @@ func (d *Document) clone() Document {
 	c.Muted, c.Channels = slices.Clone(d.Muted), maps.Clone(d.Channels)
 	c.EmailSchedule, c.Unsubscribed = maps.Clone(d.EmailSchedule), slices.Clone(d.Unsubscribed)
 	c.asPublished = slices.Clone(d.asPublished)
+	c.Linked = maps.Clone(d.Linked)
 	c.spared = slices.Clone(d.spared)
 	for pattern, switches := range c.Channels {
 		c.Channels[pattern] = maps.Clone(switches)
@@ -194,10 +195,11 @@ func (d *Document) clone() Document {
 
 // frame returns what tells connections of the document.
 func (d *Document) frame() string {
-	if d.Empty() {
+	shown := d.ForPages()
+	if shown.Empty() {
 		return `{"type":"preferences"}`
 	}
-	return `{"type":"preferences",` + string(d.json()[1:])
+	return `{"type":"preferences",` + string(shown.json()[1:])
 }
 
 // write replaces the record old, and sends a frame unless that is "".

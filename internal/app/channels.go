@@ -1,0 +1,114 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"time"
+
+	"herald/internal/api/module"
+	"herald/internal/app/config"
+	"herald/internal/channel/custom"
+	"herald/internal/delivery/display"
+	"herald/internal/message/via"
+)
+
+// channelSettings are those of package custom.
+type channelSettings struct {
+	ChannelsFile string `placeholder:"PATH" help:"Names a JSON file that declares up to eight custom channels, such as Slack or text messages, which your app delivers with its own provider. The gateway reloads their secrets and labels when the file changes."`
+
+	declared []custom.Declaration
+}
+
+// Checks implements Checker.
+func (s *channelSettings) Checks(*Config) []config.Check {
+	return []config.Check{config.IfSet("HERALD_CHANNELS_FILE", s.ChannelsFile, s.declare)}
+}
+
+// declare reads the file for the start. Only now may it be a pipe.
+func (s *channelSettings) declare(path string) (err error) {
+	read := os.ReadFile
+	if config.Readable(path) {
+		read = config.ReadAgain // it limits the size, as a reload will
+	}
+
+	s.declared, err = readChannels(read, path)
+	for _, d := range s.declared {
+		via.Declare(d.Name)
+	}
+
+	return err
+}
+
+func readChannels(read module.ReadFile, path string) ([]custom.Declaration, error) {
+	text, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+
+	declared, err := custom.ParseFile(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+
+	return declared, nil
+}
+
+// Module implements Feature.
+func (s *channelSettings) Module(g *Gateway) (module.Module, error) {
+	if s.ChannelsFile == "" {
+		return module.Module{}, nil
+	}
+
+	channels := map[string]*custom.Channel{}
+	for _, d := range s.declared {
+		ch := custom.New(d, customUsers{g}, g.alone() && d.Rate.Per <= time.Second) // a longer window must outlast a restart
+		channels[d.Name] = ch
+		g.add(module.Module{Delivery: ch, Close: ch.Close})
+	}
+
+	reload := func(_ []string, read module.ReadFile) (func(), error) {
+		declared, err := readChannels(read, s.ChannelsFile)
+		if err == nil && custom.Fingerprint(declared) != custom.Fingerprint(s.declared) {
+			err = errors.New("only secret and label can change without a restart")
+		}
+
+		return func() {
+			for _, d := range declared {
+				channels[d.Name].Update(d)
+			}
+		}, err
+	}
+
+	return module.Module{Reloads: []module.Reload{{Setting: "HERALD_CHANNELS_FILE", OtherFiles: config.Readable(s.ChannelsFile), Parse: reload}}}, nil
+}
+
+// customUsers is a custom.Users.
+type customUsers struct{ g *Gateway }
+
+func (u customUsers) Link(ctx context.Context, userID, channel string) (locale string, linked bool, _ error) {
+	choice, contact, err := u.g.broker.Preferences().ReadUser(ctx, userID, true)
+
+	link, linked := choice.Linked[channel]
+	if link.Locale == "" {
+		return contact.Locale, linked, err
+	}
+
+	return link.Locale, linked, err
+}
+
+func (u customUsers) AppURL(ctx context.Context, workspace string) (*url.URL, error) {
+	app := findFeature[*emailSettings](u.g.cfg).mailer.AppURL
+	if workspace == "" {
+		return app, nil
+	}
+
+	registered, err := u.g.workspaces.Get(ctx, workspace)
+	if own := display.URL(registered.AppURL, nil); own != "" {
+		return url.Parse(own)
+	}
+
+	return app, err
+}

@@ -1,0 +1,169 @@
+// Package custom is the delivery channel for whatever the app delivers itself, such as Slack or text messages. Herald
+// decides whether and when to reach a person, and posts the message to the app.
+//
+// Unlike a webhook, such a channel is personal and uses the shared delivery queue. So it obeys preferences and quiet
+// hours, and one message that has to wait holds back no other.
+package custom
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/message/via"
+	"herald/internal/net/fetch"
+	"herald/internal/net/signature"
+)
+
+const (
+	timeout    = 10 * time.Second
+	concurrent = 64
+
+	throttledDelay = 10 * time.Second // after a 429 without Retry-After
+	firstRetry     = 5 * time.Second  // the queue lengthens it
+)
+
+// Users tells what a message needs to know beside its notifications.
+type Users interface {
+	// Link returns a user's language for a channel, or "", and whether the backend has linked the user to it.
+	Link(ctx context.Context, userID, channel string) (locale string, linked bool, _ error)
+	// AppURL returns the base of the relative URLs in a workspace, which may be "". The result may be nil.
+	AppURL(ctx context.Context, workspace string) (*url.URL, error)
+}
+
+// Channel implements delivery.Channel. It is safe for concurrent use.
+type Channel struct {
+	spec   via.Spec
+	limits delivery.Limits
+	users  Users
+	poster *fetch.Poster
+
+	declared atomic.Pointer[Declaration]
+}
+
+// New returns the channel of a declaration. For rateInMemory, see delivery.Limits.
+func New(d Declaration, users Users, rateInMemory bool) *Channel {
+	c := &Channel{
+		spec:   via.Of(d.Name),
+		limits: delivery.Limits{Rate: d.Rate, Concurrent: concurrent, RateInMemory: rateInMemory},
+		users:  users,
+		poster: fetch.NewPoster(fetch.PostOptions{Timeout: timeout, Most: concurrent}),
+	}
+	c.Update(d)
+
+	return c
+}
+
+// Update replaces the declaration with one that has the same Fingerprint.
+func (c *Channel) Update(d Declaration) { c.declared.Store(&d) }
+
+// Close closes idle connections.
+func (c *Channel) Close() { c.poster.Close() }
+
+// Spec implements delivery.Channel.
+func (c *Channel) Spec() via.Spec { return c.spec }
+
+// Limits implements delivery.Limited.
+func (c *Channel) Limits() delivery.Limits { return c.limits }
+
+// Label implements delivery.Labelled.
+func (c *Channel) Label() any { return c.declared.Load().Label }
+
+// HasReceiver implements delivery.Addressed.
+func (c *Channel) HasReceiver(ctx context.Context, userID string) (bool, error) {
+	if c.declared.Load().Everyone {
+		return true, nil
+	}
+
+	_, linked, err := c.users.Link(ctx, userID, c.spec.Name)
+
+	return linked, err
+}
+
+// Send implements delivery.Channel.
+func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outcome, error) {
+	d := c.declared.Load()
+
+	locale, linked, err := c.users.Link(ctx, m.UserID, d.Name)
+	if err != nil || !(linked || d.Everyone) {
+		return nil, err
+	}
+
+	app, err := c.users.AppURL(ctx, workspaceOf(m))
+	if err != nil {
+		return nil, err
+	}
+
+	now := time.Now()
+	body, listing := encode(d.Name, m, locale, app, now)
+	answer, err := c.poster.Post(ctx, d.URL, signature.Header(d.Secrets, messageID(d.Name, m), now, body), body)
+
+	o := outcomeOf(answer)
+	if err != nil {
+		o = outcomeOfError(ctx, err)
+	}
+	o.Listing = listing
+
+	return []delivery.Outcome{o}, nil
+}
+
+func outcomeOf(answer fetch.Answer) delivery.Outcome {
+	o := delivery.Outcome{Status: answer.Status}
+
+	switch status := answer.Status; {
+	case status >= 200 && status < 300:
+		o.Result = delivery.Sent
+
+	case status == http.StatusGone:
+		o.Result = delivery.Gone
+
+	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge, status == http.StatusUnprocessableEntity:
+		o.Result = delivery.Refused
+
+	case status == http.StatusTooManyRequests:
+		o.Result = delivery.Retry
+		o.Throttled = true
+		o.RetryAfter = cmp.Or(answer.RetryAfter, throttledDelay)
+
+	case status < 500, status == http.StatusBadGateway, status == http.StatusServiceUnavailable:
+		o.Result = delivery.Pause
+		o.Blame = delivery.TheService
+		o.RetryAfter = answer.RetryAfter
+
+	default:
+		o.Result = delivery.Retry
+		o.RetryAfter = max(answer.RetryAfter, firstRetry)
+	}
+
+	return o
+}
+
+// outcomeOfError is for a request without a response.
+func outcomeOfError(ctx context.Context, err error) delivery.Outcome {
+	if ctx.Err() != nil { // this node stops
+		return delivery.Outcome{Result: delivery.Retry, RetryAfter: time.Second}
+	}
+
+	operation, isNetwork := errors.AsType[*net.OpError](err)
+	_, isCertificate := errors.AsType[*tls.CertificateVerificationError](err)
+	timedOut, isTimeout := errors.AsType[net.Error](err)
+
+	switch {
+	case isCertificate, isNetwork && operation.Op == "dial":
+		return delivery.Outcome{Result: delivery.Pause, Blame: delivery.TheService, Detail: "cannot connect to your app: " + err.Error()}
+
+	case isTimeout && timedOut.Timeout():
+		return delivery.Outcome{Result: delivery.Retry, RetryAfter: firstRetry, Detail: fmt.Sprint("your app did not respond within ", timeout)}
+	}
+
+	// A proxy may do this while the app is down, but this message may also have crashed the app.
+	return delivery.Outcome{Result: delivery.Pause, Blame: delivery.ProbablyTheService, Detail: "the connection to your app broke: " + err.Error()}
+}

@@ -1,0 +1,148 @@
+package custom
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"herald/internal/base/input"
+	"herald/internal/message/translation"
+	"herald/internal/message/via"
+	"herald/internal/net/fetch"
+	"herald/limiter"
+	"herald/notify"
+	"herald/webhook"
+)
+
+const (
+	maxChannels = 8
+	defaultRate = "10/1s"
+)
+
+// Declaration is an entry of HERALD_CHANNELS_FILE.
+type Declaration struct {
+	Name     string
+	Label    any // nil, a string, or a map[string]string by language
+	URL      string
+	Secrets  []webhook.Secret
+	Rate     limiter.Limit
+	Everyone bool // users need no link
+}
+
+// ParseFile reads the content of HERALD_CHANNELS_FILE. Its errors name the entry, and repeat no secret or URL.
+func ParseFile(text []byte) ([]Declaration, error) {
+	text = input.Text(text)
+	if err := notify.CheckJSON(text); err != nil {
+		return nil, fmt.Errorf("the file %w", err)
+	}
+
+	var entries []json.RawMessage
+	if json.Unmarshal(text, &entries) != nil || entries == nil {
+		return nil, errors.New(`the file must be an array, such as [{"name":"sms","url":"https://app.example/sms","secret":"whsec_…"}]`)
+	}
+	if len(entries) > maxChannels {
+		return nil, fmt.Errorf("the file must have at most %d channels, not %d", maxChannels, len(entries))
+	}
+
+	var declared []Declaration
+	for i, entry := range entries {
+		d, err := parseEntry(entry)
+		if err == nil && slices.ContainsFunc(declared, func(other Declaration) bool { return other.Name == d.Name }) {
+			err = errors.New("name appears twice")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("entry [%d] %.32q: %w", i, d.Name, err)
+		}
+
+		declared = append(declared, d)
+	}
+
+	return declared, nil
+}
+
+// parseEntry returns the entry's name even with an error, if it has one.
+func parseEntry(entry []byte) (d Declaration, _ error) {
+	var named struct{ Name string }
+	_ = json.Unmarshal(entry, &named) // only for errors
+	d.Name = named.Name
+
+	var label, secret json.RawMessage
+	var rate string
+
+	fields := map[string]any{"name": &d.Name, "label": &label, "url": &d.URL, "secret": &secret, "rate": &rate, "everyone": &d.Everyone}
+	if !bytes.HasPrefix(entry, []byte("{")) {
+		return d, errors.New("must be an object with name, url and secret")
+	}
+
+	err := notify.Members(entry, func(name string, value []byte) error {
+		to, known := fields[name]
+		fields[name] = nil
+
+		switch {
+		case !known:
+			return fmt.Errorf("%.32q is not a known field (known: name, label, url, secret, rate, everyone)", name)
+		case to == nil:
+			return errors.New(name + " appears twice")
+		case json.Unmarshal(value, to) == nil:
+			return nil
+		case name == "everyone":
+			return errors.New("everyone must be true or false")
+		}
+
+		return errors.New(name + " must be a string")
+	})
+	if err != nil {
+		return d, err
+	}
+
+	var labelErr, secretErr, rateErr error
+	d.Secrets, secretErr = parseSecrets(secret)
+	d.Rate, rateErr = limiter.ParseLimit(cmp.Or(strings.TrimSpace(rate), defaultRate))
+	if label != nil && string(label) != "null" {
+		d.Label, labelErr = translation.ParseLabel(label)
+	}
+
+	return d, cmp.Or(
+		about("name", via.CheckCustom(d.Name)),
+		about("label", labelErr),
+		about("url", fetch.CheckURL(d.URL)),
+		about("secret:", secretErr),
+		about("rate:", rateErr),
+	)
+}
+
+func about(field string, err error) error {
+	if err == nil {
+		return nil
+	}
+
+	return fmt.Errorf("%s %w", field, err)
+}
+
+// parseSecrets reads a string with commas, as in HERALD_WEBHOOK_SECRET, or an array.
+func parseSecrets(value []byte) ([]webhook.Secret, error) {
+	var list []string
+	if json.Unmarshal(value, &list) != nil {
+		var text string
+		_ = json.Unmarshal(value, &text) // anything else counts as missing
+
+		list = strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '\n' })
+	}
+
+	return webhook.ParseSecrets(list)
+}
+
+// Fingerprint is the same for declarations that differ only in their order, secrets and labels.
+func Fingerprint(declared []Declaration) string {
+	var lines []string
+	for _, d := range declared {
+		lines = append(lines, fmt.Sprintln(d.Name, d.URL, d.Rate, d.Everyone))
+	}
+	slices.Sort(lines)
+
+	return fmt.Sprint(lines)
+}

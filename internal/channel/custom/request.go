@@ -1,0 +1,124 @@
+package custom
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/delivery/display"
+	"herald/internal/delivery/pushtext"
+	"herald/notify"
+)
+
+// maxFrameBytes bounds the field notifications.
+const maxFrameBytes = 64 << 10
+
+// request is what the app gets.
+type request struct {
+	Type      string `json:"type"`
+	Timestamp string `json:"timestamp"`
+	Data      data   `json:"data"`
+}
+
+type data struct {
+	Channel       string            `json:"channel"`
+	UserID        string            `json:"userId"`
+	Workspace     string            `json:"workspace,omitempty"`
+	Locale        string            `json:"locale,omitempty"`
+	Urgency       string            `json:"urgency"`
+	Title         string            `json:"title"`
+	Text          string            `json:"text"`
+	URL           string            `json:"url,omitempty"`
+	Count         int               `json:"count"`
+	Notifications []json.RawMessage `json:"notifications"`
+}
+
+// framesOf returns all that a message is about, including those that it only counts.
+func framesOf(m delivery.Message) []string {
+	switch {
+	case m.Digest == nil:
+		return []string{m.Frame}
+	case m.Digest.Items == nil:
+		return m.Digest.Frames
+	}
+
+	var frames []string
+	for _, it := range m.Digest.Items {
+		frames = append(frames, it.Frame)
+	}
+
+	return frames
+}
+
+// workspaceOf returns "" for a digest about several workspaces, which the app must not send through one tenant's account.
+func workspaceOf(m delivery.Message) string {
+	workspace := notify.LabelsOf(m.Frame).Workspace
+
+	for _, frame := range framesOf(m) {
+		if notify.LabelsOf(frame).Workspace != workspace {
+			return ""
+		}
+	}
+
+	return workspace
+}
+
+// messageID returns the header webhook-id. A digest that is retried follows its groups, and gets another id if one of
+// them has had a newer event. The app would otherwise take that event for a duplicate.
+func messageID(channel string, m delivery.Message) string {
+	id := channel + "_" + m.EventID()
+	if m.Digest == nil {
+		return id
+	}
+
+	var newest notify.ID
+	for _, frame := range framesOf(m) {
+		content, _ := delivery.Message{Frame: frame}.Content() // it is ours
+		if item, _, _ := notify.ParseStored(frame); content.Group != nil {
+			newest = max(newest, item)
+		}
+	}
+
+	return fmt.Sprint(id, "_", int64(newest))
+}
+
+// encode returns the body of a request, and what its text lists. app may be nil.
+func encode(channel string, m delivery.Message, locale string, app *url.URL, now time.Time) ([]byte, *delivery.Listing) {
+	text := pushtext.Of(m).In(locale)
+	body, listing := text.FitBody(func(string) bool { return true })
+	text.Body = body
+
+	d := data{Channel: channel, UserID: m.UserID, Workspace: workspaceOf(m), Locale: locale, Urgency: m.Urgency.String(), Count: 1}
+	d.Title, d.Text = text.Plain()
+
+	d.URL = display.URL(text.URL, app)
+	if d.URL == "" && app != nil {
+		d.URL = app.String()
+	}
+
+	listed := []string{m.Frame}
+	if m.Digest != nil {
+		d.Count = m.Digest.Count
+		listed = delivery.NewestFirst(m.Digest.Frames)
+	}
+
+	d.Notifications = []json.RawMessage{}
+	room := maxFrameBytes - len("[")
+
+	for _, frame := range listed {
+		if size := len(frame) + len(","); size <= room {
+			d.Notifications = append(d.Notifications, json.RawMessage(frame))
+			room -= size
+		}
+	}
+
+	var encoded bytes.Buffer
+	encoder := json.NewEncoder(&encoded)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(request{"channel.message", now.UTC().Format(time.RFC3339Nano), d}) // the frames are valid JSON
+
+	return bytes.TrimSpace(encoded.Bytes()), listing
+}

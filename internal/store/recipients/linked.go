@@ -1,0 +1,101 @@
+package recipients
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"herald/internal/message/translation"
+	"herald/internal/message/via"
+)
+
+// maxLinks leaves room for the links of channels that have been removed.
+const maxLinks = 32
+
+// Link says that the app can reach a user on a custom channel.
+type Link struct {
+	Locale string `json:"locale,omitempty"` // "": the contact's
+}
+
+// NamesLinked reports whether the last patch had the field linked, which only a backend may send.
+func (d *Document) NamesLinked() bool { return d.namesLinked }
+
+// NeedsUpdatedNodes reports whether the last patch has set something that release 0.10.0 would drop or reject.
+func (d *Document) NeedsUpdatedNodes() bool { return d.needsUpdatedNodes }
+
+// ForPages returns the document without what only a backend may write, so that a page can send back what it has read.
+func (d Document) ForPages() Document {
+	d.Linked = nil
+
+	return d
+}
+
+// namesChannel reports whether the document has a switch or a link for a channel.
+func (d *Document) namesChannel(channel string) bool {
+	for _, switches := range d.Channels {
+		if _, named := switches[channel]; named {
+			return true
+		}
+	}
+
+	_, linked := d.Linked[channel]
+
+	return linked
+}
+
+func (d *Document) patchLinked(value []byte, kept func(string) bool) error {
+	if isNull(value) {
+		d.Linked = nil
+		return nil
+	}
+
+	return eachField(value, "linked", func(channel, path string, value []byte) error {
+		declared := slices.DeleteFunc(via.Names(), func(name string) bool { return !via.IsCustom(name) })
+
+		switch {
+		case isNull(value):
+			delete(d.Linked, channel)
+			return nil
+		case !slices.Contains(declared, channel) && (!kept(channel) || via.CheckCustom(channel) != nil):
+			return errors.New("is not a channel in HERALD_CHANNELS_FILE")
+		}
+
+		link, err := patchLink(d.Linked[channel], value, path)
+		if d.Linked == nil {
+			d.Linked = map[string]Link{}
+		}
+
+		d.Linked[channel] = link
+		d.needsUpdatedNodes = true
+
+		if len(d.Linked) > maxLinks {
+			return fmt.Errorf("is one too many: a user can have %d links", maxLinks)
+		}
+
+		return err
+	})
+}
+
+func patchLink(link Link, value []byte, at string) (Link, error) {
+	if value[0] != '{' && string(value) != "[]" {
+		return link, errors.New(`must be an object such as {} or {"locale":"de"}, or null to unlink the user`)
+	}
+
+	err := eachField(value, at, func(name, _ string, value []byte) (err error) {
+		if name != "locale" {
+			return errors.New("is not a known field: a link has only locale, because your app keeps the user's number or account")
+		}
+
+		var locale string
+		if json.Unmarshal(value, &locale) != nil {
+			return errors.New("must be a string")
+		}
+
+		link.Locale, err = translation.ParseLocale(locale)
+
+		return err
+	})
+
+	return link, err
+}
