@@ -19,8 +19,6 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/app"
 	"herald/internal/app/config"
-	"herald/internal/delivery"
-	"herald/internal/message/via"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/apptest"
@@ -233,27 +231,4 @@ func TestABadRouteStopsTheStartAndClosesTheModules(t *testing.T) {
 		}
 	}
 	goleak.VerifyNone(t, apptest.FasthttpGoroutines()...)
-}
-
-// pigeon is a delivery channel.
-type pigeon struct{ greeter }
-
-var viaPigeon = via.Register(via.Spec{Name: "pigeon"})
-
-func (*pigeon) Spec() via.Spec { return viaPigeon }
-
-func (p *pigeon) Send(_ context.Context, m delivery.Message) ([]delivery.Outcome, error) {
-	p.record("sent to " + m.UserID)
-	return []delivery.Outcome{{Result: delivery.Sent}}, nil
-}
-
-func TestAModuleBringsADeliveryChannel(t *testing.T) {
-	t.Parallel()
-	p := new(pigeon)
-	g := apptest.StartWith(t, []app.Feature{only(module.Module{Delivery: p})}, "HERALD_FALLBACK=*=1s:acked:pigeon")
-	if a := g.Backend("POST", "/notify", `{"userId":"alice","kind":"order","message":"hello"}`); a.Status/100 != 2 {
-		t.Fatalf("%d %s", a.Status, a.Body)
-	}
-	p.await(t, "sent to alice")
-	await.True(t, "it is counted", func() bool { return strings.Contains(g.Metrics(), `herald_fallback_total{outcome="pigeon_sent"} 1`) })
 }

@@ -82,7 +82,10 @@ func StoredUnless(n inbox.Notification, channel string) string {
 // Grouped returns the case of a group's events.
 func (s Scope) Grouped(g *inbox.Group) *Case {
 	if g.ID == 0 {
-		return s.Single(inbox.Notification{}, false)
+		c := s.Single(inbox.Notification{}, false)
+		c.groupIsLost = true
+
+		return c
 	}
 
 	c := &Case{Scope: s, group: g}

@@ -30,6 +30,10 @@ const (
 	Cancelled = "cancelled"
 )
 
+// ByGroup is the party of delivery.Removed for an entry that has not found its group. If the group still exists, it has
+// forgotten the event, and its other entries send the message that counts it.
+const ByGroup delivery.Party = "group"
+
 // Verdict says what to do on one channel with a notification, or with some events of a group.
 type Verdict struct {
 	delivery.Decision
@@ -89,6 +93,8 @@ type Case struct {
 	group *inbox.Group // nil for a single notification
 	items []*Item      // the notification, or the group's events, oldest first
 
+	groupIsLost bool // the entry's group is gone, or has forgotten its plan
+
 	workspace string          // that has its own windows; set by Sources.Load
 	recent    *sending.Recent // nil unless the flood limit applies; likewise
 	discarded inbox.Discarded // of the group; likewise
@@ -107,6 +113,9 @@ func (c *Case) Decide() []*Verdict {
 
 	it := c.items[0]
 	v := &Verdict{Decision: it.decide(), Item: it}
+	if c.groupIsLost && v.Reason == delivery.Removed {
+		v.By = ByGroup
+	}
 
 	// A digest obeys the preferences and the address that are stored when its window closes.
 	facts := it.Facts

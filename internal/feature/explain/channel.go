@@ -46,6 +46,10 @@ func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps,
 			continue
 		}
 
+		if t.onlyCountedByGroup(name) {
+			continue
+		}
+
 		c := e.channelFacts(ctx, f, name)
 		receivers := t.progress(name, c)
 		if t.onlyHeaded(name, combine(name, receivers)) {
@@ -72,6 +76,13 @@ func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps,
 	}
 
 	return &steps, forgotten, nil
+}
+
+// onlyCountedByGroup reports whether all that is known of a message is that a living group has forgotten its event.
+func (t *trail) onlyCountedByGroup(name string) bool {
+	isLost := t.notes[name].Detail == string(verdict.ByGroup) || t.forecasts[name].By == verdict.ByGroup
+
+	return isLost && t.gone == Replaced && t.lastGoneAt.IsZero() && len(t.records[name]) == 0
 }
 
 // forgotten reports whether a message was waiting, and the record of its end may have been removed.

@@ -15,6 +15,8 @@ func CheckCustom(name string) error {
 		return errors.New("must have 2 to 16 letters from a to z")
 	case name == "inbox" || !Of(name).Custom:
 		return errors.New("is the name of a built-in channel")
+	case name == "constructor": // every object in JavaScript has it, so pages would misread its switches
+		return errors.New("is reserved")
 	}
 
 	return nil
