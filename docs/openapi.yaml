@@ -1274,7 +1274,7 @@ paths:
 
         - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
-        - `emailSchedule` and `digestAt` keep their values unless the body includes them.
+        - `emailSchedule`, `digestAt` and `linked` keep their values unless the body includes them.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1504,29 +1504,16 @@ paths:
                           description: |
                             The notification's urgency. It is absent if the urgency is normal.
                         fallback:
-                          description: When and how Herald will contact the user outside your app.
-                          type: object
-                          required: [after, unless, via]
-                          properties:
-                            after:
-                              type: string
-                              description: |
-                                How long Herald waits before it sends the fallback, in seconds with
-                                a unit, such as `600s`.
-                            unless:
-                              enum: [acked, seen, read, never]
-                              description: What the user must do to cancel the fallback.
-                            via:
+                          description: |
+                            When and how Herald will contact the user outside your app. It is a
+                            list, in the order of `after`, only if there are several steps.
+                          oneOf:
+                            - $ref: '#/components/schemas/ScheduledFallbackStep'
+                            - title: Several steps
                               type: array
-                              items: { enum: [webpush, webhook, email, mobile] }
-                              description: The channels that the fallback uses.
-                            digest:
-                              type: string
-                              description: |
-                                The length of the digest window, in the same format as `after`.
-                            digestBy:
-                              const: about
-                              description: Present if each resource gets its own digest.
+                              minItems: 2
+                              maxItems: 4
+                              items: { $ref: '#/components/schemas/ScheduledFallbackStep' }
                         inbox:
                           const: false
                           description: Present if this is an email-only notification.
@@ -2014,6 +2001,12 @@ paths:
                     const: never
                     description: |
                       Present if the notification's fallback is sent even when the user has read it.
+                  alwaysVia:
+                    type: string
+                    description: |
+                      The channels that are used even when the user has read the notification,
+                      joined by `+`, as in `email+sms`. It replaces `unless` if only some steps of
+                      the fallback have `"unless": "never"`.
                   inbox:
                     const: false
                     description: Present if this is an email-only notification.
@@ -2076,6 +2069,10 @@ paths:
                         description: |
                           What happened to the mobile push notification, with one entry for each
                           device.
+                    additionalProperties:
+                      type: array
+                      items: { $ref: '#/components/schemas/ChannelReceipt' }
+                      description: What happened on a custom channel, under the channel's name.
                   webhook:
                     description: |
                       What happened to the fallback's `notification.unacked` webhook. It is `null`
@@ -2258,7 +2255,7 @@ paths:
                     The channels to send on. Each must be configured on at least one node.
                   type: array
                   minItems: 1
-                  items: { enum: [webpush, mobile, webhook, email] }
+                  items: { $ref: '#/components/schemas/Channel' }
                 liftSuppression:
                   type: boolean
                   default: false
@@ -2285,7 +2282,7 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
         '404': { $ref: '#/components/responses/NotFound' }
-        '409': { $ref: '#/components/responses/NeedsConsent' }
+        '409': { $ref: '#/components/responses/ResendConflict' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
 
@@ -2652,7 +2649,7 @@ paths:
         - name: channel
           in: query
           description: Returns only the failures on this channel.
-          schema: { type: string, enum: [email, mobile, webhook, webpush] }
+          schema: { $ref: '#/components/schemas/Channel' }
         - name: before
           in: query
           description: |
@@ -3066,8 +3063,8 @@ paths:
                     minimum: 0
                   channels:
                     description: |
-                      The queue of each channel, by the channel's name: `email`, `webpush` and
-                      `mobile`.
+                      The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`
+                      and your custom channels.
                     type: object
                     additionalProperties: { $ref: '#/components/schemas/SendingQueue' }
                   recent:
@@ -4981,8 +4978,9 @@ paths:
                     properties:
                       extraChannels:
                         description: |
-                          The configured channels other than Web Push and email. Herald ignores this
-                          field in a write.
+                          The configured channels other than Web Push and email. A custom channel is
+                          listed only if the user is linked to it, or if it has `everyone`. Herald
+                          ignores this field in a write.
                         type: array
                         items: { type: string }
                       options: { $ref: '#/components/schemas/PreferenceOptions' }
@@ -5775,6 +5773,32 @@ paths:
                           The number of messages in the channel's queue on all nodes, including
                           retries and resends. It is absent while the queue is empty.
                       oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
+                  channels:
+                    description: |
+                      The state of each custom channel, by its name. It is present if you have
+                      declared any in `HERALD_CHANNELS_FILE`.
+                    type: object
+                    additionalProperties:
+                      type: object
+                      required: [status]
+                      properties:
+                        status:
+                          enum: [ok, failing, paused]
+                          description: Whether the channel is working.
+                        reply:
+                          type: string
+                          description: |
+                            The last error. It never includes the body of your app's response.
+                        at:
+                          type: string
+                          format: date-time
+                          description: When the latest failure happened.
+                        waiting:
+                          $ref: '#/components/schemas/QueueLength'
+                          description: |
+                            The number of messages in the channel's queue on all nodes, including
+                            retries and resends. It is absent while the queue is empty.
+                        oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
               examples:
                 healthy:
                   value:
@@ -6269,6 +6293,119 @@ webhooks:
                   data: { userId: '42', email: ana@example.com, detail: 550 5.1.1 User unknown }
       responses:
         2XX: { $ref: '#/components/responses/EventTaken' }
+
+  channel.message:
+    post:
+      operationId: onChannelMessage
+      tags: [Webhooks]
+      summary: A message is due on a custom channel
+      description: |
+        Herald sends this request when your app should deliver a message on a custom channel, such
+        as Slack or SMS. Herald has already applied the user's preferences, mutes and quiet hours.
+
+        The request goes to the channel's `url` in `HERALD_CHANNELS_FILE`, not to your webhook URL.
+        It is signed like a webhook, with the channel's `secret`. Respond within 10 seconds.
+
+        | Your response | What Herald does |
+        |---|---|
+        | 2xx | Records the message as sent. |
+        | 410 | Skips the message, because the user has no receiver. The user stays linked. |
+        | 400, 413 or 422 | Doesn't retry, and lists the message on the failures page. |
+        | 429 | Retries only this message, after `Retry-After` or 10 seconds. The channel doesn't count as failing. |
+        | 3xx, another 4xx, 502, 503 or no connection | Pauses the channel for all users, keeps its messages, and probes until your app accepts one. |
+        | Another 5xx, or a timeout | Retries this message with backoff. |
+      security: []
+      parameters:
+        - name: webhook-id
+          in: header
+          required: true
+          description: |
+            The message's ID, which is the same in every attempt. Ignore a message whose ID you have
+            already delivered. Another channel, a resend and a group's newer event each get a new
+            ID.
+          schema: { type: string, pattern: '^[A-Za-z0-9_-]+$' }
+        - $ref: '#/components/parameters/WebhookTimestamp'
+        - $ref: '#/components/parameters/WebhookSignature'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [type, timestamp, data]
+              properties:
+                type: { const: channel.message }
+                timestamp:
+                  type: string
+                  format: date-time
+                  description: The time of this attempt.
+                data:
+                  description: The message and its recipient.
+                  type: object
+                  required: [channel, userId, urgency, title, text, count, notifications]
+                  properties:
+                    channel: { type: string, description: The name of the custom channel. }
+                    userId: { $ref: '#/components/schemas/UserId' }
+                    workspace:
+                      type: string
+                      description: |
+                        The workspace (tenant) that the message belongs to. A digest that covers
+                        several workspaces has none, so don't send it through any one tenant's
+                        account.
+                    locale:
+                      type: string
+                      description: |
+                        The user's language, from their link or else from their contact. It is
+                        absent if neither has one.
+                    urgency:
+                      enum: [low, normal, high]
+                      description: How urgent the message is.
+                    title:
+                      type: string
+                      description: |
+                        The translated title, as in a push notification. It is plain text that can
+                        come from your users, so escape it for your provider.
+                    text:
+                      type: string
+                      description: The translated text. Like `title`, it is plain and unescaped.
+                    url:
+                      type: string
+                      description: |
+                        The link to open. Herald resolves a relative URL as it does in emails.
+                    count:
+                      type: integer
+                      minimum: 1
+                      description: The number of notifications in a digest, and otherwise 1.
+                    notifications:
+                      description: |
+                        The notifications, newest first. The list has as many as fit in 64 KiB, with
+                        a maximum of 50, so it can be shorter than `count` or empty.
+                      type: array
+                      maxItems: 50
+                      items: { $ref: '#/components/schemas/NotificationFrame' }
+            examples:
+              sms:
+                value:
+                  type: channel.message
+                  timestamp: '2026-05-04T09:30:00.123Z'
+                  data:
+                    channel: sms
+                    userId: '42'
+                    locale: en
+                    urgency: normal
+                    title: Order 17
+                    text: Your parcel is on its way
+                    count: 1
+                    notifications:
+                      - type: notification
+                        id: 1764000000018
+                        prev: 1764000000017
+                        ts: 1764000000018
+                        kind: order.shipped
+                        message: { title: Order 17, text: Your parcel is on its way }
+      responses:
+        2XX:
+          description: Your app has delivered the message. The table above has the other statuses.
 
 components:
   securitySchemes:
@@ -6873,6 +7010,16 @@ components:
               digestAt:
                 type: [string, 'null']
                 description: The time of day for daily and weekly digests, such as `17:00`.
+              linked:
+                type: [object, 'null']
+                description: |
+                  The links to change, by custom channel. `{"sms": {}}` links the user, and
+                  `{"sms": null}` unlinks them. Only your backend can send this field, and a page
+                  that sends it gets 400.
+                additionalProperties:
+                  oneOf:
+                    - $ref: '#/components/schemas/ChannelLink'
+                    - type: 'null'
           examples:
             preferences:
               value: { muted: ['marketing.*'], quietHours: null }
@@ -7286,7 +7433,8 @@ components:
           Retry after the time in `Retry-After`.
         - `schedule_full`: a user would have more than 1,000 scheduled notifications.
         - `outdated_node`: another running node is too old for this request. This happens only
-          during [some upgrades](upgrades.md). In a batch, it appears as the `error` of the
+          during [some upgrades](upgrades.md). A fallback with several steps or a custom channel
+          makes a whole batch fail. For other causes, the code appears as the `error` of the
           affected notification.
       headers:
         Retry-After:
@@ -7382,6 +7530,16 @@ components:
         - `conflict`: there have already been 1,000 different discards within 90 days.
         - `outdated_node`: another running node is too old and would ignore the discard. This
           happens only during [some upgrades](upgrades.md).
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
+    ResendConflict:
+      x-summary: Herald can't accept this resend.
+      description: |
+        - `needs_consent`: nothing was changed, because the request needs a confirmation. `detail`
+          names the field to add to the body.
+        - `outdated_node`: `via` names a custom channel, and another running node is too old for
+          that. This happens only during [some upgrades](upgrades.md).
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -7727,10 +7885,32 @@ components:
       type: string
       minLength: 1
       maxLength: 128
+    Channel:
+      description: |
+        The name of a built-in channel, or of a custom channel that you have declared in
+        `HERALD_CHANNELS_FILE`.
+      type: string
+      anyOf:
+        - title: A built-in channel
+          enum: [webpush, webhook, email, mobile]
+        - title: A custom channel
+          pattern: '^[a-z]{2,16}$'
+    ChannelLink:
+      description: |
+        Says that your app can reach a user on a custom channel. Your app keeps the user's phone
+        number or account, and Herald doesn't store it.
+      type: object
+      additionalProperties: false
+      properties:
+        locale:
+          type: [string, 'null']
+          description: |
+            The language of the user's messages on this channel, such as `de`. The default is the
+            contact's language.
     Switches:
       description: |
         Turns channels on (`true`) or off (`false`). The keys are `inbox`, `webpush`, `webhook`,
-        `email` and `mobile`.
+        `email`, `mobile` and the names of your custom channels.
       type: object
       additionalProperties: { type: boolean }
     QuietHours:
@@ -7775,6 +7955,15 @@ components:
           description: |
             The time of day at which daily and weekly digests are sent, in the contact's time zone.
             The default is `09:00`.
+        linked:
+          type: [object, 'null']
+          additionalProperties: { $ref: '#/components/schemas/ChannelLink' }
+          description: |
+            The custom channels on which your app can reach the user, by name. Without a link, the
+            user gets no messages on a channel and sees no switch for it, unless the channel has
+            `everyone`.
+
+            Only the backend's routes return and accept this field. A page that sends it gets 400.
         unsubscribed: { $ref: '#/components/schemas/Unsubscribed' }
         kinds:
           description: |
@@ -7892,7 +8081,17 @@ components:
         channels:
           type: array
           items: { type: string }
-          description: The channels on which this gateway can reach people.
+          description: |
+            The channels for which the user gets switches. Custom channels come last, and are listed
+            only if the user is linked to them or they have `everyone`.
+        labels:
+          type: object
+          additionalProperties:
+            type: [string, object]
+            additionalProperties: { type: string }
+          description: |
+            The names that users see, for each of those channels that has a `label`. Each is a
+            string, or an object with a string for each language.
         schedules:
           type: array
           items: { type: string }
@@ -8046,6 +8245,24 @@ components:
           description: |
             What happened to the email. The values are the same as for Web Push, in `push`.
         status: { type: integer, description: The code of the last SMTP reply. }
+        at: { $ref: '#/components/schemas/OutcomeTime' }
+        detail: { $ref: '#/components/schemas/OutcomeDetail' }
+        retryAt: { $ref: '#/components/schemas/RetryAt' }
+        paused: { $ref: '#/components/schemas/Paused' }
+    ChannelReceipt:
+      description: What happened to a notification's message on a custom channel.
+      type: object
+      required: [outcome, at]
+      properties:
+        subscription:
+          const: '*'
+          description: Present if the user's preferences decided the outcome.
+        outcome:
+          enum: [sent, waiting, refused, expired, given_up, cancelled, muted, turned_off, quiet]
+          description: |
+            What happened to the message. The values are the same as for Web Push, in `push`.
+            `expired` means that your app responded with 410.
+        status: { type: integer, description: The HTTP status of your app's last response. }
         at: { $ref: '#/components/schemas/OutcomeTime' }
         detail: { $ref: '#/components/schemas/OutcomeDetail' }
         retryAt: { $ref: '#/components/schemas/RetryAt' }
@@ -8819,45 +9036,23 @@ components:
         fallback:
           description: |
             The rule that tells Herald when to contact the user outside your app, by email, push
-            notification or webhook. See [fallbacks](fallbacks.md).
-          type: [object, 'null']
-          additionalProperties: false
-          required: [after]
-          properties:
-            after:
-              type: [number, string]
-              description: |
-                How long to wait before contacting the user, in seconds or with a unit. It can be
-                from `1s` to `7d`.
-            digest:
-              type: [number, string, 'null']
-              description: |
-                Collects notifications for this long, and then sends them together as one
-                [digest](digests.md). It can be from `1s` to `7d`.
-            digestBy:
-              description: |
-                Set this to `about` to send
-                [a separate email for each resource](digests.md#send-a-separate-digest-for-each-issue). It
-                requires `digest`.
-              enum: [about, null]
-            unless:
-              description: |
-                What the user must do to cancel the fallback:
+            notification, webhook or a custom channel. See [fallbacks](fallbacks.md).
 
-                - `acked` (the default): a device acknowledges the notification, or the user sees,
-                  reads or archives it.
-                - `seen`: the user opens their inbox, or reads or archives the notification.
-                - `read`: the user reads or archives the notification.
-                - `never`: Herald sends the message even if the notification is acknowledged, seen,
-                  read or archived.
-              enum: [acked, seen, read, never, null]
-            via:
-              description: |
-                The channels to use. The default is `webpush` and `webhook`, and also `mobile` if
-                you have configured mobile apps.
-              type: [array, 'null']
+            Send one step, or a list of up to four in any order, for example to send a push
+            notification now and an email later.
+
+            - With several steps, each needs `via`, and a channel can be in only one of them.
+            - Steps are independent. Every `after` counts from when the notification is sent, and a
+              step that fails or is skipped doesn't bring another one forward.
+            - You can't combine several steps with `"inbox": false`.
+          anyOf:
+            - $ref: '#/components/schemas/FallbackStep'
+            - title: A list of steps
+              type: array
               minItems: 1
-              items: { enum: [webpush, webhook, email, mobile] }
+              maxItems: 4
+              items: { $ref: '#/components/schemas/FallbackStep' }
+            - type: 'null'
         urgency:
           description: |
             How urgent the notification is. The default is `normal`. A notification with `high`
@@ -8888,6 +9083,70 @@ components:
           type: [integer, string, 'null']
           minimum: 1
           maximum: 31622400
+    FallbackStep:
+      description: When to contact the user, and on which channels.
+      type: object
+      additionalProperties: false
+      required: [after]
+      properties:
+        after:
+          type: [number, string]
+          description: |
+            How long to wait before contacting the user, in seconds or with a unit. It can be
+            from `1s` to `7d`.
+        digest:
+          type: [number, string, 'null']
+          description: |
+            Collects notifications for this long, and then sends them together as one
+            [digest](digests.md). It can be from `1s` to `7d`.
+        digestBy:
+          description: |
+            Set this to `about` to send
+            [a separate email for each resource](digests.md#send-a-separate-digest-for-each-issue). It
+            requires `digest`.
+          enum: [about, null]
+        unless:
+          description: |
+            What the user must do to cancel the fallback:
+
+            - `acked` (the default): a device acknowledges the notification, or the user sees,
+              reads or archives it.
+            - `seen`: the user opens their inbox, or reads or archives the notification.
+            - `read`: the user reads or archives the notification.
+            - `never`: Herald sends the message even if the notification is acknowledged, seen,
+              read or archived.
+          enum: [acked, seen, read, never, null]
+        via:
+          description: |
+            The channels to use. The default is `webpush` and `webhook`, and also `mobile` if
+            you have configured mobile apps. It never includes a custom channel.
+          type: [array, 'null']
+          minItems: 1
+          items: { $ref: '#/components/schemas/Channel' }
+    ScheduledFallbackStep:
+      description: A step of a scheduled notification's fallback.
+      type: object
+      required: [after, unless, via]
+      properties:
+        after:
+          type: string
+          description: |
+            How long Herald waits before it sends the fallback, in seconds with
+            a unit, such as `600s`.
+        unless:
+          enum: [acked, seen, read, never]
+          description: What the user must do to cancel the fallback.
+        via:
+          type: array
+          items: { $ref: '#/components/schemas/Channel' }
+          description: The channels that the fallback uses.
+        digest:
+          type: string
+          description: |
+            The length of the digest window, in the same format as `after`.
+        digestBy:
+          const: about
+          description: Present if each resource gets its own digest.
     Email:
       description: |
         [Your own content for the notification's email](email-content.md), such as an HTML body and
@@ -9230,6 +9489,12 @@ components:
           const: never
           description: |
             Present if the notification's fallback is sent even when the user has read it.
+        alwaysVia:
+          type: string
+          description: |
+            The channels that are used even when the user has read the notification,
+            joined by `+`, as in `email+sms`. It replaces `unless` if only some steps of
+            the fallback have `"unless": "never"`.
         workspace:
           type: string
           description: The workspace (tenant) that the notification belongs to.
@@ -9395,6 +9660,12 @@ components:
           const: never
           description: |
             Present if the notification's fallback is sent even when the user has read it.
+        alwaysVia:
+          type: string
+          description: |
+            The channels that are used even when the user has read the notification,
+            joined by `+`, as in `email+sms`. It replaces `unless` if only some steps of
+            the fallback have `"unless": "never"`.
         workspace:
           type: string
           description: The workspace (tenant) that the notification belongs to.
@@ -9501,6 +9772,12 @@ components:
           const: never
           description: |
             Present if the notification's fallback is sent even when the user has read it.
+        alwaysVia:
+          type: string
+          description: |
+            The channels that are used even when the user has read the notification,
+            joined by `+`, as in `email+sms`. It replaces `unless` if only some steps of
+            the fallback have `"unless": "never"`.
         workspace:
           type: string
           description: The workspace (tenant) that the notification belongs to.

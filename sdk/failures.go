@@ -24,7 +24,7 @@ type Failure struct {
 	// The notification's ID.
 	Notification int64 `json:"notification"`
 
-	// One of "email", "webpush", "mobile" and "webhook".
+	// One of "email", "webpush", "mobile" and "webhook", or a custom channel's name.
 	Channel string `json:"channel"`
 
 	// When the message failed, in Unix milliseconds.
@@ -40,7 +40,7 @@ type Failure struct {
 // FailureFilter is a selection of failures for [Client.GetFailures]. The zero value selects the
 // newest page.
 type FailureFilter struct {
-	// One of "email", "webpush", "mobile" and "webhook". The default is all channels.
+	// A built-in or custom channel's name, such as "email". The default is all channels.
 	Channel string
 
 	// The value of Next from the previous page.

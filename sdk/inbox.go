@@ -38,6 +38,10 @@ type InboxItem struct {
 	// Set to "never" if the fallback is sent even when the user has read the notification.
 	Unless string `json:"unless,omitzero"`
 
+	// The channels that are used even when the user has read the notification, such as "email+sms".
+	// It is set if that holds for only some steps of the fallback.
+	AlwaysVia string `json:"alwaysVia,omitzero"`
+
 	// The key by which a later notification replaces this one.
 	CollapseKey string `json:"collapseKey,omitzero"`
 
@@ -116,7 +120,7 @@ type NotificationStatus struct {
 	// What happened to the webhook fallback. It is nil until the webhook is due.
 	Webhook *Delivery `json:"webhook"`
 
-	// What happened to the "email" and "mobile" fallbacks, by channel.
+	// What happened to the fallback on "email", "mobile" and custom channels, by channel.
 	Channels map[string][]Delivery `json:"channels,omitzero"`
 }
 
@@ -215,7 +219,7 @@ func (c *Client) UpdateNotification(ctx context.Context, userID string, id int64
 // [Client.ResendAndLiftSuppression] in that case.
 //
 // id is the notification's ID, from its receipt or from [Client.ListInbox]. via is the list of
-// channels to use: "email", "webpush", "mobile" or "webhook".
+// channels to use: "email", "webpush", "mobile", "webhook" or a custom channel's name.
 //
 // The API key needs the scope "publish" or "support".
 func (c *Client) ResendNotification(ctx context.Context, userID string, id int64, via []string) error {
@@ -228,7 +232,7 @@ func (c *Client) ResendNotification(ctx context.Context, userID string, id int64
 // The SDK doesn't retry a request that may have reached the gateway.
 //
 // id is the notification's ID, from its receipt or from [Client.ListInbox]. via is the list of
-// channels to use: "email", "webpush", "mobile" or "webhook".
+// channels to use: "email", "webpush", "mobile", "webhook" or a custom channel's name.
 //
 // The API key needs the scope "publish" or "support".
 func (c *Client) ResendAndLiftSuppression(ctx context.Context, userID string, id int64, via []string) error {
@@ -336,7 +340,7 @@ type ScheduledNotification struct {
 	// Either "low" or "high". It isn't set for normal urgency.
 	Urgency string `json:"urgency,omitzero"`
 
-	// The notification's fallback.
+	// The notification's fallback. If it has several steps, only its Steps is set.
 	Fallback *Fallback `json:"fallback,omitzero"`
 
 	// The W3C trace context that was sent with the notification.

@@ -3,6 +3,7 @@ package sdk
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"reflect"
 	"strconv"
 	"time"
@@ -79,6 +80,8 @@ type Notification struct {
 
 // Fallback is a rule that tells Herald when and how to contact a user who has missed a
 // notification.
+//
+// To use different channels at different times, set only Steps.
 type Fallback struct {
 	// How long to wait, from one second to seven days.
 	After Duration `json:"after"`
@@ -87,8 +90,8 @@ type Fallback struct {
 	// default), "seen" (the user opened the inbox), "read" or "never".
 	Unless string `json:"unless,omitzero"`
 
-	// The channels to use: "email", "webpush", "mobile" or "webhook". The default is all but email,
-	// with mobile push only if you have set it up.
+	// The channels to use: "email", "webpush", "mobile", "webhook" or a custom channel's name. The
+	// default is Web Push and the webhook, and also mobile push if you have set it up.
 	Via []string `json:"via,omitzero"`
 
 	// Collects notifications for this long, and sends them as one message. It can be from one
@@ -97,6 +100,38 @@ type Fallback struct {
 
 	// Set it to "about" to send a separate digest email for each resource. It requires Digest.
 	DigestBy string `json:"digestBy,omitzero"`
+
+	// One to four independent steps, in place of the other fields. Every After counts from when the
+	// notification is sent. With several steps, each needs Via, and a channel can be in only one.
+	Steps []Fallback `json:"-"`
+}
+
+type fallbackFields Fallback
+
+// MarshalJSON returns a list if Steps is set, and otherwise an object. It fails if Steps is
+// combined with another field.
+func (f Fallback) MarshalJSON() ([]byte, error) {
+	if f.Steps == nil {
+		return json.Marshal(fallbackFields(f))
+	}
+
+	if !reflect.DeepEqual(f, Fallback{Steps: f.Steps}) {
+		return nil, errors.New("a Fallback with Steps can't have other fields")
+	}
+
+	return json.Marshal(f.Steps)
+}
+
+// UnmarshalJSON reads an object, or reads a list into Steps.
+func (f *Fallback) UnmarshalJSON(b []byte) error {
+	if bytes.HasPrefix(b, []byte("[")) {
+		*f = Fallback{}
+		return json.Unmarshal(b, &f.Steps)
+	}
+
+	f.Steps = nil
+
+	return json.Unmarshal(b, (*fallbackFields)(f))
 }
 
 // GroupEvent is the part of a notification that adds it to a group, such as "Ana and 4 others liked

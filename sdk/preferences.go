@@ -14,7 +14,7 @@ type Preferences struct {
 	Muted []string `json:"muted,omitzero"`
 
 	// Turns channels on or off, by kind pattern and then by channel: "inbox", "email", "webpush",
-	// "mobile" or "webhook".
+	// "mobile", "webhook" or a custom channel's name.
 	Channels map[string]map[string]bool `json:"channels,omitzero"`
 
 	// The time of day when the user doesn't want to be disturbed. A workspace's preferences can't
@@ -37,9 +37,20 @@ type Preferences struct {
 	// can't have it.
 	DigestAt string `json:"digestAt,omitzero"`
 
+	// The custom channels on which your app can reach the user, by name. If you leave it nil,
+	// [Client.SetPreferences] keeps the stored value. A workspace's preferences can't have it.
+	Linked map[string]ChannelLink `json:"linked,omitzero"`
+
 	// The kind patterns that the user has unsubscribed from. Their email stays off until it is
 	// turned on for exactly that pattern. This field is read-only.
 	Unsubscribed []string `json:"unsubscribed,omitzero"`
+}
+
+// ChannelLink is the record that your app can reach a user on a custom channel.
+type ChannelLink struct {
+	// The language of the user's messages on this channel, such as "de". The default is the
+	// contact's language.
+	Locale string `json:"locale,omitzero"`
 }
 
 // QuietHours is a daily period in which a user's email and push notifications wait.
@@ -94,8 +105,8 @@ func (c *Client) GetPreferences(ctx context.Context, userID string) (Preferences
 
 // SetPreferences replaces a user's general preferences.
 //
-// The user's unsubscribes stay in force. EmailSchedule and DigestAt keep their stored values if you
-// leave them out. To change only some preferences, use [Client.UpdatePreferences].
+// The user's unsubscribes stay in force. EmailSchedule, DigestAt and Linked keep their stored
+// values if you leave them out. To change only some preferences, use [Client.UpdatePreferences].
 //
 // It returns the preferences as they are now stored.
 //
@@ -118,8 +129,13 @@ func (c *Client) UpdatePreferences(ctx context.Context, userID string, patch map
 
 // PreferenceOptions is the set of choices that a preferences page can offer a user.
 type PreferenceOptions struct {
-	// The channels on which this gateway can reach users.
+	// The channels for which the user gets switches. Custom channels come last, and are listed only
+	// if the user is linked to them or they have "everyone".
 	Channels []string `json:"channels"`
+
+	// The names that users see, for each channel that has a label: a string, or a map from language
+	// tags to strings.
+	Labels map[string]any `json:"labels,omitzero"`
 
 	// The available email schedules. The schedule "weekly" needs a retention period of at least two
 	// weeks.

@@ -15,7 +15,7 @@ type Sending struct {
 	// nil if the gateway is too old to report it.
 	NotDue *int `json:"notDue,omitzero"`
 
-	// The queue of each channel: "email", "webpush" and "mobile".
+	// The queue of each channel: "email", "webpush", "mobile" and your custom channels.
 	Channels map[string]SendingQueue `json:"channels"`
 
 	// The sources with the most recipients in the last 24 hours, and in the last ten minutes.

@@ -21,7 +21,8 @@ type WebhookEvent struct {
 	ID string `json:"id"`
 
 	// One of "notification.unacked", "notification.action", "notification.read",
-	// "notification.expired", "user.online", "user.offline" and "contact.bounced".
+	// "notification.expired", "user.online", "user.offline" and "contact.bounced". The URL of a
+	// custom channel gets "channel.message".
 	Type string `json:"type"`
 
 	// When the event happened.
@@ -49,7 +50,8 @@ type WebhookData struct {
 	// field or IDs.
 	UpTo int64 `json:"upTo,omitzero"`
 
-	// The number of notifications up to UpTo that were unread until then.
+	// The number of notifications up to UpTo that were unread until then. In "channel.message", it
+	// is the number of notifications in a digest, and otherwise 1.
 	Count int `json:"count,omitzero"`
 
 	// The ID of the button that the user clicked, in "notification.action".
@@ -67,6 +69,33 @@ type WebhookData struct {
 
 	// The reason for the bounce, in "contact.bounced".
 	Detail string `json:"detail,omitzero"`
+
+	// The name of the custom channel, in "channel.message".
+	Channel string `json:"channel,omitzero"`
+
+	// The workspace of a "channel.message". A digest that covers several workspaces has none, so
+	// don't send it through any one tenant's account.
+	Workspace string `json:"workspace,omitzero"`
+
+	// The user's language, in "channel.message", if their link or their contact has one.
+	Locale string `json:"locale,omitzero"`
+
+	// The urgency of a "channel.message": "low", "normal" or "high".
+	Urgency string `json:"urgency,omitzero"`
+
+	// The translated title of a "channel.message". It is plain text that can come from your users,
+	// so escape it for your provider.
+	Title string `json:"title,omitzero"`
+
+	// The translated text of a "channel.message". Like the title, it is plain and unescaped.
+	Text string `json:"text,omitzero"`
+
+	// The link to open, if a "channel.message" has one.
+	URL string `json:"url,omitzero"`
+
+	// The notifications of a "channel.message", newest first: up to 50, and as many as fit in 64
+	// KiB.
+	Notifications []InboxItem `json:"notifications,omitzero"`
 }
 
 // WebhookThing is the resource that one of a webhook event's notifications is about.
@@ -109,8 +138,8 @@ var secretSeparator = regexp.MustCompile(`[,\s]+`)
 // It fails with the code "invalid_webhook" if the signature doesn't match, or if the request's
 // timestamp is too far from the current time.
 //
-// secrets is the value of HERALD_WEBHOOK_SECRET: one secret, or several separated by commas. body
-// is the request's body exactly as it arrived, not parsed JSON.
+// secrets is the value of HERALD_WEBHOOK_SECRET, or a custom channel's secret: one secret, or
+// several separated by commas. body is the request's body exactly as it arrived, not parsed JSON.
 //
 // It returns the event.
 func VerifyWebhook(secrets string, body []byte, header http.Header, o WebhookOptions) (WebhookEvent, error) {

@@ -129,7 +129,7 @@ func shapes() map[string]shape {
 	}
 	return map[string]shape{
 		"Notification":          of(sdk.Notification{}, "-type", schema("Notification")), // another name of kind
-		"Fallback":              of(sdk.Fallback{}, "", schema("Notification", props, "fallback"), response("listScheduled", props, "scheduled", "items", props, "fallback")),
+		"Fallback":              of(sdk.Fallback{}, "", schema("FallbackStep"), schema("ScheduledFallbackStep")),
 		"Translation":           of(sdk.Translation{}, "", schema("Translation")),
 		"PushOptions":           of(sdk.PushOptions{}, "", schema("PushOptions")),
 		"Email":                 of(sdk.Email{}, "", schema("Email")),
@@ -141,7 +141,7 @@ func shapes() map[string]shape {
 		"InboxItem":             of(sdk.InboxItem{}, "-ephemeral", schema("InboxItem"), schema("NotificationFrame")), // webhooks are about stored ones
 		"NotificationStatus":    of(sdk.NotificationStatus{}, "", response("getNotification")),
 		"DeviceReceipt":         of(sdk.DeviceReceipt{}, "", schema("DeviceReceipt")),
-		"Delivery":              of(sdk.Delivery{}, "", schema("PushReceipt"), schema("EmailReceipt"), schema("WebhookReceipt")),
+		"Delivery":              of(sdk.Delivery{}, "", schema("PushReceipt"), schema("EmailReceipt"), schema("ChannelReceipt"), schema("WebhookReceipt")),
 		"ScheduledNotification": of(sdk.ScheduledNotification{}, "-type", response("listScheduled", props, "scheduled", "items")),
 		"Timeline":              of(sdk.Timeline{}, "", response("getTimeline")),
 		"TimelineEntry":         of(sdk.TimelineEntry{}, "", schema("TimelineEntry")),
@@ -171,6 +171,7 @@ func shapes() map[string]shape {
 		"Counts":                of(sdk.Counts{}, "-warnings", response("markReadForUser"), response("markNotificationsForUser")),
 		"Preferences":           of(sdk.Preferences{}, "", schema("Preferences")),
 		"PreferencesPatch":      of(nil, "", body("patchUserPreferences")), // a map in Go
+		"ChannelLink":           of(sdk.ChannelLink{}, "", schema("ChannelLink")),
 		"WorkspaceChanged":      of(sdk.WorkspaceChanged{}, "", schema("WorkspaceChanged")),
 		"WorkspaceOff":          of(sdk.WorkspaceOff{}, "", schema("WorkspaceOff")),
 		"PreferenceOptions":     of(sdk.PreferenceOptions{}, "", schema("PreferenceOptions")),

@@ -41,6 +41,7 @@ var scenarios = []struct {
 	{"bad options are rejected without repeating them", badOptions, true},
 	{"user tokens", tokens, true},
 	{"webhooks of a gateway", gatewayWebhooks, false},
+	{"a fallback with steps reaches a custom channel", customChannels, false},
 	{"webhooks of the reference library", libraryWebhooks, true},
 }
 

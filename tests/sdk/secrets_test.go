@@ -52,7 +52,8 @@ func tokens(s *scene) {
 	s.fails("usage", "userToken", k1, user, with{"ttl": -1})
 }
 
-func gatewayWebhooks(s *scene) {
+// receive starts a server, and returns its URL and the body and headers of each request.
+func (s *scene) receive() (string, <-chan list) {
 	received := make(chan list, 16)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -63,7 +64,13 @@ func gatewayWebhooks(s *scene) {
 		received <- list{string(body), header}
 	}))
 	s.Cleanup(receiver.Close)
-	s.use(redistest.Start(s.T).URL(), "HERALD_WEBHOOK_URL="+receiver.URL, "HERALD_WEBHOOK_EVENTS=notification.action",
+
+	return receiver.URL, received
+}
+
+func gatewayWebhooks(s *scene) {
+	url, received := s.receive()
+	s.use(redistest.Start(s.T).URL(), "HERALD_WEBHOOK_URL="+url, "HERALD_WEBHOOK_EVENTS=notification.action",
 		"HERALD_WEBHOOK_SECRET="+webhookSecret+","+olderSecret)
 	message := obj{"title": "Grüße 🔔", "actions": list{obj{"id": "accept", "label": "Accept"}}}
 	id := s.ok("notify", to("hooked", message)).at("id").v

@@ -41,5 +41,9 @@ func scheduleRoutes(s *scene, user string) {
 	s.ok("setPreferences", user, obj{"emailSchedule": obj{}}).is(obj{"emailSchedule": nil, "digestAt": "07:30"})
 	s.ok("updatePreferences", user, obj{"emailSchedule": daily, "digestAt": nil}).is(obj{"emailSchedule": daily, "digestAt": nil})
 
+	// This gateway has no custom channels, but removing links always works.
+	s.ok("setPreferences", user, obj{"linked": obj{}}).is(obj{"linked": nil})
+	s.ok("updatePreferences", user, obj{"linked": obj{"sms": nil}}).is(obj{"linked": nil})
+
 	s.ok("getPreferenceOptions", user).is(obj{"timezone": "UTC", "workspaceName": nil}).at("schedules").says("daily")
 }

@@ -251,7 +251,7 @@ class Herald:
         The API key needs the scope `timeline` or `support`.
 
         Args:
-            channel: One of `email`, `webpush`, `mobile` and `webhook`. The default is all channels.
+            channel: The name of a built-in or custom channel. The default is all channels.
             before: The value of `next` from the previous page.
             limit: The size of the page, from 1 to 100. The default is 50.
 
@@ -465,7 +465,7 @@ class Herald:
         Args:
             user_id: The user's ID.
             id: The notification's ID, from its receipt or from `list_inbox`.
-            via: The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+            via: The list of built-in or custom channels to use, such as `email` or `webpush`.
         """
         path = _path("users", user_id, "notifications", id, "resend")
         self._transport.send(Call("POST", path, encode({"via": via}), once=True))
@@ -481,7 +481,7 @@ class Herald:
         Args:
             user_id: The user's ID.
             id: The notification's ID, from its receipt or from `list_inbox`.
-            via: The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+            via: The list of built-in or custom channels to use, such as `email` or `webpush`.
         """
         path = _path("users", user_id, "notifications", id, "resend")
         body = encode({"via": via, "liftSuppression": True})
@@ -930,8 +930,9 @@ class Herald:
     ) -> schema.Preferences:
         """Replaces a user's general preferences.
 
-        The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored
-        values if you leave them out. To change only some preferences, use `update_preferences`.
+        The user's unsubscribes stay in force. `emailSchedule`, `digestAt` and `linked` keep their
+        stored values if you leave them out. To change only some preferences, use
+        `update_preferences`.
 
         The API key needs the scope `publish`.
 

@@ -27,7 +27,8 @@ def verify_webhook(
     timestamp is too far from the current time.
 
     Args:
-        secrets: The value of `HERALD_WEBHOOK_SECRET`: one secret, or several separated by commas.
+        secrets: The value of `HERALD_WEBHOOK_SECRET`, or a custom channel's `secret`: one secret,
+            or several separated by commas.
         body: The request's body exactly as it arrived, not parsed JSON.
         headers: The request's headers, as a dictionary or your web framework's header object.
         tolerance: How far the request's timestamp may be from the current time, in seconds. The

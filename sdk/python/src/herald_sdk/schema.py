@@ -71,9 +71,9 @@ class Fallback(_Fallback, total=False):
     """What cancels the fallback: `acked` (a device received the notification, which is the
     default), `seen` (the user opened the inbox), `read` or `never`.
     """
-    via: Sequence[Literal["webpush", "mobile", "webhook", "email"]]
-    """The channels to use: `email`, `webpush`, `mobile` or `webhook`. The default is all but email,
-    with mobile push only if you have set it up.
+    via: Sequence[str]
+    """The channels to use: `email`, `webpush`, `mobile`, `webhook` or a custom channel's name. The
+    default is Web Push and the webhook, and also mobile push if you have set it up.
     """
     digest: Duration
     """Collects notifications for this long, and sends them as one message. It can be from one
@@ -208,8 +208,11 @@ class Notification(_Message, _Except, total=False):
     """Makes the notification replace the user's unread notification with the same key."""
     group: GroupEvent
     """Combines the notification with similar ones into one inbox item."""
-    fallback: Fallback
-    """When and how to contact a user who misses the notification."""
+    fallback: Union[Fallback, Sequence[Fallback]]
+    """When and how to contact a user who misses the notification: one step, or a list of up to four
+    independent steps. Every `after` counts from when the notification is sent. With several steps,
+    each needs `via`, and a channel can be in only one.
+    """
     email: Email
     """The content of the notification's email."""
     urgency: Literal["low", "normal", "high"]
@@ -297,6 +300,10 @@ class InboxItem(_InboxItem, total=False):
     """An opaque value, which is set if the notification was sent with its own email content."""
     unless: Literal["never"]
     """Set to `never` if the fallback is sent even when the user has read the notification."""
+    alwaysVia: str
+    """The channels that are used even when the user has read the notification, such as `email+sms`.
+    It is set if that holds for only some steps of the fallback.
+    """
     workspace: str
     """The notification's workspace."""
     about: str
@@ -397,7 +404,7 @@ class NotificationStatus(_NotificationStatus, total=False):
     inbox: bool
     """Set to `False` for an email-only notification."""
     channels: dict[str, list[Delivery]]
-    """What happened to the `email` and `mobile` fallbacks, by channel."""
+    """What happened to the fallback on `email`, `mobile` and custom channels, by channel."""
 
 
 class _ScheduledNotification(_Message):
@@ -430,8 +437,8 @@ class ScheduledNotification(_ScheduledNotification, total=False):
     """The group that the notification will join."""
     urgency: Literal["low", "high"]
     """Either `low` or `high`. It isn't set for normal urgency."""
-    fallback: Fallback
-    """The notification's fallback."""
+    fallback: Union[Fallback, Any]
+    """The notification's fallback. If it has several steps, it is a list of `Fallback`."""
     traceparent: str
     """The W3C trace context that was sent with the notification."""
     broadcast: str
@@ -565,6 +572,15 @@ EmailSchedule = Literal["immediate", "daily", "weekly"]
 """How often a user gets email: for each notification, or in a daily or weekly digest."""
 
 
+class ChannelLink(TypedDict, total=False):
+    """The record that your app can reach a user on a custom channel."""
+
+    locale: str
+    """The language of the user's messages on this channel, such as `de`. The default is the
+    contact's language.
+    """
+
+
 class Preferences(TypedDict, total=False):
     """A user's choices about which notifications they get, and how.
 
@@ -576,7 +592,7 @@ class Preferences(TypedDict, total=False):
     """The kind patterns that the user doesn't want at all."""
     channels: dict[str, dict[str, bool]]
     """Turns channels on or off, by kind pattern and then by channel: `inbox`, `email`, `webpush`,
-    `mobile` or `webhook`.
+    `mobile`, `webhook` or a custom channel's name.
     """
     quietHours: QuietHours
     """The time of day when the user doesn't want to be disturbed. A workspace's preferences can't
@@ -590,6 +606,10 @@ class Preferences(TypedDict, total=False):
     """The time of daily and weekly digests, in the contact's time zone. The default is `09:00`. If
     you leave it out, `set_preferences` keeps the stored value. A workspace's preferences can't have
     it.
+    """
+    linked: dict[str, ChannelLink]
+    """The custom channels on which your app can reach the user, by name. If you leave it out,
+    `set_preferences` keeps the stored value. A workspace's preferences can't have it.
     """
     unsubscribed: list[str]
     """The kind patterns that the user has unsubscribed from. Their email stays off until it is
@@ -617,6 +637,10 @@ class PreferencesPatch(TypedDict, total=False):
     """The email schedules to change, by kind pattern."""
     digestAt: Optional[str]
     """The time of daily and weekly digests, such as `17:00`."""
+    linked: Optional[Mapping[str, Optional[Mapping[str, object]]]]
+    """The links to change, by custom channel. An empty dictionary links the user, and `None`
+    unlinks them.
+    """
 
 
 class _WorkspaceOff(TypedDict):
@@ -653,7 +677,9 @@ class WorkspaceChanged(_WorkspaceChanged, total=False):
 
 class _PreferenceOptions(TypedDict):
     channels: list[str]
-    """The channels on which this gateway can reach users."""
+    """The channels for which the user gets switches. Custom channels come last, and are listed only
+    if the user is linked to them or they have `everyone`.
+    """
     schedules: list[EmailSchedule]
     """The available email schedules. The schedule `weekly` needs a retention period of at least two
     weeks.
@@ -665,6 +691,10 @@ class _PreferenceOptions(TypedDict):
 class PreferenceOptions(_PreferenceOptions, total=False):
     """The set of choices that a preferences page can offer a user."""
 
+    labels: dict[str, Union[str, dict[str, str]]]
+    """The names that users see, for each channel that has a label: a string, or a map from language
+    tags to strings.
+    """
     workspaceName: str
     """The workspace's name, if it is registered and the user has a notification in it."""
     address: Literal["missing", "suppressed"]
@@ -968,7 +998,7 @@ class Failure(TypedDict):
     notification: int
     """The notification's ID."""
     channel: str
-    """One of `email`, `webpush`, `mobile` and `webhook`."""
+    """One of `email`, `webpush`, `mobile` and `webhook`, or a custom channel's name."""
     at: int
     """When the message failed, in Unix milliseconds."""
     reason: str
@@ -1168,7 +1198,7 @@ class Sending(TypedDict):
     notDue: int
     """An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact."""
     channels: dict[str, SendingQueue]
-    """The queue of each channel: `email`, `webpush` and `mobile`."""
+    """The queue of each channel: `email`, `webpush`, `mobile` and your custom channels."""
     recent: list[RecentFlow]
     """The sources with the most recipients in the last 24 hours, and in the last ten minutes."""
 
@@ -1429,7 +1459,9 @@ class WebhookData(_WebhookData, total=False):
     field or `ids`.
     """
     count: int
-    """The number of notifications up to `upTo` that were unread until then."""
+    """The number of notifications up to `upTo` that were unread until then. In `channel.message`,
+    it is the number of notifications in a digest, and otherwise 1.
+    """
     action: str
     """The ID of the button that the user clicked, in `notification.action`."""
     notification: InboxItem
@@ -1442,6 +1474,28 @@ class WebhookData(_WebhookData, total=False):
     """The suppressed address, in `contact.bounced`."""
     detail: str
     """The reason for the bounce, in `contact.bounced`."""
+    channel: str
+    """The name of the custom channel, in `channel.message`."""
+    workspace: str
+    """The workspace of a `channel.message`. A digest that covers several workspaces has none, so
+    don't send it through any one tenant's account.
+    """
+    locale: str
+    """The user's language, in `channel.message`, if their link or their contact has one."""
+    urgency: Literal["low", "normal", "high"]
+    """The urgency of a `channel.message`: `low`, `normal` or `high`."""
+    title: str
+    """The translated title of a `channel.message`. It is plain text that can come from your users,
+    so escape it for your provider.
+    """
+    text: str
+    """The translated text of a `channel.message`. Like the title, it is plain and unescaped."""
+    url: str
+    """The link to open, if a `channel.message` has one."""
+    notifications: list[InboxItem]
+    """The notifications of a `channel.message`, newest first: up to 50, and as many as fit in 64
+    KiB.
+    """
 
 
 class WebhookEvent(TypedDict):
@@ -1451,7 +1505,8 @@ class WebhookEvent(TypedDict):
     """The event's ID. It stays the same when Herald retries, so use it to ignore duplicates."""
     type: str
     """One of `notification.unacked`, `notification.action`, `notification.read`,
-    `notification.expired`, `user.online`, `user.offline` and `contact.bounced`.
+    `notification.expired`, `user.online`, `user.offline` and `contact.bounced`. The URL of a
+    custom channel gets `channel.message`.
     """
     timestamp: str
     """When the event happened, in RFC 3339 format."""

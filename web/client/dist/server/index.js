@@ -715,7 +715,7 @@ var Herald = class {
    *
    * @param userId The user's ID.
    * @param id The notification's ID, from its receipt or from `listInbox`.
-   * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+   * @param via The list of built-in or custom channels to use, such as `email` or `webpush`.
    */
   async resendNotification(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
@@ -731,7 +731,7 @@ var Herald = class {
    *
    * @param userId The user's ID.
    * @param id The notification's ID, from its receipt or from `listInbox`.
-   * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+   * @param via The list of built-in or custom channels to use, such as `email` or `webpush`.
    */
   async resendAndLiftSuppression(userId, id, via, options) {
     const target = path`/users/${userId}/notifications/${id}/resend`;
@@ -1040,8 +1040,8 @@ var Herald = class {
   /**
    * Replaces a user's general preferences.
    *
-   * The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored values
-   * if you leave them out. To change only some preferences, use `updatePreferences`.
+   * The user's unsubscribes stay in force. `emailSchedule`, `digestAt` and `linked` keep their
+   * stored values if you leave them out. To change only some preferences, use `updatePreferences`.
    *
    * The API key needs the scope `publish`.
    *

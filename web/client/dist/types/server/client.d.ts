@@ -56,7 +56,7 @@ export interface TimelineFilter {
 }
 /** A selection of failures for `getFailures`. */
 export interface FailureFilter {
-    /** One of `email`, `webpush`, `mobile` and `webhook`. The default is all channels. */
+    /** The name of a built-in or custom channel. The default is all channels. */
     channel?: string;
     /** The value of `next` from the previous page. */
     before?: string;
@@ -351,7 +351,7 @@ export declare class Herald {
      *
      * @param userId The user's ID.
      * @param id The notification's ID, from its receipt or from `listInbox`.
-     * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+     * @param via The list of built-in or custom channels to use, such as `email` or `webpush`.
      */
     resendNotification(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
     /**
@@ -364,7 +364,7 @@ export declare class Herald {
      *
      * @param userId The user's ID.
      * @param id The notification's ID, from its receipt or from `listInbox`.
-     * @param via The list of channels to use: `email`, `webpush`, `mobile` or `webhook`.
+     * @param via The list of built-in or custom channels to use, such as `email` or `webpush`.
      */
     resendAndLiftSuppression(userId: UserId, id: number, via: NonNullable<Fallback['via']>, options?: CallOptions): Promise<void>;
     /**
@@ -607,8 +607,8 @@ export declare class Herald {
     /**
      * Replaces a user's general preferences.
      *
-     * The user's unsubscribes stay in force. `emailSchedule` and `digestAt` keep their stored values
-     * if you leave them out. To change only some preferences, use `updatePreferences`.
+     * The user's unsubscribes stay in force. `emailSchedule`, `digestAt` and `linked` keep their
+     * stored values if you leave them out. To change only some preferences, use `updatePreferences`.
      *
      * The API key needs the scope `publish`.
      *

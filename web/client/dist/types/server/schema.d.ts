@@ -49,8 +49,8 @@ export interface Notification {
     collapseKey?: string | number;
     /** Combines the notification with similar ones into one inbox item. */
     group?: GroupEvent;
-    /** When and how to contact a user who misses the notification. */
-    fallback?: Fallback;
+    /** When and how to contact a user who misses the notification: one step, or a list of steps. */
+    fallback?: Fallback | FallbackSteps;
     /** The content of the notification's email. */
     email?: Email;
     /** One of `low`, `normal` (the default) and `high`. High urgency ignores quiet hours. */
@@ -160,10 +160,10 @@ export interface Fallback {
      */
     unless?: 'acked' | 'seen' | 'read' | 'never';
     /**
-     * The channels to use: `email`, `webpush`, `mobile` or `webhook`. The default is all but email,
-     * with mobile push only if you have set it up.
+     * The channels to use: `email`, `webpush`, `mobile`, `webhook` or a custom channel's name. The
+     * default is Web Push and the webhook, and also mobile push if you have set it up.
      */
-    via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email')[];
+    via?: readonly ('webpush' | 'mobile' | 'webhook' | 'email' | (string & {}))[];
     /**
      * Collects notifications for this long, and sends them as one message. It can be from one second
      * to seven days.
@@ -172,6 +172,13 @@ export interface Fallback {
     /** Set it to `about` to send a separate digest email for each resource. It requires `digest`. */
     digestBy?: 'about';
 }
+/**
+ * A list of one to four independent fallbacks, such as a push notification now and an email later.
+ *
+ * Every `after` counts from when the notification is sent. With several steps, each needs `via`,
+ * and a channel can be in only one.
+ */
+export type FallbackSteps = readonly Fallback[] & Partial<Fallback>;
 /**
  * The part of a notification that adds it to a group, such as "Ana and 4 others liked your post".
  */
@@ -274,6 +281,11 @@ export interface InboxItem {
     emailId?: string;
     /** Set to `never` if the fallback is sent even when the user has read the notification. */
     unless?: 'never';
+    /**
+     * The channels that are used even when the user has read the notification, such as `email+sms`.
+     * It is set if that holds for only some steps of the fallback.
+     */
+    alwaysVia?: string;
     /** The notification's workspace. */
     workspace?: string;
     /** Your name for the resource that the notification is about. */
@@ -313,7 +325,7 @@ export interface NotificationStatus extends InboxItem {
     push: Delivery[];
     /** What happened to the webhook fallback. It is `null` until the webhook is due. */
     webhook: Delivery | null;
-    /** What happened to the `email` and `mobile` fallbacks, by channel. */
+    /** What happened to the fallback on `email`, `mobile` and custom channels, by channel. */
     channels?: Record<string, Delivery[]>;
 }
 /**
@@ -619,7 +631,7 @@ export interface Sending {
     paused: boolean;
     /** An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. */
     notDue?: number;
-    /** The queue of each channel: `email`, `webpush` and `mobile`. */
+    /** The queue of each channel: `email`, `webpush`, `mobile` and your custom channels. */
     channels: Record<string, SendingQueue>;
     /** The sources with the most recipients in the last 24 hours, and in the last ten minutes. */
     recent: RecentFlow[];
@@ -717,7 +729,7 @@ export interface Failure {
     userId: string;
     /** The notification's ID. */
     notification: number;
-    /** One of `email`, `webpush`, `mobile` and `webhook`. */
+    /** One of `email`, `webpush`, `mobile` and `webhook`, or a custom channel's name. */
     channel: string;
     /** When the message failed, in Unix milliseconds. */
     at: number;
@@ -726,6 +738,14 @@ export interface Failure {
     /** The service's response, with email addresses masked. It can be empty. */
     detail: string;
 }
+/**
+ * A step of a scheduled notification's fallback. Its `via` and `unless` are loosely typed, because
+ * newer gateways can add values.
+ */
+export type ScheduledStep = Omit<Fallback, 'via' | 'unless'> & {
+    via?: readonly any[];
+    unless?: any;
+};
 /** A notification that isn't due yet. It has the fields of the `Notification` that you sent. */
 export interface ScheduledNotification {
     /** The ID that you can pass to `cancelScheduled`. */
@@ -760,13 +780,10 @@ export interface ScheduledNotification {
     /** Either `low` or `high`. It isn't set for normal urgency. */
     urgency?: 'low' | 'high';
     /**
-     * The notification's fallback. Its `via` and `unless` are loosely typed, because newer gateways
-     * can add values.
+     * The notification's fallback. If it has several steps, it is an array, whose own `after` and
+     * other fields aren't set: check with `Array.isArray`.
      */
-    fallback?: Omit<Fallback, 'via' | 'unless'> & {
-        via?: readonly any[];
-        unless?: any;
-    };
+    fallback?: ScheduledStep | (ScheduledStep[] & ScheduledStep);
     /** The W3C trace context that was sent with the notification. */
     traceparent?: string;
     /** The ID of the broadcast that the notification belongs to. */
@@ -852,7 +869,7 @@ export interface Preferences {
     muted?: readonly string[];
     /**
      * Turns channels on or off, by kind pattern and then by channel: `inbox`, `email`, `webpush`,
-     * `mobile` or `webhook`.
+     * `mobile`, `webhook` or a custom channel's name.
      */
     channels?: Record<string, Record<string, boolean>>;
     /**
@@ -871,6 +888,11 @@ export interface Preferences {
      * it.
      */
     digestAt?: string;
+    /**
+     * The custom channels on which your app can reach the user, by name. If you leave it out,
+     * `setPreferences` keeps the stored value. A workspace's preferences can't have it.
+     */
+    linked?: Record<string, ChannelLink>;
     /**
      * The kind patterns that the user has unsubscribed from. Their email stays off until it is turned
      * on for exactly that pattern. This field is read-only.
@@ -896,13 +918,36 @@ export interface PreferencesPatch {
     emailSchedule?: Record<string, EmailSchedule | null> | null;
     /** The time of daily and weekly digests, such as `17:00`. */
     digestAt?: string | null;
+    /**
+     * The links to change, by custom channel. An empty object links the user, and `null` unlinks
+     * them.
+     */
+    linked?: Record<string, {
+        locale?: string | null;
+    } | null> | null;
+}
+/** The record that your app can reach a user on a custom channel. */
+export interface ChannelLink {
+    /**
+     * The language of the user's messages on this channel, such as `de`. The default is the contact's
+     * language.
+     */
+    locale?: string;
 }
 /** How often a user gets email: for each notification, or in a daily or weekly digest. */
 export type EmailSchedule = 'immediate' | 'daily' | 'weekly';
 /** The set of choices that a preferences page can offer a user. */
 export interface PreferenceOptions {
-    /** The channels on which this gateway can reach users. */
+    /**
+     * The channels for which the user gets switches. Custom channels come last, and are listed only
+     * if the user is linked to them or they have `everyone`.
+     */
     channels: string[];
+    /**
+     * The names that users see, for each channel that has a label: a string, or a map from language
+     * tags to strings.
+     */
+    labels?: Record<string, string | Record<string, string>>;
     /**
      * The available email schedules. The schedule `weekly` needs a retention period of at least two
      * weeks.
@@ -1232,6 +1277,14 @@ export type WebhookEvent = WebhookEventOf<'notification.unacked', 'id' | 'notifi
  * `WebhookEvent | ContactBouncedEvent`.
  */
 export type ContactBouncedEvent = WebhookEventOf<'contact.bounced', 'email' | 'detail'>;
+/**
+ * The request that Herald sends to a custom channel's URL when your app should deliver a message.
+ *
+ * It isn't part of `WebhookEvent`, because your webhook URL never gets it. Cast the result of
+ * `verifyWebhook` to `WebhookEvent | ChannelMessageEvent`, and check that `type` is
+ * `channel.message`.
+ */
+export type ChannelMessageEvent = WebhookEventOf<'channel.message', 'channel' | 'urgency' | 'title' | 'text' | 'count' | 'notifications'>;
 interface WebhookEventOf<Type, Present extends keyof WebhookData> {
     /** The event's ID, from the `webhook-id` header. It stays the same when Herald retries. */
     id: string;
@@ -1257,7 +1310,10 @@ export interface WebhookData {
      * field or `ids`.
      */
     upTo?: number;
-    /** The number of notifications up to `upTo` that were unread until then. */
+    /**
+     * The number of notifications up to `upTo` that were unread until then. In `channel.message`, it
+     * is the number of notifications in a digest, and otherwise 1.
+     */
     count?: number;
     /** The ID of the button that the user clicked, in `notification.action`. */
     action?: string;
@@ -1272,6 +1328,30 @@ export interface WebhookData {
     email?: string;
     /** The reason for the bounce, in `contact.bounced`. */
     detail?: string;
+    /** The name of the custom channel, in `channel.message`. */
+    channel?: string;
+    /**
+     * The workspace of a `channel.message`. A digest that covers several workspaces has none, so
+     * don't send it through any one tenant's account.
+     */
+    workspace?: string;
+    /** The user's language, in `channel.message`, if their link or their contact has one. */
+    locale?: string;
+    /** The urgency of a `channel.message`: `low`, `normal` or `high`. */
+    urgency?: 'low' | 'normal' | 'high';
+    /**
+     * The translated title of a `channel.message`. It is plain text that can come from your users, so
+     * escape it for your provider.
+     */
+    title?: string;
+    /** The translated text of a `channel.message`. Like the title, it is plain and unescaped. */
+    text?: string;
+    /** The link to open, if a `channel.message` has one. */
+    url?: string;
+    /**
+     * The notifications of a `channel.message`, newest first: up to 50, and as many as fit in 64 KiB.
+     */
+    notifications?: InboxItem[];
 }
 /** A digest of notifications in a webhook event. */
 export interface Digest {

@@ -20,7 +20,8 @@ export interface WebhookOptions {
  * It fails with the code `invalid_webhook` if the signature doesn't match, or if the request's
  * timestamp is too far from the current time.
  *
- * @param secrets The value of `HERALD_WEBHOOK_SECRET`: one secret, or several separated by commas.
+ * @param secrets The value of `HERALD_WEBHOOK_SECRET`, or a custom channel's `secret`: one secret,
+ *   or several separated by commas.
  * @param body The request's body exactly as it arrived, not parsed JSON.
  * @param headers The request's headers.
  * @param options How old the request may be.
