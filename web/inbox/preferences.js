@@ -41,7 +41,7 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @attr token-url A URL in your app that returns the user's JWT, either as plain text or as `{"token": "…"}`. Without
  *   this attribute, the page's cookies identify the user.
  * @attr channels The channels that have a column in the table, separated by spaces, as in `inbox email`. By default,
- *   the panel shows all available channels.
+ *   the panel shows all available channels, including the custom channels that can reach the user.
  * @attr push The path of the service worker for Web Push. The default is `/herald-sw.js`. Set it to `off` to hide the
  *   Web Push switch.
  * @attr workspace Opens the panel on the user's preferences for this workspace. The user can switch to their general

@@ -91,8 +91,8 @@ async function loaded(document) {
   return {store, herald, requests, respond, listeners, emit: (name, value) => listeners.get(name)(value)};
 }
 
-test('the rows have mobile only if the gateway has it', async () => {
-  for (const [document, want] of [[{}, 'inbox,webpush,email'], [{extraChannels: ['mobile', 'pigeon']}, 'inbox,webpush,mobile,email']]) {
+test('the rows have mobile and custom channels only if the gateway names them', async () => {
+  for (const [document, want] of [[{}, 'inbox,webpush,email'], [{extraChannels: ['mobile', 'pigeon']}, 'inbox,webpush,mobile,email,pigeon']]) {
     const {store, respond} = await loaded(document);
     store.setChannel('*', 'email', false);
     await respond({channels: {'*': {email: false}}});

@@ -7,7 +7,7 @@
  * @typedef {import('herald-client').Schedule} Schedule
  * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
  *
- * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last five, and 0.8.0 the last two
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last six, 0.8.0 the last three, and 0.10.0 the last one
  * @property {string[]} channels
  * @property {Schedule[]} schedules
  * @property {string} timezone
@@ -17,6 +17,7 @@
  * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
  * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
+ * @property {Record<string, Kind['label']>} [labels] by channel
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -53,7 +54,7 @@
 
 export const ALL = '*';
 
-/** Webhooks go to the app's backend, so they are not for a user to choose. */
+/** The channels that the panel has texts for, in the order of their columns. The gateway can name more. */
 export const CHANNELS = ['inbox', 'webpush', 'mobile', 'email'];
 
 /** The channels that are offered whether or not the gateway names them in `extraChannels`. */

@@ -393,7 +393,10 @@ export class Store {
     if (frames !== this.#frames && JSON.stringify(stored) !== JSON.stringify(this.#stored)) this.#request();
     this.#take(stored);
     if (patch) return {options: optionsAfter(this.#state.options, patch)};
-    const channels = CHANNELS.filter((name) => USUAL.includes(name) || document.extraChannels?.includes(name));
+
+    const offered = [...USUAL, ...document.extraChannels ?? []];
+    const channels = [...new Set([...CHANNELS, ...offered])].filter((name) => offered.includes(name));
+
     return {kinds: document.kinds ?? [], channels, options: document.options, loaded: true, ...(this.#state.failed === 'load' && {failed: '', error: undefined})};
   }
 

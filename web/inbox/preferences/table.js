@@ -1,13 +1,17 @@
 import {h, say} from '../dom.js';
 import {arrange} from './arrange.js';
+import {labelOf} from './label.js';
 import {nameOf} from './row-name.js';
-import {ALL, wishes} from './rules.js';
+import {ALL, CHANNELS, wishes} from './rules.js';
 import {scheduleOf} from './schedules.js';
 
 /**
  * @typedef {import('./rules.js').Row} Row
  * @typedef {import('./store.js').Store} Store
  */
+
+/** In pixels. A taller header would cover the focused checkbox: see scroll-margin-block in preferences.css. */
+const MAX_HEAD_HEIGHT = 72;
 
 /**
  * The channels in which a workspace differs from the general preferences, by the row whose own choice causes that.
@@ -49,6 +53,7 @@ export class Table {
   #body = h('tbody', '');
   node = h('table', 'kinds', {}, h('thead', '', {}, this.#head), this.#body);
   #text;
+  #names = /** @type {Record<string, string>} */ ({}); // what the user calls each channel
   #fitted = ''; // the width and the texts at the last measurement
   #drawn = /** @type {Map<string, ReturnType<typeof newRow>>} */ (new Map());
 
@@ -68,7 +73,7 @@ export class Table {
    * @param {Store} [scoped] the workspace's, which may be `store`
    */
   draw(store, channels, lang, scoped) {
-    const {rows = [], kinds = []} = store?.snapshot ?? {};
+    const {rows = [], kinds = [], options} = store?.snapshot ?? {};
     const changed = differences(scoped, channels);
 
     // An unsubscribe has its own note, and ends with the banner's button.
@@ -76,8 +81,14 @@ export class Table {
       changed.set(kind, changed.get(kind)?.filter((channel) => channel !== 'email') ?? []);
     }
 
+    // A custom channel can have the name of one of the panel's texts, such as `title`.
+    const names = channels.map((name) => (CHANNELS.includes(name)
+      ? this.#text(name)
+      : labelOf({kind: name[0].toUpperCase() + name.slice(1), label: options?.labels?.[name]}, lang)));
+    this.#names = Object.fromEntries(channels.map((name, i) => [name, names[i]]));
+
     this.node.style.setProperty('--_columns', String(channels.length));
-    this.#head.replaceChildren(...['kind', ...channels].map((name) => h('th', 'column', {scope: 'col'}, this.#text(name))));
+    this.#head.replaceChildren(...[this.#text('kind'), ...names].map((name) => h('th', 'column', {scope: 'col'}, name)));
     this.#drawn = new Map(rows.map(({kind}) => [kind, this.#drawn.get(kind) ?? newRow(kind)]));
 
     for (const row of rows) {
@@ -118,7 +129,8 @@ export class Table {
     const reasons = [locks.length && 'required', row.locked && row.kind !== ALL && 'locked', locks.includes('email') && 'locked-email'];
     say(hint, reasons.flatMap((key) => (key ? text(key) : [])).join(' · '));
 
-    const notes = [row.unsubscribed && text('unsubscribed'), marked.length && `${text('overridden')} (${marked.map(text).join(', ')})`];
+    const changed = marked.map((channel) => this.#names[channel]).join(', ');
+    const notes = [row.unsubscribed && text('unsubscribed'), changed && `${text('overridden')} (${changed})`];
     say(origin, notes.filter(Boolean).join(' · '));
   }
 
@@ -144,7 +156,8 @@ export class Table {
       const {on, mixed, disabled, offered, inherited} = row.channels[channel];
       const own = Boolean(store.general) && !inherited;
 
-      Object.assign(box, {checked: on, indeterminate: mixed, disabled, ariaLabel: `${label}: ${text(channel)}`});
+      Object.assign(box, {checked: on, indeterminate: mixed, disabled, ariaLabel: `${label}: ${this.#names[channel]}`});
+      area.dataset.name = this.#names[channel];
       box.ariaDescription = on && disabled ? text('required') : store.general ? text(own ? 'overridden' : 'inherited') : null;
       box.onchange = () => store.setChannel(kind, channel, box.checked);
       box.part.toggle('inherited', inherited);
@@ -156,7 +169,10 @@ export class Table {
     arrange(node, [header, ...shownCells]);
   }
 
-  /** Puts the labels above their checkboxes if a word would have to be broken beside them. */
+  /**
+   * Puts the labels above their checkboxes if a word would have to be broken beside them. If the channels' names don't
+   * fit even then, each checkbox gets its name beside it.
+   */
   #fit() {
     const {node} = this;
     const now = `${node.offsetWidth} ${node.textContent}`;
@@ -166,6 +182,12 @@ export class Table {
     const room = node.parentElement?.clientWidth ?? 0;
     node.className = 'measured';
     node.className = node.offsetWidth > room + 1 ? 'stacked' : '';
+    if (!node.className) return;
+
+    const head = this.#head;
+    const [, ...columns] = head.children;
+    const overflows = [head, ...columns].some((each) => each.scrollWidth > each.clientWidth + 1);
+    if (overflows || head.offsetHeight > MAX_HEAD_HEIGHT) node.className = 'stacked listed';
   }
 }
 

@@ -242,7 +242,7 @@ export declare function useDevice(herald: Herald | undefined, { app, token, loca
  *   applies if they haven't made one. Each is one of the values in `options.schedules`, or `''` for none. `schedule` is
  *   absent if the row's email is off or locked.
  * - `channels`: The names of the channels: `inbox`, `webpush` and `email`, and also `mobile` if the gateway has apps
- *   for mobile push.
+ *   for mobile push. The custom channels that can reach the user come last, and `options.labels` has their labels.
  * - `preferences`: The user's stored preferences.
  * - `kinds`: The kinds in the gateway's kinds file, with their settings.
  * - `options`: What the gateway supports, such as the email schedules in `options.schedules`.

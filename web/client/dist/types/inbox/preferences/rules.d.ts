@@ -49,6 +49,10 @@ export type Options = {
      * the patterns whose `immediate` only exempts them from a wider schedule
      */
     asPublished?: string[];
+    /**
+     * by channel
+     */
+    labels?: Record<string, Kind['label']>;
 };
 export type Context = {
     /**
@@ -127,7 +131,7 @@ export type Row = {
  * @typedef {import('herald-client').Schedule} Schedule
  * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
  *
- * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last five, and 0.8.0 the last two
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last six, 0.8.0 the last three, and 0.10.0 the last one
  * @property {string[]} channels
  * @property {Schedule[]} schedules
  * @property {string} timezone
@@ -137,6 +141,7 @@ export type Row = {
  * @property {{id: string, name?: string, partly?: boolean}[]} [workspacesOff] those whose preferences turn e-mail off
  * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
+ * @property {Record<string, Kind['label']>} [labels] by channel
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -171,7 +176,7 @@ export type Row = {
  * @property {Timing} [schedule] absent if its e-mail is off, locked or not offered; for `*`, if that holds for all rows
  */
 export declare const ALL = "*";
-/** Webhooks go to the app's backend, so they are not for a user to choose. */
+/** The channels that the panel has texts for, in the order of their columns. The gateway can name more. */
 export declare const CHANNELS: string[];
 /** The channels that are offered whether or not the gateway names them in `extraChannels`. */
 export declare const USUAL: string[];
