@@ -29,6 +29,16 @@ function verdict(level, text) {
   $('verdict').replaceChildren(element('p', {}, text));
 }
 
+/**
+ * offer adds a channel to the filter. The page learns of custom channels from its URL and from the failures.
+ * @param {string} value
+ */
+function offer(value) {
+  if ([...channel.options].some((option) => option.value === value)) return;
+
+  channel.append(element('option', { value }, channelName(value)));
+}
+
 // shown returns the failures that match the filter.
 function shown() {
   const text = textField.value.trim().toLowerCase();
@@ -110,6 +120,7 @@ async function refresh(pollDelay = 1000) {
     } while (before);
 
     failures = all.map(withRequest);
+    for (const f of failures) offer(f.channel);
     render();
     return true;
   } catch (error) {
@@ -208,6 +219,7 @@ async function resend(chosen, all) {
 // show reads what the page's URL asks for.
 function show() {
   const name = new URLSearchParams(location.search).get('channel') ?? '';
+  if (/^[a-z]{2,16}$/.test(name)) offer(name);
   channel.value = name;
   requests++;
   clear();
@@ -219,7 +231,7 @@ function show() {
   }
 }
 
-channel.append(...channelNames.map((value) => element('option', { value }, channelName(value))));
+channelNames.forEach(offer);
 channel.onchange = $('filter').onsubmit = (/** @type {Event} */ event) => {
   event.preventDefault();
   history.replaceState(null, '', `?${new URLSearchParams({ channel: channel.value })}`);

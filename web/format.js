@@ -53,10 +53,10 @@ const channels = new Map([['email', 'Email'], ['webpush', 'Web Push'], ['mobile'
 export const channelNames = [...channels.keys()];
 export const channelName = (name) => channels.get(name) ?? name;
 
-// channelOrder sorts the names of channels, unknown ones last.
+// channelOrder sorts the names of channels. Custom ones come last, in alphabetical order.
 export function channelOrder(a, b) {
   const place = (name) => [...channels.keys(), name].indexOf(name);
-  return place(a) - place(b);
+  return place(a) - place(b) || a.localeCompare(b);
 }
 
 // visible spells out the characters that would reverse the text around a kind or an error.

@@ -96,7 +96,7 @@ function pausedSending() {
   if (!paused.length) return [];
 
   const senders = shown.filter((n) => !n.sendingPaused && n.state !== 'lost' && n.state !== 'past');
-  const effect = senders.length ? `Still sending: ${labels(senders)}.` : 'Emails, push notifications, badges and webhooks are queued, but not sent.';
+  const effect = senders.length ? `Still sending: ${labels(senders)}.` : 'Emails, push notifications, badges, webhooks and messages on custom channels are queued, but not sent.';
   return [['Sending is paused', `by HERALD_SENDING=paused on ${labels(paused)}. ${effect} To resume, restart with HERALD_SENDING=on.`, 'warn']];
 }
 

@@ -51,7 +51,7 @@ function discardPlan(flow, chooser) {
   return [
     element('p', { className: 'target' }, flowName(flow), element('br'), flow.total ? `Queued: ${counts(flow)}` : ''),
     chooser,
-    paragraph('The unsent emails and push notifications from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
+    paragraph('The unsent emails, push notifications and messages on custom channels from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
     paragraph('Inbox items and webhooks stay, and other sources are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
@@ -89,7 +89,7 @@ export async function offerResume(flow, flows) {
   const others = flows.filter((other) => other.id !== flow.id && other.total && !other.discarded).slice(0, namedFlows);
   const items = others.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`));
   const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
-    paragraph('Sending is still paused, so nobody gets an email or a push notification until you resume.'),
+    paragraph('Sending is still paused, so nobody gets an email, a push notification or a message on a custom channel until you resume.'),
     ...(items.length ? [paragraph('The largest sources that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
   ], 'Stay paused');
 

@@ -1,0 +1,135 @@
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"herald/internal/testing/gatewaytest"
+)
+
+// declareChannels returns the setting for custom channels whose app responds with a status.
+func declareChannels(t *testing.T, status int, channels ...map[string]any) string {
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+	t.Cleanup(app.Close)
+
+	for _, channel := range channels {
+		channel["url"] = app.URL
+		channel["secret"] = "whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u"
+	}
+
+	name := filepath.Join(t.TempDir(), "channels.json")
+	write(t, name, jsonText(channels))
+
+	return "HERALD_CHANNELS_FILE=" + name
+}
+
+func TestPreferencesPanelFitsEightCustomChannels(t *testing.T) {
+	t.Parallel()
+
+	channels := declareChannels(t, http.StatusOK,
+		map[string]any{"name": "sms", "label": map[string]string{"en": "Text message", "ar": "رسالة نصية"}},
+		map[string]any{"name": "title", "everyone": true}, // also the name of one of the panel's texts
+		map[string]any{"name": "slack", "label": "<b>Slack</b> & co."},
+		map[string]any{"name": "teams", "label": "Microsoft Teams direct message (work account)"},
+		map[string]any{"name": "whatsapp", "label": "WhatsApp Business"},
+		map[string]any{"name": "pager", "label": "Bereitschaftsdienstbenachrichtigungsempfänger"},
+		map[string]any{"name": "voice", "label": "Automated phone call"},
+		map[string]any{"name": "abcdefghijklmnop"})
+
+	site := newApp(t)
+	g, _ := node(t, withMail(t, "HERALD_ALLOWED_ORIGINS="+site.URL, kindsFile(t, someKinds), channels)...)
+	browser := startBrowser(t, g)
+
+	open := func(width int64, lang, dir, scheme string) *tab {
+		p := browser.openAt(site.URL + "/dist/")
+		p.do(chromedp.EmulateViewport(width, 900))
+		p.run(fmt.Sprintf(`Object.assign(document.documentElement, {lang: %q, dir: %q}).style.colorScheme = %q;
+			document.title = "Settings";
+			document.body.innerHTML = '<main><h1>Settings</h1><herald-preferences src="%s" token-url="/token?user=alice"></herald-preferences></main>';
+			void import("/dist/preferences.js")`, lang, dir, scheme, g.URL))
+
+		return p
+	}
+	columns := panelPart("column") + `.slice(1).map((e) => e.textContent).join("|")`
+
+	g.Backend("PATCH", "/users/alice/preferences", `{"linked":{"sms":{}}}`)
+	p := open(320, "en", "ltr", "light")
+	p.await("the channels that reach the user", columns+` === "Inbox|Email|Text message|Title"`)
+	p.look("two-channels")
+
+	g.Backend("PATCH", "/users/alice/preferences", `{"linked":{"slack":{},"teams":{},"whatsapp":{},"pager":{},"voice":{},"abcdefghijklmnop":{}}}`)
+
+	// Each checkbox is inside the panel, has its name beside it, and is large enough to tap.
+	usable := panelPart("channel") + `.every(({parentNode: label, ariaLabel}) => {
+		const {left, right, width, height} = label.getBoundingClientRect();
+		const panel = ` + thePanel + `.getBoundingClientRect();
+		const name = JSON.parse(getComputedStyle(label, "::after").content.replace(/^none$/, "null"));
+
+		return left >= panel.left && right <= panel.right && width >= 44 && height >= 40 &&
+			label.scrollWidth <= label.clientWidth && ariaLabel.endsWith(": " + name);
+	})`
+
+	for _, view := range []struct {
+		width                  int64
+		lang, dir, scheme, sms string
+	}{
+		{900, "en", "ltr", "dark", "Text message"},
+		{320, "ar", "rtl", "dark", "رسالة نصية"},
+		{320, "en", "ltr", "light", "Text message"},
+	} {
+		p = open(view.width, view.lang, view.dir, view.scheme)
+		p.await("the labels as text", fmt.Sprintf(`/\|%s\|Title\|<b>Slack<\/b> & co\.\|.*\|Abcdefghijklmnop$/.test(%s)`, view.sms, columns))
+		p.await("usable checkboxes", usable)
+		p.look(fmt.Sprint("eight-channels-", view.width, "-", view.lang))
+	}
+
+	p.run(box("comment.*", "sms") + `.parentNode.click()`)
+	p.await("the checkbox", `!`+box("comment.*", "sms")+`.checked`)
+	awaitStored(t, g, "channels", `{"comment.*":{"sms":false},"comment.mention":{"sms":true}}`)
+}
+
+func TestDashboardShowsCustomChannels(t *testing.T) {
+	t.Parallel()
+
+	names := []string{"sms", "slack", "teams", "whatsapp", "pager", "voice", "signal", "abcdefghijklmnop"}
+
+	var channels []map[string]any
+	for _, name := range names {
+		channels = append(channels, map[string]any{"name": name, "everyone": true})
+	}
+
+	g, _ := node(t, declareChannels(t, http.StatusUnprocessableEntity, channels...))
+	notification := `{"userId":"alice","kind":"order","message":"Shipped","fallback":{"after":"1s","via":` + jsonText(names) + `}}`
+	g.Backend("POST", "/notify", notification)
+
+	browser := startBrowser(t, g)
+	p := browser.openAt(g.AdminURL + "/")
+	p.awaitRow("channels", "sms", "422")
+	p.await("the link", `document.getElementById("failed-sms")?.textContent === "1"`)
+
+	g.Backend("POST", "/sending/pause", "")
+	g.Backend("POST", "/notify", notification)
+	p.awaitRow("queues", "sms")
+	p.awaitRow("channels", "sms", "paused")
+	p.submit("key", gatewaytest.Key)
+	p.awaitRow("flows", append(names, "order")...)
+
+	for _, width := range []int64{320, 1100} {
+		p.do(chromedp.EmulateViewport(width, 1300))
+		p.await("no scrolling sideways", `document.documentElement.scrollWidth <= innerWidth`)
+		p.picture(fmt.Sprint("dashboard-custom-channels-", width, ".png"))
+	}
+
+	p.run(`document.getElementById("failed-sms").click()`)
+	p.awaitRow("failures", "alice", "sms", "422")
+	p.await("the filter", `document.getElementById("channel").value === "sms"`)
+	p.picture("failures-custom-channel.png")
+
+	p.run(`history.replaceState(null, "", "?"); location.reload()`)
+	p.await("the channel among the choices", `location.search === "" && document.querySelector("#channel [value=sms]:not(:checked)") !== null`)
+}
