@@ -84,7 +84,7 @@ func TestNoEventThatAGroupsEmailCountsIsCalledReplaced(t *testing.T) {
 	}
 
 	a.awaitStep("ana", ids[len(ids)-1], "email", "sent")
-	await.True(t, "the other emails' steps to end", func() bool { return strings.Contains(a.call("GET", "/sending", "").Body, `"notDue":100`) })
+	await.True(t, "the other emails' steps to end", func() bool { return strings.Contains(a.g.Metrics(), `fallback_total{outcome="needless"} 99`) })
 
 	for i, id := range ids {
 		if step, known := (*a.timeline("ana", id).Channels)["email"]; known && step.State != "sent" {
