@@ -15,7 +15,7 @@ updates:
     groups:
       go: {patterns: ["*"]}
   - package-ecosystem: npm
-    directories: ["/web/client", "/scripts/lint", "/examples/team", "/site"]
+    directories: ["/web/client", "/scripts/lint", "/examples/team", "/examples/channels", "/site"]
     schedule: {interval: weekly}
     groups:
       npm: {patterns: ["*"]}
