@@ -75,6 +75,25 @@ func demoCatalogue(c *fiber.Ctx) error {
 	return answerJSON(c, fiber.StatusOK, fields)
 }
 
+// demoSteps says what has become of each channel of one of the user's notifications.
+func (s *Server) demoSteps(c *fiber.Ctx, r reader) error {
+	_, id, err := notificationParams(c)
+	if err != nil {
+		return err
+	}
+
+	if s.StepOutcomes == nil {
+		return errNoNotification
+	}
+
+	outcomes, err := s.StepOutcomes(s.ctx, r.userID, id)
+	if err != nil {
+		return err
+	}
+
+	return answerJSON(c, fiber.StatusOK, outcomes)
+}
+
 // digestCSP lets the demo page frame an e-mail, whose styles must be inline and whose logo is elsewhere.
 // No script runs in it.
 const digestCSP = "default-src 'none'; img-src 'self' https: data:; style-src 'unsafe-inline'; base-uri 'none'; " +

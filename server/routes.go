@@ -78,6 +78,7 @@ func (s *Server) demo(others []route) []route {
 		on("POST "+demoPrefix+"/notify/batch", module.Anyone, s.user, s.notifyBatch),
 		on("DELETE "+demoPrefix+"/sessions", module.Anyone, s.manage(s.demoLogOutEverywhere)),
 		on("GET "+demoPrefix+"/digest", module.Anyone, s.forUser(s.demoDigest)),
+		on("GET "+demoPrefix+"/steps/:id", module.Anyone, s.forUser(s.demoSteps)),
 		on("GET "+demoEmailPath, module.Anyone, s.demoEmail),
 		on("POST "+demoEmailPath, module.Anyone, s.demoEmail).takingUpTo(maxBody),
 		on("GET "+demoNotification, module.Anyone, s.user, s.showNotification),

@@ -65,6 +65,9 @@ type Deps struct {
 	// Written returns to which devices of a user a notification was written, and when, as far as the
 	// nodes remember. Optional.
 	Written func(ctx context.Context, userID string, id notify.ID) map[string]time.Time
+	// StepOutcomes returns a word for each channel of a notification's fallback: "pending", "sent", or the timeline's
+	// reason why nothing was sent. Only the demo uses it. Optional.
+	StepOutcomes func(ctx context.Context, userID string, id notify.ID) (map[string]string, error)
 	// EraseOnNodes closes a user's connections on all nodes, with 4002, and makes the nodes forget what
 	// has happened to the user. Optional.
 	EraseOnNodes func(ctx context.Context, userID string) error

@@ -2,6 +2,7 @@
 // buttons that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
+import {Arrivals} from './arrivals.js';
 import {Cards} from './cards.js';
 import {curl, format, notificationPath, phrase, scenes} from './scenes.js';
 import {Switcher} from './switcher.js';
@@ -292,7 +293,8 @@ function play(name) {
   const list = present(name, scenes[name].about);
   const {id: userId, switcher: {current: here, other}} = users[0];
   const show = (title, ...shown) => list(showCode(title, curl(...shown)));
-  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage}).catch(fail);
+  const arrivals = (steps) => new Arrivals(steps, list, (id) => call('GET', `${users[0].path}steps/${id}`, undefined, {}, realFetch));
+  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage, arrivals}).catch(fail);
 }
 
 function openPage() {

@@ -9,6 +9,7 @@
  * @property {(title: string, method: string, path: string, body?: object) => void} show lists a request without sending it
  * @property {() => Promise<void>} preview shows the digest e-mail
  * @property {() => void} openPage shows the inbox as a full page
+ * @property {(steps: import('./arrivals.js').Step[]) => import('./arrivals.js').Arrivals} arrivals lists what a fallback will send
  *
  * @typedef {{about: string, play: (stage: Stage) => Promise<unknown>}} Scene
  */
@@ -177,6 +178,22 @@ export const scenes = {
         fallback: {after: '10m', unless: 'read', via: ['email'], digest: '1h'},
       });
       await preview();
+    },
+  },
+
+  steps: {
+    about: 'One request with three steps. Read the notification in the inbox, and the remaining steps are skipped.',
+    async play({userId, here, request, arrivals}) {
+      const fallback = [
+        {after: '1s', unless: 'read', via: ['webpush']},
+        {after: '6s', unless: 'read', via: ['mobile']},
+        {after: '12s', unless: 'read', via: ['email']},
+      ];
+      const message = multilingual({title: 'Dave assigned you “Pricing page”', url: link('pricing')});
+      const list = arrivals(fallback);
+
+      const {id} = await request('POST', 'notify', {userId, workspace: here.id, kind: 'task', fallback, message});
+      await list.follow(id, message.title);
     },
   },
 

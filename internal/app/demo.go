@@ -1,6 +1,14 @@
 package app
 
-import "herald/internal/store/workspaces"
+import (
+	"context"
+	"fmt"
+
+	"herald/internal/delivery"
+	"herald/internal/feature/explain"
+	"herald/internal/store/workspaces"
+	"herald/notify"
+)
 
 // demoWorkspaces are those of web/switcher.js. They are built in, because the demo may run on a deployment's Redis,
 // where it must not register or replace a workspace.
@@ -16,4 +24,30 @@ func (g *Gateway) newWorkspaceStore() *workspaces.Store {
 	}
 
 	return store
+}
+
+// stepOutcomes implements server.Deps.StepOutcomes. It omits the timeline's sentences, which can quote an address.
+func (g *Gateway) stepOutcomes(ctx context.Context, userID string, id notify.ID) (map[string]string, error) {
+	outcomes := map[string]string{}
+
+	entry, err := g.explainer.Explain(ctx, userID, fmt.Sprint(int64(id)))
+	if err != nil || entry.Channels == nil {
+		return outcomes, err
+	}
+
+	for channel, step := range *entry.Channels {
+		switch {
+		case step.State == explain.Pending, step.State == explain.Sent:
+			outcomes[channel] = string(step.State)
+
+		// The timeline calls this skipped before it is due, but the demo stands in for a channel that is not set up.
+		case step.Reason == delivery.Unserved && step.At == nil:
+			outcomes[channel] = string(explain.Pending)
+
+		default:
+			outcomes[channel] = step.Reason
+		}
+	}
+
+	return outcomes, nil
 }
