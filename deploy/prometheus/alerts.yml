@@ -259,6 +259,17 @@ groups:
             The mail server is down, rejects the login or the sender, or reports that you have
             reached a quota. The gateway's log has the server's error. Emails wait for up to 7 days.
 
+      - alert: HeraldCustomChannelPaused
+        # The gauge alone would stay at 1 after another gateway has sent everything.
+        expr: herald_delivery_paused == 1 and herald_delivery_queued > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A custom channel is paused
+          description: >-
+            Your app is down, rejects the signature, or responds with a status that pauses the
+            channel. `channels` in `/health` has the response. Messages wait for up to 7 days.
+
       - alert: HeraldMobilePaused
         # The gauge alone would stay at 1 after another gateway has sent everything.
         expr: herald_mobile_paused == 1 and ignoring (result) increase(herald_mobile_attempts_total{result="bad_credentials"}[30m]) > 0

@@ -87,6 +87,8 @@ tests:
       - {series: 'herald_delivery_failing{channel="email"}', values: 0+0x120}
       - {series: 'herald_email_paused', values: 1+0x120}
       - {series: 'herald_email_attempts_total{result="failed"}', values: 0+1x120}
+      - {series: 'herald_delivery_paused{channel="sms"}', values: 1+0x120}
+      - {series: 'herald_delivery_queued{channel="sms"}', values: 1+0x120}
       - {series: 'herald_mobile_paused{app="ios"}', values: 1+0x120}
       - {series: 'herald_mobile_attempts_total{app="ios",result="bad_credentials"}', values: 0+1x120}
       - {series: 'herald_mobile_attempts_total{app="ios",result="bad_token"}', values: 0+2x120}
@@ -128,6 +130,7 @@ tests:
           - {labels: '{alertname="HeraldSendingPaused"}', value: 1}
           - {labels: '{alertname="HeraldChannelFails"}', value: 1}
           - {labels: '{alertname="HeraldEmailPaused"}', value: 1}
+          - {labels: '{alertname="HeraldCustomChannelPaused"}', value: 1}
           - {labels: '{alertname="HeraldMobilePaused"}', value: 1}
           - {labels: '{alertname="HeraldMobileTokensFail"}', value: 1}
           - {labels: '{alertname="HeraldFallbackFailed"}', value: 1}
@@ -155,6 +158,15 @@ tests:
       - {series: herald_ready, values: 1+0x60}
       - {series: herald_email_paused, values: 0 1+0x59}
       - {series: 'herald_email_attempts_total{result="failed"}', values: 0 1+0x59}
+    promql_expr_test:
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
+
+  - name: another gateway empties a custom channel's queue after one failure
+    interval: 1m
+    input_series:
+      - {series: herald_ready, values: 1+0x60}
+      - {series: 'herald_delivery_paused{channel="sms"}', values: 0 1+0x59}
+      - {series: 'herald_delivery_queued{channel="sms"}', values: 0 1 0+0x58}
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: []}
 
