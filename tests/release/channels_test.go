@@ -1,0 +1,179 @@
+package release
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"herald/internal/testing/await"
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// declareSMS returns the setting that declares the channel sms, and counts the requests that its app gets.
+func declareSMS(t *testing.T) (setting string, requests *atomic.Int64) {
+	requests = new(atomic.Int64)
+	app := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) }))
+	t.Cleanup(app.Close)
+
+	file := filepath.Join(t.TempDir(), "channels.json")
+	writeFile(t, file, fmt.Sprintf(`[{"name":"sms","url":%q,"secret":%q}]`, app.URL, webhookSecret))
+
+	return "HERALD_CHANNELS_FILE=" + file, requests
+}
+
+func expectResponse(t *testing.T, g *gatewaytest.Gateway, request, body string, status int, part string) {
+	t.Helper()
+
+	method, path, _ := strings.Cut(request, " ")
+	got := g.Backend(method, path, body)
+	if got.Status != status || !strings.Contains(got.Body, part) {
+		t.Errorf("%s %s: %d %s, want %d with %s", request, body, got.Status, got.Body, status, part)
+	}
+}
+
+func TestStepsAndCustomChannelsWaitForUpdatedNodes(t *testing.T) {
+	oneRelease(t, "0.10.0", func(t *testing.T, r gatewaytest.Release) {
+		channels, requests := declareSMS(t)
+		s := &stage{release: r, backend: startBackend(t)}
+		s.startRedis(t, redistest.OneServer)
+		s.start(t, gatewaytest.Build(t), channels, "HERALD_FALLBACK=mention=1s:never:sms/2s:never:email")
+		today := s.g
+
+		const link = `{"linked":{"sms":{}}}`
+		ana := &player{stage: s, t: t, user: "ana", steps: map[string]any{}, names: map[string]string{}}
+		ana.contact()
+		expectResponse(t, today, "PATCH /users/ana/preferences", link, 200, `"sms"`)
+		expectResponse(t, today, "PATCH /users/bo/preferences", link, 200, `"sms"`)
+
+		s.program = r.Build(t, "cmd/gateway")
+		old := s.launch(t)
+
+		const steps = `{"userId":"cy","message":"a","fallback":[{"after":"1h","via":["webpush"]},{"after":"2h","via":["email"]}]}`
+		await.True(t, "the old node is noticed", func() bool { return today.Backend("POST", "/notify", steps).Status == 409 })
+
+		for _, c := range []struct{ request, body string }{
+			{"POST /notify", steps},
+			{"POST /notify", `{"userId":"cy","message":"a","fallback":{"after":"1h","via":["sms"]}}`},
+			{"POST /notify/batch", `{"notifications":[{"userId":"dee","message":"plain"},` + steps + `]}`},
+			{"PATCH /users/cy/preferences", link},
+			{"PATCH /users/cy/preferences", `{"channels":{"*":{"sms":false}}}`},
+			{"PATCH /users/cy/preferences/workspaces/acme", `{"channels":{"*":{"sms":false}}}`},
+		} {
+			expectResponse(t, today, c.request, c.body, 409, `"outdated_node"`)
+		}
+
+		if inbox := today.Backend("GET", "/users/dee/inbox", "").Body; strings.Contains(inbox, "plain") {
+			t.Errorf("a part of the rejected batch was published: %s", inbox)
+		}
+
+		expectResponse(t, today, "PATCH /users/bo/preferences", `{"linked":{"sms":null}}`, 200, "")
+		if left := today.Backend("GET", "/users/bo/preferences", "").Body; strings.Contains(left, "linked") {
+			t.Errorf("bo is still linked: %s", left)
+		}
+
+		const mention = `{"userId":"ana","kind":"mention","message":{"text":"Look at this"}}`
+		expectResponse(t, today, "POST /notify", mention, 200, "omits custom channels")
+		ana.email("the rule's email", "Look at this")
+		if n := requests.Load(); n != 0 {
+			t.Errorf("the app got %d requests beside the old node", n)
+		}
+
+		old.CloseIdleConnections()
+		old.Stop()
+		await.True(t, "steps are accepted again", func() bool { return today.Backend("POST", "/notify", steps).Status == 200 })
+
+		expectResponse(t, today, "POST /notify", mention, 200, "")
+		await.True(t, "the rule uses its custom channel", func() bool { return requests.Load() > 0 })
+	})
+}
+
+// Release 0.10.0 exports none of the preferences of a user who has a switch for a channel that it does not know.
+func TestTheStepsOfARollbackRemoveCustomChannels(t *testing.T) {
+	oneRelease(t, "0.10.0", func(t *testing.T, r gatewaytest.Release) {
+		redistest.Require(t, "jq")
+		redistest.Require(t, "curl")
+
+		_, section, _ := strings.Cut(readFile(t, top, "docs/upgrades.md"), "\n### Roll back to 0.10.0\n")
+		section, _, _ = strings.Cut(section, "\n## ")
+		commands := gatewaytest.CodeBlocks(section, "sh")
+		rules := gatewaytest.CodeBlocks(section, "ini")
+		kinds := gatewaytest.CodeBlocks(section, "json")
+		if len(commands) != 1 || len(rules) != 1 || len(kinds) != 1 {
+			t.Fatal("the manual lacks the steps")
+		}
+
+		// The manual shows each setting in two lines: before and after.
+		dir := t.TempDir()
+		documented := func(line int) []string {
+			file := filepath.Join(dir, fmt.Sprint("kinds", line, ".json"))
+			writeFile(t, file, strings.Split(kinds[0], "\n")[line])
+
+			return []string{strings.Split(rules[0], "\n")[line], "HERALD_KINDS_FILE=" + file}
+		}
+
+		today := gatewaytest.Build(t)
+		old := r.Build(t, "cmd/gateway")
+		channels, _ := declareSMS(t)
+		s := &stage{release: r, backend: startBackend(t)}
+		s.startRedis(t, redistest.OneServer)
+		s.start(t, today, append(documented(0), channels)...)
+
+		replaceGateway := func(program string) {
+			s.g.CloseIdleConnections()
+			s.g.Stop()
+			s.start(t, program, documented(1)...)
+		}
+		env := slices.Concat(s.settings, documented(1), []string{gatewaytest.PatientWithRedis})
+		exportOfRelease := func() string {
+			cmd := exec.CommandContext(t.Context(), old, "export")
+			cmd.Env = env
+			text, _ := cmd.CombinedOutput()
+
+			return string(text)
+		}
+
+		// Each muted kind marks a document. One user's id must survive JSON, a shell and a path.
+		users := []struct{ path, before, after string }{
+			{"/users/ana/preferences", `{"muted":["general"],"linked":{"sms":{}},"channels":{"*":{"sms":false,"email":false}}}`, `{"muted":["general"],"channels":{"*":{"email":false}}}`},
+			{"/users/ana/preferences/workspaces/acme", `{"muted":["scoped"],"channels":{"mention":{"sms":true}}}`, `{"muted":["scoped"]}`},
+			{"/users/o%27n%20%24HOME%2F%E6%9D%8E/preferences", `{"muted":["unusual"],"channels":{"a.*":{"sms":false}}}`, `{"muted":["unusual"]}`},
+			{"/users/bo/preferences", `{"muted":["link"],"linked":{"sms":{"locale":"de"}}}`, `{"muted":["link"]}`},
+			{"/users/cy/preferences", `{"muted":["plain"],"channels":{"*":{"mobile":false}}}`, `{"muted":["plain"],"channels":{"*":{"mobile":false}}}`},
+		}
+		for _, u := range users {
+			expectResponse(t, s.g, "PATCH "+u.path, u.before, 200, "")
+		}
+
+		if export := exportOfRelease(); strings.Contains(export, `["general"]`) {
+			t.Errorf("the manual says that the release omits these preferences:\n%s", export)
+		}
+
+		replaceGateway(today)
+		must(t, os.Mkdir(filepath.Join(dir, "scripts"), 0o700))
+		must(t, os.Symlink(today, filepath.Join(dir, "scripts/run.sh")))
+
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", commands[0])
+		cmd.Dir = dir
+		cmd.Env = slices.Concat(env, []string{"PATH=" + os.Getenv("PATH"), "HERALD=" + s.g.URL, "KEY=" + gatewaytest.BearerKey})
+		if printed := string(output(t, cmd)); strings.Contains(printed, "Failed") {
+			t.Errorf("the commands printed %s", printed)
+		}
+
+		replaceGateway(old)
+		export := exportOfRelease()
+
+		for _, u := range users {
+			if !strings.Contains(export, `"preferences":`+u.after) {
+				t.Errorf("%s: the release's export lacks %s:\n%s", u.path, u.after, export)
+			}
+		}
+	})
+}
