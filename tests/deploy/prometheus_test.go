@@ -182,11 +182,18 @@ func everyFeature(t *testing.T) []string {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
+	channels := filepath.Join(t.TempDir(), "channels.json")
+	const sms = `[{"name":"sms","url":"http://127.0.0.1:1/","secret":"whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u"}]`
+	if err := os.WriteFile(channels, []byte(sms), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	return []string{
 		"HERALD_TLS_CERT=" + file, "HERALD_TLS_KEY=" + file, "HERALD_RECIPIENTS_URL=http://127.0.0.1:1/{userId}",
 		"HERALD_WEBHOOK_URL=http://127.0.0.1:1/", "HERALD_WEBHOOK_SECRET=whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u",
 		"HERALD_SMTP_URL=smtp://127.0.0.1:1", "HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com",
-		"HERALD_JANITOR=03:30",
+		"HERALD_JANITOR=03:30", "HERALD_CHANNELS_FILE=" + channels,
 		"HERALD_MOBILE_APPS_FILE=" + mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()}),
 	}
 }
