@@ -60,7 +60,7 @@ func laneOf(d *notify.Draft, step *notify.Fallback) string {
 	return via.LaneOf(step.Via, d.Group != nil || step.Digest > 0)
 }
 
-// codeOf returns what begins the entry of a draft's step.
+// codeOf returns the start of the queue entry for a draft's step.
 func codeOf(d *notify.Draft, step *notify.Fallback) string {
 	code := step.AppendCode(nil, d.Urgency)
 	if d.Group != nil {
@@ -70,7 +70,7 @@ func codeOf(d *notify.Draft, step *notify.Fallback) string {
 	return string(code)
 }
 
-// stepOf returns the nth step of a draft from 0, or nil if that will have no entry.
+// stepOf returns the nth step of a draft from 0. It is nil if there is no such step, or nothing is planned.
 func stepOf(d *notify.Draft, n int) *notify.Fallback {
 	switch {
 	case !planned(d) || n > len(d.Fallback.Later):

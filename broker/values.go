@@ -123,7 +123,7 @@ func (n row) Value(name string) string {
 		if d.Group == nil || !planned(d) || lastSend(d.Fallback) == d.Fallback.After {
 			return ""
 		}
-		return seconds(lastSend(d.Fallback) - d.Fallback.After) // to a group, later steps are like a digest
+		return seconds(lastSend(d.Fallback) - d.Fallback.After) // group.lua only needs to know when the last message goes
 	case "eventKind":
 		return inbox.NoteOf(d).Kind
 	case "eventRule":

@@ -53,7 +53,8 @@ func TestAChannelIsTreatedByItsSpec(t *testing.T) {
 		"queued":             {channel: fixed{digest, sent}, entry: "1a00+digest 7", recorded: "digest waiting", counted: "digest_sent"},
 		"queued, no one":     {channel: fixed{digest, nil}, entry: "1a00+digest 7", recorded: "digest expired", counted: unreached},
 		"queued and quiet":   {channel: fixed{digest, sent}, entry: "1a00+digest 7", quiet: true, later: "1a00+digest 7 ", recorded: "digest quiet"},
-		"of a later release": {channel: fixed{pager, sent}, entry: "1a00+pager+fax 7", later: "1a00+pager+fax 7"},
+		"of a later release": {channel: fixed{pager, sent}, entry: "1a00+pager+fax 7", later: "1a00+pager 7 1a00+fax 7 "},
+		"only of another":    {channel: fixed{pager, sent}, entry: "1a00+fax 7", later: "1a00+fax 7"},
 	} {
 		w := newWorld(7)
 		w.quiet = c.quiet

@@ -274,6 +274,12 @@ func (f *Fallback) ForgetTraced(ctx context.Context, userID string, where delaye
 		for _, ch := range f.channels {
 			err = errors.Join(err, ch.queue.Forget(ctx, userID))
 		}
+		unknown, unlisted := delivery.UnknownChannels(ctx, f.rdb, f.keys)
+		err = errors.Join(err, unlisted)
+		for _, name := range unknown {
+			queue := delivery.NewQueue(f.rdb, via.Of(name), nil, nil, delivery.QueueOptions{Keys: f.keys, Budget: f.budget})
+			err = errors.Join(err, queue.Forget(ctx, userID))
+		}
 		for _, p := range f.postponed {
 			err = errors.Join(err, p.alarms.Forget(ctx, userID))
 		}

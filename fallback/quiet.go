@@ -97,13 +97,13 @@ func (p *postponed) ring(ctx context.Context, userID string, now time.Time) erro
 	if !end.IsZero() { // only what is to be given up
 		upTo = strconv.FormatInt(now.UnixMilli(), 10)
 	}
-	left, err := p.release(ctx, userID, upTo, now)
+	left, inUse, err := p.release(ctx, userID, upTo, now)
 	if err != nil || !left {
 		return err
 	}
 	// All alarms of a user choose the same time, and so become one. It also finds changes that no node was told of.
 	next := now.Truncate(quietPause).Add(quietPause)
-	if end.Before(next) {
+	if end.Before(next) && (inUse || !end.IsZero()) { // an unknown channel's items can wait
 		next = slices.MaxFunc([]time.Time{end, now.Add(time.Second)}, time.Time.Compare)
 	}
 	return p.setAlarm(ctx, userID, next, "")
@@ -126,28 +126,37 @@ func (f *Fallback) quietUntil(ctx context.Context, userID string) (end time.Time
 	return end, nil
 }
 
-// release moves a user's items up to a score into their queues, and reports whether any are left.
-func (p *postponed) release(ctx context.Context, userID, upTo string, now time.Time) (left bool, _ error) {
+// release moves a user's items up to a score into their queues. It reports whether any are left, and whether that is
+// because the turn that has put one aside is not over.
+func (p *postponed) release(ctx context.Context, userID, upTo string, now time.Time) (left, inUse bool, _ error) {
 	key := p.key(userID)
-	members, err := p.f.rdb.ZRangeByScore(ctx, key, &redis.ZRangeBy{Min: "-inf", Max: upTo}).Result()
+
+	members, err := p.f.rdb.ZRangeByScoreWithScores(ctx, key, &redis.ZRangeBy{Min: "-inf", Max: upTo}).Result()
 	for i := 0; i < len(members) && err == nil; i++ {
-		name, it := delivery.ParsePostponed(userID, members[i])
+		member := fmt.Sprint(members[i].Member)
+		name, it := delivery.ParsePostponed(userID, member)
 		it.Lane = p.lane
 		it.Ready = now.UnixMilli()
-		if ch := named(p.f.channels, name); ch != nil { // else it is left to a node of a later release
-			it.Flow = p.f.flowOf(ctx, it.Entry)
 
-			var waits bool // false: the turn that has put it aside is not over, so it is left to the next alarm
-			if waits, err = ch.queue.Offer(ctx, it); waits {
-				err = p.f.rdb.ZRem(ctx, key, members[i]).Err()
-			}
+		// An unknown channel's item is left to a node that has the channel, until it is given up.
+		done := members[i].Score <= float64(now.UnixMilli())
+		if ch := named(p.f.channels, name); ch != nil {
+			it.Flow = p.f.flowOf(ctx, it.Entry)
+			done, err = ch.queue.Offer(ctx, it)
+			inUse = inUse || !done
+		}
+
+		if done && err == nil {
+			err = p.f.rdb.ZRem(ctx, key, member).Err()
 		}
 	}
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
+
 	n, err := p.f.rdb.Exists(ctx, key).Result()
-	return n == 1, err
+
+	return n == 1, inUse, err
 }
 
 // changes are the users whose quiet hours have changed.

@@ -23,6 +23,7 @@ type summary struct {
 	message
 	ofThing bool // see digests.State
 	repeats bool // the message has been sent before, or stored by its channel
+	retried bool // an attempt has failed
 	skipped []*verdict.Verdict
 }
 
@@ -56,6 +57,7 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	scope := verdict.Scope{UserID: s.entry.UserID, Channel: s.ch.Spec, Window: s.window, Repeated: s.repeats}
 	scope.Limited = s.ofThing || s.continued
 	scope.Continued = s.continued
+	scope.Retried = s.retried
 
 	cases, err := s.f.sources.WindowCases(ctx, scope, members, followed)
 	if err != nil {

@@ -123,6 +123,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 
 	first := state.Waiting == nil
 	if !first {
+		s.retried = true
 		s.receivers = state.Waiting
 		s.repeats = !slices.Equal(state.Waiting, everyReceiver)
 	}

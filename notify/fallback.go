@@ -23,7 +23,7 @@ type Fallback struct {
 	// DigestBy is "", or with a Digest DigestByAbout.
 	DigestBy string `json:"DigestBy,omitempty"`
 
-	// Later are the further steps, of which none has a shorter After or a channel of another. They have no Later.
+	// Later are the further steps, sorted by After. No two steps share a channel, and only the first has Later.
 	Later []Fallback `json:"Later,omitempty"`
 
 	defaultVia bool // the request had no via

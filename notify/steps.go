@@ -51,7 +51,7 @@ func parseFallback(value []byte) (*Fallback, error) {
 
 var errStepCount = fmt.Errorf("must have 1 to %d steps", MaxSteps)
 
-// joinSteps returns the fallback that has some steps. It reorders them.
+// joinSteps combines steps into one fallback. It sorts them by After.
 func joinSteps(steps []Fallback) (*Fallback, error) {
 	if len(steps) == 0 || len(steps) > MaxSteps {
 		return nil, errStepCount
@@ -95,7 +95,7 @@ func (f *Fallback) StepVia(channel string) *Fallback {
 	return nil
 }
 
-// Channels returns those of all steps. The caller must not change them. f may be nil.
+// Channels returns the channels of all steps. The caller must not change them. f may be nil.
 func (f *Fallback) Channels() []string {
 	if f == nil {
 		return nil

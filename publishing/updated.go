@@ -2,9 +2,11 @@ package publishing
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"herald/internal/message/via"
+	"herald/internal/redis/membership"
 	"herald/notify"
 	"herald/patterns/idempotent"
 )
@@ -47,9 +49,15 @@ func (p *Publisher) mayWaitForNodes(r *Request) bool {
 
 const outdatedRule = "until all nodes are updated, a rule in HERALD_FALLBACK omits custom channels"
 
-// ruleIsTooNew reports whether a draft gets the fallback f from a rule that names a custom channel too early.
+// ruleIsTooNew reports whether a draft's fallback f comes from a rule, and names a custom channel while an older node runs.
 func (p *Publisher) ruleIsTooNew(d *notify.Draft, f *notify.Fallback) bool {
-	return d.Fallback == nil && p.Updated != nil && namesCustom(f) && p.Updated.Check(context.Background()) != nil
+	if d.Fallback != nil || p.Updated == nil || !namesCustom(f) {
+		return false
+	}
+
+	_, outdated := errors.AsType[*membership.OutdatedError](p.Updated.Check(context.Background()))
+
+	return outdated
 }
 
 // FallbackOf returns the fallback with which a draft is published now, or nil.

@@ -116,6 +116,8 @@ func (c *Config) SharedSettings(policy retention.Policy) membership.Shared {
 		switch name := flag.Name; {
 		case slices.Contains(sharedValues, name), slices.Contains(sharedToMail, name) && values["smtp-url"] != "":
 			shared.Set(variableOf(name), values[name])
+		case name == "flood-limit" && values["channels-file"] != "":
+			shared.Set(variableOf(name), values[name])
 		case slices.Contains(sharedPresence, name):
 			shared.Set(variableOf(name), fmt.Sprint(values[name] != ""))
 		}

@@ -76,6 +76,13 @@ func (q *Queue) DataLost() {
 func (q *Queue) advertise(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
+
+	if q.spec.Custom {
+		if err := redisx.Insist(ctx, q.rdb, q.rdb.HSet(ctx, customNamesFamily.Key(q.o.Keys), q.spec.Name, 1)); err != nil {
+			return err
+		}
+	}
+
 	return redisx.Insist(ctx, q.rdb, redisx.SetAndRenew(ctx, q.rdb, servedKey(q.o.Keys, q.spec.Name), 1, servedFor))
 }
 

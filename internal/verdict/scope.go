@@ -36,6 +36,7 @@ type Scope struct {
 	Limited   bool // the flood limit covers the window, because it is one thing's own or continues a digest
 	Continued bool // it continues a digest
 	Repeated  bool // the digest has been sent before, or stored by its channel
+	Retried   bool // an attempt at the digest has failed
 	whole     bool // release 0.7.0 has added the group, without noting which events have joined
 }
 
@@ -216,6 +217,12 @@ func (s Scope) roleInWindow(g *inbox.Group, e *inbox.GroupEvent) (due, hidden bo
 	if !e.Noted || (s.whole && !joined) {
 		due = g.Owes(e, channel) || (s.Repeated && g.Plans.Sent(0, channel))
 	}
+
+	// The app takes a retry for a duplicate by its id, so a later event must wait for a message of its own.
+	if s.Retried && s.Channel.Custom && !due && e.Planner != 0 {
+		return false, g.Owes(e, channel)
+	}
+
 	if due || !s.Repeated || e.Planner == 0 {
 		return due, false
 	}

@@ -104,7 +104,7 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 
 	now := time.Now()
 	body, listing := encode(d.Name, m, locale, app, now)
-	answer, err := c.poster.Post(ctx, d.URL, signature.Header(d.Secrets, messageID(d.Name, m), now, body), body)
+	answer, err := c.poster.Post(ctx, d.URL, signature.Header(d.Secrets, d.Name+"_"+m.EventID(), now, body), body)
 
 	o := outcomeOf(answer)
 	if err != nil {
@@ -152,18 +152,30 @@ func outcomeOfError(ctx context.Context, err error) delivery.Outcome {
 		return delivery.Outcome{Result: delivery.Retry, RetryAfter: time.Second}
 	}
 
-	operation, isNetwork := errors.AsType[*net.OpError](err)
+	_, isDNS := errors.AsType[*net.DNSError](err)
 	_, isCertificate := errors.AsType[*tls.CertificateVerificationError](err)
+	operation, isNetwork := errors.AsType[*net.OpError](err)
 	timedOut, isTimeout := errors.AsType[net.Error](err)
 
+	// The details appear in /health, so they leave out the app's host name.
+	cannotConnect := func(why string) delivery.Outcome {
+		return delivery.Outcome{Result: delivery.Pause, Blame: delivery.TheService, Detail: "cannot connect to your app: " + why}
+	}
+
 	switch {
-	case isCertificate, isNetwork && operation.Op == "dial":
-		return delivery.Outcome{Result: delivery.Pause, Blame: delivery.TheService, Detail: "cannot connect to your app: " + err.Error()}
+	case isDNS:
+		return cannotConnect("its host name cannot be resolved")
+
+	case isCertificate:
+		return cannotConnect("its certificate has expired, is for another host, or is not from a trusted certificate authority")
+
+	case isNetwork && operation.Op == "dial":
+		return cannotConnect(operation.Err.Error())
 
 	case isTimeout && timedOut.Timeout():
 		return delivery.Outcome{Result: delivery.Retry, RetryAfter: firstRetry, Detail: fmt.Sprint("your app did not respond within ", timeout)}
 	}
 
 	// A proxy may do this while the app is down, but this message may also have crashed the app.
-	return delivery.Outcome{Result: delivery.Pause, Blame: delivery.ProbablyTheService, Detail: "the connection to your app broke: " + err.Error()}
+	return delivery.Outcome{Result: delivery.Pause, Blame: delivery.ProbablyTheService, Detail: "the connection to your app was lost: " + err.Error()}
 }

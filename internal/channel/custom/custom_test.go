@@ -301,3 +301,40 @@ func TestAMistakeInTheFileNamesItsEntry(t *testing.T) {
 		t.Error("the gateway starts")
 	}
 }
+
+func TestIntegrationAnErasureReachesARemovedChannel(t *testing.T) {
+	server := redistest.Start(t)
+	rdb := server.Client()
+	a := startApp(t, "REDIS_URL="+server.URL())
+
+	a.call("POST", "/sending/pause", "")
+	a.notify("ana", viaSMS)
+	await.True(t, "the queued message", func() bool { return rdb.Exists(t.Context(), "delivery1:{sms}:items").Val() == 1 })
+
+	if names := rdb.HKeys(t.Context(), "channels1").Val(); len(names) != 2 {
+		t.Fatal(names)
+	}
+	rdb.HSet(t.Context(), "channels1", "fax", 1)
+	rdb.Rename(t.Context(), "delivery1:{sms}:items", "delivery1:{fax}:items")
+
+	a.call("DELETE", "/users/ana", "")
+	if left := rdb.ZRange(t.Context(), "delivery1:{fax}:items", 0, -1).Val(); len(left) > 0 {
+		t.Error(left)
+	}
+}
+
+func TestARetriedDigestLeavesAGroupsNewerEventToAMessageOfItsOwn(t *testing.T) {
+	a := startApp(t)
+	a.respondWith(func(message, http.Header) int { return 500 })
+
+	const event = `"group":{"key":"g"},"message":%q,"fallback":{"after":%d,"unless":"read","via":["sms"],"digest":1}`
+	a.notify("ana", fmt.Sprintf(event, "First", 1))
+	a.await(1)
+	a.respondWith(nil)
+	a.notify("ana", fmt.Sprintf(event, "Second", 12))
+
+	got := a.await(3)
+	if got[1].ID != got[0].ID || got[2].ID == got[0].ID || !strings.Contains(got[2].Data.Title+got[2].Data.Text, "Second") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -3,7 +3,6 @@ package custom
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"time"
 
@@ -64,25 +63,6 @@ func workspaceOf(m delivery.Message) string {
 	}
 
 	return workspace
-}
-
-// messageID returns the header webhook-id. A digest that is retried follows its groups, and gets another id if one of
-// them has had a newer event. The app would otherwise take that event for a duplicate.
-func messageID(channel string, m delivery.Message) string {
-	id := channel + "_" + m.EventID()
-	if m.Digest == nil {
-		return id
-	}
-
-	var newest notify.ID
-	for _, frame := range framesOf(m) {
-		content, _ := delivery.Message{Frame: frame}.Content() // it is ours
-		if item, _, _ := notify.ParseStored(frame); content.Group != nil {
-			newest = max(newest, item)
-		}
-	}
-
-	return fmt.Sprint(id, "_", int64(newest))
 }
 
 // encode returns the body of a request, and what its text lists. app may be nil.

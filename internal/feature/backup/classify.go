@@ -22,8 +22,8 @@ type counter struct {
 	base     int64
 }
 
-// queueCategories has the channels whose messages are not pushes.
-var queueCategories = map[string]string{"email": "emails", "webhook": "webhooks"}
+// queueCategories has the built-in channels.
+var queueCategories = map[string]string{"email": "emails", "webhook": "webhooks", "webpush": "pushes", "mobile": "pushes"}
 
 // classify returns the deployment's prefix in a key, and the zero counter for a key that is not counted.
 func classify(key string) (prefix string, _ counter) {
@@ -44,7 +44,7 @@ func classify(key string) (prefix string, _ counter) {
 		_, rest, _ := strings.Cut(key, "{")
 		channel, _, _ := strings.Cut(rest, "}")
 
-		return prefix, counter{category: cmp.Or(queueCategories[channel], "pushes"), command: "ZCARD"}
+		return prefix, counter{category: cmp.Or(queueCategories[channel], "messages"), command: "ZCARD"}
 	case f.Type == family.List: // of a delayed queue, whose due zset has a member for each list
 		return prefix, counter{category: string(f.Pending), command: "LLEN", base: -1}
 	}

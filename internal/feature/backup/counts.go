@@ -35,6 +35,7 @@ var registered = category{"registered", "registered workspace", "registered work
 var pending = []category{
 	{"emails", "email", "emails"},
 	{"pushes", "push notification", "push notifications"},
+	{"messages", "message on a custom channel", "messages on custom channels"},
 	{"webhooks", "webhook", "webhooks"},
 	{"fallbacks", "fallback", "fallbacks"},
 	{"schedule", "scheduled notification", "scheduled notifications"},

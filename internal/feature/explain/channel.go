@@ -78,7 +78,7 @@ func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps,
 	return &steps, forgotten, nil
 }
 
-// onlyCountedByGroup reports whether all that is known of a message is that a living group has forgotten its event.
+// onlyCountedByGroup reports whether the notification's group still exists, but has forgotten this step of it.
 func (t *trail) onlyCountedByGroup(name string) bool {
 	isLost := t.notes[name].Detail == string(verdict.ByGroup) || t.forecasts[name].By == verdict.ByGroup
 

@@ -294,7 +294,12 @@ func (j *Journal) Failures(ctx context.Context, q FailureQuery) (FailurePage, er
 // unlist removes a user's failures, and returns the channels whose missedKey has the user. That must stay so until
 // no node is between the two writes of list.
 func (j *Journal) unlist(ctx context.Context, userID string) (channels []string, _ error) {
-	all, user := via.Names(), shortHash(userID)
+	unknown, err := delivery.UnknownChannels(ctx, j.rdb, j.keys)
+	if err != nil {
+		return nil, err
+	}
+
+	all, user := append(via.Names(), unknown...), shortHash(userID)
 	found := make([]*redis.FloatCmd, len(all))
 	redisx.PipelineEach(ctx, j.rdb, j.failuresKeys(all), func(p redis.Pipeliner, i int) { found[i] = p.ZScore(ctx, j.missedKey(all[i]), user) })
 	for i, channel := range all {

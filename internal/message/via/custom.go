@@ -8,7 +8,7 @@ const (
 	maxCustomName = 16
 )
 
-// CheckCustom returns why no custom channel can have a name, or nil. The error continues the name of a field.
+// CheckCustom returns why no custom channel can have a name, or nil. The error's text follows the word "name".
 func CheckCustom(name string) error {
 	switch {
 	case !Valid(name) || len(name) < minCustomName || len(name) > maxCustomName:

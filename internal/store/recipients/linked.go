@@ -31,6 +31,26 @@ func (d Document) ForPages() Document {
 	return d
 }
 
+// addsCustom reports whether the document has a link or a custom channel's switch that the one before did not have.
+func (d *Document) addsCustom(before *Document) bool {
+	for channel, link := range d.Linked {
+		if was, linked := before.Linked[channel]; !linked || was != link {
+			return true
+		}
+	}
+
+	for pattern, switches := range d.Channels {
+		for channel, on := range switches {
+			was, named := before.Channels[pattern][channel]
+			if (!named || was != on) && channel != Inbox && channel != Email && via.IsCustom(channel) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
 // namesChannel reports whether the document has a switch or a link for a channel.
 func (d *Document) namesChannel(channel string) bool {
 	for _, switches := range d.Channels {
@@ -67,10 +87,9 @@ func (d *Document) patchLinked(value []byte, kept func(string) bool) error {
 		}
 
 		d.Linked[channel] = link
-		d.needsUpdatedNodes = true
 
 		if len(d.Linked) > maxLinks {
-			return fmt.Errorf("is one too many: a user can have %d links", maxLinks)
+			return fmt.Errorf("is not stored, because a user can have at most %d links", maxLinks)
 		}
 
 		return err

@@ -55,7 +55,7 @@ func ParseWorkspaceDocument(body []byte) (Document, error) {
 func (d *Document) Replace(body []byte) error {
 	before := *d
 	*d = Document{scoped: before.scoped, Unsubscribed: before.Unsubscribed}
-	if err := d.patchKnowing(body, false, before.namesChannel); err != nil {
+	if err := d.patchAfter(&before, body, false); err != nil {
 		return err
 	}
 	d.keepUnnamed(&before)
@@ -93,18 +93,19 @@ func (d *Document) keepUnnamed(before *Document) {
 func (d *Document) Patch(body []byte) error { return d.patch(body, false) }
 
 func (d *Document) patch(body []byte, exported bool) error {
-	if exported {
-		return d.patchKnowing(body, true, func(channel string) bool { return via.CheckCustom(channel) == nil })
-	}
-
 	before := d.clone()
 
-	return d.patchKnowing(body, false, before.namesChannel)
+	return d.patchAfter(&before, body, exported)
 }
 
-// patchKnowing also accepts the channels that this node lacks, but for which kept reports true. They may have been
-// removed, or be declared on other nodes. Any other name is taken for a typo.
-func (d *Document) patchKnowing(body []byte, exported bool, kept func(channel string) bool) error {
+// patchAfter is patch for a document that replaces another.
+func (d *Document) patchAfter(before *Document, body []byte, exported bool) error {
+	// A channel that this node lacks may have been removed, or be declared on other nodes. But a new name is a typo.
+	kept := before.namesChannel
+	if exported {
+		kept = func(channel string) bool { return via.CheckCustom(channel) == nil }
+	}
+
 	if err := notify.CheckJSON(body); err != nil {
 		return &notify.FieldError{Problem: err.Error()}
 	}
@@ -148,6 +149,9 @@ func (d *Document) patchKnowing(body []byte, exported bool, kept func(channel st
 	if err != nil {
 		return err
 	}
+
+	d.needsUpdatedNodes = d.addsCustom(before)
+
 	return d.checkSize()
 }
 
@@ -235,7 +239,6 @@ func (d *Document) patchChannels(value []byte, kept func(string) bool) error {
 				d.unset(pattern, channel)
 			} else {
 				d.set(pattern, channel, *on)
-				d.needsUpdatedNodes = d.needsUpdatedNodes || (channel != Inbox && channel != Email && via.IsCustom(channel))
 			}
 			if on != nil && channel == Email {
 				d.choose(pattern, false)
@@ -366,8 +369,8 @@ func channelNames() []string {
 	return slices.Compact(names)
 }
 
-// eachSwitch calls f for each channel of an object such as {"email":false}. on is nil for null. kept is as in
-// patchKnowing, and may be nil.
+// eachSwitch calls f for each channel of an object such as {"email":false}. on is nil for null. kept accepts
+// channels that this node lacks, and may be nil.
 func eachSwitch(value []byte, at string, kept func(string) bool, f func(channel string, on *bool)) error {
 	return eachField(value, at, func(channel, _ string, value []byte) error {
 		var on *bool
