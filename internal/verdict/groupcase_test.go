@@ -138,7 +138,7 @@ func groupCase(scope Scope, list string) *Case {
 
 	planner := slices.IndexFunc(events, func(e testEvent) bool { return e.is("planned") }) + 1
 	scope.ID = cmp.Or(scope.ID, notify.ID(planner), 1)
-	scope.Channel = via.Spec{Name: recipients.Email, Personal: true}
+	scope.Channel = via.Spec{Name: recipients.Email, Personal: true, StoredAddress: true, Scheduled: true, FloodLimited: true, Standalone: true}
 	scope.Entry.Unless = notify.FallbackSeen
 
 	c := scope.Grouped(storedGroup(scope, events))

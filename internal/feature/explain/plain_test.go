@@ -4,8 +4,12 @@ import (
 	"regexp"
 	"testing"
 
+	_ "herald/internal/channel/email"  // registers its words
+	_ "herald/internal/channel/mobile" // likewise
 	"herald/notify"
 )
+
+const correctAddress = "Check the address against the mail server's error, and correct it with PUT /users/<id>/contact."
 
 func TestPlainAdviceHasNoHTTP(t *testing.T) {
 	for advice, want := range map[string]string{
