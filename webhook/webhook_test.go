@@ -206,8 +206,8 @@ func TestSign(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const signature = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
-	for want, keys := range map[string][]Secret{signature: {key}, signature + " " + signature: {key, key}} {
+	const signed = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
+	for want, keys := range map[string][]Secret{signed: {key}, signed + " " + signed: {key, key}} {
 		if got := signature.Header(keys, "msg_p5jXN8AQM9LWM0D4loKWxJek", time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`)).Get("webhook-signature"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}

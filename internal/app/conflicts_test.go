@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -45,5 +46,21 @@ func TestSettingsThatConflictCauseAWarning(t *testing.T) {
 		} else if got := strings.Join(cfg.Warnings, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", settings, got, want)
 		}
+	}
+}
+
+func TestARuleThatCanNeverMatchIsReportedWithTheSlash(t *testing.T) {
+	cfg := mailConfig(t, []string{"HERALD_FALLBACK=mention=30s:acked:webpush,mention=10m:read:webpush"})
+
+	if warnings := strings.Join(cfg.Warnings, "\n"); !strings.Contains(warnings, `"mention" can never match`) || !strings.Contains(warnings, "slash") {
+		t.Error(warnings)
+	}
+	if findings := fmt.Sprint(cfg.Findings()); !strings.Contains(findings, "can never match") || !strings.Contains(findings, "slash") {
+		t.Error(findings)
+	}
+
+	joined := mailConfig(t, mailSettings("smtp://127.0.0.1:1", "HERALD_FALLBACK=mention=30s:acked:webpush/10m:read:email"))
+	if all := fmt.Sprint(joined.Warnings, joined.Findings()); strings.Contains(all, "can never match") {
+		t.Error(all)
 	}
 }

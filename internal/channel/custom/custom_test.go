@@ -232,7 +232,7 @@ func TestIntegrationARemovedChannelHarmsNoOther(t *testing.T) {
 	await.True(t, "the rest to wait", func() bool { return strings.Contains(a.call("GET", "/sending", "").Body, `"notDue":1`) })
 
 	read := a.call("GET", "/users/ana/preferences", "").Body
-	if written := a.call("PUT", "/users/ana/preferences", read).Body; written != read || !strings.Contains(read, `"fax":false`) {
+	if written := a.call("PUT", "/users/ana/preferences", read).Body; !strings.HasPrefix(written, strings.TrimSuffix(read, "}")) || !strings.Contains(read, `"fax":false`) {
 		t.Errorf("%s became %s", read, written)
 	}
 }

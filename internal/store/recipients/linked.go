@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"herald/internal/message/translation"
@@ -62,6 +63,22 @@ func (d *Document) namesChannel(channel string) bool {
 	_, linked := d.Linked[channel]
 
 	return linked
+}
+
+// unknownChannelWarnings names the switches for channels that this node lacks. In an import, one may be a typo.
+func (d *Document) unknownChannelWarnings() []string {
+	var names []string
+	for _, switches := range d.Channels {
+		names = slices.AppendSeq(names, maps.Keys(switches))
+	}
+
+	known := channelNames()
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(known, name) })
+	if len(names) == 0 {
+		return nil
+	}
+
+	return []string{"the switch for " + slices.Min(names) + " is kept, but has no effect, because the gateway has no such channel"}
 }
 
 func (d *Document) patchLinked(value []byte, kept func(string) bool) error {

@@ -48,10 +48,21 @@ func TestABadDocumentNamesItsField(t *testing.T) {
 		`{"muted":["a"],"channels":{` + patterns(200, `"%d":{"email":true}`) + `}}`: "muted and channels",
 		`{"muted":[` + patterns(200, `"%d`+strings.Repeat("<", 100)+`"`) + `]}`:     "muted",
 	} {
-		_, err := ParseDocument([]byte(body))
+		err := new(Document).Patch([]byte(body))
 		if e, ok := errors.AsType[*notify.FieldError](err); !ok || e.Field != field || e.Size {
 			t.Errorf("%.80s: %v", body, err)
 		}
+	}
+}
+
+func TestAnImportKeepsTheSwitchesAndLinksOfUnknownChannels(t *testing.T) {
+	const exported = `{"channels":{"a":{"fax":false}},"linked":{"fax":{"locale":"de"}}}`
+
+	if d, err := ParseDocument([]byte(exported)); err != nil || string(d.json()) != exported {
+		t.Errorf("%s, %v", d.json(), err)
+	}
+	if _, err := ParseDocument([]byte(`{"channels":{"a":{"e-mail":false}}}`)); err == nil {
+		t.Error("no channel can have that name")
 	}
 }
 

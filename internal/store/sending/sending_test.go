@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/message/via"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
@@ -112,7 +113,7 @@ func TestFloodLimitCountsEachEmailOnce(t *testing.T) {
 	server, clock := redistest.StartWithClock(t)
 	limit := NewFloodLimit(server.Client(), redisx.Keyspace{}, time.Minute, limiter.Limit{N: 2, Per: time.Hour})
 
-	acme := func(id notify.ID) Email { return EmailOf(delivery.Flow{Workspace: "acme"}, id) }
+	acme := func(id notify.ID) Email { return EmailOf(via.Spec{}, delivery.Flow{Workspace: "acme"}, id) }
 	expect := func(when string, e Email, want bool) {
 		t.Helper()
 
@@ -125,7 +126,7 @@ func TestFloodLimitCountsEachEmailOnce(t *testing.T) {
 	expect("the second", acme(2), true)
 	expect("its retry", acme(2), true)
 	expect("the third", acme(3), false)
-	expect("another flow", EmailOf(delivery.Flow{}, 4), true)
+	expect("another flow", EmailOf(via.Spec{}, delivery.Flow{}, 4), true)
 
 	limit.Refund(t.Context(), "ana", acme(2))
 	expect("after a refund", acme(3), true)
