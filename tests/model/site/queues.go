@@ -70,6 +70,7 @@ var channelQueues = map[string]*regexp.Regexp{
 	"email":   regexp.MustCompile(`\{email}`),
 	"webpush": regexp.MustCompile(`\{webpush}`),
 	"mobile":  regexp.MustCompile(`\{mobile}|^badges|^mobile1:tickets`),
+	"sms":     regexp.MustCompile(`\{(channel-)?sms}`),
 	"webhook": regexp.MustCompile(`\{webhook}|^outbox:webhook`),
 }
 

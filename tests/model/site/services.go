@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/mail"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -21,14 +23,17 @@ import (
 // PublicURL is how the links in e-mails begin.
 const PublicURL = "https://notify.example.com"
 
-const mobileApp = "app"
+const (
+	mobileApp     = "app"
+	signingSecret = "whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u"
+)
 
 // Message is what a person or the backend received. Badge-only and silent pushes are left out.
 type Message struct {
 	At      time.Time // by the moved clock
-	Channel string    // "email", "webpush", "mobile" or "webhook" (only notification.unacked)
-	To      string    // the address, the device, or for a webhook the user
-	Text    string    // all that was sent, decoded: an e-mail's subject, text and HTML; a push's or webhook's JSON
+	Channel string    // "email", "webpush", "mobile", "sms" or "webhook" (only notification.unacked)
+	To      string    // the address, the device, or for sms and a webhook the user
+	Text    string    // all that was sent, decoded: an e-mail's subject, text and HTML; otherwise the JSON
 
 	// Only of an e-mail.
 	Subject string
@@ -84,7 +89,7 @@ func startServices(t testing.TB, now func() time.Time) *services {
 		"HERALD_PUSH_HOSTS=127.0.0.1",
 		"HERALD_MOBILE_APPS_FILE=" + mobiletest.AppsFile(t, map[string]object{mobileApp: s.expo.App()}),
 		"HERALD_WEBHOOK_URL=" + backend.URL,
-		"HERALD_WEBHOOK_SECRET=whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u",
+		"HERALD_WEBHOOK_SECRET=" + signingSecret,
 	}
 
 	return s
@@ -194,6 +199,33 @@ func (s *services) serveWebhook(_ http.ResponseWriter, r *http.Request, _ http.H
 	if event.Type == "notification.unacked" {
 		s.recordLocked(Message{Channel: "webhook", To: event.Data.UserID, Text: string(body)})
 	}
+}
+
+// startSMS plays the app that delivers a custom channel, and returns the setting that declares it.
+func (s *services) startSMS() string {
+	serve := s.unlessDown("sms", s.serveSMS)
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, nil) }))
+	s.t.Cleanup(app.Close)
+
+	declaration := encode(object{"name": "sms", "url": app.URL, "secret": signingSecret, "rate": "1000/1s"})
+	file := filepath.Join(s.t.TempDir(), "channels.json")
+	must(s.t, os.WriteFile(file, []byte("["+declaration+"]"), 0o600))
+
+	return "HERALD_CHANNELS_FILE=" + file
+}
+
+func (s *services) serveSMS(_ http.ResponseWriter, r *http.Request, _ http.HandlerFunc) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return // the node was killed
+	}
+
+	var request struct{ Data struct{ UserID string } }
+	if err := json.Unmarshal(body, &request); err != nil {
+		s.t.Errorf("a request for sms cannot be read: %v\n%s", err, body)
+	}
+
+	s.recordLocked(Message{Channel: "sms", To: request.Data.UserID, Text: string(body)})
 }
 
 func (s *services) locked(f func()) {

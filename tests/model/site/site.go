@@ -38,6 +38,7 @@ type Options struct {
 	Cluster   bool      // a Redis Cluster instead of one server
 	Nodes     int       // default 1; requests go to the nodes in turn
 	Catalogue string    // the content of HERALD_KINDS_FILE
+	SMS       bool      // declares the custom channel "sms", to which users must be linked
 	Env       []string  // more settings, such as HERALD_FALLBACK=...
 	Start     time.Time // what the clocks say at first; default: now
 }
@@ -96,6 +97,10 @@ func Start(t testing.TB, o Options) *Site {
 		"GOMEMLIMIT=64MiB",
 	)
 	s.settings = slices.Concat(s.settings, s.services.settings, s.catalogueSettings(o.Catalogue), o.Env)
+
+	if o.SMS {
+		s.settings = append(s.settings, s.services.startSMS())
+	}
 
 	if o.CoverDir != "" {
 		s.covered = true
