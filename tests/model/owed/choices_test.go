@@ -22,7 +22,7 @@ func (j *judge) judgeChoices() {
 				subscribed = new(before)
 			}
 
-			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), j.wrongAdvice(c), wrongWrite(before, c)} {
+			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), j.wrongAdvice(c), wrongWrite(before, c), wrongLink(before, c)} {
 				if problem != "" {
 					detail := fmt.Sprintf("after %s's step %q at %s, %s", user, c.Step.Do, clock(c.To), problem)
 					j.faults = append(j.faults, fault{rule: "choices", user: user, detail: detail})
@@ -85,7 +85,7 @@ func (j *judge) wrongSchedule(c change) string {
 
 // wrongWrite checks that a PUT or PATCH stores what it names, and that only a PUT removes the rest.
 // Switches for e-mail may stay as they were, because they may be unsubscribes, and a PUT keeps
-// a schedule that it omits (docs/openapi.yaml).
+// a schedule or link that it omits (docs/openapi.yaml).
 func wrongWrite(before person, c change) string {
 	if c.Step.Do != prefer {
 		return ""
@@ -106,11 +106,27 @@ func wrongWrite(before person, c change) string {
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(got))) {
 		unsubscribe := strings.HasSuffix(name, "/email")
 		schedule := c.Step.How == "PUT" && (strings.HasPrefix(name, "/emailschedule") || name == "/digestat")
-		kept := (unsubscribe || schedule) && want[name] == ""
+		linked := c.Step.How == "PUT" && strings.HasPrefix(name, "/linked")
+		kept := (unsubscribe || schedule || linked) && want[name] == ""
 
 		if got[name] != want[name] && !kept {
 			return fmt.Sprintf("%s is %q, not %q", name, got[name], want[name])
 		}
+	}
+
+	return ""
+}
+
+// wrongLink checks that only an erasure, or a write that names the link, changes whether she is linked.
+func wrongLink(before person, c change) string {
+	want := before.linked() && c.Step.Do != erase
+
+	if written, ok := preferencesIn(c.Step.Body).Linked["sms"]; ok {
+		want = written != nil
+	}
+
+	if c.linked() != want {
+		return fmt.Sprintf("she is linked to sms: %t", c.linked())
 	}
 
 	return ""

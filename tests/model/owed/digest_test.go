@@ -68,3 +68,30 @@ func (j *judge) judgeCounted(n *notice, channel string) {
 		j.blame("crowded out", n, "was only counted by %s at %s", channel, clock(j.Messages[index].At))
 	}
 }
+
+// judgeQuietDigests checks that the text messages which came due in the same quiet hours arrive as one.
+func (j *judge) judgeQuietDigests() {
+	held := slices.DeleteFunc(slices.Clone(j.notices), func(n *notice) bool {
+		alone := len(n.peers)+len(n.resends) == 0
+
+		return n.stored == no || !alone || !n.asksFor("sms") || n.stepVia("sms").Digest > 0 || j.dueInQuietHours(n) != yes
+	})
+
+	for _, n := range held {
+		for _, o := range held {
+			first := j.shown(n, "sms", span{j.Start, never})
+			second := j.shown(o, "sms", span{j.Start, never})
+			if n.user != o.user || j.window(n) != j.window(o) || first < 0 || second <= first {
+				continue
+			}
+
+			// The first digest may have closed long before it arrived, if it had to wait in the queue.
+			waiting := span{n.due("sms").From, j.Messages[first].At}
+			joined := j.doneBy(o.due("sms").To).Before(waiting.To)
+
+			if joined && !j.delayed("sms", waiting) && !j.mayRepeat(waiting.To) {
+				j.blame("quiet digest", o, "came due in quiet hours, but was not in the message with %s at %s", n, clock(waiting.To))
+			}
+		}
+	}
+}

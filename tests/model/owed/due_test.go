@@ -20,23 +20,25 @@ const (
 	quietEnd = time.Minute
 )
 
-// due returns when n's `after` ends.
-func (n *notice) due() span {
+// due returns when the `after` of n's step on a channel ends.
+func (n *notice) due(channel string) span {
 	if n.isResend() {
 		return span{n.born.From, n.born.To.Add(lateSlack)}
 	}
 
-	return span{n.born.From.Add(n.plan.After - earlySlack), n.born.To.Add(n.plan.After + lateSlack)}
+	after := n.stepVia(channel).After
+
+	return span{n.born.From.Add(after - earlySlack), n.born.To.Add(after + lateSlack)}
 }
 
 // firstCheck returns the earliest time at which the reader's settings can decide about n. A group's
 // event may be considered for the message of another.
-func (n *notice) firstCheck() time.Time {
-	first := n.due().From
+func (n *notice) firstCheck(channel string) time.Time {
+	first := n.due(channel).From
 
 	for _, o := range n.peers {
-		if o.plan.After > 0 {
-			first = earlier(first, later(n.born.From, o.due().From))
+		if o.stepVia(channel).After > 0 {
+			first = earlier(first, later(n.born.From, o.due(channel).From))
 		}
 	}
 
@@ -59,7 +61,7 @@ func (j *judge) checks(n *notice, channel string, s span) []span {
 		}
 	}
 
-	all := []span{{j.clockEnds(n), j.doneBy(n.due().To)}, {j.earliest(n, channel), s.To}}
+	all := []span{{j.clockEnds(n, channel), j.doneBy(n.due(channel).To)}, {j.earliest(n, channel), s.To}}
 
 	for _, m := range j.Messages {
 		named := func(o *notice) bool { return m.Traces.names(o.id) }
@@ -81,12 +83,12 @@ func (j *judge) checks(n *notice, channel string, s span) []span {
 
 // clockEnds returns the earliest time at which n is due. Events of a group with the same kind,
 // fallback and urgency share the first one's clock (docs/groups.md).
-func (j *judge) clockEnds(n *notice) time.Time {
-	due := n.due().From
+func (j *judge) clockEnds(n *notice, channel string) time.Time {
+	due := n.due(channel).From
 
 	for _, o := range n.peers {
-		if o.resembles(n) && o.joinedBy(n) != no && j.doneBy(o.due().To).After(n.born.From) {
-			due = earlier(due, o.due().From)
+		if o.resembles(n) && o.joinedBy(n) != no && j.doneBy(o.due(channel).To).After(n.born.From) {
+			due = earlier(due, o.due(channel).From)
 		}
 	}
 
@@ -94,7 +96,7 @@ func (j *judge) clockEnds(n *notice) time.Time {
 }
 
 func (n *notice) resembles(o *notice) bool {
-	return n.Kind == o.Kind && n.Urgency == o.Urgency && reflect.DeepEqual(n.plan, o.plan)
+	return n.Kind == o.Kind && n.Urgency == o.Urgency && reflect.DeepEqual(n.steps, o.steps)
 }
 
 // urgent says whether n passes quiet hours and schedules. Another event may raise its group's urgency.
@@ -115,8 +117,12 @@ func (j *judge) delays(n *notice, channel string) []string {
 
 func (h *history) findDelays(n *notice, channel string) []string {
 	own := "immediate"
-	if n.plan.Digest > 0 {
+	if n.stepVia(channel).Digest > 0 {
 		own = "digest"
+	}
+
+	if channel == "sms" && own == "immediate" && !n.isResend() {
+		return h.smsDelays(n)
 	}
 
 	if channel != "email" || n.isResend() {
@@ -131,7 +137,7 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		found = append(found, "immediate")
 	}
 
-	for _, p := range h.settings(n.user, span{n.firstCheck(), h.doneBy(n.due().To)}) {
+	for _, p := range h.settings(n.user, span{n.firstCheck(channel), h.doneBy(n.due(channel).To)}) {
 		schedule := p.schedule(n.event)
 
 		if schedule == "" {
@@ -154,7 +160,7 @@ func (h *history) findDelays(n *notice, channel string) []string {
 
 		// One that is only an email goes with an ordinary digest, shortly before it would expire.
 		if exempt != yes && schedule != "immediate" && n.NoBell {
-			scheduled := h.closes(n, schedule, h.doneBy(n.due().To))
+			scheduled := h.closes(n, channel, schedule, h.doneBy(n.due(channel).To))
 
 			if n.TTL != 0 && h.mayExpireWaiting(n, scheduled.To) {
 				found = append(found, "expiry")
@@ -162,7 +168,7 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		}
 	}
 
-	if slices.Contains(found, "immediate") && h.mayFlood(n) {
+	if slices.Contains(found, "immediate") && h.mayFlood(n, channel) {
 		found = append(found, "digest")
 	}
 
@@ -171,9 +177,28 @@ func (h *history) findDelays(n *notice, channel string) []string {
 	return slices.Compact(found)
 }
 
+// smsDelays is for a step without a digest. Quiet hours and the flood limit still lead it into one.
+func (h *history) smsDelays(n *notice) []string {
+	switch collected := h.dueInQuietHours(n); {
+	case collected == yes:
+		return []string{"digest"}
+	case collected == maybe, h.mayFlood(n, "sms"):
+		return []string{"digest", "immediate"}
+	default:
+		return []string{"immediate"}
+	}
+}
+
+// dueInQuietHours says whether quiet hours held n's text message when it came due.
+func (h *history) dueInQuietHours(n *notice) verdict {
+	due := span{n.firstCheck("sms"), h.doneBy(n.due("sms").To)}
+
+	return min(h.quiet(n.user, due), yes-n.urgent())
+}
+
 // closes returns when a delay ends that began at t.
 // In a new zone a window keeps its date and hour (docs/preferences.md).
-func (h *history) closes(n *notice, delay string, t time.Time) span {
+func (h *history) closes(n *notice, channel, delay string, t time.Time) span {
 	switch delay {
 	case "immediate":
 		return span{t, t}
@@ -185,23 +210,23 @@ func (h *history) closes(n *notice, delay string, t time.Time) span {
 
 		return span{lastChance, lastChance}
 	case "digest":
-		if h.mayFlood(n) && n.ownsWindow() { // its own window, and then the limit's period
-			return span{t, t.Add(n.plan.Digest + floodPeriod)}
+		if h.mayFlood(n, channel) && n.ownsWindow(channel) { // its own window, and then the limit's period
+			return span{t, t.Add(n.stepVia(channel).Digest + floodPeriod)}
 		}
 
-		if h.mayFlood(n) && h.mayBeSingle(n) {
-			return span{t, t.Add(max(n.plan.Digest, floodPeriod))}
+		if h.mayFlood(n, channel) && h.mayBeSingle(n, channel) {
+			return span{t, t.Add(max(n.stepVia(channel).Digest, floodPeriod))}
 		}
 
-		return span{t, t}.add(n.plan.Digest)
+		return span{t, t}.add(n.stepVia(channel).Digest)
 	}
 
 	end := span{never, t}
 
 	longest := map[string]time.Duration{"daily": 2 * day, "weekly": 8 * day}[delay]
 
-	for _, p := range h.settings(n.user, span{earlier(t, n.firstCheck()), h.doneBy(t)}) {
-		for _, since := range h.settings(n.user, span{n.firstCheck(), t.Add(longest)}) {
+	for _, p := range h.settings(n.user, span{earlier(t, n.firstCheck(channel)), h.doneBy(t)}) {
+		for _, since := range h.settings(n.user, span{n.firstCheck(channel), t.Add(longest)}) {
 			next := since.onOwnClock(p.nextDigest(delay, t))
 			end.From = earlier(end.From, later(t, next).Add(-earlySlack))
 			end.To = later(end.To, next)
@@ -234,7 +259,7 @@ func (j *judge) companions(n *notice, channel, delay string) []*notice {
 		}
 
 		closed := j.deadline(o, channel)
-		if closed != nil && closed.To.Before(n.due().From) {
+		if closed != nil && closed.To.Before(n.due(channel).From) {
 			continue
 		}
 
@@ -282,15 +307,15 @@ func (j *judge) findEarliest(n *notice, channel string) time.Time {
 }
 
 func (j *judge) ownEarliest(n *notice, channel string) time.Time {
-	due := j.clockEnds(n)
+	due := j.clockEnds(n, channel)
 	first := never
 
 	for _, delay := range j.delays(n, channel) {
-		first = earlier(first, j.closes(n, delay, due).From)
+		first = earlier(first, j.closes(n, channel, delay, due).From)
 
 		for _, o := range j.companions(n, channel, delay) {
 			for _, shared := range j.delaysLike(o, channel, delay) {
-				first = earlier(first, later(due, j.closes(o, shared, o.due().From).From))
+				first = earlier(first, later(due, j.closes(o, channel, shared, o.due(channel).From).From))
 			}
 		}
 	}
@@ -306,7 +331,7 @@ func (j *judge) passesQuietHours(n *notice, channel string, t time.Time) bool {
 
 	return slices.ContainsFunc(j.delays(n, channel), func(delay string) bool {
 		return slices.ContainsFunc(j.companions(n, channel, delay), func(o *notice) bool {
-			return j.clockEnds(o).Before(t) && j.mayBeUrgent(o, channel, t)
+			return j.clockEnds(o, channel).Before(t) && j.mayBeUrgent(o, channel, t)
 		})
 	})
 }
@@ -330,16 +355,16 @@ func (j *judge) mayBeUrgent(n *notice, channel string, t time.Time) bool {
 // ready returns by when n's own delays have ended. If the history cannot tell yet, it returns the
 // time that is worth waiting for.
 func (j *judge) ready(n *notice, channel string) time.Time {
-	r := j.restAfter(n.due().To)
+	r := j.restAfter(n.due(channel).To)
 	if r == nil {
-		return earlier(n.due().To, n.wakes())
+		return earlier(n.due(channel).To, n.wakes())
 	}
 
 	// A window opens when the gateway finds the fallback due, which after a jump is later than it was.
 	ready := r.From
 	for _, delay := range j.delays(n, channel) {
 		if delay != "immediate" {
-			ready = later(ready, j.closes(n, delay, r.To).To.Add(lateSlack))
+			ready = later(ready, j.closes(n, channel, delay, r.To).To.Add(lateSlack))
 		}
 	}
 
@@ -353,21 +378,21 @@ func (j *judge) deadline(n *notice, channel string) *rest {
 }
 
 func (j *judge) findDeadline(n *notice, channel string) *rest {
-	r := j.firstChance(n, channel, later(n.due().To, j.ready(n, channel)))
-	if r == nil || channel != "email" || !j.mayFlood(n) {
+	r := j.firstChance(n, channel, later(n.due(channel).To, j.ready(n, channel)))
+	if r == nil || !j.mayFlood(n, channel) {
 		return r
 	}
 
-	// The flood limit is asked only when an e-mail could go out.
-	turn := j.firstChance(n, channel, n.due().To)
-	if n.plan.DigestBy != "" {
+	// The flood limit is asked only when a message could go out.
+	turn := j.firstChance(n, channel, n.due(channel).To)
+	if channel == "email" && n.stepVia(channel).DigestBy != "" {
 		turn = r
 	}
 
 	r = j.firstChance(n, channel, later(r.From, turn.To.Add(floodPeriod+lateSlack)))
 
 	// The further emails of a digest may take several periods.
-	for r != nil && j.mayBeContinued(n, r) && j.mayHoldBack(n, r) {
+	for r != nil && j.mayBeContinued(n, r) && j.mayHoldBack(n, channel, r) {
 		r = j.firstChance(n, channel, r.To.Add(floodPeriod+lateSlack))
 	}
 
@@ -443,8 +468,8 @@ func (j *judge) givenUp(n *notice, channel string, t time.Time) bool {
 	}
 
 	for _, e := range j.Entries {
-		// A mail server that takes nothing pauses the channel, which counts against no message.
-		pauses := channel == "email" && e.How != "busy"
+		// A mail server or an app that takes nothing pauses the channel, which counts against no message.
+		pauses := (channel == "email" || channel == "sms") && e.How != "busy"
 
 		failing := e.Do == outage && e.Channel == channel && !pauses && j.down(channel, tried)
 		if failing && j.uptime(span{later(e.From, tried.From), t}) > giveUpFailing {

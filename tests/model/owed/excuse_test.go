@@ -14,7 +14,30 @@ func (e excuses) atLeast(v verdict) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e)), func(reason string) bool { return e[reason] < v })
 }
 
-func (n *notice) asksFor(channel string) bool { return slices.Contains(n.plan.Via, channel) }
+func (n *notice) stepVia(channel string) fallback { return stepVia(n.steps, channel) }
+
+func (n *notice) asksFor(channel string) bool {
+	return slices.Contains(n.stepVia(channel).Via, channel)
+}
+
+// sentAnyway says whether n has "unless":"never" on a channel, which its resends keep. For a channel that no step
+// names, that is open if the steps differ.
+func (n *notice) sentAnyway(channel string) verdict {
+	if n.isResend() {
+		return n.original.sentAnyway(channel)
+	}
+
+	if n.asksFor(channel) {
+		return verdictOf(n.stepVia(channel).Unless == "never")
+	}
+
+	var verdicts []verdict
+	for _, f := range n.steps {
+		verdicts = append(verdicts, verdictOf(f.Unless == "never"))
+	}
+
+	return agreed(verdicts)
+}
 
 // excuses says what may have excused n on a channel during s.
 func (h *history) excuses(n *notice, channel string, s span) excuses {
@@ -38,23 +61,21 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["expired"] = n.was(s, "expired", "ttl ended")
 	}
 
-	if n.asksFor(channel) && n.plan.Unless != "read" {
+	if n.asksFor(channel) && n.stepVia(channel).Unless != "read" {
 		found["seen"] = n.was(s, "seen")
 	}
 
-	if n.asksFor(channel) && n.plan.Unless == "acked" {
+	if n.asksFor(channel) && n.stepVia(channel).Unless == "acked" {
 		found["acked"] = h.acked(n, channel, s)
 	}
 
-	if n.plan.Unless == "never" {
-		found["read"] = no
-		found["archived"] = no
-		found["seen"] = no
+	for _, what := range []string{"read", "archived", "seen"} {
+		found[what] = min(found[what], yes-n.sentAnyway(channel))
 	}
 
 	// An event without a fallback takes the unless of the message that shows it (docs/groups.md).
-	sentAnyway := func(o *notice) bool { return o.plan.Unless == "never" && o.asksFor(channel) }
-	if n.plan.After == 0 && !n.isResend() && slices.ContainsFunc(n.peers, sentAnyway) {
+	sentAnyway := func(o *notice) bool { return o.stepVia(channel).Unless == "never" && o.asksFor(channel) }
+	if n.stepVia(channel).After == 0 && !n.isResend() && slices.ContainsFunc(n.peers, sentAnyway) {
 		found["read"] = min(maybe, found["read"])
 		found["archived"] = min(maybe, found["archived"])
 	}
@@ -105,7 +126,7 @@ func (j *judge) endedBy(n *notice, channel string) string {
 		final = append(final, "muted", "turned_off", "suppressed")
 	}
 
-	excused := j.excuses(n, channel, span{j.reached(j.clockEnds(n)), j.doneBy(n.due().To)})
+	excused := j.excuses(n, channel, span{j.reached(j.clockEnds(n, channel)), j.doneBy(n.due(channel).To)})
 
 	for _, excuse := range final {
 		if excused[excuse] == yes && !n.isResend() {
@@ -122,7 +143,7 @@ func (h *history) acked(n *notice, channel string, s span) verdict {
 	}
 
 	// An ack does not cancel a webhook that is being retried (docs/openapi.yaml).
-	due := n.due().From
+	due := n.due(channel).From
 	if n.Group != "" {
 		due = n.born.From
 	}

@@ -131,12 +131,12 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 // Nobody knows what a digest will leave for further emails before it is written. And if the limit's period was to
 // follow n's own window, a jump of the clock may have put off its beginning.
 func (j *judge) heldUnforeseeably(n *notice, channel string, forecast time.Time, r *rest) bool {
-	if channel != "email" || !j.mayFlood(n) || !j.mayHoldBack(n, r) {
+	if !j.mayFlood(n, channel) || !j.mayHoldBack(n, channel, r) {
 		return false
 	}
 
 	begins := forecast.Add(-floodPeriod)
-	putOff := n.ownsWindow() && j.reached(begins).After(begins)
+	putOff := n.ownsWindow(channel) && j.reached(begins).After(begins)
 
 	return putOff || j.mayBeContinued(n, r)
 }
@@ -151,16 +151,16 @@ func (j *judge) lag(user, channel string, r *rest, until time.Time) time.Duratio
 	var longest time.Duration
 
 	for _, n := range j.notices {
-		opens := n.due().To.After(r.From) && n.due().To.Before(until)
+		opens := n.due(channel).To.After(r.From) && n.due(channel).To.Before(until)
 		if n.user != user || n.stored == no || !n.asksFor(channel) || !opens {
 			continue
 		}
 
-		opened := j.doneBy(n.due().To)
+		opened := j.doneBy(n.due(channel).To)
 
 		for _, delay := range j.delays(n, channel) {
 			if delay != "immediate" {
-				longest = max(longest, j.closes(n, delay, opened).To.Sub(j.closes(n, delay, n.due().From).To))
+				longest = max(longest, j.closes(n, channel, delay, opened).To.Sub(j.closes(n, channel, delay, n.due(channel).From).To))
 			}
 		}
 	}
@@ -234,7 +234,7 @@ func (j *judge) brokenSummary(user, text string, r *rest) string {
 
 	// Or it has passed both that time and the one at which a fallback was to join the window, which then closed first.
 	missedWindow := func(n *notice) bool {
-		due := n.due().To
+		due := n.due("email").To
 		joins := n.user == user && n.stored != no && n.asksFor("email") && j.collected(n, "email") != no
 
 		return joins && due.After(r.From) && due.Before(at) && j.reached(due).After(at)

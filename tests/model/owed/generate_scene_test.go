@@ -21,7 +21,7 @@ func (g *generator) scene() {
 
 	// The threads come due together, because a wait costs as much as many steps.
 	first := g.base
-	plan := g.fallbackOf(first)
+	plan := g.stepsOf(first)[0]
 
 	g.base = g.event()
 	g.base.Delay = first.Delay

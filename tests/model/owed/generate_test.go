@@ -40,7 +40,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 
 	g.users = users[:pick(g, 2, 2, 3)]
 	g.kinds = slices.Concat(some(g, kinds, 1), kinds[:2], kinds[:1])
-	g.channels = append([]string{"email"}, some(g, channels[1:], 0)...)
+	g.channels = append([]string{"email"}, some(g, builtIn[1:], 0)...)
 
 	g.setup = setup{
 		Start:      time.Date(2031, time.June, 2+g.IntN(7), g.IntN(24), 10+g.IntN(40), 0, 0, time.UTC),
@@ -83,6 +83,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 		g.addEmails(seed)
 		g.replaceMailer(seed)
 		g.padTexts(seed)
+		g.addStepsAndSMS(seed)
 		g.emailScenes(seed)
 	}
 
@@ -247,7 +248,7 @@ func (g *generator) fallback() fallback {
 		f.After = pick(g, time.Second, time.Hour)
 	}
 
-	if len(g.channels) == len(channels) && g.chance(15) {
+	if len(g.channels) == len(builtIn) && g.chance(15) {
 		f.Via = nil
 	}
 

@@ -99,6 +99,7 @@ func judged(h *history) *judge {
 	j.eachDebt(j.judgeDebt)
 	j.judgeThrottles()
 	j.judgeFloodLimit()
+	j.judgeQuietDigests()
 
 	for i := range h.Rests {
 		j.judgeTimelines(&h.Rests[i])
@@ -128,12 +129,14 @@ func (j *judge) eachDebt(do func(n *notice, channel string)) {
 			continue
 		}
 
-		for _, channel := range n.plan.Via {
-			do(n, channel)
+		for _, f := range n.steps {
+			for _, channel := range f.Via {
+				do(n, channel)
+			}
 		}
 
 		for _, again := range n.resends {
-			do(again, again.plan.Via[0])
+			do(again, again.steps[0].Via[0])
 		}
 	}
 }
@@ -149,7 +152,7 @@ func (j *judge) judgeDebt(n *notice, channel string) {
 		return
 	}
 
-	pending := span{n.firstCheck(), r.To}
+	pending := span{n.firstCheck(channel), r.To}
 	if doubt := j.doubt(n, channel, pending); doubt != "" {
 		j.leaveOpen(n, channel, r.To, doubt)
 		return

@@ -148,9 +148,10 @@ func (p *player) publishWithinLimit(e *entry, path, body string, key []string) (
 	return response, limited
 }
 
-// mayFlood reports whether enough events of n's flow are published for the limit to hold back its e-mail.
-func (h *history) mayFlood(n *notice) bool {
-	if !h.Limits || n.isResend() || n.Urgency == "high" || h.locked(n.Kind, "email") {
+// mayFlood reports whether enough events of n's flow are published for the limit to hold back its message.
+func (h *history) mayFlood(n *notice, channel string) bool {
+	limited := h.Limits && (channel == "email" || channel == "sms")
+	if !limited || n.isResend() || n.Urgency == "high" || h.locked(n.Kind, channel) {
 		return false
 	}
 
@@ -165,17 +166,18 @@ func (h *history) mayFlood(n *notice) bool {
 	return inFlow > floodCount
 }
 
-// mayBeSingle reports whether n's e-mail may be due by itself, by its fallback or the reader's schedule.
-func (h *history) mayBeSingle(n *notice) bool {
-	immediate := func(p person) bool { return p.schedule(n.event) != "" }
+// mayBeSingle reports whether n's message may be due by itself, by its fallback or the reader's schedule.
+func (h *history) mayBeSingle(n *notice, channel string) bool {
+	immediate := func(p person) bool { return channel == "email" && p.schedule(n.event) != "" }
 
-	return n.plan.Digest == 0 || h.held(n.user, span{n.born.From, never}, immediate) != no
+	return n.stepVia(channel).Digest == 0 || h.held(n.user, span{n.born.From, never}, immediate) != no
 }
 
-// judgeFloodLimit checks that a reader gets no more emails of a flow within a period than the limit allows. It covers
-// single emails, per-resource digests and emails that continue a digest. What exceeds it waits for the whole period.
+// judgeFloodLimit checks that a reader gets no more messages of a flow within a period than the limit allows on each
+// channel. It covers single messages, per-resource digests and emails that continue a digest. What exceeds it waits for
+// the whole period.
 func (j *judge) judgeFloodLimit() {
-	type flow struct{ user, workspace, kind string }
+	type flow struct{ user, channel, workspace, kind string }
 	type burst struct {
 		flow
 		end time.Time
@@ -190,7 +192,7 @@ func (j *judge) judgeFloodLimit() {
 		}
 
 		n := j.items[i][0][0]
-		own := flow{m.User, n.Workspace, n.Kind}
+		own := flow{m.User, m.Channel, n.Workspace, n.Kind}
 
 		if j.limitCovers(i) {
 			limited[own] = slices.DeleteFunc(limited[own], func(at time.Time) bool { return m.At.Sub(at) > floodPeriod-lateSlack })
@@ -202,7 +204,7 @@ func (j *judge) judgeFloodLimit() {
 		}
 
 		// After a long wait, any email may be the combined digest. But only one of those within a rest is.
-		if len(j.items[i]) == 1 && len(n.peers) == 0 && n.plan.Digest == 0 {
+		if len(j.items[i]) == 1 && len(n.peers) == 0 && n.stepVia(m.Channel).Digest == 0 {
 			key := burst{own, j.doneBy(m.At.Add(-lateSlack))}
 			bursts[key]++
 
@@ -213,10 +215,11 @@ func (j *judge) judgeFloodLimit() {
 	}
 }
 
-// ofOneFlow reports whether a message is an email whose events are of one flow, and none is exempt from the flood limit.
+// ofOneFlow reports whether a message's events are of one flow, and none is exempt from the flood limit.
 func (j *judge) ofOneFlow(index int) bool {
 	events := slices.Concat(j.items[index]...)
-	if j.Messages[index].Channel != "email" || len(events) == 0 {
+	channel := j.Messages[index].Channel
+	if len(events) == 0 {
 		return false
 	}
 
@@ -224,11 +227,11 @@ func (j *judge) ofOneFlow(index int) bool {
 		resent := slices.ContainsFunc(j.causes[line{index, n.id}], (*notice).isResend)
 		otherFlow := n.Kind != events[0].Kind || n.Workspace != events[0].Workspace
 
-		return otherFlow || resent || n.urgent() != no || !j.mayFlood(n)
+		return otherFlow || resent || n.urgent() != no || !j.mayFlood(n, channel)
 	})
 }
 
-// limitCovers reports whether an email cannot be a combined digest, which the flood limit exempts. A continued digest
+// limitCovers reports whether a message cannot be a combined digest, which the flood limit exempts. A continued digest
 // is exempt only if it goes early for an item that would expire.
 func (j *judge) limitCovers(index int) bool {
 	m := j.Messages[index]
@@ -245,30 +248,31 @@ func (j *judge) limitCovers(index int) bool {
 	}
 
 	scheduled := func(n *notice) bool { return slices.Max(j.schedules(n, span{n.born.From, m.At})) > 0 }
-	if slices.ContainsFunc(events, scheduled) {
+	if m.Channel == "email" && slices.ContainsFunc(events, scheduled) {
 		return false
 	}
 
 	return !slices.ContainsFunc(j.notices, func(n *notice) bool { return j.mayCloseCombined(n, index) })
 }
 
-// mayCloseCombined reports whether n may have ended the window of a combined digest by the time of an email.
+// mayCloseCombined reports whether n may have ended the window of a combined digest by the time of a message.
 func (j *judge) mayCloseCombined(n *notice, index int) bool {
 	m := j.Messages[index]
+	channel := m.Channel
 	first := j.items[index][0][0]
 
-	if n.user != m.User || n.stored == no || !n.asksFor("email") || j.window(n) != j.window(first) {
+	if n.user != m.User || n.stored == no || !n.asksFor(channel) || j.window(n) != j.window(first) {
 		return false
 	}
 
-	if len(j.delaysLike(n, "email", "digest")) == 0 || j.endedBy(n, "email") != "" {
+	if len(j.delaysLike(n, channel, "digest")) == 0 || j.endedBy(n, channel) != "" {
 		return false
 	}
 
 	// A window has ended with the email that showed n, unless that was a resend or its group's. It has by n's deadline.
 	writing := j.onItsWay(m, j.Start)
-	sent := j.shown(n, "email", span{n.born.From, writing.From}) >= 0 && len(n.peers)+len(n.resends) == 0
-	deadline := j.deadline(n, "email")
+	sent := j.shown(n, channel, span{n.born.From, writing.From}) >= 0 && len(n.peers)+len(n.resends) == 0
+	deadline := j.deadline(n, channel)
 
 	if sent || (deadline != nil && deadline.Looked.To.Before(writing.From)) {
 		return false
@@ -276,17 +280,19 @@ func (j *judge) mayCloseCombined(n *notice, index int) bool {
 
 	// The digest would have had n, unless n was excused or another email took it along.
 	absent := !j.carries(index, n) && !j.full(index) && len(n.peers) == 0
-	if absent && j.doubt(n, "email", span{n.firstCheck(), m.At}) == "" {
+	if absent && j.doubt(n, channel, span{n.firstCheck(channel), m.At}) == "" {
 		return false
 	}
 
-	due := j.reached(j.clockEnds(n))
+	due := j.reached(j.clockEnds(n, channel))
 	after := func(d time.Duration) bool { return !m.At.Before(due.Add(d)) }
 
 	switch {
-	case n.plan.Digest > 0 && !n.ownsWindow() && after(n.plan.Digest):
+	case n.stepVia(channel).Digest > 0 && !n.ownsWindow(channel) && after(n.stepVia(channel).Digest):
 		return true
-	case j.mayFlood(n) && after(floodPeriod):
+	case channel == "sms" && j.dueInQuietHours(n) != no && after(0):
+		return true
+	case j.mayFlood(n, channel) && after(floodPeriod):
 		return true
 	default:
 		return after(0) && j.mayExpireWaiting(n, m.At)
@@ -306,7 +312,7 @@ func (h *history) mayExpireWaiting(n *notice, t time.Time) bool {
 
 // mayBeContinued reports whether an email by the end of r may have left n for a further one.
 func (j *judge) mayBeContinued(n *notice, r *rest) bool {
-	waiting := span{n.due().From, r.Looked.To}
+	waiting := span{n.due("email").From, r.Looked.To}
 
 	return n.NoBell && slices.ContainsFunc(j.Messages, func(m message) bool {
 		return m.User == n.user && m.Follows > 0 && waiting.overlaps(span{m.At, m.At})
@@ -314,27 +320,46 @@ func (j *judge) mayBeContinued(n *notice, r *rest) bool {
 }
 
 // mayHoldBack reports whether n has not come by r, and its flow may have been at the limit within the period before.
-func (j *judge) mayHoldBack(n *notice, r *rest) bool {
+func (j *judge) mayHoldBack(n *notice, channel string, r *rest) bool {
 	recently := span{r.From.Add(-2 * floodPeriod), r.Looked.To}
 	inFlow := func(o *notice) bool { return o.Kind == n.Kind && o.Workspace == n.Workspace }
 	count := 0
 
 	for i, m := range j.Messages {
-		recent := m.User == n.user && m.Channel == "email" && recently.overlaps(span{m.At, m.At})
+		recent := m.User == n.user && m.Channel == channel && recently.overlaps(span{m.At, m.At})
 		if recent && slices.ContainsFunc(slices.Concat(j.items[i]...), inFlow) {
 			count++
 		}
 	}
 
-	return count >= floodCount && j.shown(n, "email", span{n.born.From, r.Looked.To}) < 0
+	return count >= floodCount && j.shown(n, channel, span{n.born.From, r.Looked.To}) < 0
 }
 
-// judgeFloodWindow checks that the flood limit only delays an e-mail that could go out now, and does not let it expire.
-func (j *judge) judgeFloodWindow(n *notice, o outcome, r *rest) {
+// judgeFloodWindow checks that the flood limit only delays a message that could go out now, and does not let it expire.
+func (j *judge) judgeFloodWindow(n *notice, channel string, o outcome, r *rest) {
 	expires := strings.Contains(o.Detail, "has reached the limit") && strings.Contains(o.Detail, "because it expires")
 	life := span{n.born.From, r.Looked.To}
 
-	if expires && j.quiet(n.user, life) == no && len(j.settings(n.user, life)) == 1 && !j.delayed("email", life) {
+	if expires && j.quiet(n.user, life) == no && len(j.settings(n.user, life)) == 1 && !j.delayed(channel, life) {
 		j.blame("flood window", n, "has at %s: %s", clock(r.To), o.Detail)
+	}
+}
+
+// judgeOwnCount checks that a message waits for the flood limit only if its own channel has had enough of the flow.
+func (j *judge) judgeOwnCount(n *notice, channel string, o outcome, r *rest) {
+	if o.State != "pending" || !strings.Contains(o.Detail, "has reached the limit") || len(n.peers) > 0 {
+		return
+	}
+
+	others := 0
+	for _, p := range j.notices {
+		inFlow := p != n && p.user == n.user && p.stored != no && p.Kind == n.Kind && p.Workspace == n.Workspace
+		if inFlow && (p.asksFor(channel) || len(p.resends) > 0) {
+			others++
+		}
+	}
+
+	if others < floodCount {
+		j.blame("flood count", n, "has only %d others of its flow on %s, but has at %s: %s", others, channel, clock(r.To), o.Detail)
 	}
 }

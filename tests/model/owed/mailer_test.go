@@ -98,7 +98,7 @@ func (j *judge) judgeLastChance(n *notice) {
 	}
 
 	ends := n.expiry().From
-	ready := j.doneBy(n.due().To).Add(n.plan.Digest)
+	ready := j.doneBy(n.due("email").To).Add(n.stepVia("email").Digest)
 
 	r := j.restAfter(ends.Add(-lastChance))
 	if r == nil || ready.After(ends.Add(-expiryLead)) {
@@ -113,13 +113,15 @@ func (j *judge) judgeLastChance(n *notice) {
 	}
 }
 
-// ownsWindow reports whether n's fallback asks for a digest of its thing.
-func (n *notice) ownsWindow() bool { return n.plan.DigestBy != "" && n.About != "" }
+// ownsWindow reports whether n's fallback asks for a digest of its thing, which only email has.
+func (n *notice) ownsWindow(channel string) bool {
+	return channel == "email" && n.stepVia(channel).DigestBy != "" && n.About != ""
+}
 
 // judgeOwnDigest checks that a thing's own digest has nothing else. No life has ten things.
 func (j *judge) judgeOwnDigest(m message, n *notice, items [][]*notice) {
-	own := m.Channel == "email" && n.ownsWindow() && len(n.peers) == 0
-	if !own || j.mayFlood(n) || !slices.Equal(j.delays(n, "email"), []string{"digest"}) {
+	own := n.ownsWindow(m.Channel) && len(n.peers) == 0
+	if !own || j.mayFlood(n, "email") || !slices.Equal(j.delays(n, "email"), []string{"digest"}) {
 		return
 	}
 

@@ -16,7 +16,7 @@ type notice struct {
 	user      string
 	receipt   receipt
 	broadcast string
-	plan      fallback
+	steps     []fallback
 
 	accepted span
 	born     span // when it was stored, if it was
@@ -196,7 +196,7 @@ func newNotice(h *history, e entry, user string) *notice {
 		user:      user,
 		receipt:   e.Receipts[user],
 		broadcast: e.Broadcast,
-		plan:      h.fallbackOf(e.Event),
+		steps:     h.stepsOf(e.Event),
 		accepted:  e.span,
 		born:      e.span,
 		serial:    h.idOf(e.ID, user),

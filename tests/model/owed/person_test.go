@@ -32,29 +32,63 @@ func (s setup) ignoresMutes(kind string) bool {
 
 const fallbackRules = "comment.*=10m:read:email+webpush:1h,mention=2m:acked:email+mobile+webhook"
 
-var fallbackByKind = map[string]fallback{
-	"comment.new": {After: 10 * time.Minute, Unless: "read", Via: []string{"email", "webpush"}, Digest: time.Hour},
-	"mention":     {After: 2 * time.Minute, Unless: "acked", Via: []string{"email", "mobile", "webhook"}},
+var fallbackByKind = map[string][]fallback{
+	"comment.new": {{After: 10 * time.Minute, Unless: "read", Via: []string{"email", "webpush"}, Digest: time.Hour}},
+	"mention":     {{After: 2 * time.Minute, Unless: "acked", Via: []string{"email", "mobile", "webhook"}}},
 }
 
-// fallbackOf returns the fallback that applies to e, with its defaults filled in.
-func (s setup) fallbackOf(e event) fallback {
-	f := e.Fallback
-	if f.After == 0 && s.Rules {
-		f = fallbackByKind[e.Kind]
+const rulesWithSteps = "comment.*=2m:seen:webpush+sms/10m:read:email:1h,mention=2m:acked:email+mobile+webhook+sms"
+
+var stepsByKind = map[string][]fallback{
+	"comment.new": {
+		{After: 2 * time.Minute, Unless: "seen", Via: []string{"webpush", "sms"}},
+		{After: 10 * time.Minute, Unless: "read", Via: []string{"email"}, Digest: time.Hour},
+	},
+	"mention": {{After: 2 * time.Minute, Unless: "acked", Via: []string{"email", "mobile", "webhook", "sms"}}},
+}
+
+// rules returns the value of HERALD_FALLBACK, and what it means for each kind.
+func (s setup) rules() (string, map[string][]fallback) {
+	if s.SMS {
+		return rulesWithSteps, stepsByKind
+	}
+
+	return fallbackRules, fallbackByKind
+}
+
+// stepsOf returns the steps that apply to e, with their defaults filled in. There is at least one, which may be empty.
+func (s setup) stepsOf(e event) []fallback {
+	steps := append([]fallback{e.Fallback}, e.MoreSteps...)
+
+	_, byKind := s.rules()
+	if e.Fallback.After == 0 && s.Rules && byKind[e.Kind] != nil {
+		steps = slices.Clone(byKind[e.Kind])
 	}
 
 	if e.NoBell {
-		return f.withoutBell()
+		return []fallback{stepVia(steps, "email").withoutBell()}
 	}
 
-	if f.After > 0 && f.Via == nil {
-		f.Via = []string{"webpush", "mobile", "webhook"}
+	for i, f := range steps {
+		if f.After > 0 && f.Via == nil {
+			steps[i].Via = []string{"webpush", "mobile", "webhook"}
+		}
+
+		steps[i].Unless = cmp.Or(f.Unless, "acked")
 	}
 
-	f.Unless = cmp.Or(f.Unless, "acked")
+	return steps
+}
 
-	return f
+// stepVia returns the step that names a channel, or else the first.
+func stepVia(steps []fallback, channel string) fallback {
+	for _, f := range steps {
+		if slices.Contains(f.Via, channel) {
+			return f
+		}
+	}
+
+	return steps[0]
 }
 
 // None of these zones changes its offset.
@@ -98,7 +132,12 @@ type preferences struct {
 	EmailSchedule map[string]string
 	DigestAt      string
 	QuietHours    quietHours
+	Linked        map[string]*link
 }
+
+type link struct{ Locale string }
+
+func (p person) linked() bool { return p.General.Linked["sms"] != nil }
 
 func preferencesIn(body string) preferences {
 	var p preferences
@@ -186,7 +225,7 @@ func (p person) onOwnClock(t time.Time) time.Time {
 
 // receivers returns where a message on the channel would go.
 func (p person) receivers(user, channel string) []string {
-	if channel == "webhook" {
+	if channel == "webhook" || (channel == "sms" && p.linked()) {
 		return []string{user}
 	}
 

@@ -61,6 +61,27 @@ func messageOf(id, version int, e event) object {
 	return message
 }
 
+// fallbackOf returns the field fallback: an object, or a list of several steps.
+func fallbackOf(e event) any {
+	var steps []json.RawMessage
+
+	for _, f := range append([]fallback{e.Fallback}, e.MoreSteps...) {
+		steps = append(steps, encode(object{
+			"after":    f.After.String(),
+			"digest":   f.Digest.String(),
+			"digestBy": f.DigestBy,
+			"unless":   f.Unless,
+			"via":      f.Via,
+		}))
+	}
+
+	if len(steps) == 1 {
+		return steps[0]
+	}
+
+	return steps
+}
+
 // requestOf returns the body of a publish at the time now.
 func requestOf(id int, e event, now time.Time) json.RawMessage {
 	body := object{
@@ -72,13 +93,7 @@ func requestOf(id int, e event, now time.Time) json.RawMessage {
 		"urgency":     e.Urgency,
 		"ttl":         e.TTL.String(),
 		"message":     messageOf(id, 0, e),
-		"fallback": encode(object{
-			"after":    e.Fallback.After.String(),
-			"digest":   e.Fallback.Digest.String(),
-			"digestBy": e.Fallback.DigestBy,
-			"unless":   e.Fallback.Unless,
-			"via":      e.Fallback.Via,
-		}),
+		"fallback":    fallbackOf(e),
 	}
 
 	if len(e.Users) == 1 {

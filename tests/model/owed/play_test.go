@@ -65,6 +65,7 @@ func (p *player) start(options site.Options) {
 	options.Start = p.Start
 	options.Nodes = p.Nodes
 	options.Cluster = p.Cluster
+	options.SMS = p.SMS
 	options.Env = append(slices.Clip(options.Env), "HERALD_LOG_RETENTION=90d")
 
 	if p.Catalogue {
@@ -72,7 +73,8 @@ func (p *player) start(options site.Options) {
 	}
 
 	if p.Rules {
-		options.Env = append(options.Env, "HERALD_FALLBACK="+fallbackRules)
+		rules, _ := p.rules()
+		options.Env = append(options.Env, "HERALD_FALLBACK="+rules)
 	}
 
 	if p.Limits {
@@ -312,7 +314,7 @@ func (p *player) collect() {
 
 		m := message{At: got.At, Channel: got.Channel, To: got.To, User: p.owners[got.To], Traces: tracesIn(got.Text)}
 		m.Whole = fmt.Sprint(got.Header, got.Text)
-		if m.Channel == "webhook" {
+		if m.Channel == "webhook" || m.Channel == "sms" {
 			m.User = m.To
 		}
 

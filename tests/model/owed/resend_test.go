@@ -55,16 +55,13 @@ func (n *notice) inheritResend(h *history, e entry) {
 	}
 }
 
-// asResend returns n as a resend owes it: at once, with its urgency, unless it is read.
+// asResend returns n as a resend owes it: at once, with its urgency, unless it is read. See also sentAnyway.
 func (n *notice) asResend(channel string, requested span) *notice {
 	again := *n
 	again.original = n
 	again.resends = nil
 	again.born = requested
-	again.plan = fallback{Unless: "read", Via: []string{channel}}
-	if n.plan.Unless == "never" {
-		again.plan.Unless = "never"
-	}
+	again.steps = []fallback{{Unless: "read", Via: []string{channel}}}
 
 	return &again
 }

@@ -88,7 +88,7 @@ func changingRoutes(t *testing.T) []string {
 func requestsOfMoves(t *testing.T) []string {
 	var requests []string
 
-	p := newPlayer(t, setup{Nodes: 1, App: true}, siteOptions())
+	p := newPlayer(t, setup{Nodes: 1, App: true, SMS: true}, siteOptions())
 	defer p.site.Close()
 
 	p.site.OnResponse = func(method, path string, status int) {

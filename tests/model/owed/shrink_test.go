@@ -118,7 +118,11 @@ var (
 		func(e *event) { e.Padding = 0 },
 		func(e *event) { e.TTL = 0 },
 		func(e *event) { e.Delay = 0 },
-		func(e *event) { e.Fallback = fallback{} },
+		func(e *event) { e.MoreSteps = nil },
+		func(e *event) {
+			e.Fallback = fallback{}
+			e.MoreSteps = nil
+		},
 		func(e *event) { e.Fallback.Digest = 0 },
 	}
 )

@@ -17,7 +17,8 @@ var (
 	kinds      = []string{"comment.new", "mention", "billing.due", "tips", "news"}
 	workspaces = []string{"acme", "beta"}
 	topics     = []string{"acme:team", "watchers"}
-	channels   = []string{"email", "webpush", "mobile", "webhook"}
+	builtIn    = []string{"email", "webpush", "mobile", "webhook"}
+	channels   = append(slices.Clone(builtIn), "sms")
 )
 
 // A life is a deployment and what happens to it. It is plain data, so that it can be shrunk and played again.
@@ -36,6 +37,7 @@ type setup struct {
 	Limits     bool     // readers and workspaces have the limits of limits_test.go
 	OneClick   bool     // the catalogue narrows it to the thing for comments and mentions
 	ShortLog   bool     // inboxes have the length shortLog
+	SMS        bool     // the custom channel sms is declared, and the rules are rulesWithSteps
 	Registered []string // workspaces
 }
 
@@ -124,13 +126,14 @@ type event struct {
 	TTL       time.Duration
 	Delay     time.Duration
 	Fallback  fallback
+	MoreSteps []fallback // with these, Fallback is one of several steps
 
 	Synonyms bool // type for kind, deliverAt for delay
 	Batch    bool
 	Twice    bool // the request is repeated with its Idempotency-Key
 }
 
-// A fallback without After is none.
+// A fallback is one step. Without After it is none.
 type fallback struct {
 	After    time.Duration
 	Digest   time.Duration

@@ -69,8 +69,8 @@ func (j *judge) judgeTurn(m message, n *notice) {
 			continue
 		}
 
-		waiting := span{o.firstCheck(), j.doneBy(m.At)}
-		queued := j.doneBy(o.due().To).Before(m.At) && !j.down("email", waiting) && !j.did(kill, waiting)
+		waiting := span{o.firstCheck("email"), j.doneBy(m.At)}
+		queued := j.doneBy(o.due("email").To).Before(m.At) && !j.down("email", waiting) && !j.did(kill, waiting)
 
 		if queued && j.doubt(o, "email", waiting) == "" && j.arrival(o, "email", "").After(waiting.To) {
 			j.blame("overtaken", o, "is urgent, but %s came first at %s", n, clock(m.At))

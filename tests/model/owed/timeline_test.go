@@ -51,7 +51,8 @@ func (j *judge) judgeTimelines(r *rest) {
 			}
 
 			j.judgeForecast(n, channel, o, r)
-			j.judgeFloodWindow(n, o, r)
+			j.judgeFloodWindow(n, channel, o, r)
+			j.judgeOwnCount(n, channel, o, r)
 		}
 	}
 }
@@ -251,7 +252,7 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 	// What has arrived is sent, unless it bounced, or a kill came before the record.
 	// A later message may quote an event that was skipped, and one of a fallback and its resend may still wait.
 	index := j.shown(n, channel, span{arrived, arrived})
-	quoted := len(n.peers) > 0 && j.doubt(n, channel, span{n.firstCheck(), arrived}) != ""
+	quoted := len(n.peers) > 0 && j.doubt(n, channel, span{n.firstCheck(channel), arrived}) != ""
 	shared := len(j.causes[line{index, n.id}]) > 1 && (n.isResend() || len(n.resends) > 0)
 
 	if arrived.Before(r.From) && index >= 0 && !quoted && !shared && !j.mayRepeat(arrived) {
