@@ -195,6 +195,8 @@ func (j *judge) doubt(n *notice, channel string, s span) string {
 		return "perhaps not stored"
 	case len(excused) > 0:
 		return excused[0]
+	case channel == "email" && j.mayBeRejectedEarly(n, s):
+		return "rejected"
 	case j.givenUp(n, channel, s.To):
 		return "given up"
 	case n.onlyCounted(s.To):
@@ -202,6 +204,20 @@ func (j *judge) doubt(n *notice, channel string, s span) string {
 	default:
 		return ""
 	}
+}
+
+// mayBeRejectedEarly reports whether the mail server may have rejected the email for another event of n's group
+// within s. That email has brought n forward, but is not among the messages.
+func (j *judge) mayBeRejectedEarly(n *notice, s span) bool {
+	return slices.ContainsFunc(n.peers, func(o *notice) bool {
+		if !o.asksFor("email") {
+			return false
+		}
+
+		tried := span{later(s.From, j.earliest(o, "email")), earlier(s.To, j.doneBy(j.ready(o, "email")))}
+
+		return tried.From.Before(tried.To) && j.held(n.user, tried, func(p person) bool { return p.Rejected }) != no
+	})
 }
 
 // leaveOpen counts a debt that need not arrive by the end, unless any message for it would be a fault too.

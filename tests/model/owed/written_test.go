@@ -255,6 +255,31 @@ func TestJudgeLeavesARaceOpen(t *testing.T) {
 	}
 }
 
+func TestJudgeKnowsThatARejectedEmailEndsItsWholeGroup(t *testing.T) {
+	for rejected, want := range map[bool][]string{true: nil, false: {"lost"}} {
+		s := newStory()
+		s.set(func(p *person) { p.Rejected = rejected })
+		s.publish(1, func(e *event) { e.Group = "thread" })
+		s.publish(2, func(e *event) {
+			e.Group = "thread"
+			e.Fallback.After = time.Hour
+		})
+
+		if rejected {
+			s.pass(11 * time.Minute)
+		} else {
+			s.pass(11*time.Minute, 1)
+		}
+
+		s.set(func(p *person) { p.Rejected = false })
+		s.pass(time.Hour)
+
+		if got := rulesBroken(s); !slices.Equal(got, want) {
+			t.Errorf("rejected: %t, got %q", rejected, got)
+		}
+	}
+}
+
 func TestJudgeChecksTheBellAndTheTimeline(t *testing.T) {
 	s := newStory()
 	s.publish(1)
