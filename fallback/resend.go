@@ -104,6 +104,40 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 	return true, nil
 }
 
+// PendingResends returns by user the notifications that wait to be resent on a channel. It fails with ErrUnavailable.
+func (f *Fallback) PendingResends(ctx context.Context, channel string, userIDs []string) (map[string][]notify.ID, error) {
+	ctx, cancel := context.WithTimeout(ctx, f.budget)
+	defer cancel()
+
+	fields := map[string]*redis.StringSliceCmd{}
+
+	_, err := f.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		for _, userID := range userIDs {
+			fields[userID] = p.HKeys(ctx, f.resendsKey(userID))
+		}
+
+		return nil
+	})
+	if err != nil {
+		return nil, redisx.Unavailable("list pending resends", err)
+	}
+
+	pending := map[string][]notify.ID{}
+
+	for userID, cmd := range fields {
+		for _, field := range cmd.Val() {
+			name, number, _ := strings.Cut(field, " ")
+
+			id, err := notify.ParseID(number)
+			if err == nil && name == channel {
+				pending[userID] = append(pending[userID], id)
+			}
+		}
+	}
+
+	return pending, nil
+}
+
 func (f *Fallback) servedChannels(ctx context.Context, names []string) (list []*channel, err error) {
 	for _, name := range names {
 		ch := named(f.channels, name)

@@ -10,11 +10,13 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/channel/email"
 	"herald/internal/feature/bodies"
 	"herald/internal/feature/explain"
 	"herald/internal/redis/janitor"
 	"herald/internal/store/inbox"
 	"herald/internal/store/retention"
+	"herald/notify"
 	"herald/patterns/lock"
 	"herald/webhook"
 )
@@ -66,6 +68,9 @@ func (s *janitorSettings) Module(g *Gateway) (module.Module, error) {
 	g.bodies = &bodies.Sweeper{
 		Emails: g.emails, Inbox: g.broker.Boxes(), Schedule: g.schedule, Broadcasts: g.broadcasts, Sending: g.sending,
 		Janitor: j, Locked: g.locksEmail, Log: g.log, Timeout: g.cfg.RedisTimeout, IsCommand: g.o.visiting,
+		Resends: func(ctx context.Context, userIDs []string) (map[string][]notify.ID, error) {
+			return g.fallback.PendingResends(ctx, email.Via.Name, userIDs)
+		},
 	}
 	g.add(module.Module{Run: g.bodies.Run})
 	reclaimer.MakeRoom = g.bodies.MakeRoom

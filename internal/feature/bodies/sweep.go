@@ -22,6 +22,8 @@ import (
 const (
 	// roundSize bounds the memory of a sweep.
 	roundSize = 100_000
+	// usersAtOnce bounds a pipeline.
+	usersAtOnce = 500
 	// manyBodies is how many a user must have before a routine sweep reads the user's history.
 	manyBodies = 50
 	// discardsMatterFor outlasts the bodies that a discard can cover.
@@ -30,7 +32,9 @@ const (
 
 // SettleTime outlasts a request, which stores its body before its notifications. timeout is the nodes' for a call to
 // Redis, and a new connection may take five times as long. A sweep may hold up a full Redis, so there is a limit.
-func SettleTime(timeout time.Duration) time.Duration { return min(3*time.Second+6*timeout, 15*time.Second) }
+func SettleTime(timeout time.Duration) time.Duration {
+	return min(3*time.Second+6*timeout, 15*time.Second)
+}
 
 // Amount counts bodies.
 type Amount struct {
@@ -255,7 +259,56 @@ func (s *sweep) spareNeeded(ctx context.Context, userID string, suspects map[str
 	})
 }
 
+// withoutResent removes the bodies that a known recipient's pending resend needs, because no discard stops a resend.
+func (s *sweep) withoutResent(ctx context.Context, garbage []*emails.Body) ([]*emails.Body, error) {
+	users := map[string]bool{}
+	for _, b := range garbage {
+		for _, userID := range b.Recipients {
+			users[userID] = true
+		}
+	}
+
+	needed := map[string]bool{}
+
+	for userIDs := range slices.Chunk(slices.Collect(maps.Keys(users)), usersAtOnce) {
+		pending, err := s.Resends(ctx, userIDs)
+		if err != nil {
+			return nil, err
+		}
+
+		for userID, ids := range pending {
+			if err := s.addBodiesOf(ctx, userID, ids, needed); err != nil {
+				return nil, err
+			}
+		}
+	}
+
+	return slices.DeleteFunc(garbage, func(b *emails.Body) bool { return needed[b.ID] }), nil
+}
+
+// addBodiesOf adds the bodies of a user's notifications, and of the other events in their groups, to a set.
+func (s *sweep) addBodiesOf(ctx context.Context, userID string, ids []notify.ID, set map[string]bool) error {
+	for _, id := range ids {
+		group, err := s.Inbox.Group(ctx, userID, id)
+		if err != nil {
+			return err
+		}
+
+		for _, event := range group.Events {
+			bodyID, _ := notify.EmailOf(event.JSON)
+			set[bodyID] = true
+		}
+	}
+
+	return nil
+}
+
 func (s *sweep) free(ctx context.Context, garbage []*emails.Body) error {
+	garbage, err := s.withoutResent(ctx, garbage)
+	if err != nil {
+		return err
+	}
+
 	if !s.dryRun {
 		if err := s.Emails.Free(ctx, garbage); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"herald/internal/store/inbox"
 	"herald/internal/store/schedule"
 	"herald/internal/store/sending"
+	"herald/notify"
 )
 
 const (
@@ -38,6 +39,9 @@ type Sweeper struct {
 	Log        *slog.Logger
 	Timeout    time.Duration // see SettleTime
 	IsCommand  bool          // it may lack the nodes' kinds file
+
+	// Resends returns by user the notifications whose emails wait to be resent.
+	Resends func(ctx context.Context, userIDs []string) (map[string][]notify.ID, error)
 }
 
 // Run sweeps after each discard, and whenever this node has added a quarter to the bodies, until ctx ends.

@@ -188,6 +188,10 @@ func shortLives() map[string][]step {
 		"resend quotes no discarded event of another kind": {
 			comment(mention), comment(), {Do: discard, Kind: "mention"}, untilDue, on(resend, "", 2), {Do: checkpoint},
 		},
+		"resend is retried while a discard frees bodies": {
+			{Do: outage, How: "busy", Channel: "email"}, comment(single, func(e *event) { e.Email = true }), on(resend, "", 2),
+			{Do: checkpoint}, {Do: discard, Kind: "comment.new"}, pause(time.Minute), pause(time.Minute),
+		},
 		"skipped events lie between two mentions": {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"channels":{"comment.new":{"email":false}}}`},
 			comment(mention), comment(), comment(), comment(), comment(), comment(), comment(mention),
