@@ -169,7 +169,9 @@ func TestADigestListsFiftyFramesWithin64KiB(t *testing.T) {
 	for i := range 60 {
 		id = a.notify("ana", fmt.Sprintf(`"message":{"title":"No. %d","data":%q},"fallback":{"after":1,"via":["sms"],"digest":1}`, i, strings.Repeat("x", 2000)))
 	}
-	await.True(t, "the last one to join the digest", func() bool { return !strings.Contains((*a.timeline("ana", id).Channels)["sms"].Detail, "The fallback is due") })
+	await.True(t, "the last one to join the digest", func() bool {
+		return !strings.Contains((*a.timeline("ana", id).Channels)["sms"].Detail, "The fallback is due")
+	})
 	a.call("POST", "/sending/resume", "")
 
 	d := a.await(1)[0].Data
