@@ -64,7 +64,7 @@ need_lint() {
 
 need_test() {
 	need_npm web/client examples/team tests/e2e/node
-	for program in redis-server curl python3; do need_debian $program; done
+	for program in redis-server curl python3 caddy; do need_debian $program; done
 	need_debian cc gcc libc6-dev
 	need_debian chromium chromium fonts-liberation
 	need_debian chromium-headless-shell
@@ -78,7 +78,7 @@ need_integration() {
 	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
 	need_conda traefik=3 valkey-server=9 gitea=1.25
 	need_server redis-server=8 nginx=1.30
-	for program in nginx haproxy caddy prometheus firefox-esr xdotool valgrind jq; do need_debian $program; done
+	for program in nginx haproxy prometheus firefox-esr xdotool valgrind jq; do need_debian $program; done
 	need_debian /usr/sbin/postfix postfix
 	need_debian '/usr/lib/postgresql/*/bin/initdb' postgresql
 	need_debian /usr/sbin/mariadbd mariadb-server
