@@ -127,6 +127,11 @@ type Options struct {
 	// FloodLimit bounds the e-mails that a reader gets of one workspace and kind. The rest join a digest. Default: none.
 	FloodLimit limiter.Limit
 
+	// QuietSummary collects the push notifications that quiet hours hold in one digest.
+	QuietSummary bool
+	// Kept returns how long notifications are certain to be kept, which bounds a user's pause. Default: the retention.
+	Kept func() time.Duration
+
 	// AllUpdated is ignored: every node that may run beside this version reads compact records.
 	AllUpdated func(context.Context) error
 }
@@ -228,7 +233,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	f.sources = verdict.Sources{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
-		Discarded: o.Discarded, Flood: sending.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
+		Kept: o.Kept, QuietSummary: o.QuietSummary, Discarded: o.Discarded, Flood: sending.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
 

@@ -98,12 +98,16 @@ func (p *postponed) ring(ctx context.Context, userID string, now time.Time) erro
 		upTo = strconv.FormatInt(now.UnixMilli(), 10)
 	}
 	left, inUse, err := p.release(ctx, userID, upTo, now)
-	if err != nil || !left {
+	var holds bool
+	if err == nil && p.lane == delivery.MainLane {
+		holds, err = p.f.followPause(ctx, userID)
+	}
+	if err != nil || (!left && !holds) {
 		return err
 	}
 	// All alarms of a user choose the same time, and so become one. It also finds changes that no node was told of.
 	next := now.Truncate(quietPause).Add(quietPause)
-	if end.Before(next) && (inUse || !end.IsZero()) { // an unknown channel's items can wait
+	if left && end.Before(next) && (inUse || !end.IsZero()) { // an unknown channel's items can wait
 		next = slices.MaxFunc([]time.Time{end, now.Add(time.Second)}, time.Time.Compare)
 	}
 	return p.setAlarm(ctx, userID, next, "")
@@ -186,7 +190,7 @@ func (c *changes) take() []string {
 }
 
 // FollowChanges wakes the postponed messages of users whose quiet hours change, and moves the digests of those whose
-// time zone does, until ctx ends. Run does that too.
+// time zone or pause does, until ctx ends. Run does that too.
 // Call it beside Run if the node still stores preferences after it has stopped sending.
 func (f *Fallback) FollowChanges(ctx context.Context) {
 	for {
@@ -207,6 +211,10 @@ func (f *Fallback) FollowChanges(ctx context.Context) {
 			for _, userID := range users {
 				if err := f.moveWindows(ctx, userID); err != nil { // its timer still corrects a window that is early
 					f.warnDelayed(err)
+				}
+				if _, err := f.followPause(ctx, userID); err != nil {
+					f.changed.add(userID)
+					failed = true
 				}
 			}
 		}

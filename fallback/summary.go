@@ -24,7 +24,9 @@ type summary struct {
 	ofThing bool // see digests.State
 	repeats bool // the message has been sent before, or stored by its channel
 	retried bool // an attempt has failed
+	pause   digests.PauseLane
 	skipped []*verdict.Verdict
+	held    []*verdict.Verdict // by the user's pause
 }
 
 func (f *Fallback) newSummary(timer delayed.Entry, ch *channel, window notify.ID) *summary {
@@ -47,9 +49,10 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	ofGroup := func(v *verdict.Verdict) bool { return v.Group != nil }
 	s.items = slices.DeleteFunc(s.items, ofGroup)
 	s.skipped = slices.DeleteFunc(s.skipped, ofGroup)
+	s.held = slices.DeleteFunc(s.held, ofGroup)
 
 	judged := map[notify.ID]bool{}
-	for _, v := range slices.Concat(s.items, s.skipped) {
+	for _, v := range slices.Concat(s.items, s.skipped, s.held) {
 		judged[v.ID] = true
 	}
 	members = slices.DeleteFunc(members, func(m digests.Member) bool { return judged[m.ID] })
@@ -57,6 +60,7 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	scope := verdict.Scope{UserID: s.entry.UserID, Channel: s.ch.Spec, Window: s.window, Repeated: s.repeats}
 	scope.Limited = s.ofThing || s.continued
 	scope.Continued = s.continued
+	scope.Pause = s.pause
 	scope.Retried = s.retried
 
 	cases, err := s.f.sources.WindowCases(ctx, scope, members, followed)
@@ -79,19 +83,26 @@ func (s *summary) gatherNewest(ctx context.Context, state digests.State) error {
 		if err := s.gather(ctx, followed); err != nil {
 			return err
 		}
-		for _, it := range s.items {
+		for _, it := range slices.Concat(s.items, s.held) {
 			content, _ := delivery.Message{Frame: it.Frame}.Content()
 			delete(state.Groups, content.CollapseKey)
 		}
 	}
 }
 
-// add adds the verdicts on some cases to items or skipped.
+// add adds the verdicts on some cases to items, held or skipped.
 func (s *summary) add(ctx context.Context, cases []*verdict.Case) error {
 	verdicts, err := s.f.sources.Decide(ctx, cases...)
 	needed, skipped := verdict.Split(verdicts)
 
-	s.items = append(s.items, needed...)
+	for _, v := range needed {
+		if v.Held {
+			s.held = append(s.held, v)
+		} else {
+			s.items = append(s.items, v)
+		}
+	}
+
 	s.skipped = append(s.skipped, skipped...)
 	slices.SortFunc(s.items, func(a, b *verdict.Verdict) int { return cmp.Compare(b.ID, a.ID) })
 

@@ -36,7 +36,7 @@ func (f *Fallback) addTimer(ctx context.Context, t digests.Timer) error {
 }
 
 func timerOf(w digests.Window, state digests.State) digests.Timer {
-	return digests.Timer{Window: w, Closes: state.Closes, Scheduled: !state.Hour.IsZero()}
+	return digests.Timer{Window: w, Closes: state.Closes, Scheduled: !state.Hour.IsZero() || state.Pause != digests.NoPause}
 }
 
 // joinWindows carries out the verdicts that wait for a digest. A channel that fails does not hold back the others.
@@ -46,25 +46,32 @@ func (f *Fallback) joinWindows(ctx context.Context, t *task, verdicts []*verdict
 			continue
 		}
 
-		var group digests.Group
-		if v.Group != nil {
-			content, _ := delivery.Message{Frame: v.Group.JSON}.Content() // without it the group is not followed
-			group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
-		}
-
-		plan := t.Fallback
-		plan.Digest = v.Digest
-
-		member := digests.Member{ID: t.item, Code: string(plan.AppendCode(nil, v.Urgency))}
+		member, group := memberOf(v, t.item, t.Fallback)
 		timer, err := f.windows.JoinEvents(ctx, v.UserID, v.Channel.Name, member, group, v.Lane, verdict.EventIDs(v.Due))
 		failed = errors.Join(failed, err, f.addTimer(ctx, timer))
 
 		if v.Flooded && err == nil {
 			f.noteFlooded(v)
 		}
+		if v.Held && err == nil {
+			failed = errors.Join(failed, f.watchPause(ctx, v.UserID, nowOf(t.claimed).Add(time.Second)))
+		}
 	}
 
 	return failed
+}
+
+// memberOf returns how the item of a verdict, which has the fallback plan, joins a window.
+func memberOf(v *verdict.Verdict, item notify.ID, plan notify.Fallback) (digests.Member, digests.Group) {
+	var group digests.Group
+	if v.Group != nil {
+		content, _ := delivery.Message{Frame: v.Group.JSON}.Content() // without it the group is not followed
+		group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
+	}
+
+	plan.Digest = v.Digest
+
+	return digests.Member{ID: item, Code: string(plan.AppendCode(nil, v.Urgency))}, group
 }
 
 // noteFlooded lets the timeline say why a verdict's notification or events are in a window.
@@ -114,6 +121,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 
 	s.ofThing = state.OfThing
 	s.continued = state.Continued
+	s.pause = state.Pause
 	s.scheduled = !state.Hour.IsZero()
 	if s.scheduled && state.Open && s.ch.turn == nil {
 		if moved, err := f.moveIfEarly(ctx, w, state.Hour); moved || err != nil {
@@ -155,6 +163,9 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		if err := s.gather(ctx, sealed.Groups); err != nil { // those that have joined meanwhile
 			return 0, err
 		}
+	}
+	if err := s.hold(ctx); err != nil {
+		return 0, err
 	}
 	var waiting []string
 	switch {

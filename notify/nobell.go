@@ -129,3 +129,13 @@ func (n *negated) UnmarshalJSON(text []byte) error {
 
 	return nil
 }
+
+// ExpiresAt returns when a stored frame's ttl ends. ok is false without one.
+func ExpiresAt(frame string) (_ time.Time, ok bool) {
+	head, _, _ := strings.Cut(frame, `"message":`)
+	_, rest, _ := strings.Cut(head, `,"expiresAt":`)
+	number, _, _ := strings.Cut(rest, ",")
+	ms, err := strconv.ParseInt(number, 10, 64)
+
+	return time.UnixMilli(ms), err == nil
+}

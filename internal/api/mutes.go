@@ -85,6 +85,10 @@ func (a mutesAPI) setter(thingOf func(module.Request) (notify.Thing, error), mut
 			warnings = warnOfUser(userID, warnIfElsewhere(r.Context(), a.things, thing)...)
 		}
 
+		if until := input.Field(body, []string{"until"}); muted && (len(r.Query("until")) > 0 || (until != nil && string(until) != "null")) {
+			warnings.Warnings = append(warnings.Warnings, "until is ignored, because a mute has no end time: it lasts until it is removed")
+		}
+
 		return struct {
 			notify.Thing
 			Muted bool `json:"muted"`

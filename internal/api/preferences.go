@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"herald/auth"
 	"herald/internal/api/module"
@@ -17,8 +19,10 @@ type PreferencesDeps struct {
 	Directory *recipients.Directory // may be nil; its decisions are exported with the store's
 	// ExtraChannels names the channels that a settings page should offer besides the inbox, Web Push and e-mail.
 	ExtraChannels func(ctx context.Context, userID string) ([]string, error)
-	// Updated fails while a node runs that would drop links and custom channels' switches.
+	// Updated fails while a node runs that would drop links, pauses and custom channels' switches.
 	Updated func(context.Context) error
+	// LongestPause returns how far ahead pausedUntil may be.
+	LongestPause func() time.Duration
 	// Options returns what a settings page can offer a user; workspace may be "".
 	Options func(ctx context.Context, userID, workspace string) (PanelOptions, error)
 }
@@ -34,7 +38,8 @@ type PanelOptions struct {
 	AsPublished   []string       `json:"asPublished,omitempty"`   // see recipients.Document.AsPublished
 
 	// Only with the general preferences.
-	Browsers      *int           `json:"browsers,omitempty"` // that have subscribed to Web Push; nil if that is unknown
+	LongestPause  *int64         `json:"longestPause,omitempty"` // in seconds
+	Browsers      *int           `json:"browsers,omitempty"`     // that have subscribed to Web Push; nil if that is unknown
 	WorkspacesOff []WorkspaceOff `json:"workspacesOff,omitzero"`
 
 	// WorkspacesChanged also tells a page that the gateway has POST /preferences/resubscribe.
@@ -142,6 +147,10 @@ func (a preferencesAPI) get(r module.Request, userID string) (_ any, err error) 
 	if slices.Contains(r.Query("include"), "options") {
 		response.Options, err = a.Options(r.Context(), userID, a.workspace)
 		response.Options.AsPublished = response.AsPublished()
+
+		if a.workspace == "" {
+			response.Options.LongestPause = new(int64(a.LongestPause().Seconds()))
+		}
 	}
 
 	return response, err
@@ -175,7 +184,7 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 	}
 
 	checked := func(d *recipients.Document, body []byte) error {
-		err := apply(d, body)
+		err := cmp.Or(apply(d, body), d.CheckPause(a.LongestPause()))
 
 		switch {
 		case d.NamesLinked() && !a.backend:

@@ -43,6 +43,8 @@ func explainer(g *Gateway) module.Module {
 	}
 	d.Channels = g.channels()
 	d.Sending = g.sending
+	d.Kept = g.certainlyKept
+	d.QuietSummary = g.cfg.QuietSummary
 	d.KindLabel = g.kindLabel
 	d.Flood = sending.NewFloodLimit(g.commands, g.keys, g.budget, g.cfg.flood)
 	d.Bounces, d.Workspaces = g.bounces, g.workspaces

@@ -20,8 +20,9 @@ import (
 )
 
 type fallbackSettings struct {
-	Fallback   string `placeholder:"RULES" help:"Sets default fallbacks, the rules for when Herald contacts a user outside your app, so that you do not have to repeat them in every request. Write each rule as \"kind=after:unless:via\", and separate rules with commas. For example, \"order.*=60s:acked:webpush\" sends a push notification about an order unless a device acknowledges the notification within 60 seconds. To collect notifications in a digest, append its length, such as \":1h\". Append \":about\" after that for one digest per resource. To give a rule up to four steps, separate them with slashes, as in \"mention=30s:acked:webpush/10m:read:email\". The first rule that matches a kind applies."`
-	FloodLimit string `default:"off" help:"Protects users from a flood of email. It limits how many emails one user gets for each kind in each workspace in a sliding window, such as \"20/1h\". Further notifications are collected in a digest. Each custom channel has the same limit, and its own count. The number can be at most 1000, and the window at most 24h. Set it to \"off\" for no limit."`
+	Fallback     string `placeholder:"RULES" help:"Sets default fallbacks, the rules for when Herald contacts a user outside your app, so that you do not have to repeat them in every request. Write each rule as \"kind=after:unless:via\", and separate rules with commas. For example, \"order.*=60s:acked:webpush\" sends a push notification about an order unless a device acknowledges the notification within 60 seconds. To collect notifications in a digest, append its length, such as \":1h\". Append \":about\" after that for one digest per resource. To give a rule up to four steps, separate them with slashes, as in \"mention=30s:acked:webpush/10m:read:email\". The first rule that matches a kind applies."`
+	FloodLimit   string `default:"off" help:"Protects users from a flood of email. It limits how many emails one user gets for each kind in each workspace in a sliding window, such as \"20/1h\". Further notifications are collected in a digest. Each custom channel has the same limit, and its own count. The number can be at most 1000, and the window at most 24h. Set it to \"off\" for no limit."`
+	QuietSummary bool   `default:"off" placeholder:"on|off" help:"Sends the push notifications that a user's quiet hours held back as one digest, instead of one after another. Leave it off if your app needs each push notification's own data."`
 
 	flood    limiter.Limit
 	fallback []notify.FallbackRule
@@ -76,7 +77,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
-		Held: g.sending.Holds, Discarded: g.sending.Discarded, FloodLimit: s.flood,
+		Held: g.sending.Holds, Discarded: g.sending.Discarded, FloodLimit: s.flood, QuietSummary: s.QuietSummary, Kept: g.certainlyKept,
 		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
 

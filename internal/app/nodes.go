@@ -98,7 +98,7 @@ var (
 	sharedValues = []string{
 		"idempotency-ttl", "routing", "fallback", "broadcast-backlog", "publish-limit", "connect-limit",
 		"user-connect-limit", "user-request-limit", "recipients-url", "webhook-url", "webhook-events", "vapid-key",
-		"workspace-limit",
+		"workspace-limit", "quiet-summary",
 	}
 	sharedPresence = []string{"kinds-file"}                                            // a path, which may differ
 	sharedToMail   = []string{"email-rate", "email-from", "public-url", "flood-limit"} // among the nodes that send e-mail

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -31,6 +32,7 @@ func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 	use(s.kinds)
 	m := api.Preferences(api.PreferencesDeps{
 		Store: store, Directory: g.directory, ExtraChannels: g.extraChannels, Options: g.panelOptions, Updated: g.updated.Check,
+		LongestPause: func() time.Duration { return recipients.LongestPause(g.certainlyKept()) },
 	})
 	m.Reloads = []module.Reload{{
 		Setting: "HERALD_KINDS_FILE", OtherFiles: config.Readable(s.KindsFile),

@@ -42,7 +42,7 @@ func (q quietLookup) left(ctx context.Context, userIDs []string) []time.Duration
 	var fetches sync.WaitGroup
 	slots := make(chan struct{}, quietFetches)
 	for i, c := range choices {
-		switch end := c.QuietUntil(c.Now()); {
+		switch end := c.SilentUntil(); {
 		case errors.Is(errs[i], redisx.ErrUnavailable):
 			waits[i] = quietRetry
 		case !end.IsZero():

@@ -8,6 +8,7 @@ import (
 
 	"herald/internal/api/module"
 	"herald/internal/redis/copymark"
+	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/retention"
 )
@@ -65,6 +66,15 @@ func stopsTheGateway(err error) bool {
 
 // retention returns what this node shows: its settings, or what the deployment remembers.
 func (g *Gateway) retention() retention.Policy { return *g.policy.Load() }
+
+// certainlyKept returns for how long a notification is kept, even if memory runs short.
+func (g *Gateway) certainlyKept() time.Duration {
+	if g.retention().Auto {
+		return janitor.MinKept
+	}
+
+	return g.retention().Duration
+}
 
 // adoptRetention gives a command the values of the deployment's nodes, whatever its own settings say.
 func (g *Gateway) adoptRetention() {

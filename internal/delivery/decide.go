@@ -32,6 +32,8 @@ type Facts struct {
 	NoReceiver bool // the user has no address, browser or phone
 	Suppressed bool // the user's address has bounced, and the kind is not locked
 
+	Paused bool // the user has paused notifications, and the message is neither urgent nor resent
+
 	Stored, Fetched Wishes // the preferences in Redis, and those of HERALD_RECIPIENTS_URL
 }
 
@@ -85,6 +87,7 @@ const (
 	NoReceiver = "no_receiver"
 	Suppressed = "suppressed"
 	QuietHours = "quiet_hours"
+	UserPaused = "user_paused"
 
 	// These come from a queue, not from Decide.
 	Queued  = "queued"
@@ -121,6 +124,8 @@ func Decide(f Facts) Decision {
 			until = f.Fetched.QuietUntil
 		}
 		return Decision{Action: Wait, Reason: QuietHours, By: User, Until: until}
+	case f.Paused && f.Channel.Personal && !f.Channel.Scheduled: // the others wait in a window (package verdict)
+		return skip(UserPaused, User)
 	}
 	return Decision{Action: Send}
 }
@@ -146,6 +151,7 @@ var because = map[string]string{
 	TurnedOff + " by user":      "the user's preferences {had|have} this channel turned off",
 	TurnedOff + " by workspace": "the user's preferences for its workspace {had|have} this channel turned off",
 	TurnedOff + " by catalogue": "this channel {was|is} off by default for its kind in HERALD_KINDS_FILE, and the user {had|has} not turned it on",
+	UserPaused:                  "the user {had|has} paused notifications",
 	NoReceiver:                  "the user had no receiver",
 	Suppressed:                  "the address {was|is} suppressed after an email to it bounced",
 }

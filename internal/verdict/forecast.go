@@ -32,6 +32,8 @@ type Forecast struct {
 	Retry      inbox.Delivery // the retry of this attempt
 	QuietUntil time.Time      // the end of quiet hours
 
+	HeldUntil time.Time // the end of the user's pause, if that holds it; Closes is then the time of its last window
+
 	Unless    string        // with Due
 	Digest    time.Duration // with Due and Closes: the longest that the window stays open for it
 	Flooded   bool          // the flood limit is why it waits for a window
@@ -65,6 +67,9 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 		for _, c := range m.Cases {
 			c.dueAt = m.Due
 			c.Limited = m.Window != nil && (m.Window.OfThing || m.Window.Continued)
+			if m.Window != nil {
+				c.Pause = m.Window.Pause
+			}
 			c.Continued = m.Window != nil && m.Window.Continued
 			cases = append(cases, c)
 		}
@@ -133,6 +138,13 @@ func (p *player) play(m *Pending) (ended bool) {
 		p.conclude(m, caseOf[v], v)
 	}
 
+	if slices.ContainsFunc(needed, IsHeld) {
+		needed = p.hold(m, needed, caseOf)
+		if len(needed) == 0 {
+			return true
+		}
+	}
+
 	if len(needed) == 0 {
 		return !p.keepPostponed(m)
 	}
@@ -172,6 +184,28 @@ func (p *player) play(m *Pending) (ended bool) {
 	}
 
 	return true
+}
+
+// IsHeld reports whether the user's pause holds a verdict's message.
+func IsHeld(v *Verdict) bool { return v.Held }
+
+// hold moves the cases that the user's pause holds to its window, and returns the other verdicts.
+func (p *player) hold(m *Pending, needed []*Verdict, caseOf map[*Verdict]*Case) []*Verdict {
+	if m.Window != nil {
+		m.Window.Open = false
+	}
+
+	for _, v := range needed {
+		if c := caseOf[v]; v.Held {
+			m.Cases = slices.DeleteFunc(slices.Clone(m.Cases), func(other *Case) bool { return other == c })
+			c.Pause = v.Lane.Pause
+			c.Continued = false
+			c.heldUntil = latest(c.heldUntil, v.Reader.PauseEnd())
+			p.join(m, c, v)
+		}
+	}
+
+	return slices.DeleteFunc(needed, IsHeld)
 }
 
 // tie is the time within which the sender may take two messages in either order.
@@ -328,7 +362,10 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 		f := Forecast{
 			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.owed,
 			Due: c.dueAt, Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
-			Flooded: c.flooded, counted: v.Counted,
+			Flooded: c.flooded, counted: v.Counted, HeldUntil: c.heldUntil,
+		}
+		if m.Window != nil && m.Window.Pause != digests.NoPause && p.reader != nil {
+			f.HeldUntil = latest(f.HeldUntil, p.reader.PauseEnd(), f.Closes)
 		}
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired
@@ -341,6 +378,9 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 		if m.Window != nil && !m.Window.Hour.IsZero() {
 			f.Scheduled = true
 			f.Schedule = c.scheduleOf(m.Window, latest(p.now, f.Due))
+		}
+		if f.Scheduled && f.Schedule == "" && p.reader != nil && len(p.reader.Choice.PausedDays) > 0 {
+			f.HeldUntil = latest(f.HeldUntil, p.now)
 		}
 
 		if p.forecasts[it.key()] == nil {

@@ -103,6 +103,7 @@ func (c *Case) message(due []*Item) *Verdict {
 	present := slices.DeleteFunc(slices.Clone(v.Shown), (*Item).DueLater)
 	absent := slices.DeleteFunc(slices.Clone(c.items), func(it *Item) bool { return slices.Contains(present, it) })
 	c.applyDigest(v, soonest, c.urgency(present, absent))
+	c.applyPause(v, due...)
 	c.applyFloodLimit(v, soonest)
 
 	return v

@@ -66,6 +66,7 @@ func (it *Item) obey(r *Reader) {
 	it.Reader = r
 	it.Stored = r.Choice.WishesFor(it.Labels, it.Channel.Name, it.Urgency)
 	it.Suppressed = r.Choice.Suppressed(r.Contact, it.Kind, it.Channel.Name)
+	it.Paused = it.Urgency != notify.UrgencyHigh && it.Resend == 0 && !r.PauseEnd().IsZero()
 
 	if r.Fetched != nil {
 		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.Choice.Now())
@@ -88,6 +89,7 @@ type Reader struct {
 	Contact   recipients.Contact
 	Fetched   *recipients.Preferences // optional; see Sources
 	Retention time.Duration
+	Kept      time.Duration // how much of it is certain
 
 	read time.Time // when it was loaded, more exactly than by the Choice's clock
 }
@@ -103,6 +105,7 @@ func (r Reader) Withholds(l notify.Labels, channel string) delivery.Decision {
 
 	r.Contact = recipients.Contact{}
 	it.obey(&r)
+	it.Paused = false
 
 	return it.decide()
 }
@@ -119,3 +122,15 @@ func (r Reader) QuietUntil() time.Time {
 
 // Zone returns the time zone of the reader's digests.
 func (r Reader) Zone() *time.Location { return r.Choice.Document.DigestZone(r.Contact) }
+
+// InZone returns when the reader's clock shows a digests.Lane.Hour.
+func (r Reader) InZone(hour time.Time) time.Time { return recipients.InZone(hour, r.Zone()) }
+
+// PauseEnd returns when the reader's pause ends, or the zero time outside one.
+func (r Reader) PauseEnd() time.Time {
+	if !r.Choice.HasPause() {
+		return time.Time{}
+	}
+
+	return r.Choice.PauseEnd(r.Zone())
+}

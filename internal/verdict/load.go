@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/internal/store/sending"
@@ -35,11 +36,13 @@ type Sources struct {
 	Served      func(ctx context.Context, channel string) (bool, error)
 
 	// The others are optional.
-	Workspaces *workspaces.Store
-	Discarded  func(ctx context.Context, frame string, locked bool) (bool, error)
-	Flood      *sending.FloodLimit
-	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
-	NoReceiver func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
+	Kept         func() time.Duration // how long notifications are certain to be kept; default: the retention
+	QuietSummary bool                 // push notifications are QuietDigest channels too
+	Workspaces   *workspaces.Store
+	Discarded    func(ctx context.Context, frame string, locked bool) (bool, error)
+	Flood        *sending.FloodLimit
+	InAudience   func(ctx context.Context, userID, broadcastID string) (bool, error)
+	NoReceiver   func(ctx context.Context, channel string) bool // the sender hears that from the channel instead
 
 	// These are two ways to the backend's preferences. Mark applies them now, and a forecast needs them whole.
 	Mark    func(ctx context.Context, drafts []notify.Draft)
@@ -63,6 +66,8 @@ func (s *Sources) Decide(ctx context.Context, cases ...*Case) ([]*Verdict, error
 // Load completes the facts of one user's cases. It asks each source only about what is still needed.
 func (s *Sources) Load(ctx context.Context, cases ...*Case) error {
 	for _, c := range cases {
+		c.Channel.QuietDigest = c.Channel.QuietDigest || (s.QuietSummary && c.Channel.Several)
+
 		if err := s.loadServed(ctx, c); err != nil {
 			return err
 		}
@@ -241,11 +246,17 @@ func (s *Sources) loadReader(ctx context.Context, items []*Item) error {
 	needsContact := func(it *Item) bool { return it.Channel.StoredAddress || it.Channel.Scheduled } // a schedule has its time zone
 
 	choice, contact, err := s.Preferences.ReadUser(ctx, items[0].UserID, slices.ContainsFunc(items, needsContact), labels...)
+	if err == nil && len(choice.PausedDays) > 0 && !slices.ContainsFunc(items, needsContact) { // so have paused days
+		choice, contact, err = s.Preferences.ReadUser(ctx, items[0].UserID, true, labels...)
+	}
 	if err != nil {
 		return err
 	}
 
-	reader := &Reader{Choice: &choice, Contact: contact, Retention: s.Inbox.Retention()}
+	reader := &Reader{Choice: &choice, Contact: contact, Retention: s.Inbox.Retention(), Kept: s.Inbox.Retention()}
+	if s.Kept != nil {
+		reader.Kept = s.Kept()
+	}
 	if s.Fetched != nil {
 		reader.Fetched = s.Fetched()
 	}
@@ -274,7 +285,9 @@ func (s *Sources) loadWorkspaces(ctx context.Context, cases []*Case) error {
 	for _, c := range cases {
 		mayJoin := func(it *Item) bool {
 			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.scheduleRank() >= 0 || c.Channel.QuietDigest)
-			return it.Reader != nil && (collected || c.mayFlood(len(cases)-1))
+			mayBeHeld := c.Channel.Scheduled && it.Reader != nil && (it.Reader.Choice.HasPause() || c.Pause != digests.NoPause)
+
+			return it.Reader != nil && (collected || mayBeHeld || c.mayFlood(len(cases)-1))
 		}
 
 		i := slices.IndexFunc(c.items, mayJoin)

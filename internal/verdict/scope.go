@@ -7,6 +7,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/message/via"
+	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
 	"herald/notify"
 )
@@ -33,11 +34,12 @@ type Scope struct {
 
 	// With WindowCloses.
 	Window    notify.ID
-	Limited   bool // the flood limit covers the window, because it is one thing's own or continues a digest
-	Continued bool // it continues a digest
-	Repeated  bool // the digest has been sent before, or stored by its channel
-	Retried   bool // an attempt at the digest has failed
-	whole     bool // release 0.7.0 has added the group, without noting which events have joined
+	Limited   bool              // the flood limit covers the window, because it is one thing's own or continues a digest
+	Continued bool              // it continues a digest
+	Repeated  bool              // the digest has been sent before, or stored by its channel
+	Pause     digests.PauseLane // of the window
+	Retried   bool              // an attempt at the digest has failed
+	whole     bool              // release 0.7.0 has added the group, without noting which events have joined
 }
 
 // InGroup reports whether a frame is that of a group's item.

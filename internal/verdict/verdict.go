@@ -41,9 +41,11 @@ type Verdict struct {
 	*Item
 
 	// With InDigest.
-	Lane    digests.Lane  // of the window
-	Digest  time.Duration // the longest that it may stay open, unless the lane has an hour
-	Flooded bool          // the flood limit is the cause
+	Lane    digests.Lane    // of the window
+	Digest  time.Duration   // the longest that it may stay open, unless the lane has an hour
+	Flooded bool            // the flood limit is the cause
+	Held    bool            // the user's pause is the cause
+	Plan    notify.Fallback // with Held: that of the entry or member
 
 	Counted sending.Email // the e-mail, if the flood limit applies to it
 
@@ -100,8 +102,9 @@ type Case struct {
 	discarded inbox.Discarded // of the group; likewise
 
 	// Set by Sources.Forecast.
-	dueAt   time.Time // see Pending.Due
-	flooded bool      // the flood limit has led it to a window
+	dueAt     time.Time // see Pending.Due
+	flooded   bool      // the flood limit has led it to a window
+	heldUntil time.Time // the end of the last pause that has held it
 }
 
 // Decide returns the verdict on a notification. For a group it returns that on its message, if it needs one, and a
@@ -120,11 +123,13 @@ func (c *Case) Decide() []*Verdict {
 	// A digest obeys the preferences and the address that are stored when its window closes.
 	facts := it.Facts
 	facts.Stored = delivery.Wishes{}
+	facts.Paused = false
 	facts.Suppressed = false
 	facts.NoReceiver = false
 
 	if delivery.Decide(facts).Action != delivery.Skip {
 		c.applyDigest(v, it, it.Urgency)
+		c.applyPause(v, it)
 		c.applyFloodLimit(v, it)
 	}
 

@@ -159,6 +159,11 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 			return "Wait for the digest. Publish with urgency high what must not wait, and check why so many were published."
 		}
 		return awaitFallback
+	case delivery.UserPaused:
+		if s.State == Skipped {
+			return "The user had paused notifications. Publish with urgency high what must reach the user during a pause."
+		}
+		return "Wait for the end of the user's pause, or ask the user to resume. Publish with urgency high what cannot wait."
 	case verdict.Expired:
 		if s.State == Pending {
 			return "Publish such notifications with a longer ttl, within the retention."

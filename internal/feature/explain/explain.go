@@ -50,8 +50,12 @@ type Deps struct {
 	Workspaces *workspaces.Store     // optional
 	Sending    *sending.Store        // optional
 	Flood      *sending.FloodLimit   // optional
-	Channels   []delivery.Channel    // those of this node
-	Email      bool                  // this node sends e-mail
+
+	Kept         func() time.Duration // see verdict.Sources
+	QuietSummary bool                 // likewise
+
+	Channels []delivery.Channel // those of this node
+	Email    bool               // this node sends e-mail
 
 	KindLabel func(kind string) string // its name for people, or ""; optional
 

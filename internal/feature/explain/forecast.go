@@ -24,6 +24,8 @@ func awaited(channel string, fc verdict.Forecast, c channelFacts) Step {
 		return planned(fc, c)
 	case !fc.QuietUntil.IsZero() && !fc.Closes.After(c.now):
 		return postponed(fc.QuietUntil)
+	case !fc.HeldUntil.IsZero():
+		return step(Pending, fc.Closes, delivery.UserPaused, "It is held by %s", pauseWords(fc, c.now))
 	case fc.Scheduled:
 		s := step(Pending, fc.Closes, verdict.InDigest, "It waits for %s", digestWords(fc, c.zone))
 		s.scheduled = true
@@ -42,7 +44,10 @@ func planned(fc verdict.Forecast, c channelFacts) Step {
 		s.Detail = fallbackDue + " at " + clock(fc.Due) + "."
 	}
 
-	if fc.Scheduled {
+	if !fc.HeldUntil.IsZero() {
+		s.Detail += " It is then held by " + pauseWords(fc, c.now)
+		s.At = millis(fc.Closes)
+	} else if fc.Scheduled {
 		s.Detail += " It then waits for " + digestWords(fc, c.zone)
 		s.At = millis(fc.Closes)
 		s.scheduled = true
@@ -55,6 +60,22 @@ func planned(fc verdict.Forecast, c channelFacts) Step {
 
 func postponed(end time.Time) Step {
 	return step(Pending, end, delivery.QuietHours, "It is postponed by the user's quiet hours, until at least %s.", clock(end))
+}
+
+func pauseWords(fc verdict.Forecast, now time.Time) string {
+	words := "the user's pause, which ends at " + clock(fc.HeldUntil) + "."
+	if !fc.HeldUntil.After(now) {
+		words = "the user's pause, which has ended."
+	}
+
+	switch gap := fc.Closes.Sub(fc.HeldUntil); {
+	case gap > verdict.GatherTime:
+		words += " It goes out at the user's digest time after that, at " + clock(fc.Closes) + "."
+	case gap < 0:
+		words += " It goes out earlier, at " + clock(fc.Closes) + ", because it would be gone by then."
+	}
+
+	return words
 }
 
 func digestWords(fc verdict.Forecast, zone *time.Location) string {

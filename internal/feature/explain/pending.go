@@ -272,6 +272,7 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 func (e *Explainer) sources(f *facts) *verdict.Sources {
 	s := &verdict.Sources{
 		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched, Flood: e.Flood,
+		Kept: e.Kept, QuietSummary: e.QuietSummary,
 		Served: func(ctx context.Context, name string) (bool, error) {
 			return !e.channelFacts(ctx, f, name).unserved, nil
 		},

@@ -128,6 +128,16 @@ func (f *facts) storedQuietly(a Answer) Answer {
 	a = a.because(QuietHours, "It was stored without being announced, because of the user's quiet hours.")
 
 	fetched := f.fetched()
+	if f.choice.PausedUntil.After(f.choice.Now()) {
+		a.Text = "It was stored without being announced, because the user has paused notifications until " + clock(f.choice.PausedUntil) + "."
+		a.Advice = "The user can resume in the inbox or the preferences. Publish with urgency high what cannot wait."
+
+		return a
+	}
+	if f.choice.QuietHours == nil && (fetched == nil || fetched.QuietHours == nil) {
+		a.Text = "It was stored without being announced, because of the user's quiet hours or a pause."
+	}
+
 	stillQuiet := f.choice.QuietAt(f.choice.Now()) || (fetched != nil && fetched.QuietAt(f.choice.Now()))
 	if !stillQuiet {
 		a.Advice = "The quiet hours have ended, so the user gets it when connected. Publish with urgency high what cannot wait."

@@ -34,7 +34,8 @@ type Spec struct {
 
 	// StoredAddress channels send to the address in the user's contact, which can bounce and be suppressed.
 	StoredAddress bool
-	// Scheduled channels follow the user's daily or weekly schedule, and a fallback's digestBy.
+	// Scheduled channels follow the user's daily or weekly schedule, and a fallback's digestBy. A user's
+	// pause holds their messages, and skips those of other personal channels.
 	Scheduled bool
 	// FloodLimited channels obey HERALD_FLOOD_LIMIT, each with a count of its own.
 	FloodLimited bool

@@ -134,6 +134,16 @@ func (s *Store) JoinGroup(ctx context.Context, userID, channel string, m Member,
 
 // join is JoinGroup. If w has an ID, the notification joins no other window.
 func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane Lane, events ...notify.ID) (Timer, error) {
+	opener := m.ID
+	if len(events) > 0 {
+		opener = events[0]
+	}
+
+	return s.joinFrom(ctx, w, 0, opener, m, group, lane, events)
+}
+
+// joinFrom is join for a notification that leaves the window from, or 0.
+func (s *Store) joinFrom(ctx context.Context, w Window, from, opener notify.ID, m Member, group Group, lane Lane, events []notify.ID) (Timer, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	code, _, _ := strings.Cut(m.Code, " ")
@@ -141,17 +151,16 @@ func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane 
 	if !lane.Hour.IsZero() {
 		f.Digest = longestSchedule
 	}
+	if lane.Pause != NoPause {
+		f.Digest = time.Until(time.UnixMilli(lane.Closes))
+	}
 	keep := f.Digest + f.After + longestWait + MaxFailingTime + time.Hour
 	only := ""
 	if w.ID != 0 {
 		only = decimal(w.ID)
 	}
-	opener := m.ID
-	if len(events) > 0 {
-		opener = events[0]
-	}
 	v, err := s.run(ctx, joinScript, w.UserID, redisx.Values{
-		"events": inbox.EventList(events), "opener": decimal(opener),
+		"events": inbox.EventList(events), "opener": decimal(opener), "leaves": decimal(from),
 		"channel": w.Channel, "id": decimal(m.ID), "code": m.Code, "group": group.Key, "origin": decimal(group.Origin), "only": only,
 		"length": decimal(f.Digest.Milliseconds()), "keep": decimal(keep.Milliseconds()), "lane": lane.name(), "at": decimal(lane.Closes),
 	}).Int64Slice()
@@ -174,6 +183,8 @@ type State struct {
 	OfThing bool      // its lane has a thing
 
 	Continued bool // Carry has made it
+
+	Pause PauseLane
 }
 
 // State returns the state of a window.
@@ -191,6 +202,7 @@ func stateIn(fields map[string]string, w Window) State {
 	open := fields[strings.TrimSuffix(w.Channel+"/"+lane, "/")]
 
 	state := State{Open: w.Channel+" "+open == name, Groups: map[string]Member{}, Hour: hourOf(lane), OfThing: strings.Contains(lane, thingMark)}
+	state.Pause = pauseOf(lane)
 	state.Continued = strings.HasPrefix(lane, continuedMark)
 	state.Closes, _ = strconv.ParseInt(fields[name], 10, 64) // 0 without the field
 	if receivers, ok := fields[name+" r"]; ok {

@@ -11,15 +11,16 @@
 --   events  as withState takes them, or ''. The key changes comes with them
 --   opener  the name of the window, if it opens one
 --   only    the only window that it may join, or ''
+--   leaves  a sealed window that it leaves, or 0
 --   lane    as Lane.name returns it
 --   at      when the lane's window closes, Unix ms, or 0 if length decides that
 --
--- Returns {window, when it closes, 1 if its lane has an hour or else 0}, or {} if the notification is gone or its window has ended.
+-- Returns {window, when it closes, 1 if its lane has an hour or a pause, else 0}, or {} if the notification is gone or its window has ended.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua prune.lua
 --#settings MOST_FIELDS MOST_THINGS STALE_AFTER WIDTH
 --#keys windows members log changes?
---#args channel id code length:number keep:number group origin:number events opener only lane at:number
+--#args channel id code length:number keep:number group origin:number events opener only leaves lane at:number
 
 local keys = rowAt(1)
 local call, windows, members, log = redis.call, keys.windows, keys.members, keys.log
@@ -45,7 +46,7 @@ end
 
 local function timerOf(window, closes)
   local itsLane = closes and call('HGET', windows, channel .. ' ' .. window .. ' l') or ''
-  return closes and { window, closes, string.find(itsLane, '@', 1, true) and 1 or 0 } or {}
+  return closes and { window, closes, string.find(itsLane, '[@!]') and 1 or 0 } or {}
 end
 
 local opened = events ~= '' and call('HGET', windows, channel .. ' ' .. opener)
@@ -58,6 +59,8 @@ for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
   local its, window = string.match(member, '^(%S+) (%d+)')
   if its == channel and events ~= '' then
     joined = window == call('HGET', windows, open) and member or joined
+  elseif its == channel and window == leaves then
+    joined = member
   elseif its == channel then
     local closes = call('HGET', windows, channel .. ' ' .. window)
     if not closes or group == '' or call('HGET', windows, open) ~= window or now > closes + STALE_AFTER then
@@ -83,7 +86,8 @@ if events ~= '' and not rewriteEvents(keys.changes, digits(origin), join) then
   return {}
 end
 
-closes = digits(at > 0 and at or math.min(closes, now + length))
+local earlier = string.find(lane, '!', 1, true) and call('HEXISTS', windows, channel .. ' ' .. window) == 1 and closes -- see Lane.Closes
+closes = digits(at > 0 and math.min(at, earlier or at) or math.min(closes, now + length))
 local name = channel .. ' ' .. window
 if only == '' then -- which may be sealed
   call('HSET', windows, open, window, name, closes)

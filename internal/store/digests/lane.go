@@ -25,12 +25,39 @@ type Lane struct {
 	// Hour is what the user's clock shows when the window closes, written as UTC. So it stays the same if the user
 	// changes the time zone. Zero: the members' fallbacks decide.
 	Hour   time.Time
-	Closes int64 // with Hour: when that is in the user's present time zone, Unix ms
+	Closes int64 // with Hour: when that is in the user's present time zone, Unix ms; with Pause: when it closes at the latest
+
+	Pause PauseLane
+}
+
+// PauseLane says whether a window has what the user's pause holds.
+type PauseLane int
+
+// The values of PauseLane.
+const (
+	NoPause     PauseLane = iota
+	UntilEnd              // it closes when the pause ends
+	UntilExpiry           // it closes before then, because its members would be lost. Each such time has its own lane
+)
+
+const pauseMark = "!"
+
+func pauseOf(lane string) PauseLane {
+	_, closes, paused := strings.Cut(lane, pauseMark)
+
+	switch {
+	case !paused || strings.HasPrefix(lane, continuedMark):
+		return NoPause
+	case closes == "":
+		return UntilEnd
+	}
+
+	return UntilExpiry
 }
 
 const hourLayout = "200601021504"
 
-// name returns a word: a hash of the workspace, and '#' with that of the thing or '@' with the hour.
+// name returns a word: a hash of the workspace, and '#' with that of the thing or '@' with the hour, or pauseMark.
 func (l Lane) name() (name string) {
 	if l.Workspace != "" {
 		sum := sha256.Sum256([]byte(l.Workspace))
@@ -42,6 +69,12 @@ func (l Lane) name() (name string) {
 	}
 	if !l.Hour.IsZero() {
 		name += "@" + l.Hour.Format(hourLayout)
+	}
+	if l.Pause != NoPause {
+		name += pauseMark
+	}
+	if l.Pause == UntilExpiry {
+		name += decimal(l.Closes)
 	}
 
 	return name
@@ -58,7 +91,7 @@ func hourOf(lane string) time.Time {
 type Timer struct {
 	Window
 	Closes    int64 // Unix ms by Redis's clock; 0: there is nothing to wait for
-	Scheduled bool  // its lane has an hour
+	Scheduled bool  // its lane has an hour, or is that of a pause
 }
 
 // JoinLane is JoinGroup for any lane. A notification that has joined a window before stays there.
@@ -76,6 +109,17 @@ func (s *Store) JoinEvents(ctx context.Context, userID, channel string, m Member
 	m.Code += " " + decimal(group.Origin) // release 0.7.0 ignores it, and follows the group by its key
 
 	return s.join(ctx, Window{UserID: userID, Channel: channel}, m, group, lane, events...)
+}
+
+// Rejoin is JoinEvents for a member of the sealed window from, which it leaves. If that opens a window, its name is opener.
+func (s *Store) Rejoin(ctx context.Context, from Window, opener notify.ID, m Member, group Group, lane Lane, events []notify.ID) (Timer, error) {
+	if group.Origin == 0 {
+		events = nil
+	} else {
+		m.Code += " " + decimal(group.Origin)
+	}
+
+	return s.joinFrom(ctx, Window{UserID: from.UserID, Channel: from.Channel}, from.ID, opener, m, group, lane, events)
 }
 
 // Origin returns the origin of the group whose events have joined with the member, or 0.

@@ -27,6 +27,8 @@ type Kind struct {
 
 	Channels []string `json:"channels,omitzero"` // the only ones on which it is ever sent, besides the inbox
 
+	EmailOnly bool `json:"emailOnly,omitempty"` // the panel offers no switch for the inbox
+
 	OneClick string `json:"oneClick,omitempty"` // what a mail program's Unsubscribe stops
 }
 
@@ -126,6 +128,10 @@ func parseKind(entry []byte, at string) (k Kind, err error) {
 			if json.Unmarshal(value, &k.OneClick) != nil || (k.OneClick != OneClickThing && k.OneClick != OneClickEntry) {
 				err = errors.New(`must be "thing" or "entry"`)
 			}
+		case name == "emailOnly":
+			var on *bool
+			on, err = parseBool(value)
+			k.EmailOnly = err == nil && *on
 		case name == "ignoreMutes":
 			k.IgnoreMutes, err = parseBool(value)
 		default:
@@ -162,7 +168,7 @@ func parseChannels(value []byte, at string) (channels []string, _ error) {
 	return channels, nil
 }
 
-var kindFields = []string{"kind", "label", "locked", "lockedChannels", "default", "ignoreMutes", "channels", "oneClick"}
+var kindFields = []string{"kind", "label", "locked", "lockedChannels", "default", "ignoreMutes", "channels", "oneClick", "emailOnly"}
 
 // Kinds returns the entries in the operator's order. The caller must not change them.
 func (c *Catalogue) Kinds() []Kind {

@@ -25,6 +25,9 @@ type Document struct {
 	// preferences, that for every kind is not listed.
 	Unsubscribed []string `json:"unsubscribed,omitempty"`
 
+	PausedUntil time.Time `json:"pausedUntil,omitzero"` // in whole seconds
+	PausedDays  []string  `json:"pausedDays,omitempty"` // in the zone of the user's digests
+
 	Linked map[string]Link `json:"linked,omitempty"` // by custom channel
 
 	revocable bool // if e-mail is off for every kind, that is no unsubscribe (optout.go)
@@ -36,9 +39,10 @@ type Document struct {
 	spared      []spared // release 0.9.0 drops it, so that their values count as chosen
 
 	// Whether the last patch has named these fields. A replacement keeps those that it leaves out.
-	namesSchedule, namesDigestAt, namesLinked bool
+	namesSchedule, namesDigestAt, namesLinked, namesPausedUntil, namesPausedDays bool
 
 	needsUpdatedNodes bool // see NeedsUpdatedNodes
+	extendsPause      bool // see CheckPause
 
 	intent intent // of the write that is under way (origin.go)
 }
@@ -48,7 +52,7 @@ type Switches map[string]bool
 
 // Empty reports whether the user has no preferences.
 func (d *Document) Empty() bool {
-	return len(d.Muted) == 0 && len(d.Channels) == 0 && d.QuietHours == nil && !d.HasNewFields() && len(d.Linked) == 0
+	return len(d.Muted) == 0 && len(d.Channels) == 0 && d.QuietHours == nil && !d.HasNewFields() && len(d.Linked) == 0 && !d.HasPause()
 }
 
 // HasNewFields reports whether the document has something that release 0.6.0 would drop.
@@ -154,7 +158,7 @@ func (c *Choice) Mark(d *notify.Draft) {
 		d.Skip = notify.SkipMuted
 	case c.MutesThing(d.Labels()):
 		d.Skip = notify.SkipMutedThing
-	case d.Urgency == notify.UrgencyHigh || !c.QuietAt(c.now):
+	case d.Urgency == notify.UrgencyHigh || c.SilentUntil().IsZero():
 	case d.Ephemeral:
 		d.Skip = notify.SkipQuiet
 	default:

@@ -5,19 +5,19 @@
 
 -- record is the first HEAD_BYTES of the record (record.go) at key, or false. n has the
 -- notification's kind, its policy (Catalogue.Policy), and whether it is urgent. now is in Unix ms. Returns
--- whether the user does not want it, and otherwise whether it falls into quiet hours.
+-- whether the user does not want it, and otherwise whether it falls into quiet hours or a pause.
 local function obey(key, record, n, now)
   local byte, kind = string.byte, n.kind or ''
   local unwanted = n.policy == 'optIn'
   if not record then
     return unwanted
   end
-  local lengths, span1, span2, from1, from2, day1, day2, periods = byte(record, 2, 9)
+  local form, lengths, span1, span2, from1, from2, day1, day2, periods = byte(record, 1, 9)
   local period = 10 + lengths
   local lastLength = n.policy == 'locked' and 0 or period - 1
   if #record == HEAD_BYTES then -- Reading all of it would cost many times as much as the publish.
     local start = period + 4 * periods - 1
-    if byte(record) ~= INDEXED then -- release 0.3.0 wrote it, and Store.Renew has not come by yet
+    if form % INDEXED ~= 0 then -- release 0.3.0 wrote it, and Store.Renew has not come by yet
       record = redis.call('GET', key)
     else
       if start + 2 > HEAD_BYTES then
@@ -41,6 +41,9 @@ local function obey(key, record, n, now)
         break
       end
     end
+  end
+  if form > INDEXED and not unwanted and not n.urgent and now < string.match(redis.call('GETRANGE', key, '-16', '-1'), '%d+') + 0 then
+    return false, true
   end
   if unwanted or periods == 0 or n.urgent then
     return unwanted

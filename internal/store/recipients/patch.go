@@ -50,8 +50,8 @@ func ParseWorkspaceDocument(body []byte) (Document, error) {
 	return d, err
 }
 
-// Replace is Patch for a whole document. It keeps EmailSchedule, DigestAt and Linked unless the body names them, because
-// released programs and pages do not know them.
+// Replace is Patch for a whole document. It keeps EmailSchedule, DigestAt, Linked and the pause unless the body names
+// them, because released programs and pages do not know them.
 func (d *Document) Replace(body []byte) error {
 	before := *d
 	*d = Document{scoped: before.scoped, Unsubscribed: before.Unsubscribed}
@@ -71,6 +71,12 @@ func (d *Document) keepUnnamed(before *Document) {
 		d.DigestAt = before.DigestAt
 	}
 
+	if !d.namesPausedUntil && d.PausedUntil.IsZero() {
+		d.PausedUntil = before.PausedUntil
+	}
+	if !d.namesPausedDays && len(d.PausedDays) == 0 {
+		d.PausedDays = before.PausedDays
+	}
 	if !d.namesLinked && len(d.Linked) == 0 {
 		d.Linked = before.Linked
 	}
@@ -131,6 +137,12 @@ func (d *Document) patchAfter(before *Document, body []byte, exported bool) erro
 			return d.patchMuted(value)
 		case "channels":
 			return d.patchChannels(value, kept)
+		case "pausedUntil":
+			d.namesPausedUntil = true
+			return d.patchPausedUntil(value)
+		case "pausedDays":
+			d.namesPausedDays = true
+			return d.patchPausedDays(value)
 		case "linked":
 			d.namesLinked = true
 			return d.patchLinked(value, kept)
@@ -144,19 +156,20 @@ func (d *Document) patchAfter(before *Document, body []byte, exported bool) erro
 		case "kinds", "extraChannels", "warnings":
 			return nil
 		}
-		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt", "linked")
+		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt", "pausedUntil", "pausedDays", "linked")
 	})
 	if err != nil {
 		return err
 	}
 
-	d.needsUpdatedNodes = d.addsCustom(before)
+	d.needsUpdatedNodes = d.addsCustom(before) || d.pausesMore(before)
+	d.extendsPause = d.PausedUntil.After(before.PausedUntil)
 
 	return d.checkSize()
 }
 
 // generalFields are those that a workspace's preferences cannot have.
-var generalFields = []string{"quietHours", "digestAt", "linked"}
+var generalFields = []string{"quietHours", "digestAt", "pausedUntil", "pausedDays", "linked"}
 
 // checkSize leaves out the switches for every kind and the unsubscribes, so that there is always room to turn a
 // channel off.

@@ -61,7 +61,8 @@ type quietWatchers struct {
 
 // OnQuietChange makes this node call f when a user's quiet hours may end at another time than before: stored
 // ones were changed or removed on any node, or fetched ones were dropped from the cache. It is also called
-// when the time zone of a contact changes, which moves digests. f must not block, and may be called twice for a change. It misses what happens while this node is not subscribed.
+// when the time zone of a contact changes, which moves digests, and when a pause is shortened.
+// f must not block, and may be called twice for a change. It misses what happens while this node is not subscribed.
 func (s *Store) OnQuietChange(f func(userID string)) {
 	s.watchers.mu.Lock()
 	defer s.watchers.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 // A user's record is a rule that obey.lua can check without parsing, then a line feed and the document as
 // JSON. Go reads only the document. Numbers are big-endian.
 //
-//	1 byte    plainRecord, or indexedRecord if a plain one would have headBytes or more
+//	1 byte    plainRecord, or indexedRecord if a plain one would have headBytes or more; plus pausedRecord
+//	          if the JSON ends with pausedMs. Release 0.10.0 reads such a record as a plain one
 //	1 byte    the number of lengths
 //	2 bytes   how many minutes the quiet hours last; 0 without any
 //	2 bytes   the minute of the UTC day at which they begin, in the first period
@@ -31,6 +32,7 @@ import (
 const (
 	plainRecord   = 1
 	indexedRecord = 2
+	pausedRecord  = 2
 	headBytes     = 512 // what the publish script reads first
 	exactLength   = 127
 	revocableByte = 4 // no other part ends with it
@@ -76,6 +78,9 @@ func (d *Document) record(now time.Time) string {
 	if len(head)+len(tail) >= headBytes {
 		head[0] = indexedRecord
 		head = append(head, indexOf(inbox)...)
+	}
+	if !d.PausedUntil.IsZero() {
+		head[0] += pausedRecord
 	}
 	return string(head) + string(tail)
 }
@@ -140,11 +145,13 @@ type storedDocument struct {
 	*Document
 	AsPublished []string `json:"asPublished,omitempty"`
 	Spared      []spared `json:"spared,omitempty"`
+	PausedMs    int64    `json:"pausedMs,omitempty"` // PausedUntil for obey.lua, which needs it last
 }
 
 func (d *Document) storedJSON() []byte {
 	removed := func(pattern string) bool { return d.EmailSchedule[pattern] == "" }
-	text, _ := json.Marshal(storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared}) // strings and booleans cannot fail
+	stored := storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared, max(0, d.PausedUntil.UnixMilli())}
+	text, _ := json.Marshal(stored) // a parsed time, strings and booleans cannot fail
 
 	return text
 }

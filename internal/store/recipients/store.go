@@ -76,6 +76,7 @@ func (s *Store) Get(ctx context.Context, userID string) (Document, error) {
 		return Document{}, err
 	}
 	d, err := documentOf(record)
+	d.dropEndedPause(time.Now())
 	if renewed := d.record(time.Now()); err == nil && renewed != record && d.QuietHours.usable() {
 		_, _, _ = s.swap(ctx, write{userID: userID, old: record, record: renewed}) // the old one works too, and a newer one must stay
 	}

@@ -41,6 +41,7 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 
 	err := s.compete(ctx, read, func(ctx context.Context, record string) (current string, done bool, _ error) {
 		before, _ = documentOf(record) // a damaged one is replaced
+		before.dropEndedPause(time.Now())
 		d = before.clone()
 		if err := change(&d); err != nil {
 			return "", false, err
@@ -73,7 +74,7 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 			return "", false, err
 		}
 
-		evenIfFull := why != choosing || d.optsOut(&before)
+		evenIfFull := why != choosing || d.optsOut(&before) || d.pausesMore(&before)
 
 		return s.swap(ctx, write{userID: userID, old: record, record: d.record(time.Now()), frame: d.frame(), evenIfFull: evenIfFull, origins: origins})
 	})
@@ -170,7 +171,7 @@ func (s *Store) replaced(ctx context.Context, userID string, before, after *Docu
 	was, is := before.QuietHours, after.QuietHours
 
 	switch {
-	case was != nil && (is == nil || *is != *was):
+	case before.pausesMore(after), was != nil && (is == nil || *is != *was):
 		s.TellQuietChange(ctx, userID)
 	case was == nil && is != nil: // see DigestZone
 		s.tellZoneChanges(ctx, userID)

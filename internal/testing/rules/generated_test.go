@@ -123,7 +123,7 @@ var settingGroups = []struct {
 	{
 		"Fallbacks and webhooks",
 		"These settings control when Herald contacts users outside your app, and which events it reports to your backend.",
-		[]string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_SENDING", "HERALD_CHANNELS_", "HERALD_WEBHOOK_"},
+		[]string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_QUIET_", "HERALD_SENDING", "HERALD_CHANNELS_", "HERALD_WEBHOOK_"},
 	},
 	{
 		"Web Push",

@@ -1,0 +1,93 @@
+package fallback
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	mathrand "math/rand/v2"
+	"slices"
+	"time"
+
+	"herald/internal/delivery"
+	"herald/internal/store/digests"
+	"herald/internal/verdict"
+	"herald/notify"
+)
+
+// What a user's pause holds waits in a window that closes when the pause ends (internal/verdict). If the user resumes
+// earlier, that window moves. The alarms of quiet hours check for that too, in case no node has heard of it, or it has
+// come just before a notification joined.
+
+// watchPause makes an alarm call followPause after a time.
+func (f *Fallback) watchPause(ctx context.Context, userID string, at time.Time) error {
+	return f.postponed[delivery.MainLane].setAlarm(ctx, userID, at, rand.Text()[:8])
+}
+
+// hold moves the members that the user's pause holds from a sealed window to that of the pause.
+func (s *summary) hold(ctx context.Context) error {
+	if len(s.held) == 0 {
+		return nil
+	}
+
+	// If the node dies before it has added a timer, this alarm adds it.
+	if err := s.f.watchPause(ctx, s.entry.UserID, nowOf(s.entry).Add(time.Minute)); err != nil {
+		return err
+	}
+
+	timers := map[digests.Timer]bool{}
+	for _, v := range s.held {
+		// Other windows are named after notifications, and this one may have the name of the member.
+		opener := notify.ID(nowOf(s.entry).Add(time.Hour + mathrand.N(time.Hour)).UnixMilli())
+		member, group := memberOf(v, v.InboxID, v.Plan)
+
+		timer, err := s.f.windows.Rejoin(ctx, s.stored(), opener, member, group, v.Lane, verdict.EventIDs(v.Due))
+		if err == nil && !timers[timer] {
+			err = s.f.addTimer(ctx, timer)
+		}
+		if err != nil {
+			return err
+		}
+
+		timers[timer] = true
+	}
+
+	return s.f.watchPause(ctx, s.entry.UserID, nowOf(s.entry).Add(time.Second))
+}
+
+// followPause brings forward the windows of a pause that now ends earlier, and reports whether the user has any.
+func (f *Fallback) followPause(ctx context.Context, userID string) (found bool, _ error) {
+	windows, err := f.windows.Live(ctx, userID)
+	windows = slices.DeleteFunc(windows, func(w *digests.LiveWindow) bool { return w.Pause == digests.NoPause || !w.Open })
+	if err != nil || len(windows) == 0 {
+		return false, err
+	}
+
+	choice, contact, err := f.preferences.ReadUser(ctx, userID, true)
+	if err != nil {
+		return true, err
+	}
+
+	end := verdict.Reader{Choice: &choice, Contact: contact}.PauseEnd()
+	if end.IsZero() {
+		end = choice.Now().Add(time.Second) // that clock has whole seconds
+	}
+
+	for _, w := range windows {
+		closes := end
+		if len(windows) > 1 && w.Pause == digests.UntilEnd && end.Before(choice.Now().Add(2*time.Second)) {
+			closes = end.Add(verdict.GatherTime)
+		}
+
+		timer := timerOf(w.Window, w.State)
+		if closes.UnixMilli() < w.Closes {
+			var unmoved error
+			timer, unmoved = f.windows.Move(ctx, w.Window, closes, false)
+			err = errors.Join(err, unmoved)
+		}
+		if timer.Closes > choice.Now().UnixMilli() { // a timer that is due may be at work
+			err = errors.Join(err, f.addTimer(ctx, timer))
+		}
+	}
+
+	return true, err
+}

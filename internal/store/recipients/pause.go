@@ -1,0 +1,136 @@
+package recipients
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/internal/base/duration"
+)
+
+// maxPause leaves time to send an email before its body ends.
+const maxPause = 14 * duration.Day
+
+// LongestPause returns how far ahead PausedUntil may be, if notifications are certain to be kept for so long.
+func LongestPause(kept time.Duration) time.Duration { return max(0, min(maxPause, kept-duration.Day)) }
+
+// weekdays are the values of PausedDays, in their order.
+var weekdays = []string{"mon", "tue", "wed", "thu", "fri", "sat", "sun"}
+
+func (d *Document) patchPausedUntil(value []byte) error {
+	d.PausedUntil = time.Time{}
+	if isNull(value) {
+		return nil
+	}
+
+	var until time.Time
+	if json.Unmarshal(value, &until) != nil {
+		return errors.New("must be an RFC 3339 time such as 2030-01-31T09:00:00Z, or null to resume")
+	}
+
+	if until.After(time.Now()) {
+		d.PausedUntil = until.UTC().Add(time.Second - 1).Truncate(time.Second) // a Choice's clock has whole seconds
+	}
+
+	return nil
+}
+
+func (d *Document) patchPausedDays(value []byte) error {
+	var days []string
+	if len(value) > 1<<10 || json.Unmarshal(value, &days) != nil {
+		return errors.New(`must be an array of days, such as ["sat","sun"]`)
+	}
+
+	if i := slices.IndexFunc(days, func(day string) bool { return !slices.Contains(weekdays, day) }); i >= 0 {
+		return errorAt(fmt.Sprintf("pausedDays[%d]", i), unknown("day", weekdays...))
+	}
+
+	d.PausedDays = slices.DeleteFunc(slices.Clone(weekdays), func(day string) bool { return !slices.Contains(days, day) })
+	if len(d.PausedDays) == len(weekdays) {
+		return errors.New("must leave at least one day free, or email would never be sent")
+	}
+
+	return nil
+}
+
+// pausesMore reports whether the document has a later PausedUntil, or another paused day, than the one before.
+func (d *Document) pausesMore(before *Document) bool {
+	isNew := func(day string) bool { return !slices.Contains(before.PausedDays, day) }
+
+	return d.PausedUntil.After(before.PausedUntil) || slices.ContainsFunc(d.PausedDays, isNew)
+}
+
+// CheckPause fails with a *notify.FieldError if the last patch has moved PausedUntil beyond the longest pause.
+func (d *Document) CheckPause(longest time.Duration) error {
+	switch {
+	case !d.extendsPause || (longest > 0 && time.Until(d.PausedUntil) <= longest+time.Second): // it was rounded up
+		return nil
+	case longest == 0:
+		return errorAt("pausedUntil", errors.New("needs a HERALD_LOG_RETENTION of more than a day"))
+	}
+
+	return errorAt("pausedUntil", fmt.Errorf("must be at most %s ahead", duration.Spell(longest)))
+}
+
+// dropEndedPause keeps a pause that is over out of responses.
+func (d *Document) dropEndedPause(now time.Time) {
+	if !d.PausedUntil.After(now) {
+		d.PausedUntil = time.Time{}
+	}
+}
+
+// HasPause reports whether the user has set a pause of either kind, even if it does not apply now.
+func (d *Document) HasPause() bool { return !d.PausedUntil.IsZero() || len(d.PausedDays) > 0 }
+
+// SilentUntil returns when pages get notifications loudly again, or the zero time if they do now.
+func (c *Choice) SilentUntil() time.Time {
+	end := c.QuietUntil(c.now)
+	if c.PausedUntil.After(c.now) && c.PausedUntil.After(end) {
+		return c.PausedUntil
+	}
+
+	return end
+}
+
+func (d *Document) pausesDay(local time.Time) bool {
+	return slices.Contains(d.PausedDays, weekdays[(local.Weekday()+6)%7])
+}
+
+// PauseEnd returns the first moment at which neither PausedUntil nor PausedDays applies, or the zero time if that is now.
+func (c *Choice) PauseEnd(zone *time.Location) time.Time {
+	end := c.now.In(zone)
+	if c.PausedUntil.After(end) {
+		end = c.PausedUntil.In(zone)
+	}
+
+	for range weekdays {
+		if c.pausesDay(end) {
+			end = InZone(time.Date(end.Year(), end.Month(), end.Day()+1, 0, 0, 0, 0, time.UTC), zone)
+		}
+	}
+
+	if !end.After(c.now) {
+		return time.Time{}
+	}
+
+	return end
+}
+
+// AfterPausedDays returns today's digest hour, as NextDigest does, if something that has waited since before today must
+// wait for it, because yesterday was a paused day. Otherwise it returns the zero time.
+func (c *Choice) AfterPausedDays(zone *time.Location, since time.Time) (wall time.Time) {
+	year, month, date := c.now.In(zone).Date()
+	minute, _ := minuteOfDay(cmp.Or(c.DigestAt, DefaultDigestAt))
+
+	midnight := time.Date(year, month, date, 0, 0, 0, 0, time.UTC)
+	wall = midnight.Add(time.Duration(minute) * time.Minute)
+
+	if !c.pausesDay(midnight.AddDate(0, 0, -1)) || !since.Before(InZone(midnight, zone)) || !InZone(wall, zone).After(c.now) {
+		return time.Time{}
+	}
+
+	return wall
+}

@@ -1,0 +1,115 @@
+package verdict
+
+import (
+	"time"
+
+	"herald/internal/base/duration"
+	"herald/internal/delivery"
+	"herald/internal/store/digests"
+	"herald/notify"
+)
+
+// A user's pause is one more digest window. Like the flood limit, it is asked when a message would go out. Whatever it
+// holds is judged again when that window closes, and joins the next one if the pause has been extended.
+
+const (
+	// bodyLife is how long an email's body lasts at least, less a day for retries.
+	bodyLife = 15 * duration.Day
+	// retentionMargin is the time for an email's turn before the retention ends.
+	retentionMargin = time.Hour
+)
+
+// applyPause makes a message that would go out wait in a window, if the reader's pause holds it. due are its items.
+func (c *Case) applyPause(v *Verdict, due ...*Item) {
+	goesOut := v.Action == delivery.Send || v.Reason == delivery.QuietHours
+	if !c.Channel.Scheduled || !goesOut || v.Reader == nil || v.Resend != 0 || v.Urgency == notify.UrgencyHigh {
+		return
+	}
+
+	for _, it := range due {
+		if it.lockedChannel {
+			return
+		}
+	}
+
+	reader := due[0].Reader
+	lane := c.laneInPause(reader, due[0])
+	if lane.Closes == 0 {
+		return
+	}
+
+	for _, it := range due {
+		if release := it.release(); time.UnixMilli(lane.Closes).After(it.lastMoment()) {
+			lane = digests.Lane{Pause: digests.UntilExpiry, Closes: min(lane.Closes, release.UnixMilli())}
+		}
+	}
+	if lane.Pause == digests.UntilExpiry && !time.UnixMilli(lane.Closes).After(reader.now().Add(time.Second)) {
+		return
+	}
+
+	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest, By: delivery.User}
+	v.Held = true
+	v.Plan = c.Entry.Fallback
+	v.Digest = time.Second
+	v.Lane = lane
+	v.Lane.Workspace = c.workspace
+}
+
+// laneInPause returns where an item waits if nothing expires first. Closes is 0 if it need not wait.
+func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
+	if end := r.PauseEnd(); !end.IsZero() {
+		return digests.Lane{Pause: digests.UntilEnd, Closes: end.UnixMilli()}
+	}
+	if c.Pause == digests.NoPause {
+		return digests.Lane{}
+	}
+
+	if hour := r.Choice.AfterPausedDays(r.Zone(), time.UnixMilli(int64(it.key()))); !hour.IsZero() {
+		return digests.Lane{Hour: hour, Closes: r.InZone(hour).UnixMilli()}
+	}
+
+	// The pause has ended early, so what would have expired shares the email of the others after all.
+	if c.Pause == digests.UntilExpiry {
+		return digests.Lane{Pause: digests.UntilEnd, Closes: r.now().Add(GatherTime).UnixMilli()}
+	}
+
+	return digests.Lane{}
+}
+
+// GatherTime is how long the members of several windows may take to gather in one after a pause.
+const GatherTime = 2 * time.Second
+
+// lastMoment returns until when a pause may hold an item. A reminder may expire meanwhile, but not what is only an email.
+func (it *Item) lastMoment() time.Time {
+	published := time.UnixMilli(int64(it.key()))
+	life := min(it.Reader.Kept, bodyLife)
+	last := published.Add(life - min(retentionMargin, life/2))
+
+	if expires, ok := notify.ExpiresAt(it.Frame); ok && notify.NoBell(it.Frame) {
+		if beforeExpiry := expires.Add(-min(2*expiryMargin, expires.Sub(published)/2)); beforeExpiry.Before(last) {
+			return beforeExpiry
+		}
+	}
+
+	return last
+}
+
+// release returns when an item goes if the pause outlasts it. The time is rounded, so that the items of a long pause do
+// not each get an email, and it comes before any quiet hours that would hold the item for too long.
+func (it *Item) release() time.Time {
+	last := it.lastMoment()
+	life := last.Sub(time.UnixMilli(int64(it.key())))
+
+	for _, unit := range []time.Duration{duration.Day, time.Hour, time.Minute} {
+		if life > 4*unit {
+			last = last.Truncate(unit)
+			break
+		}
+	}
+
+	for last.After(it.Reader.now()) && it.at(last).Reader.QuietUntil().After(it.lastMoment()) {
+		last = last.Add(-15 * time.Minute)
+	}
+
+	return last
+}
