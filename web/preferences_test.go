@@ -66,7 +66,7 @@ func panelPage(t *testing.T) string {
 	files := readAll(t, "inbox")
 	var source []byte
 	for name, body := range files {
-		if strings.HasPrefix(name, "preferences") || name == "theme.css" || name == "push-switch.js" {
+		if strings.HasPrefix(name, "preferences") || strings.HasPrefix(name, "pause-notice") || name == "theme.css" || name == "push-switch.js" {
 			source = append(source, body...)
 		}
 	}

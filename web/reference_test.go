@@ -166,7 +166,7 @@ func browserReference(t *testing.T) string {
 	page.section("### Slots", paragraphs(slotsIntroduction), element.table("slot", "Slot"))
 	page.section("### Parts", paragraphs(inboxPartsIntroduction), element.table("csspart", "Part"))
 	page.section("### Texts", paragraphs(inboxTextsIntroduction),
-		textsHeader+englishTexts(t, "inbox/words.js")+englishTexts(t, "inbox/triage-words.js")+englishTexts(t, "inbox/push-switch.js"))
+		textsHeader+englishTexts(t, "inbox/words.js")+englishTexts(t, "inbox/triage-words.js"))
 
 	page.section("## React", paragraphs(reactIntroduction))
 	for _, c := range docComments(sourceOf(t, "inbox/react.js")) {

@@ -100,12 +100,12 @@ func TestARequestThatHasJustComeToTheFrontTakesNoClickOrKey(t *testing.T) {
 	publishToAlice(t, s.g, `"about":"a",`+requestForApproval, `"about":"a","ref":"second",`+requestForApproval)
 
 	p := startBrowser(t, s.g).openFullPage(s)
-	p.await("the row", texts("stack-count", "2"))
+	p.await("the row", closedRowsHave("2"))
 	p.run(`window.clock = 0; performance.now = () => clock; ` + part("item") + `[0].focus()`)
 
 	x, y := p.pointAt(part("action") + `[0]`)
 	responds(t, s.g.Backend("DELETE", "/users/alice/notifications?about=a&ref=second", ""), 200, "")
-	p.await("the other request", texts("stack-count"))
+	p.await("the other request", closedRowsHave())
 	p.do(chromedp.MouseClickXY(x, y), chromedp.KeyEvent("e"))
 
 	p.run(`clock += 1000`)

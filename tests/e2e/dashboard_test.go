@@ -39,6 +39,7 @@ func TestDashboard(t *testing.T) {
 	p.await("the messages, without the canaries of both nodes", `document.getElementById("totals").textContent.includes("messages received20delivered to connections20")`)
 	p.await("what is wrong with Redis", `[...document.querySelectorAll("#checks [data-level=fail]")].some((e) => e.parentElement.textContent.includes("allkeys-lru"))`)
 	p.await("the slow command", `document.getElementById("slow").textContent.includes("DEBUG")`)
+	p.await("that it is folded away", `!document.getElementById("slow").checkVisibility() && /the longest took/.test(document.body.innerText)`)
 	p.await("all charts", `document.querySelectorAll(".chart .uplot canvas").length === 10`)
 	p.await("the line of the clients", `(() => {
 		const c = document.querySelector("#redis-clients canvas");

@@ -65,7 +65,7 @@ func TestInboxKeepsToOneLanguageAndEachTextsDirection(t *testing.T) {
 	p.await("a column for browsers", part("preferences")+`[0]?.firstChild?.shadowRoot.querySelector("thead").textContent.includes("瀏覽器")`)
 }
 
-// TestLanguageOfTheGuide runs the scripts of docs/languages.md, which add Polish to the inbox and the preferences panel.
+// TestLanguageOfTheGuide uses the words file of docs/languages.md, which adds Polish to the inbox and the preferences panel.
 func TestLanguageOfTheGuide(t *testing.T) {
 	t.Parallel()
 	guide, err := os.ReadFile("../../docs/languages.md")
@@ -73,21 +73,37 @@ func TestLanguageOfTheGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s := newSite(t, "testdata")
+	page, err := os.ReadFile("testdata/inbox.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	dir := t.TempDir()
+	write(t, dir+"/inbox.html", strings.Replace(string(page), "<herald-inbox ", `<herald-inbox words="/words.pl.json /words.cs.json /words.de.json" `, 1))
+	write(t, dir+"/words.pl.json", "\ufeff"+gatewaytest.CodeBlocks(string(guide), "json")[0])
+	write(t, dir+"/words.de.json", `{"inbox":{"title":"Neues","read-all":7}}`)
+
+	s := newSite(t, dir)
 	publishComments(s.g, "k", "Ana", "Bo", "Cy", "Dee", "Eve")
 	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
-	p.await("a connection", pageClient+`?.state === "open"`)
-	p.run(`document.documentElement.lang = "pl";
-		const panel = Object.assign(document.createElement("herald-preferences"), {herald: ` + pageClient + `});
-		document.body.append(panel);
-		void import("/dist/preferences.js")`)
+	speak := func(lang string) { p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang)) }
 
-	p.run(strings.Join(gatewaytest.CodeBlocks(string(guide), "js"), "") + theInbox + `.show()`)
+	p.await("a connection, and no words file", pageClient+`?.state === "open" && !performance.getEntries().some(({name}) => name.includes("words."))`)
+	p.run(`addEventListener("error", ({message}) => { document.title = message; }); ` + theInbox + `.show()`)
 
+	speak("de-AT")
+	p.await("German with one other word", texts("title", "Neues")+` && `+texts("read-all", "Alle als gelesen markieren"))
+
+	speak("cs")
+	p.await("English, and an error that names the missing file", texts("title", "Notifications")+` && /words.cs.json: HTTP 404/.test(document.title)`)
+
+	speak("pl-PL")
 	p.await("the inbox's title", texts("title", "Powiadomienia"))
 	p.await("the plural form for three", part("actors")+`[0]?.textContent.endsWith("3 inne osoby")`)
 	p.await("a date in Polish", `/^(Dzisiaj|Wczoraj)$/.test(`+part("day")+`[0]?.textContent)`)
-	p.await("the panel's texts", `/Ustawienia powiadomień.*Wszystkie powiadomienia.*Godziny ciszy/s.test(panel.shadowRoot?.textContent)`)
+
+	p.run(part("settings") + `[0].click()`)
+	p.await("the panel's texts", inSettings(part("quiet-label"))+`[0]?.textContent === "Godziny ciszy"`)
 }
 
 func TestIntegrationPushSubscriptionFollowsThePagesLanguage(t *testing.T) {

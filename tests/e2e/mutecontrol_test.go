@@ -55,7 +55,7 @@ func TestMuteControlConfirmsAndUndoes(t *testing.T) {
 	p.do(chromedp.KeyEvent(kb.Enter))
 	p.await("the confirmation", notice("Muted. No more notifications about this. These still arrive: Mentions and Billing.")+` && `+texts("mute-undo", "Undo"))
 	p.await("the released part", part("mute-notice")+`.length === 1`)
-	p.await("another icon", `new Set(`+part("mute")+`.map((e) => e.querySelector("path").getAttribute("d"))).size === 2`)
+	p.await("a filled icon", `new Set(`+part("mute")+`.map((e) => getComputedStyle(e.querySelector("svg")).backgroundColor)).size === 2`)
 	stored(true)
 	look("confirmed")
 

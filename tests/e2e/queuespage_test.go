@@ -89,6 +89,7 @@ func TestDashboardEndsAFlood(t *testing.T) {
 
 	p.run(flowRow(flood) + `.querySelector("button").click()`)
 	p.awaitShown("question", "Discard about 3 messages?")
+	p.await("a button in the color of errors", `getComputedStyle(proceed).backgroundColor === getComputedStyle(document.querySelector("#flows button")).color`)
 	p.awaitShown("plan", flood)
 	p.await("no markup", `!document.querySelector("main img, .flow b")`)
 	p.press("proceed")

@@ -47,6 +47,14 @@ func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	p.run(theInbox + `.style.setProperty("--herald-height", "720px")`)
 	p.screenshot("settings", 520, 720+32)
 
+	p.run(inSettings(part("pause-title")) + `[0].click()`)
+	p.await("the choices", inSettings(part("pause-choice"))+`.length === 3`)
+	p.run(inSettings(part("pause-choice")) + `[1].click(); ` + inSettings(part("pause-title")) + `[0].click()`)
+	p.await("the pause", inSettings(part("paused"))+`.length === 1 && `+inSettings(part("said"))+`.some((e) => e.textContent === "Saved")`)
+	p.run(focused + `.blur(); ` + theInbox + `.style.setProperty("--herald-height", "440px")`)
+	p.screenshot("pause", 520, 440+32)
+	responds(t, s.g.Backend("PATCH", "/users/alice/preferences", `{"pausedUntil":null}`), 200, "")
+
 	p = s.openInboxes("alice", inline+" search")
 	p.await("the field", part("search-input")+`.length === 1`)
 	p.run(part("search-input") + `[0].focus()`)

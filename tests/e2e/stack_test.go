@@ -106,6 +106,11 @@ func notice(text string) string {
 	return fmt.Sprintf(`%s[0].querySelector("[role=status]").textContent === %q`, part("undo-notice"), text)
 }
 
+// closedRowsHave is a JavaScript expression for how many notifications each row has, if it has several.
+func closedRowsHave(counts ...string) string {
+	return fmt.Sprintf(`%s.map((e) => e.title.split(" ")[0]).join("|") === %q`, part("stack-toggle"), strings.Join(counts, "|"))
+}
+
 func (b *browser) openFullPage(s site) *tab {
 	b.t.Helper()
 	p := b.openFocused(s.url + "/fullpage.html")
@@ -138,7 +143,7 @@ func TestMondayIsClearedByKeyboard(t *testing.T) {
 	}
 
 	press(kb.Enter)
-	p.await("a row for each issue", texts("stack-count", slices.Repeat([]string{"5"}, 30)...)+` && `+part("urgent")+`.length === 3`)
+	p.await("a row for each issue", closedRowsHave(slices.Repeat([]string{"5"}, 30)...)+` && `+part("urgent")+`.length === 3`)
 	p.await("the focus in the panel", focused+`?.role === "dialog"`)
 	press("j")
 
@@ -181,8 +186,9 @@ func TestFullPageShowsARowForEachThing(t *testing.T) {
 	publishMonday(t, s.g)
 	p := startBrowser(t, s.g).openFullPage(s)
 
-	p.await("all counts", texts("stack-count", slices.Repeat([]string{"5"}, 30)...))
-	p.await("the kinds, with the mention first", part("kinds")+`[1]?.innerText.split(/\s+/).join() === "Mentions,Comments"`)
+	p.await("all counts", closedRowsHave(slices.Repeat([]string{"5"}, 30)...))
+	p.await("the kinds, with the mention first", part("kinds")+`[0]?.innerText.split(/\s+/).join() === "Mentions,Comments"`)
+	p.await("no count that the button repeats, and no label on a row of one kind", texts("stack-count")+` && `+part("kinds")+`.length === 9`)
 	p.await("12 whole rows in view", part("item")+`.filter((row) => {
 		const {left, bottom} = row.getBoundingClientRect();
 		return row.contains(row.getRootNode().elementFromPoint(left + 200, bottom - 2));
@@ -194,7 +200,7 @@ func TestFullPageShowsARowForEachThing(t *testing.T) {
 	p.await("the row's items", part("nested")+`.length === 4 && `+focused+`.textContent.includes("mentioned you in #2 ")`)
 
 	p.do(chromedp.KeyEvent("ju"))
-	p.await("one item read", part("stack-count")+`[1].textContent === "4" && `+focused+` === `+part("nested")+`[1]`)
+	p.await("one item read", texts("stack-count", "4")+` && `+focused+` === `+part("nested")+`[1]`)
 	p.do(chromedp.KeyEvent("x"))
 	p.await("the closed row", part("nested")+`.length === 0 && `+focused+` === `+part("item")+`[1]`)
 
@@ -244,7 +250,7 @@ func TestRowCoversWhatIsNotLoadedButNothingNewer(t *testing.T) {
 
 	p.run(part("undo") + `[0].click()`)
 	awaitListed(t, s.g, "archived=true")
-	p.await("the whole row", texts("stack-count", "99+")+` && `+part("stack-toggle")+`[0].title === "1,001 notifications" && `+part("item")+`.length === 4`)
+	p.await("the whole row", closedRowsHave("1,001")+` && `+part("item")+`.length === 4`)
 
 	p.run(part("read") + `[3].click()`)
 	awaitListed(t, s.g, "unread=false", "no workspace")
@@ -294,7 +300,7 @@ func TestNewItemDoesNotReplaceAFieldInUse(t *testing.T) {
 	p.do(chromedp.KeyEvent("draft"))
 
 	publishToAlice(t, s.g, `"about":"issue:1","message":"second"`)
-	p.await("the count, and the draft", texts("stack-count", "2")+` && document.activeElement.value === "draft"`)
+	p.await("the count, and the draft", closedRowsHave("2")+` && document.activeElement.value === "draft"`)
 }
 
 func TestHeaderOfAFullPageIsUsableAtEachWidth(t *testing.T) {
@@ -315,6 +321,13 @@ func TestHeaderOfAFullPageIsUsableAtEachWidth(t *testing.T) {
 				const {left, top, width, height} = e.getBoundingClientRect();
 				return e.contains(e.getRootNode().elementFromPoint(left + width / 2, top + height / 2));
 			})`)
+
+		p.pointAt(part("item") + `[1]`)
+		publishToAlice(t, s.g, fmt.Sprintf(`"about":"new:%d","message":"New"`, width))
+		p.await(fmt.Sprint("the button for arrivals outside the search field at ", width), `{
+			const [button, field] = [`+part("arrivals")+`, `+part("search-input")+`].map(([e]) => e?.getBoundingClientRect());
+			Boolean(button) && (button.bottom <= field.top || button.top >= field.bottom)
+		}`)
 		p.picture(fmt.Sprint("stack-search-", width, ".png"))
 	}
 }
@@ -333,7 +346,7 @@ func TestRowMarksItsTabButMutesTheWholeThing(t *testing.T) {
 	p := startBrowser(t, s.g).openFullPage(s)
 	p.await("the rows", rowsAre("mention", "elsewhere"))
 	p.run(theInbox + `.tabs = [{label: "Comments", kinds: ["comment.*"]}]`)
-	p.await("the tab's items", texts("stack-count", "2")+` && `+part("mute")+`.length === 2`)
+	p.await("the tab's items", closedRowsHave("2")+` && `+part("mute")+`.length === 2`)
 
 	// The mention has come to the row's front when the kinds were loaded, after which a row ignores keys for 0.7 s.
 	p.run(`window.settledAt = performance.now() + 700`)

@@ -88,13 +88,13 @@ func TestFailedArchiveIsShownAndTakenBack(t *testing.T) {
 	s := newSite(t, "testdata")
 	publishToAlice(t, s.g, `"about":"issue:1","message":"first"`, `"about":"issue:1","message":"second"`)
 	p := startBrowser(t, s.g).openFullPage(s)
-	p.await("the row", texts("stack-count", "2"))
+	p.await("the row", closedRowsHave("2"))
 
 	const fail = `window.realFetch ??= fetch; void (window.fetch = async () => new Response("", {status: 503}));`
 	const mend = `void (window.fetch = realFetch);`
 
 	p.run(fail + part("archive") + `[0].click()`)
-	p.await("the failure, and the row", texts("action-said", "Could not archive. Please try again.")+` && `+texts("stack-count", "2")+` && `+texts("undo"))
+	p.await("the failure, and the row", texts("action-said", "Could not archive. Please try again.")+` && `+closedRowsHave("2")+` && `+texts("undo"))
 	p.picture("stack-page-failed.png")
 
 	p.run(mend + part("archive") + `[0].click()`)
@@ -114,7 +114,7 @@ func TestUndoDoesNotBringBackARecalledItem(t *testing.T) {
 	s := newSite(t, "testdata")
 	publishToAlice(t, s.g, `"about":"issue:1","message":"kept"`, `"about":"issue:1","ref":"comment:2","message":"recalled"`)
 	p := startBrowser(t, s.g).openFullPage(s)
-	p.await("the row", texts("stack-count", "2"))
+	p.await("the row", closedRowsHave("2"))
 
 	p.run(theInbox + `.herald.on("frame", ({type}) => { window.recalled ||= type === "recall"; }); ` + part("archive") + `[0].click()`)
 	awaitListedCount(t, s.g, "archived=true", 2)
@@ -158,7 +158,7 @@ func TestKeysStayWithFieldsAndThePage(t *testing.T) {
 	awaitListed(t, s.g, "archived=true")
 
 	p.do(chromedp.KeyEvent("?"))
-	p.await("the list of the keys", part("keys")+`[0]?.textContent.includes("EArchive")`)
+	p.await("the list of the keys", part("keys")+`[0]?.textContent.match(/↓↑JKNext.*TabLeave the list.*EArchive/) != null`)
 	p.do(chromedp.KeyEvent(kb.Escape))
 	p.await("its end", part("keys")+`.length === 0`)
 }

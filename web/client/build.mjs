@@ -50,7 +50,7 @@ const internal = [
 
 /** The same, for names that only the client keeps to itself; other bundles have such lists below. A quoted name is kept. */
 const internalToClient = [
-  'Group', 'Store', 'api', 'apply', 'arrived', 'background', 'backlog', 'begin', 'blocked', 'client', 'connection', 'env', 'fetched', 'flush',
+  'Group', 'Store', 'api', 'apply', 'arrived', 'authorized', 'background', 'backlog', 'begin', 'blocked', 'client', 'connection', 'env', 'fetched', 'flush',
   'forget', 'freeze', 'gateway', 'labels', 'leave', 'listed', 'listen', 'load', 'look', 'move', 'network', 'note', 'offer', 'offline', 'online',
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
@@ -97,6 +97,18 @@ for (const {path, text} of outputFiles) {
   // The directive of React Server Components shares the banner's line, so the source map stays right.
   writeFileSync(join(out, basename(path)), basename(path) === 'react.js' ? `"use client";${text}` : text);
 }
+// The file that a translator starts from.
+const english = await build({
+  stdin: {resolveDir: join(here, '../inbox'), contents: `
+    import preferences from './preferences/texts/en.js';
+    import {triageWords} from './triage-words.js';
+    import {words} from './words.js';
+    export default {inbox: {...words.en, ...triageWords.en}, preferences};`},
+  bundle: true, format: 'esm', write: false, external: ['herald-client/inbox-*'],
+});
+const {default: template} = await import(`data:text/javascript,${encodeURIComponent(english.outputFiles[0].text)}`);
+writeFileSync(join(out, 'words.en.json'), `${JSON.stringify(template, null, 2)}\n`);
+
 // The SDK for backends has its own directory, which the gateway does not embed. It is not minified, for readable stack traces.
 await build({
   absWorkingDir: here, entryPoints: ['src/server/index.ts'], outfile: join(out, 'server/index.js'),

@@ -3,7 +3,6 @@ import {selects} from './filter.js';
 import {FirstCount} from './first-count.js';
 import {List} from './list.js';
 import {followPushes} from './pushes.js';
-import {words} from './words.js';
 
 const MINUTE = 60_000; // ms between updates of "3 min. ago"
 
@@ -124,7 +123,7 @@ export class Binding {
 
     this.#pushCheck = 'started';
     const loaded = await view.onDemand();
-    const pushSwitch = await loaded.pushSwitch(this.herald, worker, words, view.presenter.text);
+    const pushSwitch = await loaded.pushSwitch(this.herald, worker, view.presenter.text);
     if (this.#closed) return;
 
     if (pushSwitch) {

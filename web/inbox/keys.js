@@ -5,7 +5,7 @@ import {hit} from './links.js';
 
 /** The keys as the user reads them, and the name of the text that says what they do. */
 const LISTED = /** @type {[string[], string][]} */ ([
-  [['J', 'K'], 'key-move'], [['O', '↵'], 'key-open'], [['X'], 'key-expand'], [['U'], 'key-read'],
+  [['↓', '↑', 'J', 'K'], 'key-move'], [['Tab'], 'key-leave'], [['O', '↵'], 'key-open'], [['X'], 'key-expand'], [['U'], 'key-read'],
   [['E'], 'archive'], [['M'], 'mute'], [['Z'], 'undo'], [['?'], 'keys'],
 ]);
 

@@ -31,13 +31,19 @@ export function obeysMutes(entries, kind = '') {
 
 const byClient = /** @type {WeakMap<object, MutableKinds>} */ (new WeakMap());
 
-/** Knows from the gateway's catalogue which kinds can be muted, and their labels. It is fetched once for each connection. */
+/**
+ * Knows from the gateway's catalogue which kinds can be muted, and their labels. It is fetched once for each connection.
+ * The same response says whether the user has paused notifications.
+ */
 export class MutableKinds {
   #herald;
   #entries = /** @type {Entry[]|undefined} */ (undefined);
   #request = Promise.resolve();
   #fetched = false; // a request has succeeded
   #dueAt = 0; // Date.now() from which it is fetched again
+  #changes = 0; // of the pause, which a response that was requested earlier must not undo
+
+  pausedUntil = /** @type {string|undefined} */ (undefined);
 
   /** @param {import('herald-client').Herald} herald */
   static of(herald) {
@@ -50,6 +56,14 @@ export class MutableKinds {
   constructor(herald) {
     this.#herald = herald;
     herald.on('open', () => { this.#dueAt = 0; });
+    herald.on('preferences', ({pausedUntil}) => this.notePause(pausedUntil));
+    herald.on('clear', () => this.notePause(undefined));
+  }
+
+  /** @param {string|undefined} until */
+  notePause(until) {
+    this.pausedUntil = until;
+    this.#changes++;
   }
 
   /**
@@ -92,13 +106,17 @@ export class MutableKinds {
   }
 
   async #fetch() {
+    const changes = this.#changes;
     this.#dueAt = Infinity;
 
     try {
       const response = await this.#herald.request('preferences', {signal: AbortSignal.timeout(TIMEOUT)});
       if (!response.ok) throw new Error(); // it only leads to the retry
 
-      this.#entries = (await response.json()).kinds ?? [];
+      const {kinds, pausedUntil} = await response.json();
+      if (changes === this.#changes) this.pausedUntil = pausedUntil;
+
+      this.#entries = kinds ?? [];
       this.#fetched = true;
     } catch {
       this.#entries ??= [];

@@ -1,6 +1,7 @@
 // The parts of <herald-inbox> that it loads on demand: toasts, sound, rows for things, undo, keys, mute buttons,
 // search, settings and the switch for push messages. A page view that does not open the inbox needs none of them.
 import css from './on-demand.css';
+import noticeCSS from './pause-notice.css';
 
 export {pushSwitch} from './push-switch.js';
 export {Search} from './search.js';
@@ -19,7 +20,7 @@ export async function preferences(inbox) {
   const {HeraldPreferences} = await import('herald-client/preferences');
   // The name may have been defined by another copy of the package.
   const panel = Object.assign(new (customElements.get('herald-preferences') ?? HeraldPreferences)(), {herald: inbox.herald ?? null});
-  for (const {name, value} of inbox.attributes) if (/^(channels$|push$|text-push|workspace(-name)?$)/.test(name)) panel.setAttribute(name, value);
+  for (const {name, value} of inbox.attributes) if (/^(channels$|push$|words$|text-push|workspace(-name)?$)/.test(name)) panel.setAttribute(name, value);
 
   // The page may switch workspaces while the panel is open.
   const attributeFilter = ['workspace', 'workspace-name'];
@@ -33,4 +34,4 @@ export async function preferences(inbox) {
 }
 
 export const style = new CSSStyleSheet();
-style.replaceSync(css);
+style.replaceSync(css + noticeCSS);

@@ -166,12 +166,12 @@ export class Panel {
     view.later();
     if (!loaded) return;
 
-    Object.assign(words.en, loaded.triageWords.en);
     this.#triage = new loaded.Triage({
       host: view.host,
       node: this.node,
       text: view.presenter.text,
       figure: (count) => figureFor(count, view.presenter.format),
+      locale: () => view.presenter.format,
       selection: () => this.#list?.selection(),
       drawnRows: () => this.feed.articles,
       enter: () => this.#position.enter(),

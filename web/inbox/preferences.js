@@ -2,10 +2,12 @@ import {Push} from 'herald-client/push';
 import {closest} from './closest.js';
 import {h, say} from './dom.js';
 import {languageOf, watchLanguage} from './language.js';
+import noticeCSS from './pause-notice.css';
 import {Banners} from './preferences/banners.js';
 import {resumeEmail} from './preferences/causes.js';
 import {Link} from './preferences/link.js';
 import {MuteList} from './preferences/mute-list.js';
+import {Pause} from './preferences/pause.js';
 import css from './preferences/preferences.css';
 import {Quiet} from './preferences/quiet.js';
 import {Schedules} from './preferences/schedules.js';
@@ -17,6 +19,7 @@ import {showUnsaved} from './preferences/unsaved.js';
 import {WorkspaceNotes} from './preferences/workspace-notes.js';
 import {PushSwitch, works} from './push-switch.js';
 import theme from './theme.css';
+import {wordsFromFile} from './words-file.js';
 
 // Each import is spelled out, so that an app's bundler finds the files.
 const translations = new Map(Object.entries({
@@ -35,7 +38,7 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
 
 /**
  * `<herald-preferences>` is the ready-made preferences panel. In it, users choose which kinds of notification they get
- * on each channel, set an email schedule and quiet hours, unmute resources, and turn on Web Push.
+ * on each channel, pause notifications, set an email schedule and quiet hours, unmute resources, and turn on Web Push.
  *
  * @attr src The address of the gateway, with or without `/ws` at the end. The default is `/ws`.
  * @attr token-url A URL in your app that returns the user's JWT, either as plain text or as `{"token": "…"}`. Without
@@ -48,6 +51,9 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  *   preferences.
  * @attr workspace-name The name to show for that workspace if the gateway doesn't supply a registered name.
  * @attr lang The language of the panel. The default is the page's language.
+ * @attr words The URLs of words files, separated by spaces, as in `/words.pl.json /words.cs.json`. The panel loads the
+ *   file whose name has the element's language, and uses its texts. A file without a language in its name is used if no
+ *   other one matches.
  * @attr text-… Replaces one of the panel's texts, as in `text-title="Notifications"`.
  * @cssprop --herald-accent The accent color.
  * @cssprop --herald-radius How round the corners are. The default is `14px`.
@@ -68,6 +74,13 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @csspart error That line while it says that a change wasn't saved.
  * @csspart unsaved The container of the notice that appears when a change fails after the panel was closed or hidden.
  *   It is outside this element, in the inbox or in the page's `body`.
+ * @csspart paused,resume The line that says "Paused until …", and its "Resume" button.
+ * @csspart pause,pause-title The section for pausing notifications, and the heading that opens it.
+ * @csspart pause-summary The list of paused weekdays in that heading.
+ * @csspart pause-hint Each explanation in that section.
+ * @csspart pause-choices,pause-choice The container of the buttons that start a pause, and each button.
+ * @csspart pause-date The field for the date on which the pause ends.
+ * @csspart pause-days,pause-day The group of weekdays, and each day.
  * @csspart scopes,scope The choice between "Everywhere" and the current workspace, and each of the two options.
  * @csspart scope-title A heading that says that the preferences below it apply to all workspaces.
  * @csspart email-off,email-off-text A banner that explains why the user isn't getting email, and its text.
@@ -113,13 +126,15 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @csspart mutes-more The button that loads more entries, or tries again after an error.
  */
 export class HeraldPreferences extends Base {
-  static observedAttributes = ['lang', 'src', 'token-url', 'channels', 'push', 'workspace', 'workspace-name',
+  static observedAttributes = ['lang', 'words', 'src', 'token-url', 'channels', 'push', 'workspace', 'workspace-name',
     ...Object.keys(english).map((name) => `text-${name}`)];
 
   #link = new Link(this, (herald) => this.#use(herald));
   #store = /** @type {Store|undefined} */ (undefined); // the workspace's, if there is one
   #mutes = /** @type {MuteList|undefined} */ (undefined);
   #lang = 'en';
+  #locale = 'en'; // of dates in sentences: the language of the texts
+  #files = /** @type {string|null} */ (null); // the `words` attribute
   #words = /** @type {Record<string, string>} */ (english);
   #langs = /** @type {MutationObserver|undefined} */ (undefined);
   #switch = /** @type {PushSwitch|undefined} */ (undefined);
@@ -134,6 +149,7 @@ export class HeraldPreferences extends Base {
 
   #text = (/** @type {string} */ name) => this.getAttribute(`text-${name}`) ?? this.#words[name];
   #title = h('h2', 'title');
+  #pause = new Pause(this.#text, (patch) => this.#general?.update(patch), () => this.#later());
   #scope = new Scope(this.#text, () => this.#later());
   #banners = new Banners(this.#text, (cause) => this.#turnOn(cause));
   #defaults = h('h3', 'scope-title');
@@ -152,13 +168,13 @@ export class HeraldPreferences extends Base {
   #notice = h('div', 'notice', {}, this.#problem, this.#retry);
   #said = h('p', 'said', {role: 'status'});
   #panel = h('div', 'panel', {role: 'group', tabIndex: -1},
-    h('slot', '', {name: 'title'}, this.#title), this.#notice, this.#scope.node, this.#banners.node, this.#defaults, this.#table.node,
-    this.#schedules.node, this.#notes.node, this.#shared, this.#quiet.node, this.#end,
+    h('slot', '', {name: 'title'}, this.#title), this.#notice, this.#pause.node, this.#scope.node, this.#banners.node, this.#defaults,
+    this.#table.node, this.#schedules.node, this.#notes.node, this.#shared, this.#quiet.node, this.#end,
     h('slot', '', {name: 'footer'}), this.#said);
 
   constructor() {
     super();
-    this.#sheet.replaceSync(theme + css);
+    this.#sheet.replaceSync(theme + css + noticeCSS);
     Object.assign(this.attachShadow({mode: 'open'}), {adoptedStyleSheets: [this.#sheet]}).append(this.#panel);
   }
 
@@ -267,11 +283,18 @@ export class HeraldPreferences extends Base {
 
   async #translate() {
     const lang = languageOf(this);
-    if (lang === this.#lang) return;
+    const files = this.getAttribute('words');
+    if (lang === this.#lang && files === this.#files) return;
+
     this.#lang = lang;
-    const loaded = await translations.get(closest([...translations.keys()], lang) ?? '')?.().catch(reportError);
-    if (lang !== this.#lang) return;
-    this.#words = {...english, ...loaded?.default}; // after an update of the gateway, the texts may be another version's
+    this.#files = files;
+
+    const builtIn = translations.get(closest([...translations.keys()], lang) ?? '');
+    const [loaded, own] = await Promise.all([builtIn?.().catch(reportError), wordsFromFile(this, lang, 'preferences')]);
+    if (lang !== this.#lang || files !== this.#files) return;
+
+    this.#words = {...english, ...loaded?.default, ...own}; // after an update of the gateway, the texts may be another version's
+    this.#locale = loaded || own || lang.startsWith('en-') || this.hasAttribute('text-paused') ? lang : 'en';
     this.#later();
   }
 
@@ -307,6 +330,7 @@ export class HeraldPreferences extends Base {
     this.#defaults.hidden = !channels.length || inWorkspace || !(scoped || options?.workspacesOff?.length);
     this.#shared.hidden = !inWorkspace;
 
+    this.#pause.draw(this.#general?.snapshot ?? unknown, mailed, this.#locale);
     this.#banners.draw(mailed ? this.#edited : undefined, this.#lang, this.#visited ?? this.workspace, workspaceName);
     this.#table.node.hidden = !channels.length;
     this.#table.draw(this.#edited, channels, this.#lang, scoped);

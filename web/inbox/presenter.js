@@ -1,6 +1,7 @@
 import {contentOf, languagesIn, put, translated} from './content.js';
 import {languageOf} from './language.js';
-import {formatFor, loadWords, wordFor, wordsIn} from './words.js';
+import {formatFor, loadWords, ownWords, wordFor, wordsIn} from './words.js';
+import {wordsFromFile} from './words-file.js';
 
 /** @typedef {import('./content.js').Notification} Notification */
 
@@ -9,6 +10,7 @@ export class Presenter {
   renderers = /** @type {Record<string, import('./content.js').Renderer>} */ ({});
   #host;
   #lang = 'en';
+  #files = /** @type {string|null} */ (null); // the `words` attribute
 
   /** @param {HTMLElement} host */
   constructor(host) { this.#host = host; }
@@ -44,13 +46,19 @@ export class Presenter {
   /** @param {() => void} redraw is called if the language has changed, and again once its texts are loaded */
   async followLanguage(redraw) {
     const lang = languageOf(this.#host);
-    if (lang === this.#lang) return;
+    const files = this.#host.getAttribute('words');
+    if (lang === this.#lang && files === this.#files) return;
 
     this.#lang = lang;
+    this.#files = files;
+    ownWords.delete(this.#host);
     redraw(); // messages and renderers have languages too
 
     const known = wordsIn(lang);
-    await loadWords(lang);
-    if (known !== wordsIn(this.#lang)) redraw();
+    const [own] = await Promise.all([wordsFromFile(this.#host, lang, 'inbox'), loadWords(lang)]);
+    if (lang !== this.#lang || files !== this.#files) return;
+
+    ownWords.set(this.#host, own);
+    if (own || known !== wordsIn(lang)) redraw();
   }
 }

@@ -3,16 +3,6 @@ import {h, say} from './dom.js';
 
 const SILENT_WORKER = 3_000; // ms; a copy of herald-sw.js up to 0.3.0 does not report
 
-/** What the switch says, as in words.js. The other languages are in lang/. */
-export const words = /** @type {Record<string, Record<string, string>>} */ ({
-  en: {
-    push: 'Notify me when this page is closed',
-    'push-denied': 'Your browser blocks notifications from this site. You can allow them in its settings for the site.',
-    'push-asked': 'Your browser needs your permission first. Switch this on again to be asked.',
-    'push-failed': 'That did not work. Please try again later.',
-  },
-});
-
 /** A switch for Web Push. The browser asks for permission only when the user turns it on. */
 export class PushSwitch {
   #push;
@@ -105,12 +95,10 @@ export async function works(push, named) {
  *
  * @param {any} herald `push` is the page's own `Push`, if it has one
  * @param {string|null} worker where the site has herald-sw.js; null or '': /herald-sw.js
- * @param {typeof words} all the inbox's texts, to which those of the switch are added
  * @param {(name: string) => string} text
  */
-export async function pushSwitch(herald, worker, all, text) {
+export async function pushSwitch(herald, worker, text) {
   const push = herald.push ??= new Push(herald, {worker: worker || undefined});
   if (!await works(push, worker)) return undefined;
-  for (const [lang, more] of Object.entries(words)) Object.assign(all[lang], more);
   return new PushSwitch(push, text);
 }

@@ -11,7 +11,7 @@
  *
  * @param {Item} n
  */
-const isRequest = ({action, message}) => !action && Array.isArray(message?.actions)
+export const isRequest = ({action, message}) => !action && Array.isArray(message?.actions)
   && message.actions.some((/** @type {any} */ button) => button?.id && typeof button.id === 'string');
 
 /**

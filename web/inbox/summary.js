@@ -1,4 +1,5 @@
 import {h, icon, say} from './dom.js';
+import {isRequest} from './sight.js';
 
 /**
  * @typedef {import('./feed.js').Row} Row
@@ -66,11 +67,12 @@ class Summary {
    * @param {(count: number) => string} figure
    * @param {boolean} partial the row may have more items than are loaded
    */
-  draw({members = [], chips = [], open}, text, figure, partial) {
+  draw({members = [], chips = [], open, parent}, text, figure, partial) {
     const unread = members.filter((row) => !row.read).length;
     const several = members.length > 1;
 
     this.#count.hidden = !several || !unread;
+    this.#count.classList.toggle('implied', unread === members.length && !partial); // the button has that number
     say(this.#count, partial ? figure(unread).replace(/\+?$/, '+') : figure(unread));
     say(this.#unread, several && unread ? text('stack-unread', unread) : '');
 
@@ -79,6 +81,9 @@ class Summary {
     this.#toggle.title = text('stack-items', members.length);
     say(this.#others, several ? text('stack-more', members.length - 1) : '');
 
+    // The row's text already shows its only kind. But a label also stands for a request that the row does not show.
+    const hidesRequest = members.filter(({n}) => isRequest(n)).length > 1;
+    this.#kinds.classList.toggle('implied', chips.length === 1 && !chips[0].urgent && !parent && !hidesRequest);
     this.#drawKinds(chips, figure);
   }
 

@@ -7,6 +7,7 @@ import {MutableKinds} from './mutable-kinds.js';
 import {drawMuteButtons, exceptions} from './mute-buttons.js';
 import {Mutes} from './mutes.js';
 import {RowOrder} from './order.js';
+import {PauseLine} from './pause-line.js';
 import {archiveRead, markRow, muteRow, openRow, readAll} from './steps.js';
 import {drawDetails, titleOf} from './summary.js';
 import {WorkspaceTags} from './workspace-tags.js';
@@ -21,6 +22,7 @@ import {WorkspaceTags} from './workspace-tags.js';
  * @property {HTMLElement} node the panel
  * @property {(name: string, count?: number|string) => string} text
  * @property {(count: number) => string} figure
+ * @property {() => string} locale of numbers and times
  * @property {() => Selection|undefined} selection
  * @property {() => Drawn[]} drawnRows
  * @property {() => void} enter gives the focus to the first row in view
@@ -38,6 +40,7 @@ export class Triage {
   #keys;
   #scroller;
   #order;
+  #pause;
   #tags = new WorkspaceTags();
   #toArrivals = h('button', 'arrivals', {hidden: true, onclick: () => this.#showArrivals()});
   #unread = h('span', '', {id: 'unread', hidden: true}); // a part of the names of rows
@@ -51,7 +54,8 @@ export class Triage {
     this.#owner = owner;
     this.#history = new History((acted) => this.#drawFor(acted ? 'user' : undefined), (key) => this.#focus(key));
     this.#keys = new KeyList(owner.drawNow);
-    this.node = h('div', 'status', {}, this.#keys.node, this.#history.node, this.#keys.button);
+    this.#pause = new PauseLine(owner);
+    this.node = h('div', 'status', {}, this.#pause.node, this.#keys.node, this.#history.node, this.#keys.button);
 
     this.#scroller = /** @type {HTMLElement} */ (owner.node.querySelector('[part~="scroller"]'));
     owner.node.querySelector('[part~="bulk"]')?.after(h('div', '', {className: 'edge'}, this.#toArrivals, this.#unread));
@@ -111,6 +115,7 @@ export class Triage {
     this.#keys.open = false;
     this.#refocused = undefined;
     this.node.classList.remove('keyboard');
+    this.#pause.draw(undefined, true);
     this.#follow(undefined);
   }
 
@@ -132,7 +137,8 @@ export class Triage {
 
     this.node.hidden = hidden;
     this.#keys.draw(text, host.hasAttribute('stack'));
-    this.#history.draw(text, () => (herald ? exceptions(host, MutableKinds.of(herald)) : []));
+    this.#history.draw(text, () => (herald ? exceptions(this.#owner, MutableKinds.of(herald)) : []));
+    this.#pause.draw(herald, hidden);
     if (!herald) return;
 
     const articles = drawnRows();
@@ -141,9 +147,8 @@ export class Triage {
     if (this.#refocused && !this.#refocused.node.isConnected) this.#focusRow(this.#refocused.row.key);
     this.#order.reaction.compare(MutableKinds.of(herald));
 
-    if (articles[0]?.row.members) MutableKinds.of(herald).watch(drawSoon);
     drawDetails(articles, {text, figure, partial}, (key) => this.#toggle(key));
-    drawMuteButtons(herald, articles, text, drawSoon, (row, muted) => this.#mute(row, muted));
+    drawMuteButtons(herald, articles, text, (row, muted) => this.#mute(row, muted));
     this.#tags.draw(herald, articles, drawSoon);
     this.#order.pointer.settle();
   }
@@ -177,6 +182,7 @@ export class Triage {
 
     this.#offs = [
       () => listeners.delete(drawSoon),
+      herald.on('preferences', drawSoon),
       herald.on('frame', ({type, id}) => {
         if (type === 'recall' || type === 'update') this.#history.outdate(id);
         if (type === 'recall') this.#order.arrivals.recalled(id);

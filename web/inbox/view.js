@@ -70,6 +70,8 @@ export class View {
   async onDemand() {
     const all = await import('herald-client/on-demand');
     this.#root.adoptedStyleSheets[1] = all.style;
+    Object.assign(words.en, all.triageWords.en);
+
     return all;
   }
 

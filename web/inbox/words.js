@@ -64,6 +64,9 @@ const files = /** @type {Record<string, () => Promise<{default: Record<string, s
 
 const chosen = /** @type {Record<string, string>} */ ({}); // by language, because each text of each item asks
 
+/** The texts that each element has from a words file. */
+export const ownWords = /** @type {WeakMap<Element, Record<string, string>|undefined>} */ (new WeakMap());
+
 /** @param {string} lang */
 const fileFor = (lang) => chosen[lang] ??= closest(Object.keys(files), lang) ?? lang.split('-')[0];
 
@@ -76,7 +79,7 @@ export const wordsIn = (lang) => words[fileFor(lang)];
  * @param {Element} element
  * @param {string} lang
  */
-export const formatFor = (element, lang) => (wordsIn(lang) || element.hasAttribute('text-now') ? lang : 'en');
+export const formatFor = (element, lang) => (wordsIn(lang) || ownWords.get(element) || element.hasAttribute('text-now') ? lang : 'en');
 
 /**
  * Adds a language to `words`, if there is a file for it. If that cannot be loaded, the texts stay English.
@@ -93,7 +96,7 @@ export async function loadWords(lang) {
 }
 
 /**
- * A text of an element: its attribute, the language's, or the English one.
+ * A text of an element: its attribute, its words file's, the language's, or the English one.
  *
  * @param {Element} element
  * @param {string} lang
@@ -104,7 +107,8 @@ export function wordFor(element, lang, name, filled = '') {
   const names = (/** @type {string} */ plurals) =>
     (typeof filled === 'number' ? [`${name}-${new Intl.PluralRules(plurals).select(filled)}`, `${name}-other`] : [name]);
   const own = names(lang);
-  const found = [...own.map((n) => element.getAttribute(`text-${n}`)), ...own.map((n) => wordsIn(lang)?.[n]), ...names('en').map((n) => words.en[n])];
+  const translated = [ownWords.get(element), wordsIn(lang)].flatMap((texts) => own.map((n) => texts?.[n]));
+  const found = [...own.map((n) => element.getAttribute(`text-${n}`)), ...translated, ...names('en').map((n) => words.en[n])];
   return (found.find((text) => typeof text === 'string') ?? '').replace(/{\w+}/, () => filled.toLocaleString(formatFor(element, lang)));
 }
 

@@ -158,6 +158,9 @@ func checkWords(value []byte, model any, key, tag string) error {
 
 	err := notify.Members(value, func(name string, value []byte) error {
 		inner := strings.TrimPrefix(key+"."+name, ".")
+		if inner == "inbox" || inner == "preferences" {
+			return nil // the browser's elements read these from the same file
+		}
 		if _, ok := members[name]; !ok {
 			return fmt.Errorf("%.80q is not a known key (known: %s)", inner, known)
 		}

@@ -25,7 +25,7 @@ func TestWordFilesAddAndChangeLanguages(t *testing.T) {
 	template, err := parseWordFiles(map[string]string{
 		"words.pl.json":    "\ufeff" + `{"email":{"unread":{"one":"# powiadomienie","few":"# powiadomienia","many":"# powiadomień"}}}`,
 		"words.de.json":    `{"email":{"turnedOn":"Weil du es willst."}}`,
-		"words.de_CH.json": `{"open":"Uftue"}`,
+		"words.de_CH.json": `{"open":"Uftue","inbox":{"title":"Mäldige"},"preferences":{}}`,
 		"words.en.json":    `{"open":"<View>"}`,
 		"words.he.json":    `{}`,
 	})

@@ -27,7 +27,7 @@ type Kind struct {
 
 	Channels []string `json:"channels,omitzero"` // the only ones on which it is ever sent, besides the inbox
 
-	EmailOnly bool `json:"emailOnly,omitempty"` // the panel offers no switch for the inbox
+	EmailOnly *bool `json:"emailOnly,omitempty"` // the panel offers no switch for the inbox
 
 	OneClick string `json:"oneClick,omitempty"` // what a mail program's Unsubscribe stops
 }
@@ -129,9 +129,7 @@ func parseKind(entry []byte, at string) (k Kind, err error) {
 				err = errors.New(`must be "thing" or "entry"`)
 			}
 		case name == "emailOnly":
-			var on *bool
-			on, err = parseBool(value)
-			k.EmailOnly = err == nil && *on
+			k.EmailOnly, err = parseBool(value)
 		case name == "ignoreMutes":
 			k.IgnoreMutes, err = parseBool(value)
 		default:

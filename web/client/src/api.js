@@ -8,8 +8,10 @@ const SHARE_TIME = 5_000; // ms in which requests wait for the connection's call
 /** Requests to the gateway with the user's credentials: a token if the app has one, and the cookies. */
 export class Api {
   gateway;
+  logins = 0; // it grows whenever the next token may be another user's
   #options;
   #jwt = /** @type {string|undefined} */ (undefined); // the token function's last result
+  #rejected = /** @type {string|undefined} */ (undefined); // the last token that got 401
   #call = /** @type {string|Promise<string>} */ (''); // its last call
   #sharedUntil = 0; // Date.now(); 0 once that call has ended
 
@@ -28,7 +30,7 @@ export class Api {
     const {token} = this.#options;
     if (typeof token !== 'function') return trimmed(token);
 
-    const valid = expiry(this.#jwt) > Date.now() + MIN_TOKEN_LIFE;
+    const valid = this.#jwt !== this.#rejected && expiry(this.#jwt) > Date.now() + MIN_TOKEN_LIFE;
     if (valid && !fresh) return this.#jwt;
 
     if (fresh || Date.now() >= this.#sharedUntil) {
@@ -47,6 +49,28 @@ export class Api {
   forgetToken() {
     this.#jwt = undefined;
     this.#sharedUntil = 0;
+    this.logins++;
+  }
+
+  /**
+   * Sends a request with a token. If the gateway rejects one that was kept, it sends the request again with a new one,
+   * because a token can expire earlier than a slow clock says.
+   *
+   * @template {{status: number}} T
+   * @param {(token: string|undefined) => Promise<T>} send
+   */
+  async authorized(send) {
+    const kept = this.#jwt;
+    const logins = this.logins;
+    const token = await this.token();
+
+    const response = await send(token);
+    if (response.status !== 401 || !kept || token !== kept || logins !== this.logins) return response;
+
+    this.#rejected = kept;
+    const renewed = await this.token().catch(() => kept);
+
+    return renewed === kept || logins !== this.logins ? response : send(renewed);
   }
 
   /**
@@ -58,7 +82,7 @@ export class Api {
    * @param {string} [method] of a request without a body
    */
   async ask(path, query, body, method) {
-    const {status, data, reason} = await this.gateway.ask(this.gateway.url(path, query), await this.token(), {body, method});
+    const {status, data, reason} = await this.authorized((token) => this.gateway.ask(this.gateway.url(path, query), token, {body, method}));
     if (status !== 200) throw failure(reason, status);
     return data;
   }
@@ -68,9 +92,9 @@ export class Api {
    * @param {RequestInit & {leaving?: boolean}} [init] `leaving`: the page is ending, and cannot wait for a new token
    */
   async request(path, init) {
-    const token = (init?.leaving && this.#jwt) || await this.token();
+    const send = (/** @type {string|undefined} */ token) => this.gateway.fetch(this.gateway.url(path), token, init);
 
-    return this.gateway.fetch(this.gateway.url(path), token, init);
+    return init?.leaving && this.#jwt ? send(this.#jwt) : this.authorized(send);
   }
 
   /**

@@ -55,7 +55,7 @@ export class CatchUp {
 
     for (let backoff = RETRY_MIN; this.#wanted(); backoff *= 2) {
       const url = api.gateway.url('poll', {since: stream.last, changed: changedBefore(stream.last), wait: 0});
-      const response = await api.token().then((token) => api.gateway.ask(url, token)).catch(() => undefined);
+      const response = await api.authorized((token) => api.gateway.ask(url, token)).catch(() => undefined);
 
       const status = response?.data?.hello ? 200 : response?.data?.frames?.[0]?.code ?? response?.status;
       const temporary = !status || status === 429 || (status >= 500 && status < 600) || status >= 4100;

@@ -214,6 +214,7 @@ export class Tab {
 
   /** Drops the toasts, marks and acks that are pending. */
   forgetUser() {
+    this.api.logins++;
     this.toaster.clear();
     this.stream.clear();
     this.viewing.restart();

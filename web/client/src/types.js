@@ -170,6 +170,8 @@
  * @property {string} [digestAt] The time of day at which daily and weekly digests are sent, as `HH:MM`.
  * @property {string[]} [unsubscribed] The patterns that the user has unsubscribed from. Their email stays off until it
  *   is turned on for exactly that pattern.
+ * @property {string} [pausedUntil] When the user's pause ends, as an RFC 3339 time.
+ * @property {string[]} [pausedDays] The weekdays on which notifications are paused, from `mon` to `sun`.
  */
 
 /** @typedef {'immediate'|'daily'|'weekly'} Schedule */

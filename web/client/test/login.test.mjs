@@ -1,7 +1,7 @@
 // Logout, a new session, and another user.
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
-import {advance, connected, controlPage, current, json, paths, problem, settle, start, world} from './page.mjs';
+import {advance, connected, controlPage, current, json, jwt, paths, problem, settle, start, world} from './page.mjs';
 
 controlPage();
 
@@ -121,4 +121,35 @@ test('a refused ticket clears nothing', async () => {
   assert.deepEqual([paths(), current().protocols], [['ws'], ['herald.v1']]);
   current().hello({unread: 3});
   assert.deepEqual([cleared, run.of('unread'), run.client.state], [[], [3], 'open']);
+});
+
+/** A client whose first token has expired at the gateway, although it has ten minutes left by the page's clock. */
+async function withSlowClock() {
+  const tokens = [];
+  const run = await connected({token: () => tokens[tokens.push(jwt(600, tokens.length)) - 1]});
+  world.answers.default = (request) => (request.headers.Authorization === `Bearer ${tokens[0]}` ? problem(401) : json({items: []}))();
+
+  return {...run, tokens};
+}
+
+test('a request gets a new token if the kept one has expired before the page\'s clock says so', async () => {
+  const {client, tokens} = await withSlowClock();
+  const [page, response] = await Promise.all([client.inbox(), client.request('preferences')]);
+
+  assert.deepEqual([page.items, response.status], [[], 200]);
+
+  const calls = tokens.length;
+  await client.inbox();
+  assert.equal(tokens.length, calls);
+});
+
+test('a request is not sent again after a logout, because the next token may be another user\'s', async () => {
+  const {client, tokens} = await withSlowClock();
+  world.answers.preferences = () => {
+    client.logout();
+    return problem(401)();
+  };
+
+  assert.equal((await client.request('preferences')).status, 401);
+  assert.equal(tokens.length, 1);
 });

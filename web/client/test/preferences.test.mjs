@@ -446,3 +446,11 @@ test('a kind that is only emailed can be turned on, whatever has muted it', () =
     }
   }
 });
+
+test('an email-only kind has no switch for the inbox, unless the user has muted it', () => {
+  const kinds = [{kind: 'export.*', emailOnly: true}, {kind: 'export.failed', emailOnly: false}, {kind: 'export.done'}];
+  const offered = (stored) => rowsOf(stored, kinds).slice(1).map(({channels}) => channels.inbox.offered);
+
+  assert.deepEqual(offered({}), [false, true, false]);
+  assert.deepEqual(offered({muted: ['export.done']}), [false, true, true]);
+});

@@ -1,4 +1,4 @@
-// Arabic, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Arabic, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: 'الإشعارات',
   new: 'الجديدة: {n}',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'إيقاف الإشعارات عن هذا',
   unmute: 'إلغاء الكتم',
   muted: 'تم الكتم. لن تصلك إشعارات عن هذا.',
+  'muted-except': 'سيظل يصلك: {name}.',
   unmuted: 'ستصلك الإشعارات عن هذا مجددًا.',
   undo: 'تراجع',
   'undo-earlier': 'تراجع عن الخطوة السابقة',
@@ -68,6 +69,9 @@ export default {
   'others-few': '{n} أشخاص آخرين',
   'others-many': '{n} شخصًا آخر',
   'others-other': '{n} شخص آخر',
+  'key-leave': 'مغادرة القائمة',
+  paused: 'متوقفة مؤقتًا حتى {date}',
+  resume: 'استئناف',
   push: 'أبلغني عندما تكون هذه الصفحة مغلقة',
   'push-denied': 'يحظر متصفحك إشعارات هذا الموقع. يمكنك السماح بها من إعدادات الموقع.',
   'push-asked': 'يحتاج متصفحك إلى إذنك أولًا. فعّل هذا الخيار مجددًا ليطلبه منك.',

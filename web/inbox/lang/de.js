@@ -1,4 +1,4 @@
-// German, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// German, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: 'Benachrichtigungen',
   new: '{n} neu',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'Keine Benachrichtigungen mehr dazu',
   unmute: 'Stummschaltung aufheben',
   muted: 'Stummgeschaltet. Keine Benachrichtigungen mehr dazu.',
+  'muted-except': 'Weiterhin erhalten Sie: {name}.',
   unmuted: 'Sie erhalten dazu wieder Benachrichtigungen.',
   undo: 'Rückgängig',
   'undo-earlier': 'Vorigen Schritt rückgängig machen',
@@ -66,6 +67,9 @@ export default {
   and: ' und ',
   'others-one': '{n} weitere Person',
   'others-other': '{n} weitere',
+  'key-leave': 'Liste verlassen',
+  paused: 'Pausiert bis {date}',
+  resume: 'Fortsetzen',
   push: 'Auch ohne offene Seite benachrichtigen',
   'push-denied': 'Ihr Browser blockiert Benachrichtigungen dieser Seite. Sie können sie in seinen Einstellungen für die Seite erlauben.',
   'push-asked': 'Ihr Browser braucht dafür Ihre Erlaubnis. Schalten Sie es noch einmal ein, dann fragt er wieder.',

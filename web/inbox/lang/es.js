@@ -1,4 +1,4 @@
-// Spanish, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Spanish, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: 'Notificaciones',
   new: 'Nuevas: {n}',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'Dejar de recibir notificaciones sobre esto',
   unmute: 'Dejar de silenciar',
   muted: 'Silenciado. No habrá más notificaciones sobre esto.',
+  'muted-except': 'Seguirás recibiendo: {name}.',
   unmuted: 'Las notificaciones sobre esto vuelven a estar activas.',
   undo: 'Deshacer',
   'undo-earlier': 'Deshacer la acción anterior',
@@ -69,6 +70,9 @@ export default {
   and: ' y ',
   'others-one': '{n} persona más',
   'others-other': '{n} personas más',
+  'key-leave': 'Salir de la lista',
+  paused: 'En pausa hasta el {date}',
+  resume: 'Reanudar',
   push: 'Avisarme cuando esta página esté cerrada',
   'push-denied': 'Tu navegador bloquea las notificaciones de este sitio. Puedes permitirlas en sus ajustes del sitio.',
   'push-asked': 'Tu navegador necesita tu permiso. Vuelve a activar esta opción para que te lo pida.',

@@ -1,4 +1,4 @@
-// French, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// French, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: 'Notifications',
   new: 'Nouveautés : {n}',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'Ne plus recevoir de notifications à ce sujet',
   unmute: 'Réactiver',
   muted: 'En sourdine. Plus de notifications à ce sujet.',
+  'muted-except': 'Vous recevrez toujours : {name}.',
   unmuted: 'Les notifications à ce sujet sont réactivées.',
   undo: 'Annuler',
   'undo-earlier': 'Annuler l’action précédente',
@@ -70,6 +71,9 @@ export default {
   and: ' et ',
   'others-one': '{n} autre personne',
   'others-other': '{n} autres personnes',
+  'key-leave': 'Quitter la liste',
+  paused: 'En pause jusqu’au {date}',
+  resume: 'Reprendre',
   push: 'Me prévenir quand cette page est fermée',
   'push-denied': 'Votre navigateur bloque les notifications de ce site. Vous pouvez les autoriser dans ses paramètres pour ce site.',
   'push-asked': 'Votre navigateur a besoin de votre autorisation. Réactivez cette option pour qu’il vous la demande.',

@@ -1,4 +1,4 @@
-// Japanese, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Japanese, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: '通知',
   new: '新着{n}件',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'この件の通知を停止',
   unmute: 'ミュートを解除',
   muted: 'ミュートしました。この件は通知されません。',
+  'muted-except': '次の通知は引き続き届きます：{name}。',
   unmuted: 'この件の通知を再開しました。',
   undo: '元に戻す',
   'undo-earlier': 'その前の操作も元に戻す',
@@ -64,6 +65,9 @@ export default {
   comma: '、',
   and: '、',
   'others-other': '他{n}人',
+  'key-leave': 'リストから移動',
+  paused: '{date}まで一時停止中',
+  resume: '再開',
   push: 'このページを閉じていても通知する',
   'push-denied': 'ブラウザがこのサイトの通知をブロックしています。サイトの設定で許可できます。',
   'push-asked': 'ブラウザでの許可が必要です。もう一度オンにすると確認が表示されます。',

@@ -1,4 +1,4 @@
-// Brazilian Portuguese, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Brazilian Portuguese, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: 'Notificações',
   new: 'Novas: {n}',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': 'Parar de receber notificações sobre isto',
   unmute: 'Reativar',
   muted: 'Silenciado. Não haverá mais notificações sobre isto.',
+  'muted-except': 'Você continuará recebendo: {name}.',
   unmuted: 'As notificações sobre isto foram reativadas.',
   undo: 'Desfazer',
   'undo-earlier': 'Desfazer a ação anterior',
@@ -70,6 +71,9 @@ export default {
   and: ' e ',
   'others-one': 'mais {n} pessoa',
   'others-other': 'mais {n} pessoas',
+  'key-leave': 'Sair da lista',
+  paused: 'Em pausa até {date}',
+  resume: 'Retomar',
   push: 'Avisar quando esta página estiver fechada',
   'push-denied': 'Seu navegador bloqueia as notificações deste site. Você pode permiti-las nas configurações do site.',
   'push-asked': 'Seu navegador precisa da sua permissão. Ative esta opção de novo para que ele a solicite.',

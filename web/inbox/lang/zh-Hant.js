@@ -1,4 +1,4 @@
-// Traditional Chinese, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Traditional Chinese, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: '通知',
   new: '{n} 則新通知',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': '不再接收與此相關的通知',
   unmute: '取消靜音',
   muted: '已靜音，不再接收與此相關的通知。',
+  'muted-except': '仍會收到：{name}。',
   unmuted: '已恢復與此相關的通知。',
   undo: '復原',
   'undo-earlier': '復原上一步',
@@ -64,6 +65,9 @@ export default {
   comma: '、',
   and: '和',
   'others-other': '其他 {n} 人',
+  'key-leave': '離開清單',
+  paused: '已暫停至 {date}',
+  resume: '恢復',
   push: '頁面關閉時也通知我',
   'push-denied': '瀏覽器已封鎖此網站的通知。你可以在網站設定中允許通知。',
   'push-asked': '瀏覽器需要你的授權。請再次開啟以顯示授權提示。',

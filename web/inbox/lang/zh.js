@@ -1,4 +1,4 @@
-// Simplified Chinese, model-translated. The names are those of words.js, triage-words.js and push-switch.js.
+// Simplified Chinese, model-translated. The names are those of words.js and triage-words.js.
 export default {
   title: '通知',
   new: '{n} 条新通知',
@@ -14,6 +14,7 @@ export default {
   'mute-hint': '不再接收与此相关的通知',
   unmute: '取消静音',
   muted: '已静音，不再接收与此相关的通知。',
+  'muted-except': '仍会收到：{name}。',
   unmuted: '已恢复与此相关的通知。',
   undo: '撤销',
   'undo-earlier': '撤销上一步',
@@ -64,6 +65,9 @@ export default {
   comma: '、',
   and: '和',
   'others-other': '其他 {n} 人',
+  'key-leave': '离开列表',
+  paused: '已暂停至 {date}',
+  resume: '恢复',
   push: '页面关闭时也通知我',
   'push-denied': '浏览器已屏蔽此网站的通知。你可以在网站设置中允许通知。',
   'push-asked': '浏览器需要你的授权。请再次开启以显示授权提示。',

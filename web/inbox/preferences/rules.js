@@ -5,9 +5,9 @@
  * @typedef {{from: string, to: string, timezone?: string}} QuietHours
  * @typedef {Omit<import('herald-client').Preferences, 'type'>} Stored
  * @typedef {import('herald-client').Schedule} Schedule
- * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
+ * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, emailOnly?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
  *
- * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last six, 0.8.0 the last three, and 0.10.0 the last one
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last seven, 0.8.0 the last four, and 0.10.0 the last two
  * @property {string[]} channels
  * @property {Schedule[]} schedules
  * @property {string} timezone
@@ -18,6 +18,7 @@
  * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
  * @property {Record<string, Kind['label']>} [labels] by channel
+ * @property {number} [longestPause] in seconds
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -30,6 +31,8 @@
  * @property {Partial<QuietHours>|null} [quietHours]
  * @property {Record<string, Schedule|null>|null} [emailSchedule]
  * @property {string|null} [digestAt]
+ * @property {string|null} [pausedUntil]
+ * @property {string[]|null} [pausedDays]
  *
  * @typedef {object} Switch
  * @property {boolean} on
@@ -206,7 +209,8 @@ export function rowsOf(stored, kinds, names = USUAL, context = {}) {
   const switchOf = (kind, channel) => {
     const stores = !offBy(kind, 'inbox');
     const on = stores && !offBy(kind, channel);
-    const offered = offers(kind, channel);
+    const emailOnly = channel === 'inbox' && stores && closest(kind, (pattern) => catalogue.get(pattern)?.emailOnly);
+    const offered = offers(kind, channel) && !emailOnly;
     const locked = locks(kind, channel);
     const mixed = on && !locked && channel === 'email' && unsubscribesOf(kind).length > 0;
 

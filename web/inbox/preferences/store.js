@@ -36,8 +36,8 @@ export const unknown = {
 };
 
 /** @type {(document: Stored) => Stored} without the fields that only a frame or a GET has */
-const storedIn = ({muted, channels, quietHours, emailSchedule, digestAt, unsubscribed}) =>
-  merge({}, {muted, channels, quietHours, emailSchedule, digestAt, unsubscribed});
+const storedIn = ({muted, channels, quietHours, emailSchedule, digestAt, unsubscribed, pausedUntil, pausedDays}) =>
+  merge({}, {muted, channels, quietHours, emailSchedule, digestAt, unsubscribed, pausedUntil, pausedDays});
 
 /** @type {(workspace: string) => string} */
 const pathOf = (workspace) => `preferences/workspaces/${encodeURIComponent(workspace)}`;

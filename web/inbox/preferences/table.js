@@ -126,7 +126,7 @@ export class Table {
       const {on, disabled, offered} = row.channels[channel];
       return on && disabled && offered;
     });
-    const reasons = [locks.length && 'required', row.locked && row.kind !== ALL && 'locked', locks.includes('email') && 'locked-email'];
+    const reasons = [locks.length && 'required', row.locked && row.kind !== ALL && row.channels.inbox.offered && 'locked', locks.includes('email') && 'locked-email'];
     say(hint, reasons.flatMap((key) => (key ? text(key) : [])).join(' · '));
 
     const changed = marked.map((channel) => this.#names[channel]).join(', ');

@@ -3,6 +3,7 @@ import { Gateway } from './gateway.js';
 export declare class Api {
     #private;
     gateway: Gateway;
+    logins: number;
     /**
      * @param {typeof globalThis} env
      * @param {string|URL} url
@@ -12,6 +13,16 @@ export declare class Api {
     /** @param {boolean} [fresh] calls the token function even if its last token is still valid */
     token(fresh?: boolean): Promise<string | undefined>;
     forgetToken(): void;
+    /**
+     * Sends a request with a token. If the gateway rejects one that was kept, it sends the request again with a new one,
+     * because a token can expire earlier than a slow clock says.
+     *
+     * @template {{status: number}} T
+     * @param {(token: string|undefined) => Promise<T>} send
+     */
+    authorized<T extends {
+        status: number;
+    }>(send: (token: string | undefined) => Promise<T>): Promise<T>;
     /**
      * Returns the response's JSON. Rejects with `status` unless that is 200.
      *

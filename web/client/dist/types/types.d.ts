@@ -312,6 +312,14 @@ export type Preferences = {
      * is turned on for exactly that pattern.
      */
     unsubscribed?: string[];
+    /**
+     * When the user's pause ends, as an RFC 3339 time.
+     */
+    pausedUntil?: string;
+    /**
+     * The weekdays on which notifications are paused, from `mon` to `sun`.
+     */
+    pausedDays?: string[];
 };
 export type Schedule = 'immediate' | 'daily' | 'weekly';
 export type Events<Message = any> = {
@@ -714,6 +722,8 @@ export type Shows = (labels: Labels) => boolean | undefined;
  * @property {string} [digestAt] The time of day at which daily and weekly digests are sent, as `HH:MM`.
  * @property {string[]} [unsubscribed] The patterns that the user has unsubscribed from. Their email stays off until it
  *   is turned on for exactly that pattern.
+ * @property {string} [pausedUntil] When the user's pause ends, as an RFC 3339 time.
+ * @property {string[]} [pausedDays] The weekdays on which notifications are paused, from `mon` to `sun`.
  */
 /** @typedef {'immediate'|'daily'|'weekly'} Schedule */
 /**

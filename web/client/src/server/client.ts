@@ -789,8 +789,9 @@ export class Herald {
   /**
    * Replaces a user's general preferences.
    *
-   * The user's unsubscribes stay in force. `emailSchedule`, `digestAt` and `linked` keep their
-   * stored values if you leave them out. To change only some preferences, use `updatePreferences`.
+   * The user's unsubscribes stay in force. `emailSchedule`, `digestAt`, `pausedUntil`, `pausedDays`
+   * and `linked` keep their stored values if you leave them out. To change only some preferences,
+   * use `updatePreferences`.
    *
    * The API key needs the scope `publish`.
    *
@@ -839,8 +840,8 @@ export class Herald {
   /**
    * Replaces a user's preferences for one workspace.
    *
-   * It works like `setPreferences`, but rejects `quietHours` and `digestAt`, which exist only in
-   * the general preferences.
+   * It works like `setPreferences`, but rejects the fields that exist only in the general
+   * preferences, such as `quietHours` and `pausedUntil`.
    *
    * The API key needs the scope `publish`.
    *

@@ -925,6 +925,18 @@ export interface Preferences {
    */
   digestAt?: string;
   /**
+   * When the user's pause ends, as an RFC 3339 time. Until then, pages stay silent, email waits,
+   * and push notifications are skipped. A past time resumes. If you leave it out, `setPreferences`
+   * keeps the stored value. A workspace's preferences can't have it.
+   */
+  pausedUntil?: string;
+  /**
+   * Up to six weekdays, from `mon` to `sun`, on which email waits and push notifications are
+   * skipped. If you leave it out, `setPreferences` keeps the stored value. A workspace's
+   * preferences can't have it.
+   */
+  pausedDays?: string[];
+  /**
    * The custom channels on which your app can reach the user, by name. If you leave it out,
    * `setPreferences` keeps the stored value. A workspace's preferences can't have it.
    */
@@ -955,6 +967,10 @@ export interface PreferencesPatch {
   emailSchedule?: Record<string, EmailSchedule | null> | null;
   /** The time of daily and weekly digests, such as `17:00`. */
   digestAt?: string | null;
+  /** When the user's pause ends, as a `Date` or an RFC 3339 time. `null` resumes. */
+  pausedUntil?: Date | string | null;
+  /** The weekdays on which notifications are paused. This replaces the whole list. */
+  pausedDays?: string[] | null;
   /**
    * The links to change, by custom channel. An empty object links the user, and `null` unlinks
    * them.
@@ -1010,6 +1026,8 @@ export interface PreferenceOptions {
    * general preferences.
    */
   browsers?: number;
+  /** How far ahead a pause may end, in seconds. It is set only for the general preferences. */
+  longestPause?: number;
   /**
    * Up to 50 workspaces in which the user has turned off email. It is set only for the general
    * preferences.
@@ -1103,6 +1121,11 @@ export interface Kind {
   lockedChannels?: string[];
   /** Whether the kind also reaches users who have muted its resource. */
   ignoreMutes?: boolean;
+  /**
+   * Whether the kind is only ever emailed, so that the preferences panel has no Inbox checkbox for
+   * it.
+   */
+  emailOnly?: boolean;
   /**
    * What the Unsubscribe button of an email client does: `thing` mutes the resource, and `entry`
    * stops this kind's email.

@@ -46,11 +46,14 @@ declare const Base: typeof HTMLElement;
  * @attr channels The channels that have a column in the preferences panel, separated by spaces, as in `inbox email`. By
  *   default, the panel shows all available channels.
  * @attr lang The language of the inbox. The default is the page's language. If Herald doesn't have that language, the
- *   inbox uses English for its texts, and also for times and numbers. To get times and numbers in your language anyway,
- *   set `text-now`.
+ *   inbox uses English for its texts, and also for times and numbers. To add the language, set `words`.
+ * @attr words The URLs of words files, separated by spaces, as in `/words.pl.json /words.cs.json`. The inbox and its
+ *   preferences panel load the file whose name has the element's language, and use its texts. A file without a language
+ *   in its name is used if no other one matches.
  * @attr text-… Replaces one of the inbox's texts, as in `text-title="Updates"`. In a text, `{n}` stands for a number
  *   and `{text}` for the notification's text. The texts whose names start with `others-` and `events-` accept every
- *   plural category of `Intl.PluralRules`, as in `text-others-few`.
+ *   plural category of `Intl.PluralRules`, as in `text-others-few`. If you set `text-now`, times and numbers are in the
+ *   element's language even if Herald doesn't have it.
  * @fires notificationclick The user has clicked a notification in the list, a toast or a push notification, or has
  *   pressed Enter on a notification. `event.detail` is the notification.
  *
@@ -109,6 +112,7 @@ declare const Base: typeof HTMLElement;
  * @csspart tab,selected Each tab, and the selected tab.
  * @csspart count The unread count in a tab.
  * @csspart notice,retry The line that reports a problem, such as a lost connection, and its "Try again" button.
+ * @csspart paused,resume The line that says "Paused until …", and its "Resume" button.
  * @csspart preferences The container of the preferences panel.
  * @csspart scroller The area that scrolls.
  * @csspart list The list of notifications.
@@ -142,11 +146,12 @@ declare const Base: typeof HTMLElement;
  * @csspart stack With the `stack` attribute, the row for a resource. It is also an `item`.
  * @csspart nested A notification inside an expanded row. It is also an `item`.
  * @csspart stack-summary The container of a row's kinds and its expand button.
- * @csspart stack-count The number of unread notifications in a row.
+ * @csspart stack-count The number of unread notifications in a row. If all of them are unread, a dot takes its place.
  * @csspart stack-toggle The button that expands or collapses a row.
- * @csspart kinds,kind The labels of the kinds in a row, and each label.
+ * @csspart kinds,kind The labels of the kinds in a row, and each label. They appear if the row has several kinds, or an
+ *   urgent one.
  * @csspart urgent The label of a kind that ignores mutes, while the row has an unread notification of that kind.
- * @csspart status The area below the list that holds the undo notice and the keyboard shortcuts.
+ * @csspart status The area below the list that holds the notice of a pause, the undo notice and the keyboard shortcuts.
  * @csspart undo-notice The notice that says what the user has just done.
  * @csspart undo-subject The title of the row that was changed, in that notice.
  * @csspart undo The "Undo" button.

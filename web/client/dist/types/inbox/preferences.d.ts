@@ -1,7 +1,7 @@
 declare const Base: typeof HTMLElement;
 /**
  * `<herald-preferences>` is the ready-made preferences panel. In it, users choose which kinds of notification they get
- * on each channel, set an email schedule and quiet hours, unmute resources, and turn on Web Push.
+ * on each channel, pause notifications, set an email schedule and quiet hours, unmute resources, and turn on Web Push.
  *
  * @attr src The address of the gateway, with or without `/ws` at the end. The default is `/ws`.
  * @attr token-url A URL in your app that returns the user's JWT, either as plain text or as `{"token": "…"}`. Without
@@ -14,6 +14,9 @@ declare const Base: typeof HTMLElement;
  *   preferences.
  * @attr workspace-name The name to show for that workspace if the gateway doesn't supply a registered name.
  * @attr lang The language of the panel. The default is the page's language.
+ * @attr words The URLs of words files, separated by spaces, as in `/words.pl.json /words.cs.json`. The panel loads the
+ *   file whose name has the element's language, and uses its texts. A file without a language in its name is used if no
+ *   other one matches.
  * @attr text-… Replaces one of the panel's texts, as in `text-title="Notifications"`.
  * @cssprop --herald-accent The accent color.
  * @cssprop --herald-radius How round the corners are. The default is `14px`.
@@ -34,6 +37,13 @@ declare const Base: typeof HTMLElement;
  * @csspart error That line while it says that a change wasn't saved.
  * @csspart unsaved The container of the notice that appears when a change fails after the panel was closed or hidden.
  *   It is outside this element, in the inbox or in the page's `body`.
+ * @csspart paused,resume The line that says "Paused until …", and its "Resume" button.
+ * @csspart pause,pause-title The section for pausing notifications, and the heading that opens it.
+ * @csspart pause-summary The list of paused weekdays in that heading.
+ * @csspart pause-hint Each explanation in that section.
+ * @csspart pause-choices,pause-choice The container of the buttons that start a pause, and each button.
+ * @csspart pause-date The field for the date on which the pause ends.
+ * @csspart pause-days,pause-day The group of weekdays, and each day.
  * @csspart scopes,scope The choice between "Everywhere" and the current workspace, and each of the two options.
  * @csspart scope-title A heading that says that the preferences below it apply to all workspaces.
  * @csspart email-off,email-off-text A banner that explains why the user isn't getting email, and its text.

@@ -11,6 +11,7 @@ export type Kind = {
     locked?: boolean;
     lockedChannels?: string[];
     ignoreMutes?: boolean;
+    emailOnly?: boolean;
     channels?: string[];
     default?: Record<string, boolean>;
 };
@@ -53,6 +54,10 @@ export type Options = {
      * by channel
      */
     labels?: Record<string, Kind['label']>;
+    /**
+     * in seconds
+     */
+    longestPause?: number;
 };
 export type Context = {
     /**
@@ -74,6 +79,8 @@ export type Patch = {
     quietHours?: Partial<QuietHours> | null;
     emailSchedule?: Record<string, Schedule | null> | null;
     digestAt?: string | null;
+    pausedUntil?: string | null;
+    pausedDays?: string[] | null;
 };
 export type Switch = {
     on: boolean;
@@ -129,9 +136,9 @@ export type Row = {
  * @typedef {{from: string, to: string, timezone?: string}} QuietHours
  * @typedef {Omit<import('herald-client').Preferences, 'type'>} Stored
  * @typedef {import('herald-client').Schedule} Schedule
- * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
+ * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, emailOnly?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
  *
- * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last six, 0.8.0 the last three, and 0.10.0 the last one
+ * @typedef {object} Options what the gateway can do; release 0.7.0 lacks the last seven, 0.8.0 the last four, and 0.10.0 the last two
  * @property {string[]} channels
  * @property {Schedule[]} schedules
  * @property {string} timezone
@@ -142,6 +149,7 @@ export type Row = {
  * @property {{id: string, name?: string, schedules?: Schedule[], emailSchedule?: Record<string, Schedule>, switches?: boolean}[]} [workspacesChanged] those that have preferences
  * @property {string[]} [asPublished] the patterns whose `immediate` only exempts them from a wider schedule
  * @property {Record<string, Kind['label']>} [labels] by channel
+ * @property {number} [longestPause] in seconds
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
@@ -154,6 +162,8 @@ export type Row = {
  * @property {Partial<QuietHours>|null} [quietHours]
  * @property {Record<string, Schedule|null>|null} [emailSchedule]
  * @property {string|null} [digestAt]
+ * @property {string|null} [pausedUntil]
+ * @property {string[]|null} [pausedDays]
  *
  * @typedef {object} Switch
  * @property {boolean} on
