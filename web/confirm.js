@@ -6,12 +6,13 @@ const dialog = /** @type {HTMLDialogElement} */ ($('confirm'));
 /**
  * confirm reports whether the reader agrees. Cancel has the focus, so that a stray Enter does nothing.
  * @param {string} question @param {string} action the button's label @param {Node[]} content
- * @param {string} [refusal] the label of Cancel
+ * @param {{refusal?: string, irreversible?: boolean}} [how] `refusal` is the label of Cancel
  * @returns {Promise<boolean>}
  */
-export function confirm(question, action, content, refusal = 'Cancel') {
+export function confirm(question, action, content, { refusal = 'Cancel', irreversible = false } = {}) {
   $('question').textContent = question;
   $('proceed').textContent = action;
+  $('proceed').classList.toggle('danger', irreversible);
   $('cancel').textContent = refusal;
   $('plan').replaceChildren(...content);
   dialog.showModal();

@@ -180,7 +180,10 @@ function showRedis({ redis }) {
     ...(difference == null ? [] : [['clock difference', millis(difference / 1e6)]]),
     ...(notPermitted.length ? [['not permitted', notPermitted.join(', ')]] : []),
   ], 'nothing is known');
-  rows('slow', (slowLog?.entries ?? []).slice(0, 10).map((e) => [clock(Date.parse(e.at)), millis(e.tookNanoseconds / 1e6), `${e.command} ${e.key ?? ''}`, e.client ?? '']), 'none');
+  const slow = (slowLog?.entries ?? []).slice(0, 10);
+  const longest = Math.max(...slow.map((e) => e.tookNanoseconds / 1e6));
+  $('slow-count').textContent = slow.length ? `${slow.length} recent, the longest took ${millis(longest)}` : 'None';
+  rows('slow', slow.map((e) => [clock(Date.parse(e.at)), millis(e.tookNanoseconds / 1e6), `${e.command} ${e.key ?? ''}`, e.client ?? '']), 'none');
 }
 
 // reportRedis lists what is wrong with Redis, as this node sees it, above the table of nodes.

@@ -91,7 +91,7 @@ function newRow(flow, discard) {
   const head = element('p', { className: 'head' });
   const course = element('div', { className: 'course' });
   const bars = element('div', { className: 'bars' });
-  const button = element('button', { type: 'button', className: 'action', ariaLabel: `Discard ${flowName(flow).textContent}` }, 'Discard…');
+  const button = element('button', { type: 'button', className: 'action danger', ariaLabel: `Discard ${flowName(flow).textContent}` }, 'Discard…');
   const node = element('li', {}, head, course, bars, flow.digest ? '' : button);
 
   const row = { flow, node, head, course, bars, button };

@@ -1,5 +1,5 @@
 // What stands beside a user's notifications: contact, preferences, topics, devices and connections.
-import { $, bytes, channelName, element } from './format.js';
+import { $, bytes, channelName, element, moment } from './format.js';
 import { labels, time } from './timeline.js';
 
 /**
@@ -99,7 +99,7 @@ const schedules = { immediate: 'at once', daily: 'once a day', weekly: 'once a w
 export const workspaceName = ({ workspaceNames = {} }, id = '') => (Object.hasOwn(workspaceNames, id) ? workspaceNames[id] : id);
 
 /** @param {User} u @param {Preferences} document */
-function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule = {}, digestAt, unsubscribed, linked = {} }, source = '') {
+function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule = {}, digestAt, unsubscribed, linked = {}, pausedUntil, pausedDays }, source = '') {
   const kinds = (/** @type {string} */ pattern) => kindsName(u, pattern);
   const lines = Object.entries(channels).map(([kind, on]) => [kinds(kind), Object.entries(on).map(([name, wanted]) => `${channelName(name)} ${wanted ? 'on' : 'off'}`).join(', ')]);
   lines.push(...Object.entries(emailSchedule).map(([kind, schedule]) => [kinds(kind), `${channelName('email')} ${schedules[schedule] ?? schedule}`]));
@@ -107,6 +107,8 @@ function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule
   if (unsubscribed?.length) lines.push(['Unsubscribed from', unsubscribed.map(kinds).join(', ')]);
   if (Object.keys(linked).length) lines.unshift(['Linked to', Object.keys(linked).map((name) => channelName(name)).join(', ')]);
   if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
+  if (pausedDays?.length) lines.unshift(['Paused every week on', pausedDays.map((day) => day[0].toUpperCase() + day.slice(1)).join(', ')]);
+  if (pausedUntil && new Date(pausedUntil) > new Date()) lines.unshift(['Paused until', moment(pausedUntil)]);
   if (muted?.length) lines.unshift(['Muted', muted.map(kinds).join(', ')]);
   return lines.map(([name, value]) => item(element('span', { className: 'soft' }, `${name}: `), value, element('small', {}, source)));
 }

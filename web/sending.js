@@ -67,7 +67,7 @@ export async function discard(flow) {
   const question = () => (span().since ? `Discard about ${plural(count(), 'message')}?` : 'Discard all messages from this source?');
   node.oninput = () => { $('question').textContent = question(); };
 
-  if (!await confirm(question(), 'Discard', discardPlan(flow, node))) return false;
+  if (!await confirm(question(), 'Discard', discardPlan(flow, node), { irreversible: true })) return false;
 
   const response = await post('discard', { workspace: flow.workspace, kind: flow.kind, ...span() });
   if (!response) return false;
@@ -91,7 +91,7 @@ export async function offerResume(flow, flows) {
   const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
     paragraph('Sending is still paused, so nobody gets an email, a push notification or a message on a custom channel until you resume.'),
     ...(items.length ? [paragraph('The largest sources that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
-  ], 'Stay paused');
+  ], { refusal: 'Stay paused' });
 
   if (agreed) await resume(discarded(flow));
 }
