@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
@@ -39,6 +40,10 @@ func expectResponse(t *testing.T, g *gatewaytest.Gateway, request, body string, 
 	}
 }
 
+func pauseForADay() string {
+	return fmt.Sprintf(`{"pausedUntil":%q}`, time.Now().Add(24*time.Hour).Format(time.RFC3339))
+}
+
 func TestStepsAndCustomChannelsWaitForUpdatedNodes(t *testing.T) {
 	oneRelease(t, "0.10.0", func(t *testing.T, r gatewaytest.Release) {
 		channels, requests := declareSMS(t)
@@ -52,6 +57,7 @@ func TestStepsAndCustomChannelsWaitForUpdatedNodes(t *testing.T) {
 		ana.contact()
 		expectResponse(t, today, "PATCH /users/ana/preferences", link, 200, `"sms"`)
 		expectResponse(t, today, "PATCH /users/bo/preferences", link, 200, `"sms"`)
+		expectResponse(t, today, "PATCH /users/bo/preferences", pauseForADay(), 200, `"pausedUntil"`)
 
 		s.program = r.Build(t, "cmd/gateway")
 		old := s.launch(t)
@@ -64,6 +70,8 @@ func TestStepsAndCustomChannelsWaitForUpdatedNodes(t *testing.T) {
 			{"POST /notify", `{"userId":"cy","message":"a","fallback":{"after":"1h","via":["sms"]}}`},
 			{"POST /notify/batch", `{"notifications":[{"userId":"dee","message":"plain"},` + steps + `]}`},
 			{"PATCH /users/cy/preferences", link},
+			{"PATCH /users/cy/preferences", pauseForADay()},
+			{"PATCH /users/cy/preferences", `{"pausedDays":["sun"]}`},
 			{"PATCH /users/cy/preferences", `{"channels":{"*":{"sms":false}}}`},
 			{"PATCH /users/cy/preferences/workspaces/acme", `{"channels":{"*":{"sms":false}}}`},
 		} {
@@ -75,8 +83,9 @@ func TestStepsAndCustomChannelsWaitForUpdatedNodes(t *testing.T) {
 		}
 
 		expectResponse(t, today, "PATCH /users/bo/preferences", `{"linked":{"sms":null}}`, 200, "")
-		if left := today.Backend("GET", "/users/bo/preferences", "").Body; strings.Contains(left, "linked") {
-			t.Errorf("bo is still linked: %s", left)
+		expectResponse(t, today, "PATCH /users/bo/preferences", `{"pausedUntil":null}`, 200, "")
+		if left := today.Backend("GET", "/users/bo/preferences", "").Body; strings.Contains(left, "linked") || strings.Contains(left, "paused") {
+			t.Errorf("bo is still linked or paused: %s", left)
 		}
 
 		const mention = `{"userId":"ana","kind":"mention","message":{"text":"Look at this"}}`
@@ -146,13 +155,18 @@ func TestTheStepsOfARollbackRemoveCustomChannels(t *testing.T) {
 			{"/users/ana/preferences/workspaces/acme", `{"muted":["scoped"],"channels":{"mention":{"sms":true}}}`, `{"muted":["scoped"]}`},
 			{"/users/o%27n%20%24HOME%2F%E6%9D%8E/preferences", `{"muted":["unusual"],"channels":{"a.*":{"sms":false}}}`, `{"muted":["unusual"]}`},
 			{"/users/bo/preferences", `{"muted":["link"],"linked":{"sms":{"locale":"de"}}}`, `{"muted":["link"]}`},
+			{"/users/dee/preferences", `{"muted":["pause"],"pausedDays":["sun"],` + pauseForADay()[1:], `{"muted":["pause"]}`},
 			{"/users/cy/preferences", `{"muted":["plain"],"channels":{"*":{"mobile":false}}}`, `{"muted":["plain"],"channels":{"*":{"mobile":false}}}`},
 		}
 		for _, u := range users {
 			expectResponse(t, s.g, "PATCH "+u.path, u.before, 200, "")
 		}
 
-		if export := exportOfRelease(); strings.Contains(export, `["general"]`) {
+		dee := &player{stage: s, t: t, user: "dee", steps: map[string]any{}, names: map[string]string{}}
+		dee.contact()
+		expectResponse(t, s.g, "POST /notify", `{"userId":"dee","inbox":false,"message":{"text":"Held by a pause"}}`, 200, "")
+
+		if export := exportOfRelease(); strings.Contains(export, `["general"]`) || strings.Contains(export, `["pause"]`) {
 			t.Errorf("the manual says that the release omits these preferences:\n%s", export)
 		}
 
@@ -166,6 +180,7 @@ func TestTheStepsOfARollbackRemoveCustomChannels(t *testing.T) {
 		if printed := string(output(t, cmd)); strings.Contains(printed, "Failed") {
 			t.Errorf("the commands printed %s", printed)
 		}
+		dee.email("the email that the pause has held", "Held by a pause")
 
 		replaceGateway(old)
 		export := exportOfRelease()

@@ -22,7 +22,7 @@ func (j *judge) judgeChoices() {
 				subscribed = new(before)
 			}
 
-			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), j.wrongAdvice(c), wrongWrite(before, c), wrongLink(before, c)} {
+			for _, problem := range []string{j.wrongSwitch(before, c, subscribed), j.wrongSchedule(c), j.wrongAdvice(c), wrongWrite(before, c), wrongLink(before, c), wrongPause(before, c)} {
 				if problem != "" {
 					detail := fmt.Sprintf("after %s's step %q at %s, %s", user, c.Step.Do, clock(c.To), problem)
 					j.faults = append(j.faults, fault{rule: "choices", user: user, detail: detail})
@@ -107,7 +107,8 @@ func wrongWrite(before person, c change) string {
 		unsubscribe := strings.HasSuffix(name, "/email")
 		schedule := c.Step.How == "PUT" && (strings.HasPrefix(name, "/emailschedule") || name == "/digestat")
 		linked := c.Step.How == "PUT" && strings.HasPrefix(name, "/linked")
-		kept := (unsubscribe || schedule || linked) && want[name] == ""
+		pause := strings.HasPrefix(name, "/paused") && !strings.Contains(strings.ToLower(c.Step.Body), name[1:11]) // see wrongPause
+		kept := pause || ((unsubscribe || schedule || linked) && want[name] == "")
 
 		if got[name] != want[name] && !kept {
 			return fmt.Sprintf("%s is %q, not %q", name, got[name], want[name])

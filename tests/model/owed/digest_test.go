@@ -36,6 +36,10 @@ func (j *judge) collected(n *notice, channel string) verdict {
 		verdicts = append(verdicts, verdictOf(delay != "immediate"))
 	}
 
+	if channel == "email" && j.mayEverMeetPause(n, channel) {
+		return max(maybe, agreed(verdicts))
+	}
+
 	return agreed(verdicts)
 }
 
@@ -69,27 +73,28 @@ func (j *judge) judgeCounted(n *notice, channel string) {
 	}
 }
 
-// judgeQuietDigests checks that the text messages which came due in the same quiet hours arrive as one.
-func (j *judge) judgeQuietDigests() {
+// judgeQuietDigests checks that the messages which came due in the same quiet hours arrive as one.
+func (j *judge) judgeQuietDigests(channel string) {
 	held := slices.DeleteFunc(slices.Clone(j.notices), func(n *notice) bool {
 		alone := len(n.peers)+len(n.resends) == 0
 
-		return n.stored == no || !alone || !n.asksFor("sms") || n.stepVia("sms").Digest > 0 || j.dueInQuietHours(n) != yes
+		return n.stored == no || !alone || !n.asksFor(channel) || n.stepVia(channel).Digest > 0 || j.dueInQuietHours(n, channel) != yes
 	})
 
 	for _, n := range held {
 		for _, o := range held {
-			first := j.shown(n, "sms", span{j.Start, never})
-			second := j.shown(o, "sms", span{j.Start, never})
+			first := j.shown(n, channel, span{j.Start, never})
+			second := j.shown(o, channel, span{j.Start, never})
 			if n.user != o.user || j.window(n) != j.window(o) || first < 0 || second <= first {
 				continue
 			}
 
 			// The first digest may have closed long before it arrived, if it had to wait in the queue.
-			waiting := span{n.due("sms").From, j.Messages[first].At}
-			joined := j.doneBy(o.due("sms").To).Before(waiting.To)
+			waiting := span{n.due(channel).From, j.Messages[first].At}
+			joined := j.doneBy(o.due(channel).To).Before(waiting.To)
+			sameDevice := j.Messages[first].To == j.Messages[second].To
 
-			if joined && !j.delayed("sms", waiting) && !j.mayRepeat(waiting.To) {
+			if joined && sameDevice && !j.delayed(channel, waiting) && !j.mayRepeat(waiting.To) {
 				j.blame("quiet digest", o, "came due in quiet hours, but was not in the message with %s at %s", n, clock(waiting.To))
 			}
 		}

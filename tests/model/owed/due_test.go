@@ -121,8 +121,8 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		own = "digest"
 	}
 
-	if channel == "sms" && own == "immediate" && !n.isResend() {
-		return h.smsDelays(n)
+	if h.summarizes(channel) && own == "immediate" && !n.isResend() {
+		return h.summarizedDelays(n, channel)
 	}
 
 	if channel != "email" || n.isResend() {
@@ -177,21 +177,26 @@ func (h *history) findDelays(n *notice, channel string) []string {
 	return slices.Compact(found)
 }
 
-// smsDelays is for a step without a digest. Quiet hours and the flood limit still lead it into one.
-func (h *history) smsDelays(n *notice) []string {
-	switch collected := h.dueInQuietHours(n); {
+// summarizes reports whether what quiet hours hold on a channel goes out as a digest.
+func (s setup) summarizes(channel string) bool {
+	return channel == "sms" || (s.QuietSummary && (channel == "webpush" || channel == "mobile"))
+}
+
+// summarizedDelays is for a step without a digest. Quiet hours and the flood limit still lead it into one.
+func (h *history) summarizedDelays(n *notice, channel string) []string {
+	switch collected := h.dueInQuietHours(n, channel); {
 	case collected == yes:
 		return []string{"digest"}
-	case collected == maybe, h.mayFlood(n, "sms"):
+	case collected == maybe, h.mayFlood(n, channel):
 		return []string{"digest", "immediate"}
 	default:
 		return []string{"immediate"}
 	}
 }
 
-// dueInQuietHours says whether quiet hours held n's text message when it came due.
-func (h *history) dueInQuietHours(n *notice) verdict {
-	due := span{n.firstCheck("sms"), h.doneBy(n.due("sms").To)}
+// dueInQuietHours says whether quiet hours held n's message when it came due.
+func (h *history) dueInQuietHours(n *notice, channel string) verdict {
+	due := span{n.firstCheck(channel), h.doneBy(n.due(channel).To)}
 
 	return min(h.quiet(n.user, due), yes-n.urgent())
 }
@@ -410,8 +415,12 @@ func (j *judge) firstChance(n *notice, channel string, ready time.Time) *rest {
 	return nil
 }
 
-// hushed reports whether quiet hours may have held n during s.
+// hushed reports whether quiet hours or the user's pause may have held n during s.
 func (j *judge) hushed(n *notice, channel string, s span) bool {
+	if j.mayWaitForPause(n, channel, s) {
+		return true
+	}
+
 	return channel != "webhook" && n.urgent() != yes && j.quiet(n.user, span{s.From.Add(-quietEnd), s.To}) != no
 }
 

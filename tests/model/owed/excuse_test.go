@@ -97,6 +97,11 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["discarded"] = h.discarded(n, channel, s)
 	}
 
+	// Whether a pause was certain to skip it depends on when it came due; see endedBy.
+	if channel != "email" && h.obeysPause(n, channel) {
+		found["user_paused"] = min(maybe, h.paused(n.user, s))
+	}
+
 	if n.Topics != nil {
 		n = cmp.Or(n.original, n)
 
@@ -132,6 +137,10 @@ func (j *judge) endedBy(n *notice, channel string) string {
 		if excused[excuse] == yes && !n.isResend() {
 			return excuse
 		}
+	}
+
+	if channel != "email" && j.stoppedByPause(n, channel) {
+		return "user_paused"
 	}
 
 	return ""

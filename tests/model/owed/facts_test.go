@@ -307,7 +307,7 @@ func (n *notice) learnAcks(h *history) {
 		// After a restart, a page reconnects when it likes.
 		connected := span{opened.From, acked.To}
 		dropped := h.did(restart, connected) || h.did(kill, connected) || h.did(stall, connected)
-		sure := opened.To.Before(n.born.From) && acked.To.Before(closed.From) && !dropped && h.quiet(n.user, n.born) == no
+		sure := opened.To.Before(n.born.From) && acked.To.Before(closed.From) && !dropped && max(h.quiet(n.user, n.born), h.paused(n.user, n.born)) == no
 
 		learn := func(s span, sure bool) {
 			n.learn("received", s, sure)

@@ -73,7 +73,7 @@ func (j *judge) brokenSkip(n *notice, channel string, _ outcome, r *rest) string
 	switch {
 	case j.shown(n, channel, j.unchanged(n.user, r)) >= 0:
 		return "not skipped"
-	case n.asksFor(channel) && len(excused) == 0 && !mayExpire:
+	case n.asksFor(channel) && len(excused) == 0 && !mayExpire && !j.mayHaveMetPause(n, channel, j.ready(n, channel).Add(day)):
 		return "no excuse"
 	default:
 		return ""
@@ -120,7 +120,9 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 
 	waits := strings.Contains(o.Detail, "waits for a digest") || strings.Contains(o.Detail, "may then wait") || j.hushed(n, channel, then.span)
 
-	if !waits && !j.heldUnforeseeably(n, channel, at, then) && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
+	jumpedIntoPause := channel != "email" && j.obeysPause(n, channel) && j.paused(n.user, span{at, then.To}) == maybe
+
+	if !waits && !jumpedIntoPause && !j.heldUnforeseeably(n, channel, at, then) && n.was(then.span, "expired") == no && !j.givenUp(n, channel, then.To) {
 		return "did not come"
 	}
 
@@ -229,6 +231,10 @@ func (j *judge) brokenSummary(user, text string, r *rest) string {
 	expired := func(n *notice) bool { return n.user == user && n.was(jumped, "expired") == maybe }
 
 	if j.quiet(user, jumped) == maybe && j.quiet(user, then.span) != no {
+		return ""
+	}
+
+	if j.paused(user, span{at.Add(time.Minute + lateSlack), then.To}) == maybe {
 		return ""
 	}
 

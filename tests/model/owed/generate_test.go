@@ -85,6 +85,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 		g.padTexts(seed)
 		g.addStepsAndSMS(seed)
 		g.emailScenes(seed)
+		g.addPauses(seed)
 	}
 
 	return g.life

@@ -99,7 +99,13 @@ func judged(h *history) *judge {
 	j.eachDebt(j.judgeDebt)
 	j.judgeThrottles()
 	j.judgeFloodLimit()
-	j.judgeQuietDigests()
+	j.judgePauseEmails()
+
+	for _, channel := range channels {
+		if h.summarizes(channel) {
+			j.judgeQuietDigests(channel)
+		}
+	}
 
 	for i := range h.Rests {
 		j.judgeTimelines(&h.Rests[i])
@@ -432,6 +438,10 @@ func (j *judge) objection(index int, n *notice) (rule, detail string) {
 
 	if j.quiet(n.user, decided) == yes && !j.passesQuietHours(n, m.Channel, m.At) {
 		return "quiet hours", "had to wait for the end of quiet hours"
+	}
+
+	if j.paused(n.user, decided) == yes && !j.passesPause(n, m.Channel, m.At) {
+		return "user's pause", "was due during her pause"
 	}
 
 	if at := j.paidBefore(index, n); at.Before(never) {

@@ -290,7 +290,7 @@ func (j *judge) mayCloseCombined(n *notice, index int) bool {
 	switch {
 	case n.stepVia(channel).Digest > 0 && !n.ownsWindow(channel) && after(n.stepVia(channel).Digest):
 		return true
-	case channel == "sms" && j.dueInQuietHours(n) != no && after(0):
+	case j.summarizes(channel) && j.dueInQuietHours(n, channel) != no && after(0):
 		return true
 	case j.mayFlood(n, channel) && after(floodPeriod):
 		return true
@@ -340,7 +340,7 @@ func (j *judge) judgeFloodWindow(n *notice, channel string, o outcome, r *rest) 
 	expires := strings.Contains(o.Detail, "has reached the limit") && strings.Contains(o.Detail, "because it expires")
 	life := span{n.born.From, r.Looked.To}
 
-	if expires && j.quiet(n.user, life) == no && len(j.settings(n.user, life)) == 1 && !j.delayed(channel, life) {
+	if expires && max(j.quiet(n.user, life), j.paused(n.user, life)) == no && len(j.settings(n.user, life)) == 1 && !j.delayed(channel, life) {
 		j.blame("flood window", n, "has at %s: %s", clock(r.To), o.Detail)
 	}
 }

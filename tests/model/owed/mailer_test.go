@@ -121,7 +121,7 @@ func (n *notice) ownsWindow(channel string) bool {
 // judgeOwnDigest checks that a thing's own digest has nothing else. No life has ten things.
 func (j *judge) judgeOwnDigest(m message, n *notice, items [][]*notice) {
 	own := n.ownsWindow(m.Channel) && len(n.peers) == 0
-	if !own || j.mayFlood(n, "email") || !slices.Equal(j.delays(n, "email"), []string{"digest"}) {
+	if !own || j.mayFlood(n, "email") || j.mayHaveMetPause(n, "email", m.At) || !slices.Equal(j.delays(n, "email"), []string{"digest"}) {
 		return
 	}
 

@@ -133,6 +133,8 @@ type preferences struct {
 	DigestAt      string
 	QuietHours    quietHours
 	Linked        map[string]*link
+	PausedUntil   string
+	PausedDays    []string
 }
 
 type link struct{ Locale string }

@@ -67,6 +67,9 @@ func (p *player) start(options site.Options) {
 	options.Cluster = p.Cluster
 	options.SMS = p.SMS
 	options.Env = append(slices.Clip(options.Env), "HERALD_LOG_RETENTION=90d")
+	if p.QuietSummary {
+		options.Env = append(options.Env, "HERALD_QUIET_SUMMARY=on")
+	}
 
 	if p.Catalogue {
 		options.Catalogue = p.catalogue()
@@ -104,7 +107,7 @@ func (p *player) register(names []string) {
 func (p *player) take(s step) {
 	e := entry{step: s}
 	e.From = p.site.Now()
-	e.Body = withHours(s.Body, e.From)
+	e.Body = withPauseEnd(withHours(s.Body, e.From), e.From)
 	p.unsure = false
 
 	if p.perform(&e) {

@@ -39,6 +39,8 @@ type setup struct {
 	ShortLog   bool     // inboxes have the length shortLog
 	SMS        bool     // the custom channel sms is declared, and the rules are rulesWithSteps
 	Registered []string // workspaces
+
+	QuietSummary bool
 }
 
 type action string

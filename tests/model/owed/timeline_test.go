@@ -299,6 +299,8 @@ func (j *judge) mayBePending(n *notice, channel, reason string, r *rest) bool {
 		return j.collected(n, channel) != no || j.changedAfter(n.user, r)
 	case "quiet_hours":
 		return j.quiet(n.user, span{life.From, later(life.To, j.ready(n, channel))}) != no
+	case "user_paused":
+		return j.mayHaveMetPause(n, channel, later(life.To, j.ready(n, channel)).Add(day)) || j.changedAfter(n.user, r)
 	case "retrying", "paused":
 		return j.down(channel, span{j.Start, life.To}) || j.throttled(channel, life)
 	default:
