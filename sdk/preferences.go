@@ -3,6 +3,7 @@ package sdk
 import (
 	"context"
 	"net/url"
+	"time"
 )
 
 // Preferences is a user's choices about which notifications they get, and how.
@@ -36,6 +37,16 @@ type Preferences struct {
 	// you leave it empty, [Client.SetPreferences] keeps the stored value. A workspace's preferences
 	// can't have it.
 	DigestAt string `json:"digestAt,omitzero"`
+
+	// When the user's pause ends. Until then, pages stay silent, email waits, and push notifications
+	// are skipped. A past time resumes. If you leave it zero, [Client.SetPreferences] keeps the
+	// stored value. A workspace's preferences can't have it.
+	PausedUntil time.Time `json:"pausedUntil,omitzero"`
+
+	// Up to six weekdays, from "mon" to "sun", on which email waits and push notifications are
+	// skipped. If you leave it nil, [Client.SetPreferences] keeps the stored value. A workspace's
+	// preferences can't have it.
+	PausedDays []string `json:"pausedDays,omitzero"`
 
 	// The custom channels on which your app can reach the user, by name. If you leave it nil,
 	// [Client.SetPreferences] keeps the stored value. A workspace's preferences can't have it.
@@ -92,6 +103,10 @@ type Kind struct {
 
 	// The only channels that the preferences panel offers for the kind.
 	Channels []string `json:"channels,omitzero"`
+
+	// Whether the kind is only ever emailed, so that the preferences panel has no Inbox checkbox for
+	// it.
+	EmailOnly bool `json:"emailOnly,omitzero"`
 }
 
 // GetPreferences gets a user's general preferences, which apply in every workspace.
@@ -105,8 +120,9 @@ func (c *Client) GetPreferences(ctx context.Context, userID string) (Preferences
 
 // SetPreferences replaces a user's general preferences.
 //
-// The user's unsubscribes stay in force. EmailSchedule, DigestAt and Linked keep their stored
-// values if you leave them out. To change only some preferences, use [Client.UpdatePreferences].
+// The user's unsubscribes stay in force. EmailSchedule, DigestAt, PausedUntil, PausedDays and
+// Linked keep their stored values if you leave them out. To change only some preferences, use
+// [Client.UpdatePreferences].
 //
 // It returns the preferences as they are now stored.
 //
@@ -154,6 +170,9 @@ type PreferenceOptions struct {
 	// The kind patterns whose "immediate" schedule only exempts them from a broader pattern's
 	// schedule. The digest in their fallback still applies.
 	AsPublished []string `json:"asPublished,omitzero"`
+
+	// How far ahead a pause may end, in seconds. It is set only for the general preferences.
+	LongestPause int `json:"longestPause,omitzero"`
 
 	// The number of browsers in which the user has subscribed to Web Push. It is set only for the
 	// general preferences.

@@ -83,8 +83,8 @@ func (c *Client) GetWorkspacePreferences(ctx context.Context, userID, workspace 
 
 // SetWorkspacePreferences replaces a user's preferences for one workspace.
 //
-// It works like [Client.SetPreferences], but rejects QuietHours and DigestAt, which exist only in
-// the general preferences.
+// It works like [Client.SetPreferences], but rejects the fields that exist only in the general
+// preferences, such as QuietHours and PausedUntil.
 //
 // workspace is the workspace's ID.
 //

@@ -930,9 +930,9 @@ class Herald:
     ) -> schema.Preferences:
         """Replaces a user's general preferences.
 
-        The user's unsubscribes stay in force. `emailSchedule`, `digestAt` and `linked` keep their
-        stored values if you leave them out. To change only some preferences, use
-        `update_preferences`.
+        The user's unsubscribes stay in force. `emailSchedule`, `digestAt`, `pausedUntil`,
+        `pausedDays` and `linked` keep their stored values if you leave them out. To change only
+        some preferences, use `update_preferences`.
 
         The API key needs the scope `publish`.
 
@@ -992,8 +992,8 @@ class Herald:
     ) -> schema.Preferences:
         """Replaces a user's preferences for one workspace.
 
-        It works like `set_preferences`, but rejects `quietHours` and `digestAt`, which exist only
-        in the general preferences.
+        It works like `set_preferences`, but rejects the fields that exist only in the general
+        preferences, such as `quietHours` and `pausedUntil`.
 
         The API key needs the scope `publish`.
 

@@ -560,6 +560,10 @@ class Kind(_Kind, total=False):
     """The only channels that the preferences panel offers for the kind."""
     ignoreMutes: bool
     """Whether the kind also reaches users who have muted its resource."""
+    emailOnly: bool
+    """Whether the kind is only ever emailed, so that the preferences panel has no Inbox checkbox
+    for it.
+    """
     oneClick: Literal["thing", "entry"]
     """What the Unsubscribe button of an email client does: `thing` mutes the resource, and `entry`
     stops this kind's email.
@@ -607,6 +611,16 @@ class Preferences(TypedDict, total=False):
     you leave it out, `set_preferences` keeps the stored value. A workspace's preferences can't have
     it.
     """
+    pausedUntil: str
+    """When the user's pause ends, as an RFC 3339 time. Until then, pages stay silent, email waits,
+    and push notifications are skipped. A past time resumes. If you leave it out, `set_preferences`
+    keeps the stored value. A workspace's preferences can't have it.
+    """
+    pausedDays: list[str]
+    """Up to six weekdays, from `mon` to `sun`, on which email waits and push notifications are
+    skipped. If you leave it out, `set_preferences` keeps the stored value. A workspace's
+    preferences can't have it.
+    """
     linked: dict[str, ChannelLink]
     """The custom channels on which your app can reach the user, by name. If you leave it out,
     `set_preferences` keeps the stored value. A workspace's preferences can't have it.
@@ -637,6 +651,10 @@ class PreferencesPatch(TypedDict, total=False):
     """The email schedules to change, by kind pattern."""
     digestAt: Optional[str]
     """The time of daily and weekly digests, such as `17:00`."""
+    pausedUntil: Optional[str]
+    """When the user's pause ends, as an RFC 3339 time. `None` resumes."""
+    pausedDays: Optional[list[str]]
+    """The weekdays on which notifications are paused. This replaces the whole list."""
     linked: Optional[Mapping[str, Optional[Mapping[str, object]]]]
     """The links to change, by custom channel. An empty dictionary links the user, and `None`
     unlinks them.
@@ -705,6 +723,8 @@ class PreferenceOptions(_PreferenceOptions, total=False):
     """The kind patterns whose `immediate` schedule only exempts them from a broader pattern's
     schedule. The digest in their fallback still applies.
     """
+    longestPause: int
+    """How far ahead a pause may end, in seconds. It is set only for the general preferences."""
     browsers: int
     """The number of browsers in which the user has subscribed to Web Push. It is set only for the
     general preferences.
