@@ -1274,7 +1274,8 @@ paths:
 
         - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
-        - `emailSchedule`, `digestAt` and `linked` keep their values unless the body includes them.
+        - `emailSchedule`, `digestAt`, `pausedUntil`, `pausedDays` and `linked` keep their values
+          unless the body includes them.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -5005,7 +5006,8 @@ paths:
 
         - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
           to `true` for its pattern.
-        - `emailSchedule` and `digestAt` keep their values unless the body includes them.
+        - `emailSchedule`, `digestAt`, `pausedUntil` and `pausedDays` keep their values unless the
+          body includes them.
       security:
         - jwt: []
         - session: []
@@ -7010,6 +7012,13 @@ components:
               digestAt:
                 type: [string, 'null']
                 description: The time of day for daily and weekly digests, such as `17:00`.
+              pausedUntil:
+                type: [string, 'null']
+                description: When the user's pause ends, as an RFC 3339 time. `null` resumes.
+              pausedDays:
+                type: [array, 'null']
+                items: { $ref: '#/components/schemas/Weekday' }
+                description: The weekdays on which notifications are paused. This replaces the list.
               linked:
                 type: [object, 'null']
                 description: |
@@ -7895,6 +7904,9 @@ components:
           enum: [webpush, webhook, email, mobile]
         - title: A custom channel
           pattern: '^[a-z]{2,16}$'
+    Weekday:
+      description: A day of the week.
+      enum: [mon, tue, wed, thu, fri, sat, sun]
     ChannelLink:
       description: |
         Says that your app can reach a user on a custom channel. Your app keeps the user's phone
@@ -7955,6 +7967,18 @@ components:
           description: |
             The time of day at which daily and weekly digests are sent, in the contact's time zone.
             The default is `09:00`.
+        pausedUntil:
+          type: [string, 'null']
+          description: |
+            When the user's [pause](pause-notifications.md) ends, as an RFC 3339 time. Until then,
+            pages stay silent, email waits, and push notifications are skipped. `null` or a past
+            time resumes. A time that is more than `options.longestPause` ahead gets 400.
+        pausedDays:
+          type: [array, 'null']
+          items: { $ref: '#/components/schemas/Weekday' }
+          description: |
+            Up to six weekdays on which email waits and push notifications are skipped. They are
+            whole days in the time zone of the user's digests.
         linked:
           type: [object, 'null']
           additionalProperties: { $ref: '#/components/schemas/ChannelLink' }
@@ -7996,6 +8020,11 @@ components:
                 type: array
                 items: { type: string }
                 description: The only channels that a preferences panel offers for this kind.
+              emailOnly:
+                type: boolean
+                description: |
+                  Whether the kind is only ever emailed. A preferences panel then offers no switch
+                  for the inbox, unless the user has muted the kind.
               oneClick:
                 enum: [thing, entry]
                 description: |
@@ -8118,6 +8147,11 @@ components:
             A `PUT` keeps this state. A `PATCH` that sets the pattern's schedule ends it.
           type: array
           items: { type: string }
+        longestPause:
+          type: integer
+          description: |
+            How far ahead `pausedUntil` may be, in seconds. It is 14 days or the retention period
+            minus a day, whichever is shorter. Only the general preferences have this field.
         browsers:
           type: integer
           description: |
@@ -8513,7 +8547,7 @@ components:
             **It is stored, and is waiting for the user**
 
             - `offline`: the user isn't connected.
-            - `quiet_hours`: the user's quiet hours are holding it back.
+            - `quiet_hours`: the user's quiet hours or pause are holding it back.
             - `imported`: it was imported, and appears when a page loads the inbox.
             - `token_expired`: the user's token or session has expired.
             - `session_revoked`: the user's session was revoked.
@@ -8576,9 +8610,9 @@ components:
 
             | `state` | Values of `reason` |
             |---|---|
-            | `pending` | `planned`, `digest`, `quiet_hours`, `queued`, `retrying`, `paused` |
+            | `pending` | `planned`, `digest`, `quiet_hours`, `user_paused`, `queued`, `retrying`, `paused` |
             | `sent` | `sent` |
-            | `skipped` | `acked`, `seen`, `read`, `archived`, `muted`, `turned_off`, `no_receiver`, `suppressed`, `not_configured`, `left_topic`, `expired`, `recalled`, `replaced`, `gone`, `cancelled`, `discarded` |
+            | `skipped` | `acked`, `seen`, `read`, `archived`, `muted`, `turned_off`, `user_paused`, `no_receiver`, `suppressed`, `not_configured`, `left_topic`, `expired`, `recalled`, `replaced`, `gone`, `cancelled`, `discarded` |
             | `failed` | `rejected`, `receiver_gone`, `given_up` (retries exhausted) |
 
             - `sent` means that the message went to at least one address, browser or device.
@@ -8588,6 +8622,8 @@ components:
               `digest`, and `at` is when that digest is due.
             - If quiet hours will hold a pending message when it is due, `at` is the end of those
               quiet hours.
+            - `user_paused` means that the user has paused their notifications. `paused` means that
+              the channel is paused for everyone.
         detail:
           type: string
           description: |
@@ -9844,6 +9880,13 @@ components:
         digestAt:
           type: string
           description: The time of day at which daily and weekly digests are sent.
+        pausedUntil:
+          type: string
+          description: When the user's pause ends, as an RFC 3339 time.
+        pausedDays:
+          type: array
+          items: { $ref: '#/components/schemas/Weekday' }
+          description: The weekdays on which notifications are paused.
         unsubscribed: { $ref: '#/components/schemas/Unsubscribed' }
     WorkspaceFrame:
       description: |
