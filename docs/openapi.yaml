@@ -8547,7 +8547,8 @@ components:
             **It is stored, and is waiting for the user**
 
             - `offline`: the user isn't connected.
-            - `quiet_hours`: the user's quiet hours or pause are holding it back.
+            - `quiet_hours`: the user's quiet hours are holding it back, or a pause that has ended did.
+            - `user_paused`: the user has paused their notifications.
             - `imported`: it was imported, and appears when a page loads the inbox.
             - `token_expired`: the user's token or session has expired.
             - `session_revoked`: the user's session was revoked.

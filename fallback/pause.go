@@ -23,14 +23,42 @@ func (f *Fallback) watchPause(ctx context.Context, userID string, at time.Time) 
 	return f.postponed[delivery.MainLane].setAlarm(ctx, userID, at, rand.Text()[:8])
 }
 
+// rescueAlarm is the text of an alarm that calls rescue.
+const rescueAlarm = "rescue"
+
+// rescueDelay is how long after a move its window is certain to have a timer, and that timer has done its work.
+const rescueDelay = time.Minute
+
+func (f *Fallback) setRescueAlarm(ctx context.Context, userID string, now time.Time) error {
+	return f.postponed[delivery.MainLane].setAlarm(ctx, userID, now.Add(rescueDelay), rescueAlarm)
+}
+
+// rescue adds the timers that a node may have failed to add after it had moved members to another window.
+func (f *Fallback) rescue(ctx context.Context, userID string, now time.Time) error {
+	windows, err := f.windows.Live(ctx, userID)
+
+	for _, w := range windows {
+		timer := timerOf(w.Window, w.State)
+
+		switch {
+		case !w.Open || !timer.Scheduled:
+		case now.Sub(time.UnixMilli(w.Closes)).Abs() < rescueDelay/2: // its timer may be at work
+			err = errors.Join(err, f.setRescueAlarm(ctx, userID, now))
+		default:
+			err = errors.Join(err, f.addTimer(ctx, timer))
+		}
+	}
+
+	return err
+}
+
 // hold moves the members that the user's pause holds from a sealed window to that of the pause.
 func (s *summary) hold(ctx context.Context) error {
 	if len(s.held) == 0 {
 		return nil
 	}
 
-	// If the node dies before it has added a timer, this alarm adds it.
-	if err := s.f.watchPause(ctx, s.entry.UserID, nowOf(s.entry).Add(time.Minute)); err != nil {
+	if err := s.f.setRescueAlarm(ctx, s.entry.UserID, nowOf(s.entry)); err != nil {
 		return err
 	}
 
@@ -67,7 +95,8 @@ func (f *Fallback) followPause(ctx context.Context, userID string) (found bool, 
 		return true, err
 	}
 
-	end := verdict.Reader{Choice: &choice, Contact: contact}.PauseEnd()
+	reader := verdict.Reader{Choice: &choice, Contact: contact}
+	end := reader.PauseEnd()
 	if end.IsZero() {
 		end = choice.Now().Add(time.Second) // that clock has whole seconds
 	}
@@ -76,6 +105,8 @@ func (f *Fallback) followPause(ctx context.Context, userID string) (found bool, 
 		closes := end
 		if len(windows) > 1 && w.Pause == digests.UntilEnd && end.Before(choice.Now().Add(2*time.Second)) {
 			closes = end.Add(verdict.GatherTime)
+		} else if w.Pause == digests.UntilEnd {
+			closes = reader.WindowEnd(end)
 		}
 
 		timer := timerOf(w.Window, w.State)

@@ -30,7 +30,7 @@ import (
 type postponed struct {
 	f      *Fallback
 	lane   delivery.Lane
-	alarms *delayed.Queue // their texts only keep them apart
+	alarms *delayed.Queue // their texts only keep them apart, except rescueAlarm
 }
 
 func newPostponed(f *Fallback, lane delivery.Lane, o Options) *postponed {
@@ -78,6 +78,9 @@ func (p *postponed) setAlarm(ctx context.Context, userID string, at time.Time, t
 // handleAlarm is the delayed.Handle of the alarms. Those of a user take turns, or each would release the same items.
 func (p *postponed) handleAlarm(ctx context.Context, e delayed.Entry) []delayed.Next {
 	err := e.Await(ctx, e.Added)
+	if err == nil && e.Text == rescueAlarm {
+		err = p.f.rescue(ctx, e.UserID, nowOf(e))
+	}
 	if err == nil {
 		err = p.ring(ctx, e.UserID, nowOf(e))
 	}

@@ -25,6 +25,7 @@ type summary struct {
 	repeats bool // the message has been sent before, or stored by its channel
 	retried bool // an attempt has failed
 	pause   digests.PauseLane
+	hour    time.Time // of its lane
 	skipped []*verdict.Verdict
 	held    []*verdict.Verdict // by the user's pause
 }
@@ -61,6 +62,7 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	scope.Limited = s.ofThing || s.continued
 	scope.Continued = s.continued
 	scope.Pause = s.pause
+	scope.Hour = s.hour
 	scope.Retried = s.retried
 
 	cases, err := s.f.sources.WindowCases(ctx, scope, members, followed)

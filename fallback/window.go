@@ -122,6 +122,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	s.ofThing = state.OfThing
 	s.continued = state.Continued
 	s.pause = state.Pause
+	s.hour = state.Hour
 	s.scheduled = !state.Hour.IsZero()
 	if s.scheduled && state.Open && s.ch.turn == nil {
 		if moved, err := f.moveIfEarly(ctx, w, state.Hour); moved || err != nil {

@@ -15,7 +15,7 @@ import { channelName, channelOrder, element, group } from './format.js';
 
 // Causes that need no action, and those that the user or the backend wanted. All others are faults.
 const fine = new Set(['delivered', 'read', 'archived']);
-const wanted = new Set(['email_only', 'muted', 'quiet_hours', 'scheduled', 'cancelled', 'ephemeral', 'recalled', 'replaced', 'erased', 'offline', 'imported',
+const wanted = new Set(['email_only', 'muted', 'quiet_hours', 'user_paused', 'scheduled', 'cancelled', 'ephemeral', 'recalled', 'replaced', 'erased', 'offline', 'imported',
   'excepted', 'not_member', 'left_out', 'job_waiting', 'job_running', 'awaits_contact', 'announcement_ended', 'unacknowledged', 'opened_later']);
 /** @param {string} cause */
 export const levelOf = (cause) => (fine.has(cause) ? 'ok' : wanted.has(cause) ? 'none' : 'bad');

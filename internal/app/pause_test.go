@@ -138,6 +138,10 @@ func TestAnEmailOnlyNotificationLeavesAPauseAloneBeforeItExpires(t *testing.T) {
 		t.Error(text)
 	}
 	m.awaitHeld(held)
+
+	if row := timelineOf(t, m.g, "ana", "?notification="+held).Notifications[0]; row.Cause != "user_paused" || strings.Count(row.Advice, "urgency") != 1 {
+		t.Errorf("%s: %s", row.Cause, row.Advice)
+	}
 }
 
 func TestThePauseFieldsAreCheckedAndKept(t *testing.T) {
@@ -208,6 +212,12 @@ func TestIntegrationPausedDaysEndInTheNextDailyDigest(t *testing.T) {
 	if at := m.awaitHeld(ids...); !at.Equal(hour(2, 10)) {
 		t.Errorf("the timeline expects it at %v", at.In(zone))
 	}
+	await.True(t, "the window of the pause", func() bool {
+		return strings.Contains(fmt.Sprint(rdb.HGetAll(t.Context(), "user:{ana}:windows").Val()), "!")
+	})
+	if detail := m.awaitEmail(ids[0], "user_paused").Detail; !strings.Contains(detail, "which ends at") {
+		t.Error(detail)
+	}
 	if inbox := succeed(t, m.g, "GET", "/users/ana/inbox", "").Body; strings.Contains(inbox, `"quiet"`) {
 		t.Error("paused days leave pages alone:", inbox)
 	}
@@ -256,5 +266,82 @@ func TestIntegrationAnExtendedPauseOutlivesNoEmail(t *testing.T) {
 	travel(at)
 	if text := m.awaitTexts(1)[0]; !strings.Contains(text, "The body") {
 		t.Error(text)
+	}
+}
+
+func TestIntegrationAnEmailOnlyNotificationIsNotHeldIntoQuietHoursThatOutlastIt(t *testing.T) {
+	m, _, travel := newClockedMailroom(t)
+
+	now := time.Now().UTC()
+	hour := func(h time.Duration) string { return now.Add(h * time.Hour).Format("15:04") }
+
+	succeed(t, m.g, "PATCH", "/users/ana/preferences", fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q}}`, hour(2), hour(11)))
+	m.pauseUntil(now.Add(3 * time.Hour))
+
+	at := m.awaitHeld(m.notify(`"message":"Export","inbox":false,"ttl":"4h"`))
+	if at.After(now.Add(2 * time.Hour)) {
+		t.Fatalf("the timeline expects it after %v", at.Sub(now))
+	}
+
+	travel(at)
+	m.awaitTexts(1)
+}
+
+func TestIntegrationAPauseThatEndsWithADailyDigestSharesItsEmail(t *testing.T) {
+	m, rdb, travel := newClockedMailroom(t)
+
+	end := time.Now().UTC().Add(5 * time.Hour).Truncate(time.Minute)
+	succeed(t, m.g, "PATCH", "/users/ana/preferences", fmt.Sprintf(`{"emailSchedule":{"news":"daily"},"digestAt":%q}`, end.Format("15:04")))
+	m.pauseUntil(end)
+
+	m.awaitHeld(m.notify(`"message":"Comment"`), m.notify(`"kind":"news","message":"Daily"`))
+	await.True(t, "both windows", func() bool { return rdb.ZCard(t.Context(), "user:{ana}:digested").Val() == 2 })
+
+	travel(end.Add(-3 * time.Second))
+	if text := m.awaitTexts(1)[0]; !strings.Contains(text, "Comment") || !strings.Contains(text, "Daily") {
+		t.Error(text)
+	}
+}
+
+func TestIntegrationAWindowThatHasLostItsTimerAfterPausedDaysIsStillSent(t *testing.T) {
+	m, rdb, travel := newClockedMailroom(t)
+
+	now := time.Now().UTC()
+	midnight := now.Truncate(duration.Day).Add(duration.Day)
+	awaitWindow := func(mark string) {
+		await.True(t, "the window "+mark, func() bool {
+			return strings.Contains(fmt.Sprint(rdb.HGetAll(t.Context(), "user:{ana}:windows").Val()), mark)
+		})
+	}
+
+	succeed(t, m.g, "PATCH", "/users/ana/preferences", fmt.Sprintf(`{"pausedDays":[%q]}`, strings.ToLower(now.Format("Mon"))))
+	m.notify(`"message":"Comment"`)
+	awaitWindow("!")
+
+	travel(midnight)
+	awaitWindow("@")
+
+	// This is what a node leaves if it dies right after the move.
+	m.g.Stop()
+	rdb.Del(t.Context(), rdb.Keys(t.Context(), "digests1:*").Val()...)
+
+	travel(midnight.Add(10 * time.Hour))
+	m.awaitTexts(1)
+}
+
+func TestIntegrationTheLongestPauseHoldsOlderNotificationsWithoutABody(t *testing.T) {
+	m, _, travel := newClockedMailroom(t, "HERALD_LOG_RETENTION=90d")
+
+	now := time.Now()
+	travel(now.Add(-3 * duration.Day))
+	id := m.notify(`"message":"Comment","fallback":{"after":"4d","via":["email"]}`)
+
+	travel(now)
+	end := now.Add(14 * duration.Day).Truncate(time.Second)
+	m.pauseUntil(end)
+
+	step := m.awaitEmail(id, "planned")
+	if at := time.UnixMilli(*step.At); at.Before(end) {
+		t.Errorf("the timeline expects it at %v: %s", at, step.Detail)
 	}
 }

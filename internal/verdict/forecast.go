@@ -33,6 +33,7 @@ type Forecast struct {
 	QuietUntil time.Time      // the end of quiet hours
 
 	HeldUntil time.Time // the end of the user's pause, if that holds it; Closes is then the time of its last window
+	Early     bool      // the pause cannot hold it until then, because it would be lost
 
 	Unless    string        // with Due
 	Digest    time.Duration // with Due and Closes: the longest that the window stays open for it
@@ -69,6 +70,7 @@ func (s *Sources) Forecast(ctx context.Context, now time.Time, pending ...*Pendi
 			c.Limited = m.Window != nil && (m.Window.OfThing || m.Window.Continued)
 			if m.Window != nil {
 				c.Pause = m.Window.Pause
+				c.Hour = m.Window.Hour
 			}
 			c.Continued = m.Window != nil && m.Window.Continued
 			cases = append(cases, c)
@@ -200,7 +202,7 @@ func (p *player) hold(m *Pending, needed []*Verdict, caseOf map[*Verdict]*Case) 
 			m.Cases = slices.DeleteFunc(slices.Clone(m.Cases), func(other *Case) bool { return other == c })
 			c.Pause = v.Lane.Pause
 			c.Continued = false
-			c.heldUntil = latest(c.heldUntil, v.Reader.PauseEnd())
+			c.heldUntil = latest(c.heldUntil, v.Reader.PauseEnd(), p.reader.PauseEnd())
 			p.join(m, c, v)
 		}
 	}
@@ -314,6 +316,7 @@ func (p *player) join(m *Pending, c *Case, v *Verdict) {
 	}
 
 	v.Lane = v.Lane.Beside(windows)
+	c.Hour = v.Lane.Hour
 
 	if v.Flooded {
 		c.flooded = !c.Limited
@@ -365,7 +368,12 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 			Flooded: c.flooded, counted: v.Counted, HeldUntil: c.heldUntil,
 		}
 		if m.Window != nil && m.Window.Pause != digests.NoPause && p.reader != nil {
-			f.HeldUntil = latest(f.HeldUntil, p.reader.PauseEnd(), f.Closes)
+			f.HeldUntil = latest(f.HeldUntil, p.reader.PauseEnd())
+			f.Early = m.Window.Pause == digests.UntilExpiry
+
+			if f.HeldUntil.IsZero() {
+				f.HeldUntil = p.now
+			}
 		}
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired
@@ -379,7 +387,7 @@ func (p *player) conclude(m *Pending, c *Case, v *Verdict) {
 			f.Scheduled = true
 			f.Schedule = c.scheduleOf(m.Window, latest(p.now, f.Due))
 		}
-		if f.Scheduled && f.Schedule == "" && p.reader != nil && len(p.reader.Choice.PausedDays) > 0 {
+		if f.Scheduled && f.Schedule == "" && p.reader != nil && p.reader.Choice.FollowsPausedDay(m.Window.Hour) {
 			f.HeldUntil = latest(f.HeldUntil, p.now)
 		}
 

@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"cmp"
 	"time"
 
 	"herald/internal/base/duration"
 	"herald/internal/delivery"
 	"herald/internal/store/digests"
+	"herald/internal/store/recipients"
 	"herald/notify"
 )
 
@@ -38,12 +40,15 @@ func (c *Case) applyPause(v *Verdict, due ...*Item) {
 		return
 	}
 
+	ends := time.UnixMilli(lane.Closes)
 	for _, it := range due {
-		if release := it.release(); time.UnixMilli(lane.Closes).After(it.lastMoment()) {
-			lane = digests.Lane{Pause: digests.UntilExpiry, Closes: min(lane.Closes, release.UnixMilli())}
+		if it.sentAfter(ends).After(it.lastMoment()) {
+			lane = digests.Lane{Pause: digests.UntilExpiry, Closes: min(lane.Closes, it.release().UnixMilli())}
 		}
 	}
-	if lane.Pause == digests.UntilExpiry && !time.UnixMilli(lane.Closes).After(reader.now().Add(time.Second)) {
+
+	mayWait := !reader.PauseEnd().IsZero() && time.UnixMilli(lane.Closes).After(reader.now().Add(time.Second))
+	if lane.Pause == digests.UntilExpiry && !mayWait {
 		return
 	}
 
@@ -58,7 +63,14 @@ func (c *Case) applyPause(v *Verdict, due ...*Item) {
 // laneInPause returns where an item waits if nothing expires first. Closes is 0 if it need not wait.
 func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
 	if end := r.PauseEnd(); !end.IsZero() {
-		return digests.Lane{Pause: digests.UntilEnd, Closes: end.UnixMilli()}
+		return digests.Lane{Pause: digests.UntilEnd, Closes: r.WindowEnd(end).UnixMilli()}
+	}
+
+	gathering := digests.Lane{Pause: digests.UntilEnd, Closes: r.now().Add(GatherTime).UnixMilli()}
+
+	// A digest that closes as the pause ends is part of the pause's email.
+	if c.Pause == digests.NoPause && !c.Hour.IsZero() && r.InZone(c.Hour).Equal(r.Choice.PausedUntil) {
+		return gathering
 	}
 	if c.Pause == digests.NoPause {
 		return digests.Lane{}
@@ -70,7 +82,7 @@ func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
 
 	// The pause has ended early, so what would have expired shares the email of the others after all.
 	if c.Pause == digests.UntilExpiry {
-		return digests.Lane{Pause: digests.UntilEnd, Closes: r.now().Add(GatherTime).UnixMilli()}
+		return gathering
 	}
 
 	return digests.Lane{}
@@ -79,10 +91,35 @@ func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
 // GatherTime is how long the members of several windows may take to gather in one after a pause.
 const GatherTime = 2 * time.Second
 
+// WindowEnd returns when the window of a pause that ends at a time closes. If that is the time of the reader's digests,
+// it waits for their members.
+func (r Reader) WindowEnd(end time.Time) time.Time {
+	if end.In(r.Zone()).Format("15:04:05") == cmp.Or(r.Choice.DigestAt, recipients.DefaultDigestAt)+":00" {
+		return end.Add(GatherTime)
+	}
+
+	return end
+}
+
+// sentAfter returns when an item goes out if its pause ends at a time. It may then wait for the hour that follows paused
+// days, and for the end of quiet hours.
+func (it *Item) sentAfter(end time.Time) time.Time {
+	r := it.at(end).Reader
+	if hour := r.Choice.AfterPausedDays(r.Zone(), time.UnixMilli(int64(it.key()))); !hour.IsZero() {
+		end = r.InZone(hour)
+	}
+
+	return latest(end, it.at(end).Reader.QuietUntil())
+}
+
 // lastMoment returns until when a pause may hold an item. A reminder may expire meanwhile, but not what is only an email.
 func (it *Item) lastMoment() time.Time {
 	published := time.UnixMilli(int64(it.key()))
-	life := min(it.Reader.Kept, bodyLife)
+	life := it.Reader.Kept
+	if body, _ := notify.EmailOf(it.Frame); body != "" || it.Event != nil { // a group's email may have an earlier event's
+		life = min(life, bodyLife)
+	}
+
 	last := published.Add(life - min(retentionMargin, life/2))
 
 	if expires, ok := notify.ExpiresAt(it.Frame); ok && notify.NoBell(it.Frame) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/message/via"
@@ -38,6 +39,7 @@ type Scope struct {
 	Continued bool              // it continues a digest
 	Repeated  bool              // the digest has been sent before, or stored by its channel
 	Pause     digests.PauseLane // of the window
+	Hour      time.Time         // likewise; see digests.Lane
 	Retried   bool              // an attempt at the digest has failed
 	whole     bool              // release 0.7.0 has added the group, without noting which events have joined
 }

@@ -305,7 +305,7 @@ func TestNewItemDoesNotReplaceAFieldInUse(t *testing.T) {
 
 func TestHeaderOfAFullPageIsUsableAtEachWidth(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, "testdata")
+	s := newSite(t, "testdata", kindsFile(t, trackerKinds))
 	publishMonday(t, s.g)
 	responds(t, s.g.Backend("POST", "/users/alice/inbox/read", `{"about":"issue:4"}`), 200, "")
 

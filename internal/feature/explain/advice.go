@@ -83,7 +83,7 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 			remedies = append(remedies, s.remedy)
 		}
 	}
-	if a.Cause != Offline || len(remedies) == 0 { // being offline is what a fallback is for
+	if (a.Cause != Offline || len(remedies) == 0) && !slices.Contains(remedies, a.Advice) { // being offline is what a fallback is for
 		remedies = append(remedies, a.Advice)
 	}
 	a.Advice = strings.Join(remedies, " ")
@@ -160,10 +160,7 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		}
 		return awaitFallback
 	case delivery.UserPaused:
-		if s.State == Skipped {
-			return "The user had paused notifications. Publish with urgency high what must reach the user during a pause."
-		}
-		return "Wait for the end of the user's pause, or ask the user to resume. Publish with urgency high what cannot wait."
+		return advice[UserPaused]
 	case verdict.Expired:
 		if s.State == Pending {
 			return "Publish such notifications with a longer ttl, within the retention."

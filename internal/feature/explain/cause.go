@@ -63,6 +63,7 @@ const (
 // It is stored, and waits for a device.
 const (
 	QuietHours     Cause = "quiet_hours"
+	UserPaused     Cause = "user_paused"
 	Imported       Cause = "imported"
 	Offline        Cause = "offline"
 	TokenExpired   Cause = "token_expired"
@@ -107,6 +108,7 @@ var advice = map[Cause]string{
 
 	Imported:       "The user sees it when the page loads the inbox.",
 	QuietHours:     "The user gets it when the quiet hours end. Publish with urgency high what cannot wait.",
+	UserPaused:     "The user can resume in the inbox or the preferences. If a notification cannot wait, publish it with urgency high.",
 	Offline:        comesWithConnect,
 	TokenExpired:   "Let the page get a new token: give herald.js a function that returns one.",
 	SessionRevoked: "The user must log in again.",

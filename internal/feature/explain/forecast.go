@@ -68,11 +68,11 @@ func pauseWords(fc verdict.Forecast, now time.Time) string {
 		words = "the user's pause, which has ended."
 	}
 
-	switch gap := fc.Closes.Sub(fc.HeldUntil); {
-	case gap > verdict.GatherTime:
+	switch {
+	case fc.Early && fc.Closes.Before(fc.HeldUntil):
+		words += " It goes out earlier, at " + clock(fc.Closes) + ", because it or its email's body would be gone by then."
+	case fc.Scheduled:
 		words += " It goes out at the user's digest time after that, at " + clock(fc.Closes) + "."
-	case gap < 0:
-		words += " It goes out earlier, at " + clock(fc.Closes) + ", because it would be gone by then."
 	}
 
 	return words

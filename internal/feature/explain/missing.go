@@ -269,7 +269,7 @@ func (f *facts) explainUnsent(e history.Event) Answer {
 	case e.What == history.Due && e.Why == "":
 		return a.because(Ephemeral, "It was announced at %s and never stored, because it was ephemeral: only the pages that were open then got it.", clock(e.At))
 	case e.Why == notify.SkipQuiet.String():
-		return a.because(QuietHours, "It was not delivered at %s, because of the user's quiet hours. It was ephemeral, so it was not stored.", clock(e.At))
+		return a.because(QuietHours, "It was not delivered at %s, because of the user's quiet hours or pause. It was ephemeral, so it was not stored.", clock(e.At))
 	}
 	return a.muted("It was not delivered", e)
 }

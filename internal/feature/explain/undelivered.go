@@ -124,23 +124,24 @@ func (f *facts) undelivered(a Answer, quiet bool) Answer {
 	return f.offline(a)
 }
 
+// storedQuietly explains a quiet notification. Neither a pause that has ended nor earlier quiet hours leave a trace.
 func (f *facts) storedQuietly(a Answer) Answer {
-	a = a.because(QuietHours, "It was stored without being announced, because of the user's quiet hours.")
+	const stored = "It was stored without being announced, because of "
 
 	fetched := f.fetched()
-	if f.choice.PausedUntil.After(f.choice.Now()) {
-		a.Text = "It was stored without being announced, because the user has paused notifications until " + clock(f.choice.PausedUntil) + "."
-		a.Advice = "The user can resume in the inbox or the preferences. Publish with urgency high what cannot wait."
+	quietAt := func(t time.Time) bool { return f.choice.QuietAt(t) || (fetched != nil && fetched.QuietAt(t)) }
 
-		return a
-	}
-	if f.choice.QuietHours == nil && (fetched == nil || fetched.QuietHours == nil) {
-		a.Text = "It was stored without being announced, because of the user's quiet hours or a pause."
+	switch now := f.choice.Now(); {
+	case f.choice.PausedUntil.After(now) && !quietAt(a.At):
+		return a.because(UserPaused, stored+"the user's pause, which ends at %s.", clock(f.choice.PausedUntil))
+	case quietAt(a.At):
+		a = a.because(QuietHours, stored+"the user's quiet hours.")
+	default:
+		a = a.because(QuietHours, stored+"the user's quiet hours or a pause.")
 	}
 
-	stillQuiet := f.choice.QuietAt(f.choice.Now()) || (fetched != nil && fetched.QuietAt(f.choice.Now()))
-	if !stillQuiet {
-		a.Advice = "The quiet hours have ended, so the user gets it when connected. Publish with urgency high what cannot wait."
+	if !quietAt(f.choice.Now()) && !f.choice.PausedUntil.After(f.choice.Now()) {
+		a.Advice = "The user has no quiet hours or pause right now, and gets it when connected. Publish with urgency high what cannot wait."
 	}
 
 	return a

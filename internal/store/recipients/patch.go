@@ -39,7 +39,7 @@ func (s *Store) MaxBody() int {
 // ParseDocument reads and validates a whole document as it is exported. Errors are *notify.FieldError.
 func ParseDocument(body []byte) (d Document, _ error) {
 	err := d.patch(body, true)
-	return d, err
+	return d, cmp.Or(err, d.CheckPause(maxPause))
 }
 
 // ParseWorkspaceDocument is ParseDocument for one workspace's preferences.

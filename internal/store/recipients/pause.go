@@ -99,6 +99,11 @@ func (d *Document) pausesDay(local time.Time) bool {
 	return slices.Contains(d.PausedDays, weekdays[(local.Weekday()+6)%7])
 }
 
+// FollowsPausedDay reports whether the day before a local time is one of PausedDays.
+func (d *Document) FollowsPausedDay(local time.Time) bool {
+	return d.pausesDay(local.AddDate(0, 0, -1))
+}
+
 // PauseEnd returns the first moment at which neither PausedUntil nor PausedDays applies, or the zero time if that is now.
 func (c *Choice) PauseEnd(zone *time.Location) time.Time {
 	end := c.now.In(zone)
@@ -128,7 +133,7 @@ func (c *Choice) AfterPausedDays(zone *time.Location, since time.Time) (wall tim
 	midnight := time.Date(year, month, date, 0, 0, 0, 0, time.UTC)
 	wall = midnight.Add(time.Duration(minute) * time.Minute)
 
-	if !c.pausesDay(midnight.AddDate(0, 0, -1)) || !since.Before(InZone(midnight, zone)) || !InZone(wall, zone).After(c.now) {
+	if !c.FollowsPausedDay(midnight) || !since.Before(InZone(midnight, zone)) || !InZone(wall, zone).After(c.now) {
 		return time.Time{}
 	}
 

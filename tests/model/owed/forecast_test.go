@@ -65,13 +65,17 @@ func (j *judge) judgeForecast(n *notice, channel string, o outcome, r *rest) {
 	}
 }
 
-func (j *judge) brokenSkip(n *notice, channel string, _ outcome, r *rest) string {
+func (j *judge) brokenSkip(n *notice, channel string, o outcome, r *rest) string {
 	brief := func(o *notice) bool { return o.TTL != 0 && o.Kind == n.Kind } // a later event may prolong the item again
 	mayExpire := n.mayExpire() || slices.ContainsFunc(n.followers(r.Looked.To), brief)
 	excused := j.excuses(n, channel, span{n.born.From, r.Looked.To}).atLeast(maybe)
 
+	// A jump of the clock may pass both the time at which it was due and the end of the pause.
+	due := span{j.earliest(n, channel), j.doneBy(j.ready(n, channel))}
+	jumpedOutOfPause := strings.Contains(o.Detail, "paused") && j.paused(n.user, due) == maybe
+
 	switch {
-	case j.shown(n, channel, j.unchanged(n.user, r)) >= 0:
+	case j.shown(n, channel, j.unchanged(n.user, r)) >= 0 && !jumpedOutOfPause:
 		return "not skipped"
 	case n.asksFor(channel) && len(excused) == 0 && !mayExpire && !j.mayHaveMetPause(n, channel, j.ready(n, channel).Add(day)):
 		return "no excuse"

@@ -116,7 +116,7 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 		unmarked := n.was(s, "read", "archived") != yes || n.was(s, "expired") != no // its marks end with it
 
 		return n.was(s, "acked", "received", "seen", "read", "unread") != no && unmarked
-	case "offline", "quiet_hours", "opened_later", "unacknowledged", "connection_lost", "gateway_restarted":
+	case "offline", "quiet_hours", "user_paused", "opened_later", "unacknowledged", "connection_lost", "gateway_restarted":
 		return n.was(s, "acked", "received", "read", "archived") != yes
 	default:
 		return false

@@ -80,11 +80,14 @@ export class Pause {
     this.#section.hidden = options?.longestPause === undefined;
     this.#longest = (options?.longestPause ?? 0) * 1000;
 
+    const morning = morningAfter(1).toLocaleTimeString(locale, {timeStyle: 'short'});
+    this.#morning.title = morning;
+
     say(this.#title, text('pause'));
     say(this.#hint, mailed ? `${text('pause-hint')} ${text('pause-email-hint')}` : text('pause-hint'));
     say(this.#hour, text('pause-hour'));
     say(this.#morning, text('pause-morning'));
-    say(this.#dateLabel, text('pause-date'));
+    say(this.#dateLabel, `${text('pause-date')} (${morning})`);
     say(this.#start, text('pause-start'));
     this.#limit();
 
