@@ -28,6 +28,15 @@ func (c *Case) decideGroup() []*Verdict {
 		verdicts = append(verdicts, c.message(needed))
 	}
 
+	if len(needed) > 0 && verdicts[0].Reason == delivery.UserPaused {
+		for _, it := range needed {
+			it.Paused = true
+		}
+
+		excused = append(excused, needed...)
+		verdicts = nil
+	}
+
 	if c.Trigger == Resent { // it has one outcome, which is that of the resent event
 		resent := slices.IndexFunc(excused, func(it *Item) bool { return it.ID == c.ID })
 		if resent < 0 {
@@ -96,6 +105,7 @@ func (c *Case) message(due []*Item) *Verdict {
 		v.Fetched.Quiet = false
 	}
 
+	v.Paused = v.obeysPause()
 	v.Decision = v.decide()
 
 	// The schedule is that of the event that is due, whichever heads the message. An urgent event with a fallback of

@@ -36,6 +36,11 @@ type Item struct {
 
 func (it *Item) decide() delivery.Decision { return delivery.Decide(it.Facts) }
 
+// obeysPause reports whether the reader has a pause that applies to the item.
+func (it *Item) obeysPause() bool {
+	return it.Reader != nil && it.Urgency != notify.UrgencyHigh && it.Resend == 0 && !it.Reader.PauseEnd().IsZero()
+}
+
 func (it *Item) needed() bool { return it.decide().Action != delivery.Skip }
 
 // UnlessSeen reports whether the user's seeing the item excuses it.
@@ -66,7 +71,7 @@ func (it *Item) obey(r *Reader) {
 	it.Reader = r
 	it.Stored = r.Choice.WishesFor(it.Labels, it.Channel.Name, it.Urgency)
 	it.Suppressed = r.Choice.Suppressed(r.Contact, it.Kind, it.Channel.Name)
-	it.Paused = it.Urgency != notify.UrgencyHigh && it.Resend == 0 && !r.PauseEnd().IsZero()
+	it.Paused = it.Event == nil && it.obeysPause() // a group's message has one urgency for all events
 
 	if r.Fetched != nil {
 		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.Choice.Now())

@@ -86,3 +86,25 @@ func TestIntegrationKillsDuringAPauseLoseNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUrgentEventTakesItsGroupsMessagePastAPause(t *testing.T) {
+	a := startApp(t)
+	a.call("PATCH", "/users/ana/preferences", pauseForAnHour())
+
+	const fallback = `"fallback":[{"after":2,"via":["sms"]},{"after":3600,"via":["email"]}]`
+
+	urgent := a.notify("ana", `"group":{"key":"a"},"urgency":"high",`+fallback)
+	a.notify("ana", `"group":{"key":"a"},`+fallback)
+	a.notify("ana", `"group":{"key":"b"},`+fallback)
+
+	a.awaitStep("ana", urgent, "sms", "sent")
+	await.True(t, "the other group's message to be skipped", func() bool {
+		return strings.Contains(a.call("GET", "/users/ana/timeline", "").Body, "because the user had paused notifications")
+	})
+
+	for _, m := range a.messages() {
+		if m.Data.Urgency != "high" {
+			t.Errorf("during the pause, the app got %+v", m.Data)
+		}
+	}
+}

@@ -221,7 +221,16 @@ func (j *judge) brokenSummary(user, text string, r *rest) string {
 		return "no date"
 	}
 
-	if next.Before(at.Add(-lateSlack)) && next.After(r.Looked.To) && len(r.Timelines[user]) <= summarized {
+	// A jump may pass the end of a window and the time of a later fallback, which then still joins that window.
+	joinedLate := func(n *notice) bool {
+		due := n.due("email").From
+		waits := n.user == user && n.stored != no && n.asksFor("email") && j.collected(n, "email") != no
+
+		return waits && due.After(r.To) && j.reached(due).After(due) && j.doneBy(due).After(next) && j.earliest(n, "email").Before(next)
+	}
+
+	early := next.Before(at.Add(-lateSlack)) && next.After(r.Looked.To) && !slices.ContainsFunc(j.notices, joinedLate)
+	if early && len(r.Timelines[user]) <= summarized {
 		return "came earlier"
 	}
 
