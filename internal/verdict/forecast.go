@@ -198,7 +198,8 @@ func (p *player) hold(m *Pending, needed []*Verdict, caseOf map[*Verdict]*Case) 
 	}
 
 	for _, v := range needed {
-		if c := caseOf[v]; v.Held {
+		if v.Held {
+			c := caseOf[v]
 			m.Cases = slices.DeleteFunc(slices.Clone(m.Cases), func(other *Case) bool { return other == c })
 			c.Pause = v.Lane.Pause
 			c.Continued = false

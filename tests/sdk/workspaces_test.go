@@ -1,5 +1,7 @@
 package sdk_test
 
+import "time"
+
 func workspaceRoutes(s *scene, user string) {
 	const id = "acme/1?a&b ü"
 	topic := user + ":all"
@@ -40,6 +42,13 @@ func scheduleRoutes(s *scene, user string) {
 	s.ok("setPreferences", user, obj{"muted": list{"ads"}}).is(obj{"emailSchedule": daily, "digestAt": "07:30", "unsubscribed": nil})
 	s.ok("setPreferences", user, obj{"emailSchedule": obj{}}).is(obj{"emailSchedule": nil, "digestAt": "07:30"})
 	s.ok("updatePreferences", user, obj{"emailSchedule": daily, "digestAt": nil}).is(obj{"emailSchedule": daily, "digestAt": nil})
+
+	until := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	paused := obj{"pausedUntil": until, "pausedDays": list{"sun"}}
+
+	s.ok("setPreferences", user, paused).is(paused)
+	s.ok("setPreferences", user, obj{"muted": list{"ads"}}).is(paused)
+	s.ok("updatePreferences", user, obj{"pausedUntil": nil, "pausedDays": nil}).is(obj{"pausedUntil": nil, "pausedDays": nil})
 
 	// This gateway has no custom channels, but removing links always works.
 	s.ok("setPreferences", user, obj{"linked": obj{}}).is(obj{"linked": nil})
