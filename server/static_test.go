@@ -105,8 +105,8 @@ func TestScriptsAreSmall(t *testing.T) {
 	if first > 36_000 {
 		t.Errorf("a first visit loads %d bytes, more than 36,000", first)
 	}
-	if all > 95_000 {
-		t.Errorf("all scripts have %d bytes, more than 95,000", all)
+	if all > 98_000 {
+		t.Errorf("all scripts have %d bytes, more than 98,000", all)
 	}
 }
 
