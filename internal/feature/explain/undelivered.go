@@ -141,7 +141,7 @@ func (f *facts) storedQuietly(a Answer) Answer {
 	}
 
 	if !quietAt(f.choice.Now()) && !f.choice.PausedUntil.After(f.choice.Now()) {
-		a.Advice = "The user has no quiet hours or pause right now, and gets it when connected. Publish with urgency high what cannot wait."
+		a.Advice = "The quiet hours or the pause have ended, so the user gets it when connected. Publish with urgency high what cannot wait."
 	}
 
 	return a

@@ -1,11 +1,10 @@
--- Applies a user's stored preferences to a notification. Choice.Mark does the same in Go.
+-- Applies a user's stored preferences, quiet hours and pause to a notification. Choice.Mark does the same in Go.
 
 --#include index.lua
 --#settings EXACT_LENGTH CYCLE HEAD_BYTES INDEXED
 
--- record is the first HEAD_BYTES of the record (record.go) at key, or false. n has the
--- notification's kind, its policy (Catalogue.Policy), and whether it is urgent. now is in Unix ms. Returns
--- whether the user does not want it, and otherwise whether it falls into quiet hours or a pause.
+-- Returns whether the user does not want n, and otherwise whether it is quiet. n has a kind, a policy (Catalogue.Policy)
+-- and whether it is urgent. record is the first HEAD_BYTES of the record (record.go) at key, or false. now is Unix ms.
 local function obey(key, record, n, now)
   local byte, kind = string.byte, n.kind or ''
   local unwanted = n.policy == 'optIn'
@@ -42,11 +41,9 @@ local function obey(key, record, n, now)
       end
     end
   end
-  if form > INDEXED and not unwanted and not n.urgent and now < string.match(redis.call('GETRANGE', key, '-16', '-1'), '%d+') + 0 then
-    return false, true
-  end
-  if unwanted or periods == 0 or n.urgent then
-    return unwanted
+  local paused = form > INDEXED and now < tonumber(string.match(redis.call('GETRANGE', key, '-16', '-1'), '%d+'))
+  if unwanted or paused or periods == 0 or n.urgent then
+    return unwanted, paused and not (unwanted or n.urgent)
   end
   local minute = ((now - now % 60000) / 60000 - (day1 * 256 + day2) * 1440) % CYCLE
   for i = period, period + 4 * periods - 4, 4 do
