@@ -6,7 +6,7 @@ import (
 	"herald/internal/message/via"
 )
 
-var metricFallback = module.NewMetric("fallback_total", "Fallbacks that this node handled, by outcome. pushed, mobile_sent, told and emailed mean sent by Web Push, mobile push, webhook and email, and <name>_sent means sent on a custom channel. needless means that the user had the notification in time, or has muted it. unreached means that there was nowhere to send it. refused means that a push service rejected it, and counts each browser. given_up means that its retries were exhausted: it failed for a day, or waited for a week. A digest counts once, and each notification that it leaves out counts as needless.", "outcome")
+var metricFallback = module.NewMetric("fallback_total", "Fallbacks that this node handled, by outcome. pushed, mobile_sent, told and emailed mean sent by Web Push, mobile push, webhook and email, and a custom channel's name followed by _sent means sent on that channel. needless means that the user had the notification in time, or has muted it. unreached means that there was nowhere to send it. refused means that a push service rejected it, and counts each browser. given_up means that its retries were exhausted: it failed for a day, or waited for a week. A digest counts once, and each notification that it leaves out counts as needless.", "outcome")
 
 var metricBacklog = module.NewMetric("delivery_queued", "Messages in the queue of a channel at the last check of this node.", "channel")
 

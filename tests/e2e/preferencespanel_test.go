@@ -226,7 +226,7 @@ func TestIntegrationPreferencesPanelSizes(t *testing.T) {
 	inner := part("preferences") + `[0]?.firstChild?.shadowRoot`
 	for lang, all := range map[string]string{"en": "All notifications", "de": "Alle Benachrichtigungen", "fr": "Toutes les notifications"} {
 		p.run(fmt.Sprintf(`document.documentElement.lang = %q`, lang))
-		p.await("four channels in "+lang, fmt.Sprintf(`%s?.querySelectorAll("[part=column]").length === 5 && %[1]s.querySelector("bdi").textContent === %q`, inner, all))
+		p.await("four channels in "+lang, fmt.Sprintf(`%s?.querySelectorAll("[part=column]").length === 5 && %[1]s.querySelector("[part=kind-label]").textContent === %q`, inner, all))
 		p.measure(`brokenWords()`)
 		p.look("375-" + lang)
 	}

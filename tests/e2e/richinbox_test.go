@@ -154,7 +154,7 @@ func TestIntegrationInboxLoadsItsLanguage(t *testing.T) {
 	publishComments(s.g, "post", "Di", "Cy", "Bo", "Ana")
 	p := startBrowser(t, s.g).openAt(s.url + "/inbox.html")
 	p.run(theInbox + `.show()`)
-	p.await("English, and no other file", texts("actors", "Ana, Bo and 2 others")+` && !performance.getEntriesByType("resource").some((e) => /inbox-|tally|preferences|counts/.test(e.name))`)
+	p.await("English, and no other file", texts("actors", "Ana, Bo and 2 others")+` && !performance.getEntriesByType("resource").some((e) => /inbox-|tally|preferences[-.]|counts/.test(e.name))`)
 	for lang, want := range map[string]string{
 		"de": "Ana, Bo und 2 weitere", "fr": "Ana, Bo et 2 autres personnes", "es": "Ana, Bo y 2 personas más", "pt-BR": "Ana, Bo e mais 2 pessoas",
 		"ja": "Ana、Bo、他2人", "zh-CN": "Ana、Bo和其他 2 人", "ar": "Ana، Bo وشخصان آخران", "fi": "Ana, Bo and 2 others",

@@ -50,8 +50,9 @@ const internal = [
 
 /** The same, for names that only the client keeps to itself; other bundles have such lists below. A quoted name is kept. */
 const internalToClient = [
-  'Group', 'Store', 'api', 'apply', 'arrived', 'authorized', 'background', 'backlog', 'begin', 'blocked', 'client', 'connection', 'env', 'fetched', 'flush',
-  'forget', 'freeze', 'gateway', 'labels', 'leave', 'listed', 'listen', 'load', 'look', 'move', 'network', 'note', 'offer', 'offline', 'online',
+  'Group', 'Store', 'api', 'apply', 'arrived', 'authorized', 'background', 'backlog', 'begin', 'blocked', 'client', 'connection',
+  'counter', 'election', 'env', 'fetched', 'flush',
+  'forget', 'freeze', 'gateway', 'labels', 'leave', 'listed', 'listen', 'load', 'logins', 'look', 'move', 'network', 'note', 'offer', 'offline', 'online',
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
 ];

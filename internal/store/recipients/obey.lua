@@ -6,8 +6,7 @@
 -- Returns whether the user does not want n, and otherwise whether it is quiet. n has a kind, a policy (Catalogue.Policy)
 -- and whether it is urgent. record is the first HEAD_BYTES of the record (record.go) at key, or false. now is Unix ms.
 local function obey(key, record, n, now)
-  local byte, kind = string.byte, n.kind or ''
-  local unwanted = n.policy == 'optIn'
+  local byte, kind, unwanted = string.byte, n.kind or '', n.policy == 'optIn'
   if not record then
     return unwanted
   end

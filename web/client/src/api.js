@@ -11,7 +11,6 @@ export class Api {
   logins = 0; // it grows whenever the next token may be another user's
   #options;
   #jwt = /** @type {string|undefined} */ (undefined); // the token function's last result
-  #rejected = /** @type {string|undefined} */ (undefined); // the last token that got 401
   #call = /** @type {string|Promise<string>} */ (''); // its last call
   #sharedUntil = 0; // Date.now(); 0 once that call has ended
 
@@ -30,7 +29,7 @@ export class Api {
     const {token} = this.#options;
     if (typeof token !== 'function') return trimmed(token);
 
-    const valid = this.#jwt !== this.#rejected && expiry(this.#jwt) > Date.now() + MIN_TOKEN_LIFE;
+    const valid = expiry(this.#jwt) > Date.now() + MIN_TOKEN_LIFE;
     if (valid && !fresh) return this.#jwt;
 
     if (fresh || Date.now() >= this.#sharedUntil) {
@@ -60,17 +59,11 @@ export class Api {
    * @param {(token: string|undefined) => Promise<T>} send
    */
   async authorized(send) {
+    const {logins} = this;
     const kept = this.#jwt;
-    const logins = this.logins;
-    const token = await this.token();
+    const response = await send(await this.token());
 
-    const response = await send(token);
-    if (response.status !== 401 || !kept || token !== kept || logins !== this.logins) return response;
-
-    this.#rejected = kept;
-    const renewed = await this.token().catch(() => kept);
-
-    return renewed === kept || logins !== this.logins ? response : send(renewed);
+    return response.status === 401 && kept && logins === this.logins ? send(await this.token(true)) : response;
   }
 
   /**

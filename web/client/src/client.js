@@ -64,10 +64,10 @@ export class Client extends Emitter {
   get lastId() { return this.#tab.stream.last; }
 
   /** The number of notifications that the user hasn't read on any device. */
-  get unread() { return this.#tab.stream.counts.unread; }
+  get unread() { return this.#tab.stream.counter.unread; }
 
   /** The number of unread notifications that have arrived since the user last opened the inbox. */
-  get unseen() { return this.#tab.stream.counts.unseen; }
+  get unseen() { return this.#tab.stream.counter.unseen; }
 
   /**
    * Returns a promise that resolves to a `Hello` once the client is connected. The promise rejects if the connection's

@@ -67,7 +67,7 @@ const NEXT = {
  * something, because it was reloaded or asleep, fetches it.
  */
 export class Group {
-  toasts;
+  election;
 
   #tab;
   #channel;
@@ -121,7 +121,7 @@ export class Group {
     this.#tab = tab;
     this.#channel = new Channel(tab.env, name, () => this.leads, (message) => this.#receive(message));
     this.#role = new Role(tab.env.navigator.locks, name, (held) => this.#transition(held ? 'lockGranted' : 'lockLost'), () => tab.stopSharing());
-    this.toasts = new ToastElection(tab, name, this.#channel);
+    this.election = new ToastElection(tab, name, this.#channel);
 
     // A tab that is connected begins as `joining`, a closed one as `idle`, any other as `following`.
     const {state} = tab.status;
@@ -163,7 +163,7 @@ export class Group {
 
       case 'joining':
         this.#waitForLock();
-        this.toasts.recover();
+        this.election.recover();
         break;
 
       case 'leading':
@@ -172,7 +172,7 @@ export class Group {
         if (from === 'handingOver') connection.stop(); // the others need a hello with the current counts
         connection.start();
         this.#postStatus();
-        this.toasts.tookLead();
+        this.election.tookLead();
         break;
 
       // The gateway reports a revocation only to open connections. If this one ended now, a revocation
@@ -215,7 +215,7 @@ export class Group {
   statusChanged() {
     const {state} = this.#tab.status;
     this.#postStatus();
-    if (state === 'open') this.toasts.recover();
+    if (state === 'open') this.election.recover();
     if (state === 'closed') this.#echoAtClose = this.#channel.echoSent;
 
     this.#transition(state);
@@ -238,7 +238,7 @@ export class Group {
   /** Returns the notifications that no tab has toasted. */
   leave() {
     this.#transition('leave');
-    return this.toasts.undecided;
+    return this.election.undecided;
   }
 
   /**
@@ -299,13 +299,13 @@ export class Group {
     if (!this.leads) return;
 
     const {status, connection, stream} = this.#tab;
-    this.#channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts: [...this.toasts.toasted].slice(-100)});
+    this.#channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts: [...this.election.toasted].slice(-100)});
   }
 
   /** @param {any} m */
   #receive(m) {
     const {connection, status} = this.#tab;
-    for (const key of m.toasts ?? []) this.toasts.remember(key);
+    for (const key of m.toasts ?? []) this.election.remember(key);
 
     // Also if this tab leads already: the lock may arrive before the last leader's messages.
     const connected = this.#hasConnection && status.state === 'open';
@@ -326,7 +326,7 @@ export class Group {
 
   /** @param {any} m */
   #serve(m) {
-    if (m.toasts) this.toasts.saveLater();
+    if (m.toasts) this.election.saveLater();
     if (m.ask) this.#postStatus();
     if (m.send) this.#tab.connection.send(m.send);
   }

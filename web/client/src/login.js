@@ -129,8 +129,8 @@ export class Login {
     if (!this.#former || this.#former.userId !== userId) this.#former = {userId, request: api.pinToken()};
     if (cause.loggedOut && userId !== undefined) store?.forget(userId);
 
-    stream.counts.stop();
+    stream.counter.stop();
     client.emit('clear', {...this.#former, ...cause});
-    stream.counts.set(0, 0);
+    stream.counter.set(0, 0);
   }
 }

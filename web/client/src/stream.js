@@ -22,7 +22,7 @@ export class Stream {
   received = /** @type {Set<number|undefined>} */ (new Set()); // the newest ids
   revisions = new Revisions();
   acks;
-  counts;
+  counter;
 
   #tab;
   #marks = new Marks();
@@ -34,7 +34,7 @@ export class Stream {
     const {env, client} = tab;
     this.#tab = tab;
     this.acks = new Acks(tab, (frame) => this.#oldGateway || tab.send(frame));
-    this.counts = new Counts({
+    this.counter = new Counts({
       env,
       changed: client.emit,
       fetch: () => (tab.leads && tab.status.state === 'open' ? client.inbox({limit: 1}) : undefined),
@@ -46,7 +46,7 @@ export class Stream {
   get #oldGateway() { return this.hello !== undefined && this.hello.unseen === undefined; }
 
   /** The highest id that this tab has heard of. */
-  get highestId() { return Math.max(this.#newest, this.counts.last, this.last ?? 0); }
+  get highestId() { return Math.max(this.#newest, this.counter.last, this.last ?? 0); }
 
   /** @param {number} upTo */
   read(upTo) { this.#tab.send(this.#marks.read(upTo)); }
@@ -55,11 +55,11 @@ export class Stream {
   seen(upTo) {
     if (this.#oldGateway) return;
 
-    const newest = Math.max(this.#newest, this.counts.last);
+    const newest = Math.max(this.#newest, this.counter.last);
     upTo ??= newest;
 
     this.acks.look();
-    if (upTo >= newest) this.counts.set(this.counts.unread, 0); // otherwise the gateway's response has the count
+    if (upTo >= newest) this.counter.set(this.counter.unread, 0); // otherwise the gateway's response has the count
     this.#tab.send({type: 'seen', upTo});
   }
 
@@ -115,7 +115,7 @@ export class Stream {
     const repeated = shown && hello === this.hello; // a tab that has caught up is told its own hello
 
     // A restore undoes marks without a frame, and there is a gap only if it also lost a notification.
-    const rewound = read < this.#readUpTo || (last <= this.#newest && unread > this.counts.unread);
+    const rewound = read < this.#readUpTo || (last <= this.#newest && unread > this.counter.unread);
 
     this.hello = hello;
     store?.save(leads, userId);
@@ -124,7 +124,7 @@ export class Stream {
 
     this.#newest = last;
     this.#readUpTo = read;
-    this.counts.begin(hello);
+    this.counter.begin(hello);
     if (shown && rewound) client.emit('rewind', hello);
   }
 
@@ -154,7 +154,7 @@ export class Stream {
       this.#newest = Math.max(this.#newest, id);
       this.received.add(id);
       if (this.received.size > REMEMBERED) this.received.delete(this.received.values().next().value);
-      this.counts.add(id, n);
+      this.counter.add(id, n);
     }
 
     client.emit('notification', n);
@@ -176,7 +176,7 @@ export class Stream {
     const {client, login} = this.#tab;
     const {userId} = login;
     this.move(gap.next > 0 ? gap.next - 1 : this.#newest);
-    this.counts.doubt();
+    this.counter.doubt();
     this.#tab.viewing.restart();
     this.#tab.viewing.update();
 
@@ -200,7 +200,7 @@ export class Stream {
   #confirmed(read) {
     this.#readUpTo = Math.max(this.#readUpTo, read.upTo);
     this.#marks.confirmed(read.upTo);
-    this.counts.take(read);
+    this.counter.take(read);
     this.#tab.client.emit('read', read);
   }
 
@@ -210,7 +210,7 @@ export class Stream {
     if (frame.type === 'preferences') client.emit('preferences', frame);
 
     this.revisions.take(frame);
-    this.counts.take(frame);
+    this.counter.take(frame);
     client.emit('frame', frame.type === 'state' ? this.#marks.marked(frame) : frame);
   }
 }

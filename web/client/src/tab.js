@@ -89,7 +89,7 @@ export class Tab {
   toast(n) {
     if (!this.toaster.listeners.size || this.viewing.covers(n)) return;
 
-    if (this.#group) this.#group.toasts.offer(n);
+    if (this.#group) this.#group.election.offer(n);
     else this.toaster.show(n);
   }
 
@@ -197,7 +197,7 @@ export class Tab {
 
     this.status = status;
     this.#group?.statusChanged();
-    if (status.state === 'closed') stream.counts.stop();
+    if (status.state === 'closed') stream.counter.stop();
     if (loginEvent) this.login.transition(loginEvent);
     if (this.status !== status) return;
 
@@ -309,7 +309,7 @@ export class Tab {
     this.#group = this.#Group?.join(this, this.#groupName(user));
     if (!this.#group) return;
 
-    for (const n of this.toaster.undecided.splice(0)) this.#group.toasts.offer(n);
+    for (const n of this.toaster.undecided.splice(0)) this.#group.election.offer(n);
   }
 
   /** @param {string} user */
@@ -322,7 +322,7 @@ export class Tab {
 
   /** Leaves the group and ends the connection. The status stays as it is. */
   #disconnect() {
-    this.stream.counts.stop();
+    this.stream.counter.stop();
     this.#leaveGroup();
     this.connection.stop();
   }

@@ -8,7 +8,7 @@ export type GroupEvent = import('./types.js').State | 'start' | 'lockGranted' | 
  */
 export declare class Group {
     #private;
-    toasts: ToastElection;
+    election: ToastElection;
     /**
      * Returns undefined where the browser cannot share a connection.
      *

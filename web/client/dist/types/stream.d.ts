@@ -13,7 +13,7 @@ export declare class Stream {
     received: Set<number | undefined>;
     revisions: Revisions;
     acks: Acks;
-    counts: Counts;
+    counter: Counts;
     /** @param {import('./tab.js').Tab} tab */
     constructor(tab: import('./tab.js').Tab);
     /** The highest id that this tab has heard of. */
