@@ -32,6 +32,8 @@ race='-count=1 -vet=off -p 3 -race'
 sequential='Luacheck|LongTextsFillTheSizeLimit|GmailClipsNoDigest|.*KeepsImportant.*AndEveryKind|Expiries'
 sequential="$sequential|ImportThatAutoWouldTrimNamesTheMaxmemory|SelectionsFollowTheModel|RecallingOneEventOfAGroup"
 sequential="$sequential|SearchContinuesAfterItsBound|OnlyCountsMakesTheSameChanges|ARemovalTellsTheCountsThatAreLeft"
+# Under the race detector, sync.Pool drops what it is given, so allocations say nothing.
+sequential="$sequential|CostliestBodiesAllocateUnder64MB"
 # The documented commands, two nodes, and one pass through the main features in a browser.
 tour='CommandsOfTheDocuments|TwoNodesDeliverEverythingOnceInOrderByteForByte_Race|DemoInABrowser|ScenesOfTheDemo'
 tour="$tour|InboxShowsWhatArrives|PreferencesPanel|PushInABrowser|TeamAppShowsItsEmail"
