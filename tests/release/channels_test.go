@@ -166,7 +166,7 @@ func TestTheStepsOfARollbackRemoveCustomChannels(t *testing.T) {
 		dee.contact()
 		expectResponse(t, s.g, "POST /notify", `{"userId":"dee","inbox":false,"message":{"text":"Held by a pause"}}`, 200, "")
 
-		if export := exportOfRelease(); strings.Contains(export, `["general"]`) || strings.Contains(export, `["pause"]`) {
+		if export := exportOfRelease(); strings.Contains(export, `["general"]`) || strings.Contains(export, "pausedUntil") {
 			t.Errorf("the manual says that the release omits these preferences:\n%s", export)
 		}
 
