@@ -96,18 +96,9 @@ func (f *Fallback) followPause(ctx context.Context, userID string) (found bool, 
 	}
 
 	reader := verdict.Reader{Choice: &choice, Contact: contact}
-	end := reader.PauseEnd()
-	if end.IsZero() {
-		end = choice.Now().Add(time.Second) // that clock has whole seconds
-	}
 
 	for _, w := range windows {
-		closes := end
-		if len(windows) > 1 && w.Pause == digests.UntilEnd && end.Before(choice.Now().Add(2*time.Second)) {
-			closes = end.Add(verdict.GatherTime)
-		} else if w.Pause == digests.UntilEnd {
-			closes = reader.WindowEnd(end)
-		}
+		closes := reader.PauseWindowEnd(w.Pause, len(windows) > 1)
 
 		timer := timerOf(w.Window, w.State)
 		if closes.UnixMilli() < w.Closes {

@@ -303,6 +303,26 @@ func TestIntegrationAPauseThatEndsWithADailyDigestSharesItsEmail(t *testing.T) {
 	}
 }
 
+func TestIntegrationPausedDaysThatEndWithADigestAtMidnightShareItsEmail(t *testing.T) {
+	m, rdb, travel := newClockedMailroom(t)
+
+	// In this zone it is about noon, so the day does not end during the test.
+	zone, _ := time.LoadLocation(fmt.Sprintf("Etc/GMT%+d", time.Now().UTC().Hour()-12))
+	today := time.Now().In(zone)
+	day := strings.ToLower(today.Format("Mon"))
+
+	succeed(t, m.g, "PUT", "/users/ana/contact", fmt.Sprintf(`{"email":"ana@example.com","timezone":%q}`, zone))
+	succeed(t, m.g, "PUT", "/users/ana/preferences", fmt.Sprintf(`{"pausedDays":[%q],"emailSchedule":{"news":"daily"},"digestAt":"00:00"}`, day))
+
+	m.awaitHeld(m.notify(`"message":"Comment"`), m.notify(`"kind":"news","message":"Daily"`))
+	await.True(t, "both windows", func() bool { return rdb.ZCard(t.Context(), "user:{ana}:digested").Val() == 2 })
+
+	travel(time.Date(today.Year(), today.Month(), today.Day(), 23, 59, 57, 0, zone))
+	if text := m.awaitTexts(1)[0]; !strings.Contains(text, "Comment") || !strings.Contains(text, "Daily") {
+		t.Error(text)
+	}
+}
+
 func TestIntegrationAWindowThatHasLostItsTimerAfterPausedDaysIsStillSent(t *testing.T) {
 	m, rdb, travel := newClockedMailroom(t)
 

@@ -19,6 +19,8 @@ const (
 	bodyLife = 15 * duration.Day
 	// retentionMargin is the time for an email's turn before the retention ends.
 	retentionMargin = time.Hour
+	// gatherTime is how long the members of several windows may take to gather in one after a pause.
+	gatherTime = 2 * time.Second
 )
 
 // applyPause makes a message that would go out wait in a window, if the reader's pause holds it. due are its items.
@@ -35,7 +37,7 @@ func (c *Case) applyPause(v *Verdict, due ...*Item) {
 	}
 
 	reader := due[0].Reader
-	lane := c.laneInPause(reader, due[0])
+	lane := c.laneInPause(due[0])
 	if lane.Closes == 0 {
 		return
 	}
@@ -61,22 +63,23 @@ func (c *Case) applyPause(v *Verdict, due ...*Item) {
 }
 
 // laneInPause returns where an item waits if nothing expires first. Closes is 0 if it need not wait.
-func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
-	if end := r.PauseEnd(); !end.IsZero() {
-		return digests.Lane{Pause: digests.UntilEnd, Closes: r.WindowEnd(end).UnixMilli()}
+func (c *Case) laneInPause(it *Item) digests.Lane {
+	r := it.Reader
+	if !r.PauseEnd().IsZero() {
+		return digests.Lane{Pause: digests.UntilEnd, Closes: r.PauseWindowEnd(digests.UntilEnd, false).UnixMilli()}
 	}
 
-	gathering := digests.Lane{Pause: digests.UntilEnd, Closes: r.now().Add(GatherTime).UnixMilli()}
+	gathering := digests.Lane{Pause: digests.UntilEnd, Closes: r.now().Add(gatherTime).UnixMilli()}
 
 	// A digest that closes as the pause ends is part of the pause's email.
-	if c.Pause == digests.NoPause && !c.Hour.IsZero() && r.InZone(c.Hour).Equal(r.Choice.PausedUntil) {
+	if c.Pause == digests.NoPause && !c.Hour.IsZero() && r.Choice.PauseEndsAt(r.InZone(c.Hour), r.Zone()) {
 		return gathering
 	}
 	if c.Pause == digests.NoPause {
 		return digests.Lane{}
 	}
 
-	if hour := r.Choice.AfterPausedDays(r.Zone(), time.UnixMilli(int64(it.key()))); !hour.IsZero() {
+	if hour := r.Choice.AfterPausedDays(r.Zone(), it.published()); !hour.IsZero() {
 		return digests.Lane{Hour: hour, Closes: r.InZone(hour).UnixMilli()}
 	}
 
@@ -88,24 +91,31 @@ func (c *Case) laneInPause(r *Reader, it *Item) digests.Lane {
 	return digests.Lane{}
 }
 
-// GatherTime is how long the members of several windows may take to gather in one after a pause.
-const GatherTime = 2 * time.Second
+// PauseWindowEnd returns when a window of the reader's pause closes at the latest. The window that closes with the pause
+// waits for the members of others that close at the same time: a digest, or after an early end the pause's other windows.
+func (r Reader) PauseWindowEnd(lane digests.PauseLane, hasOthers bool) time.Time {
+	end := r.PauseEnd()
+	if end.IsZero() {
+		end = r.Choice.Now().Add(time.Second) // that clock has whole seconds
+	}
 
-// WindowEnd returns when the window of a pause that ends at a time closes. If that is the time of the reader's digests,
-// it waits for their members.
-func (r Reader) WindowEnd(end time.Time) time.Time {
-	if end.In(r.Zone()).Format("15:04:05") == cmp.Or(r.Choice.DigestAt, recipients.DefaultDigestAt)+":00" {
-		return end.Add(GatherTime)
+	withOthers := hasOthers && end.Before(r.Choice.Now().Add(gatherTime))
+	withDigest := end.In(r.Zone()).Format("15:04:05") == cmp.Or(r.Choice.DigestAt, recipients.DefaultDigestAt)+":00"
+	if lane == digests.UntilEnd && (withOthers || withDigest) {
+		return end.Add(gatherTime)
 	}
 
 	return end
 }
 
+// published returns when the item, or its event in a group, was published.
+func (it *Item) published() time.Time { return time.UnixMilli(int64(it.key())) }
+
 // sentAfter returns when an item goes out if its pause ends at a time. It may then wait for the hour that follows paused
 // days, and for the end of quiet hours.
 func (it *Item) sentAfter(end time.Time) time.Time {
 	r := it.at(end).Reader
-	if hour := r.Choice.AfterPausedDays(r.Zone(), time.UnixMilli(int64(it.key()))); !hour.IsZero() {
+	if hour := r.Choice.AfterPausedDays(r.Zone(), it.published()); !hour.IsZero() {
 		end = r.InZone(hour)
 	}
 
@@ -114,7 +124,7 @@ func (it *Item) sentAfter(end time.Time) time.Time {
 
 // lastMoment returns until when a pause may hold an item. A reminder may expire meanwhile, but not what is only an email.
 func (it *Item) lastMoment() time.Time {
-	published := time.UnixMilli(int64(it.key()))
+	published := it.published()
 	life := it.Reader.Kept
 	if body, _ := notify.EmailOf(it.Frame); body != "" || it.Event != nil { // a group's email may have an earlier event's
 		life = min(life, bodyLife)
@@ -135,7 +145,7 @@ func (it *Item) lastMoment() time.Time {
 // not each get an email, and it comes before any quiet hours that would hold the item for too long.
 func (it *Item) release() time.Time {
 	last := it.lastMoment()
-	life := last.Sub(time.UnixMilli(int64(it.key())))
+	life := last.Sub(it.published())
 
 	for _, unit := range []time.Duration{duration.Day, time.Hour, time.Minute} {
 		if life > 4*unit {

@@ -124,6 +124,14 @@ func (c *Choice) PauseEnd(zone *time.Location) time.Time {
 	return end
 }
 
+// PauseEndsAt reports whether a pause of either kind ends exactly at a time, which may have passed.
+func (c *Choice) PauseEndsAt(at time.Time, zone *time.Location) bool {
+	before := *c
+	before.now = at.Add(-time.Second)
+
+	return before.PauseEnd(zone).Equal(at)
+}
+
 // AfterPausedDays returns today's digest hour, as NextDigest does, if something that has waited since before today must
 // wait for it, because yesterday was a paused day. Otherwise it returns the zero time.
 func (c *Choice) AfterPausedDays(zone *time.Location, since time.Time) (wall time.Time) {
