@@ -133,7 +133,8 @@ async function useStack() {
     node.dispatchEvent(new KeyboardEvent('keydown', {key, code: `Key${key.toUpperCase()}`, bubbles: true, composed: true}));
   };
 
-  await until('one row for both', () => row() && all('keys-button').length);
+  // The list may be shown before the connection has brought the counts.
+  await until('one row for both', () => row() && all('keys-button').length && element.herald.state === 'open');
   const before = element.herald.unread;
   seen.stack = {property: element.stack, row: partsIn(row())};
 
