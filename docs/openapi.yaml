@@ -8537,7 +8537,8 @@ components:
             **It was stored, and is now gone**
 
             - `expired`: its `ttl` has ended.
-            - `trimmed`: newer notifications pushed it out of a full inbox.
+            - `trimmed`: newer notifications pushed it out of a full inbox, along with any record
+              that it was recalled or replaced.
             - `too_old`: it is older than the retention period.
             - `recalled`: you deleted it.
             - `replaced`: a newer notification replaced it.

@@ -252,6 +252,10 @@ func TestATrimmedNotificationSaysWhatIsNotKnown(t *testing.T) {
 			t.Errorf("%+v, %v; want the note %q", a, err, want)
 		}
 	}
+
+	if a, err := e.Explain(t.Context(), "42", fmt.Sprint(id)); !strings.Contains(a.Text, "may have been recalled or replaced") {
+		t.Errorf("the record of a recall is trimmed too: %+v, %v", a, err)
+	}
 }
 
 func TestTheSearchesOfARequestShareOneTimeout(t *testing.T) {

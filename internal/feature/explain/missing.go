@@ -32,7 +32,8 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 	t.pruned = absent.Pruned
 	switch t.gone = Cause(delivery.Removed); absent.Why {
 	case inbox.Trimmed:
-		return f.trimmed(a, t, "Newer notifications have pushed it out of the user's history, which keeps a limited number."), nil
+		return f.trimmed(a, t, "Newer notifications have pushed it out of the user's history, which keeps a limited number. "+
+			"It may have been recalled or replaced before then."), nil
 	case inbox.Unlisted:
 		return f.trimmed(a, t, "Newer ones have pushed it out. Of notifications that are only emailed, a user keeps "+
 			"HERALD_LOG_LENGTH pending ones, and the last 100 others."), nil

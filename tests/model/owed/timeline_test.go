@@ -95,6 +95,10 @@ func (j *judge) causeFits(n *notice, cause string, s span) bool {
 		return true
 	}
 
+	if cause == "trimmed" && j.forgetsRemoval(n, s) {
+		return true
+	}
+
 	if slices.Contains(gone, cause) {
 		return n.was(s, cause) != no
 	}

@@ -34,7 +34,8 @@ func learnTrimming(h *history, all []*notice) {
 	for _, n := range all {
 		from := never
 		for _, o := range append([]*notice{n}, n.namesakes...) { // it goes with its item
-			from = earlier(from, o.unprotectedFrom(h, all))
+			pushedOut, unprotected := o.trimmingTimes(h, all)
+			from = earlier(from, later(pushedOut, unprotected))
 		}
 
 		if from.Before(never) {
@@ -43,7 +44,16 @@ func learnTrimming(h *history, all []*notice) {
 	}
 }
 
-func (n *notice) unprotectedFrom(h *history, all []*notice) time.Time {
+// forgetsRemoval reports whether n was recalled or replaced, and newer notices may have pushed out the record of that.
+// The rule that spares a rare flow protects only what is still in the inbox.
+func (j *judge) forgetsRemoval(n *notice, s span) bool {
+	pushedOut, _ := n.trimmingTimes(j.history, j.notices)
+
+	return j.ShortLog && pushedOut.Before(s.To) && n.was(s, "recalled", "replaced") != no
+}
+
+// trimmingTimes returns when newer notices first fill the inbox, and from when the rule no longer spares n.
+func (n *notice) trimmingTimes(h *history, all []*notice) (pushedOut, unprotected time.Time) {
 	var hers, newer, newerInFlow []time.Time
 
 	for _, o := range all {
@@ -71,7 +81,7 @@ func (n *notice) unprotectedFrom(h *history, all []*notice) time.Time {
 	outnumbered := earlier(nth(newerInFlow, shortLog/10), nth(hers, shortLog/2+1))
 	ended := earlier(n.born.From.Add(sparedFor), n.expiry().From)
 
-	return later(nth(newer, shortLog), earlier(outnumbered, ended))
+	return nth(newer, shortLog), earlier(outnumbered, ended)
 }
 
 // nth returns the time at which so many had come, or never.
