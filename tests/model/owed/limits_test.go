@@ -223,9 +223,12 @@ func (j *judge) ofOneFlow(index int) bool {
 		return false
 	}
 
+	// Only an email lists a group's earlier events. Another message may be sent for an event that it does not show.
+	inOtherFlow := func(n *notice) bool { return n.Kind != events[0].Kind || n.Workspace != events[0].Workspace }
+
 	return !slices.ContainsFunc(events, func(n *notice) bool {
 		resent := slices.ContainsFunc(j.causes[line{index, n.id}], (*notice).isResend)
-		otherFlow := n.Kind != events[0].Kind || n.Workspace != events[0].Workspace
+		otherFlow := inOtherFlow(n) || (channel != "email" && slices.ContainsFunc(n.peers, inOtherFlow))
 
 		return otherFlow || resent || n.urgent() != no || !j.mayFlood(n, channel)
 	})
