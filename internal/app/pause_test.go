@@ -166,6 +166,8 @@ func TestThePauseFieldsAreCheckedAndKept(t *testing.T) {
 	g := apptest.Start(t)
 	for body, want := range map[string]string{
 		`{"pausedUntil":"tomorrow"}`:                                 "RFC 3339",
+		`{"pausedUntil":"2030-01-31 09:00"}`:                         "no time zone",
+		`{"pausedUntil":1900000000}`:                                 "not a number",
 		`{"pausedDays":["saturday"]}`:                                "pausedDays[0]",
 		`{"pausedDays":"sat"}`:                                       "array",
 		`{"pausedDays":["mon","tue","wed","thu","fri","sat","sun"]}`: "one day free",
@@ -174,7 +176,11 @@ func TestThePauseFieldsAreCheckedAndKept(t *testing.T) {
 	}
 	expectAnswer(t, g.Backend("PATCH", "/users/ana/preferences/workspaces/acme", in(time.Hour)), 400, "general preferences")
 
-	succeed(t, g, "PATCH", "/users/ana/preferences", in(time.Hour))
+	// Python prints a time in this form, which deliverAt accepts too.
+	end := time.Now().Add(time.Hour).UTC()
+	printed := end.Format(`{"pausedUntil":"2006-01-02 15:04:05+00:00"}`)
+	expectAnswer(t, g.Backend("PATCH", "/users/ana/preferences", printed), 200, end.Format(time.RFC3339))
+
 	succeed(t, g, "PATCH", "/users/ana/preferences", `{"pausedDays":["sun","sat","sun"]}`)
 	expectAnswer(t, g.Backend("PUT", "/users/ana/preferences", `{}`), 200, `Z","pausedDays":["sat","sun"]`)
 	expectAnswer(t, g.Backend("PATCH", "/users/ana/preferences", in(-time.Hour)), 200, `{"pausedDays"`)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"herald/internal/base/duration"
+	"herald/internal/base/input"
 )
 
 // maxPause leaves time to send an email before its body ends.
@@ -26,13 +27,18 @@ func (d *Document) patchPausedUntil(value []byte) error {
 		return nil
 	}
 
-	var until time.Time
-	if json.Unmarshal(value, &until) != nil {
-		return errors.New("must be an RFC 3339 time such as 2030-01-31T09:00:00Z, or null to resume")
+	var text string
+	if json.Unmarshal(value, &text) != nil {
+		text = string(value) // so that the error says what is wrong with a number
+	}
+
+	until, err := input.Time(text)
+	if err != nil {
+		return err
 	}
 
 	if until.After(time.Now()) {
-		d.PausedUntil = until.UTC().Add(time.Second - 1).Truncate(time.Second) // a Choice's clock has whole seconds
+		d.PausedUntil = until.Add(time.Second - 1).Truncate(time.Second) // a Choice's clock has whole seconds
 	}
 
 	return nil
