@@ -329,6 +329,22 @@ func TestIntegrationPausedDaysThatEndWithADigestAtMidnightShareItsEmail(t *testi
 	}
 }
 
+func TestIntegrationTheTimelineForecastsPausedDaysThatEndWithAWeeklyDigest(t *testing.T) {
+	m, _, travel := newClockedMailroom(t, "HERALD_LOG_RETENTION=30d")
+
+	tuesday := time.Now().UTC().Truncate(duration.Day).Add(36 * time.Hour)
+	for tuesday.Weekday() != time.Tuesday {
+		tuesday = tuesday.Add(duration.Day)
+	}
+
+	travel(tuesday)
+	succeed(t, m.g, "PATCH", "/users/ana/preferences", `{"pausedDays":["sat","sun"],"emailSchedule":{"*":"weekly"},"digestAt":"00:00"}`)
+
+	if detail := m.awaitEmail(m.notify(`"message":"Weekly"`), "user_paused").Detail; !strings.Contains(detail, "which ends at") {
+		t.Error("the pause has not even begun:", detail)
+	}
+}
+
 func TestIntegrationAWindowThatHasLostItsTimerAfterPausedDaysIsStillSent(t *testing.T) {
 	m, rdb, travel := newClockedMailroom(t)
 

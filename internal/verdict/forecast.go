@@ -201,9 +201,14 @@ func (p *player) hold(m *Pending, needed []*Verdict, caseOf map[*Verdict]*Case) 
 		if v.Held {
 			c := caseOf[v]
 			m.Cases = slices.DeleteFunc(slices.Clone(m.Cases), func(other *Case) bool { return other == c })
+
+			c.heldUntil = latest(c.heldUntil, v.Reader.PauseEnd(), p.reader.PauseEnd())
+			if c.Pause == digests.NoPause { // the pause may end just as this window closes
+				c.heldUntil = latest(c.heldUntil, m.closes())
+			}
+
 			c.Pause = v.Lane.Pause
 			c.Continued = false
-			c.heldUntil = latest(c.heldUntil, v.Reader.PauseEnd(), p.reader.PauseEnd())
 			p.join(m, c, v)
 		}
 	}
