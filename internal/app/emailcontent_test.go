@@ -10,11 +10,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/store/emails"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
+	"herald/notify"
 )
 
 // contentSite is a gateway with the readers ana and cy, whose e-mail waits until deliver.
@@ -169,6 +171,27 @@ func TestNoEditedOrRecalledWordIsMailed(t *testing.T) {
 		s.call("DELETE /notifications?about=a&ref=all", "")
 		s.expectHashes(1)
 	})
+}
+
+// An edit replaces the body first, and reaches the copies of a broadcast only one after another.
+func TestAnEmailThatOvertakesEditsHasTheNewestBody(t *testing.T) {
+	t.Parallel()
+	s := startContentSite(t, redistest.OneServer)
+
+	s.call("POST /notify", commentFor(`"topics":["t"]`, "1", ""))
+	id := strings.Trim(strings.TrimPrefix(s.expectHashes(1)[0], "email1:"), "{}")
+	bodies := emails.New(s.rdb, emails.Options{Budget: time.Minute, Warnings: func(*notify.Email, []byte) []string { return nil }})
+
+	for _, text := range []string{"Second", "Third"} {
+		edit := notify.Edit{Message: []byte(`"` + text + `"`), Email: &notify.Email{HTML: text + " body"}}
+		if _, err := bodies.Edit(t.Context(), edit, "", id); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, mail := range s.deliver(2) {
+		s.expect(mail, "Third body", "!Second|Secret (body|subject)")
+	}
 }
 
 func TestReplaysAndErasuresLeaveNoContent(t *testing.T) {

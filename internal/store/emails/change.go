@@ -72,7 +72,7 @@ func (s *Store) replace(ctx context.Context, ids []string, userID, version strin
 			return nil, err
 		}
 
-		edits = append(edits, scripted(ctx, editScript, s.key(id), userID, version))
+		edits = append(edits, scripted(ctx, editScript, s.key(id), userID, version, digestSize))
 	}
 
 	for some := range slices.Chunk(edits, 1+bytesPerTrip/(1+len(version))) {

@@ -3,17 +3,26 @@
 -- KEYS  the hash
 -- ARGV  1 the reader, or '' for all
 --       2 the new version
+--       3 the size of a digest
 -- Returns 'missing' without a hash, 'replaced' if there was a body or a subject, and otherwise 'added'.
 
-local hash, reader = KEYS[1], ARGV[1]
+local MOST_DIGESTS = 8
+
+local hash, reader, digestSize = KEYS[1], ARGV[1], tonumber(ARGV[3])
 if redis.call('EXISTS', hash) == 0 then
   return 'missing'
 end
 
 local forAll = reader == '' or redis.call('HGET', hash, 'owner') == reader
 local field = forAll and 'v' or 'v:' .. reader
-local replaced = #(redis.call('HGET', hash, field) or redis.call('HGET', hash, 'v'))
+local old = redis.call('HGET', hash, field) or redis.call('HGET', hash, 'v')
+local replaced = #old
 redis.call('HSET', hash, field, ARGV[2])
+
+if forAll then
+  local earlier = string.sub(old, 1, digestSize) .. (redis.call('HGET', hash, 'e') or '')
+  redis.call('HSET', hash, 'e', string.sub(earlier, 1, MOST_DIGESTS * digestSize))
+end
 
 for _, name in ipairs(forAll and redis.call('HKEYS', hash) or {}) do
   if string.sub(name, 1, 2) == 'v:' then

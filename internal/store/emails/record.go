@@ -13,6 +13,7 @@ import (
 const (
 	valuesField  = "f"     // notify.EmailFields in JSON; a reader's subject counts only until an edit
 	versionField = "v"     // see version.encode
+	earlierField = "e"     // the digests of the last few messages that edits for all readers have replaced
 	ownerField   = "owner" // the only recipient, if there is only one
 	originField  = "m"     // see origin, in JSON; stamp.lua adds "at"
 )
@@ -62,14 +63,15 @@ func (v version) encode(message []byte) string {
 	return encoded.String()
 }
 
-// decodeVersion reports false if the version is that of another message, or damaged.
-func decodeVersion(stored string, message []byte) (v version, ok bool) {
-	deflated, ok := strings.CutPrefix(stored, digestOf(message))
-	if !ok {
+// decodeVersion reports false if the version is damaged, or belongs neither to the message nor to an edit that is on its
+// way to it. earlier is the value of earlierField.
+func decodeVersion(stored, earlier string, message []byte) (v version, ok bool) {
+	digest := digestOf(message)
+	if len(stored) < digestSize || !strings.Contains(stored[:digestSize]+earlier, digest) {
 		return v, stored == ""
 	}
 
-	err := json.NewDecoder(flate.NewReader(strings.NewReader(deflated))).Decode(&v)
+	err := json.NewDecoder(flate.NewReader(strings.NewReader(stored[digestSize:]))).Decode(&v)
 
 	return v, err == nil
 }

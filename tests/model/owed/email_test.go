@@ -94,8 +94,11 @@ func (j *judge) judgeBody(index int, n *notice) {
 		return
 	}
 
+	// While an edit is on its way, an email may have the new body beside the old message.
+	hasItsBody := func(version int) bool { return m.has(bodyMark + " " + textOf(n.id, version)) }
+
 	version := m.Traces[n.id][0]
-	if !j.mayLack(m, n, version) && !m.has(bodyMark+" "+textOf(n.id, version)) {
+	if !j.mayLack(m, n, version) && !slices.ContainsFunc(m.Traces[n.id], hasItsBody) {
 		j.blame("no body", n, "came at %s without the body of %s", clock(m.At), textOf(n.id, version))
 	}
 }
