@@ -182,15 +182,30 @@ func TestAnEmailThatOvertakesEditsHasTheNewestBody(t *testing.T) {
 	id := strings.Trim(strings.TrimPrefix(s.expectHashes(1)[0], "email1:"), "{}")
 	bodies := emails.New(s.rdb, emails.Options{Budget: time.Minute, Warnings: func(*notify.Email, []byte) []string { return nil }})
 
-	for _, text := range []string{"Second", "Third"} {
+	editOnlyBody := func(text string) {
 		edit := notify.Edit{Message: []byte(`"` + text + `"`), Email: &notify.Email{HTML: text + " body"}}
 		if _, err := bodies.Edit(t.Context(), edit, "", id); err != nil {
 			t.Fatal(err)
 		}
 	}
 
+	editOnlyBody("Second")
+	editOnlyBody("Third")
+
 	for _, mail := range s.deliver(2) {
 		s.expect(mail, "Third body", "!Second|Secret (body|subject)")
+	}
+
+	// The write of an edit that has timed out may reach Redis after a later edit. Its words must not come back.
+	s.call("DELETE /notifications?about=a", "")
+	s.call("POST /notify", commentFor(toBoth, "2", ""))
+	id = strings.Trim(strings.TrimPrefix(s.expectHashes(1)[0], "email1:"), "{}")
+
+	s.call("PATCH /notifications?about=a&ref=2", `{"message":"Final","email":{"html":"Final body"}}`)
+	editOnlyBody("Late")
+
+	for _, mail := range s.deliver(2) {
+		s.expect(mail, "Final", "!Late body")
 	}
 }
 

@@ -6,8 +6,6 @@
 --       3 the size of a digest
 -- Returns 'missing' without a hash, 'replaced' if there was a body or a subject, and otherwise 'added'.
 
-local MOST_DIGESTS = 8
-
 local hash, reader, digestSize = KEYS[1], ARGV[1], tonumber(ARGV[3])
 if redis.call('EXISTS', hash) == 0 then
   return 'missing'
@@ -20,8 +18,7 @@ local replaced = #old
 redis.call('HSET', hash, field, ARGV[2])
 
 if forAll then
-  local earlier = string.sub(old, 1, digestSize) .. (redis.call('HGET', hash, 'e') or '')
-  redis.call('HSET', hash, 'e', string.sub(earlier, 1, MOST_DIGESTS * digestSize))
+  redis.call('HSETNX', hash, 'p', string.sub(old, 1, digestSize))
 end
 
 for _, name in ipairs(forAll and redis.call('HKEYS', hash) or {}) do

@@ -2,8 +2,8 @@
 // Notifications have only its random id.
 //
 // A hash is written before its notifications, and after the lists that lead recalls, edits and erasures to it. A body
-// has the digest of its message, and is used only with that message or an earlier one, so an edit needs no transaction.
-// Bodies are stored as they were published, and cleaned when they are sent.
+// has the digest of its message, and is used only with that message or the published one, so an edit needs no
+// transaction. Bodies are stored as they were published, and cleaned when they are sent.
 //
 // Unless a method says otherwise, its errors are redisx.ErrUnavailable.
 package emails

@@ -25,7 +25,7 @@ func (s *Store) Load(ctx context.Context, userID string, frames []string) (map[s
 		reads := make([]command, len(some))
 		for i, frame := range some {
 			id, _ := notify.EmailOf(frame)
-			reads[i] = plain(ctx, "hmget", s.key(id), valuesField, valuesField+":"+userID, versionField, versionField+":"+userID, earlierField)
+			reads[i] = plain(ctx, "hmget", s.key(id), valuesField, valuesField+":"+userID, versionField, versionField+":"+userID, publishedField)
 		}
 
 		if err := s.send(ctx, "read an email", reads...); err != nil {
@@ -68,10 +68,10 @@ func contentOf(fields []any, frame string) delivery.EmailContent {
 	common := decode(fields[0])
 	own := decode(fields[1])
 	stored, exists := cmp.Or(fields[3], fields[2]).(string)
-	earlier, _ := fields[4].(string)
+	published, _ := fields[4].(string)
 
 	_, message := notify.EmailOf(frame)
-	v, current := decodeVersion(stored, earlier, []byte(message))
+	v, current := decodeVersion(stored, published, []byte(message))
 	if stored != "" && !v.Edited && wasEdited(frame) {
 		v = version{}
 		current = false

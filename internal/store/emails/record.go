@@ -11,11 +11,11 @@ import (
 
 // The fields of a hash, which the scripts name too. With ":" and a user id, the first two are that reader's own.
 const (
-	valuesField  = "f"     // notify.EmailFields in JSON; a reader's subject counts only until an edit
-	versionField = "v"     // see version.encode
-	earlierField = "e"     // the digests of the last few messages that edits for all readers have replaced
-	ownerField   = "owner" // the only recipient, if there is only one
-	originField  = "m"     // see origin, in JSON; stamp.lua adds "at"
+	valuesField    = "f"     // notify.EmailFields in JSON; a reader's subject counts only until an edit
+	versionField   = "v"     // see version.encode
+	publishedField = "p"     // after an edit for all readers: the digest of the message that was published
+	ownerField     = "owner" // the only recipient, if there is only one
+	originField    = "m"     // see origin, in JSON; stamp.lua adds "at"
 )
 
 // version is what an edit replaces.
@@ -63,11 +63,11 @@ func (v version) encode(message []byte) string {
 	return encoded.String()
 }
 
-// decodeVersion reports false if the version is damaged, or belongs neither to the message nor to an edit that is on its
-// way to it. earlier is the value of earlierField.
-func decodeVersion(stored, earlier string, message []byte) (v version, ok bool) {
+// decodeVersion reports false if the version is damaged, or that of another message. Any version suits the message that
+// was published, because its edit is on its way. For other messages that is unknown: the version may have arrived late.
+func decodeVersion(stored, published string, message []byte) (v version, ok bool) {
 	digest := digestOf(message)
-	if len(stored) < digestSize || !strings.Contains(stored[:digestSize]+earlier, digest) {
+	if len(stored) < digestSize || (digest != stored[:digestSize] && digest != published) {
 		return v, stored == ""
 	}
 
