@@ -58,10 +58,6 @@ var idForm = regexp.MustCompile(`^[0-9a-f]{22}$`)
 // ValidID reports whether a text has the form of a broadcast's id.
 func ValidID(id string) bool { return idForm.MatchString(id) }
 
-// largeEphemeral is the size of a message from which an ephemeral broadcast reserves room in the subscribers' output
-// buffers. It is low, because each of many concurrent requests sends its message on a connection of its own.
-const largeEphemeral = 1 << 10
-
 // Accept stores a broadcast, or sends an ephemeral one, and returns its id. With an idempotency key that was
 // used before it returns the first id, and replayed.
 //
@@ -78,7 +74,7 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		return "", false, err
 	}
 
-	if d.Ephemeral && !when.Scheduled() && len(d.Message) >= largeEphemeral {
+	if d.Ephemeral && !when.Scheduled() {
 		release, err := b.broker.Bus().Reserve(ctx, len(d.Message))
 		if err != nil {
 			return "", false, err

@@ -3,7 +3,6 @@ package pubsub
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,9 +36,6 @@ const (
 
 	// reservePatience is how long Reserve waits, in multiples of Options.Budget.
 	reservePatience = 15
-
-	burstLeaseLife = 2 * time.Second      // so long do the other nodes wait if the lease's holder dies
-	burstLeasePoll = 4 * time.Millisecond // the longest pause between two attempts to get the lease
 )
 
 // window has a node's shares of the subscribers' output buffers.
@@ -47,29 +43,24 @@ type window struct {
 	free *semaphore.Weighted
 	work signal // raised when a share is added to announced, or half of the allowance is used
 
-	admitted   atomic.Int64        // the part of the allowance that is used
-	leasing    *semaphore.Weighted // held by the one goroutine of this node that has the lease, or waits for it
-	leaseEnded atomic.Int64        // ns since Bus.start when this node last gave the lease back
-
-	leaseFailed atomic.Int64 // ns since Bus.start when asking for the lease last failed; 0 if it never has
-
+	lease     *burstLease
+	admitted  atomic.Int64  // the part of the allowance that is used
 	roundTrip time.Duration // of the fastest PING so far; owned by freeShares
 
 	mu        sync.Mutex
 	announced []share // guarded by mu: the shares whose bytes Redis may not have written yet
 }
 
-func newWindow() *window {
-	return &window{free: semaphore.NewWeighted(windowBytes), work: make(signal, 1), leasing: semaphore.NewWeighted(1), roundTrip: time.Hour}
+func newWindow(b *Bus) *window {
+	return &window{free: semaphore.NewWeighted(windowBytes), work: make(signal, 1), lease: newBurstLease(b), roundTrip: time.Hour}
 }
 
-// share is one reservation.
-type share struct {
-	bytes  int
-	leased time.Time // when the lease was asked for; zero if the share has no lease
-}
+// share is the number of bytes of one reservation.
+type share int
 
-func (s share) weight() int64 { return int64(min(s.bytes, windowBytes)) }
+func (s share) weight() int64 { return int64(min(s, windowBytes)) }
+
+func (s share) needsLease() bool { return s > windowBytes }
 
 // Admit reports whether so many bytes may be announced at once. If not, the caller must use Reserve.
 func (b *Bus) Admit(bytes int) bool {
@@ -90,21 +81,22 @@ func (b *Bus) Admit(bytes int) bool {
 	return true
 }
 
-// Reserve waits until this node may announce so many bytes. The caller must call release once Redis has replied, or
-// the attempt has failed. release does not wait for Redis to write the announcements. If the wait takes too long,
-// Reserve fails with redisx.ErrOverloaded.
+// Reserve waits until this node may announce so many bytes, unless they are very few. The caller must call release once
+// Redis has replied, or the attempt has failed. release does not wait for Redis to write the announcements. If the wait
+// takes too long, Reserve fails with redisx.ErrOverloaded.
 func (b *Bus) Reserve(ctx context.Context, bytes int) (release func(), _ error) {
+	if bytes < tinyBytes {
+		return func() {}, nil
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, reservePatience*b.o.Budget)
 	defer cancel()
 
-	s := share{bytes: bytes}
+	s := share(bytes)
 
 	err := b.window.free.Acquire(ctx, s.weight())
-	if err == nil && bytes > windowBytes {
-		err = b.window.leasing.Acquire(ctx, 1)
-		if err == nil {
-			s.leased, err = b.takeBurstLease(ctx)
-		}
+	if err == nil && s.needsLease() {
+		err = b.window.lease.acquire(ctx)
 		if err != nil {
 			b.window.free.Release(s.weight())
 		}
@@ -118,55 +110,6 @@ func (b *Bus) Reserve(ctx context.Context, bytes int) (release func(), _ error) 
 	}
 
 	return func() { b.release(s) }, nil
-}
-
-// takeBurstLease waits for the lease, and returns when it was asked for. If Redis rejects the lease or does not respond,
-// it returns the zero time and no error, so that the publish itself finds out whether Redis works. The caller must hold
-// window.leasing, which is released by an error or by endBurstLease.
-func (b *Bus) takeBurstLease(ctx context.Context) (time.Time, error) {
-	// The lease's shard may hang while the others work, so a failure is not repeated at once.
-	failed := time.Duration(b.window.leaseFailed.Load())
-	if failed != 0 && b.now()-failed < burstLeaseLife {
-		return time.Time{}, nil
-	}
-
-	// A node that has just had the lease pauses first, or it could keep the others from ever getting it.
-	pause := b.now()-time.Duration(b.window.leaseEnded.Load()) < burstLeasePoll
-
-	for ; ctx.Err() == nil; pause = true {
-		if pause {
-			redisx.Sleep(ctx, rand.N(burstLeasePoll))
-		}
-
-		asked := time.Now()
-		callCtx, cancel := b.budget(context.WithoutCancel(ctx))
-		granted, err := b.rdb.SetNX(callCtx, burstFamily.Key(b.o.Keys), b.o.Node, burstLeaseLife).Result()
-		cancel()
-
-		if err != nil {
-			b.window.leaseFailed.Store(int64(b.now()))
-			return time.Time{}, nil
-		}
-		if granted {
-			return asked, nil
-		}
-	}
-
-	b.window.leasing.Release(1)
-
-	return time.Time{}, ctx.Err()
-}
-
-func (b *Bus) endBurstLease(leased time.Time) {
-	if time.Since(leased) < burstLeaseLife { // afterwards, the lease may be another node's
-		ctx, cancel := b.budget(context.Background())
-		b.rdb.Del(ctx, burstFamily.Key(b.o.Keys)) // if this fails, the lease expires
-		cancel()
-
-		b.window.leaseEnded.Store(int64(b.now()))
-	}
-
-	b.window.leasing.Release(1)
 }
 
 func (b *Bus) release(s share) {
@@ -202,7 +145,7 @@ func (b *Bus) freeShares(ctx context.Context) {
 
 		bytes := int(admitted)
 		for _, s := range shares {
-			bytes += s.bytes
+			bytes += int(s)
 		}
 
 		b.awaitWritten(ctx, bytes)
@@ -230,12 +173,8 @@ func (b *Bus) awaitWritten(ctx context.Context, bytes int) {
 		bytes = 0
 	}
 
-	if bytes >= bytesPerTurn && b.window.leasing.TryAcquire(1) {
-		leased, err := b.takeBurstLease(ctx)
-		if err != nil {
-			return
-		}
-		defer b.endBurstLease(leased)
+	if bytes >= bytesPerTurn && b.window.lease.acquireIfUnused(ctx) {
+		defer b.window.lease.release()
 	}
 
 	for bytes >= 0 {
@@ -254,8 +193,8 @@ func (b *Bus) awaitWritten(ctx context.Context, bytes int) {
 }
 
 func (b *Bus) free(s share) {
-	if s.bytes > windowBytes {
-		b.endBurstLease(s.leased)
+	if s.needsLease() {
+		b.window.lease.release()
 	}
 
 	b.window.free.Release(s.weight())

@@ -35,17 +35,24 @@ func expectNoRoom(t *testing.T, b *Bus, bytes int) {
 	}
 }
 
-func TestShareIsFreedOnlyWhenTheSubscriptionHasCaughtUp(t *testing.T) {
-	t.Parallel()
+func subscribeThroughProxy(t *testing.T, o Options) (*node, *faultproxy.Proxy) {
 	server := redistest.StartAlone(t)
 	link := faultproxy.Start(t, server.Addr)
 
-	n := startNode(t, newBus(client(t, server.Addr), calm(RoutePattern)), link.Addr)
+	n := startNode(t, newBus(client(t, server.Addr), o), link.Addr)
 	n.awaitHears(t, true)
+
+	return n, link
+}
+
+func TestShareIsFreedOnlyWhenTheSubscriptionHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	n, link := subscribeThroughProxy(t, calm(RoutePattern))
 
 	link.Blackhole(faultproxy.ToClient)
 	reserve(t, n.Bus, windowBytes-1)()
-	expectNoRoom(t, n.Bus, 2)
+	expectNoRoom(t, n.Bus, 1<<10)
+	reserve(t, n.Bus, 1<<10-1)()
 
 	link.Pass()
 	reserve(t, n.Bus, windowBytes)()
@@ -68,11 +75,7 @@ func TestNodeWithoutThePatternWaitsOneTurnForEach64KiB(t *testing.T) {
 
 func TestSlowLinkNeedsFewerPings(t *testing.T) {
 	t.Parallel()
-	server := redistest.StartAlone(t)
-	link := faultproxy.Start(t, server.Addr)
-
-	n := startNode(t, newBus(client(t, server.Addr), calm(RouteUser)), link.Addr)
-	n.awaitHears(t, true)
+	n, link := subscribeThroughProxy(t, calm(RouteUser))
 	link.Delay(5*time.Millisecond, 5*time.Millisecond)
 	before := n.routes.awaited()
 
@@ -109,11 +112,7 @@ func TestLargestPublishesOfAllNodesTakeTurns(t *testing.T) {
 
 func TestSmallAnnouncementsHaveAnAllowanceOfTheirOwn(t *testing.T) {
 	t.Parallel()
-	server := redistest.StartAlone(t)
-	link := faultproxy.Start(t, server.Addr)
-
-	n := startNode(t, newBus(client(t, server.Addr), calm(RoutePattern)), link.Addr)
-	n.awaitHears(t, true)
+	n, link := subscribeThroughProxy(t, calm(RoutePattern))
 
 	link.Blackhole(faultproxy.ToClient)
 	reserve(t, n.Bus, windowBytes)

@@ -87,7 +87,7 @@ func New(rdb redisx.Commands, servers Servers, o Options) *Bus {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	b := &Bus{rdb: rdb, o: o, names: NamesOf(o.Keys), start: time.Now(), servers: servers, only: servers.Only()}
 	b.routes = newRoutes(b.names, o)
-	b.window = newWindow()
+	b.window = newWindow(b)
 	b.acks = &ackWaits{byUser: map[string]map[*ackWait]bool{}}
 	b.clock.Store(redisx.NewClock())
 	if b.only != nil {
