@@ -34,7 +34,7 @@ type burst struct {
 	request  string // the method and the path
 	body     string // USERS stands for the recipients, MESSAGE for the message, and SOON for a time
 	bytes    int    // of the message
-	before   string // the body of a publish that prepares the burst
+	before   string // the bodies of the publishes that prepare the burst, one on each line
 }
 
 const toUsers = `{"userIds":USERS,"message":MESSAGE}`
@@ -43,6 +43,8 @@ var bursts = []burst{
 	{name: "60 KB for 60 users", requests: 16, atOnce: 16, users: 60, body: toUsers, bytes: 60_000},
 	{name: "an edit for 200 users", requests: 8, atOnce: 8, users: 200, request: "PATCH /notifications?about=doc&ref=1", body: `{"message":MESSAGE}`, bytes: 30_000,
 		before: `{"userIds":USERS,"about":"doc","ref":"1","message":1}`},
+	{name: "recalls in groups", requests: 1, atOnce: 1, users: 120, request: "DELETE /notifications?about=post&ref=new", bytes: 60_000,
+		before: groupsWithALargeEarlierEvent(8)},
 	{name: "the largest requests", requests: 8, atOnce: 8, users: 128, body: toUsers, bytes: 65_000},
 	{name: "440 bytes for 1,000 users", requests: 64, atOnce: 64, users: 1000, body: toUsers, bytes: 440},
 	{name: "just below the lease", requests: 64, atOnce: 64, users: 16, body: toUsers, bytes: 60_000},
@@ -50,6 +52,17 @@ var bursts = []burst{
 	{name: "just below the window", requests: 3000, atOnce: 128, users: 3, body: `{"userIds":USERS,"ephemeral":true,"message":MESSAGE}`, bytes: 5000},
 	{name: "ephemeral broadcasts", requests: 600, atOnce: 128, body: `{"topics":["empty"],"ephemeral":true,"message":MESSAGE}`, bytes: 60_000},
 	{name: "scheduled broadcasts", requests: 900, atOnce: 128, body: `{"topics":["empty"],"ephemeral":true,"deliverAt":SOON,"message":MESSAGE}`, bytes: 60_000},
+}
+
+// groupsWithALargeEarlierEvent returns the publishes for so many groups. Recalling the ref "new" announces each one's
+// large message again.
+func groupsWithALargeEarlierEvent(groups int) (bodies string) {
+	for i := range groups {
+		bodies += fmt.Sprintf(`{"userIds":USERS,"about":"post","ref":"old","group":{"key":"g%d"},"message":MESSAGE}`+"\n", i)
+		bodies += fmt.Sprintf(`{"userIds":USERS,"about":"post","ref":"new","group":{"key":"g%d"},"message":1}`+"\n", i)
+	}
+
+	return bodies
 }
 
 // burstSite is a deployment whose Redis cuts a subscriber off at 16 MiB, which is half of the default.
@@ -60,7 +73,7 @@ type burstSite struct {
 	client  *http.Client
 }
 
-// Without -chaos.long, only the first two bursts are sent to the first two deployments.
+// Without -chaos.long, only the first three bursts are sent to the first two deployments.
 func TestIntegrationBurstCutsNoNodeOff(t *testing.T) {
 	type deployment struct {
 		nodes, shards int
@@ -68,7 +81,7 @@ func TestIntegrationBurstCutsNoNodeOff(t *testing.T) {
 	}
 
 	deployments := []deployment{{4, 1, "pattern"}, {4, 1, "user"}}
-	list := bursts[:2]
+	list := bursts[:3]
 
 	if *long {
 		list = bursts
@@ -160,8 +173,8 @@ func (s *burstSite) prepare(b burst) string {
 
 	soon := time.Now().Add(4 * time.Second).Format(`"` + time.RFC3339 + `"`)
 	fill := strings.NewReplacer("SOON", soon, "USERS", "["+strings.Join(users, ",")+"]", "MESSAGE", `"`+strings.Repeat("x", b.bytes)+`"`)
-	if b.before != "" {
-		s.nodes[0].PublishBody(fill.Replace(b.before))
+	for body := range strings.Lines(b.before) {
+		s.nodes[0].PublishBody(fill.Replace(body))
 	}
 
 	return fill.Replace(b.body)

@@ -24,15 +24,11 @@ const verdictBelowBadge = "badge"
 
 var errLate = errors.New("it reached Redis too late, and was rejected")
 
-// largeEdit is the size of a message from which an edit reserves room in the subscribers' output buffers. It is low,
-// because one request can edit the notifications of thousands of users.
-const largeEdit = 1 << 10
-
 // change runs a script that changes a user's inbox, and names what in its error. Redis runs it no later than
 // Options.Budget after it was sent, or after the context's deadline.
 func (b *Boxes) change(ctx context.Context, what string, s *redisx.Script, op *operation) ([]string, error) {
-	if len(op.message) >= largeEdit && b.node.Reserve != nil {
-		release, err := b.node.Reserve(ctx, len(op.message))
+	if b.node.Reserve != nil {
+		release, err := b.node.Reserve(ctx, len(op.message)+op.room)
 		if err != nil {
 			return nil, redisx.Unavailable(what, err)
 		}

@@ -24,7 +24,7 @@ type operation struct {
 	withCounts           bool
 	onlyEvent, isCopy    bool
 	wholeGroup           bool
-	revision             int
+	revision, room       int
 	message, action      string
 	deliveries, encoded  string
 	channel, step, value string
@@ -106,6 +106,8 @@ func (op *operation) Value(name string) string {
 		return redisx.Flag(op.isCopy)
 	case "wholeGroup":
 		return redisx.Flag(op.wholeGroup)
+	case "room":
+		return strconv.Itoa(op.room)
 	case "revision":
 		return strconv.Itoa(op.revision)
 	case "message":
