@@ -15,6 +15,11 @@ func announcedBytes(drafts []notify.Draft) (bytes int) {
 		d := &drafts[i]
 		labels := len(d.UserID) + len(d.Kind) + len(d.CollapseKey) + len(d.Workspace) + len(d.About) + len(d.Ref) + len(d.TraceParent)
 		bytes += frameOverhead + labels + d.Volume()
+
+		// A group's frame also lists earlier actors, whom only Redis knows. One such frame is small in any case.
+		if d.Group != nil && len(drafts) > 1 {
+			bytes += notify.MaxShownActorsBytes
+		}
 	}
 
 	return bytes

@@ -33,6 +33,9 @@ const (
 // shownActors is how many actors a frame lists (inbox/tally.lua).
 const shownActors = 3
 
+// MaxShownActorsBytes is about the most that the actors of a group can add to a frame.
+const MaxShownActorsBytes = shownActors * (maxActorID + maxActorName + maxActorAvatar)
+
 const fieldGroup = "group"
 
 // groupMark begins the collapse key of a group. A publisher's key cannot contain a control character, so

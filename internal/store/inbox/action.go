@@ -42,6 +42,7 @@ const maxActAttempts = 50
 // offer is what a stored frame says about actions.
 type offer struct {
 	revision int
+	bytes    int // of the frame
 	taken    string
 	actions  []string // the ids in the message
 }
@@ -53,7 +54,7 @@ func offerOf(frame string) offer {
 	type object map[string]json.RawMessage
 	var fields, message object
 	var list []object
-	o := offer{revision: 1}
+	o := offer{revision: 1, bytes: len(frame)}
 	// A message is any JSON. What has another type stays empty, and offers nothing.
 	_ = json.Unmarshal([]byte(frame), &fields)
 	_ = json.Unmarshal(fields["rev"], &o.revision)
@@ -131,7 +132,7 @@ func (b *Boxes) take(ctx context.Context, userID, device string, id notify.ID, a
 			refusal = redisx.Unavailable("action", errRevised)
 			break
 		}
-		op.revision = o.revision
+		op.revision, op.room = o.revision, o.bytes
 		v, err := b.change(attempts, "action", b.scripts.action, op)
 		switch {
 		case err != nil:

@@ -3,6 +3,7 @@ package inbox
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,11 +23,26 @@ const verdictLate = "late"
 // verdictBelowBadge precedes the reply of a script that has found the unread count below BadgeField.
 const verdictBelowBadge = "badge"
 
+// verdictNeedsRoom begins the reply of a script that has changed nothing, because it would announce many stored bytes.
+// Their number follows.
+const verdictNeedsRoom = "room"
+
 var errLate = errors.New("it reached Redis too late, and was rejected")
 
 // change runs a script that changes a user's inbox, and names what in its error. Redis runs it no later than
 // Options.Budget after it was sent, or after the context's deadline.
 func (b *Boxes) change(ctx context.Context, what string, s *redisx.Script, op *operation) ([]string, error) {
+	v, err := b.changeWithRoom(ctx, what, s, op)
+	if len(v) == 2 && v[0] == verdictNeedsRoom {
+		op.room, _ = strconv.Atoi(v[1]) // the script has written it
+		return b.changeWithRoom(ctx, what, s, op)
+	}
+
+	return v, err
+}
+
+// changeWithRoom first reserves room in the subscribers' output buffers for the operation's message and op.room.
+func (b *Boxes) changeWithRoom(ctx context.Context, what string, s *redisx.Script, op *operation) ([]string, error) {
 	if b.node.Reserve != nil {
 		release, err := b.node.Reserve(ctx, len(op.message)+op.room)
 		if err != nil {

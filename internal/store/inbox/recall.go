@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"herald/notify"
@@ -51,15 +50,8 @@ func (b *Boxes) RecallTraced(ctx context.Context, userID string, id notify.ID, t
 	return err
 }
 
-// verdictNeedsRoom begins the reply of a recall that has changed nothing, because it would announce a large message.
-const verdictNeedsRoom = "room"
-
 func (b *Boxes) recall(ctx context.Context, op *operation) (found bool, rewound *Rewound, err error) {
 	v, err := b.change(ctx, "recall", b.scripts.recall, op)
-	if len(v) == 2 && v[0] == verdictNeedsRoom {
-		op.room, _ = strconv.Atoi(v[1]) // the script has written it
-		v, err = b.change(ctx, "recall", b.scripts.recall, op)
-	}
 	if len(v) == 2 && b.o.Recalled != nil {
 		b.o.Recalled(op.userID, v[1])
 	}

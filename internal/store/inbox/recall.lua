@@ -4,18 +4,15 @@
 --   isCopy      the id names a broadcast's copy, and not an item that shows another event by now
 --   wholeGroup  if a later event has replaced the item, remove the new one. With onlyEvent: remove an item that is
 --               left without a message, although it still counts forgotten events
---   room        how many bytes the caller has reserved for the announcement
 --   message     with isCopy, the copy's trace (EventTrace in recall.go). Without one, its recall counts as wholeGroup
 --
 -- Returns {'1'}, or {'0'} if there is no such notification. If it removes an item, its frame without the
 -- message follows. If a fallback has lost all of its events, it returns {'1', the item's id, that of the
--- newest event that is left, the collapse key}. badge.lua may put a value in front. If the item may have to
--- show a large earlier event and the caller has reserved no room, it changes nothing and returns {'room', bytes}.
+-- newest event that is left, the collapse key}. badge.lua may put a value in front. It may also return the reply
+-- of askForRoom.
 
 --#include reviseeach.lua edits.lua changeset.lua tidy.lua unlist.lua earlier.lua regroup.lua forgotten.lua badge.lua
---#fields id:number onlyEvent:bool isCopy:bool wholeGroup:bool room:number message
-
-local LARGE_FRAME = 1024
+--#fields id:number onlyEvent:bool isCopy:bool wholeGroup:bool message
 
 -- Returns the size of the largest frame that a group could show without the event that is recalled.
 local function largestOtherFrame(group)
@@ -64,10 +61,9 @@ local function recall(box, op)
   local group = findGroup(box, id) or (op.message ~= '' and findForgotten(box, id, op.message))
   if not group then
     return { '0' }
-  elseif op.onlyEvent and op.room == 0 and largestOtherFrame(group) >= LARGE_FRAME then
-    return { 'room', digits(largestOtherFrame(group)) }
   elseif op.onlyEvent then
-    local reply = recallEvent(box, group, op.wholeGroup or (op.isCopy and op.message == ''))
+    local reply = askForRoom(op, largestOtherFrame(group))
+      or recallEvent(box, group, op.wholeGroup or (op.isCopy and op.message == ''))
     if reply then
       return reply
     end

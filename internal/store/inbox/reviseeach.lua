@@ -2,7 +2,17 @@
 
 --#include batch.lua inbox.lua edits.lua
 --#settings LATE
---#fields user deadline:number sharded:bool
+--#fields user deadline:number sharded:bool room:number
+
+local LARGE_ANNOUNCEMENT = 1024
+
+-- A change that would announce many stored bytes must not begin until its caller has reserved room for them. Returns
+-- the reply that asks for that room, {'room', bytes}, or nil if the change may go on.
+local function askForRoom(op, bytes)
+  if op.room == 0 and bytes >= LARGE_ANNOUNCEMENT then
+    return { 'room', digits(bytes) }
+  end
+end
 
 -- Calls change(box, op) for each inbox. It returns the values of its reply, which must have no tab or line feed.
 local function reviseEach(change)

@@ -1,7 +1,8 @@
 -- Replaces the message of a notification, and tells the user's devices.
 --
 -- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision, emailId if any}, or {'0'} if there is
--- no such notification. An event that its group's item does not show has the item's revision.
+-- no such notification. An event that its group's item does not show has the item's revision. It may also return the
+-- reply of askForRoom.
 
 --#include reviseeach.lua edits.lua frame.lua revise.lua regroup.lua
 --#fields id:number message isCopy:bool
@@ -24,6 +25,10 @@ local function update(box, op)
     frame = group.events[group.at].frame
   end
   local fields, envelope = fieldsOf(frame)
+  local needsRoom = askForRoom(op, #envelope)
+  if needsRoom then
+    return needsRoom
+  end
   revise(box, fields, string.sub(envelope, #headOf(fields) + 1) .. MESSAGE .. message .. '}')
   return { '1', digits(fields.rev), fields.emailId }
 end
