@@ -51,6 +51,8 @@ var bursts = []burst{
 	{name: "60 KB for one user", requests: 1000, atOnce: 128, users: 1, body: `{"userId":"u0","ephemeral":true,"message":MESSAGE}`, bytes: 60_000},
 	{name: "just below the window", requests: 3000, atOnce: 128, users: 3, body: `{"userIds":USERS,"ephemeral":true,"message":MESSAGE}`, bytes: 5000},
 	{name: "ephemeral broadcasts", requests: 600, atOnce: 128, body: `{"topics":["empty"],"ephemeral":true,"message":MESSAGE}`, bytes: 60_000},
+	{name: "long lists of exceptions", requests: 400, atOnce: 128,
+		body: `{"topics":["empty"],"ephemeral":true,"message":1,"except":` + longUserIDs(1000) + `}`},
 	{name: "scheduled broadcasts", requests: 900, atOnce: 128, body: `{"topics":["empty"],"ephemeral":true,"deliverAt":SOON,"message":MESSAGE}`, bytes: 60_000},
 }
 
@@ -63,6 +65,15 @@ func groupsWithALargeEarlierEvent(groups int) (bodies string) {
 	}
 
 	return bodies
+}
+
+func longUserIDs(n int) string {
+	ids := make([]string, n)
+	for i := range ids {
+		ids[i] = fmt.Sprintf(`"%0128d"`, i)
+	}
+
+	return "[" + strings.Join(ids, ",") + "]"
 }
 
 // burstSite is a deployment whose Redis cuts a subscriber off at 16 MiB, which is half of the default.

@@ -74,15 +74,15 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 		return "", false, err
 	}
 
+	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem, workspace: d.Workspace}
+
 	if d.Ephemeral && !when.Scheduled() {
-		release, err := b.broker.Bus().Reserve(ctx, len(d.Message))
+		release, err := b.broker.Bus().Reserve(ctx, textBytes(req.fields))
 		if err != nil {
 			return "", false, err
 		}
 		defer release()
 	}
-
-	req := acceptance{id: newID(), fields: b.fieldsOf(mode, d, to), when: when, idem: idem, workspace: d.Workspace}
 
 	// The members are read while the thing is written, and the free memory until the first copy.
 	var reading sync.WaitGroup
@@ -237,6 +237,16 @@ func (b *Broadcasts) fieldsOf(mode string, d *notify.Draft, to *notify.Audience)
 	}
 
 	return fields
+}
+
+// textBytes returns the size of the strings among a record's fields. An ephemeral broadcast announces most of them.
+func textBytes(fields []any) (bytes int) {
+	for _, field := range fields {
+		text, _ := field.(string)
+		bytes += len(text)
+	}
+
+	return bytes
 }
 
 // lifetime returns how long an announcement and its copies last.

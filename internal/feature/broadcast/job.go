@@ -90,7 +90,9 @@ func (b *Broadcasts) claim(ctx context.Context, _, most int) (jobs []due.Job, mo
 // paceEphemeral follows a first step that has ended its job. That may have been a scheduled ephemeral broadcast, whose
 // size is unknown, so it counts as the largest. The step has already run, so an error changes nothing.
 func (b *Broadcasts) paceEphemeral(ctx context.Context) {
-	release, err := b.broker.Bus().Reserve(ctx, notify.MaxMessageBytes)
+	const largestAudience = (notify.MaxRecipients + notify.MaxTopics) * notify.MaxUserIDBytes
+
+	release, err := b.broker.Bus().Reserve(ctx, notify.MaxMessageBytes+largestAudience)
 	if err == nil {
 		release()
 	}
