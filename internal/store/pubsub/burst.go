@@ -22,8 +22,8 @@ const (
 	// whole window, and also a lease that all nodes share.
 	windowBytes = 1 << 20
 
-	// Announcements below largeBytes have an allowance of their own, so that they do not queue behind large ones. Those
-	// below tinyBytes are not counted at all, because Redis takes longer to store them than to write them.
+	// Admit gives publishes below largeBytes an allowance of their own, so that they do not queue behind large ones.
+	// Announcements below tinyBytes are not counted at all, because Redis takes longer to store them than to write them.
 	largeBytes     = 16 << 10
 	tinyBytes      = 1 << 10
 	allowanceBytes = 512 << 10
@@ -33,6 +33,9 @@ const (
 
 	// bytesPerMillisecond is how much Redis writes while a PING is only on its way, at about 1 Gbit/s.
 	bytesPerMillisecond = 128 << 10
+
+	// pingsToTrust is how many PINGs must have returned before the fastest one is taken as the link's delay.
+	pingsToTrust = 4
 
 	// reservePatience is how long Reserve waits, in multiples of Options.Budget.
 	reservePatience = 15
@@ -45,6 +48,7 @@ type window struct {
 
 	lease     *burstLease
 	admitted  atomic.Int64  // the part of the allowance that is used
+	pings     int           // how many have returned; owned by freeShares
 	roundTrip time.Duration // of the fastest PING so far; owned by freeShares
 
 	mu        sync.Mutex
@@ -185,11 +189,22 @@ func (b *Bus) awaitWritten(ctx context.Context, bytes int) {
 			return
 		}
 
-		// Over a slow link, Redis has many turns for each PING. Only the fastest PING shows the link's delay, because
-		// the others may have waited for a long turn.
-		b.window.roundTrip = min(b.window.roundTrip, time.Since(asked))
-		bytes -= max(bytesPerTurn, int(b.window.roundTrip.Microseconds())*bytesPerMillisecond/1000)
+		bytes -= b.window.writtenDuringPing(time.Since(asked))
 	}
+}
+
+// writtenDuringPing returns how many bytes Redis has written, at least, during a PING that took so long. Over a slow
+// link, Redis has many turns for each PING. Only the fastest PING shows the link's delay, because the others may have
+// waited for a long turn.
+func (w *window) writtenDuringPing(took time.Duration) int {
+	w.pings++
+	w.roundTrip = min(w.roundTrip, took)
+
+	if w.pings < pingsToTrust {
+		return bytesPerTurn
+	}
+
+	return max(bytesPerTurn, int(w.roundTrip.Microseconds())*bytesPerMillisecond/1000)
 }
 
 func (b *Bus) free(s share) {

@@ -87,6 +87,14 @@ func TestSlowLinkNeedsFewerPings(t *testing.T) {
 	}
 }
 
+func TestOneSlowPingIsNotTakenForASlowLink(t *testing.T) {
+	w := newWindow(nil)
+
+	if bytes := w.writtenDuringPing(50 * time.Millisecond); bytes != 64<<10 {
+		t.Errorf("the first PING counts for %d bytes", bytes)
+	}
+}
+
 func TestLargestPublishesOfAllNodesTakeTurns(t *testing.T) {
 	t.Parallel()
 	server := redistest.StartAlone(t)
