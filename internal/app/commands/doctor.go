@@ -212,7 +212,7 @@ func examineNodes(cfg *app.Config, rdb redisx.Commands, policy retention.Policy)
 	nodes, _ := members.Registered(context.Background())
 	if len(nodes) >= 3 && cfg.Routing == string(pubsub.RoutePattern) {
 		findings = append(findings, redisinfo.Finding{
-			Name: "routing", Text: fmt.Sprintf("Redis sends every notification to all %d nodes; with HERALD_ROUTING=user, each gets only its own users'", len(nodes)),
+			Name: "routing", Text: fmt.Sprintf("a node with the pattern gets every notification; with %d nodes, consider HERALD_ROUTING=user, so that each gets only its own users'", len(nodes)),
 		})
 	}
 
