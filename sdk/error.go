@@ -25,7 +25,7 @@ type Error struct {
 	RetryAfter time.Duration
 
 	// The key that [Client.Notify] or [Client.NotifyBatch] used. Repeat the call with this key, and
-	// nobody gets the notification twice.
+	// no inbox gets the notification twice.
 	IdempotencyKey string
 
 	// The results that [Client.Notify] or [Client.NotifyBatch] received before it failed, in order.

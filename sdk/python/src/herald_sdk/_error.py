@@ -31,7 +31,7 @@ class HeraldError(Exception):
         self.retry_after = retry_after
         """How long the gateway asked you to wait, in seconds."""
         self.idempotency_key: str | None = None
-        """The key that `notify` or `notify_batch` used. Repeat the call with this key, and nobody
+        """The key that `notify` or `notify_batch` used. Repeat the call with this key, and no inbox
         gets the notification twice.
         """
         self.partial: Receipt | None = None

@@ -32,8 +32,8 @@ var HeraldError = class extends Error {
   /** How long the gateway asked you to wait, in seconds. */
   retryAfter;
   /**
-   * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and nobody gets the
-   * notification twice.
+   * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and no inbox gets
+   * the notification twice.
    */
   idempotencyKey;
   /**
@@ -495,7 +495,7 @@ var Herald = class {
    * Sends a notification to users, to topics or to everyone.
    *
    * The call succeeds only if Herald accepted the notification for every recipient. Every request
-   * has an idempotency key, so a retry never sends a duplicate. A long list of `userIds` is split
+   * has an idempotency key, so a retry stores no duplicate. A long list of `userIds` is split
    * into several requests.
    *
    * The API key needs the scope `publish`, or `broadcast` to send to topics or everyone.

@@ -176,7 +176,7 @@ export class Herald {
    * Sends a notification to users, to topics or to everyone.
    *
    * The call succeeds only if Herald accepted the notification for every recipient. Every request
-   * has an idempotency key, so a retry never sends a duplicate. A long list of `userIds` is split
+   * has an idempotency key, so a retry stores no duplicate. A long list of `userIds` is split
    * into several requests.
    *
    * The API key needs the scope `publish`, or `broadcast` to send to topics or everyone.

@@ -20,8 +20,8 @@ export class HeraldError extends Error {
   /** How long the gateway asked you to wait, in seconds. */
   readonly retryAfter: number | undefined;
   /**
-   * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and nobody gets the
-   * notification twice.
+   * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and no inbox gets
+   * the notification twice.
    */
   idempotencyKey: string | undefined;
   /**

@@ -19,8 +19,8 @@ export declare class HeraldError extends Error {
     /** How long the gateway asked you to wait, in seconds. */
     readonly retryAfter: number | undefined;
     /**
-     * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and nobody gets the
-     * notification twice.
+     * The key that `notify` or `notifyBatch` used. Repeat the call with this key, and no inbox gets
+     * the notification twice.
      */
     idempotencyKey: string | undefined;
     /**
