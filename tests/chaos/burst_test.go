@@ -165,10 +165,15 @@ func (s *burstSite) send(node int, request, body string) int {
 
 	resp, err := s.client.Do(req)
 	if err != nil {
+		s.t.Logf("%s: %v", request, err)
 		return 0
 	}
 	defer func() { _ = resp.Body.Close() }()
-	_, _ = io.Copy(io.Discard, resp.Body)
+
+	text, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusOK {
+		s.t.Logf("%s: %s", request, text)
+	}
 
 	return resp.StatusCode
 }
