@@ -12,7 +12,7 @@ func (b *Outbox) sample() capacity.Sample {
 	stats := b.Stats()
 
 	s := capacity.Sample{Done: stats.Sent, Failed: stats.Retried}
-	if b.runner.Full() && stats.Queues > int64(b.o.Concurrent) {
+	if b.runner.WasFull() && stats.Queues > int64(b.o.Concurrent) {
 		s.Limit = capacity.Slots
 	}
 

@@ -72,6 +72,7 @@ type Runner struct {
 
 	jobs     sync.WaitGroup
 	stopped  atomic.Bool
+	wasFull  atomic.Bool
 	starved  atomic.Int32    // 1 + the shard that last found all slots taken, or 0
 	failures redisx.Throttle // of log lines
 }
@@ -226,7 +227,13 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 				defer leave() // after its slot is free
 
 				slot := r.slots
-				defer func() { <-slot; r.resume() }()
+				defer func() {
+					if r.Full() {
+						r.wasFull.Store(true)
+					}
+					<-slot
+					r.resume()
+				}()
 				if err := r.work(working, j, &slot); err != nil {
 					r.warn(r.working, err)
 					r.Visit(shard, time.Now().Add(retryPause))
@@ -262,6 +269,10 @@ func (r *Runner) reserve() (n int) {
 
 // Full reports whether all slots are taken, so that other jobs may be waiting.
 func (r *Runner) Full() bool { return len(r.slots) == cap(r.slots) }
+
+// WasFull reports whether all slots have been taken at any time since the last call. Full alone is false in the moment
+// between the end of a job and the next claim, however many jobs wait.
+func (r *Runner) WasFull() bool { return r.wasFull.Swap(false) || r.Full() }
 
 // work runs a job to its end. slot points to the channel that holds the job's token.
 func (r *Runner) work(ctx context.Context, j Job, slot *chan struct{}) error {

@@ -345,3 +345,14 @@ func TestNodeOutOfTurnPollsOftenWhileAnEntryIsNear(t *testing.T) {
 		})
 	})
 }
+
+func TestRunnerRemembersThatItWasFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := start(t, Options{Concurrent: 1}, &task{takes: time.Second})
+		q.pass(time.Minute)
+
+		if q.Full() || !q.WasFull() || q.WasFull() {
+			t.Error("after its job, the runner should report once that it was full")
+		}
+	})
+}
