@@ -199,6 +199,7 @@ func (s *burstSite) prepare(b burst) string {
 func (s *burstSite) check(b burst) {
 	body := s.prepare(b)
 	lostBefore := s.lostSubscriptions()
+	s.client.CloseIdleConnections() // a node closes one that was never used after ten seconds, perhaps just as it is taken
 
 	ctx, stop := context.WithCancel(s.t.Context())
 	var watchers sync.WaitGroup
