@@ -260,6 +260,9 @@ export class Client extends Emitter {
    * Your function is called once for each notification, with the notification's latest text. It is never called during
    * the user's quiet hours, or for a notification that has already been read, archived or recalled.
    *
+   * A notification that was sent while the page was closed or disconnected has `missed: true`. There can be hundreds of
+   * them, so you may want to play no sound for those.
+   *
    * Returns a function that stops the calls.
    *
    * @param {(notification: import('./types.js').Notification<Message>) => void} show The function that shows the toast.

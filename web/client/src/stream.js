@@ -165,7 +165,8 @@ export class Stream {
     if (read) return;
 
     this.#tab.viewing.arrived(n);
-    if (!n.archived && !n.quiet) this.#tab.toast(n);
+    const missed = id && id <= (this.hello?.last ?? 0); // it was stored before this connection began
+    if (!n.archived && !n.quiet) this.#tab.toast(missed ? {...n, missed: true} : n);
   }
 
   /**

@@ -123,7 +123,7 @@ export class ToastElection {
 
     this.#save('due', this.#stillDue().filter((id) => !due.includes(id)));
     for (const n of items) {
-      if (due.includes(n.id ?? 0)) this.offer(n);
+      if (due.includes(n.id ?? 0)) this.offer({...n, missed: true});
     }
   }
 

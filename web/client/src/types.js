@@ -19,6 +19,8 @@
  *   stored.
  * @property {boolean} [quiet] `true` if the notification was sent during the user's quiet hours or pause. Show it in your list,
  *   but don't alert the user.
+ * @property {true} [missed] Only in `toast()`: the notification was sent while the page was closed or disconnected, and
+ *   the client has now caught up on it.
  * @property {number} [expiresAt] When the notification's `ttl` runs out, as a Unix time in milliseconds. Like `ts`, it
  *   uses Herald's clock and not the device's.
  * @property {string} [kind] Your name for this type of notification, such as `comment.new`.

@@ -26,6 +26,20 @@ test('it is in the list and the count, without a toast', async () => {
   assert.deepEqual([list.snapshot.items.map(({id}) => id), client.unread, toasts], [[102, 101], 2, [102]]);
 });
 
+test('a toast says whether the page has caught up on its notification', async () => {
+  const {client} = await connected();
+  const toasts = [];
+  client.toast((n, ...more) => toasts.push([n.message, 'missed' in n && n.missed, ...more]));
+  current().notify(101);
+  current().drop();
+  await advance(5_000);
+  current().hello({last: 103});
+  for (const id of [102, 103, 104]) current().notify(id);
+  current().frame({type: 'notification', ts: 1, message: 'ephemeral'});
+  await advance(2_000);
+  assert.deepEqual(toasts, [[101, false], [102, true], [103, true], [104, false], ['ephemeral', false]]);
+});
+
 test('its ack cancels no email until the user looks at the inbox', async () => {
   await show();
   const {client} = await connected({}, {unseen: 0, features: ['ack.after', 'ack.hidden']});

@@ -218,6 +218,9 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * Your function is called once for each notification, with the notification's latest text. It is never called during
      * the user's quiet hours, or for a notification that has already been read, archived or recalled.
      *
+     * A notification that was sent while the page was closed or disconnected has `missed: true`. There can be hundreds of
+     * them, so you may want to play no sound for those.
+     *
      * Returns a function that stops the calls.
      *
      * @param {(notification: import('./types.js').Notification<Message>) => void} show The function that shows the toast.

@@ -114,6 +114,7 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
         ts: number;
         sentAt?: number;
         quiet?: boolean;
+        missed?: true;
         expiresAt?: number;
         kind?: string;
         urgency?: 'low' | 'high';
