@@ -41,9 +41,13 @@ func (s *Sender) planLook(ctx context.Context, userID string, sub Subscription) 
 	if err != nil {
 		return err
 	}
+	left, err := s.timeLeft(ctx, time.UnixMilli(sub.Login.Until), now)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	due := now.Add(s.nextLook(time.UnixMilli(sub.Login.Until).Sub(now)))
+	due := now.Add(s.nextLook(left))
 	entry := delayed.Dated{UserID: userID, Text: sub.ID(), Due: due.UnixMilli(), Move: true}
 	if err := s.lookQueue().AddDated(ctx, s.rdb, []delayed.Dated{entry})[0]; err != nil {
 		return redisx.Unavailable("push subscription", err)
@@ -89,8 +93,20 @@ func (s *Sender) look(ctx context.Context, e delayed.Entry) []delayed.Next {
 	case expires.IsZero():
 		return nil
 	}
-	now := time.UnixMilli(e.Added).Add(e.Age)
-	return []delayed.Next{{Text: e.Text, After: s.nextLook(expires.Sub(now))}}
+	left, err := s.timeLeft(ctx, expires, time.UnixMilli(e.Added).Add(e.Age))
+	if err != nil {
+		return again
+	}
+	return []delayed.Next{{Text: e.Text, After: s.nextLook(left)}}
+}
+
+// timeLeft returns how long a foreign session still lasts. now is the time of the Sender's Redis.
+func (s *Sender) timeLeft(ctx context.Context, expires, now time.Time) (_ time.Duration, err error) {
+	if s.o.ForeignClock != nil {
+		now, err = s.o.ForeignClock(ctx)
+	}
+
+	return expires.Sub(now), err
 }
 
 // checkForeign reports whether the user has logged out of a subscription's foreign session. Of a live
@@ -104,7 +120,11 @@ func (s *Sender) checkForeign(ctx context.Context, userID string, sub Subscripti
 	case err != nil:
 		return false, time.Time{}, err
 	case !found:
-		now, err := s.now(ctx)
+		clock := s.o.ForeignClock
+		if clock == nil {
+			clock = s.now
+		}
+		now, err := clock(ctx)
 		// The servers of a Redis Cluster have their own clocks.
 		early := sub.Login.Until == 0 || now.Add(lookAgain/2).UnixMilli() < sub.Login.Until
 		return err == nil && early, time.Time{}, err

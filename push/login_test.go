@@ -137,3 +137,22 @@ func TestForeignSessionsAreLookedUpBeforeTheyExpire(t *testing.T) {
 		t.Errorf("left: %q, %v", rdb.Keys(t.Context(), "*").Val(), err)
 	}
 }
+
+func TestForeignSessionsExpireByTheirOwnClock(t *testing.T) {
+	for ahead, stays := range map[time.Duration]bool{2 * time.Hour: true, -2 * time.Hour: false} {
+		rdb := redistest.Start(t).Client()
+		until := time.Now().Add(ahead / 2)
+
+		// The session is gone. By this clock it has expired if the clock is ahead, and was deleted otherwise.
+		s := newSender(t, rdb, Options{
+			Foreign:      func(context.Context, string) (string, time.Time, bool, error) { return "", time.Time{}, false, nil },
+			ForeignClock: func(context.Context) (time.Time, error) { return time.Now().Add(ahead), nil },
+		})
+		subscribeWith(t, s, "42", pushtest.Start(t).Subscribe(), Login{Session: "s", Key: "s", Until: until.UnixMilli()})
+
+		list, err := s.List(t.Context(), "42")
+		if err != nil || (len(list) == 1) != stays {
+			t.Errorf("with a clock %v ahead, %d subscriptions are left, %v", ahead, len(list), err)
+		}
+	}
+}

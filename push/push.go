@@ -54,6 +54,8 @@ type Options struct {
 	// Foreign looks up another program's session by Login.Key. userID is "" if the session names no
 	// user, and expires is zero if it does not expire. nil: no program has such sessions.
 	Foreign func(ctx context.Context, key string) (userID string, expires time.Time, found bool, err error)
+	// ForeignClock returns the time by which those sessions expire. Default: the time of the Sender's Redis.
+	ForeignClock func(ctx context.Context) (time.Time, error)
 
 	// Locale looks up a user's language tag, for subscriptions that have none. It returns "" if the user has
 	// none either. Send fails with its error. nil: such subscriptions get messages untranslated.
