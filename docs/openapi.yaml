@@ -5822,6 +5822,11 @@ paths:
                         format: int64
                         description: The number of warnings that `/health/redis` lists.
                       sickShards: { $ref: '#/components/schemas/SickShards' }
+                  sessionRedis:
+                    enum: [ok, unavailable]
+                    description: |
+                      Whether the node can read your app's sessions. It is present if you have set
+                      `HERALD_SESSION_REDIS_URL`. The node stays ready in both states.
                   login:
                     description: |
                       The state of the login checks against your app. It is present if you have set

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"bytes"
+	"html"
 	"strings"
 	"time"
 
@@ -18,6 +20,10 @@ func (s *Server) page(c *fiber.Ctx) error {
 	c.Set("Referrer-Policy", "no-referrer")
 	c.Set("Content-Type", "text/html; charset=utf-8")
 	c.Set("Cache-Control", "no-cache")
+	if s.o.Demo && s.o.DashboardURL != "" {
+		link := `id="dashboard" href="` + html.EscapeString(s.o.DashboardURL) + `"`
+		return c.Send(bytes.Replace(web.Page(true), []byte(`id="dashboard" hidden`), []byte(link), 1))
+	}
 	return c.Send(web.Page(s.o.Demo))
 }
 

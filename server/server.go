@@ -114,6 +114,7 @@ type Options struct {
 	SessionCheck   time.Duration   // interval at which another program's sessions are looked up again; default 30 s
 	Demo           bool            // anyone may log in as anyone
 	DemoLocalOnly  bool            // the demo's routes reject requests from other machines, also through a proxy
+	DashboardURL   string          // the demo page links it; default: no link
 	Goroutines     bool            // a goroutine for each stream instead of event loops
 	LogRequests    bool            // log a line for each request
 	Tracer         *tracing.Tracer // of requests to publish; default: none is traced

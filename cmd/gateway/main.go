@@ -105,7 +105,7 @@ func run(args []string) int {
 }
 
 func (c *cli) program() config.Program {
-	return config.Program{Description: description, Version: programVersion(), Commands: c}
+	return config.Program{Description: description, Version: programVersion(), Commands: c, Sections: app.Sections}
 }
 
 func complain(err error, code int) int {

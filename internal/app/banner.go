@@ -30,8 +30,8 @@ func (g *Gateway) Banner(program string) string {
 	if cfg.demo && socket == "" {
 		fmt.Fprintf(&b, "  Demo       %s/   (a sample app with alice's inbox)\n", base)
 	}
-	if admin := g.AdminAddr(); admin != "" {
-		fmt.Fprintf(&b, "  Dashboard  http://%s/\n", listen.Dialable(admin))
+	if url := g.dashboardURL(); url != "" {
+		fmt.Fprintf(&b, "  Dashboard  %s\n", url)
 	}
 	if len(cfg.APIKeys) > 0 {
 		b.WriteString(publishCommands(program, base, socket, cfg.demoKey))

@@ -23,7 +23,7 @@ func explainer(g *Gateway) module.Module {
 		Topics: topics.New(g.commands, topics.Options{Keys: g.keys, Budget: g.budget}), Phones: g.phones.Devices, Subscriptions: g.push.ListAll,
 		Trouble: g.troubles().Of,
 		Problem: func() string { _, detail := g.server.Readiness(); return detail },
-		SawLoss: g.sawLoss.Load,
+		SawLoss: func() bool { return g.lastLoss.Load() != nil },
 		RedisStarted: func(ctx context.Context) time.Time {
 			r := g.sampler.Fresh(ctx, time.Second).Report
 			if r.Info == nil || r.Info.Uptime == 0 {

@@ -75,9 +75,18 @@ func (c *Config) Circumstances() redisinfo.Circumstances {
 	return redisinfo.Circumstances{
 		Budget:          c.RedisTimeout,
 		WaitReplicas:    c.WaitReplicas,
-		ForeignSessions: c.sessions.format != "",
+		ForeignSessions: c.sharesRedisWithSessions(),
 		SettingsFile:    c.RedisSettingsFile(),
 	}
+}
+
+// SchedulesMessages reports whether email, mobile push or a custom channel is set up, whose messages can wait for a time
+// of day in the user's time zone.
+func (c *Config) SchedulesMessages() bool {
+	mail := findFeature[*emailSettings](c).SMTPURL != ""
+	phones := findFeature[*mobileSettings](c).MobileAppsFile != ""
+
+	return mail || phones || len(findFeature[*channelSettings](c).declared) > 0
 }
 
 // MailSetup holds a gateway's settings for sending email.

@@ -152,7 +152,7 @@ type Gateway struct {
 
 	dataServer atomic.Pointer[box.Server] // for the log; nil without HERALD_DATA
 
-	sawLoss atomic.Bool // set once Redis was found empty or set back
+	lastLoss atomic.Pointer[module.Incident] // nil until Redis is found empty or set back
 }
 
 // New opens the listeners and builds all features. The caller must call Close.

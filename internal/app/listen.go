@@ -80,6 +80,14 @@ func (g *Gateway) AdminAddr() string {
 	return g.adminListener.Addr().String()
 }
 
+// dashboardURL returns "" if the admin listener is off.
+func (g *Gateway) dashboardURL() string {
+	if g.adminListener == nil {
+		return ""
+	}
+	return "http://" + listen.Dialable(g.AdminAddr()) + "/"
+}
+
 // publicText names the addresses of the public listener.
 func (g *Gateway) publicText() string {
 	public := make([]string, len(g.listeners))

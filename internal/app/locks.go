@@ -25,7 +25,8 @@ func (*lockSettings) Checks(c *Config) []config.Check {
 	return []config.Check{
 		config.That("HERALD_LOCK_REDIS_URLS", func() (err error) { c.voters, err = parseVoters(c.LockRedisURLs); return }),
 		config.That("", func() error { // these apply to the main Redis and the voters alike
-			c.Warn(c.ignoredRedisOptions()...)
+			c.warnOfIgnoredOptions("REDIS_URL", c.redis)
+			c.warnOfIgnoredOptions("HERALD_LOCK_REDIS_URLS", c.voters...)
 			return c.checkTLS(slices.ContainsFunc(c.topologies(), func(t redisx.Topology) bool { return t.TLS }))
 		}),
 	}

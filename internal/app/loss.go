@@ -2,6 +2,7 @@ package app
 
 import (
 	"strings"
+	"time"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -20,6 +21,7 @@ func lossWatch(g *Gateway) module.Module {
 		Keys: g.keys, Budget: g.budget, Lost: g.dataLost, Unfit: func() bool { return g.broker.Bus().Trouble() != nil },
 	})
 	m := api.Losses(pulse)
+	m.Incident = g.lastLoss.Load
 	if g.cfg.embedded { // it ends with the node
 		return m
 	}
@@ -30,7 +32,10 @@ func lossWatch(g *Gateway) module.Module {
 
 // dataLost reports a loss, and makes the modules read Redis again.
 func (g *Gateway) dataLost(loss redisinfo.Loss) {
-	g.sawLoss.Store(true)
+	g.lastLoss.Store(&module.Incident{
+		Title: "Redis has lost data", At: time.Now(),
+		Detail: "Notifications and preferences may be missing. Restore a backup if you need them, and run `gateway doctor` to check Redis's persistence.",
+	})
 	attrs := []any{"found", "rolled back to an earlier state"}
 	if loss.Empty {
 		attrs[1] = "empty, or as it was before this node started"

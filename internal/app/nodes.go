@@ -25,7 +25,7 @@ func nodes(g *Gateway) module.Module {
 		About: membership.About{
 			Host: host, Listen: g.publicText(), Version: g.o.Version, Format: membership.Format, SendingPaused: g.cfg.sendingPaused(),
 			Retention: g.cfg.explicit.Duration, Auto: g.cfg.explicit.Auto, LogLength: g.cfg.explicit.Length,
-			OutdatedZones: zones.Examine(time.Now()).Problem != "",
+			OutdatedZones: g.cfg.SchedulesMessages() && zones.Examine(time.Now()).Problem != "",
 		},
 	})
 
@@ -63,7 +63,7 @@ var (
 		"user-connect-limit", "user-request-limit", "recipients-url", "webhook-url", "webhook-events", "vapid-key",
 		"workspace-limit", "quiet-summary",
 	}
-	sharedPresence = []string{"kinds-file"}                                            // a path, which may differ
+	sharedPresence = []string{"kinds-file", "session-redis-url"}                       // a path or a password, which may differ
 	sharedToMail   = []string{"email-rate", "email-from", "public-url", "flood-limit"} // among the nodes that send e-mail
 )
 

@@ -62,7 +62,7 @@ func (s *pushSettings) Module(g *Gateway) (module.Module, error) {
 		}
 	}
 	if g.sessions.foreign != nil {
-		o.Foreign = g.findForeign
+		o.Foreign, o.ForeignClock = g.findForeign, g.sessions.clock
 	}
 	o.Locale = func(ctx context.Context, userID string) (string, error) {
 		contact, err := g.broker.Preferences().Contact(ctx, userID)

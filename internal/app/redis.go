@@ -25,7 +25,7 @@ import (
 // redisSettings say where Redis is. Unlike in the URL, passwords in the other settings need no
 // percent-encoding.
 type redisSettings struct {
-	RedisURL              string        `name:"redis-url" secret:"" reload:"" env:"REDIS_URL" placeholder:"URL" help:"Names the Redis that stores Herald's data. Write \"redis://[user:pass@]host:port[/db]\" for a single server, \"redis+sentinel://host:port,…/name[/db]\" for Sentinel, \"redis+cluster://host:port,…\" for a Cluster, or \"unix:///path\" for a Unix socket. To use TLS, write \"rediss\" instead of \"redis\". Without this setting or HERALD_DATA, the gateway uses an embedded Redis that loses its data on exit."`
+	RedisURL              string        `name:"redis-url" secret:"" reload:"" basic:"" env:"REDIS_URL" placeholder:"URL" help:"Names the Redis that stores Herald's data. Write \"redis://[user:pass@]host:port[/db]\" for a single server, \"redis+sentinel://host:port,…/name[/db]\" for Sentinel, \"redis+cluster://host:port,…\" for a Cluster, or \"unix:///path\" for a Unix socket. To use TLS, write \"rediss\" instead of \"redis\". Without this setting or HERALD_DATA, the gateway uses an embedded Redis that loses its data on exit."`
 	RedisUsername         string        `secret:"" reload:"" env:"REDIS_USERNAME" placeholder:"TEXT" help:"Sets the user name for Redis, if REDIS_URL does not contain one."`
 	RedisPassword         string        `secret:"" reload:"" env:"REDIS_PASSWORD" placeholder:"TEXT" help:"Sets the password for Redis, if REDIS_URL does not contain one."`
 	RedisSentinelUsername string        `secret:"" reload:"" env:"REDIS_SENTINEL_USERNAME" placeholder:"TEXT" help:"Sets the user name with which the gateway logs in to the Sentinels."`
@@ -150,7 +150,7 @@ func sampler(g *Gateway) module.Module {
 	}
 	g.sampler = redisinfo.NewSampler(g.commands, redisinfo.Options{
 		Budget: g.budget, Subscriber: g.subscriber(), WaitReplicas: g.cfg.WaitReplicas, Embedded: g.cfg.embedded,
-		Caches: g.lookups, Log: g.log, Advise: advise, SettingsFile: g.cfg.RedisSettingsFile(), ForeignSessions: g.cfg.sessions.format != "",
+		Caches: g.lookups, Log: g.log, Advise: advise, SettingsFile: g.cfg.RedisSettingsFile(), ForeignSessions: g.cfg.sharesRedisWithSessions(),
 	})
 	return api.Redis(g.sampler, g.broker)
 }
@@ -195,16 +195,11 @@ func (s redisSettings) checkTLS(encrypted bool) error {
 
 // tls reads the files for each connection: certificates are renewed while a gateway runs.
 func (s redisSettings) tls() (*tls.Config, error) {
-	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.RedisServerName}
-	if s.RedisCA != "" {
-		pem, err := readPEM(os.ReadFile, s.RedisCA)
-		if err != nil {
-			return nil, fmt.Errorf("HERALD_REDIS_CA: %w", err)
-		}
-		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("HERALD_REDIS_CA: %s has no certificate in PEM", s.RedisCA)
-		}
+	authorities, err := readAuthorities("HERALD_REDIS_CA", s.RedisCA)
+	if err != nil {
+		return nil, err
 	}
+	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.RedisServerName, RootCAs: authorities}
 	if s.RedisCert+s.RedisKey != "" {
 		pair, err := readKeyPair(os.ReadFile, s.RedisCert, s.RedisKey, "the key")
 		if err != nil {
@@ -215,30 +210,49 @@ func (s redisSettings) tls() (*tls.Config, error) {
 	return c, nil
 }
 
+// readAuthorities returns nil, which means the system's authorities, if path is empty.
+func readAuthorities(setting, path string) (*x509.CertPool, error) {
+	if path == "" {
+		return nil, nil
+	}
+
+	pem, err := readPEM(os.ReadFile, path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", setting, err)
+	}
+
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s: %s has no certificate in PEM", setting, path)
+	}
+
+	return authorities, nil
+}
+
 // connector returns what connects to a Redis, with that time limit of one call.
 func (c *Config) connector(t redisx.Topology, timeout time.Duration) *redisx.Connector {
-	if t.TLS && c.RedisCA == "" {
+	return newConnector(t, c.RedisCA, redisx.ConnectOptions{Timeout: timeout, Wait: c.WaitTimeout, TLS: c.tls, Credentials: c.credentials(t)})
+}
+
+func newConnector(t redisx.Topology, authoritiesFile string, o redisx.ConnectOptions) *redisx.Connector {
+	if t.TLS && authoritiesFile == "" {
 		// Go reads hundreds of files at the first use, which must not count against a call's timeout.
 		_, _ = x509.SystemCertPool() // the handshake reports a failure
 	}
 
-	return redisx.NewConnector(t, redisx.ConnectOptions{
-		Timeout: timeout, Wait: c.WaitTimeout, TLS: c.tls, Credentials: c.credentials(t),
-		TCP: func(c *net.TCPConn) (net.Conn, error) { return transport.NewPoolConn(c) },
-	})
+	o.TCP = func(c *net.TCPConn) (net.Conn, error) { return transport.NewPoolConn(c) }
+
+	return redisx.NewConnector(t, o)
 }
 
-// ignoredRedisOptions returns a warning for each URL of a Redis with options that have no effect.
-func (c *Config) ignoredRedisOptions() (warnings []string) {
-	setting := "REDIS_URL"
-	for _, t := range c.topologies() {
+// warnOfIgnoredOptions warns if the URL of a Redis has options that have no effect.
+func (c *Config) warnOfIgnoredOptions(setting string, topologies ...redisx.Topology) {
+	for _, t := range topologies {
 		if len(t.Ignored) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s: ignoring %s: HERALD_REDIS_TIMEOUT sets the timeouts, and the gateway never retries a command",
+			c.Warn(fmt.Sprintf("%s: ignoring %s: HERALD_REDIS_TIMEOUT sets the timeouts, and the gateway never retries a command",
 				c.NameOf(setting), strings.Join(t.Ignored, ", ")))
 		}
-		setting = "HERALD_LOCK_REDIS_URLS"
 	}
-	return warnings
 }
 
 // topologies returns the main Redis, then those that vote on locks.

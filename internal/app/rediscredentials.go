@@ -29,23 +29,32 @@ func (c *Config) credentials(t redisx.Topology) func() (redisx.Topology, error) 
 
 func (c *Config) rereadMain() (redisx.Topology, error) {
 	s := c.redisSettings
-	for setting, value := range map[string]*string{
+	err := c.rereadInto(map[string]*string{
 		"REDIS_URL": &s.RedisURL, "REDIS_USERNAME": &s.RedisUsername, "REDIS_PASSWORD": &s.RedisPassword,
 		"REDIS_SENTINEL_USERNAME": &s.RedisSentinelUsername, "REDIS_SENTINEL_PASSWORD": &s.RedisSentinelPassword,
-	} {
-		lines, err := c.Reread(setting)
-		if err != nil {
-			return redisx.Topology{}, err
-		}
-		if lines != nil {
-			*value = lines[0]
-		}
+	})
+	if err != nil {
+		return redisx.Topology{}, err
 	}
 	t, err := s.topology()
 	if err == nil && !sameRedis(t, c.redis) {
 		err = errOtherRedis // its password is not for this one
 	}
 	return t, err
+}
+
+// rereadInto replaces the value of each setting that has a file.
+func (c *Config) rereadInto(values map[string]*string) error {
+	for setting, value := range values {
+		lines, err := c.Reread(setting)
+		if err != nil {
+			return err
+		}
+		if lines != nil {
+			*value = lines[0]
+		}
+	}
+	return nil
 }
 
 func (c *Config) rereadVoter(i int) (redisx.Topology, error) {

@@ -28,7 +28,7 @@ type serverSettings struct {
 
 // Checks implements Checker.
 func (s *serverSettings) Checks(c *Config) []config.Check {
-	s.demo = s.Demo == "on" || s.Demo == "auto" && c.embedded && c.public == ""
+	s.demo = s.Demo == "on" || s.Demo == "auto" && c.embedded && c.public == "" && c.SessionFormat == "herald"
 	return []config.Check{
 		config.That("HERALD_ALLOWED_ORIGINS", func() error { return parseOrigins(c) }),
 		config.That("HERALD_TRUSTED_PROXIES", func() (err error) { c.proxies, err = limiter.ParseProxies(c.TrustedProxies); return }),
@@ -69,7 +69,7 @@ func (s *serverSettings) Module(g *Gateway) (m module.Module, err error) {
 		Cookie: cfg.sessions.cookie, SessionCheck: cfg.sessions.check, Origins: s.origins, TrustedProxies: s.proxies,
 		ProxyProtocol: s.ProxyProtocol, TLS: g.certificate.config(), LogRequests: s.LogRequests, Ping: cfg.Ping,
 		Demo: s.demo, Goroutines: s.EventLoop == "off", Version: g.o.Version, Log: g.log, Tracer: g.tracer,
-		UserRequests: cfg.userRequest, DemoLocalOnly: s.Demo == "auto",
+		UserRequests: cfg.userRequest, DemoLocalOnly: s.Demo == "auto", DashboardURL: g.dashboardURL(),
 	})
 	if err != nil {
 		return m, err

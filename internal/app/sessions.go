@@ -30,12 +30,22 @@ type sessionSettings struct {
 	SessionSlide    bool           `default:"off" placeholder:"on|off" help:"Lets requests to the gateway keep your app's \"json\" or \"express\" sessions alive, by extending them to HERALD_SESSION_TTL."`
 	SessionCheck    *time.Duration `placeholder:"30s" help:"Sets how often the gateway checks that the \"json\" or \"express\" session of each open connection is still valid. It can be from 1s to 30s, and the default is 30s."`
 
+	sessionRedisSettings `embed:""`
+
 	sessions sessionConfig
 }
 
 // Checks implements Checker.
 func (s *sessionSettings) Checks(c *Config) []config.Check {
-	return []config.Check{config.That("", func() (err error) { s.sessions, err = s.sessionConfig(c); return })}
+	return []config.Check{
+		config.That("", func() (err error) { s.sessions, err = s.sessionConfig(c); return }),
+		config.That("HERALD_SESSION_REDIS_URL", func() error { return s.parseSessionRedis(c) }),
+	}
+}
+
+// sharesRedisWithSessions reports whether another program keeps its sessions in the main Redis.
+func (s *sessionSettings) sharesRedisWithSessions() bool {
+	return s.sessions.format != "" && s.sessionRedis == nil
 }
 
 // sessionConfig holds the parsed sessionSettings.
@@ -67,7 +77,7 @@ func (s sessionSettings) sessionConfig(c *Config) (sessionConfig, error) {
 		only    string // the condition under which it is allowed; "" if that is met
 		check   func() error
 	}{
-		{"HERALD_SESSION_FORMAT", true, unless(own || c.RedisURL != "", "with REDIS_URL: no other program writes sessions to the embedded Redis or to that of HERALD_DATA"), nil},
+		{"HERALD_SESSION_FORMAT", true, unless(own || c.RedisURL+s.SessionRedisURL != "", "with REDIS_URL or HERALD_SESSION_REDIS_URL: no other program writes sessions to the embedded Redis or to that of HERALD_DATA"), nil},
 		{"HERALD_DEMO", c.Demo == "on", unless(own, "with HERALD_SESSION_FORMAT=herald: its login creates sessions"), nil},
 		{"HERALD_SESSION_TTL", s.SessionTTL != nil, unless(own || slide, "with HERALD_SESSION_FORMAT=herald or HERALD_SESSION_SLIDE=on"), func() error { return config.AtLeast(out.ttl, time.Second) }},
 		{"HERALD_SESSION_MAX_AGE", s.SessionMaxAge != nil, unless(own, "with HERALD_SESSION_FORMAT=herald"), func() error { return config.AtLeast(out.maxAge, time.Second) }},
@@ -152,7 +162,20 @@ func secrets(list config.Entries) ([]string, error) {
 type sessionStore struct {
 	store     stream.Sessions
 	use, peek auth.SessionLookup
-	foreign   *foreign.Store // nil with our own sessions
+	foreign   foreignStore                             // nil with our own sessions
+	clock     func(context.Context) (time.Time, error) // nil unless the sessions have a Redis of their own
+}
+
+// foreignStore is a foreign.Store in the main Redis, or separateSessions.
+type foreignStore interface {
+	stream.PolledSessions
+	Use(ctx context.Context, cookie string) (foreign.Session, error)
+	Peek(ctx context.Context, cookie string) (foreign.Session, error)
+	Find(ctx context.Context, id string) (foreign.Session, error)
+	Changed(channel, event string) (handle string, ok bool)
+	Users(handle string) []string
+	Notified(ctx context.Context) (bool, error)
+	SetSecrets(secrets []string)
 }
 
 // Module implements Feature.
@@ -171,20 +194,34 @@ func (s *sessionSettings) Module(g *Gateway) (module.Module, error) {
 }
 
 func (g *Gateway) foreignSessions(c sessionConfig) module.Module {
-	c.foreign.Budget = g.budget
-	store := foreign.New(g.shared, c.format, c.foreign)
-	g.sessions = sessionStore{store: store, use: lookupForeign(store.Use), peek: lookupForeign(store.Peek), foreign: store}
-	return module.Module{
-		Run: func(ctx context.Context) { g.logNotifications(ctx, store) },
-		Patterns: map[string]func(string, string){store.Pattern(g.keys.DB): func(channel, event string) {
-			if handle, ok := store.Changed(channel, event); ok {
-				g.server.Streams.SessionChanged(handle, store.Users(handle))
-			}
-		}},
-		Reloads: []module.Reload{{Setting: "HERALD_SESSION_SECRETS", Parse: func(lines []string, _ module.ReadFile) (func(), error) {
-			_, err := secrets(lines)
-			return func() { store.SetSecrets(lines) }, err
-		}}},
+	m := module.Module{Run: g.logKeyspaceEvents}
+
+	if g.cfg.sessionRedis == nil {
+		c.foreign.Budget = g.budget
+		shared := foreign.New(g.shared, c.format, c.foreign)
+		g.sessions.foreign = shared
+		m.Patterns = map[string]func(string, string){shared.Pattern(g.keys.DB): g.sessionChanged}
+	} else {
+		separate := g.connectSessionRedis()
+		g.sessions.foreign, g.sessions.clock = separate, separate.now
+	}
+
+	store := g.sessions.foreign
+	g.sessions.store, g.sessions.use, g.sessions.peek = store, lookupForeign(store.Use), lookupForeign(store.Peek)
+
+	m.Reloads = []module.Reload{{Setting: "HERALD_SESSION_SECRETS", Parse: func(lines []string, _ module.ReadFile) (func(), error) {
+		_, err := secrets(lines)
+		return func() { store.SetSecrets(lines) }, err
+	}}}
+
+	return m
+}
+
+// sessionChanged handles a keyspace event about a session of another program.
+func (g *Gateway) sessionChanged(channel, event string) {
+	handle, ok := g.sessions.foreign.Changed(channel, event)
+	if ok {
+		g.server.Streams.SessionChanged(handle, g.sessions.foreign.Users(handle))
 	}
 }
 
@@ -230,16 +267,16 @@ func peekByID(store *sessions.Store) func(context.Context, string) (sessions.Ses
 	}
 }
 
-// logNotifications logs how the end of another program's session is noticed: at once by
-// keyspace notifications, or at the next check.
-func (g *Gateway) logNotifications(ctx context.Context, store *foreign.Store) {
-	notifications := "on"
-	switch on, err := store.Notified(ctx); {
+// logKeyspaceEvents logs how the end of another program's session is noticed: at once by a keyspace event, or at the
+// next check.
+func (g *Gateway) logKeyspaceEvents(ctx context.Context) {
+	events := "on"
+	switch on, err := g.sessions.foreign.Notified(ctx); {
 	case err != nil:
-		notifications = "unknown: " + Cause(err).Error()
+		events = "unknown: " + Cause(err).Error()
 	case !on:
-		notifications = "off"
+		events = "off"
 	}
 	c := g.cfg.sessions
-	g.log.Info("sessions are managed by another program", "format", c.format, "notifications", notifications, "check", c.check)
+	g.log.Info("sessions are managed by another program", "format", c.format, "keyspaceEvents", events, "check", c.check)
 }

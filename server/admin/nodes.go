@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/api/module"
 	"herald/internal/base/capacity"
 	"herald/internal/base/processors"
 	"herald/internal/delivery"
@@ -42,6 +43,8 @@ type figures struct {
 	Channels map[string]delivery.Report `json:"channels"` // those of the node, by name
 	Ceilings []capacity.ReachedLimit    `json:"ceilings,omitempty"`
 
+	Incidents []*module.Incident `json:"incidents,omitempty"`
+
 	Warning *Warning `json:"warning,omitempty"` // the last one in the node's log
 }
 
@@ -60,7 +63,11 @@ func (a *Admin) figures() figures {
 		if m.Ceilings != nil {
 			f.Ceilings = append(f.Ceilings, m.Ceilings()...)
 		}
+		if m.Incident != nil {
+			f.Incidents = append(f.Incidents, m.Incident())
+		}
 	}
+	f.Incidents = slices.DeleteFunc(f.Incidents, func(i *module.Incident) bool { return i == nil })
 	if code, detail := a.Server.Readiness(); code != "" {
 		f.Status, f.Detail = code, detail
 	}

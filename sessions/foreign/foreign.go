@@ -8,7 +8,7 @@
 // The id is a secret and part of the key, so any reader of Redis can use it. Outside this package
 // a session is named by its handle, the hex SHA-256 of the id. A key cannot be computed from a
 // handle. So a Store remembers the ids of sessions that were used recently or have a connection
-// (Forget). What must find a session later, as a push subscription does, keeps its ID in the same Redis.
+// (Forget). What must find a session later, as a push subscription does, keeps its ID in Herald's Redis.
 package foreign
 
 import (
@@ -106,6 +106,9 @@ func New(rdb redis.UniversalClient, format Format, o Options) *Store {
 	}
 	return s
 }
+
+// Prefix returns what the keys of the sessions begin with.
+func (s *Store) Prefix() string { return s.prefix }
 
 // SetSecrets replaces Options.Secrets.
 func (s *Store) SetSecrets(secrets []string) { s.secrets.Store(&secrets) }

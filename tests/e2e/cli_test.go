@@ -140,6 +140,13 @@ func TestCLIHelp(t *testing.T) {
 		!regexp.MustCompile(`\n  HERALD_DATA +Keeps all data in this directory, so that you do\s+not need REDIS_URL\.\n  HERALD_LISTEN `).MatchString(basics) {
 		t.Errorf("help does not add a dozen settings, each with one sentence:\n%s", basics)
 	}
+	if core, optional, _ := strings.Cut(basics, "are optional"); !strings.Contains(core, "\n  REDIS_URL ") ||
+		strings.Contains(core, "EMAIL") || !strings.Contains(optional, "HERALD_SMTP_URL") {
+		t.Errorf("help does not set the email settings apart:\n%s", basics)
+	}
+	if all := newSubcommand(t, "help", "serve").start().exits(0); !regexp.MustCompile(`(?s)\nAddresses and Redis:\n.*\nSessions:\n.*\nEmail:\n`).MatchString(all) {
+		t.Errorf("help serve lacks its headings, with the core first:\n%s", all)
+	}
 	newSubcommand(t, "help", "sned").start().exits(2)
 	shown := map[string]string{
 		"serve": "--publish-limit=", "send": "--topic=", "tail": "--api-key=", "token": "--jwt-keys-file=", "explain": "--admin-listen=",

@@ -148,6 +148,28 @@ func TestWorkspacesOfTheDemo(t *testing.T) {
 	p.runShown(`"name":"Acme"`)
 }
 
+func TestDemoLinksTheDashboardAndKeepsSendFree(t *testing.T) {
+	t.Parallel()
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
+	p := startBrowser(t, g).openDemo("alice")
+
+	p.await("the links", `document.getElementById("dashboard").href === "`+g.AdminURL+`/" && document.querySelector("nav [href='#manual']").checkVisibility()`)
+	p.run(theInbox + `.hide()`)
+
+	for _, size := range [][2]int64{{1280, 720}, {1440, 900}, {800, 700}, {375, 667}} {
+		p.do(chromedp.EmulateViewport(size[0], size[1]))
+		for range 3 {
+			g.Publish("alice", `{"title":"Order 17 has shipped","text":"It arrives on Monday."}`)
+		}
+
+		p.await(fmt.Sprint("toasts that leave Send free at ", size), part("toast")+`.length === 3 && `+part("toast")+`.every((toast) => {
+			const a = toast.getBoundingClientRect(), b = document.querySelector("#app .send button").getBoundingClientRect();
+			return a.bottom <= b.top || a.top >= b.bottom || a.right <= b.left;
+		})`)
+		p.picture(fmt.Sprint("demo-toasts-", size[0], ".png"))
+	}
+}
+
 // TestIntegrationDemoStoresNoWorkspace: a node without the demo does not know its workspaces, and a registered one wins.
 func TestIntegrationDemoStoresNoWorkspace(t *testing.T) {
 	t.Parallel()

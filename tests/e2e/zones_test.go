@@ -63,6 +63,12 @@ func zoneWarnings(t *testing.T, env ...string) (text string) {
 func TestDoctorWarnsOfOutdatedZoneRules(t *testing.T) {
 	t.Parallel()
 
+	channels := declareChannels(t, 200, map[string]any{"name": "sms"})
+
+	if got := zoneWarnings(t, zoneinfo(t, "", zonesOf2025c)); got != "" {
+		t.Errorf("without email or another channel, the warning is %q", got)
+	}
+
 	for _, c := range []struct{ header, rules, want string }{
 		{"", zonesOf2025c, "America/Vancouver"},
 		{"# version 2026b", zonesOf2026b, "Africa/Casablanca"},
@@ -74,7 +80,7 @@ func TestDoctorWarnsOfOutdatedZoneRules(t *testing.T) {
 		{"", zonesOf2026f, ""},
 		{"# version 9000a", zonesOf2026f, ""},
 	} {
-		got := zoneWarnings(t, zoneinfo(t, c.header, c.rules))
+		got := zoneWarnings(t, zoneinfo(t, c.header, c.rules), channels)
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: the warning is %q", c, got)
 		}
@@ -87,7 +93,7 @@ func TestDoctorNamesANodeWithOutdatedZoneRulesUntilItsAdviceIsFollowed(t *testin
 	url := server.URL()
 	current := zoneinfo(t, "", zonesOf2026f)
 
-	g := gatewaytest.Start(t, gatewaytest.Settings(url, zoneinfo(t, "", zonesOf2025c))...)
+	g := gatewaytest.Start(t, gatewaytest.Settings(url, withMail(t, zoneinfo(t, "", zonesOf2025c))...)...)
 
 	var warning string
 	eventually(t, "the doctor to name the node", func() bool {
@@ -99,7 +105,7 @@ func TestDoctorNamesANodeWithOutdatedZoneRulesUntilItsAdviceIsFollowed(t *testin
 	}
 
 	g.Stop()
-	g = gatewaytest.Start(t, gatewaytest.Settings(url, current)...)
+	g = gatewaytest.Start(t, gatewaytest.Settings(url, withMail(t, current)...)...)
 
 	rdb := server.Client()
 	eventually(t, "the node to register", func() bool {

@@ -6,6 +6,7 @@ package module
 import (
 	"context"
 	"net/url"
+	"time"
 
 	"herald/internal/base/capacity"
 	"herald/internal/delivery"
@@ -44,6 +45,8 @@ type Module struct {
 	// Outage returns why the gateway cannot use Redis, or "". While there is a cause the node is not ready, and
 	// requests that fail because of Redis name it.
 	Outage func() string
+	// Incident returns what the dashboard's verdict must mention although the node is ready, or nil.
+	Incident func() *Incident
 	// Reloads are the settings that can change without a restart.
 	Reloads []Reload
 
@@ -89,6 +92,14 @@ type Module struct {
 	Wake func()
 	// Revoked is called when sessions of a user have been revoked, on any node.
 	Revoked func(userID string, handles []string)
+}
+
+// Incident is a problem that a node has noticed. The dashboard shows each title once, however many nodes report it.
+type Incident struct {
+	Title   string    `json:"title"`
+	Detail  string    `json:"detail"` // whole sentences
+	At      time.Time `json:"at"`
+	Ongoing bool      `json:"ongoing,omitempty"`
 }
 
 // Stage is a step of erasing a user. Each stage removes something that could recreate the data of a

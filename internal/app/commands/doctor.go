@@ -40,7 +40,8 @@ func Diagnose(cfg *app.Config) Diagnosis {
 		_, finding, _ := cfg.ExamineRetention(context.Background(), nil) // it reads nothing
 		d.Findings = append(d.Findings, finding)
 	}
-	d.Findings = append(d.Findings, examineZones())
+	d.Findings = append(d.Findings, examineSessions(cfg)...)
+	d.Findings = append(d.Findings, examineZones(cfg))
 	d.Findings = append(d.Findings, cfg.Findings()...)
 	return d
 }

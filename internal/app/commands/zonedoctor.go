@@ -18,8 +18,9 @@ var zonesAdvice = "update the package tzdata or the image, or set ZONEINFO to a 
 	"(at least version " + zones.MinVersion() + "), and restart the gateway: " +
 	"where the rules have changed, quiet hours and digests come at the wrong time"
 
-// examineZones checks the time zone rules of the machine that doctor runs on.
-func examineZones() redisinfo.Finding {
+// examineZones checks the time zone rules of the machine that doctor runs on. Outdated rules are a warning only if the
+// settings have a channel that they could delay.
+func examineZones(cfg *app.Config) redisinfo.Finding {
 	rules := zones.Examine(time.Now())
 
 	f := redisinfo.Finding{Name: zonesCheck, Text: "the rules in " + rules.Source}
@@ -28,8 +29,11 @@ func examineZones() redisinfo.Finding {
 	}
 
 	if rules.Problem != "" {
-		f.Level = redisinfo.Warn
 		f.Text += " are outdated: " + rules.Problem
+	}
+
+	if rules.Problem != "" && cfg.SchedulesMessages() {
+		f.Level = redisinfo.Warn
 		f.Advice = zonesAdvice
 	}
 

@@ -28,7 +28,8 @@ import (
 type Program struct {
 	Description string // printed below the list of commands, without wrapping
 	Version     string
-	Commands    any // pointer to a struct with kong's commands and further flags
+	Commands    any       // pointer to a struct with kong's commands and further flags
+	Sections    []Section // the headings of the help that shows all settings
 }
 
 // Settings records where the settings came from. Their values are in the structs given to New.
@@ -37,6 +38,7 @@ type Settings struct {
 	Warnings []string // about the settings, for the log
 
 	parser     *kong.Kong
+	sections   []Section
 	command    *kong.Node // nil if the program has no commands
 	showBasics bool       // the arguments begin with "help"
 	restore    []func()   // each puts a struct back as New got it
@@ -49,7 +51,7 @@ type Settings struct {
 
 // New returns the settings in the tagged fields of structs. It ignores elements that are not pointers.
 func New(p Program, structs []any) *Settings {
-	s := &Settings{}
+	s := &Settings{sections: p.Sections}
 	for _, one := range structs {
 		if v := reflect.ValueOf(one); v.Kind() == reflect.Pointer {
 			initial := reflect.ValueOf(v.Elem().Interface())

@@ -9,6 +9,32 @@ import (
 	"github.com/alecthomas/kong"
 )
 
+// Section is a group of settings in the help.
+type Section struct {
+	Heading  string
+	Prefixes []string // of the variables; the first section that matches a variable has it
+	Optional bool     // real-time delivery needs none of these settings
+}
+
+// sectionOf returns the index of a flag's section, or -1.
+func (s *Settings) sectionOf(flag *kong.Flag) int {
+	return slices.IndexFunc(s.sections, func(section Section) bool {
+		return len(flag.Envs) > 0 && slices.ContainsFunc(section.Prefixes, func(prefix string) bool { return strings.HasPrefix(flag.Envs[0], prefix) })
+	})
+}
+
+// groupFlags makes kong print the flags under the headings of their sections.
+func (s *Settings) groupFlags(flags []*kong.Flag) {
+	slices.SortStableFunc(flags, func(a, b *kong.Flag) int { return s.sectionOf(a) - s.sectionOf(b) })
+
+	for _, flag := range flags {
+		i := s.sectionOf(flag)
+		if i >= 0 {
+			flag.Group = &kong.Group{Key: s.sections[i].Heading, Title: s.sections[i].Heading + ":"}
+		}
+	}
+}
+
 // expandHelp turns "help COMMAND" into "COMMAND --help".
 func expandHelp(args []string) (_ []string, expanded bool) {
 	if len(args) == 0 || args[0] != "help" {
@@ -26,7 +52,8 @@ func (s *Settings) printHelp(options kong.HelpOptions, ctx *kong.Context) error 
 	if command == nil {
 		text := overview(ctx.Model)
 		if s.showBasics {
-			text += basics(ctx.Model)
+			text += "\nFor a first deployment, start with these settings. Each is also a flag:\n" + s.basics(ctx.Model, false)
+			text += "\nEmail and push notifications are optional. To send them, add these:\n" + s.basics(ctx.Model, true)
 		}
 		_, err := fmt.Fprint(ctx.Stdout, text)
 		return err
@@ -36,6 +63,9 @@ func (s *Settings) printHelp(options kong.HelpOptions, ctx *kong.Context) error 
 			flag.Hidden = true
 			defer func() { flag.Hidden = false }()
 		}
+	}
+	if command.Tag.Get("shows") == "*" {
+		s.groupFlags(ctx.Model.Flags)
 	}
 	return kong.DefaultHelpPrinter(options, ctx)
 }
@@ -51,13 +81,13 @@ func overview(app *kong.Application) string {
 	return b.String()
 }
 
-// basics lists the settings that have the tag basic, within 76 columns.
-func basics(app *kong.Application) string {
+// basics lists the settings that have the tag basic, either of the optional sections or of the others, within 76 columns.
+func (s *Settings) basics(app *kong.Application, optional bool) string {
 	const nameWidth, width = 24, 76
 	var b strings.Builder
-	b.WriteString("\nFor a first deployment, start with these settings. Each is also a flag:\n")
 	for _, flag := range app.Flags {
-		if !flag.Tag.Has("basic") {
+		i := s.sectionOf(flag)
+		if !flag.Tag.Has("basic") || optional != (i >= 0 && s.sections[i].Optional) {
 			continue
 		}
 		sentence, _, _ := strings.Cut(flag.Help+" ", ". ")

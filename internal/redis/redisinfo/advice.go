@@ -69,5 +69,10 @@ func (r Report) changeMemory(bytes int64) string {
 // keepACL follows advice that changes a user's permissions.
 const keepACL = "; after ACL SETUSER, run CONFIG REWRITE, or ACL SAVE with an aclfile, or the change ends at a restart"
 
+// AddACLRules returns the advice for a Redis user who lacks these rules.
+func AddACLRules(rules []string) string {
+	return "add " + strings.Join(rules, " ") + " to its ACL rules" + keepACL
+}
+
 // KeepLess is the advice that frees space in Redis, with what it costs.
 const KeepLess = "keep less (a lower HERALD_LOG_LENGTH or HERALD_LOG_RETENTION deletes older notifications for good: at the next start if memory is full, and otherwise after 24 hours or with gateway trim --yes)"

@@ -88,63 +88,18 @@ func TestReplacePart(t *testing.T) {
 	}
 }
 
-// settingGroups are the sections of docs/reference/settings.md, and what the settings in
-// them begin with. The first match counts.
-var settingGroups = []struct {
-	heading  string
-	intro    string
-	prefixes []string
-}{
-	{
-		"Addresses and Redis",
-		"These settings say where the gateway listens and where it keeps its data.",
-		[]string{"HERALD_DATA", "REDIS_", "HERALD_REDIS_", "HERALD_LISTEN", "HERALD_TLS_", "HERALD_ADMIN_", "HERALD_STRICT", "HERALD_KEY_PREFIX", "HERALD_ROUTING", "HERALD_WAIT_", "HERALD_LOCK_", "HERALD_JANITOR"},
-	},
-	{
-		"Credentials",
-		"These settings decide which API keys and JWTs the gateway accepts, and which pages and proxies it trusts.",
-		[]string{"HERALD_API_", "HERALD_JWT_", "HERALD_JWKS_", "HERALD_OIDC_", "HERALD_ALLOWED_", "HERALD_REQUIRE_", "HERALD_TRUSTED_", "HERALD_PROXY_"},
-	},
-	{
-		"Limits",
-		"These settings limit how much your backend and your users can send, and how much history Herald keeps. Write a rate as a number and a period. For example, `1000/1m` means 1,000 a minute.",
-		[]string{"HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_CONNECT_", "HERALD_USER_REQUEST_", "HERALD_TOO_MANY", "HERALD_MAX_", "HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_"},
-	},
-	{
-		"Sessions",
-		"These settings let the gateway recognize a user by a cookie. The `HERALD_SESSION_*` settings are for sessions that are stored in Redis. The `HERALD_AUTH_*` settings make the gateway ask your app who is logged in.",
-		[]string{"HERALD_SESSION_", "HERALD_AUTH_"},
-	},
-	{
-		"Preferences",
-		"These settings describe the kinds of notification that users can choose from, and let the gateway read preferences from your app.",
-		[]string{"HERALD_RECIPIENTS_", "HERALD_KINDS_"},
-	},
-	{
-		"Fallbacks and webhooks",
-		"These settings control when Herald contacts users outside your app, and which events it reports to your backend.",
-		[]string{"HERALD_FALLBACK", "HERALD_FLOOD_", "HERALD_QUIET_", "HERALD_SENDING", "HERALD_CHANNELS_", "HERALD_WEBHOOK_"},
-	},
-	{
-		"Web Push",
-		"These settings are for push notifications to browsers.",
-		[]string{"HERALD_VAPID_", "HERALD_PUSH_"},
-	},
-	{
-		"Mobile push",
-		"This setting is for push notifications to your iOS and Android apps.",
-		[]string{"HERALD_MOBILE_"},
-	},
-	{
-		"Email",
-		"These settings connect the gateway to your mail server, and control how your emails look.",
-		[]string{"HERALD_SMTP_", "HERALD_EMAIL_", "HERALD_PUBLIC_URL"},
-	},
-	{
-		"Process",
-		"These settings control how the gateway logs, handles connections and shuts down, and whether it serves the demo.",
-		[]string{"HERALD_PING", "HERALD_DRAIN", "HERALD_REBALANCE", "HERALD_EVENT_", "HERALD_DEMO", "HERALD_LOG_", "HERALD_UNKNOWN"},
-	},
+// sectionIntros begin the sections of docs/reference/settings.md, whose headings come from `gateway serve --help`.
+var sectionIntros = map[string]string{
+	"Addresses and Redis":    "These settings say where the gateway listens and where it keeps its data.",
+	"Credentials":            "These settings decide which API keys and JWTs the gateway accepts, and which pages and proxies it trusts.",
+	"Limits":                 "These settings limit how much your backend and your users can send, and how much history Herald keeps. Write a rate as a number and a period. For example, `1000/1m` means 1,000 a minute.",
+	"Sessions":               "These settings let the gateway recognize a user by a cookie. The `HERALD_SESSION_*` settings are for sessions that are stored in Redis. The `HERALD_AUTH_*` settings make the gateway ask your app who is logged in.",
+	"Preferences":            "These settings describe the kinds of notification that users can choose from, and let the gateway read preferences from your app.",
+	"Fallbacks and webhooks": "These settings control when Herald contacts users outside your app, and which events it reports to your backend.",
+	"Web Push":               "These settings are for push notifications to browsers.",
+	"Mobile push":            "This setting is for push notifications to your iOS and Android apps.",
+	"Email":                  "These settings connect the gateway to your mail server, and control how your emails look.",
+	"Process":                "These settings control how the gateway logs, handles connections and shuts down, and whether it serves the demo.",
 }
 
 var (
@@ -157,29 +112,22 @@ var (
 // settingsPage is the list of docs/reference/settings.md: each flag of `gateway serve --help` that
 // has a variable, in the section of its group. Each has its own heading, because search results point to headings.
 func settingsPage(help string, defaults map[string]string) (string, error) {
-	entries := map[string]string{}
-	var order []string
+	var b strings.Builder
+	section := ""
 	for _, flag := range helpFlags(help) {
 		m := variable.FindStringSubmatch(flag.text)
 		if m == nil {
 			continue
 		}
-		text := literal.ReplaceAllString(strings.TrimSuffix(flag.text, m[0]), "`$1$2`") + "."
-		entries[m[1]] = fmt.Sprintf("\n### `%s`\n\n%s\n%s\n", m[1], wrap(text, ""), flagAndDefault(flag, defaults[flag.name]))
-		order = append(order, m[1])
-	}
-	var b strings.Builder
-	for _, g := range settingGroups {
-		fmt.Fprintf(&b, "\n## %s\n\n%s", g.heading, wrap(g.intro, ""))
-		for _, name := range order {
-			if text := entries[name]; text != "" && hasAnyPrefix(name, g.prefixes) {
-				b.WriteString(text)
-				delete(entries, name)
-			}
+		if sectionIntros[flag.section] == "" {
+			return "", fmt.Errorf("%s is in no section of app.Sections and sectionIntros", m[1])
 		}
-	}
-	for name := range entries {
-		return "", fmt.Errorf("%s is in no group of settingGroups", name)
+		if flag.section != section {
+			section = flag.section
+			fmt.Fprintf(&b, "\n## %s\n\n%s", section, wrap(sectionIntros[section], ""))
+		}
+		text := literal.ReplaceAllString(strings.TrimSuffix(flag.text, m[0]), "`$1$2`") + "."
+		fmt.Fprintf(&b, "\n### `%s`\n\n%s\n%s\n", m[1], wrap(text, ""), flagAndDefault(flag, defaults[flag.name]))
 	}
 	return b.String() + "\n", nil
 }
@@ -235,20 +183,23 @@ func hasAnyPrefix(s string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(s, p) })
 }
 
-type helpFlag struct{ name, value, text string }
+type helpFlag struct{ name, value, text, section string }
 
 // helpFlags reads the flags of a help text, whose descriptions continue on indented lines.
 func helpFlags(help string) (flags []helpFlag) {
 	_, help, _ = strings.Cut(help, "\nFlags:\n")
+	section := ""
 	for line := range strings.Lines(help) {
 		line = strings.TrimRight(line, "\n")
 		if m := flagStart.FindStringSubmatch(line); m != nil {
-			flags = append(flags, helpFlag{m[1], strings.Trim(m[2], `"`), m[3]})
+			flags = append(flags, helpFlag{m[1], strings.Trim(m[2], `"`), m[3], section})
 		} else if len(flags) > 0 && strings.HasPrefix(line, "      ") {
 			last := &flags[len(flags)-1]
 			last.text = strings.TrimSpace(last.text + " " + strings.TrimSpace(line))
 		} else if strings.HasPrefix(line, "Commands:") {
 			break
+		} else if line != "" {
+			section = strings.TrimSuffix(line, ":")
 		}
 	}
 	return flags
@@ -276,8 +227,8 @@ func wrap(text, indent string) string {
 }
 
 func TestSettingsPage(t *testing.T) {
-	help := "x\n\nFlags:\n  -h, --help           Help.\n      --ping=25s       Between pings\n                       to one ($HERALD_PING).\n" +
-		"      --redis-url=URL\n                       A Redis at \"<host>\", not HERALD_DATA or X-*\n                       ($REDIS_URL).\n      --version        Print.\n\nCommands:\n  serve [flags]\n"
+	help := "x\n\nFlags:\n  -h, --help           Help.\n\nProcess:\n  --ping=25s       Between pings\n                       to one ($HERALD_PING).\n" +
+		"\nAddresses and Redis:\n      --redis-url=URL\n                       A Redis at \"<host>\", not HERALD_DATA or X-*\n                       ($REDIS_URL).\n      --version        Print.\n\nCommands:\n  serve [flags]\n"
 	got, err := settingsPage(help, defaults("\tRedisURL string `name:\"redis-url\" default:\"none\"`\n\tPing time.Duration `default:\"25s\"`\n"))
 	if err != nil {
 		t.Fatal(err)
