@@ -149,7 +149,7 @@ func (x explainCommand) askEach(gateways []record, key string, transport *http.T
 		case status != http.StatusOK:
 			return complain(fmt.Errorf("%s (asked %s)", printable(strings.TrimSpace(string(body))), gateway.describe()), 2)
 		default:
-			if err := x.print(body, w); err != nil {
+			if err := x.print(body, x.askLabels(transport, gateway.Admin, key), w); err != nil {
 				return complain(err, 1)
 			}
 			if key == "" && x.Notification != "" && !x.JSON { // a list says so itself
@@ -206,7 +206,7 @@ func (x explainCommand) send(transport *http.Transport, req *http.Request, addre
 	return body, resp.StatusCode, err
 }
 
-func (x explainCommand) print(body []byte, w io.Writer) error {
+func (x explainCommand) print(body []byte, labels channelLabels, w io.Writer) error {
 	if x.JSON {
 		_, err := controlEscaper{w}.Write(body)
 		return err
@@ -217,11 +217,18 @@ func (x explainCommand) print(body []byte, w io.Writer) error {
 		if err := json.Unmarshal(body, &a); err != nil {
 			return err
 		}
+		labels.applyTo(&a)
 		text = answerText(a)
 	} else {
 		var u explain.User
 		if err := json.Unmarshal(body, &u); err != nil {
 			return err
+		}
+		for i := range u.Notifications {
+			labels.applyTo(&u.Notifications[i])
+		}
+		if u.Lead != nil {
+			u.Lead.Text, u.Lead.Advice = labels.inSentence(u.Lead.Text), labels.inSentence(u.Lead.Advice)
 		}
 		text = userText(u)
 	}

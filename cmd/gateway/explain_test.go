@@ -12,7 +12,7 @@ func TestExplainShowsASuppressedAddress(t *testing.T) {
 	const report = `{"contact":{"email":"ana@example.com","bounced":{"at":1000,"detail":"550 5.1.1"}}}`
 
 	var out strings.Builder
-	err := explainCommand{User: "ana"}.print([]byte(report), &out)
+	err := explainCommand{User: "ana"}.print([]byte(report), nil, &out)
 	if err != nil || !strings.Contains(out.String(), "suppressed since 1970-01-01 00:00:01 UTC, 550 5.1.1") {
 		t.Errorf("got %q, %v", out.String(), err)
 	}

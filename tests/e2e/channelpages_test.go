@@ -162,6 +162,14 @@ func TestUserPageLeadsWithAFailureOnAnotherChannel(t *testing.T) {
 
 	await.True(t, "the failure", func() bool { return strings.Contains(g.Admin("/explain.json?user=alice").Body, "failed via sms") })
 
+	for _, reference := range [][]string{nil, {fmt.Sprint(id)}} {
+		args := append([]string{"explain", "--admin-listen", g.AdminURL, "alice"}, reference...)
+		text := newSubcommand(t, args...).start().exits(0)
+		if !strings.Contains(text, "Text message failed: ") || strings.Contains(text, "via sms") {
+			t.Errorf("gateway explain does not use the label:\n%s", text)
+		}
+	}
+
 	p := startBrowser(t, g).openAt(g.AdminURL + "/user?user=alice")
 	headline := fmt.Sprintf("Notification %d failed via Text message.", id)
 	p.await("one sentence as the headline", `document.querySelector("#verdict p")?.textContent === `+jsonText(headline))
