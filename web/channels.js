@@ -88,6 +88,24 @@ function row(c, { unreported, atLeast }) {
     details(c, unreported)));
 }
 
+/**
+ * isUnused reports whether a channel has nothing to show in a row. Web Push needs no setting, so it is never off.
+ * @param {Channel} c @param {List} list
+ */
+function isUnused(c, { unreported }) {
+  const hasFigures = c.sent || c.waiting || c.failed || c.listed || c.lastError || c.paused || c.trouble;
+  return !hasFigures && !unreported && (!c.nodes || c.name === 'webpush');
+}
+
+/** @param {Channel[]} unused */
+function unusedText(unused) {
+  const off = unused.filter((c) => !c.nodes).map((c) => channelName(c.name) + (settings[c.name] ? ` (${settings[c.name]})` : ''));
+  const sentences = off.length ? [`Off: ${off.join(', ')}.`] : [];
+  if (unused.some((c) => c.nodes)) sentences.push('Web Push has sent nothing since the nodes started.');
+
+  return sentences.join(' ');
+}
+
 /** @param {List} list */
 function note({ channels, unreported, problem }) {
   if (!channels) return `The channels cannot be read: ${problem}`;
@@ -131,10 +149,13 @@ function show(list) {
   const channels = (list.channels ?? []).sort((a, b) => channelOrder(a.name, b.name));
   for (const c of channels) c.held = list.sendingPaused && c.name !== 'webhook';
 
+  const used = channels.filter((c) => !isUnused(c, list));
   const head = ['Channel', 'State', 'Waiting', 'Failed', 'Sent', 'Details'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
-  update($('channels'), element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...channels.map((c) => row(c, list)));
-  $('channels').hidden = !channels.length;
-  $('channels-legend').hidden = !channels.length;
+  update($('channels'), element('thead', { role: 'rowgroup' }, element('tr', { role: 'row' }, ...head)), ...used.map((c) => row(c, list)));
+  $('channels').hidden = !used.length;
+  $('channels-legend').hidden = !used.length;
+  $('not-due').hidden = !used.length && !list.notDue;
+  fill($('channels-off'), ...withCode(unusedText(channels.filter((c) => isUnused(c, list)))));
   $('channels-note').textContent = note(list);
   report('channels', channels.filter((c) => c.paused || c.trouble?.run).map((c) => [`${channelName(c.name)}:`, problemOf(c)]),
     list.problem ? [['Waiting messages cannot be counted', 'channels-note']] : []);

@@ -2,7 +2,7 @@
 // rates from its counters, and draws the last five minutes. The node's own samples supply the time in
 // which the page did not poll.
 import './channels.js';
-import { $, bytes, clock, count, counted, element, fill, millis, plural, span, withCode, zone } from './format.js';
+import { $, bytes, clock, count, counted, element, fill, millis, plural, sentence, span, withCode, zone } from './format.js';
 import './jobs.js';
 import { load } from './load.js';
 import { report } from './nodes.js';
@@ -61,6 +61,15 @@ function timeRange() {
 // withoutZeros keeps only the spikes of a line, so that no alarming color runs along the axis.
 const withoutZeros = (points) => points.map((point, i) => (point || points[i - 1] || points[i + 1] ? point : null));
 
+// roundSteps returns the distances between the lines of an axis that give round labels in a format.
+function roundSteps(format) {
+  const powers = (base, from, to) => Array.from({ length: to - from }, (_, i) => base ** (from + i));
+  if (format === bytes) return powers(1024, 0, 5).flatMap((unit) => [1, 2, 5, 10, 20, 50, 100, 200, 512].map((n) => n * unit));
+  return powers(10, format === millis ? -2 : 0, 10).flatMap((unit) => [1, 2, 5].map((n) => Number((n * unit).toPrecision(1))));
+}
+
+const withoutTrailingZeros = (label) => label.replace(/[\d.]+/, Number);
+
 class Chart {
   constructor(place, id, title, format, series) {
     this.format = format;
@@ -82,10 +91,10 @@ class Chart {
     this.uplot = new window.uPlot({
       width: this.plot.clientWidth, height: this.plot.clientHeight,
       legend: { show: false }, cursor: { show: false }, padding: [8, 26, 0, 0],
-      scales: { x: { range: timeRange }, y: { range: (_, min, max) => [0, max > 0 ? max * 1.15 : 1] } },
+      scales: { x: { range: timeRange }, y: { range: (_, min, max) => [0, this.format === millis && max > 0 ? max * 1.15 : Math.max(max * 1.15, 1)] } },
       axes: [
         { ...axis, grid: { show: false }, size: 22, space: 80, values: (_, ticks) => ticks.map((t) => new Date(t * second).toTimeString().slice(0, 8)) },
-        { ...axis, size: 60, space: 28, values: (_, ticks) => ticks.map((t) => (this.format === count && t < 1000 ? String(Number(t.toFixed(3))) : this.format(t))) },
+        { ...axis, size: 60, space: 28, incrs: roundSteps(this.format), values: (_, ticks) => ticks.map((t) => withoutTrailingZeros(this.format(t))) },
       ],
       series: [{}, ...this.now.map((legend) => ({ stroke: getComputedStyle(legend, '::before').color, width: 1.75, points: { show: false } }))],
     }, this.data(), this.plot);
@@ -172,10 +181,6 @@ function showRedis({ redis }) {
   const { info: i, config, subscribers, slowLog, clockDifferenceNanoseconds: difference, notPermitted = [] } = redis.report;
   fill($('redis-about'), ...withCode(aboutRedis(redis)));
   for (const e of document.querySelectorAll('.of-redis')) e.hidden = redis.embedded;
-  const told = (redis.findings ?? []).filter((f) => f.level !== 'ok');
-  $('checks-sound').hidden = told.length > 0;
-  fill($('checks'), ...told.map((f) => element('li', {}, element('span', { className: 'level', data: { level: f.level } }, { warn: 'warning', fail: 'problem' }[f.level] ?? f.level),
-    element('b', {}, f.name), element('p', {}, ...withCode(f.text)), element('p', { className: 'soft' }, ...withCode(f.advice ?? '')))));
   rows('figures', [
     ...(i ? infoFigures(i, config) : []),
     ...Object.entries(redis.hitRatios ?? {}).filter(([, r]) => r.lookups).map(([name, r]) => [name === 'redis' ? 'hit ratio of all key lookups' : `hit ratio of the cache ${name}`, `${(100 * r.hits / r.lookups).toFixed(0)} % of ${r.lookups.toLocaleString()}`]),
@@ -189,16 +194,21 @@ function showRedis({ redis }) {
   rows('slow', slow.map((e) => [clock(Date.parse(e.at)), millis(e.tookNanoseconds / 1e6), `${e.command} ${e.key ?? ''}`, e.client ?? '']), 'none');
 }
 
-// reportRedis lists what is wrong with Redis, as this node sees it, at the top of the page.
+// reportRedis shows each of this node's findings about Redis once: a failure in the verdict, and a warning in a section of
+// its own. Those about memory and disk have their cards.
 function reportRedis({ redis, sickShards, features }) {
   const hasCard = (f) => features?.storage && ['memory', 'disk'].includes(f.name);
   const findings = (redis.findings ?? []).filter((f) => redis.up && !hasCard(f));
-  const warnings = findings.filter((f) => f.level === 'warn' && !redis.embedded);
+  const listed = findings.filter((f) => !['ok', 'fail'].includes(f.level) && !redis.embedded);
+
+  $('checks-section').hidden = !listed.length;
+  fill($('checks'), ...listed.map((f) => element('li', {}, element('span', { className: 'level', data: { level: f.level } }, f.level === 'warn' ? 'warning' : f.level),
+    element('p', {}, element('b', {}, `${f.name}: `), ...withCode(f.text)), element('p', { className: 'soft' }, ...withCode(f.advice ? sentence(f.advice) : '')))));
 
   report('redis', [
     ...(sickShards ?? []).map(({ slots, cause }) => ['Redis Cluster', `users in slots ${slots} are not served: ${cause}`]),
-    ...findings.filter((f) => f.level === 'fail').map((f) => [`Redis: ${f.name}`, f.text]),
-  ], warnings.map((f) => [`Redis: ${f.name}`, 'checks-title']));
+    ...findings.filter((f) => f.level === 'fail').map((f) => [`Redis: ${f.name}`, f.advice ? `${f.text}. ${sentence(f.advice)}` : f.text]),
+  ], listed.filter((f) => f.level === 'warn').map((f) => [`Redis: ${f.name}`, 'checks-title']));
 }
 
 function showState(level, text) {

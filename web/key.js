@@ -47,12 +47,13 @@ export function send(path, { method, body, timeout = 5000 } = {}, key = secret) 
   return fetch(new URL(path, base), { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(timeout), cache: 'no-store' });
 }
 
-const field = element('input', { type: 'password', id: 'key', maxLength: 8192, autocomplete: 'off' });
+const field = element('input', { type: 'password', id: 'key', maxLength: 8192, autocomplete: 'off', placeholder: 'API key' });
+const help = element('p', { id: 'key-help' }, 'With an API key, you can see users’ details, pause and resend.');
 const label = element('label', { id: 'key-label' }, 'Your key', field);
 const owner = element('p', { id: 'key-name' });
 const button = element('button', { id: 'key-button' });
 const note = element('p', { id: 'key-note', role: 'status' }, storage(`${slot} note`, ''));
-const form = element('form', { id: 'unlock' }, label, owner, button, note);
+const form = element('form', { id: 'unlock' }, help, label, owner, button, note);
 const content = /** @type {HTMLElement} */ (document.querySelector('main'));
 const header = /** @type {HTMLElement} */ (document.querySelector('header'));
 const login = element('main', { id: 'login', className: 'card', hidden: true },
@@ -72,6 +73,7 @@ function render() {
 
   document.body.classList.toggle('login-required', Boolean(holder.loginRequired));
   label.hidden = secret !== '';
+  help.hidden = hasKey();
   owner.hidden = !hasKey();
   owner.replaceChildren(...(holder.name ? ['API key: ', element('b', {}, holder.name)] : []));
   button.textContent = secret ? 'Remove' : 'Use the key';
@@ -171,4 +173,4 @@ const links = pages.map(([href, name]) => element('a', { href, ariaCurrent: new 
 header.firstElementChild?.append(element('nav', {}, ...links));
 content.after(login);
 render();
-field.setAttribute('aria-describedby', note.id);
+field.setAttribute('aria-describedby', `${help.id} ${note.id}`);

@@ -1,6 +1,6 @@
 // The dashboard's overview: what is wrong, and every node of the cluster. It polls /nodes.json, for
 // which the gateway asks all nodes.
-import { $, bytes, clock, count, element, fill, plural, sentence, span, withCode } from './format.js';
+import { $, bytes, clock, count, element, fill, group, moment, plural, sentence, span, withCode } from './format.js';
 import { load } from './load.js';
 
 const second = 1000;
@@ -122,6 +122,18 @@ function pausedSending() {
   return [['Sending is paused', `HERALD_SENDING=paused is set on ${labels(paused)}. ${effect} To resume, restart with HERALD_SENDING=on.`, 'warn']];
 }
 
+const hour = 3600 * second;
+
+// incidents returns what the nodes have noticed, each title once. One that is over turns into a warning after an hour, and
+// goes after a day.
+function incidents() {
+  const all = shown.flatMap((n) => (n.figures?.incidents ?? []).map((i) => ({ ...i, age: i.ongoing ? 0 : Date.parse(n.figures.at) - Date.parse(i.at) })));
+  const recentFirst = all.filter(({ age }) => age < 24 * hour).sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
+
+  return group(recentFirst, ({ title }) => title).map(([{ title, detail, at, ongoing, age }]) =>
+    [title, `${ongoing ? 'Since' : 'Noticed at'} ${moment(at)}. ${detail}`, age > hour ? 'warn' : 'fail']);
+}
+
 // ceilings returns one for each pool that a limit holds back, with its nodes. It is that of the node that needs most.
 function ceilings(limit) {
   const all = shown.flatMap((node) => (node.figures?.ceilings ?? []).filter((c) => c.limit === limit).map((c) => ({ ...c, node })));
@@ -165,31 +177,42 @@ const row = (...cells) => element('tr', { role: 'row' }, ...cells);
 const known = (v) => v !== undefined && !Number.isNaN(v);
 const figure = ([title, pick, format], n) => cell(title, n.figures && known(pick(n)) ? format(pick(n)) : '');
 
+const sum = (pick) => shown.filter((n) => n.figures).reduce((all, n) => all + (pick(n) ?? 0), 0);
+
+// showLoad fills the figures beside the verdict. A rate needs two polls.
+function showLoad() {
+  const hasRate = shown.some((n) => known(n.rates.published));
+  const expected = shown.filter((n) => n.state !== 'past');
+
+  $('all-connections').textContent = count(sum((n) => n.figures.connections));
+  $('all-published').textContent = hasRate ? count(sum((n) => n.rates.published)) : '–';
+  $('all-ready').textContent = `${expected.filter((n) => n.state === 'ready').length} of ${expected.length}`;
+}
+
 function total() {
-  const sum = (pick) => shown.filter((n) => n.figures).reduce((all, n) => all + (pick(n) ?? 0), 0);
   return element('tbody', { role: 'rowgroup', className: 'total' }, row(
     element('th', { scope: 'row', role: 'rowheader' }, 'Total'), cell('State', ''),
     ...columns.map(([title, pick, format, adds]) => cell(title, adds ? format(sum(pick)) : '')), cell('Version', ''),
   ));
 }
 
-const warningOf = (name) => [...$('nodes').querySelectorAll('details')].find((e) => e.dataset.node === name);
+// showWarnings lists the last warning in each node's log, among the folded figures.
+function showWarnings() {
+  const items = shown.filter((n) => n.figures?.warning).map((n) => {
+    const { at, warning } = n.figures;
+    const age = span((Date.parse(at) - Date.parse(warning.at)) / second);
+    return element('li', {}, element('small', {}, `${label(n)}, ${age} ago`), element('code', {}, warning.text));
+  });
 
-// lastWarning folds a node's log line away. The table is rebuilt at each poll, so an open one must be opened again.
-function lastWarning({ name, figures: { at, warning } }) {
-  const age = span((Date.parse(at) - Date.parse(warning.at)) / second);
-  return element('details', { open: Boolean(warningOf(name)?.open), data: { node: name } },
-    element('summary', {}, `Last warning in the log, ${age} ago`), element('code', {}, warning.text));
+  $('warnings-card').hidden = !items.length;
+  fill($('warnings'), ...items);
 }
 
 function body(n) {
   const { says, level } = states[n.state];
-  const notes = [];
-  if (n.detail) notes.push(element('p', {}, ...withCode(n.detail)));
-  if (n.figures?.warning) notes.push(lastWarning(n));
   const name = element('th', { scope: 'row', role: 'rowheader' }, element('b', {}, machine(n)), element('small', {}, [n.listen, n.self && 'this node'].filter(Boolean).join(' · ')));
   const rows = [row(name, cell('State', element('span', { className: 'level', data: { level } }, says)), ...columns.map((c) => figure(c, n)), cell('Version', n.version ?? ''))];
-  if (notes.length) rows.push(row(element('td', { role: 'cell', className: 'notes', colSpan: columns.length + 3 }, ...notes)));
+  if (n.detail) rows.push(row(element('td', { role: 'cell', className: 'notes', colSpan: columns.length + 3 }, ...withCode(n.detail))));
   return element('tbody', { role: 'rowgroup' }, ...rows);
 }
 
@@ -197,12 +220,12 @@ function show(nodes) {
   update(nodes);
   headline = summary();
   delete problems.page;
-  report('nodes', [...grouped(), ...pausedSending(), ...fullPools()]);
+  report('nodes', [...incidents(), ...grouped(), ...pausedSending(), ...fullPools()]);
   showRates();
+  showLoad();
+  showWarnings();
   const head = ['Node', 'State', ...columns.map(([title]) => title), 'Version'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
-  const focusedNode = document.activeElement?.closest('#nodes details')?.dataset.node;
   fill($('nodes'), element('thead', { role: 'rowgroup' }, row(...head)), ...(shown.length > 1 ? [total()] : []), ...shown.map(body));
-  warningOf(focusedNode)?.firstChild.focus({ preventScroll: true });
 }
 
 let answered = Date.now();

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -27,6 +29,8 @@ func TestDashboard(t *testing.T) {
 	p := startBrowser(t, g).openAt(admin + "/")
 	p.await("both nodes", textOf("verdict")+`.endsWith("Both nodes are ready.")`)
 	p.await("the connections of both", `[...document.querySelectorAll("#nodes [data-title=Connections]")].map((e) => e.textContent).join() === "2,1,1"`)
+	p.await("that the internals are folded", `!document.getElementById("node-charts").checkVisibility()`)
+	p.run(`document.querySelector("#internals summary").click()`)
 	p.await("ready", textOf("state")+` === "ready"`)
 	p.await("the open connection", `document.querySelector("#connections .now b").textContent === "1"`)
 	for range 20 {
@@ -37,7 +41,9 @@ func TestDashboard(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.await("the messages, without the canaries of both nodes", `document.getElementById("totals").textContent.includes("messages received20delivered to connections20")`)
-	p.await("what is wrong with Redis", `[...document.querySelectorAll("#checks [data-level=fail]")].some((e) => e.parentElement.textContent.includes("allkeys-lru"))`)
+	p.await("what is wrong with Redis", textOf("verdict")+`.includes("allkeys-lru") && `+textOf("verdict")+`.includes("CONFIG SET maxmemory-policy noeviction")`)
+	p.await("that it is said once", `!`+textOf("checks")+`.includes("allkeys-lru")`)
+	p.await("warnings with their advice", textOf("checks")+`.includes("persistence")`)
 	p.await("the slow command", `document.getElementById("slow").textContent.includes("DEBUG")`)
 	p.await("that it is folded away", `!document.getElementById("slow").checkVisibility() && /the longest took/.test(document.body.innerText)`)
 	p.await("all charts", `document.querySelectorAll(".chart .uplot canvas").length === 10`)
@@ -52,13 +58,14 @@ func TestDashboard(t *testing.T) {
 	p.await("a header of the shared height", `document.querySelector("header").offsetHeight === 56`)
 	p.await("an operator's questions in order, each with its answer", `[...document.querySelectorAll("main > section")].map((e) =>
 		e.querySelector("h2").textContent + " " + [...e.querySelectorAll("#verdict, #channels, #flows, #storage, #nodes, #redis-charts")].map((e) => e.id)).join("|") ===
-		"Is everything working? verdict|What is waiting or failing? channels,flows|How much room is left? storage|What are the nodes and Redis doing? nodes,redis-charts"`)
+		["Is everything working? verdict,nodes", "What is waiting or failing? channels,flows", "How much room is left? storage",
+			"What could be better in Redis? ", "What are this node and Redis doing? redis-charts"].join("|")`)
 	p.await("no jargon", `!/key prefix|failed open|sent away|held by Go/.test(document.body.textContent)`)
 	p.await("what is wrong with Redis, above all", textOf("verdict")+`.includes("Redis: memory policy")`)
 	p.await("figures for people", legible)
 	p.await("the prefix", textOf("keyspace")+` === "Herald’s keys begin with “shop:”."`)
-	p.await("the channels", `[...document.querySelectorAll("#channels tbody")].map((e) => e.querySelector("th").textContent + " " + e.querySelector(".level").textContent).join() ===
-		"Email off,Web Push on,Mobile push off,Webhooks off"`)
+	p.await("one line for the channels that are not in use", `document.getElementById("channels").hidden && `+textOf("channels-off")+` ===
+		"Off: Email (HERALD_SMTP_URL), Mobile push (HERALD_MOBILE_APPS_FILE), Webhooks (HERALD_WEBHOOK_URL). Web Push has sent nothing since the nodes started."`)
 	var job, announcement struct{ Broadcast string }
 	g.Backend("POST", "/notify", `{"topics":["<i>team"],"message":1}`).Decode(t, &job)
 	g.Backend("POST", "/notify", `{"everyone":true,"message":1}`).Decode(t, &announcement)
@@ -83,6 +90,46 @@ func TestDashboard(t *testing.T) {
 	p.await("ready again", textOf("state")+` === "ready"`)
 	g.Kill()
 	p.await("that the node is gone", textOf("state")+`.startsWith("this node does not respond")`)
+}
+
+func TestDashboardOfThreeNodesWithoutEmail(t *testing.T) {
+	t.Parallel()
+	r := redistest.StartAlone(t)
+	sessions := redistest.StartAlone(t)
+
+	var nodes []*gatewaytest.Gateway
+	for range 3 {
+		settings := gatewaytest.Settings(r.URL(), rarePings, "HERALD_SESSION_FORMAT=json", "HERALD_SESSION_REDIS_URL="+sessions.URL())
+		nodes = append(nodes, gatewaytest.Start(t, settings...))
+	}
+	connectAs(t, nodes[1], "alice")
+	connectAs(t, nodes[2], "bob")
+
+	p := startBrowser(t, nodes[0]).openAt(nodes[0].AdminURL + "/")
+	p.do(chromedp.EmulateViewport(1280, 720))
+	p.await("the load of all nodes", textOf("all-connections")+` === "2" && `+textOf("all-ready")+` === "3 of 3"`)
+	eventually(t, "a rate", func() bool {
+		nodes[2].Publish("carol", "1")
+		return p.holds(`Number(` + textOf("all-published") + `) > 0`)
+	})
+
+	p.await("the advice", `document.getElementById("checks").checkVisibility() && document.querySelector("#storage .advice") !== null`)
+	p.picture("dashboard-three-nodes.png")
+	p.await("the nodes on the first screen", `document.getElementById("nodes").getBoundingClientRect().bottom <= innerHeight`)
+	p.await("a page of at most 1,600 pixels", `document.documentElement.scrollHeight <= 1600`)
+	p.await("what the key is for", `document.getElementById("key-help").checkVisibility()`)
+
+	sessions.Kill()
+	p.await("the outage, once", textOf("verdict")+`.split("The session Redis is unavailable").length === 2`)
+	sessions.Restart()
+	p.await("its end", `!`+textOf("verdict")+`.includes("session Redis")`)
+
+	r.Kill()
+	r.Restart()
+	p.await("the loss and its time, once", textOf("verdict")+`.match(/Redis has lost data\s*Noticed at \d\d:\d\d/g)?.length === 1`)
+	p.await("still at most 1,600 pixels", `document.documentElement.scrollHeight <= 1600`)
+	p.await("the nodes' log lines, folded", `document.querySelectorAll("#internals #warnings li").length === 3`)
+	p.picture("dashboard-data-lost.png")
 }
 
 func TestAdminListener(t *testing.T) {
