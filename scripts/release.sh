@@ -30,7 +30,7 @@ for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64};
 		-ldflags "-s -X main.version=$version" -o "$work/$name/gateway" ./cmd/gateway
 	[ "${SBOM:-}" = off ] ||
 		go run $sbom bin -json -std -noserial -notimestamp -version "$version" -output "dist/$name.cdx.json" "$work/$name/gateway"
-	cp docs/openapi.yaml deploy/systemd/* "$work/$name"
+	cp docs/openapi.yaml docs/openapi-portable.yaml deploy/systemd/* "$work/$name"
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@$time" -cf - "$name" |
 		gzip -n >"dist/$name.tar.gz"
 done

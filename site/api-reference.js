@@ -91,7 +91,7 @@ export class ApiReference {
     return join([
       '# HTTP API',
       introduction,
-      'These pages are made from <a href="openapi.yaml" download>the OpenAPI description</a>, from which you can also [generate a client](/other-languages.md#generate-a-client).',
+      'These pages are made from <a href="openapi.yaml" download>the OpenAPI description</a>. To [generate a client](/other-languages.md#generate-a-client), use <a href="openapi-portable.yaml" download>its portable form</a>.',
       '## Run the examples',
       'The curl examples use these variables, here with the values of the [quickstart](/getting-started.md). Replace the IDs in an example with your own.',
       '```sh\nexport HERALD=http://127.0.0.1:3000\nexport API_KEY=0123456789abcdef\n```',

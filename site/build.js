@@ -47,6 +47,7 @@ function locate(file) {
   if (name === 'README.md') return { address: 'contents.md', isPage: true };
   if (name === '../CHANGELOG.md') return { address: 'changelog.md', isPage: true };
   if (name === 'openapi.yaml') return { address: 'api.md', isPage: true };
+  if (name === 'openapi-portable.yaml') return { address: name, isPage: false };
   if (name.startsWith('..')) return { address: publishSourceFile(path.relative(source, file)), isPage: false };
 
   return { address: name, isPage: true };
@@ -80,6 +81,8 @@ function writeApiReference() {
   });
 
   write(path.join(assets, 'openapi.yaml'), linkedBy((address, isPage, anchor) => `(${isPage ? address.replace(/\.md$/, '.html') : address}${anchor})`));
+
+  fs.cpSync(path.join(docs, 'openapi-portable.yaml'), path.join(assets, 'openapi-portable.yaml'));
 
   const reference = new ApiReference(linkedBy((address, _, anchor) => `(/${address}${anchor})`));
   for (const [name, text] of reference.pages()) write(path.join(pages, name), text);

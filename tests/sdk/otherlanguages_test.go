@@ -81,7 +81,7 @@ for (var line : Files.readAllLines(Path.of("webhooks.txt"))) {
   System.out.println(HeraldWebhook.verify(s.get(0), s.get(1), s.get(2), s.get(3), p.get(4)));
 }}}`,
 	run: func(p *project) string {
-		p.run(redistest.Require(p.t, "javac"), "-J-XX:TieredStopAtLevel=1", "-cp", ".", "Main.java")
+		p.run(redistest.Require(p.t, "javac"), "-J-XX:TieredStopAtLevel=1", "-encoding", "UTF-8", "-cp", ".", "Main.java")
 
 		return p.run(redistest.Require(p.t, "java"), "-XX:TieredStopAtLevel=1", "-cp", ".", "Main")
 	},
@@ -125,6 +125,7 @@ func runDotnet(p *project) string {
 
 const (
 	newerWebhookSecret = "whsec_dGhlIHNlY3JldCB0aGF0IHJlcGxhY2VzIHRoZSBvdGhlcg=="
+	russianTitle       = "Заказ 17 отправлен"
 	awkwardUser        = `zoë "z" \ ???>>>` // needs JSON's escapes and Base64's URL alphabet
 )
 
@@ -154,7 +155,7 @@ func (l otherLanguage) test(t *testing.T) {
 	}
 
 	proxy.checkAttempts(t)
-	requireOneItem(t, g.Backend("GET", "/users/ana/inbox", ""), "Order 17 has shipped")
+	requireOneItem(t, g.Backend("GET", "/users/ana/inbox", ""), russianTitle)
 
 	if !regexp.MustCompile(`^Herald: 422 .*"detail"`).MatchString(printed[0]) {
 		t.Errorf("the error for other content is %s", printed[0])
@@ -177,11 +178,12 @@ func (l otherLanguage) project(t *testing.T, address string) *project {
 	}
 
 	reader := strings.NewReplacer(
-		"http://127.0.0.1:3000", address, "0123456789abcdef", gatewaytest.Key)
+		"http://127.0.0.1:3000", address, "0123456789abcdef", gatewaytest.Key,
+		"order-17-shipped", "josé-17", "Order 17 has shipped", russianTitle)
 
 	p := newProject(t)
 	p.write(l.files[0], blocks[0])
-	p.write(l.main, fmt.Sprintf(l.driver, reader.Replace(blocks[1])))
+	p.write(l.main, reader.Replace(fmt.Sprintf(l.driver, blocks[1])))
 	p.write(l.files[1], blocks[2])
 	p.write(l.files[2], blocks[3])
 	p.env = []string{
@@ -361,7 +363,7 @@ func (p *unreliableProxy) checkAttempts(t *testing.T) {
 	}
 
 	for _, a := range attempts[:len(attempts)-1] {
-		if a.key != "order-17-shipped" || a.body != attempts[0].body {
+		if a.key != "jos%C3%A9-17" || a.body != attempts[0].body || !strings.Contains(a.body, russianTitle) {
 			t.Errorf("an attempt has the key %q and the body %s", a.key, a.body)
 		}
 	}
