@@ -2,7 +2,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: ["/", "/tests/chart"]
+    directories: ["/", "/tests/chart", "/tests/sdk/testdata/generated"]
     schedule: {interval: weekly}
     allow:
       - dependency-type: all # indirect modules are linked too
@@ -15,7 +15,7 @@ updates:
     groups:
       go: {patterns: ["*"]}
   - package-ecosystem: npm
-    directories: ["/web/client", "/scripts/lint", "/examples/team", "/examples/channels", "/examples/bookings", "/site"]
+    directories: ["/web/client", "/scripts/lint", "/examples/team", "/examples/channels", "/examples/bookings", "/examples/realtime", "/site"]
     schedule: {interval: weekly}
     groups:
       npm: {patterns: ["*"]}

@@ -66,7 +66,7 @@ need_site() {
 
 need_lint() {
 	need_site # for the types of its scripts
-	need_npm scripts/lint web/client examples/team examples/channels examples/bookings
+	need_npm scripts/lint web/client examples/team examples/channels examples/bookings examples/realtime
 	need_conda ruff=0.16 mypy=1
 }
 
