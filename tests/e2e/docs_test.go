@@ -178,7 +178,10 @@ type reader struct {
 	mail      *mailtest.Server // if the page names one
 }
 
-const localMailServer = "127.0.0.1:1025"
+const (
+	localMailServer = "127.0.0.1:1025"
+	secondRedis     = "127.0.0.1:6380"
+)
 
 // runPage gives the page a mail server if it names one.
 func runPage(t *testing.T, list []block) *reader {
@@ -195,6 +198,10 @@ func runPage(t *testing.T, list []block) *reader {
 	if slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, localMailServer) }) {
 		mail = mailtest.Start(t, mailtest.Plain)
 		addresses = []string{localMailServer, mail.Addr}
+	}
+
+	if slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, secondRedis) }) {
+		addresses = append(addresses, secondRedis, redistest.StartAlone(t).Addr)
 	}
 
 	r := newReader(t, addresses...)

@@ -38,6 +38,9 @@ var searches = map[string]string{
 	"mail server is down": "troubleshooting.html",
 	"HERALD_SMTP_URL":     "reference/settings.html",
 	"tenant":              "workspaces.html",
+	"unread badge":        "custom-ui.html",
+	"disable email":       "preferences.html",
+	"express":             "real-time.html",
 	"backup":              "backups.html",
 
 	"delete user GDPR":             "security.html", // no section has all of these words
@@ -91,7 +94,7 @@ func TestIntegrationSite(t *testing.T) {
 // checkSitePages looks at one page of each sort, in both themes and on a phone.
 func checkSitePages(t *testing.T, p *tab, site string) {
 	for page, shows := range map[string]string{
-		"":                 `[...document.images].some((e) => e.checkVisibility() && e.naturalWidth === 800) && document.querySelector("main a[href*=getting-started]")`,
+		"":                 `[...document.images].some((e) => e.checkVisibility() && e.naturalWidth === 800 && (e.clientWidth === 400 || innerWidth < 800)) && document.querySelector("main a[href*=getting-started]")`,
 		"scheduling.html":  `document.querySelector("table.wide")`,
 		"api.html":         `document.querySelector("main").innerText.includes("Authentication")`,
 		"api/schemas.html": `["12h", "<any name>"].every((text) => document.querySelector("main").textContent.includes(text))`,
