@@ -94,7 +94,7 @@ function row(c, { unreported, atLeast }) {
  */
 function isUnused(c, { unreported }) {
   const hasFigures = c.sent || c.waiting || c.failed || c.listed || c.lastError || c.paused || c.trouble;
-  return !hasFigures && !unreported && (!c.nodes || c.name === 'webpush');
+  return !hasFigures && !unreported && (!c.nodes || (c.name === 'webpush' && state(c)[0] === 'on'));
 }
 
 /** @param {Channel[]} unused */
