@@ -16,7 +16,7 @@ func TestOthersTextCannotControlTheTerminal(t *testing.T) {
 	answer := explain.Answer{Kind: bad, Text: bad, Also: bad, Advice: bad, Title: bad, Note: bad, Channels: &explain.Steps{bad: {Detail: bad}, "email": {MessageID: bad}}, WorkspaceName: bad}
 	body, _ := json.Marshal(explain.User{Known: true, Summary: &explain.Summary{Email: explain.Finding{Text: bad, Advice: bad}}, Text: bad, Lead: &explain.Lead{Text: bad, Advice: bad}, Notifications: []explain.Answer{answer}, Scheduled: []explain.Later{{Title: bad}}})
 	var text, asJSON strings.Builder
-	if (explainCommand{}).print(body, &text) != nil || (explainCommand{JSON: true}).print(body, &asJSON) != nil || !json.Valid([]byte(asJSON.String())) {
+	if (explainCommand{}).print(body, nil, &text) != nil || (explainCommand{JSON: true}).print(body, nil, &asJSON) != nil || !json.Valid([]byte(asJSON.String())) {
 		t.Fatalf("printed %q and %q", &text, &asJSON)
 	}
 	for name, out := range map[string]string{

@@ -153,7 +153,7 @@ func TestDemoLinksTheDashboardAndKeepsSendFree(t *testing.T) {
 	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
 	p := startBrowser(t, g).openDemo("alice")
 
-	p.await("the links", `document.getElementById("dashboard").href === "`+g.AdminURL+`/" && document.querySelector("nav [href='#manual']").checkVisibility()`)
+	p.await("the links", `document.getElementById("dashboard").href === "`+g.AdminURL+`/" && document.querySelector("nav [href='/#manual']").checkVisibility()`)
 	p.run(theInbox + `.hide()`)
 
 	for _, size := range [][2]int64{{1280, 720}, {1440, 900}, {800, 700}, {375, 667}} {
