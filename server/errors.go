@@ -231,7 +231,8 @@ func (s *Server) fail(c *fiber.Ctx, err error) error {
 
 // logOutage logs, at most once a second, that requests fail because of Redis.
 func (s *Server) logOutage(c *fiber.Ctx, p *problem, err error) {
-	if (p == errUnavailable || p == errUnconfirmed || p == errFull || p == errForbidden) && s.outage.Allow() {
+	ofRedis := p == errUnavailable || p == errUnconfirmed || p == errFull || p == errForbidden || errors.Is(err, redisx.ErrUnavailable)
+	if ofRedis && s.outage.Allow() {
 		s.o.Log.Warn("responded with 503", "path", loggedPath(c.Context()), "error", err)
 	}
 }

@@ -147,7 +147,7 @@ func (g *Gateway) connectSessionRedis() *separateSessions {
 		Subscriber: source.Connector.Subscriber("herald-sessions-" + g.node),
 		Pattern:    s.Pattern(source.Redis.DB),
 		Log:        g.log,
-		Probe:      s.probe,
+		Probe:      s.Probe,
 		Message:    g.sessionChanged,
 		Subscribed: func() { g.server.Streams.Recheck() },
 	}
@@ -167,16 +167,6 @@ func (g *Gateway) connectSessionRedis() *separateSessions {
 	g.add(m)
 
 	return s
-}
-
-// probe looks up a session that does not exist.
-func (s *separateSessions) probe(ctx context.Context) error {
-	_, err := s.Store.Find(ctx, "herald-probe")
-	if errors.Is(err, foreign.ErrUnavailable) {
-		return Cause(err)
-	}
-
-	return nil
 }
 
 // Use is foreign.Store.Use.

@@ -24,6 +24,21 @@ func (s *Store) read(ctx context.Context, key string, slide time.Duration) (row,
 	return parseRow(readScript.Run(ctx, s.rdb, []string{key}, MaxBytes, slide.Milliseconds()))
 }
 
+// Probe fails with ErrUnavailable unless Redis responds, and permits all that reading a session needs. On a Redis
+// Cluster, it asks only one shard.
+func (s *Store) Probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	// No session's ID has a colon.
+	err := probeScript.Run(ctx, s.rdb, []string{s.prefix + "herald:probe"}, s.slide > 0).Err()
+	if err != nil {
+		return redisx.Unavailable("sessions", err)
+	}
+
+	return nil
+}
+
 // readEach reads the sessions of some keys. Each has its own error.
 func (s *Store) readEach(ctx context.Context, keys []string) ([]row, []error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)

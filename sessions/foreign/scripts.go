@@ -12,5 +12,6 @@ var luaFiles embed.FS
 var lua = &redisx.Lua{Name: "sessions/foreign", Files: luaFiles}
 
 var (
-	readScript = lua.Script("session", "read.lua")
+	readScript  = lua.Script("session", "read.lua")
+	probeScript = lua.Script("session-probe", "probe.lua")
 )

@@ -109,6 +109,9 @@ func TestSessionsStayInTheAppsRedis(t *testing.T) {
 	g.Publish("cy", "1")
 	sockets["cy"].expect(t, "notification")
 
+	app.setRules("-strlen")
+	eventually(t, "a missing rule to count as an outage", func() bool { return g.Metric("herald_session_redis_up") == 0 })
+
 	if keys := app.Client().Keys(t.Context(), "*").Val(); len(keys) != 2 {
 		t.Errorf("the app's Redis has %q", keys)
 	}

@@ -51,7 +51,7 @@ func examineSessions(cfg *app.Config) []redisinfo.Finding {
 
 // rulesMissingToRead runs each command that reading a session needs, on a key that does not exist.
 func rulesMissingToRead(ctx context.Context, rdb redis.UniversalClient, prefix string, slides bool) (missing []string, _ error) {
-	key := prefix + "herald-doctor"
+	key := prefix + "herald:probe" // no session's ID has a colon
 
 	commands := [][]any{
 		{"ping"}, {"time"}, {"type", key}, {"strlen", key}, {"pttl", key}, {"get", key},
@@ -95,7 +95,10 @@ func examineSessionEvents(ctx context.Context, source *app.SessionSource, store 
 	_, err := subscription.ReceiveTimeout(ctx, timeout)
 	if err != nil {
 		f.Text = fmt.Sprintf("the user of %s cannot subscribe to keyspace events (%v), so %s", source.Setting, err, late)
-		f.Advice = redisinfo.AddACLRules([]string{"+psubscribe", "&" + pattern})
+		f.Advice = "check that this server, and any proxy in front of it, supports PSUBSCRIBE"
+		if redis.HasErrorPrefix(err, "NOPERM") {
+			f.Advice = redisinfo.AddACLRules([]string{"+psubscribe", "&" + pattern})
+		}
 
 		return f
 	}

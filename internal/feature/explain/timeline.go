@@ -11,7 +11,6 @@ import (
 	"herald/internal/store/recipients"
 	"herald/internal/store/topics"
 	"herald/notify"
-	"herald/push"
 )
 
 // Timeline is the response of GET /users/<id>/timeline.
@@ -112,13 +111,15 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 	if t.Notifications, err = e.answers(ctx, f, rows); err != nil {
 		return t, err
 	}
+	var note string
 	switch err = e.addProfile(ctx, f, &t); {
 	case err != nil:
 	case len(rows)+len(t.Scheduled) == 0 && q.Before == 0:
-		t.Note, err = e.emptyNote(ctx, f.userID)
+		note, err = e.emptyNote(ctx, f.userID)
 	case q.Reference == "" && t.Next == nil:
-		t.Note, err = e.droppedNote(ctx, f.userID)
+		note, err = e.droppedNote(ctx, f.userID)
 	}
+	t.Note = sentences(note, t.Note)
 	return t, err
 }
 
@@ -276,9 +277,12 @@ func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error
 		t.Topics, t.MoreTopics = append(t.Topics, page.Names...), page.Next != ""
 	}
 	if e.Phones != nil && err == nil {
-		var phones []push.Subscription
-		phones, err = e.Phones(ctx, f.userID)
-		for _, d := range phones {
+		// A failure only omits the devices, because their sessions may be in another Redis, which is down.
+		phones := e.registered(ctx, f, "mobile")
+		if !phones.known {
+			t.Note = "The user's mobile devices cannot be read right now."
+		}
+		for _, d := range phones.now {
 			t.MobileDevices = append(t.MobileDevices, MobileDevice{d.ID(), d.App, d.Locale, time.UnixMilli(d.At).UTC(), d.Suspended})
 		}
 	}
