@@ -49,7 +49,7 @@ export function send(path, { method, body, timeout = 5000 } = {}, key = secret) 
 
 const field = element('input', { type: 'password', id: 'key', maxLength: 8192, autocomplete: 'off', placeholder: 'API key' });
 const help = element('p', { id: 'key-help' }, 'With an API key, you can see users’ details, pause and resend.');
-const label = element('label', { id: 'key-label' }, 'Your key', field);
+const label = element('label', { id: 'key-label', title: help.textContent }, 'Your key', field);
 const owner = element('p', { id: 'key-name' });
 const button = element('button', { id: 'key-button' });
 const note = element('p', { id: 'key-note', role: 'status' }, storage(`${slot} note`, ''));

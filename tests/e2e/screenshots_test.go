@@ -75,6 +75,7 @@ func TestIntegrationScreenshotsOfTheGuides(t *testing.T) {
 	takeBackup(t, s.env)
 	p = s.openDashboard()
 	p.awaitCard("Last backup", "ago")
+	p.await("the rate", textOf("all-published")+` === "0"`)
 	p.screenshotOf("dashboard", 1100, "header, #storage")
 }
 
