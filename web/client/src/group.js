@@ -47,14 +47,21 @@ const CHECK_HIDDEN = 30_000; // ms
  * @typedef {import('./types.js').State|'start'|'lockGranted'|'lockLost'|'leaderOpen'|'leaderFailed'|'behind'|'caughtUp'|'catchUpFailed'|'timeout'|'leave'} GroupEvent
  */
 
+/**
+ * A tab that has lost the lock follows once the new leader is connected, or its own connection is interrupted.
+ *
+ * @type {Partial<Record<GroupEvent, GroupState>>}
+ */
+const TO_FOLLOWING = {leaderOpen: 'following', connecting: 'following', waiting: 'following'};
+
 /** @type {Record<GroupState, Partial<Record<GroupEvent, GroupState>>>} */
 const NEXT = {
   following: {lockGranted: 'leading', closed: 'idle', behind: 'catchingUp'},
   catchingUp: {lockGranted: 'leading', closed: 'idle', caughtUp: 'following', catchUpFailed: 'detached'},
   joining: {lockGranted: 'leading', closed: 'idle', leaderOpen: 'following'},
   leading: {lockLost: 'handingOver', closed: 'resigning'},
-  handingOver: {lockGranted: 'leading', closed: 'idle', leaderOpen: 'following', connecting: 'following', waiting: 'following', leaderFailed: 'yielding'},
-  yielding: {closed: 'idle', leaderOpen: 'following', connecting: 'following', waiting: 'following', timeout: 'following'},
+  handingOver: {lockGranted: 'leading', closed: 'idle', ...TO_FOLLOWING, leaderFailed: 'yielding'},
+  yielding: {closed: 'idle', ...TO_FOLLOWING, timeout: 'following'},
   resigning: {lockLost: 'idle', timeout: 'idle', start: 'following'},
   idle: {start: 'following'},
   detached: {open: 'joining'},

@@ -3,6 +3,8 @@
 // Limit: In a frame of another origin only keys, clicks and taps count as use, and not scrolling.
 // Limit: Without the Navigation API, a person's link to the same page counts only from the next input.
 
+import {listen} from './listen.js';
+
 const IDLE = 120_000; // ms without input after which the user no longer looks at the page
 const POLL = 1_000; // ms; no longer than any browser keeps a user activation
 const BY_PERSON = 'herald navigated'; // in sessionStorage
@@ -67,9 +69,7 @@ export function followInput(env, signal, used) {
 
   if (!usedAt.has(document)) usedAt.set(document, openedAt(env));
 
-  /** @type {any} */ (env).navigation?.addEventListener?.('navigate', (/** @type {any} */ event) => {
-    swapByPerson(env, event.userInitiated);
-  }, {signal});
+  listen(/** @type {any} */ (env).navigation, 'navigate', (event) => swapByPerson(env, event.userInitiated), signal);
 
   const use = () => {
     usedAt.set(document, Date.now());

@@ -1,4 +1,5 @@
 import {MESSAGE_TIME, RESPONSE_TIME} from './channel.js';
+import {pause} from './pause.js';
 
 const VISIBLE = 10_000; // ms since a visible tab was heard, after which there may be none
 const DELAY = 1_000; // ms that a hidden tab leaves a toast to the visible one
@@ -210,7 +211,7 @@ export class ToastElection {
   }
 
   /** @param {number} ms */
-  #sleep(ms) { return new Promise((done) => this.#tab.env.setTimeout(done, ms)); }
+  #sleep(ms) { return pause(this.#tab.env, ms); }
 
   /** @param {'toasted'|'due'} list of ids that all tabs share */
   #load(list) { return (this.#tab.store?.note(`${list} ${this.#user}`) || '').split(' ').filter(Boolean).map(Number); }

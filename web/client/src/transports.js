@@ -1,5 +1,6 @@
 import {refusal} from './gateway.js';
 import {listen, onAbort} from './listen.js';
+import {pause} from './pause.js';
 
 /**
  * One attempt to connect, as a transport gets it.
@@ -72,15 +73,6 @@ export function webSocket({WebSocket, gateway, since, token, ticket, signal, hea
   onAbort(signal, () => ws.close(1000));
   return (frame) => ws.send(JSON.stringify(frame));
 }
-
-/**
- * Ends the task, as between two messages of a WebSocket. So an app that waits for `ready()` can begin
- * to listen before the first notification.
- *
- * @param {typeof globalThis} env
- * @param {number} [ms]
- */
-const pause = (env, ms = 0) => new Promise((done) => env.setTimeout(done, ms));
 
 /**
  * Server-sent events by fetch, because an EventSource sends no Authorization.

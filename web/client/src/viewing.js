@@ -1,5 +1,6 @@
 import {followInput, isInUse} from './input.js';
 import {listen, onAbort} from './listen.js';
+import {pause} from './pause.js';
 
 const TICK = 1_000; // ms between messages to the other tabs
 const LEASE = 10_000; // ms for which such a message holds, because its tab may crash
@@ -162,7 +163,7 @@ export class Viewing {
           view.listed = ids === view.ids && !(found.length && page.next);
         }
       } catch {
-        await new Promise((done) => { env.setTimeout(done, backoff); });
+        await pause(env, backoff);
         backoff = Math.min(2 * backoff, RETRY_MAX);
         if (!this.#views.has(view)) break;
       }
