@@ -1,10 +1,12 @@
--- Writes the list of expiry times.
+-- Part of the publish script. It records when a notification with a ttl expires, so that unread counts can leave it out
+-- afterwards. The times are in the user's sorted set expiring, which maps an ID to Unix ms.
 
 --#include redisx/lifetime.lua
 --#settings LOG_LENGTH KEEP_BESIDE_LOG
 --#keys log state expiring?
 
--- Drops the expiry times of what was trimmed, once for each length of a log that was added.
+-- Removes the expiry times of notifications that have been trimmed from the log. That reads the whole set, so it is
+-- done only when the set's size is a multiple of LOG_LENGTH.
 local function pruneExpiring(n)
   local count = redis.pcall('ZCARD', n.expiring)
   if type(count) ~= 'number' or count % LOG_LENGTH ~= 0 then
@@ -18,6 +20,7 @@ local function pruneExpiring(n)
   end
 end
 
+-- Records that entry, which was just appended for the notification n, expires at the time ends.
 local function noteExpiry(n, entry, ends)
   redis.pcall('ZADD', n.expiring, ends, entry.id)
   redis.pcall('PEXPIRE', n.expiring, longerLife(n.expiring, KEEP_BESIDE_LOG))
@@ -25,7 +28,9 @@ local function noteExpiry(n, entry, ends)
     pruneExpiring(n)
   end
 
-  if LOG_LENGTH < 10 and n.noBell then -- so that length.lua no longer simply cuts the log
+  -- length.lua cuts a very short log without a scan unless the field trim1 exists. Create that field, so that the cut
+  -- does not ignore the separate limit for email-only notifications.
+  if LOG_LENGTH < 10 and n.noBell then
     redis.pcall('HSETNX', n.state, 'trim1', '')
   end
 end

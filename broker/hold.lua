@@ -1,21 +1,34 @@
--- Chooses the events that a group holds (inbox/earlier.lua).
+-- Part of the publish script for groups. A group stores ("holds") only some of its events, and merely counts
+-- ("forgets") the rest. This file chooses which events to forget. inbox/earlier.lua describes how held events are
+-- stored.
 --
--- Besides the first and the last ones, those are the oldest and the newest owed event of each class (inbox/owed.lua). The
--- oldest may be excused by the time it is due, as by an ack or a recall. The newest then stands for those in between.
--- A few of those stay too if their class is rare among the last ones, as mentions are among comments.
--- So does the newest on a clock, whose message would otherwise wait for the next clock.
+-- A group always holds its first event and its last RECALLABLE + 1 events. An event in between is held only if its
+-- fallback is still pending, and a message could be lost or late without it. Events with the same kind and fallback
+-- form a class (inbox/owed.lua). Of each class's pending events, the group holds:
+--
+--   - The oldest, whose message is due first.
+--   - The newest. If the oldest is skipped, for example after an ack or a recall, the newest causes the message for all
+--     the forgotten events between them.
+--   - The last one that waits for each timer (see clocksOf). Otherwise its message would wait for a later timer.
+--   - A few more, if the class is rare among the group's last events, as mentions are among comments.
 
 --#include inbox/earlier.lua
 --#settings RECALLABLE
 
-local MOST_RARE = 8 -- with so many before the last ones, it holds no further event in between
-local MANY_CLASSES = 16 -- beyond these, it follows one for each further kind
+-- An event is held for being rare only while the group holds fewer than this many events before its last ones.
+local MOST_RARE = 8
+-- Up to MANY_CLASSES, a group holds the events of every class. From there up to MOST_CLASSES, it accepts a further
+-- class only if no earlier class has the same kind.
+local MANY_CLASSES = 16
 local MOST_CLASSES = 100
+-- A group holds at most this many events for being the last on a timer.
 local MOST_CLOCK_ENDS = 16
-local MOST_CLOCKS = 2 -- for each class and channel; more are running only while messages are late anyway
+-- For each class and channel, only the first two timers count. More timers run only when messages are late anyway.
+local MOST_CLOCKS = 2
+-- Once the list of forgotten kinds has this many bytes, a further kind turns it into '*'.
 local MOST_KIND_BYTES = 64
 
--- Returns the index of the next owed event of a class, or nil.
+-- Returns the index of a class's first pending event after the given index, or nil.
 local function nextOfClass(events, after, class)
   for i = after + 1, #events do
     if string.find(events[i], class, 1, true) and isOwed(events[i]) then
@@ -24,7 +37,7 @@ local function nextOfClass(events, after, class)
   end
 end
 
--- Reports whether fewer than half of the last events have a class.
+-- Reports whether fewer than half of the group's last RECALLABLE + 1 events belong to a class.
 local function isRare(events, class)
   local count = 0
   for i = #events - RECALLABLE, #events do
@@ -33,7 +46,8 @@ local function isRare(events, class)
   return 2 * count <= RECALLABLE
 end
 
--- Returns what an event waits for on each channel on which it is owed: its window, or else its planner.
+-- Returns the timer ("clock") that an event waits for, for each channel on which it is pending. The timer is its digest
+-- window if it has joined one, and otherwise its planner's entry in the queue of fallbacks.
 local function clocksOf(event)
   local clocks = {}
   for channel, window in string.gmatch(string.match(event, '^.* (.*)'), '(%l+)(@?%d*)%??,') do
@@ -42,7 +56,8 @@ local function clocksOf(event)
   return clocks
 end
 
--- Reports whether an event is the newest on one of the first clocks of its class. ended counts those by channel.
+-- Reports whether an event must be held because it is the last one that waits for some timer. successor is the next
+-- pending event of its class. ended counts the class's timers so far, by channel, and is updated.
 local function endsClock(event, successor, ended)
   local later, ends = clocksOf(successor), false
   for channel, clock in pairs(clocksOf(event)) do
@@ -54,6 +69,7 @@ local function endsClock(event, successor, ended)
   return ends
 end
 
+-- Adds a forgotten event's kind to group.forgottenKinds, whose format is in inbox/earlier.lua.
 local function noteForgotten(group, kind)
   local kinds = group.forgottenKinds
   if kinds == '?' or kinds == '*' then
@@ -67,7 +83,8 @@ local function noteForgotten(group, kind)
   end
 end
 
--- Returns a set of indexes of group.events.
+-- Returns the events to forget, as a set of indexes into group.events. When it forgets a pending event, it adds that
+-- event to the count of the next pending event of the same class, so that the message still counts it.
 local function eventsToForget(group)
   local events, forgotten = group.events, {}
   local classes, kinds = {}, {}
@@ -85,7 +102,9 @@ local function eventsToForget(group)
     local newest = followed and not successor
     local clockEnd = successor and clockEnds < MOST_CLOCK_ENDS and endsClock(event, events[successor], followed)
     local rare = successor and held < MOST_RARE and isRare(events, class)
-    local mayBeOwed = not kind and group.members.f -- an earlier release has left at most six such events
+    -- An event without a note is from an older release, and may be pending if the group has a fallback. There are at
+    -- most six such events.
+    local mayBeOwed = not kind and group.members.f
     local needed = i == 1 or oldest or newest or clockEnd or rare or mayBeOwed
 
     if not needed or idIn(event) + 0 < group.box.horizon then
@@ -100,7 +119,7 @@ local function eventsToForget(group)
     if successor and forgotten[i] then
       events[successor] = standingFor(events[successor], forgottenIn(event) + 1)
     elseif oldest and not forgotten[i] then
-      classes[class] = {} -- see endsClock
+      classes[class] = {} -- endsClock counts the class's timers in this table.
       kinds[kind] = true
       classCount = classCount + 1
     end

@@ -1,4 +1,5 @@
--- Plans the steps of a fallback after its first. Their keys and fields are as in fallback.lua.
+-- Part of the publish script. It queues the second to fourth steps of a notification's fallback. Each step has the same
+-- keys and field as the first step has in fallback.lua, with the step's number appended.
 
 --#include fallback.lua
 --#keys fallbackList2? fallbackDue2? fallbackList3? fallbackDue3? fallbackList4? fallbackDue4? if SINGLE_SERVER

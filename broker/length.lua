@@ -1,16 +1,24 @@
--- Keeps a log that may be full within its length (inbox/trim.go). The state's field trim1 has three words:
+-- Part of the publish script. It keeps a user's log within its length limit. If all entries have the same source
+-- (workspace and kind), XADD can simply cut off the oldest. Otherwise the node must scan the log to choose what to
+-- remove (inbox/trim.go), and this file decides when to ask for that.
 --
---   the length for which it holds
---   a seq: with a flow the log's last one, so that any other writer invalidates it; otherwise the last that needs no check
---   the flow of all entries, or the number of entries beyond which the log needs a scan
+-- It remembers what it knows in the field trim1 of the user's state, which has one of two forms:
+--
+--   <length> <seq> <source>  All entries up to the sequence number seq have this source. If a script that does not know
+--                            the field appends an entry, seq no longer matches, and the field is ignored.
+--   <length> <seq> <limit>   The log needs a scan once it has more than limit entries. That cannot happen up to seq.
+--
+-- length is the length limit for which the field was written. The field is ignored if that limit has changed.
 
 --#include start.lua inbox/flow.lua
 --#settings LOG_LENGTH MAXLEN
 --#fields user
 
--- Is called before an entry is appended, with that field. Returns its new value, and whether the log can simply be cut.
+-- Call this before entry is appended. plan is the value of trim1. Returns the field's new value, and whether XADD may
+-- cut the log. If the log needs a scan, it adds the user to the first line of the reply.
 local function checkLength(n, entry, plan)
-  if LOG_LENGTH < 10 and not plan and not n.noBell then -- a tenth spares nothing
+  -- A scan protects a tenth of the length for each source. For such a short log, that is no entry at all.
+  if LOG_LENGTH < 10 and not plan and not n.noBell then
     return nil, true
   end
 
@@ -27,7 +35,8 @@ local function checkLength(n, entry, plan)
   local room = limit - redis.call('XLEN', n.log) - 1
   if room < 0 then
     lines[1] = lines[1] .. ' ' .. n.user
-    room = math.floor(LOG_LENGTH / 10) -- in case the scan fails
+    -- Ask again after another tenth of the length, in case this scan fails.
+    room = math.floor(LOG_LENGTH / 10)
   end
   return string.format('%s %d %d', MAXLEN, entry.seq + room, limit), false
 end

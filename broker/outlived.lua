@@ -1,11 +1,14 @@
--- Removes records that have outlived their notifications. Their keys never expire while a user is active, and
--- checking at each write would cost too much. While the slot migrates, missing keys are errors.
+-- Part of sweep.lua. It removes a user's acks, read times, changes and records of broadcasts once the notifications
+-- that they describe are past the retention. The keys of these records never expire while the user is active, and
+-- checking them at every write would cost too much.
+--
+-- It reads with pcall, because a missing key causes an error while the user's Cluster slot is migrating.
 
 --#include inbox/inbox.lua
 --#settings RETENTION KEEP_BESIDE_LOG CHANGED REMOVER
 --#keys changes acks ranges reads copies
 
--- Returns whether a device's steps (inbox/steps.lua) reach an id.
+-- Reports whether a device's record (inbox/steps.lua) covers any notification from the given ID on.
 local function reaches(steps, id)
   for upTo in string.gmatch(steps, '(%d+) %d+ %-?%d+;') do
     if upTo + 0 >= id then
@@ -15,6 +18,7 @@ local function reaches(steps, id)
   return false
 end
 
+-- Removes from a hash of devices those whose records cover only notifications before the ID horizon.
 local function forgetDevices(key, horizon)
   local fields = redis.pcall('HGETALL', key)
   for i = 1, #fields, 2 do
@@ -30,7 +34,7 @@ local function forgetOutlived(user)
     forgetDevices(key, horizon)
   end
 
-  -- A change is never older than its notification.
+  -- A change is never older than its notification, so a change before the horizon is no longer needed.
   for _, sort in ipairs({ CHANGED, REMOVER }) do
     redis.pcall('ZREMRANGEBYSCORE', user.changes, span(sort, 0, horizon - 1))
   end

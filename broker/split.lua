@@ -1,11 +1,14 @@
--- Decides whether an event must start a new group. An item has the life and the buttons of its newest event, and an
--- event of another kind must lose neither to it. group is as loadGroup in group.lua returns it.
+-- Part of the publish script for groups. It decides whether an event must start a new group instead of joining the open
+-- one. A group's inbox item takes the ttl and the buttons of its newest event. So an event starts a new group if
+-- joining would shorten the life of an event of another kind, or would hide that event's buttons.
+--
+-- In this file, group is the result of loadGroup in group.lua, and n is the new event's row.
 
 --#include start.lua inbox/frame.lua inbox/earlier.lua
 --#settings RETENTION
 --#fields ttl? eventKind?
 
--- Returns the frame of the event that a group holds at an index, or nil if it was recalled.
+-- Returns the frame of the group's event at index i, or nil if the event was recalled.
 local function heldFrame(group, i)
   if i > group.known then
     return group.newFrames[i]
@@ -17,11 +20,12 @@ local function heldFrame(group, i)
   return member and string.match(member, '^e%d+ (.*)')
 end
 
+-- Reports whether the notification with these fields is still in the inbox after the given time.
 local function outlives(fields, time) return math.min(fields.expiresAt or math.huge, fields.ts + RETENTION) > time end
 
--- Reports whether a group counts an event of another kind than a row's, which lives longer than the row's ttl.
+-- Reports whether the group has an event of another kind than n that would outlive n's ttl.
 local function otherKindOutlives(group, n, kind)
-  -- The life of a forgotten event is unknown, so it may be as long as the item's.
+  -- A forgotten event's ttl is unknown, so assume that a forgotten event of another kind lives longer.
   if group.tally.count > #group.events and group.forgottenKinds ~= '.' and group.forgottenKinds ~= n.eventKind then
     return true
   end
@@ -36,10 +40,11 @@ local function otherKindOutlives(group, n, kind)
   return false
 end
 
--- Reports whether a frame's message offers an action, as offerOf in inbox/action.go reads it.
+-- Reports whether a frame's message has an action with an ID. This must agree with offerOf in inbox/action.go.
 local function hasButtons(frame)
   local ok, fields = pcall(cjson.decode, frame)
-  if not ok then -- cjson rejects some strings that browsers accept
+  -- cjson rejects some strings that browsers accept. Assume that such a message has buttons.
+  if not ok then
     return true
   end
 
@@ -52,7 +57,7 @@ local function hasButtons(frame)
   return false
 end
 
--- text is the tail of the row's frame.
+-- Reports whether n must start a new group. text is the tail of its frame (notify.AppendTail).
 local function needsNewGroup(group, n, text)
   local frame = heldFrame(group, #group.events)
   local mayHaveButtons = frame and string.find(frame, '"actions"', 1, true)

@@ -1,8 +1,10 @@
--- For notifications that are about a thing.
+-- Part of the publish script, for notifications that are about a resource ("thing"). It skips the notification if the
+-- user has muted the resource. On a single server, it also adds the user to the resource's index (package resources).
+-- On a Cluster, Go has done that before the call.
 --
---   mute    the member of the zset mutes that skips it; missing if its kind ignores mutes
---   thing   its resources.Name, if its user must be listed. On a Cluster that was done before the call
---   member  the user's id without escapes, if it differs from user
+--   mute    the resource's member in the user's sorted set mutes; missing if the notification's kind ignores mutes
+--   thing   the resource's resources.Name; missing if the user need not be indexed
+--   member  the user's ID without escapes; missing if it equals user
 
 --#include start.lua
 --#include things/lists.lua if SINGLE_SERVER
@@ -17,8 +19,9 @@ local function applyMute(n)
   end
 end
 
--- A single server needs no declaration of these keys. last is the user's newest id, if any: the next one is later,
--- even if the clock is behind.
+-- Adds the user to the resource's index, unless the user is there already. The keys are computed here, which only a
+-- single server allows. last is the ID of the user's newest notification, or nil. It is used instead of the clock if it
+-- is later, because the new ID will be later still.
 local function listUser(n, last)
   if SINGLE_SERVER and n.thing then
     local key, score = string.sub(n.log, 1, -#'log' - 1) .. 'things', scoreFor(math.max(now, (last or 0) + 0))

@@ -1,9 +1,13 @@
--- Keeps when the events that a group has forgotten were published, so that a discard's span can be taken out of its
--- count. The member 't' has the group's origin, and then runs, oldest first: ' <kind>,<first ms>,<ms to the last>,<count>'.
--- When there are too many, those of a kind that are closest become one.
+-- Part of the publish script for groups. It records when a group's forgotten events were published. If the operator
+-- discards the messages from a period, Herald can then subtract that period's events from the group's count.
+--
+-- The times are in the group's member 't'. It has the ID of the group's first event, and then a list of periods
+-- ("runs"), oldest first. Each run is ' <kind>,<first time, Unix ms>,<ms until the last time>,<number of events>'.
 
 local MOST_TIME_BYTES = 1200
 
+-- Shortens a member 't'. It merges each run into the previous run of its kind, if the gap between them is at most the
+-- median gap.
 local function mergeRuns(member)
   local runs, gaps, lastOfKind = {}, {}, {}
   for kind, from, width, count in string.gmatch(member, ' ([^,]+),(%d+),(%d+),(%d+)') do
@@ -34,7 +38,7 @@ local function mergeRuns(member)
   return string.match(member, '^%S+') .. table.concat(merged)
 end
 
--- Adds an event, as the member 'h' has it, with its frame.
+-- Adds a forgotten event to members.t. event is its text in the member 'h' (inbox/earlier.lua).
 local function noteTime(members, event, frame)
   local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true)))
   local published = string.match(head, ',"sentAt":(%d+)') or string.match(head, ',"ts":(%d+)')
@@ -43,7 +47,8 @@ local function noteTime(members, event, frame)
   if #member > MOST_TIME_BYTES then
     member = mergeRuns(member)
   end
-  if #member <= MOST_TIME_BYTES then -- or it has too many kinds
+  -- If merging has not made room, the group has too many kinds, and the time is not recorded.
+  if #member <= MOST_TIME_BYTES then
     members.t = member .. ' ' .. (string.match(event, ' (%S+)') or '?') .. ',' .. published .. ',0,1'
   end
 end

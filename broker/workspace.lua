@@ -1,3 +1,4 @@
--- The key of a user's preferences for workspaces (preferences.lua). A single server needs no declaration of it.
+-- Part of the publish script. It declares the key of a user's preferences for workspaces, which preferences.lua reads.
+-- Only a Cluster needs the declaration. On a single server, the script computes the key's name.
 
 --#keys workspaces if CLUSTERED

@@ -1,13 +1,18 @@
--- Keeps track of a pending resend.
+-- Changes the marker that allows only one pending resend for each notification and channel (resend.go).
 --
--- KEYS  the user's resends
--- ARGV  1 step   2 field   3 the resend's number   4 for advance: a receiver   5… those that are pending in its place
+-- KEYS  1 the user's hash of resend markers
+-- ARGV  1 the operation   2 the marker's field   3 the number that identifies the resend
+--       for advance: 4 the receiver that is done, or '*' for all   5… receivers that are pending instead
 --
---   begin    stores a new resend unless one is pending. Returns {number, added} of the one to queue,
---            or {number} of the pending one
---   confirm  notes that it is in its queue
---   advance  replaces a receiver. Returns {1} if none is left
---   remove   deletes it
+-- The operations are:
+--
+--   begin    Stores a new, unconfirmed marker, unless one is pending. Returns {number, time added} if the caller must
+--            queue that resend, or {number} if it is queued already.
+--   confirm  Records that the resend has been queued.
+--   advance  Replaces a pending receiver. Returns {1} if no receiver is left.
+--   remove   Deletes the marker.
+--
+-- The last three do nothing if the marker has another number. They return {} unless stated otherwise.
 
 --#include redisx/lifetime.lua
 --#settings LIFE
@@ -37,7 +42,8 @@ if current ~= number then
   return {}
 end
 
-redis.call('HDEL', key, '') -- removes nothing, but a full Redis accepts HSET only after a deletion
+-- This removes nothing. A full Redis accepts the following writes only after a deletion.
+redis.call('HDEL', key, '')
 if step == 'confirm' and pending == UNCONFIRMED then
   store(ALL)
 elseif step == 'remove' then

@@ -1,9 +1,10 @@
--- Takes an admitted cost out of a window (window.lua) that has no ledger.
+-- Refunds a cost that a sliding window (window.lua) has admitted. It must not be used on a window that has a ledger of
+-- reserved blocks (ledger.lua).
 --
 -- KEYS  1 the window's key
--- ARGV  1 Redis's clock in µs when the cost was admitted
+-- ARGV  1 when the cost was admitted, in µs by Redis's clock
 --       2 the cost
--- Returns how much of it was found among the newest entries.
+-- Returns how much it has refunded. It searches only the newest DEPTH entries, so that can be less than the cost.
 
 --#include window.lua
 
@@ -12,7 +13,8 @@ local DEPTH = 1000
 local key, admitted, missing = KEYS[1], ARGV[1] + 0, ARGV[2] + 0
 local found = redis.call('ZRANGE', key, '+inf', ARGV[1], 'BYSCORE', 'REV', 'WITHSCORES', 'LIMIT', 0, DEPTH)
 
--- Entries of one microsecond leave the window together, so it does not matter which of them has had the cost.
+-- Take the cost out of any entries from that microsecond. They leave the window together, so it does not matter which
+-- of them had it.
 local entries = {}
 for i = 1, #found, 2 do
   local at, sum, cost, skew = parse({ found[i], found[i + 1] })
@@ -22,7 +24,9 @@ for i = 1, #found, 2 do
   if missing == 0 then break end
 end
 
--- Oldest first, so that no new member equals an old one. ZADD comes first, so that the key keeps its expiry.
+-- Each member contains a running sum, so all entries from the first changed one on must be rewritten. Go from the
+-- oldest to the newest, so that no new member equals an old one. Add before removing, so that the key is never empty,
+-- which would lose its expiry.
 local cancelled = 0
 for i = #entries, 1, -1 do
   local e = entries[i]

@@ -1,10 +1,10 @@
--- Reads sessions whose use can be stored later, and writes nothing.
+-- Reads sessions without writing anything, so that the caller can record their use later.
 --
--- KEYS     session:<handle> of each
--- ARGV[1]  sliding lifetime, ms
--- ARGV[2]  how long a session must still live for that, ms
+-- KEYS     session:<handle> for each session
+-- ARGV[1]  the sliding lifetime, ms
+-- ARGV[2]  the margin, ms. The write can be deferred only for a session that will live longer than this without it.
 --
--- Returns what use.lua would. The expiry is 0 if use.lua must run now.
+-- Returns the same values as use.lua. A session's expiry is 0 if the caller must run use.lua for it now.
 
 --#include session.lua
 

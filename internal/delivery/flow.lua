@@ -1,19 +1,21 @@
--- Finds and reads the items of a queue.
+-- Functions with which the queue's scripts find and read items. A queue is a sorted set, whose scores score.go
+-- describes.
 
 --#include score.lua
 
--- Returns when an item was added, and its bucket if the member has it (itemsKey in store.go).
+-- Parses an item's member (see itemsKey in store.go). Returns when the item was added, and the bucket of its source, or
+-- nil if the member has none.
 local function parseMember(member)
   return string.match(member, '^%S+ (%d+)') or '0', string.match(member, '^%S+ %d+ %d+ %d+/(%d+) ')
 end
 
--- Returns the member and the score of the first item in a range, or nothing.
+-- Returns the member and the score of the first item in a range of scores, or nil.
 local function firstIn(key, min, max)
   local found = redis.call('ZRANGEBYSCORE', key, min, max, 'WITHSCORES', 'LIMIT', 0, 1)
   return found[1], found[2]
 end
 
--- The same for the last item.
+-- Returns the member and the score of the last item in a range of scores, or nil.
 local function lastIn(key, min, max)
   local found = redis.call('ZRANGE', key, max, min, 'BYSCORE', 'REV', 'LIMIT', 0, 1, 'WITHSCORES')
   return found[1], found[2]

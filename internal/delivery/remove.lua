@@ -1,8 +1,10 @@
--- Removes items that nothing follows. The entry of one that is gone stays in the index (index.lua).
+-- Removes finished items from a queue and from its index. If an item is missing already, its entry stays in the index,
+-- where it shows that the index is out of date (index.lua). When the queue becomes empty, the script also deletes the
+-- names of its sources.
 --
--- KEYS  1 items   2 index   3 the flows' names, which is optional
--- ARGV  members
--- Returns how many were there.
+-- KEYS  1 the items   2 the index, optional   3 the names of the sources, optional
+-- ARGV  the items' members
+-- Returns how many of the items were in the queue.
 
 --#include index.lua
 

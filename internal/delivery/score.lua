@@ -1,8 +1,9 @@
--- Reads and writes the scores that score.go describes.
+-- Functions that read and write the scores of a queue's items. score.go describes the three forms of a score.
 
 --#settings RANKS BUCKET_DIGITS FIRST_BUCKET PERIOD_DIGITS TIME_DIGITS
 
--- Bounds for ranges of scores.
+-- Waiting items have scores below RANKS, and claimed or postponed items have higher ones. These are the two bounds, in
+-- the syntax of ZRANGEBYSCORE.
 local WAITING_END, POSTPONED_START = '(' .. RANKS, RANKS
 
 local function isWaiting(score)
@@ -16,9 +17,10 @@ local function rankOf(score)
   return math.floor(tonumber(score) % 1 * RANKS + 0.5)
 end
 
-local RESUMABLE = 0.25 -- of a rank
+-- This is added to the rank of a postponed item to mark it as resumable.
+local RESUMABLE = 0.25
 
--- Returns the score of an item that is claimed or postponed until a time.
+-- Returns the score of an item that is claimed or postponed until time, in Unix ms.
 local function postponedScore(rank, time, resumable)
   return string.format('%.3f', time + (rank + (resumable and RESUMABLE or 0)) / RANKS)
 end
@@ -27,7 +29,8 @@ local function isResumable(score)
   return tonumber(score) % 1 * RANKS - rankOf(score) > RESUMABLE / 2
 end
 
--- added is a string of digits. bucket is nil without a flow. If it goes on with a time, that counts instead.
+-- Returns the score of a waiting item. added is when it was added, in Unix ms, as a string. bucket is nil for an item
+-- without a source. If further digits follow the bucket's own, they are used as the time instead of added.
 local function waitingScore(rank, bucket, added)
   local padded = string.rep('0', TIME_DIGITS - #added) .. added
   if bucket then
@@ -36,18 +39,19 @@ local function waitingScore(rank, bucket, added)
   return rank .. '.' .. padded
 end
 
--- Returns a waiting item's score with exactly its digits. Redis returns the nearest double.
+-- Formats a waiting item's score with the digits that were written. Redis returns the nearest double instead, which can
+-- have other digits.
 local function digitsOf(score)
   return string.format('%.' .. (BUCKET_DIGITS + PERIOD_DIGITS) .. 'f', tonumber(score))
 end
 
--- Returns a waiting item's bucket, or nil without a flow.
+-- Returns the bucket of a waiting item's source, or nil if the item has no source.
 local function bucketOf(score)
   local bucket = string.match(digitsOf(score), '%.(' .. string.rep('%d', BUCKET_DIGITS) .. ')')
   return tonumber(bucket) >= FIRST_BUCKET and bucket or nil
 end
 
--- Returns the lowest and the highest score of a waiting item's flow.
+-- Returns the range of scores of all waiting items that have the same rank and source as the given score.
 local function boundsOf(score)
   local rank, bucket = rankOf(score), bucketOf(score)
   local latest = string.rep('9', PERIOD_DIGITS)

@@ -1,7 +1,10 @@
--- Describes the first flows in line, and those of the rest that samples meet: all with over 1% of the waiting items.
+-- Reports which sources have items waiting in a queue. It visits the first 50 sources in the order of their scores. If
+-- there are more, it also samples 100 evenly spaced items, which finds every source that has over 1% of the waiting
+-- items. A source with items of several ranks is reported once for each rank.
 --
--- KEYS  items
--- Returns {time in ms, a flow's score, its items, its oldest member, its newest member, …}.
+-- KEYS  1 the items
+-- Returns Redis's time in ms, and then four values for each source: one of its scores, its number of items, the member
+-- of its oldest item, and the member of its newest item.
 
 --#include flow.lua
 
@@ -11,7 +14,7 @@ local t = redis.call('TIME')
 local reply = { string.format('%.0f', t[1] * 1000 + math.floor(t[2] / 1000)) }
 local seen = {}
 
--- Returns the end of the flow.
+-- Adds the source of a score to the reply, unless it is there already. Returns the source's highest possible score.
 local function describe(score)
   local lowest, highest = boundsOf(score)
   if not seen[highest] then

@@ -1,9 +1,9 @@
--- Makes the resumable items on a page of the queue due now. Calls go from the latest item to the earliest, so they end
--- even if the items are postponed again meanwhile.
+-- Makes a queue's resumable items (score.go) due now. One call handles one page of postponed items. The pages go from
+-- the latest due time to the earliest, so the calls come to an end even if items are postponed again meanwhile.
 --
--- KEYS  items
--- ARGV  the highest score of the page
--- Returns that of the next page, or '' after the last.
+-- KEYS  1 the items
+-- ARGV  1 the highest score of the page
+-- Returns the highest score of the next page, or '' after the last page.
 
 --#include score.lua
 
@@ -12,7 +12,8 @@ local items = KEYS[1]
 local t = redis.call('TIME')
 local now = t[1] * 1000 + math.floor(t[2] / 1000)
 
-redis.call('ZREM', items, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
+-- This removes nothing. A full Redis accepts ZADD only after a deletion.
+redis.call('ZREM', items, '')
 
 local earliest = string.format('%.0f', now + 1)
 local page = redis.call('ZRANGE', items, ARGV[1], earliest, 'BYSCORE', 'REV', 'LIMIT', 0, PAGE, 'WITHSCORES')
@@ -28,4 +29,5 @@ if #page < 2 * PAGE then
 end
 
 local last = page[#page]
-return isResumable(last) and last or '(' .. last -- further items may have the same score
+-- If the last item was resumable, the next page includes its score, because further resumable items may share it.
+return isResumable(last) and last or '(' .. last

@@ -1,7 +1,8 @@
--- Keeps a queue from being claimed for a time, without giving the caller a claim on it.
+-- Postpones a user's queue, so that no node claims it for a while. A node that has lost its lease calls this while it
+-- is still sending from the queue. It does not give the lease back.
 --
--- KEYS  due queues
--- ARGV  1 queue   2 the time, ms
+-- KEYS  1 the sorted set of when the queues are due
+-- ARGV  1 the queue   2 for how long, ms
 -- Returns 1.
 local queues, queue, duration = KEYS[1], ARGV[1], ARGV[2]
 
@@ -10,7 +11,8 @@ local earliest = t[1] * 1000 + math.floor(t[2] / 1000) + duration
 local due = redis.call('ZSCORE', queues, queue)
 
 if due and tonumber(due) < earliest then
-  redis.call('ZREM', queues, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
+  -- This removes nothing. A full Redis accepts ZADD only after a deletion.
+  redis.call('ZREM', queues, '')
   redis.call('ZADD', queues, string.format('%.0f', earliest), queue)
 end
 return 1

@@ -1,9 +1,9 @@
--- Deletes a finished broadcast from the common slot, once it has a copy in its own.
+-- Deletes a finished broadcast from the common slot, if the copy in the broadcast's own slot has the same revision.
 --
--- KEYS  1 to 4 place.keys, 5 leaving, 6 gathered
--- ARGV  1 its id
---       2 the revision of the copy, or '' if there is none
--- Returns 'left', or 'stays' if it is still to be moved.
+-- KEYS  1 to 4 the broadcast's keys in the common slot (place.keys)   5 leavingKey   6 gatheredKey
+-- ARGV  1 the broadcast's ID   2 the revision of the copy, or '' if there is no copy
+-- Returns 'stays' if the broadcast must still be moved later. Otherwise it returns 'left', and takes the broadcast off
+-- the list of those that wait to move.
 
 --#include clock.lua movable.lua
 

@@ -1,10 +1,10 @@
--- Reads a finished broadcast, and some of its pages, for a move.
+-- Reads a finished broadcast's record, and its next pages of recipients, for a transfer to another slot (move.go).
 --
--- KEYS  1 record, 2 pages
--- ARGV  1 the lower bound of the pages
---       2 up to how many copies all pages are read at once; otherwise it is one
--- Returns 'found' with the ms that it has left, the pages with '\v' between them, '1' if more follow, and the record's
--- fields and values; or 'none' if there is no record that may move.
+-- KEYS  1 the record   2 the pages
+-- ARGV  1 the first page to read, as a bound for ZRANGE BYLEX
+--       2 a number of recipients. Up to this number, all pages are read at once. Above it, one page is read.
+-- Returns 'none' if there is no record that may move. Otherwise it returns 'found', the record's remaining life in ms,
+-- the pages separated by '\v', '1' if more pages follow or else '', and then the record's fields and values.
 
 --#include clock.lua movable.lua
 

@@ -1,13 +1,14 @@
--- Writes a step of a broadcast's copy: some pages, and with the last of them the record.
+-- Writes one step of a broadcast's transfer to the destination (move.go). Each step writes some pages of recipients,
+-- and the last step also writes the record.
 --
--- KEYS  place.keys
--- ARGV  1 the token of the copy, 2 the ms for which it lasts
---       3 the ms that the broadcast has left
---       4 pages, with '\v' between them, which replace those from 5 to 6
---       7 '1' if a record that is there stays
---       8 '1' if a full Redis must accept the step
---       then, in the last step, the record's fields and values
--- Returns 'written', or 'overtaken' if what the caller has read may be out of date.
+-- KEYS  the destination's keys (place.keys)
+-- ARGV  1 the transfer's token   2 the token's new lifetime, ms
+--       3 the broadcast's remaining life, ms
+--       4 the pages, separated by '\v'   5 and 6 the range of stored pages that they replace
+--       7 '1' to keep a record that the destination already has
+--       8 '1' to write even if Redis is full
+--       9… in the last step only, the record's fields and values
+-- Returns 'written', or 'overtaken' if the token is gone, because the data that the caller has read may then be stale.
 
 --#include clock.lua redisx/lifetime.lua
 
@@ -19,7 +20,7 @@ if redis.call('GET', moving) ~= token then
   return reply('overtaken')
 end
 
--- A full Redis rejects only the first write.
+-- This HDEL removes nothing. A full Redis accepts the following writes only after a deletion.
 if insists then
   redis.call('HDEL', record, '')
 end

@@ -1,10 +1,14 @@
--- Decides whether a full backlog has room for a workspace. share.go explains how its jobs are counted.
+-- Decides whether a workspace may add a broadcast although the backlog is full. share.go explains a workspace's share
+-- of the backlog, and how its jobs are counted.
 
 --#include queue.lua
 --#settings BACKLOG SHARES OVERLAP
 
--- low and high are the scores of the backlog in open, and size is its length. known has ids of the workspace's jobs,
--- and complete says that it lacks none but the newest. Returns nil if there is room, or else the reply.
+-- Returns nil if the workspace may add a broadcast. Otherwise it returns the reply for the caller: 'backlog' to reject
+-- the request, or 'full' if the caller must first list the workspace's jobs.
+--
+-- low and high are the backlog's range of scores in the set open, and size is its number of jobs. known has the IDs of
+-- the workspace's jobs that the caller has found. complete says that known lacks at most the newest jobs.
 local function checkShare(low, high, size, workspace, known, complete)
   if size >= 2 * BACKLOG then
     return reply('backlog')

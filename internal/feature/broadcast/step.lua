@@ -1,22 +1,28 @@
--- Stores the progress of a job, and renews or ends its lease.
+-- Stores the progress of a broadcast's job, and of the jobs that are sent in a batch with it (followers.go). It then
+-- renews or ends the job's lease.
 --
--- KEYS  1 to 10 as in queue.lua, then job and pages of each follower (followers.go)
--- ARGV  1 its id
---       2 the token of the lease
---       3 '' to renew the lease, or the ms after which any node may continue
---       then the progress of the job, and of each follower:
---         its id
---         the revision that the caller knows
---         pages of users who have a copy now, with '\v' between them
---         how many fields and values to set, and those
--- Returns 'held' with the new token, the number of followers whose progress is stored, and the whole record if it
--- has another revision; 'finished' if it is, and no job has waited for it; 'ended' if the caller has nothing more
--- to do for another reason; or 'lost' if another node has the job.
+-- KEYS  1 to 10 as in queue.lua, and then the record and the pages of each follower
+-- ARGV  1 the job's ID
+--       2 the lease's token
+--       3 '' to renew the lease, or else the ms after which any node may continue the job
+--       4… the progress of the job, and then of each follower. Each consists of:
+--            the job's ID
+--            the revision that the caller knows
+--            the pages of users who now have a copy, separated by '\v'
+--            the number of arguments that follow, and then fields and values to set in the record
+--
+-- The reply begins with one of these words:
+--
+--   held      The lease is renewed. The new token follows, and the number of followers whose progress was stored. If
+--             the revision has changed, the whole record follows too.
+--   finished  The job is finished, and no other job was waiting for it.
+--   ended     The caller has nothing more to do for this job, for any other reason.
+--   lost      The caller no longer has the lease.
 
 --#include queue.lua
 --#settings LEASE
 
--- Returns a function that returns the next value of a list with each call.
+-- Returns an iterator over a list, which leaves out the first skipped values.
 local function reader(list, skipped)
   local at = skipped
   return function()
@@ -25,11 +31,11 @@ local function reader(list, skipped)
   end
 end
 
--- Both begin after what belongs to queue.lua.
+-- queue.lua uses the first ten keys and the first argument.
 local nextKey = reader(KEYS, 10)
 local nextArg = reader(ARGV, 1)
 
--- Returns the next job's progress, or nil after the last.
+-- Parses the next job's progress from ARGV. Returns nil after the last job.
 local function nextProgress()
   local progress = { id = nextArg() }
   if not progress.id then
@@ -49,7 +55,7 @@ local token = nextArg()
 local pause = nextArg()
 local own = nextProgress()
 
--- Stores a job's progress, also in its loaded record j.
+-- Stores a job's progress in Redis, and applies the same changes to j, the record that was loaded before.
 local function storeProgress(j, progress)
   local changes = progress.changes
   if changes[1] then
@@ -70,7 +76,8 @@ local function storeProgress(j, progress)
   end
 end
 
--- Stores the followers' progress, up to the first that has changed or no longer waits. Returns for how many.
+-- Stores the followers' progress. It stops at the first follower that has changed or is no longer waiting, and returns
+-- how many it has stored.
 local function storeFollowers()
   local stored = 0
   for progress in nextProgress do
@@ -98,9 +105,12 @@ end
 if tonumber(redis.call('ZSCORE', due, id) or 0) ~= token + 0 then
   return reply('lost')
 end
-redis.call('HDEL', job, '') -- after this write a full Redis accepts the others, so a job can pause or be recalled
+-- This removes nothing. After a deletion, a full Redis accepts the following writes, so that a job can still be paused
+-- or recalled.
+redis.call('HDEL', job, '')
 local j = load()
-if not j.mode then -- it has expired or was deleted, and must not block its topics
+if not j.mode then
+  -- The record has expired or was deleted. Take the job out of its topics' queues, so that it does not block them.
   for _, entry in ipairs(redis.call('ZRANGE', lines, 0, -1)) do
     local topic, place, owner = string.match(entry, '^(.*)\n(%d+) (%w+)$')
     if owner == id then
@@ -126,7 +136,8 @@ if j.sent or j.recalled then
   end
   redis.call('HDEL', job, 'place')
 elseif own.rev ~= j.rev and not isFirst(j) then
-  if not j.page then -- it has no copies yet
+  if not j.page then
+    -- No user has a copy yet, so the new revision has nothing to change.
     redis.call('HSET', job, 'applied', j.rev)
   end
   redis.call('ZREM', due, id)

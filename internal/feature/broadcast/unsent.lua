@@ -1,8 +1,9 @@
--- Finds the jobs that may have members of a topic left to visit.
+-- Finds the broadcasts that may still have to be sent to some members of a topic.
 --
--- KEYS  1 due, 2 open, 3 lines
+-- KEYS  1 dueKey   2 openKey   3 linesKey (keys.go)
 -- ARGV  1 the topic
--- Returns 'found' with the ids of the topic's jobs, and of all scheduled broadcasts that are due or just claimed.
+-- Returns 'found', and then the IDs of the jobs in the topic's queue. It adds all scheduled broadcasts, of any topic,
+-- that are due or have just been claimed, because they are not in a queue yet.
 
 --#include clock.lua
 --#settings LEASE

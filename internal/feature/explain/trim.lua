@@ -1,15 +1,17 @@
--- Removes the old lines of a journal (journal.go). They are at its head.
+-- Removes the expired lines from the head of a user's journal (journal.go).
 --
 -- KEYS  1 the journal
--- ARGV  1 how long a line is kept, ms   2 the most lines of a journal   3 optional: earlier lines go too, Unix ms
+-- ARGV  1 how long a line is kept, ms   2 the maximum length of a journal
+--       3 optional: a time in Unix ms, before which lines are removed even if they have not expired
 -- Returns the number of lines removed.
 local journal = KEYS[1]
 local horizon = math.max(redis.call('TIME')[1] * 1000 - ARGV[1], (ARGV[3] or 0) + 0)
 
--- A line that was written while a clock was behind seems old, and follows lines that are not. So only the lines
--- before the first recent one go, which a bisection would not find.
+-- Returns the number of old lines before the first recent one. A binary search would be wrong here, because a line that
+-- was written while a clock was behind looks old, and can follow recent lines.
 local function countOld()
-  local old, page = 0, 1 -- most journals have none
+  -- Begin with a page of one line, because most journals have no old line.
+  local old, page = 0, 1
   while old < ARGV[2] + 0 do
     local lines = redis.pcall('LRANGE', journal, old, old + page - 1)
     for i = 1, page do

@@ -1,12 +1,15 @@
--- Adds a dated entry.
+-- Adds an entry that is due at a given time (Queue.AddDated).
 --
--- KEYS  1 due   2 index; optional
--- ARGV  1 entry   2 when it is due, Unix ms   3 '1' to move an entry that exists   4 '1' to add it even if Redis is full
+-- KEYS  1 the due set   2 its index, optional
+-- ARGV  1 the entry   2 when it is due, Unix ms
+--       3 '1' to change the time of an existing entry   4 '1' to add the entry even if Redis is full
+-- Returns 1.
 
 --#include index.lua
 
 if ARGV[4] == '1' then
-  redis.call('ZREM', KEYS[1], '') -- a full Redis accepts ZADD only after a deletion
+  -- This removes nothing. A full Redis accepts ZADD only after a deletion.
+  redis.call('ZREM', KEYS[1], '')
 end
 if redis.call('ZADD', KEYS[1], ARGV[3] == '1' and 'CH' or 'NX', ARGV[2], ARGV[1]) == 1 then
   addToIndex(KEYS[2], ARGV[1])

@@ -1,9 +1,10 @@
--- Finds a user's entries in a due zset by its index.
+-- Finds a user's entries in a shard's due set through its index (index.go), without a scan.
 --
--- KEYS  1 due   2 index; optional
--- ARGV  1 the escaped user   2 lease, ms   3 … delays that may have a list
--- Returns members of due, among them all delays and all entries of the user. Returns nil unless the index, these
--- delays and the claimed entries add up to the whole zset.
+-- KEYS  1 the due set   2 its index, optional
+-- ARGV  1 the escaped user ID   2 the length of a lease, ms   3… the delays that may have a list
+-- Returns members of the due set. They include all of the user's entries and all delays, and may include other users'
+-- claimed entries. Returns nil if the index cannot be trusted, because the index, the delays and the claimed entries do
+-- not add up to the due set.
 
 --#include index.lua
 
@@ -44,7 +45,8 @@ if unindexed ~= 0 then
   return false
 end
 
--- A writer without the index may have added as many entries as it has removed. New entries tend to be due last.
+-- The sizes also match if a script without the index has added as many entries as it has removed. To notice that, check
+-- the entries that are due last, which tend to be the newest.
 for _, member in ipairs(call('ZRANGE', due, -SAMPLE, -1)) do
   if not known(member) then
     return false

@@ -1,7 +1,8 @@
--- Adds entries to the index, if they still exist.
+-- Adds entries to the index of a due set, except for those that have left the set meanwhile.
 --
--- KEYS  1 due   2 index
--- ARGV  members of due
+-- KEYS  1 the due set   2 its index
+-- ARGV  members of the due set
+-- Returns 1.
 
 --#include index.lua
 

@@ -1,8 +1,8 @@
--- Removes claimed entries that nothing follows.
+-- Removes claimed entries whose work is finished from a due set and its index.
 --
--- KEYS  1 due   2 the index, which is optional
--- ARGV  entries
--- Returns how many were there.
+-- KEYS  1 the due set   2 its index, optional
+-- ARGV  the entries
+-- Returns how many of the entries were in the due set.
 
 --#include index.lua
 

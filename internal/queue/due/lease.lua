@@ -1,8 +1,8 @@
--- Claims up to limit members of a zset that are due at now, Unix ms, by giving them the score leaseEnd. A score's
--- fraction is the owner's, for a state, and does not count as time.
+-- Claims up to limit members of a sorted set that are due at the time now, by changing their scores to leaseEnd. Times
+-- are in Unix ms. A queue may store a state of its own in a score's fraction, so the fraction does not count as time.
 --
--- Returns {now, time at which the next member is due or '', member, …}, which ParseLeases reads. The next member is
--- the first that was not due yet.
+-- Returns {now, next due time, claimed member, …}, which ParseLeases reads. The next due time is the score of the first
+-- member that was not due yet, or '' if there is none.
 local function leaseDue(key, now, leaseEnd, limit)
   local future = string.format('%.0f', now + 1)
   local members = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. future, 'LIMIT', '0', limit)
@@ -10,7 +10,8 @@ local function leaseDue(key, now, leaseEnd, limit)
 
   local score = string.format('%.2f', leaseEnd)
   if members[1] then
-    redis.call('ZREM', key, '') -- removes nothing, but a full Redis accepts ZADD only after a deletion
+    -- This removes nothing. A full Redis accepts ZADD only after a deletion.
+    redis.call('ZREM', key, '')
   end
   for _, member in ipairs(members) do
     redis.call('ZADD', key, score, member)

@@ -1,7 +1,8 @@
--- Runs a command that ends with a lifetime in ms, without shortening its key's life.
+-- Runs a command whose last argument is a lifetime in ms, such as PEXPIRE. If the key already has a longer life, it
+-- uses that instead (lifetime.lua).
 --
 -- KEYS  1 the command's key
--- ARGV  the command
+-- ARGV  the command and its arguments
 -- Returns the command's reply.
 
 --#include lifetime.lua

@@ -1,8 +1,9 @@
--- Adds members to a zset, renews it, and trims it by age and size.
+-- Adds members to a sorted set, renews the set's expiry, and trims it by age and by size.
 --
--- KEYS  1 the zset
--- ARGV  a score, its member, the score up to which members are too old, the most members, …
--- Returns how many members are new.
+-- KEYS  1 the sorted set
+-- ARGV  four for each member: its score, the member, the score up to which members have expired, and the set's maximum
+--       size. Only the first member's last two are used.
+-- Returns how many of the members are new.
 
 --#settings LIFE
 
@@ -17,7 +18,8 @@ end
 local added = redis.call('ZADD', key, unpack(scored))
 
 local left = redis.call('PTTL', key)
-if left < LIFE then -- see redisx/lifetime.lua
+-- Never shorten the key's life. redisx/lifetime.lua explains why.
+if left < LIFE then
   redis.call('PEXPIRE', key, LIFE)
 end
 

@@ -1,7 +1,14 @@
--- Moves some members of a window to a new one, which nothing else joins. It works in a full Redis.
+-- Moves some members of a digest window to another window, which is not open to new notifications. It works in a full
+-- Redis. digests.go describes the keys windows and members.
 --
---   ids     of the members, with a space before and after each
---   closes  when the window target closes, Unix ms
+--   channel  the channel of both windows
+--   window   the window that the members leave
+--   target   the window that they join
+--   ids      their IDs, with a space before and after each
+--   closes   when target closes, Unix ms
+--   keep     how long the keys are needed, ms
+--
+-- Returns 1.
 
 --#include redisx/lifetime.lua
 --#keys windows members
@@ -20,7 +27,8 @@ for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
   end
 end
 
--- The mark comes first, because older nodes read the hour from the end of a lane.
+-- The new window's lane is the old lane with '+' in front, which marks it as a continuation. The mark cannot go at the
+-- end, because older nodes read the hour from there.
 local lane = call('HGET', windows, from .. ' l') or ''
 if call('HEXISTS', windows, to) == 1 then
   call('HSET', windows, to .. ' l', '+' .. string.gsub(lane, '^%+', ''))

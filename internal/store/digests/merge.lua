@@ -1,7 +1,11 @@
--- Moves the members of a thing's window to the open one of the ordinary lane. Without one, it becomes that. It works in
--- a full Redis. length and keep are as in join.lua.
+-- Merges a digest window for one resource into the open window that has the same lane without the resource. If no such
+-- window is open, the resource's window becomes that window. It works in a full Redis.
 --
--- Returns {window, when it closes}, or {} if the window has ended or was merged before.
+--   channel, window  the resource's window
+--   length           the merged window closes at most this many ms from now
+--   keep             how long the keys are needed, ms
+--
+-- Returns {the merged window, when it closes}, or {} if the window has ended or was merged before.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua redisx/lifetime.lua
 --#settings STALE_AFTER
@@ -17,7 +21,7 @@ if not lane then
   return {}
 end
 
--- Notes the new window for the events of a member's group.
+-- If a member is a group, this rewrites the notes of its events (inbox/owed.lua) to name the window target.
 local function moveEvents(member, target)
   local origin = string.match(member, '^%d+ %S+ (%d+)$')
   if origin then
@@ -27,6 +31,7 @@ local function moveEvents(member, target)
   end
 end
 
+-- Moves all members to the window target, and deletes the old window.
 local function moveMembers(target)
   local from, to = name .. ' ', channel .. ' ' .. target .. ' '
   for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
@@ -39,7 +44,8 @@ local function moveMembers(target)
   end
 
   for _, field in ipairs(call('HKEYS', windows)) do
-    if string.sub(field, 1, #from) == from then -- a group
+    if string.sub(field, 1, #from) == from then
+      -- The remaining fields with this prefix each hold a group's member.
       local member = call('HGET', windows, field)
       call('HSETNX', windows, to .. string.sub(field, #from + 1), member)
       call('HDEL', windows, field)

@@ -1,8 +1,12 @@
--- Changes when a window closes: to at, in Unix ms, or now if that has passed. Unless byTimer is set, it leaves a window
--- whose timer may already be at work, or two would send it. name is "<channel> <window>". With summary, it also marks the
--- window as the summary of a pause, even if it stays where it is.
+-- Changes the time at which a digest window closes. It works in a full Redis.
 --
--- Returns the new time, or 0 if nothing has changed.
+--   name     "<channel> <window>"
+--   at       the new time, Unix ms. A time in the past means now.
+--   byTimer  the caller is the window's own timer. Other callers cannot move a window that closes within five seconds,
+--            because its timer may be sending it already, and the digest would go out twice.
+--   summary  mark the window as the summary of a pause, even if its time does not change
+--
+-- Returns the new time, or 0 if the time has not changed.
 
 --#include inbox/clock.lua inbox/digits.lua
 --#keys windows
@@ -11,7 +15,8 @@
 local windows = rowAt(1).windows
 local closes = redis.call('HGET', windows, name)
 if closes and summary then
-  redis.call('HDEL', windows, '') -- a full Redis accepts HSET only after a deletion
+  -- This removes nothing. A full Redis accepts HSET only after a deletion.
+  redis.call('HDEL', windows, '')
   redis.call('HSET', windows, name .. ' d', '1')
 end
 if not closes or closes + 0 == at or (not byTimer and closes + 0 < now + 5000) then
@@ -19,6 +24,7 @@ if not closes or closes + 0 == at or (not byTimer and closes + 0 < now + 5000) t
 end
 
 closes = math.max(at, now)
-redis.call('HDEL', windows, '') -- a full Redis accepts HSET only after a deletion
+-- This removes nothing. A full Redis accepts HSET only after a deletion.
+redis.call('HDEL', windows, '')
 redis.call('HSET', windows, name, digits(closes))
 return closes

@@ -1,19 +1,24 @@
--- Bounds the members of a user's windows. One is needed while its notification is in the log, or while its group has an
--- event in that window: a channel may still retry the digest, or report on it.
+-- Part of join.lua. It keeps the set of a user's digest members from growing without limit. A member must stay while
+-- its notification is in the log, or while its group has an event in the member's window, because a channel may still
+-- retry the digest or report its result.
 
 --#include inbox/digits.lua
 
 local FEW_MEMBERS = 64
-local STEP = 8 -- members before the log's start that one call checks
+-- One call checks at most this many of the members that are older than the log's oldest entry.
+local STEP = 8
 
 local function itemIn(member) return string.match(member, '^%S+ %d+ (%d+)') end
 
 local function isStored(log, id) return redis.call('XRANGE', log, id .. '-0', id .. '-0')[1] end
 
--- Reads the notes that inbox/owed.lua describes. While the slot migrates, a missing key is an error.
+-- Reports whether the member's group still has an event in the member's window, according to the notes that
+-- inbox/owed.lua describes. While the Cluster slot is migrating, reading a missing key fails, and the result is then
+-- true.
 local function hasEventInWindow(log, member)
   local channel, window, origin = string.match(member, '^(%S+) (%d+) %d+ %S+ (%d+)$')
-  local changes = string.sub(log, 1, -#'log' - 1) .. 'changes' -- undeclared, but in the log's slot
+  -- This key is not declared, which works because it is in the log's slot.
+  local changes = string.sub(log, 1, -#'log' - 1) .. 'changes'
   local score = origin and redis.pcall('ZSCORE', changes, 'o' .. origin)
   if type(score) ~= 'string' then
     return type(score) == 'table'
@@ -23,7 +28,8 @@ local function hasEventInWindow(log, member)
   return string.find(records, channel .. '@' .. window .. '%D') ~= nil
 end
 
--- Returns a group's newest member before id in the window of that name, if any.
+-- Returns the newest member before id that belongs to the group with this origin, in the window called name. Returns
+-- nil if there is none.
 local function findPrevious(members, name, id, origin)
   local since = redis.call('ZRANGEBYSCORE', members, origin, '(' .. id)
   for i = #since, 1, -1 do
@@ -35,8 +41,9 @@ local function findPrevious(members, name, id, origin)
   end
 end
 
--- Most members leave at the log's start. Those that were recalled or replaced are found by sampling more members than a
--- call adds. previous is the member that has stood for the new one's group until now, if any.
+-- Removes some members that are no longer needed. Most of them are older than the log's oldest entry. To find the
+-- members whose notifications were recalled or replaced, it checks three at random, which is more than one call adds.
+-- previous is the member that represented the new member's group until now, or nil.
 local function pruneMembers(members, log, seed, previous)
   local count = redis.call('ZCARD', members)
   if count <= FEW_MEMBERS then
@@ -50,7 +57,8 @@ local function pruneMembers(members, log, seed, previous)
   local older = redis.call('ZCOUNT', members, '-inf', '(' .. oldest)
   local gone = {}
   if older > 0 then
-    local from = random(3, older) -- so that those which stay do not hide the others
+    -- Start at a random rank. Otherwise members that must stay could keep the later ones from ever being checked.
+    local from = random(3, older)
     gone = redis.call('ZRANGE', members, digits(from), digits(math.min(from + STEP, older) - 1))
   end
 

@@ -1,12 +1,18 @@
--- Locks a window for another attempt, if it still waits for the same receivers. It works in a full Redis.
+-- Locks a digest window for another attempt to send it, provided that the same receivers are still waiting. settle.lua
+-- releases the lock. It works in a full Redis.
 --
--- name and waiting are as in settle.lua. Returns 1 if holder has the lock, otherwise 0.
+--   name     "<channel> <window>"
+--   waiting  the receivers that the caller expects to be waiting
+--   holder   identifies the caller. A caller that was interrupted can take its own lock again at once.
+--
+-- Returns 1 if holder now has the lock, and otherwise 0.
 
 --#include inbox/clock.lua inbox/digits.lua
 --#keys windows
 --#args name waiting holder
 
-local LOCK_LIFE = 120000 -- ms; longer than an attempt takes, unless it hangs. A holder that was interrupted need not wait for it
+-- The lock's lifetime in ms. An attempt takes less than this, unless it hangs.
+local LOCK_LIFE = 120000
 
 local windows = rowAt(1).windows
 local stored = redis.call('HMGET', windows, name .. ' r', name .. ' s')
@@ -19,6 +25,7 @@ if ends and other ~= holder and now < ends + 0 then
   return 0
 end
 
-redis.call('HDEL', windows, name .. ' s') -- a full Redis accepts HSET only after a deletion
+-- A full Redis accepts HSET only after a deletion.
+redis.call('HDEL', windows, name .. ' s')
 redis.call('HSET', windows, name .. ' s', digits(now + LOCK_LIFE) .. ' ' .. holder)
 return 1

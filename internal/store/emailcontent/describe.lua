@@ -1,8 +1,8 @@
--- Describes a hash without its body (record.go).
+-- Describes a stored email without returning its body. record.go lists the fields of its hash.
 --
--- KEYS  the hash
--- Returns nothing without a hash. Otherwise it returns the size of the body, the fields 'm', 'at' and 'owner', and the
--- readers who have values.
+-- KEYS  1 the email's hash
+-- Returns {} if the hash does not exist. Otherwise it returns the size of the stored body, the fields 'm', 'at' and
+-- 'owner', and then the IDs of the recipients who have values of their own.
 
 local hash = KEYS[1]
 local names = redis.call('HKEYS', hash)

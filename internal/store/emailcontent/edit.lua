@@ -1,10 +1,12 @@
--- Replaces the version of one reader, or those of all (record.go).
+-- Replaces the subject and body (the "version") of a stored email, for one recipient or for all. An edit for all also
+-- deletes the recipients' own versions. record.go lists the fields of the hash.
 --
--- KEYS  the hash
--- ARGV  1 the reader, or '' for all
+-- KEYS  1 the email's hash
+-- ARGV  1 the recipient, or '' for all
 --       2 the new version
---       3 the size of a digest
--- Returns 'missing' without a hash, 'replaced' if there was a body or a subject, and otherwise 'added'.
+--       3 the length of the checksum with which a version begins
+-- Returns 'missing' if the hash does not exist, 'replaced' if there was a body or a subject before, and otherwise
+-- 'added'.
 
 local hash, reader, digestSize = KEYS[1], ARGV[1], tonumber(ARGV[3])
 if redis.call('EXISTS', hash) == 0 then

@@ -1,7 +1,9 @@
--- Removes a reader's fields, or the whole hash if she was its only recipient (record.go).
+-- Erases a user from a stored email. It deletes the whole hash if the user was the only recipient, and otherwise the
+-- user's own fields (record.go).
 --
--- KEYS  the hash
--- ARGV  the reader
+-- KEYS  1 the email's hash
+-- ARGV  1 the user's ID
+-- Returns the number of keys or fields deleted.
 
 if redis.call('HGET', KEYS[1], 'owner') == ARGV[1] then
   return redis.call('DEL', KEYS[1])

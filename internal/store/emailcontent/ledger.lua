@@ -1,12 +1,17 @@
--- Reads or changes the ledger of large files (ledger.go). Each member is an email's ID, which ends with the size of its
--- files in KiB. The score is when the email was added or last checked. The member 'sum' has minus the sum of the sizes.
+-- Reads or changes the ledger of large attachments (ledger.go). The ledger is a sorted set of emails' IDs, each of
+-- which ends with the size of the email's files in KiB. An ID's score is when it was added or last checked. The score
+-- of the extra member 'sum' is the negated sum of all sizes.
 --
--- KEYS  the ledger
--- ARGV  'add', the limit in KiB or 0, the longest life in ms, the IDs. Returns {'1'}, or {'0'} at the limit.
---       'take', a count, an age in ms. Returns {sum, ID, …}, with the IDs that were last checked at least that long ago.
---       'remove', the IDs. Returns {sum}.
+-- KEYS  1 the ledger
+-- ARGV  1 the operation, and then its arguments:
 --
--- 'take' and 'remove' work when Redis is full.
+--   add     The limit in KiB or 0 for none, the ledger's life in ms, and the IDs. Returns {'1'}, or {'0'} without
+--           adding them if the sum has reached the limit.
+--   take    A count and an age in ms. Marks as checked up to that many IDs that were last checked at least that long
+--           ago. Returns {sum, ID, …}.
+--   remove  The IDs. Returns {sum}.
+--
+-- take and remove work in a full Redis.
 
 --#include inbox/clock.lua redisx/lifetime.lua
 
@@ -32,7 +37,8 @@ end
 if operation == 'take' then
   local ids = call('ZRANGEBYSCORE', ledger, '1', string.format('%d', now - ARGV[3]), 'LIMIT', '0', ARGV[2])
   for _, id in ipairs(ids) do
-    call('ZREM', ledger, id) -- a full Redis accepts ZADD only after a deletion
+    -- A full Redis accepts ZADD only after a deletion.
+    call('ZREM', ledger, id)
     call('ZADD', ledger, time, id)
   end
   table.insert(ids, 1, string.format('%d', sum))

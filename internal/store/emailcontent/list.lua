@@ -1,12 +1,14 @@
--- Adds a hash to the list of a user or a thing, and drops those that have ended.
+-- Adds a stored email to the list of a user's or a resource's emails, and removes the expired emails from that list.
+-- The list is a sorted set, whose scores are the times of expiry.
 --
--- KEYS  the list
--- ARGV  1 the hash's life in ms
---       2 the member
+-- KEYS  1 the list
+-- ARGV  1 the email's life, ms   2 the email's member
+-- Returns 1.
 
 --#include inbox/clock.lua redisx/lifetime.lua
 
-local life = string.format('%d', ARGV[1] + 60000) -- the hash is written after this
+-- Add a minute, because the email's hash is written after this call, and so expires a little later.
+local life = string.format('%d', ARGV[1] + 60000)
 
 redis.call('ZADD', KEYS[1], string.format('%d', now + life), ARGV[2])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', string.format('%d', now))

@@ -1,9 +1,11 @@
--- Creates the hash of a publish (record.go).
+-- Creates the hash that stores a request's email (record.go).
 --
--- KEYS  the hash
--- ARGV  its life in ms, then its fields and their values
+-- KEYS  1 the hash
+-- ARGV  1 its life, ms   2… its fields and values
+-- Returns 1.
 
-local AT_ONCE = 1000 -- the embedded Redis has a small stack
+-- The maximum number of arguments for one HSET. The embedded Redis has a small Lua stack.
+local AT_ONCE = 1000
 
 for i = 2, #ARGV, AT_ONCE do
   redis.call('HSET', KEYS[1], unpack(ARGV, i, math.min(i + AT_ONCE - 1, #ARGV)))

@@ -1,7 +1,9 @@
--- Records that a hash's notifications were published between its creation and now. It works in a full Redis.
+-- Records the period in which a stored email's notifications were published, which is from the creation of its hash
+-- until now. It writes the two times, in Unix ms, to the field 'at'. It works in a full Redis.
 --
--- KEYS  the hash
--- ARGV  the life in ms with which it was created
+-- KEYS  1 the email's hash
+-- ARGV  1 the life with which the hash was created, ms
+-- Returns 1, or 0 if the hash is missing or has no expiry.
 
 --#include inbox/clock.lua
 
@@ -10,5 +12,6 @@ if left < 0 then
   return 0
 end
 
-redis.call('HDEL', KEYS[1], 'at') -- a full Redis accepts HSET only after a deletion
+-- A full Redis accepts HSET only after a deletion.
+redis.call('HDEL', KEYS[1], 'at')
 return redis.call('HSET', KEYS[1], 'at', string.format('%d %d', now - (ARGV[1] - left), now))

@@ -1,4 +1,8 @@
--- Is trim.lua for notifications without a bell. ids are ascending. Returns 0.
+-- Trims email-only notifications from a user's log. trim.lua does the same for notifications in the inbox.
+--
+--   ids  the IDs to remove, in ascending order
+--
+-- Returns 0.
 
 --#include unlist.lua
 --#fields ids

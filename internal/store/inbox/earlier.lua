@@ -1,23 +1,28 @@
--- The events that a group holds, so that each can be recalled, edited and sent alone: the first, the last
--- RECALLABLE + 1, and some that are still owed (broker/hold.lua). The others are forgotten, and only counted.
+-- Functions for the events that a group stores ("holds"), so that each can be recalled, edited and sent by itself. A
+-- group holds its first event, its last RECALLABLE + 1 events, and some whose fallbacks are pending (broker/hold.lua).
+-- It only counts the others, which are called forgotten.
 --
--- The group's member 'h' (broker/group.lua) has the id of the item that it was written for, and then the ids of those
--- events, oldest first: each after '+' if it has an actor, otherwise after '-', and before its note (owed.lua). The
--- item shows the last one, or no message if there is none. Release 0.3.0 passes the member on unchanged when it adds an
--- event, and the first id reveals that. Two words, which release 0.7.0 drops, stand before the events:
+-- The group's member 'h' (broker/group.lua) lists the held events:
 --
---   the kinds of the forgotten events, with '/' between them; '.' for none, '*' for too many, and '?' if an earlier
---   release has counted some
---   the last planner whose message was sooner than the one before, or 0
+--   h<item> <kinds> <soonest><event><event>…
 --
--- The events before the last have a member of the sort EARLIER, whose score has the event's id: 'e', the id of the
--- group's first item, a space, and the frame that the item had when the next event came. It begins with 'r' instead
--- if the message must not be shown again.
+--   item     The ID of the inbox item for which the member was written. Release 0.3.0 does not update the member when
+--            it adds an event, and an outdated ID reveals that.
+--   kinds    The kinds of the forgotten events, separated by '/'. It is '.' for none, '*' for too many, and '?' if an
+--            older release has forgotten events. Release 0.7.0 drops this word and the next.
+--   soonest  The ID of the last planner whose message was due sooner than the previous planner's, or 0.
+--   event    '+' if the event has an actor or '-' if not, then its ID, and then its note (owed.lua).
+--
+-- Events are listed oldest first. The inbox item shows the last one, or has no message if the list is empty.
+--
+-- Each held event except the last also has a member of the sort EARLIER, whose score contains the event's ID. That
+-- member is 'e', the ID of the group's first event, a space, and the frame that the item had until the next event came.
+-- It begins with 'r' instead of 'e' if the event's message must never be shown again.
 
 --#include inbox.lua plans.lua owed.lua
 --#settings GROUP EARLIER WIDTH
 
--- Returns the events in a member 'h', each with its sign and note.
+-- Splits a member 'h' into its events. Each keeps its sign and its note.
 local function eventsIn(history)
   local events = {}
   for event in string.gmatch(history, EVENT) do
@@ -26,19 +31,21 @@ local function eventsIn(history)
   return events
 end
 
--- Returns the two words before the events.
+-- Returns the words kinds and soonest of a member 'h'.
 local function headerOf(history)
   local kind, soonest = string.match(history, '^h%d+ (%S+) (%d+)')
   return kind or '?', soonest or '0'
 end
 
+-- Builds a member 'h'.
 local function historyOf(item, kind, soonest, events)
   return 'h' .. digits(item) .. ' ' .. kind .. ' ' .. soonest .. table.concat(events)
 end
 
+-- Returns an event's member of the sort EARLIER, or nil.
 local function earlierMember(box, id) return redis.call('ZRANGEBYSCORE', box.changes, span(EARLIER, id, id))[1] end
 
--- Returns the id of the item of the group with an origin, or nil.
+-- Returns the ID of a group's current inbox item, or nil. origin is the ID of the group's first event.
 local function itemOf(box, origin)
   local score = redis.call('ZSCORE', box.changes, 'o' .. origin)
   return score and score - GROUP * WIDTH or nil
@@ -49,7 +56,7 @@ local function forgetEvent(box, event)
   redis.call('ZREMRANGEBYSCORE', box.changes, span(EARLIER, id, id))
 end
 
--- Forgets what some members of the sort GROUP refer to.
+-- Deletes the stored events and the plans (plans.lua) to which these members of the sort GROUP refer.
 local function forgetEventsAndPlans(box, members)
   for _, member in ipairs(members) do
     for _, event in ipairs(string.sub(member, 1, 1) == 'h' and eventsIn(member) or {}) do
@@ -61,7 +68,7 @@ local function forgetEventsAndPlans(box, members)
   end
 end
 
--- Forgets the groups whose items have ids in a range.
+-- Deletes all records of the groups whose inbox items have IDs in the given range.
 local function forgetGroups(box, from, upTo)
   local members = redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
   if members[1] then

@@ -1,5 +1,8 @@
--- Returns what viewGroup does. id is that of the group's item, of an event that it holds, or its origin. A notification
--- without a group counts as one of a single event.
+-- Reads a group and the events that it holds. A notification without a group is read as a group of one event.
+--
+--   id  the ID of the group's inbox item, of an event that it holds, or of its first event
+--
+-- Returns the reply of viewGroup in groupview.lua, or {} if there is no such group.
 
 --#include groupview.lua
 --#fields id:number

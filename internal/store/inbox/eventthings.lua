@@ -1,15 +1,17 @@
--- Names the things of the notifications in an event, for a backend that stores no ids.
+-- Functions that build the JSON fields "ids" and "things" of an event for the backend. "things" names the resource of
+-- each notification, so that a backend need not store notifications' IDs.
 
 --#include inbox.lua edits.lua frame.lua
 
--- Returns an element of things, or nil if the notification is about nothing or has left the log.
+-- Returns a notification's element of "things", or nil if it has no resource or is no longer in the log.
 local function eventThing(box, id)
   local entry = redis.call('XRANGE', box.log, id, id)[1]
   if not entry or not string.find(entry[2][FRAME], ',"about":', 1, true) then
     return nil
   end
 
-  local fields = fieldsOf(redis.call('HGET', box.edits, id) or entry[2][FRAME]) -- a recall may change a group's ref
+  -- Prefer the edited frame, because recalling an event may have changed its group's ref.
+  local fields = fieldsOf(redis.call('HGET', box.edits, id) or entry[2][FRAME])
   local element = '{"id":' .. id
   for _, name in ipairs({ 'workspace', 'about', 'ref' }) do
     if fields[name] then
@@ -19,7 +21,7 @@ local function eventThing(box, id)
   return fields.about and element .. '}'
 end
 
--- Returns the fields ids and things of an event. ids has commas between them.
+-- Returns both fields as JSON text. ids is a list of IDs, separated by commas.
 local function idsAndThings(box, ids)
   local things = {}
   for id in string.gmatch(ids, '%d+') do

@@ -1,4 +1,5 @@
--- Names a frame's flow as sourceOf in spare.go does. One without a bell never has the flow of a whole log.
+-- Returns the source ("flow") of a frame, which is its workspace and kind, as sourceOf in spare.go does. An email-only
+-- notification gets another prefix, so that it never matches the source of a whole log (broker/length.lua).
 local function flowOf(frame)
   local head = string.sub(frame, 1, string.find(frame, ',"message":', 1, true) + 1)
   local workspace = string.match(head, ',"workspace":"(.-)","') or ''

@@ -1,10 +1,11 @@
--- Finds the copy of a broadcast that its group only counts. The broadcast knows the group and the actor, and the group
--- remembers which copies were recalled (plans.lua), so that each leaves the count once.
+-- Part of recall.lua. It lets a broadcast be recalled from a group that has forgotten the broadcast's event and only
+-- counts it. The broadcast supplies the event's collapse key and actor. The group remembers which events were recalled
+-- (plans.lua), so that each is subtracted from the count only once.
 
 --#include regroup.lua
 --#settings GROUP COLLAPSE WIDTH
 
--- Returns the group with a collapse key that was open when an id was assigned, or nil.
+-- Returns the group with this collapse key that was open when the ID was assigned, or nil.
 local function groupAt(box, id, collapseKey)
   local function spanning(item)
     local group = item >= id and groupOf(box, item)
@@ -18,7 +19,8 @@ local function groupAt(box, id, collapseKey)
     return newest or nil
   end
 
-  for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, id))) do -- the group has ended
+  -- The newest group with this key began later, so search the groups that have ended.
+  for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, id))) do
     local origin = string.match(member, '^o(%d+)$')
     local group = origin and origin + 0 <= id and spanning(itemOf(box, origin))
     if group then
@@ -27,7 +29,8 @@ local function groupAt(box, id, collapseKey)
   end
 end
 
--- Returns what findGroup does, with the event put back among those that the group holds. trace is the end of its frame.
+-- Is like findGroup, but for a forgotten event. It returns the group with the event inserted among the held ones, or
+-- nil. trace is the end of the event's frame (EventTrace in recall.go).
 local function findForgotten(box, id, trace)
   local recalled = redis.call('ZSCORE', box.changes, '1r' .. digits(id))
   local group = not recalled and groupAt(box, id, string.match(trace, '"collapseKey":"([^"]*)"'))
@@ -35,7 +38,9 @@ local function findForgotten(box, id, trace)
     return nil
   end
 
-  -- Its place is in a gap of the count. The recall of a last event moves a gap before the event that is then last.
+  -- Find where the event belongs. Each held event's frame has the group's count at that time, so forgotten events are
+  -- where the count jumps by more than one. The IDs alone do not tell, because recalling the last event moves such a
+  -- jump to before the event that is then last.
   local frame, before, counted = group.frame, nil, 0
   group.at = nil
   for i, event in ipairs(group.events) do

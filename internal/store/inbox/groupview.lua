@@ -1,14 +1,14 @@
--- Reads a group with the events that it holds.
+-- Defines viewGroup, which reads a group together with the events that it holds.
 
 --#include describe.lua earlier.lua plans.lua
 --#settings GROUP
 
--- Returns what ParseGroup in group.go reads, or {} if there is no such item:
+-- Returns {} if the inbox has no such item. Otherwise it returns these values, which ParseGroup in group.go reads:
 --
---   the members of the sorts GROUP and PLANS that it needs, one on each line
---   the read position, the seen position, the horizon and the time, with spaces
---   the number of events before the last, and their members of the sort EARLIER
---   what describe returns of the item
+--   1. The group's members of the sorts GROUP and PLANS that ParseGroup needs, one on each line.
+--   2. The user's read position, the seen position, the horizon and Redis's time, separated by spaces.
+--   3. The number of held events before the last, and then the member of the sort EARLIER of each.
+--   4. The values that describe returns for the item.
 local function viewGroup(op, item)
   local described = describe(op, item)
   if not described[1] then

@@ -1,13 +1,14 @@
--- Appends notifications of the past to one user's log, with their marks, and announces nothing.
+-- Appends past notifications to one user's log, together with their read and archived marks. It announces nothing.
 --
---   lines  for each notification its id, time, mark and the tail of its frame, then a line feed; by ascending id
---   prior  the last id of this user that the import has sent before, or 0
+--   lines  One line for each notification, by ascending ID: its ID, its time, its mark and the tail of its frame.
+--   prior  The last ID that this import has already sent for the user, or 0.
 --
--- Only an id above all that the user has ever had is stored, so a retry neither resets a mark nor brings back
--- what was removed. A full Redis rejects the first write or none.
+-- A notification is stored only if its ID is higher than every ID that the user has ever had. So a retry neither resets
+-- a mark nor restores a removed notification. A full Redis rejects either the whole call or nothing.
 --
--- Returns the numbers of {stored, found in the log, older than the user's newest id, entries in the log}.
--- Returns {} and writes nothing if Redis has lost the prior id: after these lines, the lost ones could never be added.
+-- Returns four counts: the notifications that it stored, those that were already in the log, those that it skipped
+-- because the user has a newer ID, and the entries in the log. If Redis has lost the notification prior, it writes
+-- nothing and returns {}, because the lost notifications could never be added behind these.
 
 --#include inbox.lua imported.lua raise.lua
 --#settings STORED_HEAD STORED_PREV STORED_TS UNMARKED LIFETIME KEEP_LOG KEEP_STATE
@@ -26,7 +27,8 @@ local function isInLog(id, ending)
   return entry and string.sub(entry[2][FRAME], -#ending) == ending
 end
 
--- Returns the field imported with the ids from first on, and without ranges that the log no longer has.
+-- Returns the new value of the state's field imported (imported.lua). It adds the range from the ID first to the newest
+-- ID, and leaves out the ranges that are no longer in the log.
 local function rangesWith(first)
   local oldest = idOf(redis.call('XRANGE', box.log, '-', '+', 'COUNT', '1')[1])
   local kept = ''
@@ -40,14 +42,15 @@ local function rangesWith(first)
   return kept .. first .. '-' .. digits(box.last) .. ';'
 end
 
--- Sets the expiries that a publish of the newest entry would have set. broker/upkeep.lua explains both cases.
+-- Gives the keys the expiry that they would have if the newest entry had been published at its own time.
+-- broker/upkeep.lua explains why a new log is copied, and how a raised retention is applied.
 local function renew()
   local age = now - box.last
   local life = digits(math.max(KEEP_LOG - age, logLife, 1000))
   redis.call('PEXPIRE', box.log, life)
   redis.call('PEXPIRE', box.state, digits(life + KEEP_STATE - KEEP_LOG))
 
-  if logLife == -2 then -- a new log
+  if logLife == -2 then -- The log is new.
     local copy = box.log .. ':copy'
     if redis.pcall('COPY', box.log, copy, 'REPLACE') == 1 and redis.pcall('RENAME', copy, box.log).err then
       redis.pcall('DEL', copy)
@@ -57,7 +60,8 @@ local function renew()
   end
 end
 
-loadMarks(box) -- a damaged key fails before the first write
+-- Load the marks first, so that a damaged key fails the script before it has written anything.
+loadMarks(box)
 
 local stored, present, overtaken = 0, 0, 0
 local marks, first = {}, nil

@@ -1,5 +1,5 @@
--- The field imported of a state has the ranges of ids that were imported, as 'from-upTo;' each, oldest first.
--- A publish between two imports ends a range.
+-- Functions that tell which of a user's notifications were imported. The state's field imported lists the ranges of
+-- imported IDs, oldest first, each as '<from>-<upTo>;'. A publish between two imports starts a new range.
 
 local function importedRanges(box)
   box.imported = box.imported or redis.call('HGET', box.state, 'imported') or ''

@@ -1,18 +1,21 @@
--- What a group still owes for each of its events. It is in notes after their ids in the member 'h' (earlier.lua):
+-- Functions that read and change which fallbacks are still pending ("owed") for each event of a group. That is stored
+-- in a note behind the event's ID, in the group's member 'h' (earlier.lua). An event has one of three forms:
 --
---   +<id>                                                 no note: an earlier release has written the member
---   +<id> <kind>                                          the event has no fallback
---   +<id> <kind> <rule> <planner> <forgotten> <channels>  it has one
+--   +<id>                                                 It has no note, because an older release wrote it.
+--   +<id> <kind>                                          It has no fallback.
+--   +<id> <kind> <rule> <planner> <forgotten> <channels>  It has a fallback.
 --
---   kind       a digest of its kind, or '?'
---   rule       its fallback and urgency (EventNote in groupevent.go). Events with the same kind and rule are a class
---   planner    its id minus that of the event whose entry in the queue of fallbacks stands for it
---   forgotten  how many owed events of its class it stands for, which the group no longer holds
---   channels   for each on which it is owed: the name, '@' and the window if it has joined one, '?' if a message about
---              later events has left it out, and ','. Once a digest has listed it, it ends with ';' instead. After the
---              last comes '!' until the entry is due
+--   kind       A hash of the event's kind, or '?'.
+--   rule       Its fallback and urgency (EventNote in groupevent.go). Events with the same kind and rule form a class.
+--   planner    Its ID minus its planner's ID. The planner is the event whose entry in the queue of fallbacks it shares.
+--   forgotten  How many pending events of its class the group has forgotten, and counts with this event instead.
+--   channels   Its state on each channel, followed by '!' until the planner's entry is due.
 --
--- Release 0.7.0 reads past the notes, and drops them all when it adds or recalls an event.
+-- The state on a channel is the channel's name, then '@' and the window if the event has joined a digest, and then '?'
+-- if a message about later events has left it out. It ends with ',' while the event is pending, and with ';' once a
+-- digest has listed it.
+--
+-- Release 0.7.0 ignores the notes, and drops them all when it adds or recalls an event.
 
 local EVENT = '[+-]%d+[^+-]*'
 
@@ -20,25 +23,26 @@ local function idIn(event) return string.match(event, '%d+') end
 
 local function isOwed(event) return string.find(event, ',', 1, true) ~= nil end
 
--- Returns the id of an event's planner, or nil.
+-- Returns the ID of an event's planner, or nil if the event has no fallback.
 local function plannerOf(event)
   local id, offset = string.match(event, '^.(%d+) %S+ %S+ (%d+)')
   return id and id - offset
 end
 
--- The next three take an event that has a fallback, or its note.
+-- classOf, forgottenIn and standingFor take an event that has a fallback, or just its note.
 
 local function classOf(event) return string.match(event, ' %S+ %S+ ') end
 
 local function forgottenIn(event) return string.match(event, ' (%d+) %S*$') + 0 end
 
--- Returns an event that stands for some more forgotten ones.
+-- Returns the event with its count of forgotten events raised by more.
 local function standingFor(event, more)
   local head, own, channels = string.match(event, '^(.*) (%d+) (%S*)$')
   return head .. ' ' .. (own + more) .. ' ' .. channels
 end
 
--- Replaces each event of the group with an origin by what rewrite returns. Returns false if there is no such group.
+-- Replaces each event of a group by the result of rewrite. origin is the ID of the group's first event. Returns false
+-- if there is no such group.
 local function rewriteEvents(changes, origin, rewrite)
   local score = redis.call('ZSCORE', changes, 'o' .. origin)
   if not score then
@@ -48,15 +52,17 @@ local function rewriteEvents(changes, origin, rewrite)
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', changes, score, score)) do
     local rewritten = string.sub(member, 1, 1) == 'h' and string.gsub(member, EVENT, rewrite) or member
     if rewritten ~= member then
-      redis.call('ZREM', changes, member) -- a full Redis accepts ZADD only after a deletion
+      -- Remove first, because a full Redis accepts ZADD only after a deletion.
+      redis.call('ZREM', changes, member)
       redis.call('ZADD', changes, score, rewritten)
     end
   end
   return true
 end
 
--- Returns an event with another state on a channel, if it is owed there and ids has it. ids has a space before and
--- after each. restate gets the parts of the old state, '@<window>' and '?' or else '', and returns the new one.
+-- Returns the event with a new state on one channel. The event is unchanged unless it is pending on that channel and
+-- its ID is in ids, a list with a space before and after each ID. restate returns the new state. Its arguments are the
+-- old state's '@<window>' and '?', each of which may be ''.
 local function withState(event, ids, channel, restate)
   if not string.find(ids, ' ' .. idIn(event) .. ' ', 1, true) then
     return event

@@ -1,17 +1,21 @@
--- Records what became of messages that were sent as a notification's fallback.
+-- Records the outcomes of the messages that were sent for a notification's fallback.
 --
--- Each line of deliveries has Delivery.YieldsFrom, a receiver and what became of the message, with spaces between
--- them. It replaces what was recorded for that receiver, unless it was overtaken. A line may go on with a tab, a
--- shorter record, a tab and what that leaves to its run (runs.go). Returns {}.
+--   id          The notification's ID.
+--   deliveries  One line for each message: Delivery.YieldsFrom, the receiver and the record of the outcome, separated
+--               by spaces. A line may continue with a tab, a shorter form of the record, a tab, and the values that the
+--               shorter form leaves out. Those are stored once for many records, in a run (runs.go).
+--
+-- A record replaces the stored one for the same receiver, unless the stored one takes precedence (see overtaken).
+-- Returns {}.
 
 --#include changeset.lua deadline.lua
 --#settings REACHED RUN WIDTH LIFETIME
 --#fields id:number deliveries
 
--- Unlike openInbox, this does not read the user's state.
+-- This avoids openInbox, which would read the user's state.
 local box = { log = op.log, changes = op.changes, horizon = now - LIFETIME + 1 }
 
--- Is put without keepChanges, which is needed only once.
+-- Adds a member to the set of changes. Unlike put, it does not call keepChanges, which the script does once at its end.
 local function add(sort, id, member)
   redis.call('ZADD', box.changes, digits(sort * WIDTH + id), member)
 end
@@ -21,6 +25,7 @@ local function parse(record)
   return string.match(record, '"outcome":"([%w_]+)"'), tonumber(string.match(record, '"at":(%d+)') or '0')
 end
 
+-- Reports whether the stored record must be kept instead of the new one.
 local function overtaken(record, yieldsFrom, stored)
   local outcome, at = parse(record)
   local storedOutcome, storedAt = parse(stored)
@@ -28,11 +33,12 @@ local function overtaken(record, yieldsFrom, stored)
     return storedOutcome ~= 'waiting' and storedOutcome ~= 'quiet' and storedAt >= yieldsFrom
   end
 
-  -- A bounce can be recorded before the mail server's acceptance of the same message.
+  -- A bounce can be recorded before the record that the mail server has accepted the same message.
   return outcome == 'sent' and storedOutcome == 'refused' and storedAt > at
 end
 
--- Makes a run of the receiver cover the id, and returns false if one with other values does already.
+-- Extends or creates a run, so that it covers this ID for the receiver and has the values shared. Returns false if a
+-- run with other values covers the ID already.
 local function joinRun(id, receiver, shared)
   local from, upTo = span(RUN, 0)
   local runs = redis.call('ZRANGEBYSCORE', box.changes, from, upTo, 'WITHSCORES')
@@ -54,10 +60,11 @@ local function joinRun(id, receiver, shared)
   return true
 end
 
--- Redis's defaults for a packed zset.
+-- By default, Redis stores a sorted set compactly if no member is longer, and there are no more members, than this.
 local PACKED_BYTES, PACKED_MEMBERS = 64, 128
 
--- One long member, such as that of a waiting e-mail, unpacks a zset for good. Storing it again packs it if it can be.
+-- One long member, such as the record of a waiting email, makes Redis give up a sorted set's compact encoding for good.
+-- Storing the set again restores that encoding if the set now fits it.
 local function repack()
   if redis.call('ZCARD', box.changes) <= PACKED_MEMBERS then
     redis.pcall('ZUNIONSTORE', box.changes, '1', box.changes)
@@ -82,7 +89,8 @@ if entryOf(box, id) then
         end
       end
     end
-    if not replaced then -- so a deletion always comes first, after which a full Redis accepts ZADD
+    -- This also ensures that a deletion always comes first, after which a full Redis accepts ZADD.
+    if not replaced then
       forgetTrimmed(box, REACHED)
     end
 

@@ -1,20 +1,26 @@
--- Removes a notification, or one event of a group, and tells the user's devices.
+-- Removes a notification, or one event of a group, and tells the user's devices. Each row is one user's recall.
 --
---   onlyEvent   leave the group's other events
---   isCopy      the id names a broadcast's copy, and not an item that shows another event by now
---   wholeGroup  if a later event has replaced the item, remove the new one. With onlyEvent: remove an item that is
---               left without a message, although it still counts forgotten events
---   message     with isCopy, the copy's trace (EventTrace in recall.go). Without one, its recall counts as wholeGroup
+--   id          The ID of the notification or event.
+--   onlyEvent   Remove only this event, and keep the group's other events.
+--   isCopy      id is that of a broadcast's copy. It means that event, even if its inbox item now shows another event.
+--   wholeGroup  Without onlyEvent: if a later event has replaced the item, remove the newer item. With onlyEvent:
+--               remove the item if it has no message left to show, even though it still counts forgotten events.
+--   message     With isCopy, the copy's trace (EventTrace in recall.go). A copy without a trace is recalled as if
+--               wholeGroup were set.
 --
--- Returns {'1'}, or {'0'} if there is no such notification. If it removes an item, its frame without the
--- message follows. If a fallback has lost all of its events, it returns {'1', the item's id, that of the
--- newest event that is left, the collapse key}. badge.lua may put a value in front. It may also return the reply
--- of askForRoom.
+-- A row's reply is one of these, and badge.lua may put a value in front:
+--
+--   {'0'}                              There is no such notification.
+--   {'1'}                              An event was removed.
+--   {'1', frame}                       An item was removed. frame is its frame without the message.
+--   {'1', item, newest, collapse key}  An event was removed, and a fallback has lost all of its events. item is the ID
+--                                      of the group's item, and newest that of the newest remaining event.
+--   {'room', bytes}                    See askForRoom in reviseeach.lua.
 
 --#include reviseeach.lua edits.lua changeset.lua tidy.lua unlist.lua earlier.lua regroup.lua forgotten.lua badge.lua
 --#fields id:number onlyEvent:bool isCopy:bool wholeGroup:bool message
 
--- Returns the size of the largest frame that a group could show without the event that is recalled.
+-- Returns the size of the largest frame that a group could show without the event that is being recalled.
 local function largestOtherFrame(group)
   local largest = 0
   for i, event in ipairs(group.events) do
@@ -25,8 +31,10 @@ local function largestOtherFrame(group)
   return largest
 end
 
+-- Removes a whole item, which is a notification or a group.
 local function recallItem(box, id, entry)
-  local untouched = box.changed > 0 and box.changed < id -- as in frameOf
+  -- If the inbox last changed before this notification came, it has no edit. frameOf uses the same shortcut.
+  local untouched = box.changed > 0 and box.changed < id
   local edit = not untouched and redis.call('HGET', box.edits, digits(id))
   local frame = edit or entry[2][FRAME]
   local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
@@ -67,7 +75,8 @@ local function recall(box, op)
     if reply then
       return reply
     end
-  elseif group.at < #group.events and not op.wholeGroup then -- it still counts, but is never shown again
+  elseif group.at < #group.events and not op.wholeGroup then
+    -- The event stays in the group's count, but its message is never shown again.
     local found = not group.events[group.at].withdrawn
     rewriteEvent(box, group, nil)
     return { found and '1' or '0' }

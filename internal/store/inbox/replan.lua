@@ -1,9 +1,11 @@
--- Ends a scan (trim.go), and tells later publishes what to do (broker/length.lua).
+-- Ends the scan of a log that was too long (trim.go). It stores the result in the state's field trim1, which tells
+-- later publishes whether they may cut the log or when to ask for another scan (broker/length.lua).
 --
---   value  the length beyond which the log needs another scan
---   flow   that of all entries up to the id upTo, or ''
+--   value  the number of entries beyond which the log needs another scan
+--   flow   the source of all entries up to the ID upTo, or '' if they have different sources
+--   upTo   the newest ID that the scan has seen
 --
--- Returns 1 if it needs another scan now, else 0.
+-- Returns 1 if the log needs another scan at once, and otherwise 0.
 
 --#include changeset.lua flow.lua insist.lua
 --#settings MAXLEN COLLAPSE
@@ -12,10 +14,12 @@
 local MOST_NEWER = 128
 local op = rowAt(1)
 local seq, last = unpack(redis.call('HMGET', op.state, 'seq', 'last'))
-if not seq then -- the user was erased
+if not seq then -- The user was erased.
   return 0
 end
 
+-- Reports whether the entries that were added during the scan have the same source. It is false if there are too many
+-- to check.
 local function hasOneFlow()
   local newer = redis.call('XRANGE', op.log, op.upTo .. '-1', '+', 'COUNT', MOST_NEWER)
   for _, entry in ipairs(newer) do

@@ -1,4 +1,10 @@
--- What change.lua does, for the recalls and updates of many inboxes in one run (batch.lua).
+-- The common part of recall.lua and update.lua. It does what change.lua does, but for many inboxes in one run
+-- (batch.lua). Each row has these fields:
+--
+--   user      the user's ID
+--   deadline  Redis's time in ms after which the change must not be applied
+--   sharded   the change may be announced on the user's sharded pub/sub channel
+--   room      the bytes that the caller has reserved for announcing the change, or 0
 
 --#include batch.lua inbox.lua edits.lua
 --#settings LATE
@@ -6,15 +12,17 @@
 
 local LARGE_ANNOUNCEMENT = 1024
 
--- A change that would announce many stored bytes must not begin until its caller has reserved room for them. Returns
--- the reply that asks for that room, {'room', bytes}, or nil if the change may go on.
+-- A change that would announce a large stored frame must wait until the caller has reserved room for it in the
+-- subscriptions' buffers (pubsub/burst.go). Returns the reply that asks for that room, {'room', bytes}, or nil if the
+-- change may go on.
 local function askForRoom(op, bytes)
   if op.room == 0 and bytes >= LARGE_ANNOUNCEMENT then
     return { 'room', digits(bytes) }
   end
 end
 
--- Calls change(box, op) for each inbox. It returns the values of its reply, which must have no tab or line feed.
+-- Calls change(box, op) for each row. change returns the values of the row's reply, which must not contain a tab or a
+-- line feed.
 local function reviseEach(change)
   return runEach(function(op)
     if now > op.deadline then
@@ -24,7 +32,7 @@ local function reviseEach(change)
   end)
 end
 
--- Returns false if a frame is certainly not that of a group.
+-- Returns false if a frame is certainly not a group's. A frame's message can cause a wrong true.
 local function mayBeGroup(frame)
   return string.find(frame, '"group":{', 1, true) ~= nil
 end

@@ -1,9 +1,10 @@
--- Returns the summary of each row's inbox. For a user who has paused, a list with the pause's end, in Unix ms, follows
--- the summary's values.
+-- Reads the state of several inboxes, one for each row. Returns a list with each inbox's summary (summary.lua). If the
+-- user has paused notifications, the summary has one more value, which is a list with the end of the pause in Unix ms.
 
 --#include summary.lua
 
--- The end is the last field in the user's preferences (recipients/record.go), which are in the slot of the log.
+-- Returns the end of the user's pause, or 0. It is the last field of the user's stored preferences
+-- (recipients/record.go). Their key is not declared, which works because it is in the log's slot.
 local function pauseEnd(row)
   local tail = redis.pcall('GETRANGE', string.sub(row.log, 1, -#'log' - 1) .. 'preferences', '-30', '-1')
   return type(tail) == 'string' and tonumber(string.match(tail, '"pausedMs":(%d+)}$') or '') or 0

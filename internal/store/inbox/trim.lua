@@ -1,11 +1,13 @@
--- Trims entries anywhere in a log (trim.go), with all that describes them. It works in a full Redis. Unlike a removal
--- it leaves no hole, so a client that has missed them gets a gap.
+-- Removes the entries that a scan has chosen (trim.go) from anywhere in a log, together with their records. It works in
+-- a full Redis. Unlike a recall, it leaves no HOLE record (inbox.lua), so a client that has missed these notifications
+-- is told of a gap.
 --
---   ids     those to trim, ascending
---   passed  all other ids that the log has between from and upTo
---   since   the state's field changed when they were read
+--   ids         the IDs to remove, in ascending order
+--   from, upTo  the range of IDs in which the notifications' records are cleaned up
+--   passed      the log's other IDs in that range, whose records must stay
+--   since       the value of the state's field changed when the scan read the log
 --
--- The state's field trimmed gets the highest id that was trimmed behind an entry that stays. Returns 0.
+-- If an entry is removed although an older one stays, the state's field trimmed records the highest such ID. Returns 0.
 
 --#include tidy.lua trimmed.lua
 --#settings HOLE COLLAPSE REACHED RELABELED GROUP WIDTH ITEM_KEYS
@@ -14,7 +16,8 @@
 local op = rowAt(1)
 local box = openInbox(op)
 
--- Returns the ids that were still there. One that was removed meanwhile must not count as gone twice.
+-- Deletes the entries, and returns the IDs of those that still existed. An entry that was removed since the scan must
+-- not be counted as gone twice.
 local function deleteEntries()
   local ids, entries = {}, {}
   local unchanged = box.changed == op.since
@@ -31,6 +34,7 @@ local function deleteEntries()
   return ids
 end
 
+-- Deletes the records of the removed notifications, from the set of changes and from the user's other keys.
 local function forgetRecords(ids)
   local kept = {}
   for id in string.gmatch(op.passed, '%d+') do
@@ -49,7 +53,8 @@ local function forgetRecords(ids)
     if sort == GROUP then
       forgetEventsAndPlans(box, unneeded)
     end
-    for i = 1, #unneeded, 1000 do -- unpack has a limit
+    -- Lua's unpack fails with too many values, so remove them in portions.
+    for i = 1, #unneeded, 1000 do
       redis.call('ZREM', box.changes, unpack(unneeded, i, math.min(i + 999, #unneeded)))
     end
   end
@@ -59,7 +64,8 @@ local function forgetRecords(ids)
   end
 end
 
--- An entry behind the oldest one leaves a gap in the numbers, for which counting needs a mark.
+-- Unread counts are computed from the entries' sequence numbers. Removing an entry behind the oldest one leaves a gap
+-- in those numbers, so the entry is marked as gone.
 local function markGaps(ids)
   local gaps = {}
   for _, id in ipairs(ids) do
@@ -76,11 +82,12 @@ local function markGaps(ids)
   markGone(box, gaps)
   saveMarks(box, true)
 
-  -- Readers renumber a log that has such gaps and no hole, so it gets an empty one after all ids.
+  -- Scripts renumber a log that has such gaps but no HOLE record. An empty HOLE record after all IDs prevents that.
   put(box, HOLE, WIDTH - 1, '-' .. digits(WIDTH - 1))
 end
 
-loadMarks(box) -- a damaged key fails before the first write
+-- Load the marks first, so that a damaged key fails the script before it has written anything.
+loadMarks(box)
 
 local ids = deleteEntries()
 survey(box)

@@ -1,10 +1,10 @@
--- Frees what a trimmed log leaves behind.
+-- Functions that free memory after the oldest entries of a log have been removed.
 
 --#include inbox.lua earlier.lua
 --#settings COLLAPSE REACHED RUN RELABELED ITEM_KEYS
 
--- Redis frees a stream in blocks of 4 KB, so trimming a small log frees nothing until it is written again.
--- If a step fails, the log stays as it is. first is its oldest entry.
+-- Rewrites a small log, so that it takes less memory. Redis frees a stream in blocks of 4 KB, so trimming a small log
+-- frees nothing. If a step fails, the log stays as it is. first is the log's oldest entry.
 local function compact(log, first)
   if redis.call('XLEN', log) * #first[2][2] >= 4096 then
     return
@@ -17,12 +17,14 @@ local function compact(log, first)
       redis.call('XADD', copy, entry[1], unpack(entry[2]))
     end
     redis.call('PEXPIRE', copy, string.format('%d', redis.call('PTTL', log)))
-    redis.call('COPY', copy, log, 'REPLACE') -- unlike RENAME, it drops the block's unused space
+    -- Unlike RENAME, COPY drops the block's unused space.
+    redis.call('COPY', copy, log, 'REPLACE')
   end)
   redis.pcall('DEL', copy)
 end
 
--- Removes what describes the notifications before an id. While the slot migrates, missing keys are errors.
+-- Removes the records of the notifications before an ID. It ignores errors, because a missing key causes one while the
+-- Cluster slot is migrating.
 local function forgetBefore(user, id)
   redis.pcall('DEL', user.index)
   pcall(forgetGroups, user, 0, id - 1)
@@ -31,8 +33,8 @@ local function forgetBefore(user, id)
   end
 end
 
--- Removes the entries about notifications before the id oldest from the keys that end with an item
--- (keyschema.WithItem). They are in the log's slot.
+-- Removes the notifications before the ID oldest from all keys that store something for each notification
+-- (keyschema.WithItem). Those keys are not declared, which works because they are in the log's slot.
 local function forgetItems(log, oldest)
   for suffix, command in string.gmatch(ITEM_KEYS, '(%S+) (%u+)') do
     local key = string.sub(log, 1, -#'log' - 1) .. suffix

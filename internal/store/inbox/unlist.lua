@@ -1,9 +1,11 @@
--- Removes notifications without a bell (emailonly.go). It works in a full Redis.
+-- Defines unlist, which removes email-only notifications (emailonly.go). It works in a full Redis.
 
 --#include remove.lua
 --#settings REACHED ITEM_KEYS
 
--- They leave holes, but no change for clients. The state's field unlisted gets the highest such id.
+-- Removes the notifications with these IDs, which must be in ascending order. Each leaves a HOLE record, so that
+-- clients see no gap. No change is recorded for clients, which never had them. The state's field unlisted records the
+-- highest removed ID.
 local function unlist(box, ids)
   local gone, texts = {}, {}
   nextChange(box)

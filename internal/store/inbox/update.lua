@@ -1,8 +1,12 @@
--- Replaces the message of a notification, and tells the user's devices.
+-- Replaces the message of a notification, and tells the user's devices. Each row is one user's edit.
 --
--- message is JSON, and isCopy is as in recall.lua. Returns {'1', revision, emailId if any}, or {'0'} if there is
--- no such notification. An event that its group's item does not show has the item's revision. It may also return the
--- reply of askForRoom.
+--   id       the ID of the notification, or of a group's event
+--   message  the new message, as JSON
+--   isCopy   as in recall.lua
+--
+-- A row's reply is {'1', the revision, the emailId if there is one}, or {'0'} if there is no such notification. For an
+-- event that its group's item does not show, the revision is the item's. The reply can also be that of askForRoom in
+-- reviseeach.lua.
 
 --#include reviseeach.lua edits.lua frame.lua revise.lua regroup.lua
 --#fields id:number message isCopy:bool
@@ -10,7 +14,8 @@
 local function update(box, op)
   local id, message = op.id, op.message
   local frame = frameOf(box, id)
-  -- It may be an event of a group, which e-mails list, and which is shown once the later ones are recalled.
+  -- The ID may be that of a group's earlier event. It must be edited too, because emails list it, and because the item
+  -- shows it again if the later events are recalled.
   if not frame or (op.isCopy and mayBeGroup(frame) and isEdited(box, id)) then
     local group = findGroup(box, id)
     if not group then

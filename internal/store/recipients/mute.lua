@@ -1,8 +1,10 @@
--- Mutes a thing or ends that, and tells the user's connections of a change. It works in a full Redis.
+-- Mutes or unmutes a resource for a user. If that is a change, it tells the user's connections. It works in a full
+-- Redis.
 --
--- KEYS  1 the user's mutes
--- ARGV  1 the member  2 '1' to mute  3 the most mutes  4 the channel  5 the message
--- Returns 1, or 0 if the user has too many.
+-- KEYS  1 the user's sorted set of mutes
+-- ARGV  1 the resource's member   2 '1' to mute   3 the maximum number of mutes
+--       4 the user's pub/sub channel   5 the message to publish there
+-- Returns 1, or 0 if the user has too many mutes.
 
 local mutes, member = KEYS[1], ARGV[1]
 if ARGV[2] ~= '1' then
@@ -15,7 +17,8 @@ elseif redis.call('ZCARD', mutes) >= ARGV[3] + 0 then
   return 0
 else
   local time = redis.call('TIME')
-  redis.call('ZREM', mutes, '') -- after this write a full Redis accepts the next
+  -- This removes nothing. A full Redis accepts ZADD only after a deletion.
+  redis.call('ZREM', mutes, '')
   redis.call('ZADD', mutes, string.format('%d', time[1] * 1000 + math.floor(time[2] / 1000)), member)
 end
 

@@ -1,6 +1,8 @@
--- The records of a user's unsubscribes, in KEYS[3]. From ARGV[first] on, each edit has three arguments: the field,
--- the record that must be there ('' for none, '*' for any), and the new record ('' for none).
--- A key of another type counts as empty, and so its unsubscribes as unknown.
+-- Functions that edit the hash in KEYS[3], which has the records of a user's unsubscribes. The edits begin at
+-- ARGV[first], and each has three arguments: the field, the record that must be there now ('' for none, '*' for any),
+-- and the new record ('' to delete it). If the key has another type than a hash, it counts as empty.
+--
+-- originsUnchanged reports whether all fields have the expected records.
 
 local function originsUnchanged(first)
   for i = first, #ARGV, 3 do
@@ -14,7 +16,7 @@ local function originsUnchanged(first)
   return true
 end
 
--- Call it after another write, so that a full Redis accepts it.
+-- Applies the edits. Call it after another write, so that a full Redis accepts them.
 local function editOrigins(first)
   for i = first, #ARGV, 3 do
     if ARGV[i + 2] == '' then

@@ -1,7 +1,7 @@
--- Stores a bounce in a contact, unless that has been removed or has another address by now.
+-- Stores a bounce in a user's contact. It does nothing if the contact has been removed, or has another address by now.
 --
 -- KEYS  1 the contact
--- ARGV  1 the address  2 the bounce
+-- ARGV  1 the address that has bounced   2 the bounce
 -- Returns 1.
 
 --#settings BOUNCE_FIELD

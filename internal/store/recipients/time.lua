@@ -1,2 +1,2 @@
--- Returns the reply of TIME. KEYS[1] only chooses the server of a Redis Cluster.
+-- Returns the reply of TIME. It does not read KEYS[1], which only selects the server in a Redis Cluster.
 return redis.call('TIME')

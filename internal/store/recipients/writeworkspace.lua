@@ -1,9 +1,12 @@
--- Replaces the record of a user's preferences in a workspace, and tells the user's connections.
+-- Replaces a user's preferences for one workspace, unless they have changed since the caller read them. It then tells
+-- the user's connections.
 --
--- KEYS  1 the user's workspaces  2 the user's state  3 as in write.lua
--- ARGV  1 to 5 as in write.lua  6 the workspace  7 the most workspaces, 0 for any number
---       8… the edits of origins.lua
--- Returns 1, 0 if the user has too many, or the record that is there instead.
+-- KEYS  1 the hash of the user's preferences by workspace   2 the user's state
+--       3 the records of unsubscribes, only if there are edits for them
+-- ARGV  1 the new record, or '' to delete it   2 the user's pub/sub channel   3 the message to publish there
+--       4 the record that must be there now, or '' for none   5 '1' to write even if Redis is full
+--       6 the workspace   7 the maximum number of workspaces, or 0 for no limit   8… the edits for origins.lua
+-- Returns 1, or 0 if the user has too many workspaces. After a concurrent change, it returns the current record.
 
 --#include origins.lua
 --#settings NO_WORKSPACES
@@ -20,7 +23,8 @@ elseif current == '' and ARGV[7] ~= '0' and redis.call('HLEN', hash) >= ARGV[7] 
   return 0
 else
   if ARGV[5] == '1' then
-    redis.call('HDEL', KEYS[2], '') -- after this write a full Redis accepts the next
+    -- This removes nothing. A full Redis accepts HSET only after a deletion.
+    redis.call('HDEL', KEYS[2], '')
   end
   redis.call('HSET', hash, workspace, ARGV[1])
   redis.call('HDEL', KEYS[2], NO_WORKSPACES)

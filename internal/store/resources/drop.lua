@@ -1,7 +1,8 @@
--- Removes members from a zset, unless their scores have risen meanwhile.
+-- Removes members from a sorted set, except for those whose scores have risen since the caller read them.
 --
--- KEYS  the zset
--- ARGV  the highest score to remove, then the members
+-- KEYS  1 the sorted set
+-- ARGV  1 the highest score to remove   2… the members
+-- Returns 1.
 
 for i = 2, #ARGV do
   local score = redis.call('ZSCORE', KEYS[1], ARGV[i])

@@ -1,4 +1,10 @@
--- The second step of Store.Add. score is from note.lua; without it, time is as there.
+-- Adds a user or a broadcast to a resource's list. This is the second step of Store.Add, after note.lua. The keys and
+-- the fields workspace, member and fraction are the arguments of joinThing in lists.lua.
+--
+--   score  the result of note.lua, or '' if that step was not needed
+--   time   without a score, when the notification is published, in Unix ms, or '' for now
+--
+-- Returns 1.
 
 --#include lists.lua
 --#keys members workspaces

@@ -1,21 +1,23 @@
--- Writes the lists of resources.go. A score is a time up to which the member stands for notifications. Scores are
--- rounded up, so that most publishes find theirs already there.
+-- Functions that write the lists of resources ("things") that resources.go describes. Each list is a sorted set. A
+-- member's score is a time that is not earlier than the member's newest notification about the resource.
 
 --#include inbox/clock.lua
 --#settings RETENTION KEEP_BESIDE_LOG SWEEP_MARGIN
 
+-- Rounds a time up to the next day, or to the next eighth of a retention that is under eight days. Most publishes then
+-- find their score already stored, and write nothing.
 local function scoreFor(time)
   local period = RETENTION < 8 * 86400000 and (RETENTION - RETENTION % 8) / 8 + 1 or 86400000
   return time - time % period + period
 end
 
--- Returns whether the member was missing, or had a lower score.
+-- Adds a member or raises its score. Returns false if the member already had that score or a higher one.
 local function addMember(key, member, score, fraction)
   return redis.call('ZADD', key, 'GT', 'CH', string.format('%d', score) .. (fraction or ''), member) == 1
 end
 
--- Makes a key last for life ms after a score, and drops the members that are older than forgetAfter ms. Returns
--- false if the key lasts that long already.
+-- Extends a list, so that it lasts until life ms after score. If it does, it also removes the members that are older
+-- than forgetAfter ms, and returns true. Returns false if the list lasts long enough already.
 local function keepList(key, score, life, forgetAfter)
   local left, needed = redis.call('PTTL', key), score + life - now
   if left >= needed - 1000 then
@@ -29,8 +31,9 @@ local function keepList(key, score, life, forgetAfter)
   return true
 end
 
--- Notes in a user's list that a thing lists the user. A thing drops the user at its first write after the
--- retention, expires within another, or else is swept.
+-- Adds a resource to a user's reverse list. The entry must outlast the user's entry in the resource's list, so that an
+-- erasure can find that. The resource's list drops the user at its first write after the retention. Without a write, it
+-- expires within a second retention, or a sweep cleans it.
 local function noteThing(key, thing, score)
   if addMember(key, thing, score) then
     local life = KEEP_BESIDE_LOG + 0
@@ -38,8 +41,8 @@ local function noteThing(key, thing, score)
   end
 end
 
--- Adds a user or a broadcast to a thing. workspace is the hash of the thing's workspace. A broadcast has a
--- fraction for its score (ref.go).
+-- Adds a user or a broadcast to the list members, which is for one resource in one workspace. It also adds workspace,
+-- the workspace's hash, to the resource's list workspaces. fraction is appended to a broadcast's score (ref.go).
 local function joinThing(members, workspaces, workspace, member, score, fraction)
   local life = KEEP_BESIDE_LOG + 0
   if addMember(members, member, score, fraction) and keepList(members, score, life, life) then

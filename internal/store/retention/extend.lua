@@ -1,8 +1,8 @@
--- Extends a user's keys if the log got its expiry under a shorter retention. It shortens none, and gives none an
--- expiry.
+-- Applies a longer retention to a user whose log got its expiry under a shorter one. It never shortens a key's life,
+-- and leaves a key without an expiry as it is.
 --
--- KEYS  the log, the state, and the other keys that follow the log
--- Returns 1 if it has extended the log.
+-- KEYS  1 the log   2 the user's state   3… the other keys whose lives follow the log's
+-- Returns 1 if it has extended the log, and otherwise 0.
 
 --#include inbox/clock.lua inbox/raise.lua
 --#settings RETENTION KEEP_LOG
@@ -13,7 +13,7 @@ if left <= 0 then
   return 0
 end
 
--- A key of another type yields an error, which is no number.
+-- If a key has the wrong type, pcall returns an error, which the next lines treat as a missing value.
 local newest = redis.pcall('XREVRANGE', log, '+', '-', 'COUNT', 1)[1]
 local last = tonumber(redis.pcall('HGET', state, 'last')) or newest and tonumber(string.match(newest[1], '^%d+'))
 if not last or now + left >= last + RETENTION then

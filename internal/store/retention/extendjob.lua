@@ -1,13 +1,15 @@
--- Extends the record of a finished broadcast, which edits and recalls need for as long as there are copies.
+-- Applies a longer retention to a finished broadcast. Edits and recalls need its record for as long as users have
+-- copies of it.
 --
--- KEYS  the job and its pages
--- Returns 1 if it has extended the job.
+-- KEYS  1 the broadcast's record   2… its pages
+-- Returns 1 if it has extended the record, and otherwise 0.
 
 --#include inbox/clock.lua
 --#settings LIFETIME KEEP_LOG
 
 local left = redis.call('PTTL', KEYS[1])
-if left <= 0 or redis.pcall('HEXISTS', KEYS[1], 'audience') ~= 0 then -- an announcement keeps that, and its end
+-- A record with an audience is an announcement, which has its own end.
+if left <= 0 or redis.pcall('HEXISTS', KEYS[1], 'audience') ~= 0 then
   return 0
 end
 

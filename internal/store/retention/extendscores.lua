@@ -1,8 +1,9 @@
--- Extends a key that ends with its scores (keyschema.WithScores). It shortens none.
+-- Applies a longer retention to a sorted set whose expiry follows its highest score (keyschema.WithScores). It never
+-- shortens the key's life.
 --
--- KEYS  the key
--- ARGV  its family's Life in ms
--- Returns 1 if it has extended the key.
+-- KEYS  1 the sorted set
+-- ARGV  1 the Life of the key's family, ms
+-- Returns 1 if it has extended the key, and otherwise 0.
 
 --#include inbox/clock.lua
 --#settings KEEP_BESIDE_LOG

@@ -1,13 +1,17 @@
--- Measures the start of a log: the entries up to an id, and those beyond a length.
+-- Measures the oldest entries of a log, which a lower retention or length limit would remove. A long log takes several
+-- calls.
 --
--- KEYS  the log
--- ARGV  1 the id  2 the length  3 where to begin, '-' at first  4 how many entries earlier calls have counted
--- Returns {entries, their bytes, the log's length, the oldest id or 0, where to continue or ''}.
+-- KEYS  1 the log
+-- ARGV  1 the newest ID that the retention would remove   2 the length limit
+--       3 where to continue, or '-' in the first call   4 how many entries the earlier calls have counted
+-- Returns {the number of entries, their bytes, the log's length, the first ID read or 0, where to continue or ''}.
 
-local MOST = 512 -- entries of a call
+-- A call stops once it has counted this many entries.
+local MOST = 512
 
 local length = redis.pcall('XLEN', KEYS[1])
-if type(length) ~= 'number' then -- another program's key is no log
+if type(length) ~= 'number' then
+  -- The key belongs to another program, and is no log.
   return { 0, 0, 0, 0, '' }
 end
 

@@ -1,13 +1,21 @@
--- Schedules the entries of a request and records their ids, all or nothing, and once: a repetition of the
--- request gets the same ids. Its keys are in several slots, so it is for a single server.
+-- Schedules all notifications ("entries") of a request, and stores their IDs in the request's record. It schedules
+-- either all or none, and only once: a repeated request gets the same IDs. Its keys are in several slots, so it runs
+-- only on a single server.
 --
--- KEYS  for each shard its two due zsets; the indexes of keys that ARGV 6 names; for each entry its user's hash; for
---       each entry its user's records; the request's record, whose field token has the newest attempt
--- ARGV  1 deadline by Redis's clock, Unix ms, as in store.lua   2 token of this attempt
---       3 maximum entries of a user   4 lifetime of a user's records, ms
---       5 the list of entries, as place in entries.lua takes it   6 the list for keyedEntries   7 … the entries
--- Returns {verdict, time in ms, value, replaced id, …}. Verdicts: 'added' or, if an earlier attempt has recorded some,
--- 'recorded', with the ids, separated by spaces; 'full', with the number of the entry; 'fenced'; 'late'.
+-- KEYS  In this order: the two due sets of each shard; the indexes of scheduleKeys that ARGV 6 refers to; for each
+--       entry, its user's hash of entries; for each entry, its user's set of request records; and the request's record,
+--       whose field token identifies the newest attempt.
+-- ARGV  1 the deadline by Redis's clock, Unix ms   2 this attempt's token
+--       3 the maximum number of entries for a user   4 the life of a user's set of request records, ms
+--       5 the list for place in entries.lua   6 the list for keyedEntries in replace.lua   7… the entries
+--
+-- Returns {result, Redis's time in ms, value, ID of a replaced entry, …}. The result is one of these:
+--
+--   added     The value has the new IDs, separated by spaces.
+--   recorded  An earlier attempt has scheduled the entries. The value has their IDs.
+--   full      A user has too many entries. The value is the number of the first entry that does not fit.
+--   fenced    A newer attempt has taken over the request.
+--   late      The deadline has passed.
 
 --#include entries.lua
 
@@ -31,7 +39,8 @@ if not stored[2] then
   end
 end
 
-for i = #KEYS - count, #KEYS - 1 do -- also for a repetition, whose response names the users again
+-- Do this for a repeated request too, because its stored response names the users again.
+for i = #KEYS - count, #KEYS - 1 do
   index(KEYS[i], record, ARGV[4])
 end
 if stored[2] then

@@ -1,8 +1,8 @@
--- Removes a user's entries that have a scheduleKey. It works when Redis is full.
+-- Cancels a user's scheduled entries that have a given scheduleKey. It works in a full Redis.
 --
--- KEYS  1 the user's hash   2 the user's index of keys
--- ARGV  1 the key's score
--- Returns {id, entry, id, entry, …}. There are several only while a move is pending.
+-- KEYS  1 the user's hash of entries   2 the user's index of scheduleKeys
+-- ARGV  1 the scheduleKey's score in that index
+-- Returns {ID, entry, ID, entry, …}. There is more than one entry only while a request that replaces one is unfinished.
 
 --#include replace.lua
 

@@ -1,8 +1,9 @@
--- Replaces the message of an entry, which may be pending (entry.go).
+-- Replaces the message of a scheduled entry. The message follows the entry's first line, or that of a pending entry
+-- after its head (entry.go).
 --
--- KEYS  1 the user's hash
--- ARGV  1 the id   2 the message
--- Returns 1, or 0 if the entry is gone.
+-- KEYS  1 the user's hash of entries
+-- ARGV  1 the entry's ID   2 the new message
+-- Returns 1, or 0 if the entry no longer exists.
 local entry = redis.call('HGET', KEYS[1], ARGV[1])
 if not entry then
   return 0

@@ -1,4 +1,5 @@
--- The steps of scheduling. add.lua takes them together, and place.lua, store.lua and index.lua one each.
+-- Functions for the steps of scheduling a notification. add.lua runs all steps in one script. place.lua, store.lua and
+-- index.lua each run one step.
 
 --#include redisx/lifetime.lua replace.lua
 
@@ -8,16 +9,20 @@ local micros = t[1] * 1000000 + t[2]
 local now = math.floor(micros / 1000)
 local ts = string.format('%d', now)
 
--- Gives new entries their ids, puts those into the due zsets, and returns them. KEYS begins with the two due zsets of
--- each shard (lane.go). For each entry, list has "<when>,<number of its key>,<user as in ids>;". when is Unix ms, or
--- '+' and ms from now; a past time becomes now. score returns the score for such a time.
+-- Assigns IDs to new entries, adds the IDs to the due sets, and returns them. KEYS must begin with the two due sets of
+-- each shard (lane.go).
+--
+-- For each entry, list has "<when>,<number of its due set in KEYS>,<escaped user ID>;". when is a time in Unix ms, or
+-- '+' and a delay in ms. A time in the past means now. score is a function that turns the time into the entry's score.
 local function place(list, score)
   local ids = {}
   for after, when, key, user in string.gmatch(list, '(%+?)(%d+),(%d+),([^;]*);') do
     local at = after == '+' and now + when or math.max(tonumber(when), now)
     local own = tonumber(key)
     local id
-    repeat -- the id is taken: accepted in the same µs, or before a clock step back
+    -- Try the next microsecond if the ID is taken. That happens if another entry was accepted in the same microsecond,
+    -- or if the clock has stepped back.
+    repeat
       id = string.format('%013d-%016d%03d-%s', at, micros, #ids, user)
       micros = micros + 1
     until not call('ZSCORE', KEYS[own + 1], id) and call('ZADD', KEYS[own], 'NX', score(at), id) == 1
@@ -27,8 +32,9 @@ local function place(list, score)
   return ids
 end
 
--- Takes each entry's hash. Returns the number of the first entry for which there is no room, as a string, or nil. An
--- entry that replaces another one needs no room. keyed is the result of keyedEntries.
+-- Checks that no user would have more than most entries. Returns the number of the first entry that does not fit, as a
+-- string, or nil. An entry that replaces another one needs no room. hashes has the key of each entry's user, and keyed
+-- is the result of keyedEntries.
 local function firstWithoutRoom(hashes, most, keyed)
   local has, seen = {}, {}
   for i, hash in ipairs(hashes) do
@@ -47,7 +53,8 @@ local function firstWithoutRoom(hashes, most, keyed)
   end
 end
 
--- Remembers in a user's records that the record of a request names the user. life is in ms.
+-- Adds a request's record to records, the set of all records that name a user. It also removes those that are older
+-- than life, in ms.
 local function index(records, record, life)
   call('ZADD', records, 'GT', ts, record)
   call('ZREMRANGEBYSCORE', records, '-inf', string.format('%d', now - life))

@@ -1,8 +1,10 @@
--- The steps for entries that have a scheduleKey (replace.go).
+-- Functions that let a scheduled entry replace an earlier one with the same scheduleKey (replace.go). Each user has an
+-- index, which is a sorted set of entries' IDs. Entries with the same scheduleKey have the same score in it.
 
 --#include redisx/lifetime.lua
 
--- Parses what appendKeyed has written. Returns {index, score} by the number of each entry that has a scheduleKey.
+-- Parses the list that appendKeyed has written. Returns a table from the number of each entry that has a scheduleKey to
+-- {index, score}. The other functions take such a pair as their argument key.
 local function keyedEntries(list)
   local keyed = {}
   for entry, key, score in string.gmatch(list, '(%d+),(%d+),(%d+);') do
@@ -11,7 +13,7 @@ local function keyedEntries(list)
   return keyed
 end
 
--- Returns the IDs of the user's entries that have a scheduleKey.
+-- Returns the IDs of the user's entries that have this scheduleKey.
 local function idsWithKey(hash, key)
   local ids = {}
   for _, id in ipairs(redis.call('ZRANGEBYSCORE', key.index, key.score, key.score)) do
@@ -22,7 +24,7 @@ local function idsWithKey(hash, key)
   return ids
 end
 
--- Adds an entry to the index. Delivering or canceling an entry by its ID leaves it in the index, so the index is
+-- Adds an entry to the index. Delivering an entry, or canceling it by its ID, leaves it in the index. So the index is
 -- cleaned whenever more than half of it is stale. now is in Unix ms.
 local function addToIndex(hash, key, id, now)
   if redis.call('ZCARD', key.index) > 2 * redis.call('HLEN', hash) then
@@ -33,14 +35,15 @@ local function addToIndex(hash, key, id, now)
     end
   end
 
-  local week = 7 * 24 * 3600 * 1000 -- an outage may delay the entry
+  -- Keep the index for a week after the entry is due, because an outage may delay the entry.
+  local week = 7 * 24 * 3600 * 1000
   local life = string.format('%d', math.max(tonumber(string.sub(id, 1, 13)) - now, 0) + week)
   redis.call('ZADD', key.index, key.score, id)
   redis.call('PEXPIRE', key.index, longerLife(key.index, life))
 end
 
--- Removes the other entries with the key of the entry id, and appends their IDs to replaced. It spares a pending entry
--- that was accepted later, which replaces this one if its own request succeeds.
+-- Removes the other entries that have the same scheduleKey as the entry id, and appends their IDs to replaced. It keeps
+-- a pending entry that was accepted later, because that entry will replace this one if its own request succeeds.
 local function replaceOthers(hash, key, id, replaced)
   for _, other in ipairs(idsWithKey(hash, key)) do
     local isLater = string.sub(other, 15, 33) > string.sub(id, 15, 33)

@@ -1,9 +1,10 @@
--- Makes pending entries (entry.go) ordinary ones, or removes them. An entry that is kept replaces the others with its
--- scheduleKey.
+-- Confirms or removes pending entries (entry.go). A confirmed entry becomes an ordinary one, and replaces the user's
+-- other entries with the same scheduleKey.
 --
--- KEYS  for each entry, its user's hash; the indexes of keys that ARGV 2 names
--- ARGV  1 '1' to keep the entries, '0' to remove them   2 the list for keyedEntries   3 … the ids
--- Returns {'settled', time in ms, id of each entry that it removed or replaced, …}.
+-- KEYS  for each entry, its user's hash of entries; then the indexes of scheduleKeys that ARGV 2 refers to
+-- ARGV  1 '1' to confirm the entries, or '0' to remove them   2 the list for keyedEntries in replace.lua
+--       3… the entries' IDs
+-- Returns {'settled', Redis's time in ms, the ID of each entry that was removed or replaced, …}.
 
 --#include entries.lua
 
@@ -14,7 +15,8 @@ for i = 1, #ARGV - 2 do
   local entry = call('HGET', hash, id)
   local head, commit, record = string.match(entry or '', '^(%?(%d+) (%d+)\n)')
 
-  -- This is also done for an entry that is no longer pending, because release 0.11.0 may have settled it.
+  -- Do this even if the entry is no longer pending. A node of release 0.11.0 may have confirmed it without replacing
+  -- the others.
   if entry and keep and keyed[i] then
     replaceOthers(hash, keyed[i], id, reply)
   end

@@ -1,8 +1,11 @@
--- Stores a discard, also in a full Redis. If there are too many, it replaces the oldest, unless that is still needed.
+-- Stores a discard, which is the operator's order to skip the messages from a period. If MOST discards are stored
+-- already, it replaces the one that ended first, provided that it ended more than KEPT ms ago. It works in a full
+-- Redis.
 --
--- KEYS  the state
--- ARGV  1 a new version   2 the discard's field   3 its start, Unix ms   4 its end, or 0 for now
--- Returns its end, 0 if that is not after its start, or -1 if there is no room.
+-- KEYS  1 the hash of the pause and the discards
+-- ARGV  1 a new version of that hash   2 the discard's field
+--       3 the period's start, Unix ms   4 its end, or 0 for now
+-- Returns the period's end. Returns 0 if the end is not after the start, and -1 if there are too many discards.
 
 --#settings MOST KEPT
 
@@ -11,7 +14,8 @@ local t = redis.call('TIME')
 local now = t[1] * 1000 + math.floor(t[2] / 1000)
 
 if before == 0 or before > now then
-  before = now + 1 -- with what this millisecond has published
+  -- Add one, so that the period includes the notifications of the current millisecond.
+  before = now + 1
 end
 if before <= since then
   return 0
@@ -36,6 +40,7 @@ if not stored and redis.call('HLEN', state) >= MOST and not makeRoom() then
   return -1
 end
 
-redis.call('HDEL', state, 'version') -- a full Redis accepts HSET only after a deletion
+-- A full Redis accepts HSET only after a deletion.
+redis.call('HDEL', state, 'version')
 redis.call('HSET', state, 'version', version, field, string.format('%.0f', math.max(before, tonumber(stored or '0'))))
 return before

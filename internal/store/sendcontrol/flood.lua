@@ -1,8 +1,9 @@
--- Counts an e-mail in its reader's sliding window, unless its flow has reached the limit. It works in a full Redis.
+-- Counts a message toward a user's flood limit (flood.go), unless its source has reached the limit within the sliding
+-- window. A message that was counted before is not counted twice. It works in a full Redis.
 --
--- KEYS  the reader's e-mails
--- ARGV  1 the e-mail's member   2 the limit   3 the window, ms
--- Returns 1 if the e-mail counts, also if it did before, else 0.
+-- KEYS  1 the sorted set of the user's recent messages
+-- ARGV  1 the message's member (MessageKey)   2 the limit   3 the window's length, ms
+-- Returns 1 if the message may be sent, and otherwise 0.
 
 --#include redisx/lifetime.lua
 

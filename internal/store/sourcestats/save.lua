@@ -1,9 +1,10 @@
--- Changes the recent flows, unless another node has done so since they were read. It works in a full Redis, which a
--- flood may have filled.
+-- Changes the hash of recently active sources, unless another node has changed it since the caller read it. It works in
+-- a full Redis, because the flood that it records may be what has filled Redis.
 --
--- KEYS  the flows
--- ARGV  1 the version that was read   2 a new one   3 a field   4 its value, or '' to remove it, …
--- Returns 1 if it has changed them, else 0.
+-- KEYS  1 the hash
+-- ARGV  1 the version that the caller has read   2 a new version
+--       3… pairs of a field and its new value, which is '' to remove the field
+-- Returns 1 if it has changed the hash, and otherwise 0.
 
 --#include redisx/lifetime.lua
 --#settings KEPT
@@ -24,7 +25,8 @@ for i = 1, #changes, 2 do
   end
 end
 
-redis.call('HDEL', flows, unpack(removed)) -- a full Redis accepts HSET only after a deletion
+-- Always delete first, because a full Redis accepts HSET only after a deletion.
+redis.call('HDEL', flows, unpack(removed))
 redis.call('HSET', flows, unpack(written))
 redis.call('PEXPIRE', flows, longerLife(flows, KEPT))
 return 1

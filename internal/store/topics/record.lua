@@ -1,10 +1,11 @@
--- Records the deletion of a topic, and turns its members into the deletion's snapshot if it needs one.
+-- Records that a topic is being deleted (deletion.go). If the topic's broadcasts still need its members, it renames the
+-- set of members, which becomes the deletion's snapshot.
 --
--- KEYS  1 the topic's members, 2 its deletions, 3 the snapshot
--- ARGV  1 the time of the deletion (Unix ms)
---       2 the lifetime of the record and the snapshot (ms)
---       3 the record, without its last field (deletion.go)
---       4 '1' if it needs a snapshot
+-- KEYS  1 the topic's members   2 the topic's deletions   3 the snapshot
+-- ARGV  1 the time of the deletion, Unix ms
+--       2 the life of the record and the snapshot, ms
+--       3 the deletion's record, without its last field
+--       4 '1' if a snapshot is needed
 --       5 '0' if the topic has no unfinished broadcast
 -- Returns how many members the topic had.
 local members, deletions, snapshot = KEYS[1], KEYS[2], KEYS[3]
@@ -15,7 +16,8 @@ if count == 0 and ARGV[5] == '0' then
   return 0
 end
 
-redis.call('ZREM', deletions, '') -- after this write a full Redis accepts the others
+-- This removes nothing. A full Redis accepts the following writes only after a deletion.
+redis.call('ZREM', deletions, '')
 
 local saved = needsSnapshot and count or 0
 if saved > 0 then
@@ -23,12 +25,14 @@ if saved > 0 then
   redis.call('PEXPIRE', snapshot, life)
 end
 
--- The records stay in the order of the snapshots, even if an earlier request gets here later.
+-- The new record always sorts last, even if its request began before the previous one. That keeps the records in the
+-- same order as their snapshots.
 local newest = redis.call('ZRANGE', deletions, -1, -1, 'WITHSCORES')
 local score = math.max(at, (newest[2] or 0) + 0.002)
 redis.call('ZADD', deletions, string.format('%.3f', score), string.format('%s %d', ARGV[3], saved))
 
--- Two deletions in a row that keep nothing say no more than the second, so emptying a topic often costs no memory.
+-- If neither this deletion nor the previous one keeps anything, the previous record adds no information. Removing it
+-- means that an app can empty a topic again and again without using more memory.
 if not needsSnapshot and string.find(newest[1] or '', ' 0 false 0$') then
   redis.call('ZREM', deletions, newest[1])
 end

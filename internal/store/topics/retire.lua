@@ -1,8 +1,8 @@
--- Moves a deleted topic from a user's topics to the former ones. It writes nothing for a user who has been removed or
--- erased meanwhile. The removal comes first, which makes a full Redis accept the rest.
+-- Moves a deleted topic from a user's set of topics to the user's set of former topics. It writes nothing if the user
+-- has been removed from the topic or erased meanwhile. It works in a full Redis, because it begins with a deletion.
 --
--- KEYS  1 the user's topics, 2 the former ones
--- ARGV  1 the topic, 2 the lifetime of its snapshot (ms)
+-- KEYS  1 the user's topics   2 the user's former topics
+-- ARGV  1 the topic   2 the life of the topic's snapshot, ms
 -- Returns 0.
 local topics, former, topic, life = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 
