@@ -1,5 +1,6 @@
--- Part of the publish script. It records when a notification with a ttl expires, so that unread counts can leave it out
--- afterwards. The times are in the user's sorted set expiring, which maps an ID to Unix ms.
+-- Part of the publish script. It records when a notification with a `ttl` expires, so that unread counts can leave it
+-- out afterwards. The times are in the user's sorted set `expiring`, which maps an ID to Unix ms. An email-only
+-- notification (`noBell`) gets the time 1, so it counts as expired from the start.
 
 --#include redisx/lifetime.lua
 --#settings LOG_LENGTH KEEP_BESIDE_LOG
@@ -20,7 +21,8 @@ local function pruneExpiring(n)
   end
 end
 
--- Records that entry, which was just appended for the notification n, expires at the time ends.
+-- Records when a notification expires. `n` is the notification's row of arguments (start.lua), `entry` is the log entry
+-- that was just appended for it (append.lua), and `ends` is the expiry time in Unix ms.
 local function noteExpiry(n, entry, ends)
   redis.pcall('ZADD', n.expiring, ends, entry.id)
   redis.pcall('PEXPIRE', n.expiring, longerLife(n.expiring, KEEP_BESIDE_LOG))
@@ -28,8 +30,8 @@ local function noteExpiry(n, entry, ends)
     pruneExpiring(n)
   end
 
-  -- length.lua cuts a very short log without a scan unless the field trim1 exists. Create that field, so that the cut
-  -- does not ignore the separate limit for email-only notifications.
+  -- If LOG_LENGTH is below 10, length.lua cuts the log without a scan, unless the user's state has the field `trim1`.
+  -- Create that field, because such a cut would ignore the separate limit for email-only notifications.
   if LOG_LENGTH < 10 and n.noBell then
     redis.pcall('HSETNX', n.state, 'trim1', '')
   end

@@ -2,9 +2,12 @@
 -- ("forgets") the rest. This file chooses which events to forget. inbox/earlier.lua describes how held events are
 -- stored.
 --
--- A group always holds its first event and its last RECALLABLE + 1 events. An event in between is held only if its
--- fallback is still pending, and a message could be lost or late without it. Events with the same kind and fallback
--- form a class (inbox/owed.lua). Of each class's pending events, the group holds:
+-- A group holds its last RECALLABLE + 1 events, and also its first event. An event in between is held only if its
+-- fallback is still pending, and a message could be lost or late without it. Once an event is past the retention, it is
+-- forgotten unless it is among the last RECALLABLE + 1. That applies to the first event too.
+--
+-- Events with the same kind, fallback and urgency form a class (inbox/owed.lua). Within the limits below, the group
+-- holds these pending events of each class:
 --
 --   - The oldest, whose message is due first.
 --   - The newest. If the oldest is skipped, for example after an ack or a recall, the newest causes the message for all
@@ -15,10 +18,11 @@
 --#include inbox/earlier.lua
 --#settings RECALLABLE
 
--- An event is held for being rare only while the group holds fewer than this many events before its last ones.
+-- An event is held for being rare only while the group holds fewer than this many older events. The events that are
+-- held for being the last on a timer do not count.
 local MOST_RARE = 8
--- Up to MANY_CLASSES, a group holds the events of every class. From there up to MOST_CLASSES, it accepts a further
--- class only if no earlier class has the same kind.
+-- A group holds the pending events of its first MANY_CLASSES classes. From there up to MOST_CLASSES, it accepts a
+-- further class only if no accepted class has the same kind.
 local MANY_CLASSES = 16
 local MOST_CLASSES = 100
 -- A group holds at most this many events for being the last on a timer.
@@ -28,7 +32,7 @@ local MOST_CLOCKS = 2
 -- Once the list of forgotten kinds has this many bytes, a further kind turns it into '*'.
 local MOST_KIND_BYTES = 64
 
--- Returns the index of a class's first pending event after the given index, or nil.
+-- Returns the index of the first pending event of the given class after the index `after`, or nil.
 local function nextOfClass(events, after, class)
   for i = after + 1, #events do
     if string.find(events[i], class, 1, true) and isOwed(events[i]) then
@@ -37,7 +41,8 @@ local function nextOfClass(events, after, class)
   end
 end
 
--- Reports whether fewer than half of the group's last RECALLABLE + 1 events belong to a class.
+-- Reports whether the given class is rare. It is rare if fewer than half of the group's last RECALLABLE + 1 events
+-- belong to it.
 local function isRare(events, class)
   local count = 0
   for i = #events - RECALLABLE, #events do
@@ -46,8 +51,9 @@ local function isRare(events, class)
   return 2 * count <= RECALLABLE
 end
 
--- Returns the timer ("clock") that an event waits for, for each channel on which it is pending. The timer is its digest
--- window if it has joined one, and otherwise its planner's entry in the queue of fallbacks.
+-- Returns a table that maps each channel on which `event` is pending to the timer ("clock") that it waits for there. If
+-- the event has joined a digest, the timer is that digest's window. Otherwise it is the ID of the event's planner,
+-- which is the event whose entry in the queue of fallbacks it shares.
 local function clocksOf(event)
   local clocks = {}
   for channel, window in string.gmatch(string.match(event, '^.* (.*)'), '(%l+)(@?%d*)%??,') do
@@ -56,8 +62,9 @@ local function clocksOf(event)
   return clocks
 end
 
--- Reports whether an event must be held because it is the last one that waits for some timer. successor is the next
--- pending event of its class. ended counts the class's timers so far, by channel, and is updated.
+-- Reports whether `event` must be held because it is the last one that waits for some timer. `successor` is the next
+-- pending event of its class. `ended` counts, for each channel, the class's timers whose last event has been seen. This
+-- function updates those counts.
 local function endsClock(event, successor, ended)
   local later, ends = clocksOf(successor), false
   for channel, clock in pairs(clocksOf(event)) do
@@ -83,8 +90,9 @@ local function noteForgotten(group, kind)
   end
 end
 
--- Returns the events to forget, as a set of indexes into group.events. When it forgets a pending event, it adds that
--- event to the count of the next pending event of the same class, so that the message still counts it.
+-- Returns the events to forget, as a set of indexes into `group.events`. When it forgets a pending event, it adds that
+-- event to the count of the next pending event of the same class, so that the message still counts it. It does so only
+-- if the group holds an older pending event of that class. Otherwise no message counts the forgotten event.
 local function eventsToForget(group)
   local events, forgotten = group.events, {}
   local classes, kinds = {}, {}
@@ -102,8 +110,8 @@ local function eventsToForget(group)
     local newest = followed and not successor
     local clockEnd = successor and clockEnds < MOST_CLOCK_ENDS and endsClock(event, events[successor], followed)
     local rare = successor and held < MOST_RARE and isRare(events, class)
-    -- An event without a note is from an older release, and may be pending if the group has a fallback. There are at
-    -- most six such events.
+    -- An older release stores an event without its note, the text after the ID that says which fallbacks are pending
+    -- (inbox/owed.lua). If the group has a fallback (`members.f`), such an event may be pending, so it is held.
     local mayBeOwed = not kind and group.members.f
     local needed = i == 1 or oldest or newest or clockEnd or rare or mayBeOwed
 

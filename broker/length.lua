@@ -2,22 +2,25 @@
 -- (workspace and kind), XADD can simply cut off the oldest. Otherwise the node must scan the log to choose what to
 -- remove (inbox/trim.go), and this file decides when to ask for that.
 --
--- It remembers what it knows in the field trim1 of the user's state, which has one of two forms:
+-- It remembers what it knows in the field `trim1` of the user's state, which has one of two forms:
 --
---   <length> <seq> <source>  All entries up to the sequence number seq have this source. If a script that does not know
---                            the field appends an entry, seq no longer matches, and the field is ignored.
---   <length> <seq> <limit>   The log needs a scan once it has more than limit entries. That cannot happen up to seq.
+--   <length> <seq> <source>  All entries up to the sequence number `seq` have this source. If a script that does not
+--                            know the field appends an entry, `seq` no longer matches, and the field is ignored.
+--   <length> <seq> <limit>   The log needs a scan once it has more than `limit` entries. Its size is not checked again
+--                            until an entry's sequence number exceeds `seq`.
 --
--- length is the length limit for which the field was written. The field is ignored if that limit has changed.
+-- `length` is the length limit for which the field was written. The field is ignored if that limit has changed.
 
 --#include start.lua inbox/flow.lua
 --#settings LOG_LENGTH MAXLEN
 --#fields user
 
--- Call this before entry is appended. plan is the value of trim1. Returns the field's new value, and whether XADD may
--- cut the log. If the log needs a scan, it adds the user to the first line of the reply.
+-- Call this before `entry` is appended. `plan` is the value of `trim1`. Returns the field's new value (nil if there is
+-- nothing to store), and whether XADD may cut the log. If the log needs a scan, it adds the user to the first line of
+-- the reply (start.lua).
 local function checkLength(n, entry, plan)
-  -- A scan protects a tenth of the length for each source. For such a short log, that is no entry at all.
+  -- A scan lets each source keep its newest LOG_LENGTH / 10 entries, even if they are beyond the length limit (Spared
+  -- in inbox/spare.go). If LOG_LENGTH is below 10, that rounds down to none, so XADD may cut without a scan.
   if LOG_LENGTH < 10 and not plan and not n.noBell then
     return nil, true
   end
@@ -35,7 +38,7 @@ local function checkLength(n, entry, plan)
   local room = limit - redis.call('XLEN', n.log) - 1
   if room < 0 then
     lines[1] = lines[1] .. ' ' .. n.user
-    -- Ask again after another tenth of the length, in case this scan fails.
+    -- In case this scan fails, check again after another LOG_LENGTH / 10 entries.
     room = math.floor(LOG_LENGTH / 10)
   end
   return string.format('%s %d %d', MAXLEN, entry.seq + room, limit), false

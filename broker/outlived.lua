@@ -18,7 +18,8 @@ local function reaches(steps, id)
   return false
 end
 
--- Removes from a hash of devices those whose records cover only notifications before the ID horizon.
+-- `key` is a hash with a record for each device. Removes the devices whose records cover only notifications with IDs
+-- below `horizon`.
 local function forgetDevices(key, horizon)
   local fields = redis.pcall('HGETALL', key)
   for i = 1, #fields, 2 do
@@ -34,7 +35,8 @@ local function forgetOutlived(user)
     forgetDevices(key, horizon)
   end
 
-  -- A change is never older than its notification, so a change before the horizon is no longer needed.
+  -- A change is never older than its notification. So a change that was made before `horizon` describes a notification
+  -- that is past the retention.
   for _, sort in ipairs({ CHANGED, REMOVER }) do
     redis.pcall('ZREMRANGEBYSCORE', user.changes, span(sort, 0, horizon - 1))
   end

@@ -2,13 +2,14 @@
 -- one. A group's inbox item takes the ttl and the buttons of its newest event. So an event starts a new group if
 -- joining would shorten the life of an event of another kind, or would hide that event's buttons.
 --
--- In this file, group is the result of loadGroup in group.lua, and n is the new event's row.
+-- In this file, `group` is the result of loadGroup in group.lua, and `n` is the new event's row of arguments
+-- (start.lua). A frame is the JSON of a stored notification. inbox/earlier.lua explains held and forgotten events.
 
 --#include start.lua inbox/frame.lua inbox/earlier.lua
 --#settings RETENTION
 --#fields ttl? eventKind?
 
--- Returns the frame of the group's event at index i, or nil if the event was recalled.
+-- Returns the frame of the group's event at index `i`, or nil if the frame is gone or must never be shown again.
 local function heldFrame(group, i)
   if i > group.known then
     return group.newFrames[i]
@@ -20,10 +21,12 @@ local function heldFrame(group, i)
   return member and string.match(member, '^e%d+ (.*)')
 end
 
--- Reports whether the notification with these fields is still in the inbox after the given time.
+-- Reports whether the notification with the given fields expires later than `time`, considering both its ttl and the
+-- retention.
 local function outlives(fields, time) return math.min(fields.expiresAt or math.huge, fields.ts + RETENTION) > time end
 
--- Reports whether the group has an event of another kind than n that would outlive n's ttl.
+-- Reports whether the group may have an event that would outlive the new event `n`, and whose kind differs from `kind`,
+-- the new event's kind.
 local function otherKindOutlives(group, n, kind)
   -- A forgotten event's ttl is unknown, so assume that a forgotten event of another kind lives longer.
   if group.tally.count > #group.events and group.forgottenKinds ~= '.' and group.forgottenKinds ~= n.eventKind then
@@ -57,7 +60,7 @@ local function hasButtons(frame)
   return false
 end
 
--- Reports whether n must start a new group. text is the tail of its frame (notify.AppendTail).
+-- Reports whether the new event `n` must start a new group. `text` is the tail of its frame (notify.AppendTail).
 local function needsNewGroup(group, n, text)
   local frame = heldFrame(group, #group.events)
   local mayHaveButtons = frame and string.find(frame, '"actions"', 1, true)

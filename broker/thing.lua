@@ -2,9 +2,9 @@
 -- user has muted the resource. On a single server, it also adds the user to the resource's index (package resources).
 -- On a Cluster, Go has done that before the call.
 --
---   mute    the resource's member in the user's sorted set mutes; missing if the notification's kind ignores mutes
+--   mute    the resource's member in the user's sorted set `mutes`; missing if the notification's kind ignores mutes
 --   thing   the resource's resources.Name; missing if the user need not be indexed
---   member  the user's ID without escapes; missing if it equals user
+--   member  the user's ID without escapes; missing if it equals the field `user`, or if `thing` is missing
 
 --#include start.lua
 --#include things/lists.lua if SINGLE_SERVER
@@ -19,9 +19,12 @@ local function applyMute(n)
   end
 end
 
--- Adds the user to the resource's index, unless the user is there already. The keys are computed here, which only a
--- single server allows. last is the ID of the user's newest notification, or nil. It is used instead of the clock if it
--- is later, because the new ID will be later still.
+-- Adds the user to the resource's index, and the resource to the user's sorted set `things`. It does neither if that
+-- set already has the resource with the current score (scoreFor in resources/lists.lua). The keys are computed here,
+-- which only a single server allows.
+--
+-- `last` is the ID of the user's newest notification, or false if there is none. IDs are times in Unix ms. If `last` is
+-- ahead of the clock, the score is computed from it instead, because the new ID will be later still.
 local function listUser(n, last)
   if SINGLE_SERVER and n.thing then
     local key, score = string.sub(n.log, 1, -#'log' - 1) .. 'things', scoreFor(math.max(now, (last or 0) + 0))

@@ -1,5 +1,6 @@
--- Part of the publish script for groups. It records when a group's forgotten events were published. If the operator
--- discards the messages from a period, Herald can then subtract that period's events from the group's count.
+-- Part of the publish script for groups. For a group that has a fallback, it records when the forgotten events
+-- (hold.lua) were published. If the operator discards the messages from a period, Herald can then subtract that
+-- period's events from the group's count.
 --
 -- The times are in the group's member 't'. It has the ID of the group's first event, and then a list of periods
 -- ("runs"), oldest first. Each run is ' <kind>,<first time, Unix ms>,<ms until the last time>,<number of events>'.
@@ -38,7 +39,8 @@ local function mergeRuns(member)
   return string.match(member, '^%S+') .. table.concat(merged)
 end
 
--- Adds a forgotten event to members.t. event is its text in the member 'h' (inbox/earlier.lua).
+-- Adds a forgotten event's time to `members.t`. `event` is the event's text in the member 'h' (inbox/earlier.lua), and
+-- `frame` contains its JSON.
 local function noteTime(members, event, frame)
   local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true)))
   local published = string.match(head, ',"sentAt":(%d+)') or string.match(head, ',"ts":(%d+)')

@@ -6,13 +6,14 @@
 --
 -- The operations are:
 --
---   begin    Stores a new, unconfirmed marker, unless one is pending. Returns {number, time added} if the caller must
---            queue that resend, or {number} if it is queued already.
+--   begin    Stores a new, unconfirmed marker, unless a resend is already pending. If the marker, new or old, is
+--            unconfirmed, it returns {number, time added}, and the caller must queue that resend. Otherwise the resend
+--            is queued already, and it returns {number}.
 --   confirm  Records that the resend has been queued.
---   advance  Replaces a pending receiver. Returns {1} if no receiver is left.
+--   advance  Removes the receiver that is done, and adds those that are pending instead. Returns {1} if none is left.
 --   remove   Deletes the marker.
 --
--- The last three do nothing if the marker has another number. They return {} unless stated otherwise.
+-- The last three do nothing if the marker is missing or has another number. They return {} unless stated otherwise.
 
 --#include redisx/lifetime.lua
 --#settings LIFE

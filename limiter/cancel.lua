@@ -4,7 +4,8 @@
 -- KEYS  1 the window's key
 -- ARGV  1 when the cost was admitted, in µs by Redis's clock
 --       2 the cost
--- Returns how much it has refunded. It searches only the newest DEPTH entries, so that can be less than the cost.
+-- Returns how much it has refunded. That can be less than the cost, because the entry may have been removed already,
+-- and because the script searches only the newest DEPTH entries.
 
 --#include window.lua
 
@@ -13,8 +14,8 @@ local DEPTH = 1000
 local key, admitted, missing = KEYS[1], ARGV[1] + 0, ARGV[2] + 0
 local found = redis.call('ZRANGE', key, '+inf', ARGV[1], 'BYSCORE', 'REV', 'WITHSCORES', 'LIMIT', 0, DEPTH)
 
--- Take the cost out of any entries from that microsecond. They leave the window together, so it does not matter which
--- of them had it.
+-- Take the cost out of any entries that were admitted in the given microsecond. They leave the window together, so it
+-- does not matter which of them had the cost.
 local entries = {}
 for i = 1, #found, 2 do
   local at, sum, cost, skew = parse({ found[i], found[i + 1] })
@@ -24,9 +25,9 @@ for i = 1, #found, 2 do
   if missing == 0 then break end
 end
 
--- Each member contains a running sum, so all entries from the first changed one on must be rewritten. Go from the
--- oldest to the newest, so that no new member equals an old one. Add before removing, so that the key is never empty,
--- which would lose its expiry.
+-- Each member contains a running sum, so the oldest changed entry and all newer ones must be rewritten. Go from the
+-- oldest to the newest, so that no new member equals an old one. Add each new member before removing the old one,
+-- because Redis deletes an empty sorted set, and the key would then be created again without its expiry.
 local cancelled = 0
 for i = #entries, 1, -1 do
   local e = entries[i]

@@ -2,9 +2,12 @@
 --
 -- KEYS     session:<handle> for each session
 -- ARGV[1]  the sliding lifetime, ms
--- ARGV[2]  the margin, ms. The write can be deferred only for a session that will live longer than this without it.
+-- ARGV[2]  the margin, ms. Recording a session's use can be deferred only if both the session's remaining life and the
+--          sliding lifetime are longer than the margin.
 --
--- Returns the same values as use.lua. A session's expiry is 0 if the caller must run use.lua for it now.
+-- Returns five values for each session, in the same format as use.lua. The expiry and `lastUsedAt` are those that the
+-- session would have if its use were recorded now. The expiry is 0 if the write cannot be deferred, and the caller must
+-- then run use.lua now. If there is no such live session, the expiry is 0 and the user ID is ''.
 
 --#include session.lua
 

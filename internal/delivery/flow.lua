@@ -3,8 +3,8 @@
 
 --#include score.lua
 
--- Parses an item's member (see itemsKey in store.go). Returns when the item was added, and the bucket of its source, or
--- nil if the member has none.
+-- Parses an item's sorted-set member (see itemsKey in store.go). Returns when the item was added, and its bucket, which
+-- is a hash of its source. The bucket is nil if the member does not contain one.
 local function parseMember(member)
   return string.match(member, '^%S+ (%d+)') or '0', string.match(member, '^%S+ %d+ %d+ %d+/(%d+) ')
 end

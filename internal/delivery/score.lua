@@ -20,7 +20,7 @@ end
 -- This is added to the rank of a postponed item to mark it as resumable.
 local RESUMABLE = 0.25
 
--- Returns the score of an item that is claimed or postponed until time, in Unix ms.
+-- Returns the score of an item that is claimed or postponed until `time`, which is in Unix ms.
 local function postponedScore(rank, time, resumable)
   return string.format('%.3f', time + (rank + (resumable and RESUMABLE or 0)) / RANKS)
 end
@@ -29,8 +29,9 @@ local function isResumable(score)
   return tonumber(score) % 1 * RANKS - rankOf(score) > RESUMABLE / 2
 end
 
--- Returns the score of a waiting item. added is when it was added, in Unix ms, as a string. bucket is nil for an item
--- without a source. If further digits follow the bucket's own, they are used as the time instead of added.
+-- Returns the score of a waiting item. `added` is when the item was added, in Unix ms, as a string. `bucket` is the
+-- hash of its source, or nil for an item without a source. `bucket` may be followed by the digits of Item.Ready (see
+-- itemsKey in store.go). Those digits then take the place of `added`.
 local function waitingScore(rank, bucket, added)
   local padded = string.rep('0', TIME_DIGITS - #added) .. added
   if bucket then
@@ -51,7 +52,7 @@ local function bucketOf(score)
   return tonumber(bucket) >= FIRST_BUCKET and bucket or nil
 end
 
--- Returns the range of scores of all waiting items that have the same rank and source as the given score.
+-- Returns the lowest and the highest possible score of a waiting item with the same rank and bucket as the given score.
 local function boundsOf(score)
   local rank, bucket = rankOf(score), bucketOf(score)
   local latest = string.rep('9', PERIOD_DIGITS)

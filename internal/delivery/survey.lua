@@ -1,10 +1,13 @@
--- Reports which sources have items waiting in a queue. It visits the first 50 sources in the order of their scores. If
--- there are more, it also samples 100 evenly spaced items, which finds every source that has over 1% of the waiting
--- items. A source with items of several ranks is reported once for each rank.
+-- Reports which sources have items waiting in a queue. It works on ranges of scores. A range holds the waiting items
+-- with one rank and one bucket (score.go). A bucket is a hash of the source, and changes about every 11 days. So a
+-- source can have several ranges, and each is reported separately.
+--
+-- The script visits the first 50 ranges in the order of their scores. If it finds that many, it also samples 100 evenly
+-- spaced items, which finds every range that has over 1% of the waiting items.
 --
 -- KEYS  1 the items
--- Returns Redis's time in ms, and then four values for each source: one of its scores, its number of items, the member
--- of its oldest item, and the member of its newest item.
+-- Returns Redis's time in ms, and then four values for each range: one of its scores, its number of items, the member
+-- of its first item, and the member of its last item.
 
 --#include flow.lua
 
@@ -14,7 +17,8 @@ local t = redis.call('TIME')
 local reply = { string.format('%.0f', t[1] * 1000 + math.floor(t[2] / 1000)) }
 local seen = {}
 
--- Adds the source of a score to the reply, unless it is there already. Returns the source's highest possible score.
+-- Adds the range that contains `score` to the reply, unless it is there already. Returns the range's highest possible
+-- score.
 local function describe(score)
   local lowest, highest = boundsOf(score)
   if not seen[highest] then

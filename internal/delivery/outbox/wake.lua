@@ -1,6 +1,6 @@
 -- Makes the queues that are waiting for a retry due now. A claimed queue looks like one that is due at the end of its
--- lease, so the script leaves alone every queue that is due within one lease from now. It also leaves the intents
--- (intent.go), whose names contain '/'.
+-- lease, so the script leaves alone every queue that is due within one lease from now. It also leaves alone the intents
+-- (intent.go), which are in the same sorted set and whose names contain '/'.
 --
 -- KEYS  1 the sorted set of when the queues are due
 -- ARGV  1 the length of a lease, ms

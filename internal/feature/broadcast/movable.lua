@@ -1,6 +1,7 @@
--- Returns the revision of the broadcast with this record if it may move to another slot, and otherwise false. Only a
--- finished broadcast may move. An announcement, whose record has an audience, never does, because all nodes keep
--- reading its record and updating its counts.
+-- Returns the broadcast's revision if the broadcast may move to another Cluster slot, and otherwise false. `record` is
+-- the key of its record. Only a finished broadcast may move. An announcement never moves, because all nodes keep
+-- reading its record and updating its counts. A record that has the field `audience` is either unfinished or an
+-- announcement.
 local function movableRevision(record)
   local finished, audience, rev = unpack(redis.call('HMGET', record, 'finished', 'audience', 'rev'))
   return finished and not audience and rev

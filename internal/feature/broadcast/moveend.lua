@@ -1,4 +1,5 @@
--- Deletes a finished broadcast from the common slot, if the copy in the broadcast's own slot has the same revision.
+-- Deletes a finished broadcast from the common slot, if the copy in the broadcast's own slot has the same revision
+-- (move.go). It deletes nothing while gatheredKey exists, because that key suspends all moves out of the common slot.
 --
 -- KEYS  1 to 4 the broadcast's keys in the common slot (place.keys)   5 leavingKey   6 gatheredKey
 -- ARGV  1 the broadcast's ID   2 the revision of the copy, or '' if there is no copy

@@ -2,7 +2,8 @@
 --
 -- KEYS  1 the record   2 the pages
 -- ARGV  1 the first page to read, as a bound for ZRANGE BYLEX
---       2 a number of recipients. Up to this number, all pages are read at once. Above it, one page is read.
+--       2 a number of recipients. If the record's count `delivered` is at most this number, up to that many pages are
+--         read at once. Otherwise one page is read.
 -- Returns 'none' if there is no record that may move. Otherwise it returns 'found', the record's remaining life in ms,
 -- the pages separated by '\v', '1' if more pages follow or else '', and then the record's fields and values.
 

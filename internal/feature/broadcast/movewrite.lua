@@ -8,7 +8,8 @@
 --       7 '1' to keep a record that the destination already has
 --       8 '1' to write even if Redis is full
 --       9… in the last step only, the record's fields and values
--- Returns 'written', or 'overtaken' if the token is gone, because the data that the caller has read may then be stale.
+-- Returns 'written'. If the destination no longer has the token, it writes nothing and returns 'overtaken', because the
+-- data that the caller has read may then be stale.
 
 --#include clock.lua redisx/lifetime.lua
 

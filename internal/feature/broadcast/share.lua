@@ -5,10 +5,12 @@
 --#settings BACKLOG SHARES OVERLAP
 
 -- Returns nil if the workspace may add a broadcast. Otherwise it returns the reply for the caller: 'backlog' to reject
--- the request, or 'full' if the caller must first list the workspace's jobs.
+-- the request, or 'full' if the caller must first list the workspace's jobs. 'full' comes with the ID and score of the
+-- newest job that the caller's snapshot of the backlog must contain.
 --
--- low and high are the backlog's range of scores in the set open, and size is its number of jobs. known has the IDs of
--- the workspace's jobs that the caller has found. complete says that known lacks at most the newest jobs.
+-- `low` and `high` are the backlog's range of scores in the sorted set `open`, and `size` is its number of jobs.
+-- `known` has the IDs of the workspace's jobs that the caller has found. `complete` is true if `known` lacks at most
+-- the newest jobs, which this function checks itself.
 local function checkShare(low, high, size, workspace, known, complete)
   if size >= 2 * BACKLOG then
     return reply('backlog')

@@ -1,20 +1,21 @@
--- Stores the progress of a broadcast's job, and of the jobs that are sent in a batch with it (followers.go). It then
--- renews or ends the job's lease.
+-- Stores the progress of a broadcast's job, and of its followers, the jobs that are sent in a batch with it
+-- (followers.go). It then renews or ends the job's lease.
 --
 -- KEYS  1 to 10 as in queue.lua, and then the record and the pages of each follower
 -- ARGV  1 the job's ID
 --       2 the lease's token
---       3 '' to renew the lease, or else the ms after which any node may continue the job
+--       3 '' to renew the lease. Any other value ends the lease, and is the delay in ms after which any node may
+--         continue the job.
 --       4… the progress of the job, and then of each follower. Each consists of:
 --            the job's ID
 --            the revision that the caller knows
---            the pages of users who now have a copy, separated by '\v'
+--            the pages of users who now have a copy, separated by '\v'. A page holds one or more user IDs (step.go).
 --            the number of arguments that follow, and then fields and values to set in the record
 --
 -- The reply begins with one of these words:
 --
 --   held      The lease is renewed. The new token follows, and the number of followers whose progress was stored. If
---             the revision has changed, the whole record follows too.
+--             the job's revision differs from the caller's, the record's fields and values follow too.
 --   finished  The job is finished, and no other job was waiting for it.
 --   ended     The caller has nothing more to do for this job, for any other reason.
 --   lost      The caller no longer has the lease.
@@ -22,7 +23,7 @@
 --#include queue.lua
 --#settings LEASE
 
--- Returns an iterator over a list, which leaves out the first skipped values.
+-- Returns a function that returns the next value of `list` on each call, beginning at index `skipped` + 1.
 local function reader(list, skipped)
   local at = skipped
   return function()
@@ -55,7 +56,7 @@ local token = nextArg()
 local pause = nextArg()
 local own = nextProgress()
 
--- Stores a job's progress in Redis, and applies the same changes to j, the record that was loaded before.
+-- Stores a job's progress in Redis, and applies the same changes to `j`, the record that was loaded before.
 local function storeProgress(j, progress)
   local changes = progress.changes
   if changes[1] then
@@ -76,8 +77,9 @@ local function storeProgress(j, progress)
   end
 end
 
--- Stores the followers' progress. It stops at the first follower that has changed or is no longer waiting, and returns
--- how many it has stored.
+-- Stores the followers' progress. It stops at the first follower that has a new revision or is no longer waiting in its
+-- topics' queues, and returns how many it has stored. The functions of queue.lua act on the variables `job`, `pages`
+-- and `id`, so it points those at each follower in turn, and restores them at the end.
 local function storeFollowers()
   local stored = 0
   for progress in nextProgress do

@@ -2,8 +2,9 @@
 --
 -- KEYS  1 dueKey   2 openKey   3 linesKey (keys.go)
 -- ARGV  1 the topic
--- Returns 'found', and then the IDs of the jobs in the topic's queue. It adds all scheduled broadcasts, of any topic,
--- that are due or have just been claimed, because they are not in a queue yet.
+-- Returns 'found', and then the IDs of the jobs in the topic's queue. The IDs of scheduled broadcasts follow, whatever
+-- their topics, if they are due now or within the length of one lease. That includes the ones that a node has just
+-- claimed. A scheduled broadcast is in no topic's queue until it begins.
 
 --#include clock.lua
 --#settings LEASE

@@ -1,14 +1,14 @@
 -- Removes the expired lines from the head of a user's journal (journal.go).
 --
 -- KEYS  1 the journal
--- ARGV  1 how long a line is kept, ms   2 the maximum length of a journal
---       3 optional: a time in Unix ms, before which lines are removed even if they have not expired
+-- ARGV  1 how long a line is kept, ms   2 the maximum length of a journal, which limits the search
+--       3 optional: a time in Unix ms. Lines from before that time are removed even if they have not expired.
 -- Returns the number of lines removed.
 local journal = KEYS[1]
 local horizon = math.max(redis.call('TIME')[1] * 1000 - ARGV[1], (ARGV[3] or 0) + 0)
 
--- Returns the number of old lines before the first recent one. A binary search would be wrong here, because a line that
--- was written while a clock was behind looks old, and can follow recent lines.
+-- Returns the number of old lines before the first line that is recent or has an unknown format. A binary search would
+-- be wrong here, because a line that was written while a clock was behind looks old, and can follow recent lines.
 local function countOld()
   -- Begin with a page of one line, because most journals have no old line.
   local old, page = 0, 1

@@ -1,6 +1,6 @@
 -- Adds an entry that is due at a given time (Queue.AddDated).
 --
--- KEYS  1 the due set   2 its index, optional
+-- KEYS  1 the due set, a shard's sorted set of due times   2 its index (index.go), optional
 -- ARGV  1 the entry   2 when it is due, Unix ms
 --       3 '1' to change the time of an existing entry   4 '1' to add the entry even if Redis is full
 -- Returns 1.

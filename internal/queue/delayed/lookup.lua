@@ -1,10 +1,13 @@
--- Finds a user's entries in a shard's due set through its index (index.go), without a scan.
+-- Finds a user's entries in a shard's due set through its index (index.go), without a scan. Two types of member
+-- are not indexed: delays, each of which stands for the list of entries that wait for that long, and entries that a
+-- node has claimed from such a list.
 --
 -- KEYS  1 the due set   2 its index, optional
 -- ARGV  1 the escaped user ID   2 the length of a lease, ms   3… the delays that may have a list
 -- Returns members of the due set. They include all of the user's entries and all delays, and may include other users'
--- claimed entries. Returns nil if the index cannot be trusted, because the index, the delays and the claimed entries do
--- not add up to the due set.
+-- claimed entries. Returns nil if the index's key was not passed, or if the index cannot be trusted. It is not trusted
+-- if the indexed entries, the delays and the claimed entries do not add up to the size of the due set, or if an entry
+-- that the script checks is in only one of the two keys.
 
 --#include index.lua
 
@@ -45,8 +48,8 @@ if unindexed ~= 0 then
   return false
 end
 
--- The sizes also match if a script without the index has added as many entries as it has removed. To notice that, check
--- the entries that are due last, which tend to be the newest.
+-- The sizes also match if scripts that ran without the index have added as many entries as they have removed. To have a
+-- chance of noticing that, check the entries that are due last, which tend to be the newest.
 for _, member in ipairs(call('ZRANGE', due, -SAMPLE, -1)) do
   if not known(member) then
     return false

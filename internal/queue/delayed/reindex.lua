@@ -1,4 +1,4 @@
--- Adds entries to the index of a due set, except for those that have left the set meanwhile.
+-- Adds entries to the index of a due set (index.go), except for those that have left the set meanwhile.
 --
 -- KEYS  1 the due set   2 its index
 -- ARGV  members of the due set

@@ -1,4 +1,4 @@
--- Removes claimed entries whose work is finished from a due set and its index.
+-- Removes claimed entries whose work is finished from a due set and its index (index.go).
 --
 -- KEYS  1 the due set   2 its index, optional
 -- ARGV  the entries

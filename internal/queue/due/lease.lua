@@ -1,8 +1,9 @@
--- Claims up to limit members of a sorted set that are due at the time now, by changing their scores to leaseEnd. Times
--- are in Unix ms. A queue may store a state of its own in a score's fraction, so the fraction does not count as time.
+-- Claims up to `limit` members of the sorted set `key` that are due at the time `now`, by changing their scores to
+-- `leaseEnd`. Times are in Unix ms. A queue may store a state of its own in the fractional part of a score, so only the
+-- integer part decides whether a member is due.
 --
--- Returns {now, next due time, claimed member, …}, which ParseLeases reads. The next due time is the score of the first
--- member that was not due yet, or '' if there is none.
+-- Returns {`now`, next due time, claimed member, …}, which ParseLeases reads. The next due time is the score of the
+-- first member that was not due yet, or '' if there is none.
 local function leaseDue(key, now, leaseEnd, limit)
   local future = string.format('%.0f', now + 1)
   local members = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. future, 'LIMIT', '0', limit)

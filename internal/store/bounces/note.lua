@@ -1,8 +1,9 @@
--- Adds members to a sorted set, renews the set's expiry, and trims it by age and by size.
+-- Adds members to a sorted set, renews the set's expiry, and trims it by age and by size. It trims by age only if the
+-- set already had an expiry, so a new set keeps even the members that have expired.
 --
 -- KEYS  1 the sorted set
 -- ARGV  four for each member: its score, the member, the score up to which members have expired, and the set's maximum
---       size. Only the first member's last two are used.
+--       size. The last two are read only from the first member's arguments.
 -- Returns how many of the members are new.
 
 --#settings LIFE

@@ -1,11 +1,14 @@
--- Moves some members of a digest window to another window, which is not open to new notifications. It works in a full
--- Redis. digests.go describes the keys windows and members.
+-- Moves some members of a digest window to another window, which is not open to new notifications. digests.go describes
+-- the keys `windows` and `members`.
+--
+-- A full Redis accepts the script's HSET only if a member moves, because the move begins with a deletion. A repeated
+-- call, which finds that the members have already moved, therefore fails there.
 --
 --   channel  the channel of both windows
 --   window   the window that the members leave
 --   target   the window that they join
 --   ids      their IDs, with a space before and after each
---   closes   when target closes, Unix ms
+--   closes   when `target` closes, Unix ms
 --   keep     how long the keys are needed, ms
 --
 -- Returns 1.
@@ -27,8 +30,8 @@ for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do
   end
 end
 
--- The new window's lane is the old lane with '+' in front, which marks it as a continuation. The mark cannot go at the
--- end, because older nodes read the hour from there.
+-- The new window's lane (Lane in lane.go) is the old lane with '+' in front, which marks it as a continuation. The mark
+-- cannot go at the end, because nodes of older releases read the digest's hour from the end of the lane's name.
 local lane = call('HGET', windows, from .. ' l') or ''
 if call('HEXISTS', windows, to) == 1 then
   call('HSET', windows, to .. ' l', '+' .. string.gsub(lane, '^%+', ''))

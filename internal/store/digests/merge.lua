@@ -1,11 +1,14 @@
--- Merges a digest window for one resource into the open window that has the same lane without the resource. If no such
--- window is open, the resource's window becomes that window. It works in a full Redis.
+-- Merges a resource's own digest window into the shared window. Each lane (Lane in lane.go) has at most one open
+-- window, and the shared window is that of the lane whose name is the part before the resource's '#'. If no
+-- shared window is open, or it is overdue by more than STALE_AFTER, the resource's window becomes the shared window
+-- instead. The script works in a full Redis. digests.go describes the keys `windows` and `members`.
 --
 --   channel, window  the resource's window
 --   length           the merged window closes at most this many ms from now
 --   keep             how long the keys are needed, ms
 --
--- Returns {the merged window, when it closes}, or {} if the window has ended or was merged before.
+-- Returns {the merged window, when it closes}. Returns {} if the window has ended, was merged before, or does not
+-- belong to a resource.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua redisx/lifetime.lua
 --#settings STALE_AFTER
@@ -21,7 +24,8 @@ if not lane then
   return {}
 end
 
--- If a member is a group, this rewrites the notes of its events (inbox/owed.lua) to name the window target.
+-- If `member` stands for a group, this updates the notes of the group's events (inbox/owed.lua), so that the events
+-- that were in the old window are now in the window `target`.
 local function moveEvents(member, target)
   local origin = string.match(member, '^%d+ %S+ (%d+)$')
   if origin then
@@ -31,7 +35,7 @@ local function moveEvents(member, target)
   end
 end
 
--- Moves all members to the window target, and deletes the old window.
+-- Moves all members of the old window to the window `target`, and deletes the old window.
 local function moveMembers(target)
   local from, to = name .. ' ', channel .. ' ' .. target .. ' '
   for _, member in ipairs(call('ZRANGE', members, '0', '-1')) do

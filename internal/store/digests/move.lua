@@ -2,11 +2,11 @@
 --
 --   name     "<channel> <window>"
 --   at       the new time, Unix ms. A time in the past means now.
---   byTimer  the caller is the window's own timer. Other callers cannot move a window that closes within five seconds,
---            because its timer may be sending it already, and the digest would go out twice.
---   summary  mark the window as the summary of a pause, even if its time does not change
+--   byTimer  whether the caller is the window's own timer. Other callers cannot move a window that is overdue or closes
+--            within five seconds, because its timer may be sending it already, and the digest would go out twice.
+--   summary  whether to mark the window as the summary of a pause. It is marked even if its time does not change.
 --
--- Returns the new time, or 0 if the time has not changed.
+-- Returns the new time, or 0 if the window has ended, already closes at `at`, or may not be moved by this caller.
 
 --#include inbox/clock.lua inbox/digits.lua
 --#keys windows

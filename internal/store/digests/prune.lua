@@ -1,11 +1,13 @@
 -- Part of join.lua. It keeps the set of a user's digest members from growing without limit. A member must stay while
 -- its notification is in the log, or while its group has an event in the member's window, because a channel may still
--- retry the digest or report its result.
+-- retry the digest or report its result. The exception is a group's member that a newer member has replaced: it must
+-- stay only while its notification is in the log. digests.go describes the format of a member.
 
 --#include inbox/digits.lua
 
 local FEW_MEMBERS = 64
--- One call checks at most this many of the members that are older than the log's oldest entry.
+-- One call checks a run of at most this many members that are older than the log's oldest entry, in addition to the
+-- three members that it picks at random.
 local STEP = 8
 
 local function itemIn(member) return string.match(member, '^%S+ %d+ (%d+)') end
@@ -28,8 +30,8 @@ local function hasEventInWindow(log, member)
   return string.find(records, channel .. '@' .. window .. '%D') ~= nil
 end
 
--- Returns the newest member before id that belongs to the group with this origin, in the window called name. Returns
--- nil if there is none.
+-- Returns the newest member before `id` in the window `name` that belongs to the given group, or nil if there is none.
+-- `origin` identifies the group, and is the ID of its first notification.
 local function findPrevious(members, name, id, origin)
   local since = redis.call('ZRANGEBYSCORE', members, origin, '(' .. id)
   for i = #since, 1, -1 do
@@ -42,8 +44,10 @@ local function findPrevious(members, name, id, origin)
 end
 
 -- Removes some members that are no longer needed. Most of them are older than the log's oldest entry. To find the
--- members whose notifications were recalled or replaced, it checks three at random, which is more than one call adds.
--- previous is the member that represented the new member's group until now, or nil.
+-- members whose notifications were recalled or replaced, it also checks three at random, which is more than one call of
+-- join.lua adds. It does nothing unless the set has more than FEW_MEMBERS members.
+--
+-- `previous` is the member that represented the new member's group until now, or nil.
 local function pruneMembers(members, log, seed, previous)
   local count = redis.call('ZCARD', members)
   if count <= FEW_MEMBERS then

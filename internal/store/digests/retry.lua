@@ -5,13 +5,13 @@
 --   waiting  the receivers that the caller expects to be waiting
 --   holder   identifies the caller. A caller that was interrupted can take its own lock again at once.
 --
--- Returns 1 if holder now has the lock, and otherwise 0.
+-- Returns 1 if `holder` now has the lock, and otherwise 0.
 
 --#include inbox/clock.lua inbox/digits.lua
 --#keys windows
 --#args name waiting holder
 
--- The lock's lifetime in ms. An attempt takes less than this, unless it hangs.
+-- The lock's lifetime in ms. An attempt is expected to take less than this. After it, another caller can take the lock.
 local LOCK_LIFE = 120000
 
 local windows = rowAt(1).windows

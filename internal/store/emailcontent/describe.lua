@@ -1,8 +1,9 @@
 -- Describes a stored email without returning its body. record.go lists the fields of its hash.
 --
 -- KEYS  1 the email's hash
--- Returns {} if the hash does not exist. Otherwise it returns the size of the stored body, the fields 'm', 'at' and
--- 'owner', and then the IDs of the recipients who have values of their own.
+-- Returns {} if the hash does not exist. Otherwise it returns the size of the field 'v' (the encoded subject and body),
+-- the fields 'm', 'at' and 'owner', and then the IDs of the recipients who have a field 'f:<user ID>' with values of
+-- their own.
 
 local hash = KEYS[1]
 local names = redis.call('HKEYS', hash)

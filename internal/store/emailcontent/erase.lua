@@ -1,5 +1,5 @@
--- Erases a user from a stored email. It deletes the whole hash if the user was the only recipient, and otherwise the
--- user's own fields (record.go).
+-- Erases a user from a stored email. If the user is the only recipient, it deletes the whole hash. Otherwise it deletes
+-- only the user's own fields (record.go).
 --
 -- KEYS  1 the email's hash
 -- ARGV  1 the user's ID

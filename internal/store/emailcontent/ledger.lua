@@ -5,13 +5,13 @@
 -- KEYS  1 the ledger
 -- ARGV  1 the operation, and then its arguments:
 --
---   add     The limit in KiB or 0 for none, the ledger's life in ms, and the IDs. Returns {'1'}, or {'0'} without
---           adding them if the sum has reached the limit.
---   take    A count and an age in ms. Marks as checked up to that many IDs that were last checked at least that long
---           ago. Returns {sum, ID, …}.
+--   add     The limit in KiB or 0 for none, the ledger's lifetime in ms, and the IDs. If the sum has reached the
+--           limit, it adds nothing and returns {'0'}. Otherwise it adds the IDs and returns {'1'}.
+--   take    A count and an age in ms. It picks up to that many IDs that were added or last checked at least that long
+--           ago, and marks them as checked now. Returns {sum, ID, …}. The caller checks whether those emails exist.
 --   remove  The IDs. Returns {sum}.
 --
--- take and remove work in a full Redis.
+-- `take` and `remove` work in a full Redis.
 
 --#include inbox/clock.lua redisx/lifetime.lua
 
@@ -37,7 +37,7 @@ end
 if operation == 'take' then
   local ids = call('ZRANGEBYSCORE', ledger, '1', string.format('%d', now - ARGV[3]), 'LIMIT', '0', ARGV[2])
   for _, id in ipairs(ids) do
-    -- A full Redis accepts ZADD only after a deletion.
+    -- A full Redis accepts ZADD only if the script has already run a write command, such as this deletion.
     call('ZREM', ledger, id)
     call('ZADD', ledger, time, id)
   end

@@ -2,7 +2,7 @@
 -- The list is a sorted set, whose scores are the times of expiry.
 --
 -- KEYS  1 the list
--- ARGV  1 the email's life, ms   2 the email's member
+-- ARGV  1 the email's lifetime, ms   2 the member that stands for the email in this list (Store.lists in put.go)
 -- Returns 1.
 
 --#include inbox/clock.lua redisx/lifetime.lua

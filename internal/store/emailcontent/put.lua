@@ -1,7 +1,7 @@
 -- Creates the hash that stores a request's email (record.go).
 --
 -- KEYS  1 the hash
--- ARGV  1 its life, ms   2… its fields and values
+-- ARGV  1 its lifetime, ms   2… its fields and values
 -- Returns 1.
 
 -- The maximum number of arguments for one HSET. The embedded Redis has a small Lua stack.

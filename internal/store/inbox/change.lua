@@ -1,8 +1,8 @@
--- The common beginning of the scripts that change one user's inbox. It defines box, which is that inbox. The script's
--- only row is op (deadline.lua).
+-- The common beginning of several scripts that change one user's inbox. It defines `box`, which is that inbox. Such a
+-- script takes a single row of arguments, `op` (deadline.lua), which includes these fields:
 --
 --   user     the user's ID
---   sharded  the change may be announced on the user's sharded pub/sub channel
+--   sharded  whether the change may be announced on the user's sharded pub/sub channel
 
 --#include inbox.lua deadline.lua
 --#fields user sharded:bool

@@ -1,6 +1,9 @@
 -- Functions for the events that a group stores ("holds"), so that each can be recalled, edited and sent by itself. A
--- group holds its first event, its last RECALLABLE + 1 events, and some whose fallbacks are pending (broker/hold.lua).
--- It only counts the others, which are called forgotten.
+-- group holds its last RECALLABLE + 1 events. Until they are past the retention, it also holds its first event and some
+-- events whose fallbacks are pending (broker/hold.lua). It only counts the others, which are called forgotten.
+--
+-- A group's records are members of the sorted set `box.changes`. Each has a type ("sort"), such as GROUP or EARLIER,
+-- that is encoded in its score (inbox.lua). Members of the sort GROUP are named after their first letter.
 --
 -- The group's member 'h' (broker/group.lua) lists the held events:
 --
@@ -8,9 +11,11 @@
 --
 --   item     The ID of the inbox item for which the member was written. Release 0.3.0 does not update the member when
 --            it adds an event, and an outdated ID reveals that.
---   kinds    The kinds of the forgotten events, separated by '/'. It is '.' for none, '*' for too many, and '?' if an
---            older release has forgotten events. Release 0.7.0 drops this word and the next.
---   soonest  The ID of the last planner whose message was due sooner than the previous planner's, or 0.
+--   kinds    The hashes of the forgotten events' kinds, separated by '/'. It is '.' if there are none, '*' if there are
+--            too many or one is unknown, and '?' if an older release has forgotten events. Release 0.7.0 drops `kinds`
+--            and `soonest`.
+--   soonest  The ID of the last planner whose message was due sooner than the previous planner's, or 0. A planner is an
+--            event that has its own entry in the queue of fallbacks.
 --   event    '+' if the event has an actor or '-' if not, then its ID, and then its note (owed.lua).
 --
 -- Events are listed oldest first. The inbox item shows the last one, or has no message if the list is empty.
@@ -31,7 +36,7 @@ local function eventsIn(history)
   return events
 end
 
--- Returns the words kinds and soonest of a member 'h'.
+-- Returns `kinds` and `soonest` from a member 'h', or '?' and '0' if the member lacks them.
 local function headerOf(history)
   local kind, soonest = string.match(history, '^h%d+ (%S+) (%d+)')
   return kind or '?', soonest or '0'
@@ -45,7 +50,7 @@ end
 -- Returns an event's member of the sort EARLIER, or nil.
 local function earlierMember(box, id) return redis.call('ZRANGEBYSCORE', box.changes, span(EARLIER, id, id))[1] end
 
--- Returns the ID of a group's current inbox item, or nil. origin is the ID of the group's first event.
+-- Returns the ID of a group's current inbox item, or nil. `origin` is the ID of the group's first event.
 local function itemOf(box, origin)
   local score = redis.call('ZSCORE', box.changes, 'o' .. origin)
   return score and score - GROUP * WIDTH or nil
@@ -56,7 +61,8 @@ local function forgetEvent(box, event)
   redis.call('ZREMRANGEBYSCORE', box.changes, span(EARLIER, id, id))
 end
 
--- Deletes the stored events and the plans (plans.lua) to which these members of the sort GROUP refer.
+-- Deletes the stored events and the plans (plans.lua) to which `members` refer. `members` is a list of members of the
+-- sort GROUP, which are not deleted themselves.
 local function forgetEventsAndPlans(box, members)
   for _, member in ipairs(members) do
     for _, event in ipairs(string.sub(member, 1, 1) == 'h' and eventsIn(member) or {}) do
@@ -68,7 +74,8 @@ local function forgetEventsAndPlans(box, members)
   end
 end
 
--- Deletes all records of the groups whose inbox items have IDs in the given range.
+-- Deletes the members of the sorts GROUP, EARLIER and PLANS for the groups whose inbox items have IDs from `from` to
+-- `upTo`.
 local function forgetGroups(box, from, upTo)
   local members = redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, from, upTo))
   if members[1] then

@@ -1,5 +1,5 @@
 -- Functions that build the JSON fields "ids" and "things" of an event for the backend. "things" names the resource of
--- each notification, so that a backend need not store notifications' IDs.
+-- each notification that has one and is still in the log, so that a backend need not store notifications' IDs.
 
 --#include inbox.lua edits.lua frame.lua
 
@@ -10,7 +10,7 @@ local function eventThing(box, id)
     return nil
   end
 
-  -- Prefer the edited frame, because recalling an event may have changed its group's ref.
+  -- Prefer the edited frame, because recalling an event may have changed its group's `ref`.
   local fields = fieldsOf(redis.call('HGET', box.edits, id) or entry[2][FRAME])
   local element = '{"id":' .. id
   for _, name in ipairs({ 'workspace', 'about', 'ref' }) do
@@ -21,7 +21,8 @@ local function eventThing(box, id)
   return fields.about and element .. '}'
 end
 
--- Returns both fields as JSON text. ids is a list of IDs, separated by commas.
+-- Returns both fields as JSON text, but leaves out "things" if it would be empty. `ids` is a string of IDs, separated
+-- by commas.
 local function idsAndThings(box, ids)
   local things = {}
   for id in string.gmatch(ids, '%d+') do

@@ -10,15 +10,16 @@
 --#keys index
 --#fields from:number upTo:number
 
-if box.last == 0 then -- The user was erased.
+if box.last == 0 then -- The user was erased, or the user's keys have expired.
   return { '0' }
 end
 
 if redis.call('EXISTS', box.state) == 1 then
   insist('HSET', box.state, 'evictedUpTo', digits(op.upTo), 'changed', digits(nextChange(box)))
 
-  -- The state records the range of evicted IDs. If the log is full, the notifications before it were removed by the
-  -- length limit and not by an eviction, so the range begins anew.
+  -- The user's state records the range of evicted IDs. If the log is at its length limit, assume that the limit, and
+  -- not an eviction, removed the notifications before `op.from`, and begin a new range. Otherwise keep the start of any
+  -- existing range.
   local full = redis.call('XLEN', box.log) >= LOG_LENGTH
   redis.call(full and 'HSET' or 'HSETNX', box.state, 'evictedFrom', digits(op.from))
 end
@@ -35,8 +36,8 @@ else
   redis.pcall('DEL', box.expiring)
 end
 
--- When clients get a frame with room and with an expiresIn of 0, they fetch the inbox's bounds, and drop the
--- notifications that are gone.
+-- The field `room` says how many more notifications fit in the log. When a client gets a frame that has this field and
+-- an `expiresIn` of 0, it asks the server where the inbox now begins, and drops the notifications that are gone.
 local unread, unseen = counts(box)
 local room = digits(math.max(0, LOG_LENGTH - box.length))
 tell(box, '{"type":"read","upTo":0,"expiresIn":0,"room":' .. room .. tail(box.last, unread, unseen))

@@ -1,5 +1,6 @@
--- Returns the source ("flow") of a frame, which is its workspace and kind, as sourceOf in spare.go does. An email-only
--- notification gets another prefix, so that it never matches the source of a whole log (broker/length.lua).
+-- Returns the source ("flow") of a frame, which is its workspace and kind, in the form that sourceOf in spare.go uses.
+-- Unlike sourceOf, it gives an email-only notification the prefix '-' instead of '='. Such a notification therefore
+-- never matches the source that is recorded for a log whose entries all have the same source (broker/length.lua).
 local function flowOf(frame)
   local head = string.sub(frame, 1, string.find(frame, ',"message":', 1, true) + 1)
   local workspace = string.match(head, ',"workspace":"(.-)","') or ''

@@ -5,7 +5,8 @@
 --#include regroup.lua
 --#settings GROUP COLLAPSE WIDTH
 
--- Returns the group with this collapse key that was open when the ID was assigned, or nil.
+-- Returns the group with the given collapse key whose first event is no newer than `id` and whose inbox item is no
+-- older than `id`, or nil.
 local function groupAt(box, id, collapseKey)
   local function spanning(item)
     local group = item >= id and groupOf(box, item)
@@ -19,7 +20,7 @@ local function groupAt(box, id, collapseKey)
     return newest or nil
   end
 
-  -- The newest group with this key began later, so search the groups that have ended.
+  -- The newest group with this key does not span `id`, so search the groups that have ended.
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, id))) do
     local origin = string.match(member, '^o(%d+)$')
     local group = origin and origin + 0 <= id and spanning(itemOf(box, origin))
@@ -29,8 +30,9 @@ local function groupAt(box, id, collapseKey)
   end
 end
 
--- Is like findGroup, but for a forgotten event. It returns the group with the event inserted among the held ones, or
--- nil. trace is the end of the event's frame (EventTrace in recall.go).
+-- findForgotten is like findGroup in regroup.lua, but for a forgotten event. It returns the group with the event
+-- inserted among the held ones, or nil. `trace` is the end of a frame with the event's collapse key and actor
+-- (EventTrace in recall.go).
 local function findForgotten(box, id, trace)
   local recalled = redis.call('ZSCORE', box.changes, '1r' .. digits(id))
   local group = not recalled and groupAt(box, id, string.match(trace, '"collapseKey":"([^"]*)"'))
@@ -39,8 +41,12 @@ local function findForgotten(box, id, trace)
   end
 
   -- Find where the event belongs. Each held event's frame has the group's count at that time, so forgotten events are
-  -- where the count jumps by more than one. The IDs alone do not tell, because recalling the last event moves such a
-  -- jump to before the event that is then last.
+  -- counted wherever the count jumps by more than one between two held events. Choose the first jump that ends at an
+  -- event newer than `id`, or the last jump if there is no such jump.
+  --
+  -- The IDs alone are not enough. When a group's last event is recalled, the held event before it becomes the last and
+  -- takes over the group's total count. The forgotten events between the two then appear as a jump before that held
+  -- event, although they are newer than it.
   local frame, before, counted = group.frame, nil, 0
   group.at = nil
   for i, event in ipairs(group.events) do

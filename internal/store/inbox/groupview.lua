@@ -6,9 +6,11 @@
 -- Returns {} if the inbox has no such item. Otherwise it returns these values, which ParseGroup in group.go reads:
 --
 --   1. The group's members of the sorts GROUP and PLANS that ParseGroup needs, one on each line.
---   2. The user's read position, the seen position, the horizon and Redis's time, separated by spaces.
---   3. The number of held events before the last, and then the member of the sort EARLIER of each.
---   4. The values that describe returns for the item.
+--   2. The user's read position, the seen position, the horizon (the lowest ID within the retention) and Redis's time,
+--      separated by spaces.
+--   3. The number of held events before the last one, and then each such event's member of the sort EARLIER
+--      (earlier.lua), or '' if that member is missing.
+--   4. The values that `describe` (describe.lua) returns for the item.
 local function viewGroup(op, item)
   local described = describe(op, item)
   if not described[1] then

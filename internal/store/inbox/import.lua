@@ -3,12 +3,15 @@
 --   lines  One line for each notification, by ascending ID: its ID, its time, its mark and the tail of its frame.
 --   prior  The last ID that this import has already sent for the user, or 0.
 --
--- A notification is stored only if its ID is higher than every ID that the user has ever had. So a retry neither resets
--- a mark nor restores a removed notification. A full Redis rejects either the whole call or nothing.
+-- A notification is stored only if its ID is higher than the highest ID that Redis has recorded for the user, even if
+-- that notification has since been removed. So a retry neither resets a mark nor restores a removed notification. A
+-- full Redis rejects either the whole call or nothing.
 --
--- Returns four counts: the notifications that it stored, those that were already in the log, those that it skipped
--- because the user has a newer ID, and the entries in the log. If Redis has lost the notification prior, it writes
--- nothing and returns {}, because the lost notifications could never be added behind these.
+-- Returns four counts: the notifications that it stored, those that an earlier import had already put in the log, those
+-- that it skipped because the user has already had the same or a higher ID, and the entries in the log.
+--
+-- If the user's highest ID is lower than `prior`, Redis has lost part of the import. The script then writes nothing and
+-- returns {}, because the lost notifications could not be added once the log has higher IDs.
 
 --#include inbox.lua imported.lua raise.lua
 --#settings STORED_HEAD STORED_PREV STORED_TS UNMARKED LIFETIME KEEP_LOG KEEP_STATE
@@ -27,8 +30,9 @@ local function isInLog(id, ending)
   return entry and string.sub(entry[2][FRAME], -#ending) == ending
 end
 
--- Returns the new value of the state's field imported (imported.lua). It adds the range from the ID first to the newest
--- ID, and leaves out the ranges that are no longer in the log.
+-- Returns the new value of the state's field `imported` (imported.lua). It adds the range from the ID `first` to the
+-- newest ID, or extends the last range if nothing was published after it. It leaves out the other ranges that are no
+-- longer in the log.
 local function rangesWith(first)
   local oldest = idOf(redis.call('XRANGE', box.log, '-', '+', 'COUNT', '1')[1])
   local kept = ''
@@ -42,8 +46,9 @@ local function rangesWith(first)
   return kept .. first .. '-' .. digits(box.last) .. ';'
 end
 
--- Gives the keys the expiry that they would have if the newest entry had been published at its own time.
--- broker/upkeep.lua explains why a new log is copied, and how a raised retention is applied.
+-- Gives the log and the state the expiry that they would have if the newest entry had been published at its own time.
+-- However, it never shortens the log's lifetime, and gives the log at least one second. broker/upkeep.lua explains why
+-- a new log is copied, and raise.lua explains how a raised retention is applied.
 local function renew()
   local age = now - box.last
   local life = digits(math.max(KEEP_LOG - age, logLife, 1000))

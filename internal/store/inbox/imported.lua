@@ -1,5 +1,6 @@
--- Functions that tell which of a user's notifications were imported. The state's field imported lists the ranges of
--- imported IDs, oldest first, each as '<from>-<upTo>;'. A publish between two imports starts a new range.
+-- Functions that tell which of a user's notifications were imported. The field `imported` of the user's state lists the
+-- ranges of imported IDs, oldest first, each as '<from>-<upTo>;'. If a notification is published between two imports,
+-- the second import starts a new range.
 
 local function importedRanges(box)
   box.imported = box.imported or redis.call('HGET', box.state, 'imported') or ''

@@ -1,18 +1,21 @@
 -- Defines applyRaise, which applies a longer retention to a user whose keys got their expiry under a shorter one.
 --
--- A notification's marks and edits expire an hour after the notification does, but the log is trimmed only by a publish
--- or a sweep. So the log can still contain expired notifications whose marks and edits are gone. applyRaise trims
--- those, so that the longer retention does not bring them back.
+-- The keys with a notification's marks and edits can expire as soon as about an hour after the notification does, but
+-- expired notifications are only trimmed from the log now and then, such as by a publish or a sweep. So the log can
+-- still contain expired notifications whose marks and edits are gone. applyRaise trims the notifications that are past
+-- the old retention, so that the longer retention does not bring them back.
 
 --#include clock.lua entry.lua
 --#settings BESIDE_LOG STORED_TS
 
--- Trims the log, and extends the user's other keys. The caller then gives the log the lifetime life, in ms. last is the
--- ID that was the user's newest when the log got its present expiry, and left is the log's PTTL. Most callers cannot
--- declare the other keys, which works because they are in the log's slot.
+-- Trims the log, and extends the lifetimes of the user's keys that BESIDE_LOG lists. The caller must give the log
+-- itself the lifetime `life`, in ms. `last` is the user's newest ID from before the retention was raised, and `left` is
+-- the log's PTTL under the old retention. Most callers cannot declare the other keys, which works because those keys
+-- are in the log's Cluster slot.
 local function applyRaise(log, last, left, life)
-  -- The log expires one old retention after its last publish, so that publish's time reveals the old retention. Use the
-  -- frame's ts, because an ID is later than its publish if the clock had stepped back.
+  -- The log expires one old retention plus at most SLACK (lifetimes.go) after its last publish, so the time of that
+  -- publish reveals roughly what the old retention was. Use the frame's `ts`, because an ID is later than its publish
+  -- if the clock had stepped back.
   local newest = redis.pcall('XREVRANGE', log, string.format('%d', last), '-', 'COUNT', '1')[1]
   local ts = newest and string.match(newest[2][FRAME], STORED_TS .. '(%d+)')
   if ts then

@@ -1,4 +1,5 @@
--- Records the outcomes of the messages that were sent for a notification's fallback.
+-- Records the outcomes of the messages, such as emails and pushes, that were sent for a notification's fallback. The
+-- records are members of the user's set of changes (inbox.lua). If the notification is gone, nothing is recorded.
 --
 --   id          The notification's ID.
 --   deliveries  One line for each message: Delivery.YieldsFrom, the receiver and the record of the outcome, separated
@@ -12,10 +13,11 @@
 --#settings REACHED RUN WIDTH LIFETIME
 --#fields id:number deliveries
 
--- This avoids openInbox, which would read the user's state.
+-- `box` is built by hand, because openInbox would read the user's state, which this script does not need.
 local box = { log = op.log, changes = op.changes, horizon = now - LIFETIME + 1 }
 
--- Adds a member to the set of changes. Unlike put, it does not call keepChanges, which the script does once at its end.
+-- Adds `member` to the set of changes, with a score made of `sort` and `id`. Unlike `put` in changeset.lua, it does not
+-- call keepChanges to renew the set's expiry. The script does that once, at its end.
 local function add(sort, id, member)
   redis.call('ZADD', box.changes, digits(sort * WIDTH + id), member)
 end
@@ -25,7 +27,8 @@ local function parse(record)
   return string.match(record, '"outcome":"([%w_]+)"'), tonumber(string.match(record, '"at":(%d+)') or '0')
 end
 
--- Reports whether the stored record must be kept instead of the new one.
+-- Reports whether the record `stored` must be kept instead of the new one, `record`. If `yieldsFrom` is not 0, it is a
+-- time in Unix ms, and a final outcome from that time or later is kept.
 local function overtaken(record, yieldsFrom, stored)
   local outcome, at = parse(record)
   local storedOutcome, storedAt = parse(stored)
@@ -33,12 +36,12 @@ local function overtaken(record, yieldsFrom, stored)
     return storedOutcome ~= 'waiting' and storedOutcome ~= 'quiet' and storedAt >= yieldsFrom
   end
 
-  -- A bounce can be recorded before the record that the mail server has accepted the same message.
+  -- A bounce can be recorded before Herald records that the mail server accepted the message. The bounce must stay.
   return outcome == 'sent' and storedOutcome == 'refused' and storedAt > at
 end
 
--- Extends or creates a run, so that it covers this ID for the receiver and has the values shared. Returns false if a
--- run with other values covers the ID already.
+-- Extends or creates a run (runs.go), so that it covers `id` for `receiver`. `shared` holds the values that the run
+-- stores, which are the status and the host. Returns false if a run with other values already covers `id`.
 local function joinRun(id, receiver, shared)
   local from, upTo = span(RUN, 0)
   local runs = redis.call('ZRANGEBYSCORE', box.changes, from, upTo, 'WITHSCORES')
@@ -60,7 +63,8 @@ local function joinRun(id, receiver, shared)
   return true
 end
 
--- By default, Redis stores a sorted set compactly if no member is longer, and there are no more members, than this.
+-- By default, Redis stores a sorted set compactly if it has at most PACKED_MEMBERS members, and none of them is longer
+-- than PACKED_BYTES.
 local PACKED_BYTES, PACKED_MEMBERS = 64, 128
 
 -- One long member, such as the record of a waiting email, makes Redis give up a sorted set's compact encoding for good.
@@ -89,7 +93,8 @@ if entryOf(box, id) then
         end
       end
     end
-    -- This also ensures that a deletion always comes first, after which a full Redis accepts ZADD.
+    -- Either the ZREM above or forgetTrimmed runs before the first ZADD. That matters in a full Redis, which accepts
+    -- ZADD only after the script has run a deleting command.
     if not replaced then
       forgetTrimmed(box, REACHED)
     end

@@ -1,20 +1,23 @@
--- Removes a notification, or one event of a group, and tells the user's devices. Each row is one user's recall.
+-- Removes a notification, or one event of a group, and tells the user's devices if that changes what they show. Each
+-- row is one user's recall. A group appears in the inbox as a single item, which shows its newest event.
 --
 --   id          The ID of the notification or event.
 --   onlyEvent   Remove only this event, and keep the group's other events.
---   isCopy      id is that of a broadcast's copy. It means that event, even if its inbox item now shows another event.
---   wholeGroup  Without onlyEvent: if a later event has replaced the item, remove the newer item. With onlyEvent:
---               remove the item if it has no message left to show, even though it still counts forgotten events.
---   message     With isCopy, the copy's trace (EventTrace in recall.go). A copy without a trace is recalled as if
---               wholeGroup were set.
+--   isCopy      `id` belongs to the user's copy of a broadcast. It then refers to that event, even if the item with
+--               this ID now shows another event.
+--   wholeGroup  If `onlyEvent` is set, remove the item when it has no message left to show, even if it still counts
+--               events that the group no longer stores. If `onlyEvent` is not set and a later event has replaced the
+--               item, remove the newer item.
+--   message     With `isCopy`, the copy's trace, which identifies its group and actor (EventTrace in recall.go). If
+--               `onlyEvent` is set, a copy without a trace is recalled as if `wholeGroup` were set too.
 --
--- A row's reply is one of these, and badge.lua may put a value in front:
+-- A row's reply is one of the following. When an item is removed, withBadge (badge.lua) may put a value in front.
 --
 --   {'0'}                              There is no such notification.
---   {'1'}                              An event was removed.
---   {'1', frame}                       An item was removed. frame is its frame without the message.
---   {'1', item, newest, collapse key}  An event was removed, and a fallback has lost all of its events. item is the ID
---                                      of the group's item, and newest that of the newest remaining event.
+--   {'1'}                              An event was removed, or its message was withdrawn while it still counts.
+--   {'1', frame}                       An item was removed. `frame` is its frame without the message.
+--   {'1', item, newest, collapse key}  An event was removed, and a fallback has lost all of its events. `item` is the
+--                                      ID of the group's item, and `newest` is the ID of the newest remaining event.
 --   {'room', bytes}                    See askForRoom in reviseeach.lua.
 
 --#include reviseeach.lua edits.lua changeset.lua tidy.lua unlist.lua earlier.lua regroup.lua forgotten.lua badge.lua
@@ -33,7 +36,8 @@ end
 
 -- Removes a whole item, which is a notification or a group.
 local function recallItem(box, id, entry)
-  -- If the inbox last changed before this notification came, it has no edit. frameOf uses the same shortcut.
+  -- If the inbox last changed before this notification arrived, the notification cannot have been edited. frameOf in
+  -- edits.lua uses the same shortcut.
   local untouched = box.changed > 0 and box.changed < id
   local edit = not untouched and redis.call('HGET', box.edits, digits(id))
   local frame = edit or entry[2][FRAME]

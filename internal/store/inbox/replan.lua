@@ -1,8 +1,10 @@
--- Ends the scan of a log that was too long (trim.go). It stores the result in the state's field trim1, which tells
--- later publishes whether they may cut the log or when to ask for another scan (broker/length.lua).
+-- Ends the scan of a log that was too long (trim.go). If all entries have the same source (workspace and kind), it cuts
+-- the log to its length limit. It stores the result in the state's field `trim1`, which tells later publishes either
+-- that they may cut the log themselves, or when to ask for another scan (broker/length.lua).
 --
 --   value  the number of entries beyond which the log needs another scan
---   flow   the source of all entries up to the ID upTo, or '' if they have different sources
+--   flow   the source of the entries that the scan has kept, or '' if their sources differ or the scan has found
+--          email-only entries
 --   upTo   the newest ID that the scan has seen
 --
 -- Returns 1 if the log needs another scan at once, and otherwise 0.
@@ -18,8 +20,8 @@ if not seq then -- The user was erased.
   return 0
 end
 
--- Reports whether the entries that were added during the scan have the same source. It is false if there are too many
--- to check.
+-- Reports whether all entries that were added during the scan have the source `op.flow`. It returns false if there are
+-- too many to check.
 local function hasOneFlow()
   local newer = redis.call('XRANGE', op.log, op.upTo .. '-1', '+', 'COUNT', MOST_NEWER)
   for _, entry in ipairs(newer) do

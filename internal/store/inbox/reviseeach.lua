@@ -1,10 +1,10 @@
 -- The common part of recall.lua and update.lua. It does what change.lua does, but for many inboxes in one run
 -- (batch.lua). Each row has these fields:
 --
---   user      the user's ID
+--   user      the user's ID, escaped with redisx.Escape
 --   deadline  Redis's time in ms after which the change must not be applied
---   sharded   the change may be announced on the user's sharded pub/sub channel
---   room      the bytes that the caller has reserved for announcing the change, or 0
+--   sharded   whether the change may be announced on the user's sharded pub/sub channel
+--   room      the bytes that the caller has reserved for announcing a stored frame (see askForRoom), or 0
 
 --#include batch.lua inbox.lua edits.lua
 --#settings LATE
@@ -21,8 +21,8 @@ local function askForRoom(op, bytes)
   end
 end
 
--- Calls change(box, op) for each row. change returns the values of the row's reply, which must not contain a tab or a
--- line feed.
+-- Calls `change(box, op)` for each row, unless the row's deadline has passed. In that case, the row's reply is LATE and
+-- the current time. `change` returns the values of the row's reply, which must not contain a tab or a line feed.
 local function reviseEach(change)
   return runEach(function(op)
     if now > op.deadline then
@@ -32,7 +32,8 @@ local function reviseEach(change)
   end)
 end
 
--- Returns false if a frame is certainly not a group's. A frame's message can cause a wrong true.
+-- Returns false if `frame` certainly does not belong to a group. A result of true can be wrong, because the message
+-- inside the frame may contain the same text.
 local function mayBeGroup(frame)
   return string.find(frame, '"group":{', 1, true) ~= nil
 end

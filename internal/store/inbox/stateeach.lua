@@ -3,8 +3,9 @@
 
 --#include summary.lua
 
--- Returns the end of the user's pause, or 0. It is the last field of the user's stored preferences
--- (recipients/record.go). Their key is not declared, which works because it is in the log's slot.
+-- Returns the end of the user's pause in Unix ms, or 0 if none is stored. It is the last field of the user's stored
+-- preferences (recipients/record.go). Their key is not passed in KEYS, which works because it is in the same Cluster
+-- slot as the log.
 local function pauseEnd(row)
   local tail = redis.pcall('GETRANGE', string.sub(row.log, 1, -#'log' - 1) .. 'preferences', '-30', '-1')
   return type(tail) == 'string' and tonumber(string.match(tail, '"pausedMs":(%d+)}$') or '') or 0

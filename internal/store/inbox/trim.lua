@@ -5,9 +5,10 @@
 --   ids         the IDs to remove, in ascending order
 --   from, upTo  the range of IDs in which the notifications' records are cleaned up
 --   passed      the log's other IDs in that range, whose records must stay
---   since       the value of the state's field changed when the scan read the log
+--   since       the value of the state's field `changed` when the scan read the log
 --
--- If an entry is removed although an older one stays, the state's field trimmed records the highest such ID. Returns 0.
+-- If entries are removed although an older one stays, the state's field `trimmed` records the highest such ID. The
+-- script returns 0.
 
 --#include tidy.lua trimmed.lua
 --#settings HOLE COLLAPSE REACHED RELABELED GROUP WIDTH ITEM_KEYS
@@ -16,8 +17,8 @@
 local op = rowAt(1)
 local box = openInbox(op)
 
--- Deletes the entries, and returns the IDs of those that still existed. An entry that was removed since the scan must
--- not be counted as gone twice.
+-- Deletes the entries, and returns their IDs. If the state's field `changed` has moved since the scan, it leaves out
+-- the IDs of the entries that no longer existed, so that no entry is counted as gone twice.
 local function deleteEntries()
   local ids, entries = {}, {}
   local unchanged = box.changed == op.since
@@ -64,8 +65,8 @@ local function forgetRecords(ids)
   end
 end
 
--- Unread counts are computed from the entries' sequence numbers. Removing an entry behind the oldest one leaves a gap
--- in those numbers, so the entry is marked as gone.
+-- Unread counts are computed from the entries' sequence numbers. Removing an entry while an older one stays leaves a
+-- gap in those numbers. markGaps passes such entries to markGone (changeset.lua), so that they are not counted.
 local function markGaps(ids)
   local gaps = {}
   for _, id in ipairs(ids) do
@@ -82,7 +83,8 @@ local function markGaps(ids)
   markGone(box, gaps)
   saveMarks(box, true)
 
-  -- Scripts renumber a log that has such gaps but no HOLE record. An empty HOLE record after all IDs prevents that.
+  -- If a log has such gaps but no HOLE record, `tidy` assumes that records were lost, and renumbers the log. To prevent
+  -- that, store a HOLE record that covers no ID and sorts after all real ones.
   put(box, HOLE, WIDTH - 1, '-' .. digits(WIDTH - 1))
 end
 

@@ -4,7 +4,8 @@
 --#settings COLLAPSE REACHED RUN RELABELED ITEM_KEYS
 
 -- Rewrites a small log, so that it takes less memory. Redis frees a stream in blocks of 4 KB, so trimming a small log
--- frees nothing. If a step fails, the log stays as it is. first is the log's oldest entry.
+-- frees nothing. If a step fails, the log stays as it is. `first` is the log's oldest entry, from which the size of the
+-- log is estimated.
 local function compact(log, first)
   if redis.call('XLEN', log) * #first[2][2] >= 4096 then
     return
@@ -23,8 +24,8 @@ local function compact(log, first)
   redis.pcall('DEL', copy)
 end
 
--- Removes the records of the notifications before an ID. It ignores errors, because a missing key causes one while the
--- Cluster slot is migrating.
+-- Removes the records of the notifications before `id` from the set of changes, and deletes the key `user.index`. It
+-- ignores errors, because a missing key causes an error while the Cluster slot is migrating.
 local function forgetBefore(user, id)
   redis.pcall('DEL', user.index)
   pcall(forgetGroups, user, 0, id - 1)
@@ -33,8 +34,8 @@ local function forgetBefore(user, id)
   end
 end
 
--- Removes the notifications before the ID oldest from all keys that store something for each notification
--- (keyschema.WithItem). Those keys are not declared, which works because they are in the log's slot.
+-- Removes the notifications before the ID `oldest` from all keys that store something for each notification
+-- (keyschema.WithItem). Those keys are not passed in KEYS, which works because they are in the log's Cluster slot.
 local function forgetItems(log, oldest)
   for suffix, command in string.gmatch(ITEM_KEYS, '(%S+) (%u+)') do
     local key = string.sub(log, 1, -#'log' - 1) .. suffix

@@ -1,11 +1,11 @@
--- Defines unlist, which removes email-only notifications (emailonly.go). It works in a full Redis.
+-- Defines `unlist`, which removes email-only notifications (emailonly.go). It works in a full Redis.
 
 --#include remove.lua
 --#settings REACHED ITEM_KEYS
 
--- Removes the notifications with these IDs, which must be in ascending order. Each leaves a HOLE record, so that
--- clients see no gap. No change is recorded for clients, which never had them. The state's field unlisted records the
--- highest removed ID.
+-- Removes the notifications with the given IDs, which must be in ascending order. Each leaves a HOLE record
+-- (inbox.lua), so that clients see no gap. It writes no CHANGED record, because clients never received these
+-- notifications. The state's field `unlisted` records the highest removed ID.
 local function unlist(box, ids)
   local gone, texts = {}, {}
   nextChange(box)

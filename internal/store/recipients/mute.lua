@@ -4,7 +4,7 @@
 -- KEYS  1 the user's sorted set of mutes
 -- ARGV  1 the resource's member   2 '1' to mute   3 the maximum number of mutes
 --       4 the user's pub/sub channel   5 the message to publish there
--- Returns 1, or 0 if the user has too many mutes.
+-- Returns 1, or 0 if a new mute is rejected because the user already has the maximum number.
 
 local mutes, member = KEYS[1], ARGV[1]
 if ARGV[2] ~= '1' then
@@ -17,7 +17,7 @@ elseif redis.call('ZCARD', mutes) >= ARGV[3] + 0 then
   return 0
 else
   local time = redis.call('TIME')
-  -- This removes nothing. A full Redis accepts ZADD only after a deletion.
+  -- This removes nothing. A full Redis accepts ZADD only after the script has run a deleting command.
   redis.call('ZREM', mutes, '')
   redis.call('ZADD', mutes, string.format('%d', time[1] * 1000 + math.floor(time[2] / 1000)), member)
 end

@@ -1,6 +1,6 @@
 -- Functions that edit the hash in KEYS[3], which has the records of a user's unsubscribes. The edits begin at
 -- ARGV[first], and each has three arguments: the field, the record that must be there now ('' for none, '*' for any),
--- and the new record ('' to delete it). If the key has another type than a hash, it counts as empty.
+-- and the new record ('' to delete it). If the key is not a hash, it counts as empty, and the edits have no effect.
 --
 -- originsUnchanged reports whether all fields have the expected records.
 

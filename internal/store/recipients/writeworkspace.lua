@@ -6,7 +6,8 @@
 -- ARGV  1 the new record, or '' to delete it   2 the user's pub/sub channel   3 the message to publish there
 --       4 the record that must be there now, or '' for none   5 '1' to write even if Redis is full
 --       6 the workspace   7 the maximum number of workspaces, or 0 for no limit   8… the edits for origins.lua
--- Returns 1, or 0 if the user has too many workspaces. After a concurrent change, it returns the current record.
+-- Returns 1, or 0 if a new workspace would exceed the limit. If the preferences or the records of unsubscribes are not
+-- as the caller expects, it writes nothing, and returns the workspace's current record, or '' if there is none.
 
 --#include origins.lua
 --#settings NO_WORKSPACES
@@ -23,7 +24,7 @@ elseif current == '' and ARGV[7] ~= '0' and redis.call('HLEN', hash) >= ARGV[7] 
   return 0
 else
   if ARGV[5] == '1' then
-    -- This removes nothing. A full Redis accepts HSET only after a deletion.
+    -- This removes nothing. A full Redis accepts HSET only after the script has run a deleting command.
     redis.call('HDEL', KEYS[2], '')
   end
   redis.call('HSET', hash, workspace, ARGV[1])

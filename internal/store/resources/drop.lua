@@ -1,4 +1,5 @@
--- Removes members from a sorted set, except for those whose scores have risen since the caller read them.
+-- Removes the given members from a sorted set, except for those whose scores are above ARGV[1]. A publish may have
+-- raised a score since the caller read the set.
 --
 -- KEYS  1 the sorted set
 -- ARGV  1 the highest score to remove   2… the members

@@ -1,8 +1,9 @@
--- Adds a user or a broadcast to a resource's list. This is the second step of Store.Add, after note.lua. The keys and
--- the fields workspace, member and fraction are the arguments of joinThing in lists.lua.
+-- Adds a user or a broadcast to a resource's list. This is the second step of Store.Add, after note.lua. The keys
+-- `members` and `workspaces`, and the fields `workspace`, `member` and `fraction`, are passed to joinThing in
+-- lists.lua.
 --
---   score  the result of note.lua, or '' if that step was not needed
---   time   without a score, when the notification is published, in Unix ms, or '' for now
+--   score  the result of note.lua, or '' for a broadcast, which skips that step
+--   time   when the notification is published, in Unix ms, or '' for now; used only if `score` is ''
 --
 -- Returns 1.
 

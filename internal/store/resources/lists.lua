@@ -4,20 +4,23 @@
 --#include inbox/clock.lua
 --#settings RETENTION KEEP_BESIDE_LOG SWEEP_MARGIN
 
--- Rounds a time up to the next day, or to the next eighth of a retention that is under eight days. Most publishes then
--- find their score already stored, and write nothing.
+-- Returns the score for a notification that is published at `time`, in Unix ms. Time is divided into periods, and the
+-- score is the end of the period that contains `time`. If the retention is under eight days, a period is about an
+-- eighth of it. Otherwise a period is one day. Publishes in the same period get the same score, so only the first one
+-- for each user and resource has to write.
 local function scoreFor(time)
   local period = RETENTION < 8 * 86400000 and (RETENTION - RETENTION % 8) / 8 + 1 or 86400000
   return time - time % period + period
 end
 
--- Adds a member or raises its score. Returns false if the member already had that score or a higher one.
+-- Adds `member` to the list `key`, or raises its score. Returns false if it already had that score or a higher one.
 local function addMember(key, member, score, fraction)
   return redis.call('ZADD', key, 'GT', 'CH', string.format('%d', score) .. (fraction or ''), member) == 1
 end
 
--- Extends a list, so that it lasts until life ms after score. If it does, it also removes the members that are older
--- than forgetAfter ms, and returns true. Returns false if the list lasts long enough already.
+-- Makes the list `key` last until `life` ms after the time `score`. If the list already lasts that long, or at most a
+-- second less, it changes nothing and returns false. Otherwise it sets the expiry and returns true. If it replaces an
+-- earlier expiry, it also removes the members whose scores are at least `forgetAfter` ms in the past.
 local function keepList(key, score, life, forgetAfter)
   local left, needed = redis.call('PTTL', key), score + life - now
   if left >= needed - 1000 then
@@ -31,9 +34,13 @@ local function keepList(key, score, life, forgetAfter)
   return true
 end
 
--- Adds a resource to a user's reverse list. The entry must outlast the user's entry in the resource's list, so that an
--- erasure can find that. The resource's list drops the user at its first write after the retention. Without a write, it
--- expires within a second retention, or a sweep cleans it.
+-- Adds the resource `thing` to `key`, which is a user's list of the resources whose own lists contain that user. An
+-- erasure reads it to find those lists, so the resource must stay in it for as long as the resource's list has the
+-- user.
+--
+-- That can take about two retentions. The resource's list drops the user at the first write that extends its expiry
+-- after the retention has passed. Without such a write, the list usually expires within a second retention. The daily
+-- sweep (Store.Sweep) removes what remains.
 local function noteThing(key, thing, score)
   if addMember(key, thing, score) then
     local life = KEEP_BESIDE_LOG + 0
@@ -41,8 +48,11 @@ local function noteThing(key, thing, score)
   end
 end
 
--- Adds a user or a broadcast to the list members, which is for one resource in one workspace. It also adds workspace,
--- the workspace's hash, to the resource's list workspaces. fraction is appended to a broadcast's score (ref.go).
+-- Adds `member`, which is a user or a broadcast, to the list of one resource in one workspace. `members` is the key of
+-- that list. For a broadcast, `fraction` holds the decimals that are appended to the score (ref.go).
+--
+-- `workspaces` is the key of a second list, of the workspaces that have a resource with the same name. Whenever the
+-- first list's expiry is set or extended, `workspace`, which is the workspace's hash, is added to the second list.
 local function joinThing(members, workspaces, workspace, member, score, fraction)
   local life = KEEP_BESIDE_LOG + 0
   if addMember(members, member, score, fraction) and keepList(members, score, life, life) then

@@ -1,7 +1,9 @@
--- Applies a longer retention to a user whose log got its expiry under a shorter one. It never shortens a key's life,
--- and leaves a key without an expiry as it is.
+-- Applies a longer retention to a user whose log got its expiry under a shorter one. It first trims the notifications
+-- that had already expired (inbox/raise.lua). It never shortens a key's life, and leaves a key without an expiry as it
+-- is.
 --
--- KEYS  1 the log   2 the user's state   3… the other keys whose lives follow the log's
+-- KEYS  1 the log   2 the user's state
+--       3… the user's other keys that expire with the log. applyRaise derives their names from the log's name.
 -- Returns 1 if it has extended the log, and otherwise 0.
 
 --#include inbox/clock.lua inbox/raise.lua

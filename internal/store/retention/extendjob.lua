@@ -8,7 +8,8 @@
 --#settings LIFETIME KEEP_LOG
 
 local left = redis.call('PTTL', KEYS[1])
--- A record with an audience is an announcement, which has its own end.
+-- A record that has the field `audience` belongs either to an unfinished broadcast or to an announcement (a broadcast
+-- to everyone), which has its own end. Neither is extended.
 if left <= 0 or redis.pcall('HEXISTS', KEYS[1], 'audience') ~= 0 then
   return 0
 end

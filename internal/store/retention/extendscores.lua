@@ -1,9 +1,9 @@
 -- Applies a longer retention to a sorted set whose expiry follows its highest score (keyschema.WithScores). It never
--- shortens the key's life.
+-- moves an existing expiry earlier, but it can give an expiry to a key that has none.
 --
 -- KEYS  1 the sorted set
--- ARGV  1 the Life of the key's family, ms
--- Returns 1 if it has extended the key, and otherwise 0.
+-- ARGV  1 how much longer than the retention such a key lives (keyschema.Family.Life), ms
+-- Returns 1 if it has set the key's expiry, and otherwise 0.
 
 --#include inbox/clock.lua
 --#settings KEEP_BESIDE_LOG

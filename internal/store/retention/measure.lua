@@ -4,14 +4,15 @@
 -- KEYS  1 the log
 -- ARGV  1 the newest ID that the retention would remove   2 the length limit
 --       3 where to continue, or '-' in the first call   4 how many entries the earlier calls have counted
--- Returns {the number of entries, their bytes, the log's length, the first ID read or 0, where to continue or ''}.
+-- Returns {the number of entries that this call has counted, their size in bytes, the log's length, the first ID that
+-- this call has read or 0, where to continue or '' if the measurement is complete}.
 
--- A call stops once it has counted this many entries.
+-- A call reads no further batch of entries once it has counted at least this many.
 local MOST = 512
 
 local length = redis.pcall('XLEN', KEYS[1])
 if type(length) ~= 'number' then
-  -- The key belongs to another program, and is no log.
+  -- The key is not a stream, so it is not a log. It may belong to another program.
   return { 0, 0, 0, 0, '' }
 end
 

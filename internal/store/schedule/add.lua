@@ -2,19 +2,21 @@
 -- either all or none, and only once: a repeated request gets the same IDs. Its keys are in several slots, so it runs
 -- only on a single server.
 --
--- KEYS  In this order: the two due sets of each shard; the indexes of scheduleKeys that ARGV 6 refers to; for each
---       entry, its user's hash of entries; for each entry, its user's set of request records; and the request's record,
---       whose field token identifies the newest attempt.
+-- KEYS  In this order: the two due sets (lane.go) of each shard that gets an entry; the indexes of scheduleKeys that
+--       ARGV 6 refers to; for each entry, its user's hash of entries; for each entry, its user's set of request
+--       records; and the request's record, whose field `token` identifies the newest attempt.
 -- ARGV  1 the deadline by Redis's clock, Unix ms   2 this attempt's token
 --       3 the maximum number of entries for a user   4 the life of a user's set of request records, ms
+--       5 the list for the function `place` in entries.lua   6 the list for keyedEntries in replace.lua
+--       7… the entries
 --       5 the list for place in entries.lua   6 the list for keyedEntries in replace.lua   7… the entries
 --
 -- Returns {result, Redis's time in ms, value, ID of a replaced entry, …}. The result is one of these:
 --
 --   added     The value has the new IDs, separated by spaces.
 --   recorded  An earlier attempt has scheduled the entries. The value has their IDs.
---   full      A user has too many entries. The value is the number of the first entry that does not fit.
---   fenced    A newer attempt has taken over the request.
+--   full      A user would have too many entries. The value is the number, from 1, of the first that does not fit.
+--   fenced    A newer attempt has taken over the request, or the request's record no longer exists.
 --   late      The deadline has passed.
 
 --#include entries.lua
@@ -39,7 +41,8 @@ if not stored[2] then
   end
 end
 
--- Do this for a repeated request too, because its stored response names the users again.
+-- Add the request's record to each user's set of request records. Do this for a repeated request too, because its
+-- stored response names the users again.
 for i = #KEYS - count, #KEYS - 1 do
   index(KEYS[i], record, ARGV[4])
 end

@@ -1,8 +1,9 @@
 -- Cancels a user's scheduled entries that have a given scheduleKey. It works in a full Redis.
 --
 -- KEYS  1 the user's hash of entries   2 the user's index of scheduleKeys
--- ARGV  1 the scheduleKey's score in that index
--- Returns {ID, entry, ID, entry, …}. There is more than one entry only while a request that replaces one is unfinished.
+-- ARGV  1 the scheduleKey's score in that index (replace.lua)
+-- Returns the canceled entries as {ID, entry, ID, entry, …}. There is more than one entry only if a request to replace
+-- an entry has not been settled yet (settle.lua).
 
 --#include replace.lua
 

@@ -1,5 +1,5 @@
--- Replaces the message of a scheduled entry. The message follows the entry's first line, or that of a pending entry
--- after its head (entry.go).
+-- Replaces the message of a scheduled entry. An entry consists of one line of JSON, followed by the message. A pending
+-- entry also has a head in front of that line (`pending` in entry.go). The head and the line are kept.
 --
 -- KEYS  1 the user's hash of entries
 -- ARGV  1 the entry's ID   2 the new message

@@ -9,19 +9,21 @@ local micros = t[1] * 1000000 + t[2]
 local now = math.floor(micros / 1000)
 local ts = string.format('%d', now)
 
--- Assigns IDs to new entries, adds the IDs to the due sets, and returns them. KEYS must begin with the two due sets of
--- each shard (lane.go).
+-- Assigns IDs to new entries, adds the IDs to the due sets, and returns the IDs. A due set is a sorted set in which
+-- workers find the entries that are due. KEYS must begin with the two due sets (lane.go) of each shard that gets an
+-- entry.
 --
--- For each entry, list has "<when>,<number of its due set in KEYS>,<escaped user ID>;". when is a time in Unix ms, or
--- '+' and a delay in ms. A time in the past means now. score is a function that turns the time into the entry's score.
+-- For each entry, `list` has "<when>,<number of its due set in KEYS>,<escaped user ID>;". `when` is either a time in
+-- Unix ms, or '+' and a delay in ms. A time in the past means now. `score` is a function that turns the due time into
+-- the entry's score in the due set.
 local function place(list, score)
   local ids = {}
   for after, when, key, user in string.gmatch(list, '(%+?)(%d+),(%d+),([^;]*);') do
     local at = after == '+' and now + when or math.max(tonumber(when), now)
     local own = tonumber(key)
     local id
-    -- Try the next microsecond if the ID is taken. That happens if another entry was accepted in the same microsecond,
-    -- or if the clock has stepped back.
+    -- Try the next microsecond if the ID is taken. That can happen if another entry was accepted in the same
+    -- microsecond, or if the clock has stepped back.
     repeat
       id = string.format('%013d-%016d%03d-%s', at, micros, #ids, user)
       micros = micros + 1
@@ -32,9 +34,9 @@ local function place(list, score)
   return ids
 end
 
--- Checks that no user would have more than most entries. Returns the number of the first entry that does not fit, as a
--- string, or nil. An entry that replaces another one needs no room. hashes has the key of each entry's user, and keyed
--- is the result of keyedEntries.
+-- Checks that the new entries would leave no user with more than `most` entries. Returns the number (from 1) of the
+-- first entry that does not fit, as a string, or nil if all fit. An entry that replaces another one is not counted. For
+-- each new entry, `hashes` has the key of its user's hash of entries. `keyed` is the result of keyedEntries.
 local function firstWithoutRoom(hashes, most, keyed)
   local has, seen = {}, {}
   for i, hash in ipairs(hashes) do
@@ -53,8 +55,8 @@ local function firstWithoutRoom(hashes, most, keyed)
   end
 end
 
--- Adds a request's record to records, the set of all records that name a user. It also removes those that are older
--- than life, in ms.
+-- Adds `record`, the key of a request's record, to `records`, the sorted set of the records that name one user. It also
+-- removes from that set the records that were last added at least `life` ms ago.
 local function index(records, record, life)
   call('ZADD', records, 'GT', ts, record)
   call('ZREMRANGEBYSCORE', records, '-inf', string.format('%d', now - life))

@@ -3,8 +3,9 @@
 
 --#include redisx/lifetime.lua
 
--- Parses the list that appendKeyed has written. Returns a table from the number of each entry that has a scheduleKey to
--- {index, score}. The other functions take such a pair as their argument key.
+-- Parses the list that appendKeyed (replace.go) has written. Returns a table from the number of each entry that has a
+-- scheduleKey to {index, score}, which are the key of the user's index and the scheduleKey's score in it. The other
+-- functions take such a pair as their argument `key`, and the key of the user's hash of entries as `hash`.
 local function keyedEntries(list)
   local keyed = {}
   for entry, key, score in string.gmatch(list, '(%d+),(%d+),(%d+);') do
@@ -13,7 +14,7 @@ local function keyedEntries(list)
   return keyed
 end
 
--- Returns the IDs of the user's entries that have this scheduleKey.
+-- Returns the IDs of the user's entries that have the given scheduleKey.
 local function idsWithKey(hash, key)
   local ids = {}
   for _, id in ipairs(redis.call('ZRANGEBYSCORE', key.index, key.score, key.score)) do
@@ -24,8 +25,9 @@ local function idsWithKey(hash, key)
   return ids
 end
 
--- Adds an entry to the index. Delivering an entry, or canceling it by its ID, leaves it in the index. So the index is
--- cleaned whenever more than half of it is stale. now is in Unix ms.
+-- Adds the entry `id` to the index. Delivering an entry, or canceling it by its ID, leaves its ID in the index. So this
+-- function first removes such stale IDs if the index has more than twice as many IDs as the user has entries. `now` is
+-- in Unix ms.
 local function addToIndex(hash, key, id, now)
   if redis.call('ZCARD', key.index) > 2 * redis.call('HLEN', hash) then
     for _, other in ipairs(redis.call('ZRANGE', key.index, '0', '-1')) do
@@ -35,15 +37,16 @@ local function addToIndex(hash, key, id, now)
     end
   end
 
-  -- Keep the index for a week after the entry is due, because an outage may delay the entry.
+  -- Keep the index for at least a week after the entry is due, because an outage may delay the entry.
   local week = 7 * 24 * 3600 * 1000
   local life = string.format('%d', math.max(tonumber(string.sub(id, 1, 13)) - now, 0) + week)
   redis.call('ZADD', key.index, key.score, id)
   redis.call('PEXPIRE', key.index, longerLife(key.index, life))
 end
 
--- Removes the other entries that have the same scheduleKey as the entry id, and appends their IDs to replaced. It keeps
--- a pending entry that was accepted later, because that entry will replace this one if its own request succeeds.
+-- Removes the other entries that have the same scheduleKey as the entry `id`, and appends their IDs to `replaced`. It
+-- keeps a pending entry (entry.go) that was accepted later, because that entry will replace the entry `id` if its own
+-- request succeeds.
 local function replaceOthers(hash, key, id, replaced)
   for _, other in ipairs(idsWithKey(hash, key)) do
     local isLater = string.sub(other, 15, 33) > string.sub(id, 15, 33)

@@ -1,5 +1,6 @@
--- Confirms or removes pending entries (entry.go). A confirmed entry becomes an ordinary one, and replaces the user's
--- other entries with the same scheduleKey.
+-- Confirms or removes pending entries, which are stored but are not delivered until their request is known to have
+-- succeeded (entry.go). A confirmed entry becomes an ordinary one, and replaces the user's other entries with the same
+-- scheduleKey, except pending ones that were accepted later.
 --
 -- KEYS  for each entry, its user's hash of entries; then the indexes of scheduleKeys that ARGV 2 refers to
 -- ARGV  1 '1' to confirm the entries, or '0' to remove them   2 the list for keyedEntries in replace.lua
@@ -15,8 +16,8 @@ for i = 1, #ARGV - 2 do
   local entry = call('HGET', hash, id)
   local head, commit, record = string.match(entry or '', '^(%?(%d+) (%d+)\n)')
 
-  -- Do this even if the entry is no longer pending. A node of release 0.11.0 may have confirmed it without replacing
-  -- the others.
+  -- Replace the other entries even if this entry is no longer pending. A node of release 0.11.0 may have confirmed it
+  -- without replacing them.
   if entry and keep and keyed[i] then
     replaceOthers(hash, keyed[i], id, reply)
   end

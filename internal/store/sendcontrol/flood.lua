@@ -1,8 +1,9 @@
--- Counts a message toward a user's flood limit (flood.go), unless its source has reached the limit within the sliding
--- window. A message that was counted before is not counted twice. It works in a full Redis.
+-- Counts a message toward a user's flood limit (flood.go), unless the user's other messages from the same source and on
+-- the same channel have reached the limit within the sliding window. A message that was counted before is not counted
+-- twice, but its time is set to now if it is admitted again. The script works in a full Redis.
 --
 -- KEYS  1 the sorted set of the user's recent messages
--- ARGV  1 the message's member (MessageKey)   2 the limit   3 the window's length, ms
+-- ARGV  1 the message's member in that set (MessageKey)   2 the limit   3 the window's length, ms
 -- Returns 1 if the message may be sent, and otherwise 0.
 
 --#include redisx/lifetime.lua

@@ -1,10 +1,11 @@
 -- Records that a topic is being deleted (deletion.go). If the topic's broadcasts still need its members, it renames the
--- set of members, which becomes the deletion's snapshot.
+-- set of members, which becomes the deletion's snapshot. It records nothing if the topic has neither members nor an
+-- unfinished broadcast.
 --
 -- KEYS  1 the topic's members   2 the topic's deletions   3 the snapshot
 -- ARGV  1 the time of the deletion, Unix ms
 --       2 the life of the record and the snapshot, ms
---       3 the deletion's record, without its last field
+--       3 the deletion's record, without its last field, which is the number of members in the snapshot
 --       4 '1' if a snapshot is needed
 --       5 '0' if the topic has no unfinished broadcast
 -- Returns how many members the topic had.
@@ -25,13 +26,13 @@ if saved > 0 then
   redis.call('PEXPIRE', snapshot, life)
 end
 
--- The new record always sorts last, even if its request began before the previous one. That keeps the records in the
--- same order as their snapshots.
+-- The new record always sorts last, even if its request began before the request of the previous record. That keeps the
+-- records in the same order as their snapshots.
 local newest = redis.call('ZRANGE', deletions, -1, -1, 'WITHSCORES')
 local score = math.max(at, (newest[2] or 0) + 0.002)
 redis.call('ZADD', deletions, string.format('%.3f', score), string.format('%s %d', ARGV[3], saved))
 
--- If neither this deletion nor the previous one keeps anything, the previous record adds no information. Removing it
+-- If neither this deletion nor the previous one needs a snapshot, the previous record adds no information. Removing it
 -- means that an app can empty a topic again and again without using more memory.
 if not needsSnapshot and string.find(newest[1] or '', ' 0 false 0$') then
   redis.call('ZREM', deletions, newest[1])
