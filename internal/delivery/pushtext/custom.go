@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf16"
 
-	"github.com/rivo/uniseg"
+	"github.com/clipperhouse/uax29/v2/graphemes"
 
 	"herald/internal/delivery"
 	"herald/internal/message/pushjson"
@@ -145,19 +145,14 @@ func cutUnits(s string, maxUnits int) string {
 // wholeCharacters returns the longest prefix of s whose size is within limit. It never separates the code points that a
 // person sees as one character, such as a flag or a letter with an accent.
 func wholeCharacters(s string, limit int, size func(character string) int) string {
-	end := 0
+	characters := graphemes.FromString(s)
 
-	for state := -1; end < len(s); {
-		var character string
-		character, _, _, state = uniseg.FirstGraphemeClusterInString(s[end:], state)
-
-		limit -= size(character)
+	for characters.Next() {
+		limit -= size(characters.Value())
 		if limit < 0 {
-			break
+			return s[:characters.Start()]
 		}
-
-		end += len(character)
 	}
 
-	return s[:end]
+	return s
 }
