@@ -93,11 +93,6 @@ func Whole(section string, render func(fields map[string]string) (any, error)) V
 	}}
 }
 
-// Fields returns a view that lists the result of Pick for each entry's value.
-func Fields(section string, fields []string, times ...string) View {
-	return Each(section, func(e Entry) (any, error) { return Pick(e.Value, fields, times...) })
-}
-
 // Pick returns the named fields of a JSON object. The fields in times are stored in Unix ms, and are formatted with
 // Time. The item is never nil.
 func Pick(object string, fields []string, times ...string) (Item, error) {

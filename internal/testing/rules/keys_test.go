@@ -79,7 +79,7 @@ func TestEveryKeyFamilyOfAUserDeclaresItsExportView(t *testing.T) {
 		}
 	}
 
-	for _, view := range []keyschema.View{{}, keyschema.Nothing(""), keyschema.ReadBy("novel"), keyschema.Fields("sessions", nil)} {
+	for _, view := range []keyschema.View{{}, keyschema.Nothing(""), keyschema.ReadBy("novel"), keyschema.Each("sessions", nil)} {
 		if export.Check(&keyschema.Family{Shows: view}) == nil {
 			t.Errorf("%+v is accepted", view)
 		}
