@@ -10,7 +10,7 @@ import (
 
 // TrimTo is like Trim, but for an inbox whose notifications have several sources (a source is a workspace and a kind).
 // A full inbox spares the newest notifications of each source, and the rule for that ("When an inbox is full" in
-// docs/limits.md) does not say exactly when the others are removed. So TrimTo cannot predict the result. Instead it
+// docs/data.md) does not say exactly when the others are removed. So TrimTo cannot predict the result. Instead it
 // takes the frames that the real inbox still has, trims the model to match, and fails if the rule does not allow that
 // result.
 func (m *Inbox) TrimTo(frames []notify.Frame, now time.Time) error {
