@@ -105,11 +105,8 @@ vulncheck: ## look for known vulnerabilities; not among the tests, since a new a
 
 ##@ Benchmarks
 
-bench: deps ## micro-benchmarks, beside the stored ones if there are any; BENCH= and COUNT= select
-	scripts/bench.sh artefacts/bench.txt tests/bench/baseline.txt
-
-bench-baseline: deps ## store what `make bench` compares with; on a quiet machine
-	scripts/bench.sh tests/bench/baseline.txt
+bench: deps ## micro-benchmarks against the last release; BENCH=, PACKAGES= and COUNT= select
+	scripts/bench.sh
 
 bench-compare: ## the gateway beside a Node baseline, socket.io and nchan, in 15 minutes
 	scripts/deps.sh compare && REQUIRE_TOOLS=1 go test -count=1 -tags compare -run '^Test(Peers|Comparison)' ./loadtest ./loadtest/target
@@ -132,8 +129,10 @@ site: ## the manual as a website with search, in site/dist
 notices: ## THIRD_PARTY_NOTICES, from the licences of what the gateway links
 	scripts/notices.sh >THIRD_PARTY_NOTICES
 
-screenshots: deps ## the pictures of the README and the guides, in docs/img
-	go test -count=1 -run 'PicturesOfThePages|Screenshots|FailuresPageGroups' ./tests/e2e -pictures $(CURDIR)/docs/img
+screenshots: deps ## take the manual's pictures in artefacts/img; PICTURES="inbox toast" copies those to docs/img
+	mkdir -p artefacts/img
+	go test -count=1 -run 'PicturesOfThePages|Screenshots|FailuresPageGroups' ./tests/e2e -pictures $(CURDIR)/artefacts/img
+	$(if $(PICTURES),cp $(PICTURES:%=artefacts/img/%.png) docs/img)
 
 clean: ## remove the files that builds and tests leave
 	rm -rf bin dist site/dist site/.pages artefacts coverage.out

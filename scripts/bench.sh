@@ -1,16 +1,34 @@
 #!/usr/bin/env bash
-# bench.sh FILE [BASELINE]: writes the results of the micro-benchmarks to FILE, and compares them with
-# BASELINE if that exists. BENCH selects benchmarks. Each runs COUNT times for BENCHTIME: benchstat needs
-# six runs to separate a difference from noise.
+# bench.sh: runs the micro-benchmarks of the last release and of the working tree, and compares them. The
+# results are in artefacts/bench-release.txt and artefacts/bench.txt.
+#
+# BENCH selects benchmarks, and PACKAGES selects packages, which the release must have too. Each benchmark
+# runs COUNT times for BENCHTIME. benchstat needs six runs to tell a difference from noise.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-mkdir -p "$(dirname "$1")"
+mkdir -p artefacts
 
-{
-	# The machine is in a comment, because benchstat compares only results with equal settings.
-	memory=$(awk '/^MemTotal/ { printf "%.1f GiB", $2 / 1048576 }' /proc/meminfo)
-	echo "# $(uname -srm), $(nproc) cores, $memory, $(go env GOVERSION), $(date -u +%F)"
-	go test -run '^$' -bench "${BENCH:-.}" -benchmem -benchtime="${BENCHTIME:-200ms}" -count="${COUNT:-6}" -timeout 2h ./...
-} | grep --line-buffered -v 'no test files' | tee "$1"
+# measure DIRECTORY FILE
+measure() {
+	# shellcheck disable=SC2086 # PACKAGES is a list of words
+	go test -C "$1" -run '^$' -bench "${BENCH:-.}" -benchmem -benchtime="${BENCHTIME:-200ms}" \
+		-count="${COUNT:-6}" -timeout 2h ${PACKAGES:-./...} |
+		grep --line-buffered -v 'no test files' | tee "$2"
+}
 
-[ ! -f "${2:-}" ] || go run golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da "$2" "$1"
+# The archive in tests/release/last has no tests, so the release's benchmarks come from the history.
+read -r version commit < <(tail -n 1 tests/release/releases.txt)
+if ! git cat-file -e "$commit" 2>/dev/null; then
+	echo "This clone lacks release $version, so there is nothing to compare with. Run: git fetch --unshallow" >&2
+	exit 1
+fi
+
+release=$(mktemp -d)
+trap 'rm -rf "$release"' EXIT
+git archive "$commit" | tar -x -C "$release"
+
+measure "$release" artefacts/bench-release.txt
+measure . artefacts/bench.txt
+
+go run golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da \
+	"$version=artefacts/bench-release.txt" now=artefacts/bench.txt
