@@ -10,9 +10,10 @@
 -- holds these pending events of each class:
 --
 --   - The oldest, whose message is due first.
---   - The newest. If the oldest is skipped, for example after an ack or a recall, the newest causes the message for all
---     the forgotten events between them.
---   - The last one that waits for each timer (see clocksOf). Otherwise its message would wait for a later timer.
+--   - The newest. The oldest may get no message, for example because it was acknowledged or recalled. The newest is
+--     then still pending, so a message goes out, and it also counts the forgotten events between the two.
+--   - The last one in each digest window, or the last one that shares an entry in the queue of fallbacks. Both are
+--     called timers below. Without that event, nothing would be sent until the class's next timer.
 --   - A few more, if the class is rare among the group's last events, as mentions are among comments.
 
 --#include inbox/earlier.lua

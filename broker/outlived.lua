@@ -1,6 +1,7 @@
--- Part of sweep.lua. It removes a user's acks, read times, changes and records of broadcasts once the notifications
--- that they describe are past the retention. The keys of these records never expire while the user is active, and
--- checking them at every write would cost too much.
+-- Part of sweep.lua. It removes a device's acks and read times once all the notifications that they cover are past the
+-- retention. It also removes changes that were made longer ago than the retention, and records of broadcasts that are
+-- older than KEEP_BESIDE_LOG. The keys of these records never expire while the user is active, and checking them at
+-- every write would cost too much.
 --
 -- It reads with pcall, because a missing key causes an error while the user's Cluster slot is migrating.
 

@@ -1,6 +1,6 @@
 -- Part of the publish script for groups. It decides whether an event must start a new group instead of joining the open
 -- one. A group's inbox item takes the ttl and the buttons of its newest event. So an event starts a new group if
--- joining would shorten the life of an event of another kind, or would hide that event's buttons.
+-- joining would shorten the life of an event of another kind, or would hide that event's unused buttons.
 --
 -- In this file, `group` is the result of loadGroup in group.lua, and `n` is the new event's row of arguments
 -- (start.lua). A frame is the JSON of a stored notification. inbox/earlier.lua explains held and forgotten events.

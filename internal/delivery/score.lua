@@ -30,8 +30,8 @@ local function isResumable(score)
 end
 
 -- Returns the score of a waiting item. `added` is when the item was added, in Unix ms, as a string. `bucket` is the
--- hash of its source, or nil for an item without a source. `bucket` may be followed by the digits of Item.Ready (see
--- itemsKey in store.go). Those digits then take the place of `added`.
+-- hash of its source, or nil for an item without a source. The string `bucket` can end with further digits, which are
+-- the earliest time at which the item could be sent (see itemsKey in store.go). That time is then used for `added`.
 local function waitingScore(rank, bucket, added)
   local padded = string.rep('0', TIME_DIGITS - #added) .. added
   if bucket then

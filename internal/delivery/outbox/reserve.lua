@@ -1,5 +1,5 @@
 -- Postpones a user's queue, so that no node claims it for a while. A node that has lost its lease calls this while it
--- is still sending from the queue. It does not give the lease back.
+-- is still sending from the queue. The node does not regain its lease by this.
 --
 -- KEYS  1 the sorted set of when the queues are due
 -- ARGV  1 the queue   2 for how long, ms

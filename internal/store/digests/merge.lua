@@ -49,7 +49,8 @@ local function moveMembers(target)
 
   for _, field in ipairs(call('HKEYS', windows)) do
     if string.sub(field, 1, #from) == from then
-      -- The remaining fields with this prefix each hold a group's member.
+      -- Each remaining field with this prefix is for a group of notifications in the window. Its value has the ID of
+      -- the group's inbox item, in the same form as `rest` above.
       local member = call('HGET', windows, field)
       call('HSETNX', windows, to .. string.sub(field, #from + 1), member)
       call('HDEL', windows, field)

@@ -6,8 +6,8 @@
 --#include inbox/digits.lua
 
 local FEW_MEMBERS = 64
--- One call checks a run of at most this many members that are older than the log's oldest entry, in addition to the
--- three members that it picks at random.
+-- Of the members that are older than the log's oldest entry, one call checks at most this many consecutive ones. It
+-- begins at a random one.
 local STEP = 8
 
 local function itemIn(member) return string.match(member, '^%S+ %d+ (%d+)') end

@@ -10,7 +10,8 @@ local function eventThing(box, id)
     return nil
   end
 
-  -- Prefer the edited frame, because recalling an event may have changed its group's `ref`.
+  -- Prefer the edited frame. If the notification is a group, a recall may have made it show an earlier notification,
+  -- which can have another value in the field `ref`.
   local fields = fieldsOf(redis.call('HGET', box.edits, id) or entry[2][FRAME])
   local element = '{"id":' .. id
   for _, name in ipairs({ 'workspace', 'about', 'ref' }) do

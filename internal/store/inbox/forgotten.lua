@@ -31,8 +31,8 @@ local function groupAt(box, id, collapseKey)
 end
 
 -- findForgotten is like findGroup in regroup.lua, but for a forgotten event. It returns the group with the event
--- inserted among the held ones, or nil. `trace` is the end of a frame with the event's collapse key and actor
--- (EventTrace in recall.go).
+-- inserted among the held ones, or nil. `trace` is a fragment of JSON that names the event's collapse key and its
+-- actor (EventTrace in recall.go).
 local function findForgotten(box, id, trace)
   local recalled = redis.call('ZSCORE', box.changes, '1r' .. digits(id))
   local group = not recalled and groupAt(box, id, string.match(trace, '"collapseKey":"([^"]*)"'))

@@ -15,9 +15,9 @@
 --              dropped them. This event represents them.
 --   channels   Its state on each channel, followed by '!' until the planner's entry is due.
 --
--- The state on a channel is the channel's name, then '@' and the window if the event has joined a digest, and then '?'
--- if a message about later events has left it out. It ends with ',' while the event is pending, and with ';' once a
--- digest has listed it.
+-- While the event is pending on a channel, its state there is the channel's name, then '@' and the window if it has
+-- joined a digest, then '?' if a message about later events has left it out, and then ','. Once a digest has listed the
+-- event, the state is '<channel>@<window>;'. If it stops being pending in any other way, the state is removed.
 --
 -- Release 0.7.0 ignores the notes, and drops them all when it adds or recalls an event.
 

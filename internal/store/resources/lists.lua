@@ -34,13 +34,12 @@ local function keepList(key, score, life, forgetAfter)
   return true
 end
 
--- Adds the resource `thing` to `key`, which is a user's list of the resources whose own lists contain that user. An
--- erasure reads it to find those lists, so the resource must stay in it for as long as the resource's list has the
--- user.
+-- Adds the resource `thing` to the user's list of resources, which is `key`. When the user is erased, that list tells
+-- which resources still list the user. So the entry must last for as long as the resource lists the user.
 --
--- That can take about two retentions. The resource's list drops the user at the first write that extends its expiry
--- after the retention has passed. Without such a write, the list usually expires within a second retention. The daily
--- sweep (Store.Sweep) removes what remains.
+-- That can be about two retentions. A resource's list removes its outdated users only when a write extends the list's
+-- expiry. If no write does, the list usually expires within a second retention. The daily sweep (Store.Sweep) removes
+-- what remains.
 local function noteThing(key, thing, score)
   if addMember(key, thing, score) then
     local life = KEEP_BESIDE_LOG + 0
