@@ -95,7 +95,7 @@ func TestWorkThatOutlastsAnErasureLeavesNothing(t *testing.T) {
 	ch := named(f.channels, "pager")
 	for name, write := range map[string]func() error{
 		"queued":    func() error { return ch.queue.Add(ctx, it) },
-		"postponed": func() error { return f.postpone(ctx, ch, it) },
+		"postponed": func() error { return f.postpone(ctx, ch, it, 0) },
 		"timer": func() error {
 			return f.addTimer(ctx, digests.Timer{Window: digests.Window{UserID: "alice", Channel: "pager", ID: 1}, Closes: it.Added})
 		},

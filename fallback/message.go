@@ -218,7 +218,7 @@ func (m *message) postpone(ctx context.Context) (again time.Duration, _ error) {
 	if m.f.polls() {
 		return quietPause, nil
 	}
-	return 0, m.f.postpone(ctx, m.ch, m.ranked(ctx))
+	return 0, m.f.postpone(ctx, m.ch, m.ranked(ctx), m.overdue)
 }
 
 // ready reports whether send may be called.

@@ -46,8 +46,9 @@ func (p *postponed) key(userID string) string { return p.lane.PostponedKey(p.f.k
 // polls reports whether the end of quiet hours is unknown, so that a postponed entry must check for itself.
 func (f *Fallback) polls() bool { return f.d.Mark != nil && f.d.QuietUntil == nil }
 
-// postpone puts an item aside until its user's quiet hours end.
-func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item) error {
+// postpone puts an item aside until its user's quiet hours end. The time for which it is overdue already counts toward
+// delivery.LongestWait, so that a digest is given up before the keys of its window expire.
+func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item, overdue time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
@@ -55,7 +56,8 @@ func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item) 
 	now := nowOf(it.Entry)
 	member := fmt.Sprint(ch.Name, " ", it.Rank, " ", it.Added, " ", it.Text)
 	_, err := f.rdb.Pipelined(limited, func(p redis.Pipeliner) error {
-		p.ZAddNX(limited, key, redis.Z{Score: float64(now.Add(delivery.LongestWait).UnixMilli()), Member: member})
+		p.ZAddNX(limited, key, redis.Z{Score: float64(now.Add(delivery.LongestWait - overdue).UnixMilli()), Member: member})
+		p.ZIncrBy(limited, key, 1, member) // an alarm that has just released the item must not remove it now
 		redisx.Renew(limited, p, key, delivery.PostponedLife)
 		return nil
 	})
@@ -154,7 +156,7 @@ func (p *postponed) release(ctx context.Context, userID, upTo string, now time.T
 		}
 
 		if done && err == nil {
-			err = p.f.rdb.ZRem(ctx, key, member).Err()
+			err = redisx.RemoveUpTo(ctx, p.f.rdb, key, strconv.FormatFloat(members[i].Score, 'f', -1, 64), member)
 		}
 	}
 	if err != nil {

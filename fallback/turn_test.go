@@ -251,11 +251,65 @@ func TestQuietHoursEndBeforeTheTurnThatMetThem(t *testing.T) {
 	o.must(ch.queue.Add(ctx, it))
 	member := o.rdb.ZRange(ctx, items, 0, 0).Val()[0]
 	o.must(o.rdb.ZAdd(ctx, items, redis.Z{Score: float64(it.Added + 60_000), Member: member}).Err()) // the claim
-	o.must(f.postpone(ctx, ch, it))
+	o.must(f.postpone(ctx, ch, it, 0))
 	o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now()))
 	o.must(o.rdb.ZRem(ctx, items, member).Err()) // the end of the turn
 	if o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now())); o.queued("pager") != 1 {
 		t.Error("the message is lost")
+	}
+}
+
+// afterCommand is a hook that calls a function after each command.
+type afterCommand func(redis.Cmder)
+
+func (afterCommand) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (afterCommand) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (after afterCommand) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		err := next(ctx, cmd)
+		if err == nil {
+			after(cmd)
+		}
+
+		return err
+	}
+}
+
+// The user switches quiet hours off and on again, and the message has its turn before the alarm has finished with it.
+func TestQuietHoursBeginAgainWhileAMessageIsReleased(t *testing.T) {
+	t.Parallel()
+
+	const items = "delivery1:{pager}:items"
+
+	o := newOffice(t, redistest.Start(t).Client())
+	ctx := t.Context()
+	f := o.node(Deps{}, o.pager)
+	ch := named(f.channels, "pager")
+
+	it := delivery.Item{Entry: delayed.Entry{UserID: "alice", Added: time.Now().UnixMilli()}}
+	it.Text = "1r00+pager " + broker.KnownReference(it.Entry, o.publish("alice", "x", `"kind":"k"`))
+	postpone := func() { o.must(f.postpone(ctx, ch, it, 0)) }
+	postpone()
+
+	var hadTurn atomic.Bool
+
+	o.rdb.AddHook(afterCommand(func(cmd redis.Cmder) {
+		if slices.Contains(cmd.Args(), any(items)) && !hadTurn.Swap(true) {
+			postpone()
+			o.must(o.rdb.Del(ctx, items).Err())
+		}
+	}))
+
+	for range 2 {
+		o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now()))
+	}
+
+	if !hadTurn.Load() || o.queued("pager") != 1 {
+		t.Errorf("the message is lost; it had its turn: %v", hadTurn.Load())
 	}
 }
 

@@ -43,7 +43,7 @@ func (p Partition) PostponedName() string { return [NumPartitions]string{"postpo
 
 // PostponedKey returns the key that holds a user's messages while they wait for the end of quiet hours. It is a sorted
 // set whose members are "<channel> <rank> <added, Unix ms> <entry's text>". Each score is the time when Herald stops
-// trying to send that message, in Unix ms. The key expires a day after the last of those times.
+// trying to send that message, in Unix ms. The key expires at least a day after the last of those times.
 func (p Partition) PostponedKey(keys redisx.Keyspace, userID string) string {
 	return keyschema.WithSuffix(p.PostponedName()).Of(keys, userID)
 }

@@ -174,3 +174,23 @@ func TestAPausedQueueGivesUpAfterAWeek(t *testing.T) {
 	d.pass(7*day + time.Hour)
 	d.expectGivenUp("email", single, listed)
 }
+
+func TestADigestFailsIfQuietHoursNeverEndAfterAnotherWait(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, retention("90d"))
+	d.Hold()
+	id := d.notify(`"message":"Invoice"`, `"fallback":{"after":1,"unless":"never","via":["email"],"digest":60}`)
+	d.pass(time.Minute)
+	d.pass(3 * day)
+
+	d.prefer(`{"quietHours":{"from":"00:00","to":"24:00"}}`)
+	d.Release()
+
+	for range 2 * 8 {
+		d.pass(day / 2)
+	}
+
+	d.expectEmails(0)
+	d.expectGivenUp("email", id)
+}

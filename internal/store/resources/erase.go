@@ -2,7 +2,6 @@ package resources
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"time"
 
@@ -99,14 +98,12 @@ func (s *Store) sweepUser(ctx context.Context, key string, names []string, ended
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := dropScript.Run(ctx, s.rdb, []string{key}, slices.Concat([]string{ended}, names)).Err(); err != nil {
+	if err := redisx.RemoveUpTo(ctx, s.rdb, key, ended, names...); err != nil {
 		return redisx.Unavailable("sweep resources", err)
 	}
 
 	return nil
 }
-
-var dropScript = Lua.Script("sweep", "drop.lua")
 
 // namesUpTo reads the users' lists with the given keys. From each, it returns the names of up to resourcesAtOnce
 // resources whose score is at most score. A key of the wrong Redis type counts as empty.

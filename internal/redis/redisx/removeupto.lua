@@ -1,5 +1,5 @@
--- Removes outdated members from a sorted set of the resource index (lists.lua), whose scores are times. It keeps a
--- member whose score is above ARGV[1], because a publish may have raised the score since the caller read the set.
+-- Removes members from a sorted set. It keeps a member whose score is above ARGV[1], because a writer has raised that
+-- score since the caller read the set.
 --
 -- KEYS  1 the sorted set
 -- ARGV  1 the highest score to remove   2… the members
