@@ -102,5 +102,16 @@ func evalSha(ctx context.Context, sha1 string, keys []string, args []any) *redis
 	for _, k := range keys {
 		all = append(all, k)
 	}
+
+	// Like go-redis, expand a slice of strings that is the only argument.
+	if len(args) == 1 {
+		if list, isList := args[0].([]string); isList {
+			for _, text := range list {
+				all = append(all, text)
+			}
+			args = nil
+		}
+	}
+
 	return redis.NewCmd(ctx, append(all, args...)...)
 }

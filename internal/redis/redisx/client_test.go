@@ -243,3 +243,18 @@ func TestPanic(t *testing.T) {
 	<-g.arrived
 	say(t.Context(), t, c, "later")
 }
+
+// go-redis expands a slice that is a script's only argument. A Client must do the same, because an argument that cannot
+// be written fails the whole shared round trip.
+func TestClientExpandsASliceOfArguments(t *testing.T) {
+	rdb := redistest.Start(t).Client()
+	rdb.ZAdd(t.Context(), "set", redis.Z{Score: 1, Member: "a"}, redis.Z{Score: 2, Member: "b"}, redis.Z{Score: 3, Member: "c"})
+
+	if err := RemoveUpTo(t.Context(), New(rdb), "set", "2", "b", "c"); err != nil {
+		t.Fatal(err)
+	}
+
+	if left := strings.Join(rdb.ZRange(t.Context(), "set", 0, -1).Val(), " "); left != "a c" {
+		t.Errorf("the set has %q", left)
+	}
+}
