@@ -187,9 +187,21 @@ func TestADigestFailsIfQuietHoursNeverEndAfterAnotherWait(t *testing.T) {
 	d.prefer(`{"quietHours":{"from":"00:00","to":"24:00"}}`)
 	d.Release()
 
-	for range 2 * 8 {
-		d.pass(day / 2)
-	}
+	d.pass(time.Hour)
+	d.pass(4 * day)
+
+	d.expectEmails(0)
+	d.expectGivenUp("email", id)
+}
+
+// No node does anything during a jump of the clock.
+func TestADigestFailsIfNoNodeRunsForTwoWeeks(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, retention("90d"))
+	id := d.notify(`"message":"Invoice"`, `"fallback":{"after":1,"unless":"never","via":["email"],"digest":"1h"}`)
+	d.pass(time.Minute)
+	d.pass(14 * day)
 
 	d.expectEmails(0)
 	d.expectGivenUp("email", id)

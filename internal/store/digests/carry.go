@@ -14,8 +14,9 @@ var (
 	advanceScript = lua.Script("digest", "advance.lua")
 )
 
-// keptAfterClosing is how long a window's keys are needed after it has closed.
-const keptAfterClosing = longestWait + MaxFailingTime + time.Hour
+// keptAfterClosing is how long the keys of an unfinished window are kept after it has closed. That is far longer than
+// it may wait, so that its notifications still get a failure record if no node was running when the wait ended.
+const keptAfterClosing = 3 * longestWait
 
 // continuedMark marks a digest window that Carry has created. carry.lua stores the original window's lane name (see
 // Lane.name) for the new window, with this prefix.

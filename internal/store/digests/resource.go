@@ -47,7 +47,7 @@ func (s *Store) Merge(ctx context.Context, w Window, length time.Duration) (Time
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	keep := length + longestWait + MaxFailingTime + time.Hour
+	keep := length + keptAfterClosing
 	args := redisx.Values{"channel": w.Channel, "window": decimal(w.ID), "length": decimal(length.Milliseconds()), "keep": decimal(keep.Milliseconds())}
 
 	reply, err := s.run(ctx, mergeScript, w.UserID, args).Int64Slice()
