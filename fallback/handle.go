@@ -161,11 +161,15 @@ func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
 	t.Digest = 0 // what is left is sent at once, also when it is retried
 
 	var next []delayed.Next
-	for i, r := range f.reach(ctx, t, verdicts) {
+	for _, r := range f.reach(ctx, t, verdicts) {
+		if f.retryInOrder(ctx, t, verdicts, r) {
+			continue
+		}
+
 		again := t.QueueEntry
 		again.Via = []string{r.via}
 		again.Receiver = r.receiver
-		if i > 0 { // the first entry drops the reference when it is done
+		if len(next) > 0 { // the first entry drops the reference when it is done
 			again.Reference = broker.KnownReference(t.claimed, t.id)
 		}
 

@@ -21,6 +21,22 @@ import (
 
 func goesAlone(v *sendpolicy.Verdict) bool { return v.Alone }
 
+// retryInOrder moves a single message that must keep its order to the lane digests.InOrder after a failed attempt, so
+// that later ones wait behind it. It reports whether it has moved the message.
+func (f *Fallback) retryInOrder(ctx context.Context, t *task, verdicts []*sendpolicy.Verdict, r retry) bool {
+	i := slices.IndexFunc(verdicts, func(v *sendpolicy.Verdict) bool { return v.Ordered && v.Channel.Name == r.via })
+	if i < 0 {
+		return false
+	}
+
+	v := verdicts[i]
+	v.Decision = delivery.Decision{Action: delivery.Wait, Reason: sendpolicy.InDigest}
+	v.Lane = digests.InOrder
+	v.Lane.Length = max(v.Lane.Length, r.after)
+
+	return f.persist(ctx, func() error { return f.joinWindows(ctx, t, verdicts[i:i+1]) }) == nil
+}
+
 // gatherOldest judges only the oldest notification of a sequence. It returns true if that one can be sent now, so that
 // the others need not be judged.
 func (s *summary) gatherOldest(ctx context.Context) (bool, error) {
@@ -72,8 +88,10 @@ func (s *summary) resumesAfterQuietHours() bool {
 // caller must carry to a new sequence.
 func (s *summary) setAsideLoners() (toCarry []notify.ID) {
 	sendNow := slices.DeleteFunc(slices.Clone(s.items), goesAlone)
-	if len(sendNow) == 0 && s.state.InSequence() {
-		sendNow = s.nextInSequence()
+	next := sendpolicy.NextInSequence(s.items, s.state.Continued)
+
+	if len(sendNow) == 0 && s.state.InSequence() && next != nil {
+		sendNow = []*sendpolicy.Verdict{next}
 	}
 
 	// A sequence keeps the rest, except for flooded files, which every exempt one would have to pass again. A flooded
@@ -92,23 +110,6 @@ func (s *summary) setAsideLoners() (toCarry []notify.ID) {
 	return toCarry
 }
 
-// nextInSequence returns the oldest of s.items that may be sent. In the sequence of one digest, an urgent invitation
-// takes the earlier ones with it, as an urgent notification does with the rest of its digest.
-func (s *summary) nextInSequence() []*sendpolicy.Verdict {
-	next := sendpolicy.NextInSequence(s.items)
-	if next == nil {
-		return nil
-	}
-
-	for _, v := range s.items {
-		if s.state.Continued && v.ID < next.ID && notify.HasInvitation(v.Frame) && notify.HasInvitation(next.Frame) {
-			next = v
-		}
-	}
-
-	return []*sendpolicy.Verdict{next}
-}
-
 // closeLater makes a sequence or a continued digest close again after a delay, without having sent anything.
 func (s *summary) closeLater(ctx context.Context, after time.Duration) error {
 	s.f.recordSkipped(ctx, s.skipped, s.receivers)
@@ -117,8 +118,8 @@ func (s *summary) closeLater(ctx context.Context, after time.Duration) error {
 	return s.advance(ctx, nil, after)
 }
 
-// advance takes the skipped and the given notifications out of a sequence or a continued digest. If others are left, the window
-// closes again after the given delay.
+// advance takes the skipped and the given notifications out of a sequence or a continued digest. If others are left,
+// the window closes again after the given delay.
 func (s *summary) advance(ctx context.Context, finished []*sendpolicy.Verdict, after time.Duration) error {
 	var ids []notify.ID
 	for _, v := range slices.Concat(finished, s.skipped) {

@@ -34,8 +34,14 @@ func (s *FactLoader) loadRecentMessages(ctx context.Context, candidates []*Candi
 	var recent *sendcontrol.RecentMessages
 
 	for _, c := range candidates {
-		single := c.Trigger == EntryDue || c.Trigger == EntryTurn || c.limited()
-		if s.Flood == nil || !single || !c.Channel.FloodLimited || len(neededItems(c)) == 0 {
+		items := neededItems(c)
+		if s.Flood == nil || !c.Channel.FloodLimited || len(items) == 0 {
+			continue
+		}
+
+		// A notification that needs a message of its own meets the limit when it leaves its digest.
+		leavesDigest := c.Trigger == WindowCloses && items[0].Alone
+		if c.Trigger != EntryDue && c.Trigger != EntryTurn && !c.limited() && !leavesDigest {
 			continue
 		}
 
@@ -63,7 +69,9 @@ func (c *Candidate) mayFlood(others int) bool {
 func (c *Candidate) applyFloodLimit(v *Verdict, due *Item) {
 	exempt := v.Urgency == notify.UrgencyHigh || isLocked(due) || slices.ContainsFunc(v.Ended, isLocked)
 	joinsResourceWindow := v.Reason == InDigest && v.Lane.Resource.About != ""
-	if c.recent == nil || exempt || (v.Action != delivery.Send && !joinsResourceWindow) {
+	inSharedWindow := c.State.Closes != 0 && !c.limited()
+
+	if c.recent == nil || exempt || inSharedWindow || (v.Action != delivery.Send && !joinsResourceWindow) {
 		return
 	}
 

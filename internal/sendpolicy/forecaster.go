@@ -48,6 +48,12 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 		p.recordForecast(m, candidateOf[v], v)
 	}
 
+	// The sender looks at a postponed message again only when the quiet hours end. A pause cannot hold it earlier.
+	isQuiet := func(v *Verdict) bool { return v.unheld.Reason == delivery.QuietHours }
+	if m.next.Equal(p.now) && m.Due.IsZero() && MustWait(needed) && slices.ContainsFunc(needed, isQuiet) {
+		ignorePause(needed)
+	}
+
 	ReleaseSummary(needed)
 	if m.Window != nil && m.Window.InOrder {
 		HoldBehindFlooded(needed)
@@ -67,9 +73,10 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	first := needed[0]
 	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
 	waits := MustWait(needed)
+	inSequence := m.onlyLoners || (m.Window != nil && m.Window.InOrder)
 
 	switch {
-	case waits && first.Reason == InDigest && m.Window != nil && m.Window.InOrder:
+	case waits && first.Reason == InDigest && inSequence:
 		m.next = m.next.Add(first.Lane.Length)
 		m.Window.Closes = m.next.UnixMilli()
 		for _, v := range needed {
@@ -90,11 +97,11 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 		return false
 	}
 
-	inOrder := m.Window != nil && m.Window.InOrder && !waits
-	if inOrder {
-		first = NextInSequence(needed)
-		needed = []*Verdict{first}
-		m.Candidates = slices.DeleteFunc(slices.Clone(m.Candidates), func(c *Candidate) bool { return c == candidateOf[first] })
+	if inSequence && !waits {
+		needed = []*Verdict{NextInSequence(needed, m.onlyLoners)}
+		m.remove(candidateOf[needed[0]])
+	} else if m.Window != nil && !waits {
+		needed = m.keepLoners(needed, candidateOf)
 	}
 
 	for _, v := range needed {
@@ -107,10 +114,34 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	}
 
 	if email := FloodKeyOf(needed); email != "" && !waits {
-		p.countMessage(candidateOf[first], first, email, m.next)
+		p.countMessage(candidateOf[needed[0]], needed[0], email, m.next)
 	}
 
-	return !inOrder || len(m.Candidates) == 0
+	return waits || m.Window == nil || len(m.Candidates) == 0
+}
+
+// keepLoners turns a digest that is sent into the sequence of those notifications that need a message of their own. It
+// returns the other verdicts, which the digest lists.
+func (m *PendingMessage) keepLoners(needed []*Verdict, candidateOf map[*Verdict]*Candidate) (listed []*Verdict) {
+	m.Candidates = nil
+	m.onlyLoners = true
+	m.Window.Open = false
+	m.Window.Summary = !needed[0].Recipient.PauseEnd().IsZero()
+
+	for _, v := range needed {
+		if v.Alone {
+			candidateOf[v].State.Continued = true
+			m.Candidates = append(m.Candidates, candidateOf[v])
+		} else {
+			listed = append(listed, v)
+		}
+	}
+
+	return listed
+}
+
+func (m *PendingMessage) remove(c *Candidate) {
+	m.Candidates = slices.DeleteFunc(slices.Clone(m.Candidates), func(other *Candidate) bool { return other == c })
 }
 
 // countMessage simulates how the flood limit counts a message that is sent.
@@ -139,7 +170,7 @@ func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidat
 	for _, v := range needed {
 		if v.HeldByPause {
 			c := candidateOf[v]
-			m.Candidates = slices.DeleteFunc(slices.Clone(m.Candidates), func(other *Candidate) bool { return other == c })
+			m.remove(c)
 
 			c.heldUntil = latest(c.heldUntil, v.Recipient.PauseEnd(), p.recipient.PauseEnd())
 			// The message was not waiting for a pause before. It can still be held if the user's pause ends just as its
@@ -307,9 +338,8 @@ func (p *forecaster) joinWindows(m *PendingMessage, needed []*Verdict, candidate
 			continue
 		}
 
-		c := candidateOf[v]
-		m.Candidates = slices.DeleteFunc(slices.Clone(m.Candidates), func(other *Candidate) bool { return other == c })
-		p.joinWindow(m, c, v)
+		m.remove(candidateOf[v])
+		p.joinWindow(m, candidateOf[v], v)
 	}
 
 	return finished
@@ -359,9 +389,6 @@ func (p *forecaster) joinWindow(m *PendingMessage, c *Candidate, v *Verdict) {
 	window := p.pending[i]
 	c.Window = cmp.Or(window.Window.ID, c.Window)
 	c.State = window.Window.State
-	if !c.limited() {
-		c.recent = nil
-	}
 
 	window.Candidates = append(window.Candidates, c)
 	window.Window.Closes = min(window.Window.Closes, closes)
@@ -401,7 +428,7 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		}
 		if m.Window != nil {
 			f.Interval = m.Window.Interval
-			f.InOrder = it.Alone && m.Window.InSequence()
+			f.InOrder = it.Alone && (m.Window.InSequence() || (m.onlyLoners && c.flooded))
 		}
 		if m.Window != nil && !m.Window.Hour.IsZero() {
 			f.Scheduled = true

@@ -108,21 +108,25 @@ func (s *FactLoader) Load(ctx context.Context, candidates ...*Candidate) error {
 		}
 	}
 
-	for _, c := range candidates {
-		if err := s.loadForgotten(ctx, c); err != nil {
-			return err
-		}
-	}
-
 	if err := s.loadRecentMessages(ctx, candidates); err != nil {
 		return err
 	}
 
-	if err := s.loadOrder(ctx, candidates); err != nil {
+	if err := s.loadWorkspaces(ctx, candidates); err != nil {
 		return err
 	}
 
-	return s.loadWorkspaces(ctx, candidates)
+	for _, c := range candidates {
+		if err := s.loadForgotten(ctx, c); err != nil {
+			return err
+		}
+
+		if err := s.loadOrder(ctx, c); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // neededItems returns the items that have no reason to be skipped so far. It leaves out every candidate whose due items

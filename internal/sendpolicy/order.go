@@ -3,6 +3,7 @@ package sendpolicy
 import (
 	"context"
 	"slices"
+	"time"
 
 	"herald/internal/delivery"
 	"herald/internal/store/digests"
@@ -24,6 +25,9 @@ func (c *Candidate) keepInOrder(v *Verdict) {
 	mayBeOvertaken := c.Trigger == EntryDue && (c.Stopped || c.followsOthers || notify.HasInvitation(v.Frame))
 
 	switch {
+	case c.heldInvitations.Closes != 0 && v.Reason != InDigest:
+		v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest, By: delivery.User}
+		v.Lane = c.heldInvitations
 	case v.Flooded:
 		v.Lane.Workspace = ""
 		v.Lane.Resource = digests.InOrder.Resource
@@ -33,26 +37,54 @@ func (c *Candidate) keepInOrder(v *Verdict) {
 	}
 }
 
-// loadOrder finds out whether a required text is due while earlier ones wait in the lane digests.InOrder.
-func (s *FactLoader) loadOrder(ctx context.Context, candidates []*Candidate) error {
-	mayFollow := func(it *Item) bool { return it.Ordered && !it.Channel.Standalone && !it.Important() }
-
-	for _, c := range candidates {
-		if s.Windows == nil || c.Trigger != EntryDue || !slices.ContainsFunc(c.items, mayFollow) {
-			continue
-		}
-
-		windows, err := s.Windows.Live(ctx, c.UserID)
-		if err != nil {
-			return err
-		}
-
-		c.followsOthers = slices.ContainsFunc(windows, func(w *digests.LiveWindow) bool {
-			return w.InOrder && w.Channel == c.Channel.Name
-		})
+// loadOrder finds out whether a message that must keep its order is due while earlier ones wait.
+func (s *FactLoader) loadOrder(ctx context.Context, c *Candidate) error {
+	items := neededItems(c)
+	if s.Windows == nil || c.Trigger != EntryDue || len(items) == 0 || !items[0].Ordered {
+		return nil
 	}
 
-	return nil
+	if c.Channel.Standalone {
+		return s.loadHeldInvitations(ctx, c, items[0])
+	}
+
+	windows, err := s.Windows.Live(ctx, c.UserID)
+	c.followsOthers = !items[0].Important() && slices.ContainsFunc(windows, func(w *digests.LiveWindow) bool {
+		return w.InOrder && w.Channel == c.Channel.Name
+	})
+
+	return err
+}
+
+// loadHeldInvitations sets c.heldInvitations. What paused days have held goes out only at the user's digest time, so an
+// invitation that is due earlier on that day could overtake it.
+func (s *FactLoader) loadHeldInvitations(ctx context.Context, c *Candidate, it *Item) error {
+	r := it.Recipient
+
+	hour := r.Choice.AfterPausedDays(r.Zone(), time.Time{})
+	if hour.IsZero() || it.ignoresPause(c.items) {
+		return nil
+	}
+
+	lane := digests.Lane{Workspace: c.workspace, Hour: hour, Closes: r.InZone(hour).UnixMilli()}
+	windows, err := s.Windows.Live(ctx, c.UserID)
+
+	i := slices.IndexFunc(windows, func(w *digests.LiveWindow) bool { return w.Accepts(c.Channel.Name, lane, r.now()) })
+	if i < 0 {
+		return err
+	}
+
+	members, err := s.Windows.Members(ctx, windows[i].Window)
+	if err != nil {
+		return err
+	}
+
+	held, err := s.WindowCandidates(ctx, c.DecisionScope, members, nil)
+	if slices.ContainsFunc(neededItems(held...), func(other *Item) bool { return other.Ordered }) {
+		c.heldInvitations = lane
+	}
+
+	return err
 }
 
 // HoldBehindFlooded takes the verdicts of a window in the lane digests.InOrder. If the flood limit holds an invitation,
@@ -81,10 +113,17 @@ func HoldBehindFlooded(verdicts []*Verdict) {
 }
 
 // NextInSequence takes the verdicts of a window that sends one message at a time, and returns the oldest one that may
-// be sent now. It returns nil if all of them must wait.
-func NextInSequence(verdicts []*Verdict) (next *Verdict) {
+// be sent now. It returns nil if all of them must wait. In the sequence of one digest, an urgent invitation takes the
+// earlier ones with it, as an urgent notification does with the rest of its digest.
+func NextInSequence(verdicts []*Verdict, ofDigest bool) (next *Verdict) {
 	for _, v := range verdicts {
 		if v.Action == delivery.Send && (next == nil || v.ID < next.ID) {
+			next = v
+		}
+	}
+
+	for _, v := range verdicts {
+		if ofDigest && next != nil && v.ID < next.ID && notify.HasInvitation(v.Frame) && notify.HasInvitation(next.Frame) {
 			next = v
 		}
 	}

@@ -92,10 +92,12 @@ func (c *Candidate) applyPause(v *Verdict, due ...*Item) {
 // ReleaseSummary takes all verdicts of a digest window that are not skipped. If one of them has been held for so long
 // that a summary is due, it changes them so that the pause holds none.
 func ReleaseSummary(needed []*Verdict) {
-	if !slices.ContainsFunc(needed, func(v *Verdict) bool { return v.overdue }) {
-		return
+	if slices.ContainsFunc(needed, func(v *Verdict) bool { return v.overdue }) {
+		ignorePause(needed)
 	}
+}
 
+func ignorePause(needed []*Verdict) {
 	for _, v := range needed {
 		if v.HeldByPause {
 			v.Decision = v.unheld

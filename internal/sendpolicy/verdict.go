@@ -119,7 +119,9 @@ type Candidate struct {
 	recent    *sendcontrol.RecentMessages // set by FactLoader.Load if the flood limit applies
 	discarded inbox.DiscardedEvents       // the group's discarded events; set by FactLoader.Load
 
-	followsOthers bool // earlier required texts wait in the lane digests.InOrder; set by FactLoader.Load
+	// Set by FactLoader.Load for a message that must keep its order.
+	followsOthers   bool         // earlier required texts wait in the lane digests.InOrder
+	heldInvitations digests.Lane // where earlier invitations wait for the digest time after paused days, if any do
 
 	// Set by FactLoader.Forecast.
 	dueAt     time.Time // when the fallback's delay ends; a copy of PendingMessage.Due

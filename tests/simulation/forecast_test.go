@@ -91,6 +91,8 @@ func (j *judge) brokenSkip(n *notice, channel string, o outcome, r *rest) string
 	}
 }
 
+var furtherWait = regexp.MustCompile(`waits for a digest|may then wait|then waits until`)
+
 func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) string {
 	stable := j.unchanged(n.user, r)
 	foreseeable := j.foreseeable(n.user, channel, stable)
@@ -129,7 +131,7 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 		return ""
 	}
 
-	waits := strings.Contains(o.Detail, "waits for a digest") || strings.Contains(o.Detail, "may then wait") || j.hushed(n, channel, then.span)
+	waits := furtherWait.MatchString(o.Detail) || j.hushed(n, channel, then.span)
 
 	jumpedIntoPause := channel != "email" && j.obeysPause(n, channel) && j.paused(n.user, span{at, then.To}) == maybe
 
@@ -142,14 +144,15 @@ func (j *judge) brokenPromise(n *notice, channel string, o outcome, r *rest) str
 
 // heldUnforeseeably reports whether the flood limit may hold n at r for a reason that a forecast of a time could not know.
 // Nobody knows what a digest will leave for further emails before it is written. And if the limit's period was to
-// follow n's own window, a jump of the clock may have put off its beginning.
+// follow n's own window, or a digest that cannot carry n's files, a jump of the clock may have put off its beginning.
 func (j *judge) heldUnforeseeably(n *notice, channel string, forecast time.Time, r *rest) bool {
 	if !j.mayFlood(n, channel) || !j.mayHoldBack(n, channel, r) {
 		return false
 	}
 
 	begins := forecast.Add(-floodPeriod)
-	putOff := n.ownsWindow(channel) && j.reached(begins).After(begins)
+	leavesDigest := n.Files != "" && j.collected(n, channel) != no
+	putOff := (n.ownsWindow(channel) || leavesDigest) && j.reached(begins).After(begins)
 
 	return putOff || j.mayBeContinued(n, r)
 }

@@ -106,6 +106,65 @@ func TestANewInvitationWaitsForOneThatIsRetriedAfterAPause(t *testing.T) {
 	d.expectFiles("invitation", "cancellation")
 }
 
+func TestAnInvitationWaitsForOneThatPausedDaysHaveHeld(t *testing.T) {
+	const monday = 12 * time.Hour // from the beginning of the test
+
+	for name, c := range map[string]struct {
+		held, later   string
+		early, atLast []string
+	}{
+		"an invitation":     {withFile("held"), withFile("later"), nil, []string{"held", "later"}},
+		"another file":      {withPDF("held"), withFile("later"), []string{"later"}, []string{"later", "held"}},
+		"an urgent one":     {withFile("held"), withFile("later") + `,"urgency":"high"`, []string{"later"}, []string{"later", "held"}},
+		"a later text file": {withFile("held"), withPDF("later"), []string{"later"}, []string{"later", "held"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			d := start(t, site.Options{})
+			d.prefer(`{"pausedDays":["sun"],"digestAt":"09:00","timezone":"UTC"}`)
+			d.notify(c.held, always)
+			d.pass(time.Minute)
+			d.pass(monday + 7*time.Hour)
+
+			id := d.notify(c.later, always)
+			d.pass(time.Minute)
+			d.expectFiles(c.early...)
+
+			if c.early == nil {
+				d.expectForecast(id, sunday.Add(monday+9*time.Hour), "")
+			}
+
+			d.pass(3 * time.Hour)
+			d.expectFiles(c.atLast...)
+		})
+	}
+}
+
+func TestTheForecastOfAFileInADigestIncludesTheFloodLimit(t *testing.T) {
+	for name, fields := range map[string]func(string) string{"an invitation": withFile, "another file": withPDF} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			d := start(t, site.Options{Env: []string{"HERALD_FLOOD_LIMIT=1/1h"}})
+			d.notify(fields("first"), always)
+			d.pass(time.Minute)
+
+			id := d.notify(fields("second"), `"fallback":{"after":1,"unless":"never","via":["email"],"digest":"10m"}`)
+			d.pass(time.Minute)
+			expected := time.UnixMilli(d.emailStep(id).At)
+
+			for len(d.emails()) < 2 && d.Now().Before(sunday.Add(3*time.Hour)) {
+				d.pass(5 * time.Minute)
+			}
+
+			if sent := d.expectEmails(2)[1].At; sent.Sub(expected).Abs() > 10*time.Minute {
+				t.Errorf("it was expected at %v, and sent at %v", expected.UTC(), sent.UTC())
+			}
+		})
+	}
+}
+
 func TestAnExemptInvitationPassesHeldOnes(t *testing.T) {
 	const kinds = `[{"kind":"other","label":"Other"},{"kind":"required","label":"Required","locked":true,"lockedChannels":["email"]}]`
 
@@ -210,20 +269,31 @@ func TestTheFilesOfASummaryGoOnDuringThePause(t *testing.T) {
 	d.expectFiles(names...)
 }
 
+// failsTwice is the title of a text that the app of startTexts accepts only at the third attempt.
+const failsTwice = "Your appointment is on Monday"
+
 // startTexts runs a site with the custom channel "sms", and returns a function that lists the texts that it has sent.
 func startTexts(t *testing.T, maxLength string, env ...string) (deployment, func() []string) {
 	var (
-		mu    sync.Mutex
-		texts []string
+		mu       sync.Mutex
+		texts    []string
+		failures int
 	)
 
-	app := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var request struct{ Data struct{ Title, Text string } }
 
 		_ = json.NewDecoder(r.Body).Decode(&request)
 
 		mu.Lock()
 		defer mu.Unlock()
+
+		if request.Data.Title == failsTwice && failures < 2 {
+			failures++
+			w.WriteHeader(http.StatusServiceUnavailable)
+
+			return
+		}
 
 		texts = append(texts, strings.TrimSpace(request.Data.Title+"\n"+request.Data.Text))
 	}))
@@ -321,6 +391,25 @@ func TestANewTextDoesNotOvertakeAFloodedOne(t *testing.T) {
 	for range 3 {
 		d.pass(61 * time.Minute)
 	}
+
+	if got := texts(); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestANewTextDoesNotOvertakeOneThatIsRetried(t *testing.T) {
+	t.Parallel()
+
+	d, texts := startTexts(t, `"maxLength":160,`)
+
+	want := []string{failsTwice, "It has moved to Tuesday", "It is cancelled"}
+	for i, text := range want {
+		d.notify(`"message":{"title":"`+text+`"}`, fmt.Sprintf(`"fallback":{"after":%d,"unless":"never","via":["sms"]}`, 1+2*i))
+	}
+
+	d.pass(2 * time.Second)
+	d.pass(time.Minute)
+	d.pass(time.Hour)
 
 	if got := texts(); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)

@@ -432,3 +432,21 @@ func TestTheFloodLimitDoesNotHoldTheRestOfAPausesEmail(t *testing.T) {
 	d.pass(time.Minute)
 	d.expectEmails(3)
 }
+
+// The pause ends before the quiet hours, so it never holds these emails, however many they are.
+func TestAPauseDoesNotHoldWhatQuietHoursHavePostponed(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{Env: []string{"HERALD_FLOOD_LIMIT=off"}})
+	d.prefer(quietUntil15)
+	id := d.notify(`"message":"Invoice"`, always)
+	d.pass(time.Minute)
+	d.pauseFor(time.Hour)
+	d.pass(time.Minute)
+
+	d.expectForecast(id, sunday.Add(3*time.Hour), "quiet hours")
+
+	if got := d.emailStep(id); strings.Contains(got.Detail, "pause") {
+		t.Error(got.Detail)
+	}
+}
