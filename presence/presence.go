@@ -18,6 +18,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/inbox"
 )
@@ -120,10 +121,7 @@ func (t *Tracker) Changed(userID string) {
 	t.mu.Lock()
 	t.changed[userID] = struct{}{}
 	t.mu.Unlock()
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(t.wake)
 }
 
 // Run writes changed counts, and cleans up after dead nodes, until ctx ends. Then it writes the

@@ -20,6 +20,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/message/pushjson"
 	"herald/internal/redis/redisx"
 )
@@ -190,12 +191,7 @@ func (s *Sender) agree(ctx context.Context, known *sharedKey) (Key, error) {
 
 // DataLost makes Run store the generated key again, before a new node generates another. Call it when
 // Redis has lost data. It never blocks.
-func (s *Sender) DataLost() {
-	select {
-	case s.lost <- struct{}{}:
-	default:
-	}
-}
+func (s *Sender) DataLost() { wakeup.Send(s.lost) }
 
 // restoreKey stores the known key after each DataLost, and retries while Redis fails, until ctx ends.
 func (s *Sender) restoreKey(ctx context.Context) {

@@ -15,6 +15,7 @@ import (
 
 	"herald/internal/base/recent"
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -81,10 +82,7 @@ func NewTicketStore(rdb redis.UniversalClient, setKeys func([]SharedKey), o Opti
 // never blocks.
 func (t *TicketStore) Subscribed() {
 	t.subscribed.Add(1)
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(t.wake)
 }
 
 // Heard records a revocation that came over the subscription.

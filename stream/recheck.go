@@ -9,6 +9,7 @@ import (
 
 	"herald/hub"
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 	"herald/notify"
 	"herald/sessions"
 )
@@ -109,14 +110,7 @@ func (r *recheck) add(socks ...*hub.Socket) {
 		r.waiting = append(r.waiting, sock)
 	}
 	r.mu.Unlock()
-	r.signal()
-}
-
-func (r *recheck) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(r.wake)
 }
 
 // first returns the socket that has waited longest, or nil.
@@ -163,7 +157,7 @@ func (r *recheck) run(ctx context.Context, tick <-chan time.Time, poll func()) {
 
 		batch, more := r.take()
 		if more {
-			r.signal()
+			wakeup.Send(r.wake)
 		}
 		if len(batch) == 0 || r.check(ctx, batch) {
 			failures = 0

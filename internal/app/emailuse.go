@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"herald/internal/api/module"
+	"herald/internal/base/wakeup"
 	"herald/internal/channel/email"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisinfo"
@@ -29,10 +30,7 @@ const emailNamedLife = 90 * 24 * time.Hour
 func (g *Gateway) emailUseRecorder(p *publishing.Publisher) module.Module {
 	named := make(chan struct{}, 1)
 	p.WarnVia(email.Via.Name, g.log, func(*notify.Draft) string {
-		select {
-		case named <- struct{}{}:
-		default:
-		}
+		wakeup.Send(named)
 
 		return ""
 	})

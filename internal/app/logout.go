@@ -10,6 +10,7 @@ import (
 	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/membership"
 	"herald/internal/store/logouts"
 )
@@ -46,10 +47,7 @@ func logoutEverywhere(g *Gateway) module.Module {
 			g.logouts.Subscribing()
 			g.hub.Pause()
 
-			select {
-			case resubscribed <- struct{}{}:
-			default:
-			}
+			wakeup.Send(resubscribed)
 		},
 		Outage: func() string {
 			if g.logouts.Starting() {

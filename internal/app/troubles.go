@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"herald/internal/api/module"
+	"herald/internal/base/wakeup"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
 	"herald/internal/message/via"
@@ -18,12 +19,7 @@ func (g *Gateway) troubles() delivery.Troubles {
 }
 
 // troubleChanged is the delivery.GateOptions.Changed of all channels.
-func (g *Gateway) troubleChanged() {
-	select {
-	case g.troubled <- struct{}{}:
-	default:
-	}
-}
+func (g *Gateway) troubleChanged() { wakeup.Send(g.troubled) }
 
 // troubleReporter tells the doctor and the other nodes what this node's channels have met.
 func troubleReporter(g *Gateway) module.Module {

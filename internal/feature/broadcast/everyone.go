@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -48,12 +49,7 @@ func (b *Broadcasts) Changed() {
 	b.wakeConnected()
 }
 
-func (b *Broadcasts) wakeConnected() {
-	select {
-	case b.live.wake <- struct{}{}:
-	default:
-	}
-}
+func (b *Broadcasts) wakeConnected() { wakeup.Send(b.live.wake) }
 
 // current returns the known announcements that have not ended.
 func (b *Broadcasts) current() (list []*record) {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 // Sockets are the connections of this node (hub.Hub).
@@ -50,10 +52,7 @@ func (w *Waker) Check(userID string) {
 	w.mu.Lock()
 	w.due[userID] = true
 	w.mu.Unlock()
-	select {
-	case w.work <- struct{}{}:
-	default:
-	}
+	wakeup.Send(w.work)
 }
 
 // Run checks users until ctx ends.

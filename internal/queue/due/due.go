@@ -42,6 +42,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -157,7 +158,7 @@ func (w *watch) run(ctx context.Context) {
 func (w *watch) Look() {
 	for _, p := range w.parts {
 		p.checkAgain()
-		p.signal()
+		wakeup.Send(p.wake)
 	}
 }
 
@@ -205,7 +206,7 @@ func (w *watch) noteInTurn(shard int, at time.Time) {
 // Visit makes this node look at a shard at a time, unless it will earlier.
 func (w *watch) Visit(shard int, at time.Time) {
 	if p := w.of[shard]; p.set(shard, at) {
-		p.signal()
+		wakeup.Send(p.wake)
 	}
 }
 
@@ -219,13 +220,6 @@ func (p *part) set(shard int, at time.Time) bool {
 	}
 	p.next[shard] = at
 	return true
-}
-
-func (p *part) signal() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
 }
 
 func (p *part) run(ctx context.Context) {
@@ -329,7 +323,7 @@ func (p *part) checkBy(at time.Time) bool {
 func (w *watch) checkAllBy(at time.Time) {
 	for _, p := range w.parts {
 		if p.checkBy(at) && len(w.parts) > 1 {
-			p.signal()
+			wakeup.Send(p.wake)
 		}
 	}
 }

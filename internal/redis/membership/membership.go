@@ -26,6 +26,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/base/capacity"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -367,8 +368,5 @@ func (m *Membership) Signal() {
 	m.mu.Lock()
 	m.pending = true
 	m.mu.Unlock()
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(m.wake)
 }

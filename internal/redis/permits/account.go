@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 const (
@@ -94,10 +96,7 @@ func (a *account) spendLocked(now time.Time, n int) {
 		}
 		part := min(n, b.permits-b.spent)
 		if b.spent, n = b.spent+part, n-part; b.spent == b.permits {
-			select {
-			case a.wake <- struct{}{}:
-			default:
-			}
+			wakeup.Send(a.wake)
 		}
 	}
 }

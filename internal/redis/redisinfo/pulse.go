@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -75,12 +76,7 @@ func (p *Pulse) Losses() uint64 { return p.losses.Load() }
 
 // Soon brings the next beat forward. The loss of a write is noticed only if a beat has followed it. It never
 // blocks.
-func (p *Pulse) Soon() {
-	select {
-	case p.soon <- struct{}{}:
-	default:
-	}
-}
+func (p *Pulse) Soon() { wakeup.Send(p.soon) }
 
 // Run beats until ctx ends, and then removes its keys.
 func (p *Pulse) Run(ctx context.Context) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -44,12 +45,7 @@ func (x *Index) Invalidate(ctx context.Context) error {
 	return x.recordInvalidations(ctx)
 }
 
-func (x *Index) wakeScanner() {
-	select {
-	case x.wake <- struct{}{}:
-	default:
-	}
-}
+func (x *Index) wakeScanner() { wakeup.Send(x.wake) }
 
 func (x *Index) recordInvalidations(ctx context.Context) error {
 	doubts := x.invalidations.Load()

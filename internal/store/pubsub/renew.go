@@ -8,6 +8,7 @@ import (
 
 	"herald/internal/base/failpoint"
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 )
 
 // renew calls listen until ctx ends, with a growing pause after each failure. It keeps both kinds of
@@ -126,12 +127,7 @@ func (b *Bus) silentAfter() time.Duration {
 // signal wakes one goroutine. It has room for one token, and is never closed.
 type signal chan struct{}
 
-func (s signal) raise() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}
+func (s signal) raise() { wakeup.Send(s) }
 
 // fault is a time without a subscription that works. Its end is a canary that comes back,
 // because Redis may accept subscriptions and deliver nothing.

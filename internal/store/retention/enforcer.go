@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/base/duration"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/janitor"
 )
 
@@ -117,12 +118,7 @@ func (k *Enforcer) Decision() Decision { return *k.decision.Load() }
 func (k *Enforcer) Kept() time.Duration { return time.Duration(k.kept.Load()) }
 
 // Wake makes the next poll happen now. It never blocks.
-func (k *Enforcer) Wake() {
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
-}
+func (k *Enforcer) Wake() { wakeup.Send(k.wake) }
 
 // Sweep calls Sweep on the current Extender, if there is one.
 func (k *Enforcer) Sweep(ctx context.Context, userIDs []string) (janitor.Removed, error) {

@@ -1,0 +1,11 @@
+// Package wakeup tells a background goroutine that there is work for it, without waiting for that goroutine.
+package wakeup
+
+// Send puts a token into c unless c is full or nil, so it never blocks. c should have a capacity of one: then a wake-up
+// is not lost while the receiver is busy, and several wake-ups count as one.
+func Send(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
