@@ -141,7 +141,7 @@ func (t *Tracker) Run(ctx context.Context) {
 				t.o.Log.Warn("presence not written, will retry", "error", err)
 				wait = time.Second
 			}
-			pause(ctx, wait)
+			redisx.Sleep(ctx, wait)
 		}
 	}
 	checks.Wait()
@@ -157,12 +157,3 @@ const withdrawWithin = time.Second
 
 // debounce is the pause after a flush in which further changes accumulate.
 const debounce = 10 * time.Millisecond
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}

@@ -10,6 +10,7 @@ import (
 
 	"herald/auth"
 	"herald/internal/feature/login"
+	"herald/internal/redis/redisx"
 	"herald/limiter"
 )
 
@@ -179,12 +180,7 @@ func (s *Server) lookAgain(creds auth.Credentials, refused error) (auth.Principa
 	default:
 		return auth.Principal{}, refused
 	}
-	t := time.NewTimer(lateSession)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-s.ctx.Done():
-	}
+	redisx.Sleep(s.ctx, lateSession)
 	return s.Auth.Authenticate(s.ctx, creds)
 }
 

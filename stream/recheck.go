@@ -10,6 +10,7 @@ import (
 	"herald/hub"
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
+	"herald/internal/redis/redisx"
 	"herald/notify"
 	"herald/sessions"
 )
@@ -165,10 +166,7 @@ func (r *recheck) run(ctx context.Context, tick <-chan time.Time, poll func()) {
 		}
 
 		failures++
-		select {
-		case <-time.After(backoff.Delay(failures)):
-		case <-ctx.Done():
-		}
+		redisx.Sleep(ctx, backoff.Delay(failures))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"herald/hub"
 	"herald/internal/base/retry"
+	"herald/internal/redis/redisx"
 	"herald/internal/store/inbox"
 	"herald/notify"
 )
@@ -183,10 +184,7 @@ func (st *stream) retryWhile(wanted func() bool, f func() error) bool {
 			return true
 		}
 
-		select {
-		case <-time.After(backoff.Delay(attempt)):
-		case <-st.s.ctx.Done():
-		}
+		redisx.Sleep(st.s.ctx, backoff.Delay(attempt))
 	}
 	return false
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
+
+	"herald/internal/redis/redisx"
 )
 
 // embeddedRedis is an in-process Redis for trials. It stores nothing on disk.
@@ -43,17 +45,11 @@ const (
 
 // run expires keys until ctx ends.
 func (e *embeddedRedis) run(ctx context.Context) {
-	timer := time.NewTimer(minTick)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
+	pause := minTick
+	for redisx.Sleep(ctx, pause) {
 		began := time.Now()
 		e.tick()
-		timer.Reset(max(minTick, tickPause*time.Since(began)))
+		pause = max(minTick, tickPause*time.Since(began))
 	}
 }
 

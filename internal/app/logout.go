@@ -12,6 +12,7 @@ import (
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
 	"herald/internal/redis/membership"
+	"herald/internal/redis/redisx"
 	"herald/internal/store/logouts"
 )
 
@@ -84,10 +85,7 @@ func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, 
 	failures = append(failures, g.phones.Erase(ctx, userID))
 
 	// A token that the app issues right after the response must not be older than the cutoff.
-	select {
-	case <-time.After(min(time.Until(logout.Cutoff), maxCutoffWait)):
-	case <-ctx.Done():
-	}
+	redisx.Sleep(ctx, min(time.Until(logout.Cutoff), maxCutoffWait))
 
 	return result, cmp.Or(failures...)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"herald/internal/base/wakeup"
+	"herald/internal/redis/redisx"
 )
 
 // Sockets are the connections of this node (hub.Hub).
@@ -70,10 +71,8 @@ func (w *Waker) Run(ctx context.Context) {
 		}
 		for users := range slices.Chunk(w.take(), atOnce) {
 			w.check(ctx, users)
-			select {
-			case <-ctx.Done():
+			if !redisx.Sleep(ctx, pause) {
 				return
-			case <-time.After(pause):
 			}
 		}
 	}

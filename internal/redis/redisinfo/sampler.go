@@ -123,11 +123,7 @@ func (s *Sampler) Run(ctx context.Context) {
 			interval = min(interval, retryInterval)
 		}
 
-		wait := time.NewTimer(jitter(interval))
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-			wait.Stop()
+		if !redisx.Sleep(ctx, jitter(interval)) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"herald/internal/base/failpoint"
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
+	"herald/internal/redis/redisx"
 )
 
 // renew calls listen until ctx ends, with a growing pause after each failure. It keeps both kinds of
@@ -37,10 +38,7 @@ func (r *receiver) renew(ctx context.Context, log *slog.Logger, listen func() er
 		}
 		failures++
 
-		select {
-		case <-time.After(backoff.Delay(failures)):
-		case <-ctx.Done():
-		}
+		redisx.Sleep(ctx, backoff.Delay(failures))
 	}
 }
 
