@@ -1,9 +1,10 @@
 package sessions
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+
+	"herald/internal/base/random"
 )
 
 const (
@@ -12,11 +13,7 @@ const (
 )
 
 // newID never fails: crypto/rand crashes the process rather than return weak bytes.
-func newID() string {
-	var b [idBytes]byte
-	_, _ = rand.Read(b[:])
-	return hex.EncodeToString(b[:])
-}
+func newID() string { return random.Hex(idBytes) }
 
 // Handle returns the public name of a session, which may be stored, logged and shown: the
 // hex SHA-256 of the id's text. It does not check the id.

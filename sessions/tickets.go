@@ -2,7 +2,6 @@ package sessions
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/random"
 	"herald/internal/base/recent"
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
@@ -184,7 +184,7 @@ func (t *TicketStore) readKeys(ctx context.Context) ([]SharedKey, error) {
 	cmds, _ := t.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for i, period := range periods {
 			name := signingKey(t.keys, period)
-			p.SetNX(ctx, name, randomSecret(), 4*keyPeriod)
+			p.SetNX(ctx, name, random.Hex(32), 4*keyPeriod)
 			texts[i] = p.Get(ctx, name)
 		}
 		return nil
@@ -201,12 +201,6 @@ func (t *TicketStore) readKeys(ctx context.Context) ([]SharedKey, error) {
 		keys[i] = SharedKey{ID: uint32(periods[i]), Secret: [32]byte(secret)}
 	}
 	return keys, nil
-}
-
-func randomSecret() string {
-	var b [32]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
 }
 
 // readRevoked adds what Redis has of the last minutes, 1,000 or so in a round trip. An entry

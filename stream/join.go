@@ -1,8 +1,6 @@
 package stream
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"sync/atomic"
@@ -10,6 +8,7 @@ import (
 
 	"herald/hub"
 	"herald/internal/base/failpoint"
+	"herald/internal/base/random"
 	"herald/internal/store/inbox"
 	"herald/notify"
 )
@@ -197,7 +196,7 @@ func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 		PausedUntil time.Time `json:"pausedUntil,omitzero"`
 	}{Oldest: state.Oldest, ExpiresIn: state.ExpiresIn.Milliseconds(), Room: state.Room, Retention: state.Retention.Milliseconds()}
 	h.Hello = notify.Hello{
-		Type: "hello", UserID: st.sock.UserID, ConnectionID: connectionID(),
+		Type: "hello", UserID: st.sock.UserID, ConnectionID: random.Hex(12),
 		Last: state.Last, Read: state.Read, Unread: state.Unread, Unseen: state.Unseen, Changed: state.Changed, Ping: int(st.s.o.Ping / time.Second),
 		Ticket: ticket,
 	}
@@ -216,9 +215,3 @@ func (st *stream) setExpiry(t time.Time) {
 
 // expiry is the last known expiry. The socket's own is reset when it is due.
 func (st *stream) expiry() time.Time { return time.Unix(0, st.expires.Load()) }
-
-func connectionID() string {
-	var b [12]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
-}

@@ -10,6 +10,7 @@ import (
 	"herald/auth"
 	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/base/random"
 	"herald/stream"
 )
 
@@ -28,7 +29,7 @@ func (*keySettings) Checks(c *Config) []config.Check {
 	// none if its backends can use tokens.
 	usesTokens := len(c.JWTKeys) > 0 || len(c.tokens.sources) > 0
 	if c.embedded && len(c.APIKeys) == 0 && (c.public == "" || !usesTokens || c.Demo == "on") {
-		c.demoKey = randomHex(16)
+		c.demoKey = random.Hex(16)
 		c.APIKeys = config.Entries{"demo:" + c.demoKey}
 	}
 	return []config.Check{

@@ -8,8 +8,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"log/slog"
 	"net"
@@ -28,6 +26,7 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/capacity"
+	"herald/internal/base/random"
 	"herald/internal/channel/mobile"
 	"herald/internal/feature/bodies"
 	"herald/internal/feature/broadcast"
@@ -157,7 +156,7 @@ type Gateway struct {
 
 // New opens the listeners and builds all features. The caller must call Close.
 func New(cfg *Config, o Options) (*Gateway, error) {
-	g := &Gateway{cfg: cfg, o: o, node: randomHex(8), history: &history.Log{}, lookups: map[string]func() (uint64, uint64){}}
+	g := &Gateway{cfg: cfg, o: o, node: random.Hex(8), history: &history.Log{}, lookups: map[string]func() (uint64, uint64){}}
 	g.troubled = make(chan struct{}, 1)
 	g.rejected = make(chan error, 1)
 
@@ -248,9 +247,3 @@ func (g *Gateway) Close() {
 
 // Log returns the gateway's logger. The dashboard shows its last warning.
 func (g *Gateway) Log() *slog.Logger { return g.log }
-
-func randomHex(bytes int) string {
-	b := make([]byte, bytes)
-	_, _ = rand.Read(b) // never fails
-	return hex.EncodeToString(b)
-}

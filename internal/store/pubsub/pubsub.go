@@ -13,12 +13,11 @@ package pubsub
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
+	"herald/internal/base/random"
 	"herald/internal/net/tracing"
 	"herald/internal/redis/redisx"
 )
@@ -78,7 +77,7 @@ type Bus struct {
 func New(rdb redisx.Commands, servers Servers, o Options) *Bus {
 	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
 	o.CanaryEvery = cmp.Or(o.CanaryEvery, time.Second)
-	o.Node = cmp.Or(o.Node, randomName())
+	o.Node = cmp.Or(o.Node, random.Hex(8))
 	o.Routing = cmp.Or(o.Routing, RoutePattern)
 	if o.Routing == RouteAuto && servers.Only() == nil {
 		o.Routing = RouteUser
@@ -106,10 +105,4 @@ func (b *Bus) now() time.Duration { return time.Since(b.start) }
 
 func (b *Bus) budget(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, b.o.Budget)
-}
-
-func randomName() string {
-	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
 }
