@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/app"
+	"herald/internal/base/plural"
 	"herald/internal/redis/copymark"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/keyschema"
@@ -59,7 +60,7 @@ func Copy(ctx context.Context, old, cfg *app.Config) (string, error) {
 		return "", fmt.Errorf("%w. The copy is unfinished, and no gateway starts with it: correct this, and run the command again", err)
 	}
 
-	return fmt.Sprintf("Copied %s from %s, which is unchanged.", plural(copied, "key"), old.RedisName()), nil
+	return fmt.Sprintf("Copied %s from %s, which is unchanged.", plural.Count(copied, "key"), old.RedisName()), nil
 }
 
 // copier holds the state of one run of Copy.

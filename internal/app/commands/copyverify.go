@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/plural"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
@@ -70,7 +71,7 @@ func (c copier) verify(ctx context.Context) error {
 
 	if missing > 0 {
 		return fmt.Errorf("the Cluster lacks %s: a shard has evicted them, has restarted or has failed over, or the old server was still in use; "+
-			"gateway doctor examines the Cluster", plural(missing, "key"))
+			"gateway doctor examines the Cluster", plural.Count(missing, "key"))
 	}
 
 	if err := checkSource(ctx, c.from, c.space); err != nil { // the old server may have restarted without its data

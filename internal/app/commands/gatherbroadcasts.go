@@ -7,6 +7,7 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/duration"
+	"herald/internal/base/plural"
 	"herald/internal/feature/broadcast"
 	"herald/internal/redis/redisx"
 )
@@ -48,7 +49,7 @@ func Gather(ctx context.Context, cfg *app.Config) (string, error) {
 	}
 
 	return fmt.Sprintf("Gathered %s in %s. Roll back within %s, or they spread again.",
-		plural(int64(moved), "broadcast"), cfg.RedisName(), duration.Spell(broadcast.GatherHold)), nil
+		plural.Count(int64(moved), "broadcast"), cfg.RedisName(), duration.Spell(broadcast.GatherHold)), nil
 }
 
 // checkHasUsers fails if the configured Redis has no users under the key prefix. The settings are then probably wrong,

@@ -8,6 +8,7 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/duration"
+	"herald/internal/base/plural"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/store/retention"
 )
@@ -60,7 +61,7 @@ func Trim(ctx context.Context, cfg *app.Config, confirmed bool) (string, error) 
 		verb = "Deleted"
 	}
 
-	text := fmt.Sprintf("%s the email content of %s (about %s), which no email needs any more.", verb, plural(freed.Count, "request"), redisinfo.Bytes(freed.Bytes))
+	text := fmt.Sprintf("%s the email content of %s (about %s), which no email needs any more.", verb, plural.Count(freed.Count, "request"), redisinfo.Bytes(freed.Bytes))
 	if amount.Notifications == 0 && (plan.Decision.Reason == "" || !confirmed) {
 		return text, nil
 	}
@@ -75,7 +76,7 @@ func describeTrim(where string, kept retention.Policy, v retention.Decision, amo
 	}
 
 	what := fmt.Sprintf("%s of %s (about %s) in %s",
-		plural(amount.Notifications, "notification"), plural(amount.Users, "user"), redisinfo.Bytes(amount.Bytes), where)
+		plural.Count(amount.Notifications, "notification"), plural.Count(amount.Users, "user"), redisinfo.Bytes(amount.Bytes), where)
 	isPlanned := v.In > 0 || v.Action == retention.Delete
 
 	switch {
@@ -97,11 +98,3 @@ func describeTrim(where string, kept retention.Policy, v retention.Decision, amo
 }
 
 func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
-
-func plural(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-
-	return fmt.Sprintf("%d %ss", n, noun)
-}

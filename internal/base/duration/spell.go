@@ -1,8 +1,9 @@
 package duration
 
 import (
-	"fmt"
 	"time"
+
+	"herald/internal/base/plural"
 )
 
 var spelledUnits = []struct {
@@ -13,11 +14,8 @@ var spelledUnits = []struct {
 // Spell formats d in the largest unit that divides it, as in "7 days" or "36 hours".
 func Spell(d time.Duration) string {
 	for _, unit := range spelledUnits {
-		if d == unit.size {
-			return "1 " + unit.name
-		}
-		if d > unit.size && d%unit.size == 0 {
-			return fmt.Sprintf("%d %ss", d/unit.size, unit.name)
+		if d >= unit.size && d%unit.size == 0 {
+			return plural.Count(int64(d/unit.size), unit.name)
 		}
 	}
 

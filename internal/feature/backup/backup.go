@@ -36,10 +36,10 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
+	"herald/internal/base/plural"
 	"herald/internal/redis/redisx"
 )
 
@@ -135,24 +135,15 @@ func (b *Backup) Describe(s Summary) string {
 	var parts []string
 	notifications, hasHistory := s[typeNotification]
 	if hasHistory {
-		parts = append(parts, quantity(notifications, typeNotification))
+		parts = append(parts, plural.Count(notifications, typeNotification))
 	}
 
 	for _, k := range b.kinds {
 		if s[k.name] == 0 && (k.optional || hasHistory) {
 			continue
 		}
-		parts = append(parts, quantity(s[k.name], k.noun))
+		parts = append(parts, plural.Count(s[k.name], k.noun))
 	}
 
 	return strings.Join(parts, ", ")
-}
-
-// quantity returns a number with its noun, such as "2 contacts".
-func quantity(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+
+	"herald/internal/base/plural"
 )
 
 const undoubleAdvice = "add --raw to mysql, or with psql use SELECT instead of COPY"
@@ -43,5 +45,5 @@ func (c *escapeCheck) warnings() []string {
 	}
 
 	return []string{fmt.Sprintf(`every backslash seems to be doubled (in %s), so the inbox shows \n instead of a line break: %s`,
-		quantity(c.doubled, typeNotification), undoubleAdvice)}
+		plural.Count(c.doubled, typeNotification), undoubleAdvice)}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"herald/internal/base/duration"
+	"herald/internal/base/plural"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/inbox"
 	"herald/internal/store/resources"
@@ -222,7 +223,7 @@ type omission struct {
 func (h *history) beyondRetention(rows int64) omission {
 	retention := h.o.LogRetention.String()
 	if h.o.LogRetention%duration.Day == 0 {
-		retention = quantity(int64(h.o.LogRetention/duration.Day), "day")
+		retention = plural.Count(int64(h.o.LogRetention/duration.Day), "day")
 	}
 
 	return omission{rows, fmt.Sprintf("older than the retention of %s (HERALD_LOG_RETENTION)", retention)}
@@ -235,7 +236,7 @@ func (h *history) beyondLength(rows int64) omission {
 func omissions(verb string, list ...omission) (sentences []string) {
 	for _, o := range list {
 		if o.rows > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s %s %s.", verb, quantity(o.rows, typeNotification), o.reason))
+			sentences = append(sentences, fmt.Sprintf("%s %s %s.", verb, plural.Count(o.rows, typeNotification), o.reason))
 		}
 	}
 

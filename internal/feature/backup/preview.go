@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/base/plural"
 	"herald/internal/message/translation"
 	"herald/internal/store/inbox"
 )
@@ -56,7 +57,7 @@ func (p *preview) warnings() []string {
 
 	return []string{fmt.Sprintf(`message has no title or text in %s, so the inbox shows its JSON, such as %.100s for user %q: `+
 		`name the fields "title", "text" and "url", unless your page has a renderer for them`,
-		quantity(p.textless, typeNotification), draft.Message, draft.UserID)}
+		plural.Count(p.textless, typeNotification), draft.Message, draft.UserID)}
 }
 
 // lines formats the rows as the inbox would show them (see web/inbox/content.js).

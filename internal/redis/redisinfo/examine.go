@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"herald/internal/base/plural"
 )
 
 // examineRoundTrip compares the round trip with the budget: a call that takes a third of
@@ -78,22 +80,22 @@ func examinePolicy(r Report) Finding {
 		f.Text += ": it evicts sessions and notifications as soon as there is a maxmemory to reach"
 	}
 	if i.EvictedKeys > 0 {
-		f.Text += fmt.Sprintf("; %s evicted so far", plural(i.EvictedKeys, "key"))
+		f.Text += fmt.Sprintf("; %s evicted so far", plural.Count(i.EvictedKeys, "key"))
 	}
 	return f
 }
 
 func examineMemory(r Report) Finding {
 	i := r.Info
-	f := Finding{Name: "memory", Text: fmt.Sprintf("%s used of %s, %s", Bytes(i.UsedMemory), Bytes(i.MaxMemory), plural(i.Keys, "key"))}
+	f := Finding{Name: "memory", Text: fmt.Sprintf("%s used of %s, %s", Bytes(i.UsedMemory), Bytes(i.MaxMemory), plural.Count(i.Keys, "key"))}
 	advice := "when it is full, publishing and login return 503: " + KeepLess + ", or if the machine has room, " + r.changeMemory(i.MaxMemory)
 	switch part := share(i.UsedMemory, i.MaxMemory); {
 	case i.HidesLimit:
 		f.Text = fmt.Sprintf("%s used, %s; the server hides its limit, so compare that with your plan's, and choose a larger one before it is full",
-			Bytes(i.UsedMemory), plural(i.Keys, "key"))
+			Bytes(i.UsedMemory), plural.Count(i.Keys, "key"))
 	case i.MaxMemory == 0:
 		f.Level = Warn
-		f.Text = fmt.Sprintf("%s used, %s, no maxmemory", Bytes(i.UsedMemory), plural(i.Keys, "key"))
+		f.Text = fmt.Sprintf("%s used, %s, no maxmemory", Bytes(i.UsedMemory), plural.Count(i.Keys, "key"))
 		f.Advice = "without a limit the kernel kills Redis when memory runs out; with one, Redis rejects writes. If its machine or container can spare this much, " + r.changeMemory(i.SystemMemory/2)
 	case part >= 0.95:
 		f.Level, f.Advice = Fail, advice
@@ -157,11 +159,11 @@ func examineReplication(report Report, wanted int) Finding {
 		f.Advice = "let REDIS_URL name the primary: a replica rejects writes, and messages published on it reach no node"
 		return f
 	}
-	online, told := 0, []string{plural(int64(len(i.Replicas)), "replica")}
+	online, told := 0, []string{plural.Count(int64(len(i.Replicas)), "replica")}
 	for _, r := range i.Replicas {
 		behind := Brief(r.Lag) + " and " + Bytes(r.Bytes)
 		if i.Disk != nil {
-			behind = plural(r.Writes, "write")
+			behind = plural.Count(r.Writes, "write")
 		}
 		told = append(told, fmt.Sprintf("%s %s, %s behind", r.Addr, r.State, behind))
 		if r.State == "online" {
@@ -194,7 +196,7 @@ func examineClients(r Report, t *Trend) Finding {
 	i := r.Info
 	f := Finding{Name: "clients", Text: fmt.Sprintf("%d connected of %d", i.Clients, i.MaxClients)}
 	if i.Rejected > 0 {
-		f.Text += fmt.Sprintf("; %s rejected since it started", plural(i.Rejected, "connection"))
+		f.Text += fmt.Sprintf("; %s rejected since it started", plural.Count(i.Rejected, "connection"))
 	}
 	advice := "a node keeps up to 70 connections: find the clients (CLIENT LIST), or raise Redis's limit of open files and " + r.change("maxclients", fmt.Sprint(2*i.MaxClients))
 	switch part := share(i.Clients, i.MaxClients); {
@@ -218,7 +220,7 @@ func examineBuffer(r Report) Finding {
 	}
 	var told []string
 	if s := r.Subscribers; s != nil {
-		told = append(told, fmt.Sprintf("%s waiting for the slowest of %s", Bytes(s.Largest), plural(int64(s.Count), "subscriber")))
+		told = append(told, fmt.Sprintf("%s waiting for the slowest of %s", Bytes(s.Largest), plural.Count(int64(s.Count), "subscriber")))
 	}
 	if c := r.Config; c != nil {
 		l := c.PubSubLimit

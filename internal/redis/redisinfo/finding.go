@@ -131,10 +131,3 @@ func Brief(d time.Duration) string {
 	}
 	return d.Round(unit).String()
 }
-
-func plural(n int64, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
-}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/plural"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 )
@@ -218,7 +219,7 @@ func (r Rehearsal) echo(ctx context.Context, rdb redisx.Commands, byPattern bool
 }
 
 func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) Finding {
-	f := Finding{Name: "WAIT", Text: fmt.Sprintf("%s confirmed a write within %s", plural(int64(r.WaitReplicas), "replica"), r.WaitTimeout)}
+	f := Finding{Name: "WAIT", Text: fmt.Sprintf("%s confirmed a write within %s", plural.Count(int64(r.WaitReplicas), "replica"), r.WaitTimeout)}
 	replicas := redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: r.WaitReplicas, Timeout: r.WaitTimeout, Budget: r.Budget, Keys: r.Keys})
 	if err := replicas.Await(ctx, redisx.AllSlots); err != nil {
 		f.Level, f.Text = Fail, err.Error()
