@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -152,7 +151,7 @@ func (s *Sender) send(ctx context.Context, key Key, sub Subscription, n Notifica
 	o.listing = n.listingFor(sub)
 	resp, err := s.post(ctx, key, sub, n)
 	if err != nil {
-		o.Result, o.Err = Retry, withoutEndpoint(err)
+		o.Result, o.Err = Retry, fetch.WithoutAddress(err)
 		return o
 	}
 	defer func() { _ = resp.Body.Close() }()
@@ -227,12 +226,4 @@ func resultOf(resp *http.Response, reason string) Result {
 		return Delivered
 	}
 	return Refused
-}
-
-func withoutEndpoint(err error) error {
-	var u *url.Error
-	if errors.As(err, &u) {
-		return u.Err
-	}
-	return err
 }

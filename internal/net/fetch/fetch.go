@@ -137,7 +137,7 @@ func (c *Client) Request(ctx context.Context, address string, header http.Header
 	resp, err := c.http.Do(req)
 	if err != nil {
 		c.unanswered.Add(1)
-		return Response{}, withoutAddress(err)
+		return Response{}, WithoutAddress(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, c.o.MaxBytes+1))
@@ -149,8 +149,8 @@ func (c *Client) Request(ctx context.Context, address string, header http.Header
 	return Response{resp.StatusCode, resp.Header, body, int64(len(body)) > c.o.MaxBytes}, nil
 }
 
-// withoutAddress keeps a possibly secret address out of logs.
-func withoutAddress(err error) error {
+// WithoutAddress keeps a possibly secret address out of logs.
+func WithoutAddress(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {
 		return u.Err

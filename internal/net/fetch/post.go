@@ -64,7 +64,7 @@ func (p *Poster) Request(ctx context.Context, method, address string, header htt
 	req.Header = header
 	resp, err := p.http.Do(req)
 	if err != nil {
-		return Answer{}, withoutAddress(err)
+		return Answer{}, WithoutAddress(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, p.maxBytes)) // the status counts, even if the body breaks off
