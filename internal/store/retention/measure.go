@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -58,10 +59,7 @@ func (k *Enforcer) measure(ctx context.Context, p janitor.Primary, c measureRang
 
 func (k *Enforcer) measureLogs(ctx context.Context, userIDs []string, c measureRange, s *scanResult) error {
 	keys := inbox.Keys{Keyspace: k.o.Store.Keys}
-	length := c.length
-	if length == 0 {
-		length = math.MaxInt32
-	}
+	length := cmp.Or(c.length, math.MaxInt32)
 
 	// Measure one log at a time, because each call can keep Redis busy for milliseconds.
 	for _, userID := range userIDs {

@@ -39,20 +39,7 @@ func (p pendingChange) countedUpTo(now, since time.Time) pendingChange {
 
 // readPending reads the pending change. A damaged value counts as none, so the wait for Grace begins again.
 func (s Store) readPending(ctx context.Context) (pendingChange, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
-	defer cancel()
-
-	text, err := s.Redis.Get(ctx, pendingFamily.Key(s.Keys)).Bytes()
-	if isFailure(err) {
-		return pendingChange{}, err
-	}
-
-	var p pendingChange
-	if json.Unmarshal(text, &p) != nil {
-		return pendingChange{}, nil
-	}
-
-	return p, nil
+	return readJSON[pendingChange](ctx, s, pendingFamily.Key(s.Keys))
 }
 
 // writePending stores the pending change, and works when Redis is full. The zero value removes the key.

@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -28,9 +29,7 @@ func (p Policy) Or(other Policy) Policy {
 		p.Duration = other.Duration
 		p.Auto = other.Auto
 	}
-	if p.Length == 0 {
-		p.Length = other.Length
-	}
+	p.Length = cmp.Or(p.Length, other.Length)
 
 	return p
 }

@@ -128,7 +128,7 @@ func (s Store) Load(ctx context.Context, initial Policy) (Record, error) {
 	var failure error
 
 	for _, key := range s.recordKeys() {
-		r, err := s.read(ctx, key)
+		r, err := readJSON[Record](ctx, s, key)
 		stored = stored.merge(r)
 		failure = cmp.Or(failure, err)
 	}
@@ -159,7 +159,7 @@ func (s Store) Sync(ctx context.Context, r Record) (Record, error) {
 }
 
 func (s Store) syncKey(ctx context.Context, key string, r Record) (Record, error) {
-	stored, err := s.read(ctx, key)
+	stored, err := readJSON[Record](ctx, s, key)
 	if err != nil {
 		return r, err
 	}
@@ -177,22 +177,24 @@ func (s Store) syncKey(ctx context.Context, key string, r Record) (Record, error
 	return merged, redisx.Insist(ctx, s.Redis, s.Redis.Set(ctx, key, string(text), 0))
 }
 
-// read reads one copy of the record. A damaged record counts as missing.
-func (s Store) read(ctx context.Context, key string) (Record, error) {
+// readJSON reads one copy of the record, or the pending change. A damaged value counts as missing, and the result is then
+// the zero value.
+func readJSON[T any](ctx context.Context, s Store, key string) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 
+	var value, missing T
+
 	text, err := s.Redis.Get(ctx, key).Bytes()
 	if isFailure(err) {
-		return Record{}, err
+		return missing, err
 	}
 
-	var r Record
-	if json.Unmarshal(text, &r) != nil {
-		return Record{}, nil
+	if json.Unmarshal(text, &value) != nil {
+		return missing, nil
 	}
 
-	return r, nil
+	return value, nil
 }
 
 // isFailure reports whether err is a real failure, and not just a key that is missing or has another type.
