@@ -2,7 +2,9 @@ package app
 
 import (
 	"context"
+	"slices"
 
+	"herald/hub"
 	"herald/internal/api/module"
 	"herald/patterns/cache"
 	"herald/server/admin"
@@ -53,3 +55,9 @@ func (g *Gateway) AdminDeps() admin.Deps {
 
 // Subscribed reports whether the node hears its subscription.
 func (g *Gateway) Subscribed() bool { return g.broker.Bus().Hears() }
+
+// AllLive reports whether the user has connections on this node, and none of them still reads the log.
+func (g *Gateway) AllLive(userID string) bool {
+	views := g.hub.Views(userID)
+	return len(views) > 0 && !slices.ContainsFunc(views, func(v hub.View) bool { return !v.Live })
+}

@@ -3,11 +3,9 @@ package app
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
-	"herald/hub"
 	"herald/internal/api/module"
 	"herald/internal/feature/quiet"
 	"herald/internal/redis/redisx"
@@ -59,10 +57,4 @@ func (q quietLookup) left(ctx context.Context, userIDs []string) []time.Duration
 	}
 	fetches.Wait()
 	return waits
-}
-
-// AllLive reports whether the user has connections on this node, and none of them still reads the log.
-func (g *Gateway) AllLive(userID string) bool {
-	views := g.hub.Views(userID)
-	return len(views) > 0 && !slices.ContainsFunc(views, func(v hub.View) bool { return !v.Live })
 }

@@ -49,7 +49,7 @@ func (c *Config) parseRetention() error {
 	c.explicit.Duration = d
 
 	if advice := c.MonthsAdvice(); advice != "" {
-		c.Warn(fmt.Sprintf("HERALD_LOG_RETENTION=%s means %s: %s", text, spellDuration(d), advice))
+		c.Warn(fmt.Sprintf("HERALD_LOG_RETENTION=%s means %s: %s", text, duration.Spell(d), advice))
 	}
 
 	return config.AtLeast(d, time.Second)
@@ -120,7 +120,7 @@ func (c *Config) LoadRetention(ctx context.Context, rdb redisx.Commands) (retent
 		return record, err
 	}
 
-	reason := "this deployment keeps " + spellDuration(record.Policy().Duration)
+	reason := "this deployment keeps " + duration.Spell(record.Policy().Duration)
 	if record.Policy().Duration <= c.explicit.Duration {
 		hasOld, err := store.HasOlderThanADay(ctx)
 		if !hasOld {
@@ -130,7 +130,7 @@ func (c *Config) LoadRetention(ctx context.Context, rdb redisx.Commands) (retent
 	}
 
 	return record, fmt.Errorf("HERALD_LOG_RETENTION: %s means %s and %w, because %s: %s",
-		c.LogRetention, spellDuration(c.explicit.Duration), ErrAmbiguousRetention, reason, advice)
+		c.LogRetention, duration.Spell(c.explicit.Duration), ErrAmbiguousRetention, reason, advice)
 }
 
 // retentionConflicts returns a warning for each setting that needs a longer retention than d.
@@ -198,7 +198,7 @@ func retentionFinding(cfg *Config, p retention.Policy, err error) redisinfo.Find
 	if p.Auto {
 		setting += "=auto"
 	}
-	f.Text = fmt.Sprintf("%s (%s), up to %d per user (HERALD_LOG_LENGTH)", spellDuration(p.Duration), setting, p.Length)
+	f.Text = fmt.Sprintf("%s (%s), up to %d per user (HERALD_LOG_LENGTH)", duration.Spell(p.Duration), setting, p.Length)
 	if !cfg.inheritsRetention() {
 		return f
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"herald/internal/api/module"
+	"herald/internal/base/duration"
 	"herald/internal/redis/copymark"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
@@ -119,7 +120,7 @@ func (g *Gateway) settle(ctx context.Context) (retention.Record, error) {
 	g.policy.Store(&policy)
 
 	if policy != cfg.explicit.OrDefault() {
-		g.log.Info("using the deployment's retention", "retention", spellDuration(policy.Duration), "auto", policy.Auto, "length", policy.Length)
+		g.log.Info("using the deployment's retention", "retention", duration.Spell(policy.Duration), "auto", policy.Auto, "length", policy.Length)
 	}
 	if cfg.inheritsRetention() {
 		for _, warning := range cfg.retentionConflicts(policy.Duration) {

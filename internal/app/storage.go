@@ -2,7 +2,6 @@ package app
 
 import (
 	"fmt"
-	"time"
 
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -36,7 +35,7 @@ func (g *Gateway) measureStorage(dir *box.Dir) api.StorageStats {
 	stats := api.StorageStats{
 		Memory:           report.Fullest(),
 		RetentionSeconds: g.retention().Duration.Seconds(),
-		Retention:        spellDuration(g.retention().Duration),
+		Retention:        duration.Spell(g.retention().Duration),
 		LogLength:        g.retention().Length,
 	}
 
@@ -59,5 +58,3 @@ func (g *Gateway) measureStorage(dir *box.Dir) api.StorageStats {
 
 	return stats
 }
-
-func spellDuration(d time.Duration) string { return duration.Spell(d) }
