@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"io"
+	"maps"
 	"mime"
 	"mime/multipart"
 	"net/url"
@@ -25,14 +26,9 @@ func readForm(r module.Request, names ...string) url.Values {
 		form, _ = url.ParseQuery(strings.TrimSpace(string(body)))
 	}
 
-	wanted := url.Values{}
-	for name, values := range form {
-		if slices.Contains(names, name) {
-			wanted[name] = values
-		}
-	}
+	maps.DeleteFunc(form, func(name string, _ []string) bool { return !slices.Contains(names, name) })
 
-	return wanted
+	return form
 }
 
 func readParts(parts *multipart.Reader) url.Values {
