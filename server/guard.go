@@ -130,9 +130,8 @@ func preflight(c *fiber.Ctx) error {
 
 // values returns copies of every value of a header. fasthttp reuses a request's memory
 // after the answer, so only values, queryValues and param take strings out of it.
-func values(c *fiber.Ctx, name string) []string { return appendValues(nil, c, name) }
-
-func appendValues(list []string, c *fiber.Ctx, name string) []string {
+func values(c *fiber.Ctx, name string) []string {
+	var list []string
 	for _, v := range c.Request().Header.PeekAll(name) {
 		list = append(list, string(v))
 	}
