@@ -295,14 +295,10 @@ func gapMessage(after, next, position notify.ID) notify.Frame {
 
 // Target returns the newest id announced for the user on this node, 0 if none. A
 // read of the log that begins after Target returns finds everything up to it.
-func (h *Hub) Target(userID string) notify.ID {
-	u := h.user(userID)
-	if u == nil {
-		return 0
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.seen
+func (h *Hub) Target(userID string) (newest notify.ID) {
+	h.withUser(userID, func(u *user) { newest = u.seen })
+
+	return newest
 }
 
 // Repaired ends a repair whose last read reached the end of the log. target is what
@@ -355,15 +351,11 @@ func (h *Hub) HoldBack(userIDs []string) {
 		each = h.UserIDs
 	}
 	for userID := range each {
-		if u := h.user(userID); u != nil {
-			u.holdBack()
-		}
+		h.withUser(userID, (*user).holdBackLocked)
 	}
 }
 
-func (u *user) holdBack() {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (u *user) holdBackLocked() {
 	u.heldBack = true
 	for _, s := range u.sockets {
 		s.missed = s.missed || !s.live
@@ -411,14 +403,10 @@ func (h *Hub) Count() (sockets, users int) {
 
 // Connections returns the number of the user's sockets on this node, without those that are
 // revoked or replaced.
-func (h *Hub) Connections(userID string) int {
-	u := h.user(userID)
-	if u == nil {
-		return 0
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.countLocked()
+func (h *Hub) Connections(userID string) (count int) {
+	h.withUser(userID, func(u *user) { count = u.countLocked() })
+
+	return count
 }
 
 // UserIDs calls f with each user who has a socket on this node until f returns

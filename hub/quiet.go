@@ -110,27 +110,19 @@ func (h *Hub) recheckLocked(u *user) {
 }
 
 // Parked reports whether a socket of the user waits for the end of quiet hours.
-func (h *Hub) Parked(userID string) bool {
-	u := h.user(userID)
-	if u == nil {
-		return false
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return len(u.parked) > 0
+func (h *Hub) Parked(userID string) (parked bool) {
+	h.withUser(userID, func(u *user) { parked = len(u.parked) > 0 })
+
+	return parked
 }
 
 // Release passes the user's parked sockets to Options.OnRelease: the quiet hours have ended.
 func (h *Hub) Release(userID string) {
-	u := h.user(userID)
-	if u == nil {
-		return
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	upTo := u.seen
-	for _, p := range u.parked {
-		upTo = max(upTo, p.since) // a recall may have parked it before the notification was announced
-	}
-	h.hurryLocked(u, upTo)
+	h.withUser(userID, func(u *user) {
+		upTo := u.seen
+		for _, p := range u.parked {
+			upTo = max(upTo, p.since) // a recall may have parked it before the notification was announced
+		}
+		h.hurryLocked(u, upTo)
+	})
 }
