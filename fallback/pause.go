@@ -35,8 +35,8 @@ func (f *Fallback) setRescueAlarm(ctx context.Context, userID string, now time.T
 
 // restoreTimers makes sure that a user's long-running digest windows have the timers that close them. It adds the timer
 // again for each window that is still open and that waits for a daily digest, a weekly digest, or the end of the user's
-// email pause, or that keeps messages in order. The timer can be missing if a node crashed after it had moved notifications into the window, but before
-// it added the timer.
+// email pause, or that keeps messages in order. The timer can be missing if a node crashed after it had moved
+// notifications into the window, but before it added the timer.
 func (f *Fallback) restoreTimers(ctx context.Context, userID string, now time.Time) error {
 	windows, err := f.windows.Live(ctx, userID)
 

@@ -67,7 +67,7 @@ type PendingMessage struct {
 
 	next       time.Time
 	quietUntil time.Time
-	onlyLoners bool // the window's digest has been sent, and what is left goes out one at a time
+	onlyLoners bool // the window's digest has been sent, and its other notifications go out one at a time
 }
 
 // Forecast loads the facts of one user's pending messages, and simulates what happens to them from now on.
