@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 	"herald/internal/store/pubsub"
 	"herald/notify"
 )
@@ -271,12 +272,7 @@ func (r *Repairer) compareAgain(ctx context.Context) {
 	}
 }
 
-func (r *Repairer) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
+func (r *Repairer) signal() { wakeup.Send(r.wake) }
 
 // Run repairs until ctx ends, and returns when its goroutines have exited.
 func (r *Repairer) Run(ctx context.Context) {

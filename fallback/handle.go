@@ -11,6 +11,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
+	"herald/internal/redis/redisx"
 	"herald/internal/sendpolicy"
 	"herald/internal/store/digests"
 	"herald/internal/store/inbox"
@@ -245,9 +246,7 @@ func (f *Fallback) persist(ctx context.Context, try func() error) error {
 			return err
 		}
 		f.warnDelayed(err)
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if !redisx.Sleep(ctx, retryPause) {
 			return err
 		}
 	}

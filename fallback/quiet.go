@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
@@ -181,10 +182,7 @@ func (c *changes) add(userID string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.users[userID] = true
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(c.wake)
 }
 
 func (c *changes) take() []string {

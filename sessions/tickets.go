@@ -146,13 +146,7 @@ func (t *TicketStore) Run(ctx context.Context) {
 		}
 		failing = err != nil
 
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-		case <-t.wake:
-		case <-timer.C:
-		}
-		timer.Stop()
+		wakeup.Wait(ctx, wait, t.wake)
 	}
 }
 

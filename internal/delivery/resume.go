@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 // Resumer is a Channel that holds something back by itself after failures, such as one mobile app or one sender.
@@ -24,12 +26,7 @@ func (q *Queue) Resume() {
 	q.requestWake()
 }
 
-func (q *Queue) requestWake() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
-}
+func (q *Queue) requestWake() { wakeup.Send(q.wake) }
 
 // wakeOnRequest waits for calls of requestWake, until ctx ends. After each call, all queue items that are marked as
 // resumable become due at once. An item has that mark if, for example, the channel's pause has postponed it (see

@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -53,21 +54,12 @@ func (q *Queue) tend(ctx context.Context) {
 		} else if err != nil {
 			pause = time.Second
 		}
-		select {
-		case <-time.After(pause):
-		case <-q.lost:
-		case <-ctx.Done():
-		}
+		wakeup.Wait(ctx, pause, q.lost)
 	}
 }
 
 // DataLost makes Run tell the other nodes at once that this one has the channel. It never blocks.
-func (q *Queue) DataLost() {
-	select {
-	case q.lost <- struct{}{}:
-	default:
-	}
-}
+func (q *Queue) DataLost() { wakeup.Send(q.lost) }
 
 func (q *Queue) advertise(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)

@@ -5,17 +5,13 @@ import (
 	"fmt"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/queue/due"
 )
 
 // Resume ends any pause in sending, and makes every item that is waiting for a retry due at once. Each node must call
 // it, because each node also remembers the pause in its own memory. It never blocks.
-func (b *Outbox) Resume() {
-	select {
-	case b.resumed <- struct{}{}:
-	default:
-	}
-}
+func (b *Outbox) Resume() { wakeup.Send(b.resumed) }
 
 // resumeOnRequest does the work of Resume until ctx ends.
 func (b *Outbox) resumeOnRequest(ctx context.Context) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 	"herald/internal/sendpolicy"
 	"herald/internal/store/history"
@@ -159,12 +160,7 @@ func idField(e history.Event) string {
 	return string(text)
 }
 
-func (j *Journal) signal() {
-	select {
-	case j.wake <- struct{}{}:
-	default:
-	}
-}
+func (j *Journal) signal() { wakeup.Send(j.wake) }
 
 // forget returns when this node will write nothing more about what a user had until then.
 func (j *Journal) forget(userID string, at time.Time) {

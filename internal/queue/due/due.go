@@ -234,18 +234,7 @@ func (p *part) run(ctx context.Context) {
 			pause = min(retryPause, p.o.Recheck)
 		}
 		failing = err != nil
-		sleep(ctx, pause, p.wake)
-	}
-}
-
-// sleep waits for d, or until ctx ends or wake receives.
-func sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	case <-wake:
+		wakeup.Wait(ctx, pause, p.wake)
 	}
 }
 

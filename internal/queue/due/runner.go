@@ -150,7 +150,7 @@ func (r *Runner) Run(ctx context.Context) {
 	r.stopping, r.working = ctx.Done(), working
 	defer context.AfterFunc(ctx, func() {
 		drain, _ := context.Cause(ctx).(Drain)
-		sleep(working, max(Grace, time.Until(drain.Until)), nil)
+		redisx.Sleep(working, max(Grace, time.Until(drain.Until)))
 		abort()
 	})()
 	r.stopped.Store(false)
@@ -394,7 +394,7 @@ func (r *Runner) Persist(ctx context.Context, try func() error) error {
 		}
 		r.noteFailure()
 		r.warn(ctx, err)
-		sleep(ctx, r.o.OutagePause, nil)
+		redisx.Sleep(ctx, r.o.OutagePause)
 	}
 	return ctx.Err()
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"herald/internal/redis/redisx"
 )
 
 var errDown = errors.New("the server is down")
@@ -46,7 +48,7 @@ func (j *task) Release(context.Context)            { j.q.note(j.name, "release")
 
 func (j *task) Work(ctx context.Context) error {
 	j.q.note(j.name, "work")
-	if sleep(ctx, j.takes, nil); ctx.Err() != nil {
+	if redisx.Sleep(ctx, j.takes); ctx.Err() != nil {
 		j.q.note(j.name, "aborted")
 	}
 	j.done++

@@ -143,18 +143,8 @@ func (m *Membership) Run(ctx context.Context) {
 
 // sleep waits for the next heartbeat. A signal brings it forward, to a third of the interval.
 func (m *Membership) sleep(ctx context.Context) {
-	timer := time.NewTimer(m.o.Every / 3)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-		return
-	}
-	timer.Reset(m.o.Every - m.o.Every/3)
-	select {
-	case <-timer.C:
-	case <-m.wake:
-	case <-ctx.Done():
+	if redisx.Sleep(ctx, m.o.Every/3) {
+		wakeup.Wait(ctx, m.o.Every-m.o.Every/3, m.wake)
 	}
 }
 

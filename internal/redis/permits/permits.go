@@ -54,6 +54,7 @@ import (
 	"time"
 
 	"herald/internal/base/recent"
+	"herald/internal/base/wakeup"
 )
 
 // MinLimit is the lowest limit of which blocks are reserved.
@@ -190,11 +191,7 @@ func (p *Pool) tend(a *account) {
 			}
 			wake = a.wake
 		}
-		select {
-		case <-time.After(wait):
-		case <-wake:
-		case <-p.ctx.Done():
-		}
+		wakeup.Wait(p.ctx, wait, wake)
 	}
 	if returns := a.retire(true); len(returns) > 0 {
 		_, _, _ = p.exchange(a.key, Order{Returns: returns}) // or they count like those of a crashed node

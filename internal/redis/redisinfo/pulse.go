@@ -81,11 +81,7 @@ func (p *Pulse) Soon() { wakeup.Send(p.soon) }
 // Run beats until ctx ends, and then removes its keys.
 func (p *Pulse) Run(ctx context.Context) {
 	for p.beat(ctx); redisx.Sleep(ctx, pulseGap); p.beat(ctx) {
-		select {
-		case <-time.After(pulseEvery - pulseGap):
-		case <-p.soon:
-		case <-ctx.Done():
-		}
+		wakeup.Wait(ctx, pulseEvery-pulseGap, p.soon)
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(p.o.Budget, pulseGap))
 	defer cancel()

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/base/wakeup"
 )
 
 // Batch lets concurrent jobs share the round trips of their writes. With appendfsync always, each round trip that
@@ -117,11 +119,7 @@ func (b *Batch) AwaitIdle(ctx context.Context) {
 	b.advanceLocked()
 	b.mu.Unlock()
 
-	select {
-	case <-idle:
-	case <-time.After(timeout):
-	case <-ctx.Done():
-	}
+	wakeup.Wait(ctx, timeout, idle)
 }
 
 // memberOf returns the job that ctx belongs to, or nil if ctx has not joined a Batch for this server. It also returns

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/base/wakeup"
 )
 
 // hold makes commands wait while the Sentinels promote a replica. The old primary may live on,
@@ -84,9 +86,6 @@ func (p *primary) listen(ctx context.Context, sentinel *redis.SentinelClient, ne
 		case strings.HasPrefix(m.Channel, givesUp):
 			p.release()
 		}
-		select {
-		case news <- struct{}{}:
-		default:
-		}
+		wakeup.Send(news)
 	}
 }

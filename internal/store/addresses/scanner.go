@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/base/retry"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
 )
@@ -92,11 +93,7 @@ func (s *Scanner) Run(ctx context.Context) {
 func (s *Scanner) awaitWake(ctx context.Context) {
 	redisx.Sleep(ctx, minPause)
 
-	select {
-	case <-s.index.wake:
-	case <-time.After(pollEvery):
-	case <-ctx.Done():
-	}
+	wakeup.Wait(ctx, pollEvery, s.index.wake)
 }
 
 func (s *Scanner) scanIfNeeded(ctx context.Context) error {
