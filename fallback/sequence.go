@@ -22,10 +22,11 @@ import (
 func goesAlone(v *sendpolicy.Verdict) bool { return v.Alone }
 
 // retryInOrder moves a single message that must keep its order to the lane digests.InOrder after a failed attempt, so
-// that later ones wait behind it. It reports whether it has moved the message.
+// that later ones wait behind it. It reports whether it has moved the message. Resends and important messages have no
+// place in that order.
 func (f *Fallback) retryInOrder(ctx context.Context, t *task, verdicts []*sendpolicy.Verdict, r retry) bool {
 	i := slices.IndexFunc(verdicts, func(v *sendpolicy.Verdict) bool { return v.Ordered && v.Channel.Name == r.via })
-	if i < 0 {
+	if i < 0 || verdicts[i].Resend != 0 || verdicts[i].Important() {
 		return false
 	}
 
@@ -77,10 +78,20 @@ func (s *summary) passToOrderedLane(ctx context.Context) error {
 	return s.rejoin(ctx, loners)
 }
 
-// resumesAfterQuietHours reports whether the end of quiet hours has just released a window of the lane digests.InOrder
-// that has something to send.
-func (s *summary) resumesAfterQuietHours() bool {
-	return s.state.InOrder && s.ch.turn != nil && s.ch.turn.Ready != 0 && len(s.items) > 0
+// sequenceDelay returns for how long a window of the lane digests.InOrder must put off its next message, or 0. When
+// quiet hours have just ended, the digests that have waited too go first. And a newcomer may have closed the window
+// before the retry of a message that retryInOrder has moved there.
+func (s *summary) sequenceDelay() time.Duration {
+	next := sendpolicy.NextInSequence(s.items, false)
+
+	switch {
+	case !s.state.InOrder || next == nil:
+		return 0
+	case s.ch.turn != nil && s.ch.turn.Ready != 0:
+		return digests.InOrder.Length
+	default:
+		return next.RetryIn()
+	}
 }
 
 // setAsideLoners removes from s.items the notifications that need a message of their own, and cannot have it now. Only

@@ -155,8 +155,8 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	if !tooLate && sendpolicy.MustWait(s.items) { // the window stays open, so that one message follows the quiet hours
 		return s.wait(ctx)
 	}
-	if !tooLate && first && s.resumesAfterQuietHours() { // the digests that have waited too go first
-		return 0, s.closeLater(ctx, digests.InOrder.Length)
+	if delay := s.sequenceDelay(); !tooLate && first && delay > 0 {
+		return 0, s.closeLater(ctx, delay)
 	}
 	if !tooLate && !s.ready() {
 		if queued, err := s.queue(ctx); queued || err != nil {

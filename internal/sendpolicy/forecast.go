@@ -70,6 +70,10 @@ type PendingMessage struct {
 	onlyLoners bool // the window's digest has been sent, and its other notifications go out one at a time
 }
 
+// maxSteps limits the decisions that a forecast simulates for each candidate, on average. A message that is still
+// waiting after that gets no forecast.
+const maxSteps = 200
+
 // Forecast loads the facts of one user's pending messages, and simulates what happens to them from now on.
 func (s *FactLoader) Forecast(ctx context.Context, now time.Time, pending ...*PendingMessage) (Forecasts, error) {
 	p := forecaster{now: now, pending: slices.Clone(pending), forecasts: Forecasts{}, limits: s.SummaryLimits()}
@@ -94,7 +98,7 @@ func (s *FactLoader) Forecast(ctx context.Context, now time.Time, pending ...*Pe
 		p.recipient = items[0].Recipient
 	}
 
-	for len(p.pending) > 0 {
+	for steps := maxSteps * len(candidates); len(p.pending) > 0 && steps > 0; steps-- {
 		m := slices.MinFunc(p.pending, func(a, b *PendingMessage) int { return a.next.Compare(b.next) })
 		if p.step(m) {
 			p.pending = slices.DeleteFunc(p.pending, func(other *PendingMessage) bool { return other == m })

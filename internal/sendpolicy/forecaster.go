@@ -130,6 +130,7 @@ func (m *PendingMessage) keepLoners(needed []*Verdict, candidateOf map[*Verdict]
 
 	for _, v := range needed {
 		if v.Alone {
+			candidateOf[v].Trigger = WindowCloses
 			candidateOf[v].State.Continued = true
 			m.Candidates = append(m.Candidates, candidateOf[v])
 		} else {

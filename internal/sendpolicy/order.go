@@ -25,9 +25,10 @@ func (c *Candidate) keepInOrder(v *Verdict) {
 	mayBeOvertaken := c.Trigger == EntryDue && (c.Stopped || c.followsOthers || notify.HasInvitation(v.Frame))
 
 	switch {
-	case c.heldInvitations.Closes != 0 && v.Reason != InDigest:
+	case c.Trigger == EntryDue && v.Lane.Closes < c.heldInvitations.Closes:
 		v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest, By: delivery.User}
 		v.Lane = c.heldInvitations
+		v.Flooded = false
 	case v.Flooded:
 		v.Lane.Workspace = ""
 		v.Lane.Resource = digests.InOrder.Resource
@@ -48,8 +49,12 @@ func (s *FactLoader) loadOrder(ctx context.Context, c *Candidate) error {
 		return s.loadHeldInvitations(ctx, c, items[0])
 	}
 
+	if items[0].Important() {
+		return nil
+	}
+
 	windows, err := s.Windows.Live(ctx, c.UserID)
-	c.followsOthers = !items[0].Important() && slices.ContainsFunc(windows, func(w *digests.LiveWindow) bool {
+	c.followsOthers = slices.ContainsFunc(windows, func(w *digests.LiveWindow) bool {
 		return w.InOrder && w.Channel == c.Channel.Name
 	})
 
@@ -57,12 +62,12 @@ func (s *FactLoader) loadOrder(ctx context.Context, c *Candidate) error {
 }
 
 // loadHeldInvitations sets c.heldInvitations. What paused days have held goes out only at the user's digest time, so an
-// invitation that is due earlier on that day could overtake it.
+// invitation that is due earlier on that day could overtake it. One that would expire by then must do so.
 func (s *FactLoader) loadHeldInvitations(ctx context.Context, c *Candidate, it *Item) error {
 	r := it.Recipient
 
 	hour := r.Choice.AfterPausedDays(r.Zone(), time.Time{})
-	if hour.IsZero() || it.ignoresPause(c.items) {
+	if hour.IsZero() || it.ignoresPause(c.items) || it.ends.Before(r.InZone(hour).Add(expiryMargin)) {
 		return nil
 	}
 
@@ -129,4 +134,11 @@ func NextInSequence(verdicts []*Verdict, ofDigest bool) (next *Verdict) {
 	}
 
 	return next
+}
+
+// RetryIn returns for how long the message must still wait after a failed attempt, or 0.
+func (v *Verdict) RetryIn() time.Duration {
+	d, _ := waitingRecord(v.Receipt, v.Channel.Name)
+
+	return max(0, time.Until(time.UnixMilli(d.RetryAt)))
 }

@@ -117,6 +117,7 @@ func TestAnInvitationWaitsForOneThatPausedDaysHaveHeld(t *testing.T) {
 		"another file":      {withPDF("held"), withFile("later"), []string{"later"}, []string{"later", "held"}},
 		"an urgent one":     {withFile("held"), withFile("later") + `,"urgency":"high"`, []string{"later"}, []string{"later", "held"}},
 		"a later text file": {withFile("held"), withPDF("later"), []string{"later"}, []string{"later", "held"}},
+		"one that expires":  {withFile("held"), withFile("later") + `,"ttl":"30m"`, []string{"later"}, []string{"later", "held"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -139,6 +140,58 @@ func TestAnInvitationWaitsForOneThatPausedDaysHaveHeld(t *testing.T) {
 			d.expectFiles(c.atLast...)
 		})
 	}
+}
+
+func TestAnInvitationWithAWaitOfItsOwnStaysBehindOneThatPausedDaysHaveHeld(t *testing.T) {
+	for name, fallback := range map[string]string{
+		"the flood limit": always,
+		"a digest":        `"fallback":{"after":1,"unless":"never","via":["email"],"digest":"1m"}`,
+		"a delay":         `"fallback":{"after":"10m","unless":"never","via":["email"]}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			d := start(t, site.Options{Env: []string{"HERALD_FLOOD_LIMIT=2/1h"}})
+			d.prefer(`{"pausedDays":["sun"],"digestAt":"09:00","timezone":"UTC"}`)
+			d.notify(withFile("held"), fallback)
+			d.pass(11 * time.Minute)
+			d.pass(2 * time.Minute)
+			d.pass(17 * time.Hour)
+
+			d.notify(withPDF("other"), always)
+			d.notify(withPDF("other"), always)
+			d.pass(time.Minute)
+
+			id := d.notify(withFile("later"), fallback)
+			d.expectForecast(id, sunday.Add(21*time.Hour), "")
+
+			for range 4 {
+				d.pass(time.Hour)
+			}
+
+			d.expectFiles("other", "other", "held", "later")
+		})
+	}
+}
+
+// The urgent notification takes the digest through the quiet hours, but the invitation stays behind.
+func TestTheForecastOfAnInvitationInAnUrgentDigestNamesTheQuietHours(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	d.prefer(quietUntil15)
+	d.notify(`"message":"Alarm","urgency":"high"`, `"fallback":{"after":1,"unless":"never","via":["email"],"digest":"1h"}`)
+	d.pass(time.Minute)
+
+	id := d.notify(withFile("invitation"), `"fallback":{"after":"10m","unless":"never","via":["email"],"digest":"1h"}`)
+	d.expectForecast(id, sunday.Add(3*time.Hour), "quiet hours")
+
+	d.pass(11 * time.Minute)
+	d.pass(time.Hour)
+	d.expectEmails(1)
+
+	d.pass(2 * time.Hour)
+	d.expectEmails(2)
 }
 
 func TestTheForecastOfAFileInADigestIncludesTheFloodLimit(t *testing.T) {
@@ -269,16 +322,21 @@ func TestTheFilesOfASummaryGoOnDuringThePause(t *testing.T) {
 	d.expectFiles(names...)
 }
 
-// failsTwice is the title of a text that the app of startTexts accepts only at the third attempt.
-const failsTwice = "Your appointment is on Monday"
+// The app of startTexts rejects some attempts at the texts with these titles.
+const (
+	failsTwice  = "Your appointment is on Monday" // the first two get a 503
+	tooFast     = "Your table is ready"           // the first gets a 429, with a Retry-After of four minutes
+	resendFails = "Your parcel has arrived"       // the second gets a 500
+)
 
 // startTexts runs a site with the custom channel "sms", and returns a function that lists the texts that it has sent.
 func startTexts(t *testing.T, maxLength string, env ...string) (deployment, func() []string) {
 	var (
-		mu       sync.Mutex
-		texts    []string
-		failures int
+		mu    sync.Mutex
+		texts []string
 	)
+
+	attempts := map[string]int{}
 
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var request struct{ Data struct{ Title, Text string } }
@@ -288,14 +346,20 @@ func startTexts(t *testing.T, maxLength string, env ...string) (deployment, func
 		mu.Lock()
 		defer mu.Unlock()
 
-		if request.Data.Title == failsTwice && failures < 2 {
-			failures++
+		title := request.Data.Title
+		attempts[title]++
+
+		switch {
+		case title == failsTwice && attempts[title] <= 2:
 			w.WriteHeader(http.StatusServiceUnavailable)
-
-			return
+		case title == tooFast && attempts[title] == 1:
+			w.Header().Set("Retry-After", "240")
+			w.WriteHeader(http.StatusTooManyRequests)
+		case title == resendFails && attempts[title] == 2:
+			w.WriteHeader(http.StatusInternalServerError)
+		default:
+			texts = append(texts, strings.TrimSpace(title+"\n"+request.Data.Text))
 		}
-
-		texts = append(texts, strings.TrimSpace(request.Data.Title+"\n"+request.Data.Text))
 	}))
 	t.Cleanup(app.Close)
 
@@ -414,6 +478,75 @@ func TestANewTextDoesNotOvertakeOneThatIsRetried(t *testing.T) {
 	if got := texts(); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestANewTextDoesNotShortenTheRetryAfterOfAnEarlierOne(t *testing.T) {
+	t.Parallel()
+
+	d, texts := startTexts(t, `"maxLength":160,`)
+
+	for _, text := range []string{tooFast, "We have given it away"} {
+		d.notify(`"message":{"title":"`+text+`"}`, requiredText)
+		d.pass(time.Minute)
+	}
+
+	if got := texts(); len(got) > 0 {
+		t.Errorf("got %q before Retry-After had passed", got)
+	}
+
+	d.pass(3 * time.Minute)
+
+	if got := texts(); !slices.Equal(got, []string{tooFast, "We have given it away"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAFailingTextDoesNotHoldBackAnUrgentOne(t *testing.T) {
+	t.Parallel()
+
+	d, texts := startTexts(t, `"maxLength":160,`)
+	d.notify(`"message":{"title":"`+tooFast+`"}`, requiredText)
+	d.pass(time.Minute)
+	d.notify(`"message":{"title":"Your code is 1234"},"urgency":"high"`, requiredText)
+	d.pass(time.Minute)
+
+	if got := texts(); !slices.Equal(got, []string{"Your code is 1234"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTheResendOfATextThatHasWaitedIsRetried(t *testing.T) {
+	t.Parallel()
+
+	d, texts := startTexts(t, `"maxLength":160,`)
+	d.prefer(quietUntil15)
+	id := d.notify(`"message":{"title":"`+resendFails+`"}`, requiredText)
+	d.pass(time.Minute)
+	d.pass(4 * time.Hour)
+
+	d.call("POST", "/users/ana/notifications/"+id+"/resend", `{"via":["sms"]}`)
+	d.pass(time.Second)
+	d.pass(time.Hour)
+
+	if got := texts(); !slices.Equal(got, []string{resendFails, resendFails}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTheResendOfAnInvitationIsRetried(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	id := d.notify(withFile("invitation"), always)
+	d.pass(time.Minute)
+
+	d.Busy("email", true)
+	d.call("POST", "/users/ana/notifications/"+id+"/resend", `{"via":["email"]}`)
+	d.pass(time.Second)
+	d.Busy("email", false)
+	d.pass(time.Hour)
+
+	d.expectEmails(2)
 }
 
 func TestACancellationOfAnotherKindWaitsForAFloodedInvitation(t *testing.T) {

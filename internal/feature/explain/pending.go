@@ -294,14 +294,13 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 func (e *Explainer) factLoader(f *facts) *sendpolicy.FactLoader {
 	s := &sendpolicy.FactLoader{
 		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched, Flood: e.Flood,
-		Kept: e.Kept, LogLength: e.LogLength, QuietSummary: e.QuietSummary, Channels: e.Channels,
+		Kept: e.Kept, LogLength: e.LogLength, QuietSummary: e.QuietSummary, Channels: e.Channels, Windows: e.Digests,
 		Served: func(ctx context.Context, name string) (bool, error) {
 			return !e.channelFacts(ctx, f, name).unserved, nil
 		},
 		NoReceiver: func(ctx context.Context, name string) bool { return e.channelFacts(ctx, f, name).noReceiver },
 	}
 	if e.Preferences != nil && e.Digests != nil {
-		s.Windows = e.Digests
 		s.FetchZone = f.fetchedZone
 	}
 	if e.Sending != nil {
