@@ -154,7 +154,23 @@ func (j *judge) heldUnforeseeably(n *notice, channel string, forecast time.Time,
 	leavesDigest := n.Files != "" && j.collected(n, channel) != no
 	putOff := (n.ownsWindow(channel) || leavesDigest) && j.reached(begins).After(begins)
 
-	return putOff || j.mayBeContinued(n, r)
+	return putOff || j.mayBeContinued(n, r) || j.lostItsPlace(n, channel, forecast)
+}
+
+// lostItsPlace reports whether a jump of the clock has passed the time of n's message, and another message of its flow
+// went out when that jump ended. The two were then due together, although the other one was to come later.
+func (j *judge) lostItsPlace(n *notice, channel string, forecast time.Time) bool {
+	landing := span{j.reached(forecast), j.doneBy(forecast)}
+	inFlow := func(o *notice) bool { return o.Kind == n.Kind && o.Workspace == n.Workspace }
+
+	for i, m := range j.Messages {
+		rival := m.User == n.user && m.Channel == channel && slices.ContainsFunc(slices.Concat(j.items[i]...), inFlow)
+		if rival && landing.From.After(forecast) && landing.overlaps(span{m.At, m.At}) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // mayBeBroughtForward reports whether n may go out with another event of its group or digest.
