@@ -18,6 +18,7 @@
 --   urgent  whether the notification is urgent
 --
 -- Returns {window, when it closes, 1 if its lane has an hour or a pause, else 0}, or {} if the notification is gone or its window has ended.
+-- It also returns {} if the window needs no further timer.
 
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua prune.lua
 --#settings MOST_FIELDS MOST_THINGS STALE_AFTER WIDTH
@@ -82,13 +83,19 @@ if only ~= '' and not closes or not exists then
   return {}
 end
 
+local hasTimer = false
 if closes and inOrder then
   -- This window takes members however overdue it is. Its timer may be running and miss the newcomer, so change the
   -- closing time, which gives it a new timer. A much later time keeps the newcomer from being given up with the older
-  -- members. During retries the timer stays, because it counts for how long they have failed.
-  if urgent or now > closes + STALE_AFTER then
+  -- members. During retries the timer stays, because it counts for how long they have failed. A second one would make
+  -- attempts too early, so the caller adds one only if the retries should have ended, and theirs may have been lost.
+  if urgent then
     closes = now + length
-  elseif closes <= now and call('HEXISTS', windows, channel .. ' ' .. window .. ' r') == 0 then
+  elseif call('HEXISTS', windows, channel .. ' ' .. window .. ' r') == 1 then
+    hasTimer = now < closes + 2 * STALE_AFTER
+  elseif now > closes + STALE_AFTER then
+    closes = now + length
+  elseif closes <= now then
     closes = closes - 1
   end
   if tonumber(id) < tonumber(call('HGET', windows, channel .. ' ' .. window .. ' o') or '0') then
@@ -144,4 +151,4 @@ for _, key in ipairs({ windows, members }) do
 end
 
 pruneMembers(members, log, name .. id, previous)
-return { window, closes, at > 0 and 1 or 0 }
+return hasTimer and {} or { window, closes, at > 0 and 1 or 0 }
