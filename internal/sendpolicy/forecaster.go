@@ -71,9 +71,14 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	}
 
 	first := needed[0]
-	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
 	waits := MustWait(needed)
 	inSequence := m.onlyLoners || (m.Window != nil && m.Window.InOrder)
+
+	if inSequence && !waits {
+		first = NextInSequence(needed, m.onlyLoners)
+	}
+
+	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
 
 	switch {
 	case waits && first.Reason == InDigest && inSequence:
@@ -87,7 +92,7 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	case waits && first.Reason == InDigest:
 		return p.joinWindows(m, needed, candidateOf)
 
-	case retry.After(m.next) && m.firstDecisionAt(p.now).Equal(p.now):
+	case retry.After(m.next) && (inSequence || m.firstDecisionAt(p.now).Equal(p.now)):
 		m.next = retry
 		return false
 
@@ -98,8 +103,8 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	}
 
 	if inSequence && !waits {
-		needed = []*Verdict{NextInSequence(needed, m.onlyLoners)}
-		m.remove(candidateOf[needed[0]])
+		needed = []*Verdict{first}
+		m.remove(candidateOf[first])
 	} else if m.Window != nil && !waits {
 		needed = m.keepLoners(needed, candidateOf)
 	}
@@ -424,7 +429,7 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		}
 		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Unserved)
 
-		if !latest(f.Due, f.Closes).After(p.now) {
+		if !latest(f.Due, f.Closes).After(p.now) || (c.State.InOrder && v.RetryIn() > 0) {
 			f.Retry = c.failedAttempt()
 		}
 		if m.Window != nil {

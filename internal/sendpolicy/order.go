@@ -25,7 +25,7 @@ func (c *Candidate) keepInOrder(v *Verdict) {
 	mayBeOvertaken := c.Trigger == EntryDue && (c.Stopped || c.followsOthers || notify.HasInvitation(v.Frame))
 
 	switch {
-	case c.Trigger == EntryDue && v.Lane.Closes < c.heldInvitations.Closes:
+	case c.Trigger == EntryDue && c.overtakesHeld(v):
 		v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest, By: delivery.User}
 		v.Lane = c.heldInvitations
 		v.Flooded = false
@@ -61,35 +61,62 @@ func (s *FactLoader) loadOrder(ctx context.Context, c *Candidate) error {
 	return err
 }
 
-// loadHeldInvitations sets c.heldInvitations. What paused days have held goes out only at the user's digest time, so an
-// invitation that is due earlier on that day could overtake it. One that would expire by then must do so.
+// overtakesHeld reports whether v would go out before the invitations that paused days hold, and can wait for them
+// without expiring.
+func (c *Candidate) overtakesHeld(v *Verdict) bool {
+	if c.heldInvitations.Closes == 0 {
+		return false
+	}
+
+	released := time.UnixMilli(c.heldInvitations.Closes)
+	own := latest(time.UnixMilli(v.Lane.Closes), v.Recipient.now().Add(v.Lane.Length))
+
+	return own.Before(released) && v.ends.After(v.sendTimeAfterPause(released).Add(expiryMargin))
+}
+
+// loadHeldInvitations sets c.heldInvitations. What paused days have held goes out only at the user's digest time on the
+// next day, so an invitation that is due earlier on that day could overtake it.
 func (s *FactLoader) loadHeldInvitations(ctx context.Context, c *Candidate, it *Item) error {
-	r := it.Recipient
+	r := it.asOf(latest(it.Recipient.now(), c.dueAt)).Recipient // a forecast asks before the entry is due
 
 	hour := r.Choice.AfterPausedDays(r.Zone(), time.Time{})
-	if hour.IsZero() || it.ignoresPause(c.items) || it.ends.Before(r.InZone(hour).Add(expiryMargin)) {
+	if hour.IsZero() || it.ignoresPause(c.items) {
 		return nil
 	}
 
+	// The held notifications move from the second lane to the first when the paused days end.
 	lane := digests.Lane{Workspace: c.workspace, Hour: hour, Closes: r.InZone(hour).UnixMilli()}
+	duringPause := digests.Lane{Workspace: c.workspace, Pause: digests.UntilEnd}
+
 	windows, err := s.Windows.Live(ctx, c.UserID)
-
-	i := slices.IndexFunc(windows, func(w *digests.LiveWindow) bool { return w.Accepts(c.Channel.Name, lane, r.now()) })
-	if i < 0 {
-		return err
-	}
-
-	members, err := s.Windows.Members(ctx, windows[i].Window)
 	if err != nil {
 		return err
 	}
 
-	held, err := s.WindowCandidates(ctx, c.DecisionScope, members, nil)
-	if slices.ContainsFunc(neededItems(held...), func(other *Item) bool { return other.Ordered }) {
-		c.heldInvitations = lane
+	for _, w := range windows {
+		if !w.Accepts(c.Channel.Name, lane, r.now()) && !w.Accepts(c.Channel.Name, duringPause, r.now()) {
+			continue
+		}
+
+		members, err := s.Windows.Members(ctx, w.Window)
+		if err != nil {
+			return err
+		}
+
+		held, err := s.WindowCandidates(ctx, c.DecisionScope, members, nil)
+		if err != nil {
+			return err
+		}
+
+		for _, other := range neededItems(held...) {
+			other.Recipient = r
+			if other.Ordered && other.WaitedForPausedDays(hour) {
+				c.heldInvitations = lane
+			}
+		}
 	}
 
-	return err
+	return nil
 }
 
 // HoldBehindFlooded takes the verdicts of a window in the lane digests.InOrder. If the flood limit holds an invitation,

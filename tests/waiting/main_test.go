@@ -119,12 +119,18 @@ type step struct {
 func (d deployment) emailStep(id string) step {
 	d.t.Helper()
 
+	return d.stepOf(id, "email")
+}
+
+func (d deployment) stepOf(id, channel string) step {
+	d.t.Helper()
+
 	var timeline struct {
 		Notifications []struct{ Channels map[string]step }
 	}
 	d.call("GET", "/users/ana/timeline?notification="+id, "").Decode(d.t, &timeline)
 
-	return timeline.Notifications[0].Channels["email"]
+	return timeline.Notifications[0].Channels[channel]
 }
 
 // expectForecast fails unless the timeline expects a notification's email within a minute of a time.

@@ -142,6 +142,64 @@ func TestAnInvitationWaitsForOneThatPausedDaysHaveHeld(t *testing.T) {
 	}
 }
 
+// The test begins on Sunday at noon. The later invitation is published after the wait, and is expected at the given
+// time on Monday.
+func TestPausedDaysMoveALaterInvitationOnlyToKeepItsOrder(t *testing.T) {
+	const quietMorning = `,"quietHours":{"from":"08:30","to":"12:00","timezone":"UTC"}`
+
+	after := func(delay string) string {
+		return `"fallback":{"after":"` + delay + `","unless":"never","via":["email"]}`
+	}
+
+	for name, c := range map[string]struct {
+		preferences, fields string
+		wait, sent          time.Duration
+	}{
+		"planned on the paused day":  {"", after("2h"), 11 * time.Hour, 9 * time.Hour},
+		"due after the digest time":  {"", after("5h"), 19 * time.Hour, 12 * time.Hour},
+		"with a longer interval":     {`,"emailSchedule":{"slow":"4h"}`, `"kind":"slow",` + always, 20 * time.Hour, 12 * time.Hour},
+		"expiring during quiet time": {quietMorning, `"ttl":"3h",` + after("30m"), 19 * time.Hour, 7*time.Hour + 30*time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			d := start(t, site.Options{})
+			d.prefer(`{"pausedDays":["sun"],"digestAt":"09:00","timezone":"UTC"` + c.preferences + `}`)
+			d.notify(withFile("held"), always)
+			d.pass(2 * time.Second)
+			d.pass(c.wait)
+
+			want := sunday.Add(12*time.Hour + c.sent)
+			id := d.notify(withFile("later"), c.fields)
+			d.expectForecast(id, want, "")
+			d.pass(2 * time.Second)
+
+			for d.emailStep(id).State == "pending" {
+				d.pass(30 * time.Minute)
+			}
+
+			if got := d.emailStep(id); got.State != "sent" || d.Now().Sub(want).Abs() > 5*time.Minute {
+				t.Errorf("want it at %v, but at %v: %s", want, d.Now().UTC(), got.Detail)
+			}
+		})
+	}
+}
+
+func TestADailyInvitationHoldsNoOtherOnTheDayAfterAPausedOne(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	d.prefer(`{"pausedDays":["sun"],"digestAt":"17:00","timezone":"UTC","emailSchedule":{"slow":"daily"}}`)
+	d.pass(20 * time.Hour)
+
+	d.notify(withFile("daily"), `"kind":"slow"`, always)
+	d.pass(time.Minute)
+	d.notify(withFile("immediate"), always)
+	d.pass(time.Minute)
+
+	d.expectFiles("immediate")
+}
+
 func TestAnInvitationWithAWaitOfItsOwnStaysBehindOneThatPausedDaysHaveHeld(t *testing.T) {
 	for name, fallback := range map[string]string{
 		"the flood limit": always,
@@ -325,7 +383,8 @@ func TestTheFilesOfASummaryGoOnDuringThePause(t *testing.T) {
 // The app of startTexts rejects some attempts at the texts with these titles.
 const (
 	failsTwice  = "Your appointment is on Monday" // the first two get a 503
-	tooFast     = "Your table is ready"           // the first gets a 429, with a Retry-After of four minutes
+	tooFast     = "Your table is ready"           // the first two get a 429, with a Retry-After of four minutes
+	neverWorks  = "Your code is 0000"             // all get a 500
 	resendFails = "Your parcel has arrived"       // the second gets a 500
 )
 
@@ -352,10 +411,10 @@ func startTexts(t *testing.T, maxLength string, env ...string) (deployment, func
 		switch {
 		case title == failsTwice && attempts[title] <= 2:
 			w.WriteHeader(http.StatusServiceUnavailable)
-		case title == tooFast && attempts[title] == 1:
+		case title == tooFast && attempts[title] <= 2:
 			w.Header().Set("Retry-After", "240")
 			w.WriteHeader(http.StatusTooManyRequests)
-		case title == resendFails && attempts[title] == 2:
+		case title == resendFails && attempts[title] == 2, title == neverWorks:
 			w.WriteHeader(http.StatusInternalServerError)
 		default:
 			texts = append(texts, strings.TrimSpace(title+"\n"+request.Data.Text))
@@ -483,21 +542,50 @@ func TestANewTextDoesNotOvertakeOneThatIsRetried(t *testing.T) {
 func TestANewTextDoesNotShortenTheRetryAfterOfAnEarlierOne(t *testing.T) {
 	t.Parallel()
 
-	d, texts := startTexts(t, `"maxLength":160,`)
+	d, texts := startTexts(t, `"maxLength":160,`, "HERALD_FLOOD_LIMIT=off")
+	want := []string{tooFast, "We are waiting", "We have given it away"}
 
-	for _, text := range []string{tooFast, "We have given it away"} {
-		d.notify(`"message":{"title":"`+text+`"}`, requiredText)
+	id := d.notify(`"message":{"title":"`+tooFast+`"}`, requiredText)
+	d.pass(2 * time.Second)
+
+	for _, text := range want[1:] {
+		d.notify(`"message":{"title":"`+text+`"}`, `"fallback":{"after":30,"unless":"never","via":["sms"]}`)
+
+		got := d.stepOf(id, "sms")
+		if wait := time.UnixMilli(got.At).Sub(d.Now()); !strings.Contains(got.Detail, "429") || wait < 3*time.Minute {
+			t.Errorf("the timeline expects it in %v: %s", wait, got.Detail)
+		}
+
 		d.pass(time.Minute)
+
+		if got := texts(); len(got) > 0 {
+			t.Errorf("got %q before Retry-After had passed", got)
+		}
+
+		d.pass(3*time.Minute + 30*time.Second)
 	}
 
-	if got := texts(); len(got) > 0 {
-		t.Errorf("got %q before Retry-After had passed", got)
-	}
-
-	d.pass(3 * time.Minute)
-
-	if got := texts(); !slices.Equal(got, []string{tooFast, "We have given it away"}) {
+	if got := texts(); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestANewTextDoesNotProlongTheDayOfAFailingOne(t *testing.T) {
+	t.Parallel()
+
+	d, texts := startTexts(t, `"maxLength":160,`)
+	id := d.notify(`"message":{"title":"`+neverWorks+`"}`, requiredText)
+
+	for quarter := range 4 * 32 {
+		if quarter == 4*21 {
+			d.notify(`"message":{"title":"Late"}`, requiredText)
+		}
+
+		d.pass(15*time.Minute + time.Second)
+	}
+
+	if got := d.stepOf(id, "sms"); got.Reason != "given_up" || !slices.Equal(texts(), []string{"Late"}) {
+		t.Errorf("got %q, and the failing text has: %s", texts(), got.Detail)
 	}
 }
 
