@@ -211,6 +211,25 @@ func TestMutes(t *testing.T) {
 	}, "HERALD_KINDS_FILE="+kinds)
 }
 
+func TestAMuteShowsTheNewestNotificationThatIsLeft(t *testing.T) {
+	onEachRedis(t, func(s site) {
+		s.publish("first", `"userId":"ana","about":"issue:17","ref":1`)
+		s.publish("second", `"userId":"ana","about":"issue:17","ref":2`)
+
+		// Herald stores an inbox's index only if the inbox is this long.
+		for range 40 {
+			s.publish("other", `"userId":"ana"`)
+		}
+
+		s.call("PUT", "/users/ana/inbox/mutes/issue:17", "")
+		s.call("GET", "/users/ana/inbox/mutes", "", `"second"`)
+
+		s.call("POST", "/users/ana/inbox/read", `{"upTo":9000000000000}`, `"unread":0`)
+		s.call("DELETE", "/users/ana/notifications?about=issue:17&ref=2", "", `"recalled":1`)
+		s.call("GET", "/users/ana/inbox/mutes", "", `"first"`)
+	})
+}
+
 func TestMutesHaveALimit(t *testing.T) {
 	onEachRedis(t, func(s site) {
 		many := make([]redis.Z, 10_000)

@@ -98,7 +98,7 @@ func (b *Boxes) allStoredInTurn(ctx context.Context, userID string) (_ []indexEn
 // up to date.
 func (b *Boxes) allStored(ctx context.Context, userID string) (entries []indexEntry, at readTime, _ error) {
 	at.sent = time.Now()
-	s, stored, err := b.indexed(ctx, userID, true)
+	s, stored, err := b.indexed(ctx, userID, indexQuery{withEmailOnly: true})
 	if err != nil {
 		return nil, at, err
 	}

@@ -13,28 +13,34 @@ import (
 	"herald/notify"
 )
 
-// storedEntry is an index entry whose notification still exists.
+// storedEntry is an index entry whose notification is not marked as removed.
 type storedEntry struct {
 	indexEntry
 	read bool
 }
 
-// indexed returns all of a user's stored notifications, oldest first, including archived and hidden ones. If
-// withEmailOnly is true, it adds the email-only notifications, some of which may be gone.
-func (b *Boxes) indexed(ctx context.Context, userID string, withEmailOnly bool) (*snapshot, []storedEntry, error) {
+// indexQuery holds the options of Boxes.indexed.
+type indexQuery struct {
+	withEmailOnly bool // add the email-only notifications, some of which may be gone
+	fresh         bool // build the index again, so that it lists no removed notifications
+}
+
+// indexed returns all of a user's stored notifications, oldest first, including archived and hidden ones. The result
+// may also list some that were removed after they were indexed.
+func (b *Boxes) indexed(ctx context.Context, userID string, q indexQuery) (*snapshot, []storedEntry, error) {
 	s := &snapshot{b: b, userID: userID, counts: true, hidden: true}
 	if _, err := s.send(ctx, &trip{}); err != nil {
 		return nil, nil, err
 	}
 
-	x, marks, err := s.loadIndex(ctx, false)
+	x, marks, err := s.loadIndex(ctx, q.fresh)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	var entries []storedEntry
 	for _, e := range x.entries {
-		if item, there := s.item(e, &marks); there || (withEmailOnly && e.ends == emailOnlyEnds) {
+		if item, there := s.item(e, &marks); there || (q.withEmailOnly && e.ends == emailOnlyEnds) {
 			entries = append(entries, storedEntry{indexEntry: e, read: item.Read})
 		}
 	}
@@ -192,7 +198,14 @@ func (b *Boxes) Edit(ctx context.Context, userID string, m Match, message []byte
 // NewestAbout returns the frame of the newest notification about each of the given resources. It stops after about 512
 // KiB of frames.
 func (b *Boxes) NewestAbout(ctx context.Context, userID string, resources []notify.Thing) (map[notify.Thing]string, error) {
-	s, entries, err := b.indexed(ctx, userID, false)
+	return b.newestAbout(ctx, userID, resources, false)
+}
+
+// newestAbout starts again with a fresh index if the stored one names a notification that has been removed.
+func (b *Boxes) newestAbout(
+	ctx context.Context, userID string, resources []notify.Thing, fresh bool,
+) (map[notify.Thing]string, error) {
+	s, entries, err := b.indexed(ctx, userID, indexQuery{fresh: fresh})
 	if err != nil {
 		return nil, err
 	}
@@ -214,6 +227,10 @@ func (b *Boxes) NewestAbout(ctx context.Context, userID string, resources []noti
 	}
 
 	page, err := s.page(ctx, cursor{only: ids}, len(ids), listBytes)
+	if err == nil && !page.Full && !fresh {
+		return b.newestAbout(ctx, userID, resources, true)
+	}
+
 	frames := map[notify.Thing]string{}
 	for _, entry := range page.Entries {
 		frames[notify.LabelsOf(entry.JSON).Thing()] = entry.JSON

@@ -15,7 +15,7 @@ import (
 // keeps each script short and each event within its limit. After an error the oldest ones may be read,
 // and another call marks the rest.
 func (b *Boxes) MarkSelectedRead(ctx context.Context, c Change, sel *notify.Selection) (_ State, n int, _ error) {
-	s, entries, err := b.indexed(ctx, c.UserID, false)
+	s, entries, err := b.indexed(ctx, c.UserID, indexQuery{})
 	if err != nil {
 		return State{}, 0, err
 	}
