@@ -206,3 +206,28 @@ func TestADigestFailsIfNoNodeRunsForTwoWeeks(t *testing.T) {
 	d.expectEmails(0)
 	d.expectGivenUp("email", id)
 }
+
+// A group's next event does not cancel the message of an earlier one, so it cannot be the reason for a skip.
+func TestTheTimelineDoesNotBlameANewerEventWhenTheRetentionHasRemovedAGroup(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, retention("2d"))
+	d.AddBrowser("ana")
+	d.prefer(`{"quietHours":{"from":"00:00","to":"24:00"}}`)
+	d.notify(`"message":"Older"`)
+
+	var ids []string
+	for _, actor := range []string{"bo", "cy"} {
+		group := `"group":{"key":"thread","actor":{"id":"` + actor + `","name":"` + actor + `"}}`
+		ids = append(ids, d.notify(`"message":"Comment"`, group, `"fallback":{"after":"2m","unless":"read","via":["webpush"]}`))
+		d.pass(3 * time.Minute)
+	}
+
+	d.pass(day)
+	d.notify(`"message":"Newer"`)
+	d.pass(day + time.Hour)
+
+	if got := d.stepOf(ids[0], "webpush"); got.State != "skipped" || got.Reason == "replaced" {
+		t.Errorf("%+v", got)
+	}
+}

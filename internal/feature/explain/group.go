@@ -269,7 +269,7 @@ func (e *Explainer) groupAfter(ctx context.Context, f *facts, id notify.ID, look
 	if g.ID == 0 && lookups > 0 {
 		absent, err := e.Broker.Boxes().Absence(ctx, f.userID, id)
 		f.lastGoneAt[id] = absent.At
-		if absent.Why == inbox.Trimmed { // Redis does not record when the log was trimmed
+		if absent.Why == inbox.Trimmed || absent.Why == inbox.Outlived || absent.Why == inbox.Evicted { // these have no time
 			f.lastGoneAt[id] = f.choice.Now().Add(time.Second)
 		}
 
