@@ -76,10 +76,11 @@ func (it *item) actors() (actors []string) {
 }
 
 // recallEvents returns the held events that it has removed, and whether the item has nothing left to show.
-func (it *item) recallEvents(selects func(draft) bool) (recalled []event, empty bool) {
+// A withdrawn event still names its actor, so a ref removes it too.
+func (it *item) recallEvents(f filter) (recalled []event, empty bool) {
 	var kept []event
 	for _, e := range it.held() {
-		if e.withdrawn || !selects(e.draft) {
+		if (e.withdrawn && f.ref == "") || !f.selectsExactly(e.draft) {
 			kept = append(kept, *e)
 			continue
 		}

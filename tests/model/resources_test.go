@@ -54,7 +54,7 @@ func (u *user) recall(f filter) (direct, copies int) {
 			return selected
 		}
 
-		recalled, empty := it.recallEvents(f.selectsExactly)
+		recalled, empty := it.recallEvents(f)
 		for _, e := range recalled {
 			count(e.of != nil)
 		}
