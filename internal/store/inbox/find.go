@@ -201,7 +201,8 @@ func (b *Boxes) NewestAbout(ctx context.Context, userID string, resources []noti
 	return b.newestAbout(ctx, userID, resources, false)
 }
 
-// newestAbout starts again with a fresh index if the stored one names a notification that has been removed.
+// newestAbout starts again with a fresh index if the page has room left. The stored index has then named a notification
+// that was removed later.
 func (b *Boxes) newestAbout(
 	ctx context.Context, userID string, resources []notify.Thing, fresh bool,
 ) (map[notify.Thing]string, error) {
@@ -217,7 +218,7 @@ func (b *Boxes) newestAbout(
 
 	var ids []notify.ID
 	for _, e := range slices.Backward(entries) {
-		if resource := e.all().Thing(); wanted[resource] {
+		if resource := e.all().Thing(); wanted[resource] && e.id >= s.horizon() {
 			ids = append(ids, e.id)
 			delete(wanted, resource)
 		}
