@@ -150,5 +150,6 @@ for _, key in ipairs({ windows, members }) do
   end
 end
 
+pruneOldest(members, windows, log, digits(now - keep))
 pruneMembers(members, log, name .. id, previous)
 return hasTimer and {} or { window, closes, at > 0 and 1 or 0 }

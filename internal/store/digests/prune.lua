@@ -47,6 +47,20 @@ local function findPrevious(members, name, id, origin)
   end
 end
 
+-- Removes the oldest members, up to STEP of them, however small the set is. It stops at the first one whose ID is not
+-- less than `before`, or whose window or notification still exists. Without this, a user who gets a digest every few
+-- weeks would keep members for years, because each digest renews the key.
+local function pruneOldest(members, windows, log, before)
+  for _, member in ipairs(redis.call('ZRANGEBYSCORE', members, '-inf', '(' .. before, 'LIMIT', '0', digits(STEP))) do
+    local isWaiting = redis.call('HEXISTS', windows, string.match(member, '^%S+ %d+')) == 1
+    if isWaiting or isStored(log, itemIn(member)) or hasEventInWindow(log, member) then
+      return
+    end
+
+    redis.call('ZREM', members, member)
+  end
+end
+
 -- Removes some members that are no longer needed. Most of them are older than the log's oldest entry. To find the
 -- members whose notifications were recalled or replaced, it also checks three members at random. A call of join.lua
 -- adds fewer than three, so the checks keep up. The function does nothing unless the set has more than FEW_MEMBERS
