@@ -122,6 +122,32 @@ func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error 
 	return cmp.Or(err, s.f.failOutlived(ctx, skipped, s.receivers, s.state))
 }
 
+// splitByWorkspace keeps a custom channel's message from covering several workspaces, because the app may send it through
+// one customer's account. Only release 0.13.0 and earlier ones fill a window like that. The notifications move to their
+// workspaces' windows, and those without a workspace stay. Notifications that are sent alone stay too.
+func (s *summary) splitByWorkspace(ctx context.Context) error {
+	shared := slices.DeleteFunc(slices.Clone(s.items), goesAlone)
+	mixed := slices.ContainsFunc(shared, func(v *sendpolicy.Verdict) bool { return v.Labels.Workspace != shared[0].Labels.Workspace })
+
+	if !s.ch.Custom || !mixed {
+		return nil
+	}
+
+	moves := func(v *sendpolicy.Verdict) bool { return !v.Alone && v.Labels.Workspace != "" }
+
+	var moving []*sendpolicy.Verdict
+	for _, v := range slices.Backward(s.items) {
+		if moves(v) {
+			v.Lane = digests.Lane{Workspace: v.Labels.Workspace, Length: time.Second}
+			moving = append(moving, v)
+		}
+	}
+
+	s.items = slices.DeleteFunc(s.items, moves)
+
+	return s.rejoin(ctx, moving)
+}
+
 // sendToEach makes an attempt for each receiver. It returns those that need another, and the longest pause that one
 // of them needs.
 func (s *summary) sendToEach(ctx context.Context, first bool) (waiting []string, again time.Duration, _ error) {

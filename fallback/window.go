@@ -178,6 +178,11 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 	if err := s.rejoin(ctx, s.held); err != nil {
 		return 0, err
 	}
+	if !tooLate {
+		if err := s.splitByWorkspace(ctx); err != nil {
+			return 0, err
+		}
+	}
 	var waiting []string
 	inSequence := state.InOrder || state.Continued && slices.ContainsFunc(s.items, goesAlone)
 	switch {

@@ -73,8 +73,7 @@ type WebhookData struct {
 	// The name of the custom channel, in "channel.message".
 	Channel string `json:"channel,omitzero"`
 
-	// The workspace of a "channel.message". A digest that covers several workspaces has none, so
-	// don't send it through any one tenant's account.
+	// The workspace of a "channel.message". A digest never covers several workspaces.
 	Workspace string `json:"workspace,omitzero"`
 
 	// The user's language, in "channel.message", if their link or their contact has one.

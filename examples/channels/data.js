@@ -4,7 +4,7 @@
  * The field `data` of Herald's request, as far as this example reads it.
  * @typedef {object} Message
  * @property {string} userId
- * @property {string} [workspace] missing if a digest covers several workspaces
+ * @property {string} [workspace] missing if the notifications have none
  * @property {string} title
  * @property {string} text
  * @property {string} [url]

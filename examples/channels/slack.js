@@ -22,7 +22,7 @@ const escape = (text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').r
 
 /** @param {Message} message @returns {Promise<Outcome>} */
 export async function sendToSlack({ userId, workspace, title, text, url }) {
-  // A digest without a workspace can be about several customers, so no customer's Slack may get it.
+  // A message without a workspace belongs to no customer, so no customer's Slack may get it.
   const installation = workspace ? slackInstallations.get(workspace) : undefined;
   const member = installation?.members.get(userId);
   if (!installation || !member) return { status: 410 };

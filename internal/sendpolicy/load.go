@@ -330,7 +330,7 @@ func (s *FactLoader) KeptFor() time.Duration {
 }
 
 // loadWorkspaces finds out which candidates belong to a registered workspace, because each such workspace gets separate
-// digests. It looks up only the candidates that may join a digest window. All events of a group have the same
+// digests. On a custom channel, every workspace does. It looks up only the candidates that may join a digest window. All events of a group have the same
 // workspace.
 func (s *FactLoader) loadWorkspaces(ctx context.Context, candidates []*Candidate) error {
 	names := map[string]string{"": ""}
@@ -349,6 +349,11 @@ func (s *FactLoader) loadWorkspaces(ctx context.Context, candidates []*Candidate
 		}
 
 		id := c.items[i].Labels.Workspace
+		if c.Channel.Custom {
+			c.workspace = id
+			continue
+		}
+
 		if _, known := names[id]; !known {
 			registered, err := s.Workspaces.Get(ctx, id)
 			if err != nil {

@@ -115,7 +115,7 @@ type Candidate struct {
 
 	groupIsLost bool // the queue entry's group is gone, or has dropped the entry's event
 
-	workspace string                      // the workspace, if it is registered and so has separate digests; set by FactLoader.Load
+	workspace string                      // the workspace, if it has separate digests; set by FactLoader.Load
 	recent    *sendcontrol.RecentMessages // set by FactLoader.Load if the flood limit applies
 	discarded inbox.DiscardedEvents       // the group's discarded events; set by FactLoader.Load
 

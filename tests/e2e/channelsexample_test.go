@@ -255,7 +255,7 @@ func TestIntegrationChannelsExampleTranslatesFailures(t *testing.T) {
 
 	const otherSecret = "whsec_YW5vdGhlciBzZWNyZXQgb2YgMjQrIGJ5dGVz"
 	expect(otherSecret, "slack", "acme", "wrong-secret", "401", 0)
-	expect(webhookSecret, "slack", "", "several-workspaces", "410", 0)
+	expect(webhookSecret, "slack", "", "no-workspace", "410", 0)
 	expect(webhookSecret, "slack", "initech", "not-installed", "410", 0)
 	expect(otherSecret, "sms", "acme", "wrong-secret", "401", 0)
 	expect(webhookSecret, "sms", "", "own-account", "204", 1)

@@ -18,7 +18,7 @@ func (j *judge) mayCount(index int, n *notice) bool {
 	m := j.Messages[index]
 	items := j.items[index]
 
-	if len(items) == 0 || !j.full(index) || m.User != n.user || j.window(items[0][0]) != j.window(n) {
+	if len(items) == 0 || !j.full(index) || m.User != n.user || j.window(items[0][0], m.Channel) != j.window(n, m.Channel) {
 		return false
 	}
 
@@ -85,7 +85,7 @@ func (j *judge) judgeQuietDigests(channel string) {
 		for _, o := range held {
 			first := j.shown(n, channel, span{j.Start, never})
 			second := j.shown(o, channel, span{j.Start, never})
-			if n.user != o.user || j.window(n) != j.window(o) || first < 0 || second <= first {
+			if n.user != o.user || j.window(n, channel) != j.window(o, channel) || first < 0 || second <= first {
 				continue
 			}
 

@@ -249,9 +249,9 @@ func (h *history) closes(n *notice, channel, delay string, t time.Time) span {
 	return end
 }
 
-// window names the digest windows of n: a registered workspace has its own.
-func (h *history) window(n *notice) string {
-	if slices.Contains(h.Registered, n.Workspace) {
+// window names the digest windows of n: a registered workspace has its own, and on a custom channel every workspace does.
+func (h *history) window(n *notice, channel string) string {
+	if channel == "sms" || slices.Contains(h.Registered, n.Workspace) {
 		return n.Workspace
 	}
 
@@ -267,7 +267,7 @@ func (j *judge) companions(n *notice, channel, delay string) []*notice {
 	}
 
 	for _, o := range j.notices {
-		if o == n || o.user != n.user || o.stored == no || !o.asksFor(channel) || j.window(o) != j.window(n) {
+		if o == n || o.user != n.user || o.stored == no || !o.asksFor(channel) || j.window(o, channel) != j.window(n, channel) {
 			continue
 		}
 

@@ -106,7 +106,7 @@ func (j *judge) judgeHeldEmails() {
 		j.judgeRelease(e)
 
 		for _, o := range held {
-			together := o.user == e.user && j.window(o.notice) == j.window(e.notice) && o.since.To.Before(e.arrived)
+			together := o.user == e.user && j.window(o.notice, "email") == j.window(e.notice, "email") && o.since.To.Before(e.arrived)
 			if together && o.notice != e.notice && j.staysHeld(o, j.doneBy(e.arrived)) {
 				j.judgeHeldTogether(e, o)
 			}
@@ -269,7 +269,7 @@ func (j *judge) judgeSharedDigests() {
 	for _, n := range all {
 		for _, o := range all {
 			first := j.Messages[n.index]
-			alike := o.user == n.user && o.delay == n.delay && j.window(o.notice) == j.window(n.notice)
+			alike := o.user == n.user && o.delay == n.delay && j.window(o.notice, "email") == j.window(n.notice, "email")
 
 			if !alike || o.index <= n.index || first.Continues || j.Messages[o.index].Continues {
 				continue

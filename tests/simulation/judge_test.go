@@ -384,7 +384,7 @@ func (j *judge) judgeMessage(index int) {
 
 		j.judgeOwnDigest(m, item[0], items)
 
-		if j.window(item[0]) != j.window(items[0][0]) {
+		if j.window(item[0], m.Channel) != j.window(items[0][0], m.Channel) {
 			j.blame("mixed workspaces", item[0], "came by %s in one message with %s", m.Channel, items[0][0])
 		}
 	}

@@ -341,7 +341,7 @@ func (j *judge) mayCloseCombined(n *notice, index int) bool {
 	channel := m.Channel
 	first := j.items[index][0][0]
 
-	if n.user != m.User || n.stored == no || !n.asksFor(channel) || j.window(n) != j.window(first) {
+	if n.user != m.User || n.stored == no || !n.asksFor(channel) || j.window(n, channel) != j.window(first, channel) {
 		return false
 	}
 

@@ -38,7 +38,7 @@ func (j *judge) judgeSender(index int) {
 	}
 
 	n := events[0]
-	workspace := j.window(n)
+	workspace := j.window(n, m.Channel)
 
 	wantAddress := ownAddress
 	if hasOwnSender(workspace) {
@@ -61,7 +61,7 @@ func (j *judge) senderNames(index int, events []*notice) []string {
 	m := j.Messages[index]
 	n := events[0]
 
-	withoutAuthor := j.window(n)
+	withoutAuthor := j.window(n, m.Channel)
 	withAuthor := authorOf(n.id) + " (" + cmp.Or(withoutAuthor, ownDomain) + ")"
 
 	switch {

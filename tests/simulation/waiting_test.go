@@ -63,7 +63,7 @@ func (j *judge) mayBeSummarized(n *notice, channel string, t time.Time) bool {
 	return channel == "email" && (due || slices.ContainsFunc(j.Messages, continues))
 }
 
-// judgeWorkspace checks that a custom channel's message names a workspace exactly if all of its notifications have it.
+// judgeWorkspace checks that a custom channel's message names the workspace of its notifications.
 // The app chooses a customer's credentials by that field.
 func (j *judge) judgeWorkspace(index int) {
 	m := j.Messages[index]
@@ -76,13 +76,7 @@ func (j *judge) judgeWorkspace(index int) {
 	_ = json.Unmarshal([]byte("{"+body), &request) // the mock has parsed it already
 
 	first := j.items[index][0][0]
-	want := first.Workspace
-
-	if slices.ContainsFunc(j.items[index], func(item []*notice) bool { return item[0].Workspace != want }) {
-		want = ""
-	}
-
-	if request.Data.Workspace != want {
+	if request.Data.Workspace != first.Workspace {
 		j.blame("wrong workspace", first, "came by sms at %s with the workspace %q", clock(m.At), request.Data.Workspace)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/net/fetch"
 	"herald/internal/net/signature"
+	"herald/notify"
 )
 
 const (
@@ -101,7 +102,9 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 		return nil, err
 	}
 
-	app, err := c.users.AppURL(ctx, workspaceOf(m))
+	workspace := notify.LabelsOf(m.Frame).Workspace // all notifications of a digest have the same one
+
+	app, err := c.users.AppURL(ctx, workspace)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +118,7 @@ func (c *Channel) Send(ctx context.Context, m delivery.Message) ([]delivery.Outc
 		o = outcomeOfError(ctx, err)
 	}
 	o.Listing = listing
-	o.Workspace = workspaceOf(m)
+	o.Workspace = workspace
 
 	return []delivery.Outcome{o}, nil
 }

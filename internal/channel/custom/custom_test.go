@@ -122,25 +122,27 @@ func TestThrottledMessagesHoldBackNoOther(t *testing.T) {
 	a.awaitStep("ana", a.notify("ana", viaSMS), "sms", "sent")
 }
 
-func TestQuietHoursEndInOneDigestForEachRegisteredWorkspace(t *testing.T) {
+func TestQuietHoursEndInOneDigestForEachWorkspace(t *testing.T) {
 	a := startApp(t)
 	a.call("PUT", "/workspaces/acme", `{"name":"Acme"}`)
 	a.call("PATCH", "/users/ana/preferences", `{"quietHours":{"from":"00:00","to":"24:00"}}`)
 
 	var ids []string
-	for _, workspace := range []string{"acme", "acme", "acme", "globex", "initech"} {
+	for _, workspace := range []string{"acme", "acme", "acme", "globex", "initech", "globex"} {
 		ids = append(ids, a.notify("ana", fmt.Sprintf(`"workspace":%q,%s`, workspace, viaSMS)))
 	}
+	ids = append(ids, a.notify("ana", viaSMS))
+
 	for _, id := range ids {
 		a.awaitStep("ana", id, "sms", "quiet_hours")
 	}
 	a.call("PATCH", "/users/ana/preferences", `{"quietHours":null}`)
 
 	counts := map[string]int{}
-	for _, m := range a.await(2) {
+	for _, m := range a.await(4) {
 		counts[m.Data.Workspace] = m.Data.Count
 	}
-	if len(counts) != 2 || counts["acme"] != 3 || counts[""] != 2 {
+	if fmt.Sprint(counts) != "map[:1 acme:3 globex:2 initech:1]" {
 		t.Errorf("the digests have %v", counts)
 	}
 }

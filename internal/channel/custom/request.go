@@ -35,44 +35,12 @@ type data struct {
 	Notifications []json.RawMessage `json:"notifications"`
 }
 
-// framesOf returns the JSON frames of all notifications in a message. For a digest, that includes the notifications
-// that it counts but does not list.
-func framesOf(m delivery.Message) []string {
-	switch {
-	case m.Digest == nil:
-		return []string{m.Frame}
-	case m.Digest.Items == nil:
-		return m.Digest.Frames
-	}
-
-	var frames []string
-	for _, it := range m.Digest.Items {
-		frames = append(frames, it.Frame)
-	}
-
-	return frames
-}
-
-// workspaceOf returns a message's workspace. It returns "" for a digest that covers several workspaces, because the app
-// must not send such a digest through any one tenant's account.
-func workspaceOf(m delivery.Message) string {
-	workspace := notify.LabelsOf(m.Frame).Workspace
-
-	for _, frame := range framesOf(m) {
-		if notify.LabelsOf(frame).Workspace != workspace {
-			return ""
-		}
-	}
-
-	return workspace
-}
-
 // encode returns the body of the request that is posted to the app, and a Listing of the notifications that the
 // message's text shows. app is the base for relative URLs, and may be nil.
 func encode(channel *Declaration, m delivery.Message, locale string, app *url.URL, now time.Time) ([]byte, *delivery.Listing) {
 	text, listing := pushtext.Of(m).ForCustomChannel(locale, channel.MaxLength)
 
-	d := data{Channel: channel.Name, UserID: m.UserID, Workspace: workspaceOf(m), Locale: locale, Urgency: m.Urgency.String(), Count: 1}
+	d := data{Channel: channel.Name, UserID: m.UserID, Workspace: notify.LabelsOf(m.Frame).Workspace, Locale: locale, Urgency: m.Urgency.String(), Count: 1}
 	d.Title, d.Text = text.Title, text.Body
 
 	d.URL = display.URL(text.URL, app)

@@ -22,7 +22,7 @@ const longestSchedule = 9 * 24 * time.Hour
 // Two lanes select the same window if Lane.name returns the same string for both, even if their fields differ. In
 // particular, the name ignores Closes unless Pause is UntilExpiry. The zero value is the default lane.
 type Lane struct {
-	Workspace string // the ID of a registered workspace, or ""
+	Workspace string // the ID of a workspace that has separate digests, or ""
 
 	// If Resource.About is set, the notifications about that resource get their own digest window (see resource.go).
 	Resource notify.Thing

@@ -1578,9 +1578,7 @@ class WebhookData(_WebhookData, total=False):
     channel: str
     """The name of the custom channel, in `channel.message`."""
     workspace: str
-    """The workspace of a `channel.message`. A digest that covers several workspaces has none, so
-    don't send it through any one tenant's account.
-    """
+    """The workspace of a `channel.message`. A digest never covers several workspaces."""
     locale: str
     """The user's language, in `channel.message`, if their link or their contact has one."""
     urgency: Literal["low", "normal", "high"]
