@@ -37,14 +37,14 @@ func (c candidates) keySet() jwt.VerificationKeySet {
 // signer returns which key signed a token, whose signature must have been verified.
 func (c candidates) signer(token string) KeyHash {
 	if len(c.keys) == 1 {
-		return hashOfKey(c.keys[0].id)
+		return c.keys[0].hash
 	}
 	dot := strings.LastIndexByte(token, '.')
 	signature, _ := tokenBase64.DecodeString(token[dot+1:])
 	for _, key := range c.keys {
 		for _, form := range key.appendForms(nil) {
 			if methodOf(key.alg).Verify(token[:dot], signature, form) == nil {
-				return hashOfKey(key.id)
+				return key.hash
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func (v *Verifier) keysOf(iss string) (static *JWTKeys, sources []*JWKS) {
 // of returns the keys of one algorithm, newest first.
 func (k *JWTKeys) of(alg string) (keys []jwtKey) {
 	for _, key := range k.list {
-		if key.alg == alg && len(keys) < maxCandidates {
+		if key, ok := key.forAlgorithm(alg); ok && len(keys) < maxCandidates {
 			keys = append(keys, key)
 		}
 	}
@@ -193,11 +193,12 @@ func (s *search) in(set *keySet, err error) bool {
 		return false
 	}
 	key, ok := set.byID[s.kid]
+	key, suits := key.forAlgorithm(s.alg)
 	switch {
 	case !ok:
 	case !set.signsFor(s.iss):
 		s.refused = errIssuer
-	case key.alg != s.alg:
+	case !suits:
 		s.refused = errAlgorithm
 	case len(s.keys) < maxCandidates:
 		s.keys = append(s.keys, key)

@@ -276,10 +276,9 @@ func (a *Authenticator) Publisher(ctx context.Context, bearer Credential, oneOf 
 		switch {
 		case p.withheld != "":
 			detail += withheldText + p.withheld
-		case p.Method == MethodJWT && p.Scopes == 0 && a.tokens.o.Backends.Restricted():
-			detail += ", and the token has none: HERALD_JWT_SCOPE_CLAIM names the claim, and HERALD_JWT_BACKENDS the tokens that may have scopes"
 		case p.Method == MethodJWT && p.Scopes == 0:
-			detail += ", and the token has none in " + quotable(a.tokens.o.ScopeClaim, "its claim") + ": HERALD_JWT_SCOPE_CLAIM names the claim"
+			detail += ", and the token has none in " + quotable(a.tokens.o.ScopeClaim, "its claim") +
+				": HERALD_JWT_SCOPE_CLAIM names the claim, and HERALD_JWT_BACKENDS the tokens that may have scopes"
 		}
 		return Principal{}, &refusal{kind: ErrScope, detail: detail, scope: oneOf[0]}
 	}

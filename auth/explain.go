@@ -159,7 +159,8 @@ func (e *explanation) signature(ctx context.Context, token string, chosen candid
 		e.problem("signature", "it is invalid: the token was not signed with the secret of "+e.tried(chosen),
 			"set HERALD_JWT_KEYS to the issuer's secret, byte for byte. From a file, only one line break at its end is ignored")
 	default:
-		e.problem("signature", "it is invalid: the token was not signed with "+e.tried(chosen), "set HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER to the issuer's keys")
+		e.problem("signature", "it is invalid: the token was not signed with "+e.tried(chosen),
+			"get a new token, and check that it comes from the issuer whose keys these are")
 	}
 }
 
@@ -222,14 +223,17 @@ func (e *explanation) suggestKeys(iss string) string {
 	if kid == "" || len(kid) > maxKeyIDBytes || !only(kid, isKeyIDChar) {
 		kid = "k1"
 	}
+	_, sources := e.v.keysOf(iss)
 	switch {
 	case symmetric(methodOf(e.h.alg)):
 		return "set HERALD_JWT_KEYS=" + kid + "=" + e.h.alg + ":SECRET, with the secret that the issuer signs with"
+	case len(sources) > 0:
+		return "get a new token: the key sets that are configured for its issuer do not publish its key for " + e.h.alg + ", or no longer do"
 	case CheckIssuer(iss) == nil:
 		return "set " + assign("HERALD_OIDC_ISSUER", iss) + " if you trust it: its keys are found by discovery"
 	}
 	advice := "set HERALD_JWKS_URL=https://… to the issuer's key set, or HERALD_JWT_KEYS=" + kid + "=" + e.h.alg + ":@public.pem"
-	if iss != "" {
+	if iss != "" && !slices.Contains(e.v.o.Issuers, iss) {
 		advice += ", and " + assign("HERALD_JWT_ISSUER", iss)
 	}
 	return advice
@@ -237,13 +241,17 @@ func (e *explanation) suggestKeys(iss string) string {
 
 func (e *explanation) suggestIssuer(iss string) string {
 	same := func(known string) bool { return iss != "" && sameIssuer(known, iss) }
+	listed := len(e.v.o.Issuers) == 0 || slices.Contains(e.v.o.Issuers, iss)
+	anyIssuer := e.v.keys.Load().Len() > 0 || slices.ContainsFunc(e.v.o.JWKS, func(j *JWKS) bool { return j.o.Issuer == "" })
 	switch {
-	case slices.ContainsFunc(e.v.o.Issuers, same):
+	case !listed && slices.ContainsFunc(e.v.o.Issuers, same):
 		return "set " + assign("HERALD_JWT_ISSUER", iss) + ": only the slash at the end differs"
 	case slices.ContainsFunc(e.v.o.JWKS, func(j *JWKS) bool { return j.o.Issuer != "" && same(j.o.Issuer) }):
 		return "have the issuer write iss as its configuration does: the slash at the end differs"
-	case iss == "":
-		return "have the issuer set iss, or leave HERALD_JWT_ISSUER out and set HERALD_JWT_KEYS or HERALD_JWKS_URL"
+	case iss == "" && !listed:
+		return "have the issuer set iss, or leave HERALD_JWT_ISSUER out"
+	case !anyIssuer:
+		return "the keys of HERALD_OIDC_ISSUER are valid only for that exact iss: " + e.suggestKeys(iss)
 	case e.v.keys.Load().Len() > 0 && symmetric(methodOf(e.h.alg)), CheckIssuer(iss) != nil:
 		return "add " + assign("HERALD_JWT_ISSUER", iss) + " to the list if you trust it"
 	}
@@ -307,22 +315,33 @@ func (e *explanation) audience() {
 	aud := e.claims.texts("aud")
 	fits := slices.ContainsFunc(e.v.o.Audiences, func(a string) bool { return slices.Contains(aud, a) })
 	_, present := e.claims.object["aud"]
+	ownKey := len(e.v.o.JWKS) == 0 && symmetric(methodOf(e.h.alg))
 	switch {
 	case fits:
 		e.ok("audience", "aud is "+shown(e.claims.object["aud"]))
-	case len(e.v.o.Audiences) == 0 && (len(e.v.o.Require) > 0 || symmetric(methodOf(e.h.alg))):
+	case slices.Contains(e.v.o.Audiences, AnyAudience):
+		e.ok("audience", "not checked: HERALD_JWT_AUDIENCE is *")
+	case len(e.v.o.Audiences) == 0 && (len(e.v.o.Require) > 0 || ownKey):
 		e.ok("audience", "not checked: HERALD_JWT_AUDIENCE is not set")
 	case len(e.v.o.Audiences) == 0:
-		e.hint("audience", "not checked: tokens that the issuer signs for other apps are accepted too", e.suggestAudience(aud))
+		e.hint("audience", "not checked, so tokens for other apps would be accepted: with HERALD_OIDC_ISSUER or HERALD_JWKS_URL, the gateway does not start like this", e.suggestAudience(aud))
+	case !present && len(e.v.o.Require) > 0:
+		e.problem("audience", "it has no aud; accepted values: "+quoted(e.v.o.Audiences), addAudience)
 	case !present:
-		e.problem("audience", "it has no aud; accepted values: "+quoted(e.v.o.Audiences), "leave HERALD_JWT_AUDIENCE out, and "+e.suggestAudience(nil))
+		e.problem("audience", "it has no aud; accepted values: "+quoted(e.v.o.Audiences), addAudience+", and "+e.suggestAudience(nil))
 	case len(aud) == 0:
 		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+", neither a string nor an array of strings", "have the issuer correct it, or leave HERALD_JWT_AUDIENCE out")
 	default:
+		advice := e.suggestAudience(aud)
+		if !strings.Contains(advice, "HERALD_JWT_AUDIENCE") {
+			advice = "leave HERALD_JWT_AUDIENCE out, and identify the app with HERALD_JWT_REQUIRE"
+		}
 		e.problem("audience", "aud is "+shown(e.claims.object["aud"])+"; accepted values: "+quoted(e.v.o.Audiences),
-			e.suggestAudience(aud)+" if that is this app, or request a token for an accepted one")
+			advice+" if that is this app, or request a token for an accepted one")
 	}
 }
+
+const addAudience = "have the issuer add aud, also if your app signs the token itself; or leave HERALD_JWT_AUDIENCE out"
 
 // suggestAudience names the setting that would keep tokens for other apps out.
 func (e *explanation) suggestAudience(aud []string) string {

@@ -1,9 +1,6 @@
 package auth
 
-import (
-	"cmp"
-	"strings"
-)
+import "strings"
 
 // scopeClaims are where issuers put scopes and roles.
 var scopeClaims = []string{"scope", "scp", "scopes", "roles", "permissions", "realm_access.roles", "cognito:groups", "groups"}
@@ -13,27 +10,35 @@ var scopeClaims = []string{"scope", "scp", "scopes", "roles", "permissions", "re
 func (e *explanation) scopes() {
 	granted, reason := e.v.grantedScopes(e.claims.object, e.v.o.ScopeClaim)
 	if reason != "" {
-		withheld := e.claims.scopes(e.v.o.ScopeClaim) &^ granted
-		e.hint("scopes", cmp.Or(granted.inToken(), "none")+"; the token's "+withheld.inToken()+" cannot be used, because "+reason,
+		e.hint("scopes", "none: the token's "+e.claims.scopes(e.v.o.ScopeClaim).inToken()+" cannot be used, because "+reason,
 			"list its sub in HERALD_JWT_BACKENDS only if this is a backend's token, and no user can get a token with that sub")
 		return
 	}
 
 	if granted != 0 {
 		advice := ""
-		if len(e.v.o.JWKS) > 0 && !e.v.o.Backends.Restricted() {
-			advice = "set HERALD_JWT_BACKENDS to your backends' subjects or to off: otherwise a user's token from this issuer may get these scopes too"
+		if len(e.v.o.JWKS) > 0 && e.v.o.OpenToUsers() {
+			advice = "replace the * in HERALD_JWT_BACKENDS with your backends' subjects: a user's token from this issuer may get these scopes too"
 		}
 
 		e.hint("scopes", granted.inToken()+", from "+quotable(e.v.o.ScopeClaim, "the configured claim"), advice)
 		return
 	}
+
 	for _, name := range scopeClaims {
-		if granted, _ := e.v.grantedScopes(e.claims.object, name); granted != 0 {
-			e.hint("scopes", "none, but "+name+" has "+strings.ReplaceAll(granted.inToken(), " ", ", "),
-				"set "+assign("HERALD_JWT_SCOPE_CLAIM", name)+" if this is a backend's token, and no user can get these values")
-			return
+		claimed := e.claims.scopes(name)
+		if claimed == 0 {
+			continue
 		}
+
+		advice := "set " + assign("HERALD_JWT_SCOPE_CLAIM", name)
+		if _, reason := e.v.grantedScopes(e.claims.object, name); reason != "" {
+			advice += " and list its sub in HERALD_JWT_BACKENDS"
+		}
+
+		e.hint("scopes", "none, but "+name+" has "+strings.ReplaceAll(claimed.inToken(), " ", ", "),
+			advice+" if this is a backend's token, and no user can get these values")
+		return
 	}
 
 	for _, name := range e.claims.scopeList(e.v.o.ScopeClaim) {

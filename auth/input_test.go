@@ -69,7 +69,7 @@ func TestTheScopeClaim(t *testing.T) {
 		{"roles", `"roles":{"publish":false}`, 0},
 		{"", `"scp":"publish","roles":["publish"]`, 0},
 	} {
-		v := NewVerifier(mustKeys(t, "a=HS256:"+secretA), VerifierOptions{Now: atNow, ScopeClaim: c.claim})
+		v := NewVerifier(mustKeys(t, "a=HS256:"+secretA), VerifierOptions{Now: atNow, ScopeClaim: c.claim, Backends: Backends{all: true}})
 		if p, err := v.Verify(t.Context(), hs256(t, claimsOf("42", c.member))); err != nil || p.Scopes != c.want {
 			t.Errorf("%q of %s: %q, %v; want %q", c.claim, c.member, p.Scopes, err, c.want)
 		}

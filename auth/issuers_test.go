@@ -287,7 +287,7 @@ func TestKeysOfASetMayLackAnID(t *testing.T) {
 	wantVerify(t, v, withoutID(t, jwt.SigningMethodES256, k.p256), nil)
 	wantVerify(t, v, withoutID(t, jwt.SigningMethodEdDSA, k.ed), nil)
 	wantVerify(t, v, signed(t, jwt.SigningMethodEdDSA, k.ed, "k"), ErrCredentials)
-	wantVerify(t, v, signed(t, jwt.SigningMethodEdDSA, k.ed, ""), ErrCredentials)
+	wantVerify(t, v, signed(t, jwt.SigningMethodEdDSA, k.ed, ""), nil)
 }
 
 func TestNewKeysAreTriedFirst(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/MicahParks/jwkset"
@@ -29,6 +30,10 @@ type JWKSOptions struct {
 	// Issuer is the issuer whose keys these are: they sign only tokens with its iss. The
 	// source is an IssuerKeys. Default: keys for tokens of any issuer.
 	Issuer string
+
+	// Withdrawn gets the keys that have left the set. A set without any usable key is more likely the provider's
+	// mistake, so it does not count. Default: ignored.
+	Withdrawn func([]KeyHash)
 }
 
 // JWKS holds the keys that an issuer publishes and rotates. It is safe for
@@ -40,6 +45,8 @@ type JWKS struct {
 
 	asking chan struct{} // holds one token during a call to source; taken before mu; never closed
 
+	trusted atomic.Pointer[JWTKeys] // the last set that had a usable key, or nil; written while holding asking
+
 	mu      sync.Mutex
 	keys    *keySet   // guarded by mu; a set is never modified
 	got     time.Time // guarded by mu; when source last returned a usable set
@@ -48,7 +55,7 @@ type JWKS struct {
 	renewed time.Time // guarded by mu; when source was last called for an unknown key id
 }
 
-// NewJWKS returns the keys that source publishes. The first token starts the
+// NewJWKS returns the keys that source publishes. Run or the first token starts the
 // first fetch.
 func NewJWKS(source KeySetSource, o JWKSOptions) *JWKS {
 	for _, d := range []struct {
@@ -62,7 +69,46 @@ func NewJWKS(source KeySetSource, o JWKSOptions) *JWKS {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.Withdrawn == nil {
+		o.Withdrawn = func([]KeyHash) {}
+	}
 	return &JWKS{source: source, o: o, asking: make(chan struct{}, 1)}
+}
+
+// Run keeps the set current until ctx ends. Open connections and resume tickets show no token, so without it a node
+// might never learn that their key was withdrawn.
+func (j *JWKS) Run(ctx context.Context) {
+	ticker := time.NewTicker(j.o.Every / 2)
+	defer ticker.Stop()
+
+	for {
+		_, _ = j.current(ctx) // the source logs its failures
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+// trust replaces the trusted keys, and reports the keys that have left. The caller holds asking.
+func (j *JWKS) trust(keys *JWTKeys) {
+	before := j.trusted.Swap(keys)
+	if before == nil {
+		return
+	}
+
+	var withdrawn []KeyHash
+	for _, key := range before.list {
+		if !keys.has(key.hash) {
+			withdrawn = append(withdrawn, key.hash)
+		}
+	}
+
+	if len(withdrawn) > 0 {
+		j.o.Withdrawn(withdrawn)
+	}
 }
 
 // retry is the least time between fetches from a source that fails.
@@ -163,7 +209,7 @@ func (j *JWKS) renewable() bool {
 }
 
 // ask fetches a set. A text that is no key set counts as a failure and changes no
-// key; an empty set withdraws them all. The caller holds asking. If ctx is canceled, the outcome is not kept: it says
+// key; with an empty set, no token is accepted. The caller holds asking. If ctx is canceled, the outcome is not kept: it says
 // nothing about the source, which the next request asks. A deadline that passes counts
 // as a failure, or each request would wait for a source that hangs.
 func (j *JWKS) ask(ctx context.Context, renew bool) {
@@ -177,6 +223,14 @@ func (j *JWKS) ask(ctx context.Context, renew bool) {
 	if err == nil {
 		keys, err = j.parse(text)
 	}
+	j.store(keys, err, renew)
+	if err == nil && keys.Len() > 0 {
+		j.trust(&keys.JWTKeys) // after store, so that no token of a withdrawn key is accepted later
+	}
+}
+
+// store keeps the outcome of a fetch.
+func (j *JWKS) store(keys *keySet, err error, renew bool) {
 	now := j.o.Now()
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -247,6 +301,7 @@ func parseKeySet(text []byte) (*keySet, error) {
 	var m struct {
 		Keys      []json.RawMessage `json:"keys"`
 		Discovery json.RawMessage   `json:"jwks_uri"`
+		Issuer    json.RawMessage   `json:"issuer"` // added by IssuerKeys
 	}
 	switch err := json.Unmarshal(text, &m); {
 	case err != nil:
@@ -258,7 +313,7 @@ func parseKeySet(text []byte) (*keySet, error) {
 	}
 	set := &keySet{}
 	for _, raw := range m.Keys {
-		key, err := parseJWK(raw)
+		key, err := parseJWK(raw, string(m.Issuer))
 		if _, taken := set.byID[key.id]; err == nil && !taken { // keys without id are none of byID
 			set.add(key)
 		}
@@ -268,10 +323,10 @@ func parseKeySet(text []byte) (*keySet, error) {
 
 var errJWK = errors.New("not a public key for signatures")
 
-// parseJWK binds a key to one algorithm: the one that it names, or the first one allowed for its
+// parseJWK binds a key to the algorithm that it names, or else to those allowed for its
 // type. A key without an id verifies only tokens without a key id. parseJWK refuses symmetric
 // keys, because a published key is not secret, and keys whose private half is published too.
-func parseJWK(raw json.RawMessage) (jwtKey, error) {
+func parseJWK(raw json.RawMessage, issuer string) (jwtKey, error) {
 	var m jwkset.JWKMarshal
 	if err := json.Unmarshal(raw, &m); err != nil {
 		return jwtKey{}, err
@@ -286,7 +341,10 @@ func parseJWK(raw json.RawMessage) (jwtKey, error) {
 	if err != nil {
 		return jwtKey{}, err
 	}
-	return boundKey(m.KID, string(m.ALG), k.Key())
+	key, err := boundKey(m.KID, string(m.ALG), k.Key())
+	key.hash = hashOfKey(issuer, m.KID, m.N, m.E, m.X, m.Y)
+	key.anyRSA = m.KTY == jwkset.KtyRSA && m.ALG == ""
+	return key, err
 }
 
 func boundKey(id, alg string, public crypto.PublicKey) (jwtKey, error) {

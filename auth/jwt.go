@@ -15,6 +15,9 @@ import (
 	"herald/internal/base/recent"
 )
 
+// AnyAudience is the audience that accepts tokens for any app.
+const AnyAudience = "*"
+
 // maxTokenBytes bounds what is decoded for an unauthenticated client.
 const maxTokenBytes = 16 << 10
 
@@ -61,7 +64,7 @@ type VerifierOptions struct {
 	// Issuers are the values of iss that are accepted; default: any. They do not apply
 	// to keys of a JWKS with an issuer, which sign for that issuer only.
 	Issuers   []string
-	Audiences []string         // aud must be or hold one of them; default: not checked
+	Audiences []string         // aud must be or hold one of them; default or AnyAudience: not checked
 	Require   []RequiredClaim  // further claims that a token must have; default: none
 	UserClaim string           // the claim that holds the user id: a name, else a dotted path; default sub
 	Leeway    time.Duration    // tolerance of exp, nbf and iat for clocks that differ; default 0
@@ -70,7 +73,7 @@ type VerifierOptions struct {
 
 	// ScopeClaim is the claim that holds a backend's scopes: a name, else a dotted path; default scope.
 	ScopeClaim string
-	// Backends says which tokens may have scopes; default: all but an identity provider's tokens for users.
+	// Backends says which tokens may have scopes; default: none.
 	Backends Backends
 }
 
@@ -89,7 +92,7 @@ func NewVerifier(keys *JWTKeys, o VerifierOptions) *Verifier {
 		jwt.WithValidMethods(algorithms()), jwt.WithStrictDecoding(), jwt.WithExpirationRequired(),
 		jwt.WithIssuedAt(), jwt.WithLeeway(o.Leeway), jwt.WithTimeFunc(o.Now),
 	}
-	if len(o.Audiences) > 0 {
+	if len(o.Audiences) > 0 && !slices.Contains(o.Audiences, AnyAudience) {
 		options = append(options, jwt.WithAudience(o.Audiences...))
 	}
 	v := &Verifier{o: o, parser: jwt.NewParser(options...), user: newUserClaim(o.UserClaim), verified: newVerified()}
@@ -102,10 +105,17 @@ func NewVerifier(keys *JWTKeys, o VerifierOptions) *Verifier {
 func (v *Verifier) SetKeys(keys *JWTKeys) (removed []KeyHash) {
 	for _, old := range v.keys.Swap(keys).list {
 		if now, ok := keys.byID[old.id]; !ok || !old.same(now) {
-			removed = append(removed, hashOfKey(old.id))
+			removed = append(removed, old.hash)
 		}
 	}
 	return removed
+}
+
+// Trusts reports whether a key is configured, or is in the last usable set of a provider. It never waits.
+func (v *Verifier) Trusts(key KeyHash) bool {
+	published := func(j *JWKS) bool { return j.trusted.Load().has(key) }
+
+	return v.keys.Load().has(key) || slices.ContainsFunc(v.o.JWKS, published)
 }
 
 // Verify returns the Principal of a valid token. Errors: ErrCredentials if the token
@@ -211,7 +221,7 @@ func reason(err error) error {
 type header struct {
 	alg   string
 	kid   string
-	named bool // it has a kid
+	named bool // it has a kid that is neither empty nor null
 }
 
 // readHeader refuses, before golang-jwt parses the token, what golang-jwt accepts or
@@ -243,7 +253,7 @@ func readHeader(token string) (header, error) {
 	if h.alg, _ = o.text("alg"); methodOf(h.alg) == nil {
 		return header{}, errAlgorithm
 	}
-	_, h.named = o["kid"]
+	h.named = o.has("kid") && string(o["kid"]) != `""`
 	h.kid, _ = o.text("kid")
 	return h, nil
 }

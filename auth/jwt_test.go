@@ -92,8 +92,6 @@ func TestVerifyRefuses(t *testing.T) {
 
 		// Key.
 		{"wrong kid", "", sign(`{"alg":"HS256","kid":"z"}`, claimsOf("42")), errKeyID},
-		{"empty kid", "", sign(`{"alg":"HS256","kid":""}`, claimsOf("42")), errKeyID},
-		{"kid null", "", sign(`{"alg":"HS256","kid":null}`, claimsOf("42")), errKeyID},
 		{"kid not a string", "", sign(`{"alg":"HS256","kid":1}`, claimsOf("42")), errKeyID},
 		{"kid in another case", "", sign(`{"alg":"HS256","kid":"A"}`, claimsOf("42")), errKeyID},
 		{"kid of the other key", "a=HS256:" + secretA + ",b=HS256:" + secretB,
@@ -237,6 +235,8 @@ func TestVerifyAccepts(t *testing.T) {
 		{"secret from a file", "a=HS256:@32.txt", hs256(t, claimsOf("42")), 0},
 		{"secret from a Windows file", "a=HS256:@crlf.txt", hs256(t, claimsOf("42")), 0},
 		{"secret with a newline in it", "a=HS256:@newlines.txt", mint(t, jwt.SigningMethodHS256, []byte(secretA+"\n"), `{"alg":"HS256"}`, claimsOf("42")), 0},
+		{"empty kid", "", hs(`{"alg":"HS256","kid":""}`, claimsOf("42")), 0},
+		{"kid null", "", hs(`{"alg":"HS256","kid":null}`, claimsOf("42")), 0},
 		{"no kid, one key", "", hs(`{"alg":"HS256"}`, claimsOf("42")), 0},
 		{"no kid, new key of two", "a=HS256:" + secretA + ",b=HS256:" + secretB, hs(`{"alg":"HS256"}`, claimsOf("42")), 0},
 		{"no kid, old key of two", "b=HS256:" + secretB + ",a=HS256:" + secretA, hs(`{"alg":"HS256"}`, claimsOf("42")), 0},

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -26,8 +27,7 @@ const (
 )
 
 // jwtMethods is the allow-list of algorithms. A token cannot name another. The first
-// one that suits a published key is used if the key names none, so RS256 is first
-// of those for RSA.
+// one that suits a published key is used if the key names none.
 var jwtMethods = []jwt.SigningMethod{
 	jwt.SigningMethodHS256, jwt.SigningMethodHS384, jwt.SigningMethodHS512,
 	jwt.SigningMethodRS256, jwt.SigningMethodRS384, jwt.SigningMethodRS512,
@@ -67,12 +67,23 @@ type JWTKeys struct {
 	list []jwtKey // all of them, newest first
 }
 
-// jwtKey is bound to one algorithm, so a token cannot choose how its key is
+// jwtKey is bound to one algorithm, or to those for RSA, so a token cannot choose how its key is
 // used (a public RSA key as an HMAC secret). The key itself is only in the closure,
 // so that printing a jwtKey cannot show it.
 type jwtKey struct {
 	id, alg  string
 	material func() jwt.VerificationKey
+	hash     KeyHash
+	anyRSA   bool // a provider has published this RSA key without an algorithm
+}
+
+// forAlgorithm returns the key as it verifies a token's algorithm. ok is false if it may not be used for that.
+func (k jwtKey) forAlgorithm(alg string) (_ jwtKey, ok bool) {
+	if k.anyRSA && (strings.HasPrefix(alg, "RS") || strings.HasPrefix(alg, "PS")) {
+		k.alg = alg
+	}
+
+	return k, k.alg == alg
 }
 
 // secretForms is an HMAC secret from a file with a byte order mark, or with space around it: as text,
@@ -90,6 +101,11 @@ func (k jwtKey) appendForms(keys []jwt.VerificationKey) []jwt.VerificationKey {
 // same reports whether both are the same key for the same algorithm.
 func (k jwtKey) same(other jwtKey) bool {
 	return k.alg == other.alg && reflect.DeepEqual(k.material(), other.material())
+}
+
+// has reports whether a key is among these. k may be nil.
+func (k *JWTKeys) has(hash KeyHash) bool {
+	return k != nil && slices.ContainsFunc(k.list, func(key jwtKey) bool { return key.hash == hash })
 }
 
 // add adds a key with a new id, or without one.
@@ -176,7 +192,7 @@ func newJWTKey(id, alg, source string, readFile func(string) ([]byte, error)) (j
 }
 
 func verifyingKey(id string, method jwt.SigningMethod, material jwt.VerificationKey) jwtKey {
-	return jwtKey{id: id, alg: method.Alg(), material: func() jwt.VerificationKey { return material }}
+	return jwtKey{id: id, alg: method.Alg(), material: func() jwt.VerificationKey { return material }, hash: hashOfKey(id)}
 }
 
 func readKey(method jwt.SigningMethod, source string, readFile func(string) ([]byte, error)) (any, error) {

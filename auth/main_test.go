@@ -124,7 +124,7 @@ func mustKeys(t testing.TB, text string) *JWTKeys {
 
 func verifier(t testing.TB, keys string) *Verifier {
 	t.Helper()
-	return NewVerifier(mustKeys(t, keys), VerifierOptions{Now: atNow})
+	return NewVerifier(mustKeys(t, keys), VerifierOptions{Now: atNow, Backends: Backends{all: true}})
 }
 
 // mint returns a token with this header and these claims, byte for byte.

@@ -13,6 +13,7 @@ package auth
 import (
 	"hash/fnv"
 	"io"
+	"strings"
 	"time"
 )
 
@@ -42,19 +43,17 @@ type Principal struct {
 	Replaced      bool      // the app has replaced one of a login's cookies, which must not be repeated
 	ReplacedNames string    // the names of those cookies, comma-separated, for the log
 
-	withheld string // why some scopes in the JWT do not count; empty if all do
+	withheld string // why the scopes in the JWT do not count; empty if they do
 }
 
-// KeyHash identifies a key that verifies JWTs by a hash of its id, which is the same on all nodes. 0
-// means no key, or one without an id.
+// KeyHash identifies a key that verifies JWTs, and is the same on all nodes. 0 means no key. A configured key is known by
+// its ID alone, which tells nothing about its secret. A provider's key may have no ID, or the ID of another key, so its
+// hash also covers its issuer and its public numbers.
 type KeyHash uint64
 
-func hashOfKey(id string) KeyHash {
-	if id == "" {
-		return 0
-	}
+func hashOfKey(identity ...string) KeyHash {
 	h := fnv.New64a()
-	_, _ = io.WriteString(h, id) // never fails
+	_, _ = io.WriteString(h, strings.Join(identity, "\x00")) // never fails
 	return KeyHash(h.Sum64())
 }
 

@@ -38,6 +38,8 @@ type TicketOptions struct {
 	// Valid reports whether this node has all recent revocations, and none of them is of this
 	// session. session is the handle, or "" for a token. Required.
 	Valid func(userID, session string) bool
+	// Trusts reports whether the key that signed a ticket's token is still accepted. Default: every key is.
+	Trusts func(KeyHash) bool
 	// Handle returns the handle of the session with that secret id. nil: sessions get no
 	// tickets, because they can end without an announcement.
 	Handle func(id string) string
@@ -57,6 +59,9 @@ type TicketKey struct {
 func NewTickets(o TicketOptions) *Tickets {
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Trusts == nil {
+		o.Trusts = func(KeyHash) bool { return true }
 	}
 	return &Tickets{o: o, secret: o.Secret}
 }
@@ -168,7 +173,7 @@ func (t *Tickets) Admit(ticket Credential, others Credentials) (_ Principal, ok 
 		return Principal{}, false
 	}
 	p, ok := t.verify(ticket.Value)
-	if !ok || !t.o.Valid(p.UserID, p.SessionHandle) {
+	if !ok || !t.o.Valid(p.UserID, p.SessionHandle) || p.Method == MethodJWT && !t.o.Trusts(p.Key) {
 		return Principal{}, false
 	}
 	for _, c := range others.Cookies {

@@ -44,5 +44,5 @@ func (v *Verifier) recall(ctx context.Context, token string) (Principal, bool) {
 	return t.principal, err == nil && slices.EqualFunc(found.keys, t.keys, sameAndNamedAlike) && !now.Before(t.from) && now.Before(t.until)
 }
 
-// sameAndNamedAlike also compares the ids, because Principal.Key is derived from one.
-func sameAndNamedAlike(a, b jwtKey) bool { return a.id == b.id && a.same(b) }
+// sameAndNamedAlike also compares the hashes, because Principal.Key is one of them.
+func sameAndNamedAlike(a, b jwtKey) bool { return a.hash == b.hash && a.same(b) }

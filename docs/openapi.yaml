@@ -6612,9 +6612,8 @@ webhooks:
                     workspace:
                       type: string
                       description: |
-                        The workspace (tenant) that the message belongs to. A digest that covers
-                        several workspaces has none, so don't send it through any one tenant's
-                        account.
+                        The workspace (tenant) that the message belongs to. A digest never
+                        covers several workspaces.
                     locale:
                       type: string
                       description: |
@@ -6689,6 +6688,7 @@ components:
         - A user's token has the user's ID in `sub`.
         - A backend's token names its scopes in `scope`, or in the claim that
           `HERALD_JWT_SCOPE_CLAIM` selects. Write them as a space-separated string or as an array.
+          They count only if `HERALD_JWT_BACKENDS` allows it.
 
         If a token gets a 401, `detail` names the first problem that Herald found.
 
@@ -6698,14 +6698,15 @@ components:
         |---|---|
         | The whole token | It can have at most 16 KiB, and can't have `crit` or duplicate fields. |
         | `alg` | It must match the key. Herald supports HS, RS, PS and ES with 256, 384 or 512 bits, and EdDSA. |
-        | `kid` | It selects a configured key, or else a key fetched from your identity provider. Without `kid`, Herald tries up to eight keys: the configured ones in order, and then each key set's keys, newest first. |
+        | `kid` | It selects a configured key, or else a key fetched from your identity provider. If `kid` is absent, empty or `null`, Herald tries up to eight keys: the configured ones in order, and then each key set's keys, newest first. |
         | `typ` | It must be absent, `JWT`, `at+jwt` or `okta-internal-at+jwt`. Case doesn't matter, and the value can begin with `application/`. |
         | `exp`, `nbf`, `iat` | They can have fractions, and Herald allows a clock difference of `HERALD_JWT_LEEWAY`. `nbf` and `iat` can be absent or `null`. |
+        | `aud` | If `HERALD_JWT_AUDIENCE` is set to anything but `*`, it must be or contain one of those values, whichever key signed the token. |
         | The user ID | It must be a string or an unsigned 64-bit integer. |
         | A claim that you name in a setting | Herald looks for a claim with exactly that name, such as `cognito:username`. If there is none, it reads the name as a path, such as `data.user.id`. |
         | `HERALD_JWT_REQUIRE` | Strings must match exactly. Numbers and booleans are compared as they are written in the token. An array matches if any element does. |
         | A fetched key | It must be a public RSA (2,048 bits or more), P-256, P-384, P-521 or Ed25519 key. Its `use` and `key_ops` must be absent or allow signatures. Herald ignores other keys. |
-        | A fetched RSA key without `alg` | It verifies only RS256. |
+        | A fetched RSA key without `alg` | It verifies all RS and PS algorithms. |
         | A fetched key without `kid` | It verifies only tokens that have no `kid`. |
 
         **Which tokens have scopes**
@@ -6716,24 +6717,9 @@ components:
 
         | `HERALD_JWT_BACKENDS` | Tokens whose scopes count |
         |---|---|
-        | Not set | All tokens, except those that an identity provider seems to have issued for a user. |
+        | Not set, or `off` | None. |
         | A list of subjects, separated by commas | Only tokens whose `sub` is in the list, whatever other claims they have. List only subjects that no user can obtain. |
-        | `off` | None. |
         | `*` | All tokens. |
-
-        If the setting is not set, Herald takes a token for a user's if it has no `clientHost` claim
-        and matches a row of this table:
-
-        | Claims | Provider that writes them |
-        |---|---|
-        | A `sub` that contains a vertical bar, and `azp` or `client_id` | Auth0 |
-        | `sid`, `session_state` or `session_id` | Keycloak, Clerk, Supabase |
-        | `uid` and `cid` | Okta |
-        | `scp`, `tid` and `oid` | Microsoft Entra |
-        | `username` and `token_use` | Amazon Cognito |
-
-        Such a token keeps only `herald:support` and `herald:sending`. If `HERALD_JWT_SCOPE_CLAIM`
-        selects a claim other than `scope` or `scp`, such as `roles`, it keeps all of its scopes.
 
         **After a logout**
 

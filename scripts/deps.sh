@@ -84,6 +84,7 @@ need_integration() {
 	need_lint
 	need_test
 	need_npm tests/e2e/runtimes tests/e2e/frameworks tests/e2e/betterauth tests/e2e/authjs tests/pushsdks
+	need_npm tests/e2e/oidcprovider
 	need_conda traefik=3 valkey-server=9 gitea=1.25
 	need_server redis-server=8 nginx=1.30
 	for program in nginx haproxy prometheus firefox-esr xdotool valgrind jq; do need_debian $program; done

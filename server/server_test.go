@@ -123,7 +123,8 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	jwts := auth.NewVerifier(jwtKeys, auth.VerifierOptions{})
+	backends, _ := auth.ParseBackends("b")
+	jwts := auth.NewVerifier(jwtKeys, auth.VerifierOptions{Backends: backends})
 	store := sessions.New(rdb, sessions.Options{Budget: p.budget})
 	h := &testServer{lookups: new(atomic.Int64), t: t, redis: m, client: rdb, store: store}
 	use := func(ctx context.Context, id string) (auth.Session, error) {

@@ -23,8 +23,9 @@ func (s *Streams) RemoveKeys(keys []auth.KeyHash) (closing int) {
 			signed = append(signed, st)
 		}
 	}
+	const spread = KeyRemoval - 2*time.Second // leaves time for the hub's timer, and for closing
 	for i, st := range signed {
-		st.setExpiry(now.Add(min(KeyRemoval*time.Duration(i)/time.Duration(len(signed)), time.Duration(i)*time.Millisecond)))
+		st.setExpiry(now.Add(min(spread*time.Duration(i)/time.Duration(len(signed)), time.Duration(i)*time.Millisecond)))
 	}
 	return len(signed)
 }

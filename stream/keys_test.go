@@ -56,3 +56,16 @@ func TestTheClientsOfARemovedKeyLeaveOneAfterTheOther(t *testing.T) {
 		clients[count-1].expect("pong")
 	})
 }
+
+func TestConnectionTakesTheExpiryOfItsNewKeysToken(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		const old, next = 1, 2
+		n.tokens["brief"] = auth.Principal{UserID: testUser, Key: next, Expires: time.Now().Add(5 * time.Second)}
+
+		c := n.connect(Admission{Key: old, Expires: time.Now().Add(24 * time.Hour)})
+		c.expect("hello 0")
+		c.send(`{"type":"token","token":"brief"}`)
+
+		c.expect("bye 4001", "close 4001")
+	})
+}

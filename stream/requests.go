@@ -250,7 +250,8 @@ func (st *stream) extend(token string) error {
 	if err := st.checkRenewal(p); errors.Is(err, auth.ErrCredentials) {
 		return errors.New("token rejected: " + auth.Detail(err))
 	}
-	if p.Expires.After(st.expiry()) {
+	// The expiry belongs to the key. Otherwise the token of a key that is later removed could keep the connection open.
+	if p.Expires.After(st.expiry()) || st.key.Load() != uint64(p.Key) {
 		st.setExpiry(p.Expires)
 	}
 	st.key.Store(uint64(p.Key))

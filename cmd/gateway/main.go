@@ -98,7 +98,7 @@ func run(args []string) int {
 	case "gather":
 		return c.Gather.run(cfg)
 	}
-	if err := cfg.RequireKeys(); err != nil {
+	if err := cfg.CheckServing(); err != nil {
 		return complain(err, 2)
 	}
 	return serve(cfg, hangups)

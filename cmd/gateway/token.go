@@ -30,6 +30,8 @@ type tokenCommand struct {
 func (tokenCommand) Help() string {
 	return `Use the token to connect as that user, for example in a test. It is signed with the first HMAC key in HERALD_JWT_KEYS, and has the claims that your other HERALD_JWT_* settings require. The gateway does not have to be running.
 
+The token has no scopes, so it cannot send notifications. A backend needs an API key, or a token whose "sub" is listed in HERALD_JWT_BACKENDS.
+
   TOKEN=$(gateway token ana)`
 }
 
@@ -47,7 +49,8 @@ func (c tokenCommand) run(cfg *app.Config) int {
 		note("gateway: warning: %s", warning)
 	}
 	if onTerminal(os.Stdout) {
-		note(`Valid for %s until %s. Send it as "Authorization: Bearer <token>".`, c.User.Text, now.Add(c.TTL).Format(time.DateTime))
+		note(`Valid for %s until %s. Send it as "Authorization: Bearer <token>". `+
+			`It works on users' routes; only the subjects in HERALD_JWT_BACKENDS can have a backend's scopes.`, c.User.Text, now.Add(c.TTL).Format(time.DateTime))
 	}
 	return 0
 }
@@ -80,6 +83,9 @@ func (c tokenCommand) issue(cfg *app.Config, now time.Time) (string, error) {
 		if f.Level == redisinfo.Fail {
 			return "", fmt.Errorf("the HERALD_JWT_* settings would reject this user's token: %s: %s", f.Name, f.Text)
 		}
+		if f.Level == redisinfo.Warn && f.Name == "scopes" {
+			note("gateway: warning: %s: %s", f.Name, f.Text)
+		}
 	}
 	return token, nil
 }
@@ -96,7 +102,8 @@ func requiredClaims(cfg *app.Config) map[string]any {
 	for name, accepted := range map[string]string{"iss": cfg.JWTIssuer, "aud": cfg.JWTAudience} {
 		list := strings.Split(accepted, ",")
 		present := slices.ContainsFunc(list, func(v string) bool { return slices.Contains(values[name], strings.TrimSpace(v)) })
-		if accepted != "" && !present {
+		anyAudience := name == "aud" && strings.TrimSpace(accepted) == "*"
+		if accepted != "" && !present && !anyAudience {
 			values[name] = append(values[name], strings.TrimSpace(list[0]))
 		}
 	}

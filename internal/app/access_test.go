@@ -200,6 +200,20 @@ var (
 		},
 	}
 
+	byWithdrawnKey = accessEnding{
+		name:    "the provider withdraws the key",
+		delayed: true,
+		prepare: func(c *accessCell) error {
+			c.signWithOldKey = true
+			return nil
+		},
+		end: func(c *accessCell) error { return c.run.removeOldKey() },
+		want: accessOutcomes{
+			datedToken: expiredForGood, undatedToken: expiredForGood, tokenTicket: expiredForGood,
+			heraldSession: unaffected, sessionTicket: unaffected,
+		},
+	}
+
 	byApp = accessEnding{
 		name:    "the app logs out",
 		delayed: true,
@@ -236,6 +250,8 @@ type accessDeployment struct {
 	cookies  string // "herald", "express", "json" or "login"
 	settings []string
 	events   bool // Redis announces changes to the app's sessions
+	provider bool // an identity provider signs the tokens
+	keyIDs   bool // the provider's keys have IDs
 	kinds    []credentialKind
 	endings  []accessEnding
 	outages  []accessOutage // each is a run of its own, besides the run without an outage
@@ -261,6 +277,14 @@ func accessDeployments() []accessDeployment {
 			// A change of keys ends all tickets, so it cannot share its nodes with the other endings.
 			name: "key rotation", cookies: "herald",
 			kinds: own, endings: []accessEnding{byNothing, byRemovedKey},
+		},
+		{
+			name: "provider", cookies: "herald", provider: true, keyIDs: true,
+			kinds: own, endings: []accessEnding{byNothing, byWithdrawnKey},
+		},
+		{
+			name: "provider without key IDs", cookies: "herald", provider: true,
+			kinds: own, endings: []accessEnding{byNothing, byWithdrawnKey},
 		},
 		{
 			name: "cached logins", cookies: "login", settings: []string{"HERALD_AUTH_TTL=1h"},

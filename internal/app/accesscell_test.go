@@ -129,7 +129,12 @@ func (c *accessCell) token() string {
 		claims["iat"] = time.Now().Unix()
 	}
 
-	if c.signWithOldKey {
+	switch {
+	case c.run.provider && c.signWithOldKey:
+		return c.run.issuer.Token(oldKeyID, claims)
+	case c.run.provider:
+		return c.run.issuer.Token("current", claims)
+	case c.signWithOldKey:
 		return gatewaytest.SignToken(gatewaytest.Claims{"alg": "HS256", "kid": oldKeyID}, claims, oldKeySecret)
 	}
 

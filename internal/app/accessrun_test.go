@@ -4,6 +4,7 @@ package app_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -57,6 +58,7 @@ type accessRun struct {
 
 	logins       sync.Map // the app's user ID for each value of its login cookie
 	removeOldKey func() error
+	issuer       *gatewaytest.Issuer // nil unless the deployment has a provider
 
 	cells   []*accessCell
 	witness *accessCell // see startWitness; may be nil
@@ -130,6 +132,10 @@ func (r *accessRun) whoAmI(w http.ResponseWriter, req *http.Request) {
 
 // keySettings gives the nodes a file with two signing keys, and sets removeOldKey.
 func (r *accessRun) keySettings() []string {
+	if r.provider {
+		return r.providerSettings()
+	}
+
 	file := filepath.Join(r.t.TempDir(), "jwt-keys")
 
 	err := os.WriteFile(file, []byte(currentKey+"\n"+oldKeyID+"=HS256:"+oldKeySecret), 0o600)
@@ -151,6 +157,32 @@ func (r *accessRun) keySettings() []string {
 	})
 
 	return []string{"HERALD_JWT_KEYS=", "HERALD_JWT_KEYS_FILE=" + file}
+}
+
+// providerSettings is keySettings for a provider that publishes two keys. The nodes notice that it has replaced the old
+// key when they see a token of the next one.
+func (r *accessRun) providerSettings() []string {
+	r.issuer = gatewaytest.StartIssuer(r.t, r.keyIDs)
+	r.issuer.Publish("current", oldKeyID)
+
+	r.removeOldKey = sync.OnceValue(func() error {
+		r.issuer.Publish("current", "next")
+		header := "Authorization: Bearer " + r.issuer.Token("next", gatewaytest.Claims{"sub": "scout"})
+
+		for _, g := range []*apptest.Gateway{r.backend, r.node} {
+			accepted := await.Within(accessTimeout, func() bool {
+				response, _ := g.Try("GET", "/inbox", "", header)
+				return response.Status == http.StatusOK
+			})
+			if !accepted {
+				return errors.New("a node never accepted the provider's next key")
+			}
+		}
+
+		return nil
+	})
+
+	return r.issuer.Settings()
 }
 
 func (r *accessRun) command(args ...any) {

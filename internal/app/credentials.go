@@ -38,6 +38,15 @@ func (*keySettings) Checks(c *Config) []config.Check {
 	}
 }
 
+// CheckServing fails if a gateway must not serve with these settings, although other commands can use them.
+func (c *Config) CheckServing() error {
+	if c.tokens.lacksAudience() {
+		return errors.New(noAudience + "; " + noAudienceAdvice)
+	}
+
+	return c.RequireKeys()
+}
+
 // RequireKeys fails if nothing can authenticate. The doctor works without keys.
 func (c *Config) RequireKeys() error {
 	if c.apiKeys.Len() == 0 && c.jwtKeys.Len() == 0 && len(c.tokens.sources) == 0 && c.AuthURL == "" {

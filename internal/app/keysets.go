@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"herald/auth"
@@ -12,6 +13,7 @@ import (
 	"herald/internal/net/fetch"
 	"herald/internal/redis/redisinfo"
 	"herald/patterns/cache"
+	"herald/stream"
 )
 
 // A key set is used for an hour after its last successful fetch, so tokens stay valid while
@@ -40,25 +42,36 @@ func (s *tokenSettings) Module(g *Gateway) (module.Module, error) {
 		// A client sends fewer requests while its server does not answer, so each source has one.
 		client := fetch.New(fetch.Options{MaxBytes: jwksBytes})
 		clients = append(clients, client)
-		g.jwks = append(g.jwks, source.keys(source.shared(sets, client, g.log)))
+		keys := source.keys(source.shared(sets, client, g.log), g.endWithdrawnKeys)
+		g.jwks = append(g.jwks, keys)
+		g.add(module.Module{Run: keys.Run})
 	}
 	return cacheModule(g, "jwks", sets, clients...), nil
 }
 
-// findings warns if other apps' tokens are accepted, or if an identity provider's users could get scopes.
+// endWithdrawnKeys closes the connections whose tokens were signed with keys that have left a provider's set.
+func (g *Gateway) endWithdrawnKeys(keys []auth.KeyHash) {
+	keys = slices.DeleteFunc(keys, g.credentials.tokens.Trusts) // another set may have them too
+
+	n := g.server.Streams.RemoveKeys(keys)
+	if n > 0 {
+		g.log.Info("closing connections whose tokens were signed with a withdrawn key", "connections", n, "within", stream.KeyRemoval)
+	}
+}
+
+// findings reports a missing audience, and settings with which an identity provider's users could get scopes.
 func (s *tokenSettings) findings() (found []redisinfo.Finding) {
-	if s.tokens.unrestricted() {
+	if s.tokens.lacksAudience() {
 		found = append(found, redisinfo.Finding{
-			Name: "JWT audience", Level: redisinfo.Warn, Text: "HERALD_JWT_AUDIENCE is not set: tokens that the issuer signs for other apps are accepted too",
-			Advice: "set it, or HERALD_JWT_REQUIRE; gateway doctor --token shows the values in one of your tokens",
+			Name: "JWT audience", Level: redisinfo.Fail, Text: "the gateway does not start: " + noAudience, Advice: noAudienceAdvice,
 		})
 	}
 
-	if len(s.tokens.sources) > 0 && !s.tokens.options.Backends.Restricted() {
+	if len(s.tokens.sources) > 0 && s.tokens.options.OpenToUsers() {
 		found = append(found, redisinfo.Finding{
 			Name: "JWT backends", Level: redisinfo.Warn,
-			Text:   "HERALD_JWT_BACKENDS is neither a list nor off: users may be able to get a backend's scopes from your identity provider",
-			Advice: "set it to off, or list the sub of each backend that uses a JWT; unless RBAC is on, Auth0 gives any user any scope of the API that they ask for",
+			Text:   "HERALD_JWT_BACKENDS is *: users may be able to get a backend's scopes by asking your identity provider for them",
+			Advice: "list the sub of each backend instead, or set HERALD_JWT_SCOPE_CLAIM to a claim that only administrators can fill",
 		})
 	}
 
@@ -117,7 +130,7 @@ func (c *Config) ExplainToken(ctx context.Context, token string) ([]auth.Check, 
 				err = auth.CheckKeySet(set)
 			}
 			return set, err
-		}))
+		}, nil))
 	}
 
 	verifier := auth.NewVerifier(c.jwtKeys, o)

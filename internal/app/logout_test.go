@@ -33,7 +33,7 @@ func freshBearer(scope string) string {
 
 func TestLogoutRejectsTokensFromBeforeAndAcceptsTheNext(t *testing.T) {
 	t.Parallel()
-	g := apptest.Start(t)
+	g := apptest.Start(t, "HERALD_JWT_BACKENDS="+loggedOutUser)
 
 	for range 2 {
 		succeed(t, g, "POST", "/sessions", `{"userId":"`+loggedOutUser+`"}`)
@@ -83,7 +83,7 @@ func TestLogoutSurvivesAnErasureAndARestart(t *testing.T) {
 
 func TestLogoutNeedsItsScopeAndTakesNoFilter(t *testing.T) {
 	t.Parallel()
-	g := apptest.Start(t)
+	g := apptest.Start(t, "HERALD_JWT_BACKENDS="+loggedOutUser)
 	token := freshBearer("publish")
 
 	expectAnswer(t, g.Do("POST", loggedOutPath+"/logout", "", token), 403, "sessions")

@@ -24,6 +24,7 @@ func tickets(g *Gateway) module.Module {
 		Valid: func(userID, session string) bool {
 			return g.broker.Bus().Hears() && store.Valid(userID, session) && g.logouts.AllowsTickets(userID)
 		},
+		Trusts: g.credentials.tokens.Trusts,
 		Secret: g.credentials.ticketSecret(),
 	}
 	if g.cfg.sessions.format == "" {

@@ -6,8 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,10 +21,10 @@ import (
 
 type tokenSettings struct {
 	JWTIssuer     string        `name:"jwt-issuer" placeholder:"TEXTS" help:"Lists the issuers (\"iss\") whose JWTs the gateway accepts, separated by commas. By default, it accepts any issuer."`
-	JWTAudience   string        `name:"jwt-audience" placeholder:"TEXTS" help:"Lists the audiences (\"aud\") that the gateway accepts in a JWT, separated by commas. By default, it accepts any audience."`
+	JWTAudience   string        `name:"jwt-audience" placeholder:"TEXTS" help:"Lists the audiences (\"aud\") that the gateway accepts in a JWT, separated by commas. It applies to every JWT, including those that your app signs itself. With \"*\", any audience is accepted. If you use HERALD_OIDC_ISSUER or HERALD_JWKS_URL, you must set this or HERALD_JWT_REQUIRE."`
 	JWTUserClaim  string        `name:"jwt-user-claim" placeholder:"CLAIM" default:"sub" help:"Names the JWT claim that contains the user ID. It can be a name such as \"oid\", or a path such as \"data.user.id\"."`
 	JWTScopeClaim string        `name:"jwt-scope-claim" placeholder:"CLAIM" default:"scope" help:"Names the JWT claim that contains a backend's scopes. It can be a name such as \"scp\", or a path such as \"realm_access.roles\"."`
-	JWTBackends   string        `name:"jwt-backends" placeholder:"SUBJECTS|off|*" help:"Lists the subjects (\"sub\") of the JWTs that may have scopes, separated by commas. List only subjects that no user can obtain. With \"off\", no JWT has scopes, and with \"*\", any JWT can. By default, the gateway ignores the unprefixed scopes of a JWT that looks like an identity provider's token for a user."`
+	JWTBackends   string        `name:"jwt-backends" placeholder:"SUBJECTS|off|*" help:"Lists the subjects (\"sub\") of the JWTs that may have scopes, separated by commas. List only subjects that no user can obtain. With \"*\", any JWT can have scopes. By default, or with \"off\", none does."`
 	JWTRequire    string        `name:"jwt-require" placeholder:"CLAIM=VALUE" help:"Lists claims that every JWT must have, separated by commas, each as \"claim=value\"."`
 	JWTLeeway     time.Duration `name:"jwt-leeway" default:"30s" help:"Sets how far the issuer's clock may differ from the gateway's when it checks a JWT's \"exp\", \"nbf\" and \"iat\" claims."`
 	JWKSURL       string        `name:"jwks-url" placeholder:"URLS" help:"Lists the HTTPS URLs of JSON Web Key Sets from which the gateway fetches the keys that verify JWTs. Separate several URLs with commas."`
@@ -53,7 +55,7 @@ func (s *tokenSettings) Checks(*Config) []config.Check {
 	c.options.Leeway, c.options.UserClaim, c.options.ScopeClaim = s.JWTLeeway, s.JWTUserClaim, s.JWTScopeClaim
 	return []config.Check{
 		config.That("HERALD_JWT_ISSUER", func() (err error) { c.options.Issuers, err = auth.ParseList(s.JWTIssuer); return }),
-		config.That("HERALD_JWT_AUDIENCE", func() (err error) { c.options.Audiences, err = auth.ParseList(s.JWTAudience); return }),
+		config.That("HERALD_JWT_AUDIENCE", func() error { return c.setAudiences(s.JWTAudience) }),
 		config.That("HERALD_JWT_REQUIRE", func() (err error) { c.options.Require, err = auth.ParseRequiredClaims(s.JWTRequire); return }),
 		config.That("HERALD_JWT_USER_CLAIM", func() error { return auth.CheckClaim(cmp.Or(s.JWTUserClaim, "sub")) }),
 		config.That("HERALD_JWT_SCOPE_CLAIM", func() error { return auth.CheckClaim(cmp.Or(s.JWTScopeClaim, "scope")) }),
@@ -90,10 +92,27 @@ func (c *tokenConfig) addSources(setting, list string, check func(string) error)
 	return nil
 }
 
-// unrestricted reports whether tokens that an issuer makes for other apps are accepted.
-func (c tokenConfig) unrestricted() bool {
+func (c *tokenConfig) setAudiences(list string) (err error) {
+	c.options.Audiences, err = auth.ParseList(list)
+	if len(c.options.Audiences) > 1 && slices.Contains(c.options.Audiences, auth.AnyAudience) {
+		return errors.New("must be a list of audiences, or * alone")
+	}
+
+	return err
+}
+
+// lacksAudience reports whether nothing tells this app's tokens from those that a provider issues for other apps.
+func (c tokenConfig) lacksAudience() bool {
 	return len(c.sources) > 0 && len(c.options.Audiences) == 0 && len(c.options.Require) == 0
 }
+
+const (
+	noAudience = "HERALD_JWT_AUDIENCE is not set, so your identity provider's tokens for other apps would open inboxes"
+
+	noAudienceAdvice = "set it, or HERALD_JWT_REQUIRE; gateway doctor --token suggests the value. " +
+		"It applies to every token, so first add aud to the tokens that your app signs itself. " +
+		"If the provider serves no other app, HERALD_JWT_AUDIENCE='*' accepts any audience"
+)
 
 // host is the part of the address that log lines show.
 func (s keySource) host() string {
@@ -114,7 +133,7 @@ func (s keySource) cacheKey() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// fetch gets the key set from the source. A set without keys is no failure: it withdraws them all.
+// fetch gets the key set from the source. A set without keys is no failure, and verifies no token.
 func (s keySource) fetch(ctx context.Context, client *fetch.Client) (json.RawMessage, error) {
 	get := func(ctx context.Context, address string) ([]byte, error) {
 		body, err := client.Get(ctx, address)
@@ -131,9 +150,9 @@ func (s keySource) fetch(ctx context.Context, client *fetch.Client) (json.RawMes
 	return set, err
 }
 
-// keys returns the keys of the source, as get finds them.
-func (s keySource) keys(get auth.KeySetSource) *auth.JWKS {
-	var o auth.JWKSOptions
+// keys returns the keys of the source, as get finds them. withdrawn may be nil.
+func (s keySource) keys(get auth.KeySetSource, withdrawn func([]auth.KeyHash)) *auth.JWKS {
+	o := auth.JWKSOptions{Withdrawn: withdrawn}
 	if s.issuer {
 		o.Issuer = s.address
 	}

@@ -125,7 +125,7 @@ func TestTheLongestMembersFitOneRequest(t *testing.T) {
 
 func TestTopicsNeedTheScopeBroadcast(t *testing.T) {
 	t.Parallel()
-	g := apptest.Start(t, "HERALD_API_KEYS=all:aaaaaaaaaaaaaaaa,old:bbbbbbbbbbbbbbbb:publish+sessions+presence,new:cccccccccccccccc:broadcast")
+	g := apptest.Start(t, "HERALD_JWT_BACKENDS=shop", "HERALD_API_KEYS=all:aaaaaaaaaaaaaaaa,old:bbbbbbbbbbbbbbbb:publish+sessions+presence,new:cccccccccccccccc:broadcast")
 	token := func(scope string) string {
 		return gatewaytest.Token(gatewaytest.Claims{"sub": "shop", "scope": scope, "exp": time.Now().Add(time.Hour).Unix()})
 	}

@@ -134,7 +134,7 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 	}
 	if u.Token {
 		s.Dialect.(*herald).key = publisherToken()
-		flags = append(flags, "--jwt-keys=loadtest=HS256:"+jwtSecret)
+		flags = append(flags, "--jwt-keys=loadtest=HS256:"+jwtSecret, "--jwt-backends=loadtest")
 	}
 	if u.RequestLog {
 		s.log = filepath.Join(dir, "gateway.log")

@@ -19,7 +19,7 @@ func rejectingRelay(t *testing.T, r *redistest.Server, users ...string) (*gatewa
 	mock := mailtest.StartMock(t, mailtest.MockOptions{})
 	mock.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 <{to}>: <b>no such user</b>"}, "")
 	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_SMTP_URL=smtp://"+mock.Addr, "HERALD_EMAIL_FROM=notify@example.com",
-		"HERALD_PUBLIC_URL=https://notify.example.com", supportKeys)...)
+		"HERALD_PUBLIC_URL=https://notify.example.com", "HERALD_JWT_BACKENDS=*", supportKeys)...)
 	for i, user := range users {
 		g.Backend("PUT", "/users/"+url.PathEscape(user)+"/contact", fmt.Sprintf(`{"email":"private%d@example.com"}`, i))
 	}

@@ -51,7 +51,7 @@ func TestJWKSRotation(t *testing.T) {
 	encryption := keys.jwk("encryption", `,"use":"enc"`)
 	symmetric := `{"kty":"oct","kid":"symmetric","k":"` + base64.RawURLEncoding.EncodeToString([]byte(gatewaytest.JWTSecret)) + `"}`
 	app.says("/jwks", keySet(encryption, symmetric, first))
-	a, b, _ := twoNodes(t, "HERALD_JWKS_URL="+app.URL+"/jwks")
+	a, b, _ := twoNodes(t, "HERALD_JWKS_URL="+app.URL+"/jwks", "HERALD_JWT_AUDIENCE=*")
 	nodes := []*gatewaytest.Gateway{a, b}
 	status := func(g *gatewaytest.Gateway, header string) int { return g.Do("GET", "/inbox", "", header).Status }
 
@@ -96,7 +96,7 @@ func TestJWKSThatCannotBeHad(t *testing.T) {
 	app, keys := startBackend(t), newIssuer()
 	key := keys.jwk("k", "")
 	app.says("/jwks", body(`<html>`))
-	g, _ := node(t, "HERALD_JWKS_URL="+app.URL+"/jwks")
+	g, _ := node(t, "HERALD_JWKS_URL="+app.URL+"/jwks", "HERALD_JWT_AUDIENCE=*")
 	checkProblem(t, g.Do("GET", "/inbox", "", keys.bearer("k")), 503)
 	checkProblem(t, g.Do("POST", "/notify", `{"userId":"a","message":1}`, keys.bearer("k")), 503)
 	g.Publish("alice", "1")

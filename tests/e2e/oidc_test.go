@@ -36,7 +36,7 @@ func TestAnIssuerAloneConfiguresItsKeys(t *testing.T) {
 	ours := app.publishes("ours", keys.jwk("k", `,"use":"sig"`), keys.jwk("ours", ""))
 	other := newIssuer()
 	theirs := app.publishes("theirs", other.jwk("k", ""), other.jwk("theirs", ""))
-	r := []string{"HERALD_OIDC_ISSUER=" + ours + "/," + theirs, "HERALD_JWT_KEYS="}
+	r := []string{"HERALD_OIDC_ISSUER=" + ours + "/," + theirs, "HERALD_JWT_KEYS=", "HERALD_JWT_AUDIENCE=*"}
 	a, b, _ := twoNodes(t, r...)
 	type claims = gatewaytest.Claims
 	for _, g := range []*gatewaytest.Gateway{a, b} {
@@ -76,7 +76,7 @@ func TestAnIssuerThatIsAwayAtTheStart(t *testing.T) {
 	app, keys := startBackend(t), newIssuer()
 	key := keys.jwk("k", "")
 	issuer := app.URL + "/ours"
-	g, _ := node(t, "HERALD_OIDC_ISSUER="+issuer)
+	g, _ := node(t, "HERALD_OIDC_ISSUER="+issuer, "HERALD_JWT_AUDIENCE=*")
 	header := keys.signs("k", gatewaytest.Claims{"sub": "alice", "iss": issuer})
 	checkProblem(t, g.Do("GET", "/inbox", "", header), http.StatusServiceUnavailable)
 	checkProblem(t, g.Do("GET", "/inbox", "", keys.signs("k", gatewaytest.Claims{"sub": "alice", "iss": issuer + "2"})), http.StatusUnauthorized)

@@ -68,9 +68,9 @@ func TestOpenAPIIsValid(t *testing.T) {
 // credentials. The answer must have the form of the example.
 func TestOpenAPIExamples(t *testing.T) {
 	t.Parallel()
-	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_PUBLISH_LIMIT=10000/1m", "HERALD_EMAIL_EVENTS_SECRET="+emailEventsSecret)...)
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_JWT_BACKENDS=*", "HERALD_PUBLISH_LIMIT=10000/1m", "HERALD_EMAIL_EVENTS_SECRET="+emailEventsSecret)...)
 	apps := mobiletest.AppsFile(t, map[string]map[string]any{"expo": mobiletest.NewExpo(t).App()})
-	withApps := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_MOBILE_APPS_FILE="+apps)...)
+	withApps := gatewaytest.Start(t, gatewaytest.Settings(redistest.StartAlone(t).URL(), patientWithRedis, "HERALD_JWT_BACKENDS=*", "HERALD_MOBILE_APPS_FILE="+apps)...)
 	users := 0
 	for _, o := range operations() {
 		g := g
