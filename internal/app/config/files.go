@@ -73,12 +73,15 @@ func (s *Settings) addFileFlags(app *kong.Kong) error {
 // readFiles reads the files into their settings. It returns warnings about files of secrets that
 // everyone may read.
 func (s *Settings) readFiles() (warnings []string, err error) {
-	s.fromFile = map[string]bool{}
+	if s.fromFile == nil {
+		s.fromFile = map[string]bool{}
+	}
+
 	for _, file := range s.files {
-		if file.path == "" {
+		setting := file.flag.Envs[0]
+		if file.path == "" || s.fromFile[setting] { // a command may load the settings more than once
 			continue
 		}
-		setting := file.flag.Envs[0]
 		name := setting + "_FILE"
 		if text := file.flag.Target; text.Len() > 0 && text.String() != file.flag.Default {
 			return nil, fmt.Errorf("%s and %s are both set: remove one", setting, name)
