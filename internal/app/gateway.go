@@ -164,7 +164,7 @@ func New(cfg *Config, o Options) (*Gateway, error) {
 	if o.Log != nil {
 		handler = o.Log.Handler()
 	}
-	g.log = slog.New(diskLog{warned{handler, &g.warning, ""}, &g.dataServer})
+	g.log = slog.New(diskLog{warned{handler, &g.warning}, &g.dataServer})
 
 	for _, f := range cfg.features {
 		m, err := f.Module(g)

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 
 	"herald/internal/api/audit"
@@ -11,15 +10,12 @@ import (
 )
 
 // warned is a log's handler that remembers the last warning or error for the dashboard, also those
-// that the log's level leaves out.
+// that the log's level leaves out. It keeps only the message, because the dashboard needs no key and a
+// line's fields may name a user. So never build the message of a warning or error from a user's data.
 type warned struct {
 	slog.Handler
-	last  *atomic.Pointer[admin.Warning]
-	attrs string // of the logger, as text
+	last *atomic.Pointer[admin.Warning]
 }
-
-// longestWarning is how many bytes of a warning are remembered.
-const longestWarning = 400
 
 // Enabled implements slog.Handler.
 func (h warned) Enabled(ctx context.Context, l slog.Level) bool {
@@ -29,12 +25,7 @@ func (h warned) Enabled(ctx context.Context, l slog.Level) bool {
 // Handle implements slog.Handler.
 func (h warned) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
-		text := r.Message + h.attrs
-		r.Attrs(func(a slog.Attr) bool { text += attrText(a); return true })
-		if len(text) > longestWarning {
-			text = strings.ToValidUTF8(text[:longestWarning], "") + "…"
-		}
-		h.last.Store(&admin.Warning{At: r.Time, Text: text})
+		h.last.Store(&admin.Warning{At: r.Time, Text: r.Message, MessageOnly: true})
 	}
 	if r.Message != audit.Message && !h.Handler.Enabled(ctx, r.Level) {
 		return nil
@@ -45,9 +36,6 @@ func (h warned) Handle(ctx context.Context, r slog.Record) error {
 // WithAttrs implements slog.Handler.
 func (h warned) WithAttrs(attrs []slog.Attr) slog.Handler {
 	h.Handler = h.Handler.WithAttrs(attrs)
-	for _, a := range attrs {
-		h.attrs += attrText(a)
-	}
 	return h
 }
 
@@ -56,5 +44,3 @@ func (h warned) WithGroup(name string) slog.Handler {
 	h.Handler = h.Handler.WithGroup(name)
 	return h
 }
-
-func attrText(a slog.Attr) string { return ", " + a.Key + ": " + a.Value.Resolve().String() }

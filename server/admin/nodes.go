@@ -21,6 +21,10 @@ import (
 type Warning struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
+
+	// MessageOnly says that Text has none of the line's fields, which may name a user. Nodes of release 0.13.0 send
+	// the fields too.
+	MessageOnly bool `json:"messageOnly"`
 }
 
 // figures are what a node tells about itself to the dashboards of all nodes. Counters start with
@@ -138,6 +142,10 @@ func newNodeState(a membership.Answer, hears bool) nodeState {
 	if err == nil {
 		err = json.Unmarshal(a.Body, &f)
 	}
+	if f.Warning != nil && !f.Warning.MessageOnly {
+		f.Warning = nil
+	}
+
 	switch {
 	case err == nil:
 		n.Figures = &f

@@ -50,3 +50,12 @@ func TestLostNodesAreShownOncePerPlace(t *testing.T) {
 		t.Errorf("%+v", list)
 	}
 }
+
+func TestAWarningWithLogFieldsFromAnOlderNodeIsLeftOut(t *testing.T) {
+	const figuresOfRelease13 = `{"status":"ok","warning":{"at":"2026-01-31T09:30:00Z","text":"a message was not sent, user: ana"}}`
+
+	node := newNodeState(membership.Answer{Body: []byte(figuresOfRelease13)}, true)
+	if node.State != "ready" || node.Figures.Warning != nil {
+		t.Errorf("the node is %s, with the warning %+v", node.State, node.Figures.Warning)
+	}
+}
