@@ -249,7 +249,7 @@ services:
       timeout: 2s
       retries: 30
 
-  # The dashboards and /metrics have no authentication, so only this machine has their ports.
+  # The dashboards' figures and /metrics need no key, so only this machine has their ports.
   gateway1:
     <<: *behind-nginx
     image: herald-gateway

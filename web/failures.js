@@ -2,7 +2,7 @@
 import { confirm, progress } from './confirm.js';
 import { canResend, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
 import { $, channelName, channelNames, element, group, plural } from './format.js';
-import { hasKey, onKey } from './key.js';
+import { onKey } from './key.js';
 import { load } from './load.js';
 
 /** @typedef {import('./failurerows.js').Failure} Failure */
@@ -223,12 +223,8 @@ function show() {
   channel.value = name;
   requests++;
   clear();
-  if (hasKey()) {
-    verdict('wait', 'Loading…');
-    refresh();
-  } else {
-    verdict('none', 'This list names users, so it needs an API key with the scope support or timeline. Enter yours at the top of the page.');
-  }
+  verdict('wait', 'Loading…');
+  refresh();
 }
 
 channelNames.forEach(offer);

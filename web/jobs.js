@@ -11,8 +11,9 @@ const namedTopics = 3;
  * audience names the first topics of a job. <bdi> keeps a right-to-left name from reordering the others.
  * @param {Job} job
  */
-function audience({ topics }) {
-  if (!topics) return [element('b', {}, 'everyone')];
+function audience({ everyone, topics }) {
+  if (everyone) return [element('b', {}, 'everyone')];
+  if (!topics) return [element('span', { className: 'soft' }, 'topics (a support key shows their names)')];
   const more = topics.length - namedTopics;
   return [...topics.slice(0, namedTopics).map((name) => element('bdi', {}, name)), more > 0 ? element('span', { className: 'soft' }, `and ${more} more`) : ''];
 }
@@ -35,8 +36,8 @@ function phase(job) {
  * except, and counts a member of two topics twice.
  * @param {Job} job
  */
-function progress({ id, members = 0, delivered, skipped, failed = 0, changing, finishedAt, topics }) {
-  if (finishedAt ? !topics : !members) return [];
+function progress({ id, members = 0, delivered, skipped, failed = 0, changing, finishedAt, everyone }) {
+  if (finishedAt ? everyone : !members) return [];
   const counts = [`${delivered.toLocaleString()} stored`, ...counted([['skipped', skipped], ['failed', failed]]).map((/** @type {string[]} */ [name, n]) => `${n} ${name}`)];
   if (finishedAt) return [element('p', {}, counts.join(', '))];
   return [

@@ -22,12 +22,16 @@ function storage(name, value) {
 }
 
 let secret = storage(slot);
-/** @type {{name?: string, scopes?: string[] | null, loginRequired?: boolean, channelLabels?: Record<string, string>}} */
+/** @type {{name?: string, scopes?: string[] | null, keyless?: boolean, loginRequired?: boolean, channelLabels?: Record<string, string>}} */
 let holder = {};
 /** @type {(() => void)[]} */
 const listeners = [];
 
-export const hasKey = () => Boolean(secret || holder.name); // a proxy may add a key of its own
+export const hasKey = () => Boolean(secret || holder.name); // a proxy may add a key of its own, and the demo has one
+
+const isDashboard = location.pathname === base.pathname; // all other pages are about users
+const pageScopes = isDashboard ? ['support', 'timeline', 'sending'] : ['support', 'timeline'];
+const scopesText = isDashboard ? 'support, timeline or sending' : 'support or timeline';
 
 /** @param {string[]} scopes @param {typeof holder} key */
 const allows = (scopes, key) => !key.scopes?.length || scopes.some((scope) => key.scopes?.includes(scope));
@@ -58,13 +62,24 @@ const content = /** @type {HTMLElement} */ (document.querySelector('main'));
 const header = /** @type {HTMLElement} */ (document.querySelector('header'));
 const login = element('main', { id: 'login', className: 'card', hidden: true },
   element('h1', {}, 'Enter your key'),
-  element('p', {}, 'These pages need your personal key. If you have none, ask whoever runs Herald for a key with the scope support, or sending to stop a flood.'),
+  element('p', {}, `${isDashboard ? 'This dashboard needs' : 'This page shows users’ data, so it needs'} an API key with the scope ${scopesText}, or one without scopes. `,
+    'If you have none, please ask whoever runs Herald.'),
+  element('p', { className: 'soft' }, 'If you run Herald, use the secret of a key in ', element('code', {}, 'HERALD_API_KEYS'),
+    '. If that setting is empty or has no such key, add ', element('code', {}, 'yourname:secret:support'), ' and restart Herald. ',
+    element('code', {}, 'openssl rand -hex 16'), ' prints a good secret.'),
   element('p', { className: 'soft' }, 'This tab keeps the key until you close it or choose “Remove”.'));
+
+/** isLocked reports whether the page must ask for a key. That is not known until the gateway has responded. */
+function isLocked() {
+  const isOpen = holder.loginRequired === undefined || (isDashboard && !holder.loginRequired);
+  return !isOpen && !may(...pageScopes);
+}
 
 function render() {
   setChannelLabels(holder.channelLabels);
 
-  const locked = Boolean(holder.loginRequired) && !hasKey();
+  const locked = isLocked();
+  const isRemovable = secret !== '' && !locked;
   content.hidden = locked;
   login.hidden = !locked;
   const place = locked ? login : header;
@@ -72,12 +87,22 @@ function render() {
   if (locked) field.focus();
 
   document.body.classList.toggle('login-required', Boolean(holder.loginRequired));
-  label.hidden = secret !== '';
+  document.body.classList.toggle('keyless', Boolean(holder.keyless));
+  label.hidden = isRemovable;
   help.hidden = hasKey();
   owner.hidden = !hasKey();
-  owner.replaceChildren(...(holder.name ? ['API key: ', element('b', {}, holder.name)] : []));
-  button.textContent = secret ? 'Remove' : 'Use the key';
-  button.ariaLabel = secret ? 'Remove the key from this tab' : null;
+  owner.replaceChildren(...ownerText(locked));
+  button.textContent = isRemovable ? 'Remove' : 'Use the key';
+  button.ariaLabel = isRemovable ? 'Remove the key from this tab' : null;
+}
+
+/** @param {boolean} locked */
+function ownerText(locked) {
+  if (holder.keyless) return [may('support') ? 'The demo needs no key.' : 'The demo needs a key only to resend, export or pause.'];
+  if (!holder.name) return [];
+
+  const name = element('b', {}, holder.name);
+  return locked ? ['Your key ', name, ' can’t look users up. Please enter another one.'] : ['API key: ', name];
 }
 
 /** forget loads the page again, so that nothing is left of what the key has revealed. */
@@ -125,6 +150,7 @@ async function enter(key) {
 
   const found = await identify(key);
   if (found.rejection) return found.rejection;
+  if (!allows(pageScopes, found)) return `This key opens only the dashboard. To look users up, a key needs the scope ${scopesText}.`;
 
   secret = key;
   holder = found;
@@ -135,7 +161,7 @@ async function enter(key) {
   return '';
 }
 
-/** @type {Promise<void>} admitted resolves when the page may read data: at once, or after a required login. */
+/** @type {Promise<void>} admitted resolves when the page may read data: at once, or after the key that it needs is entered. */
 export const admitted = new Promise((resolve) => {
   listeners.push(resolve);
   checkKey().then(() => login.hidden && resolve());
@@ -153,7 +179,7 @@ export async function onKey(show) {
 
 form.onsubmit = async (/** @type {Event} */ event) => {
   event.preventDefault();
-  if (secret) {
+  if (secret && login.hidden) {
     otherTabs.postMessage('forget');
     forget();
     return;

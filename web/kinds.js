@@ -1,6 +1,6 @@
 // The page of figures by kind. Its URL has the chosen workspace and period, so it can be shared.
 import { $, element, moment } from './format.js';
-import { hasKey, onKey } from './key.js';
+import { onKey } from './key.js';
 import { load } from './load.js';
 
 /** @typedef {'stored' | 'read' | 'emailed' | 'failed' | 'usersOffByName' | 'usersLeft'} Figure */
@@ -125,11 +125,6 @@ function showSummary(report) {
 async function show() {
   const request = ++requests;
   $('list').hidden = true;
-  if (!hasKey()) {
-    say('none', 'Enter your key to see the figures.', 'It needs the scope support or timeline.');
-    return;
-  }
-
   say('none', 'Counting…');
   const query = new URLSearchParams({ days: days.value });
   try {

@@ -4,7 +4,7 @@ import { admitted, checkKey, send } from './key.js';
 /** @typedef {Error & {status?: number, code?: string}} LoadError */
 
 /**
- * load returns the JSON of a response, or throws a LoadError. It sends the key, and waits for a required login.
+ * load returns the JSON of a response, or throws a LoadError. It sends the key, and waits until the page has one if it needs one.
  * @param {string} path @param {Parameters<typeof send>[1]} [options]
  */
 export async function load(path, options) {

@@ -8,7 +8,7 @@ import { labels, time } from './timeline.js';
  * @typedef {{email: string, locale?: string, bounced?: {at: number, detail: string}}} Contact
  * @typedef {{openedAt: string, transport: string, session?: string, position?: number, waitingBytes?: number}} Connection
  * @typedef {{name: string, host?: string, silent?: string, problem?: string, connections: Connection[]}} Gateway
- * @typedef {{problem?: string, private: boolean, lastId: number, readUpTo: number, unread: number, sessions?: number,
+ * @typedef {{problem?: string, lastId: number, readUpTo: number, unread: number, sessions?: number,
  *   browsers?: number, email?: boolean, contact: Contact | null, mutes?: {about: string, workspace?: string}[], moreMutes?: boolean,
  *   storedPreferences: Preferences | null, preferences?: Preferences, topics: string[] | null, moreTopics?: boolean,
  *   workspacePreferences?: Record<string, Preferences>, moreWorkspaces?: boolean, workspaceNames?: Record<string, string>,
@@ -70,15 +70,8 @@ function address({ email, locale, bounced }) {
   return lines;
 }
 
-/**
- * contact says at most whether there is an address, unless the response is for a key.
- * @param {User} u
- */
-function contact(u) {
-  if (u.contact) return address(u.contact);
-  if (u.private || u.problem || u.email === false) return [];
-  return [element('li', { className: 'soft' }, u.email ? 'An address is stored. Enter a key to see it.' : 'Enter a key to see it.')];
-}
+/** @param {User} u */
+const contact = (u) => (u.contact ? address(u.contact) : []);
 
 /**
  * kindsName names what a pattern covers.

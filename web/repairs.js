@@ -1,7 +1,7 @@
 // The buttons on the page about a user: turn e-mail back on, resend what was missed, and download the export.
 import { confirm, dismiss, progress } from './confirm.js';
 import { $, element, plural } from './format.js';
-import { hasKey, may } from './key.js';
+import { may } from './key.js';
 import { load } from './load.js';
 import { kindsName, workspaceName } from './profile.js';
 import { kindLabel } from './timeline.js';
@@ -140,7 +140,7 @@ function bind(id, scopes, action) {
     const u = user;
     if (!u || $('actions').ariaBusy === 'true') return;
     if (!may(...scopes)) {
-      progress('wait', hasKey() ? 'Your key lacks the scope support. Ask whoever runs Herald for one that has it.' : 'Enter a support key at the top of the page.');
+      progress('wait', 'Your key lacks the scope support. Ask whoever runs Herald for one that has it.');
       return;
     }
 

@@ -1,7 +1,7 @@
 // The search box of the dashboard and the user's page. It takes a user id or an e-mail address. What may be an
 // address travels only in request bodies, so that it stays out of the browser's history and a proxy's log.
 import { $, element } from './format.js';
-import { hasKey, onKey } from './key.js';
+import { may, onKey } from './key.js';
 import { load } from './load.js';
 
 const field = /** @type {HTMLInputElement} */ ($('user'));
@@ -56,21 +56,25 @@ export async function search(text) {
 
   const request = requests;
   page.leave?.();
+  if (!may('support', 'timeline')) {
+    pending = text;
+    say('Searching for an address needs a key with the scope support or timeline.',
+      'Enter yours at the top of the page, and the search goes on. If you have none, please ask whoever runs Herald.');
+    return;
+  }
+
   say('Searching…');
 
   try {
     const { userId } = await load('known.json', { method: 'POST', body: { text }, timeout: 30_000 });
-    const matches = !userId && hasKey() && await load('search.json', { method: 'POST', body: { email: text.trim() }, timeout: 30_000 });
+    const matches = !userId && await load('search.json', { method: 'POST', body: { email: text.trim() }, timeout: 30_000 });
     if (request !== requests) return;
 
     if (userId || (matches?.complete && matches.userIds.length === 1)) {
       clearSearch();
       page.open(userId || matches.userIds[0]);
-    } else if (matches) {
-      showMatches(matches);
     } else {
-      pending = text;
-      say('Searching for an address needs a key.', 'Enter yours at the top of the page, and the search goes on.');
+      showMatches(matches);
     }
   } catch (error) {
     if (request === requests) say('The search has failed.', /** @type {Error} */ (error).message);

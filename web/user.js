@@ -75,17 +75,11 @@ function showAnswer(answer) {
   verdict(levelOf(answer.cause), first, ...reasons({ ...answer, plainText: rest }), ids(answer));
 }
 
-// whyNoAddress is for a report without one.
-function whyNoAddress(u) {
-  if (!u?.known || u.problem) return '';
-  return u.private || u.email === false ? 'No email address' : 'Enter a key to see the address';
-}
-
 // showHeading names the user by the address, if the report has one, and otherwise by the id.
 function showHeading(user, notification, u) {
   const address = u?.contact?.email;
   const named = ['User ', element('bdi', {}, user)];
-  const below = [address ? named : [whyNoAddress(u)], [user && notification ? `Notification ${notification}` : '']].filter(([first]) => first);
+  const below = [address ? named : [u?.known && !u.problem ? 'No email address' : ''], [user && notification ? `Notification ${notification}` : '']].filter(([first]) => first);
 
   if (address) $('title').replaceChildren(element('bdi', {}, address));
   else $('title').replaceChildren(...(user ? named : [heading]));

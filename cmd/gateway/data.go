@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/coreos/go-systemd/v22/daemon"
-	"github.com/redis/go-redis/v9"
 
 	"herald/internal/app"
 	"herald/internal/redis/box"
@@ -72,23 +71,22 @@ func (d *dataStatus) set(stage lifeStage, text string) {
 	_, _ = daemon.SdNotify(false, "STATUS="+text) // tellSystemd logs a socket that fails
 }
 
-// runOnData asks the gateway that uses the data directory. If there is none, or it has no admin listener, it
-// reads the data itself.
+// runOnData asks the gateway that uses the data directory. If there is none, if it has no admin listener, or
+// if the command has no key for it, the command reads the data itself.
 func (x explainCommand) runOnData(cfg *app.Config, w io.Writer) int {
 	if err := cfg.Check(); err != nil {
 		return complain(err, 2)
 	}
-	key := x.key(cfg)
-	redis.SetLogger(redisLog{newLog(cfg)})
+	x.checked = true
 	return withData(cfg, false, func(cfg *app.Config) int {
 		server, _ := cfg.Reached() // withData has reported an error
 		holder := server.Holder
 		if holder.Admin != "" {
-			return x.askEach([]record{{Admin: holder.Admin, Redis: cfg.RedisName()}}, key, nil, w)
+			return x.askEach(cfg, []record{{Admin: holder.Admin, Redis: cfg.RedisName()}}, nil, w)
 		}
 		if holder.PID == 0 {
 			note("gateway: no gateway is running on %s, so this shows only what is stored", cfg.Data)
 		}
-		return x.readDirectly(cfg, key, w)
+		return x.visit(cfg, w)
 	})
 }

@@ -22,20 +22,24 @@ import (
 	"herald/notify"
 )
 
-// explainCommand is `gateway explain`. It needs no settings to ask a running gateway.
+// explainCommand is `gateway explain`. It asks a running gateway with an API key, or reads the data itself.
 type explainCommand struct {
-	User         string `arg:"" help:"The user's ID, or the email address of their contact. You can paste an address as it appears in a log or a mail program. Looking up an address needs an API key."`
+	User         string `arg:"" help:"The user's ID, or the email address of their contact. You can paste an address as it appears in a log or a mail program."`
 	Notification string `arg:"" optional:"" help:"The ID of a notification, a scheduled notification or a broadcast, or an approximate time in UTC such as '2026-01-31 09:30:00'. Without it, the command explains the last 20 notifications."`
 	Before       string `name:"before" env:"-" placeholder:"ID" help:"List the notifications that are older than the one with this ID."`
-	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the \"timeline\" or \"support\" scope. You need one to see titles and the email address, or if the gateway requires a login. The default is the first suitable key in HERALD_API_KEYS."`
+	APIKey       string `name:"api-key" env:"-" placeholder:"SECRET" help:"An API key with the \"timeline\" or \"support\" scope. The default is the first suitable key in HERALD_API_KEYS. You need none with REDIS_URL or --data, or for the demo's gateway."`
 	JSON         bool   `name:"json" env:"-" help:"Print the explanation as JSON."`
+
+	checked bool // Config.Check has passed
 }
 
 // Help implements kong.HelpProvider.
 func (explainCommand) Help() string {
 	return `The command shows what happened to a user's notifications, and what you can do about it. It needs one of these: a gateway that runs on this machine, --admin-listen, REDIS_URL or --data.
 
-With --admin-listen, it asks the gateway at that address. With --data or REDIS_URL, it asks a gateway on this machine that uses the same data. If no such gateway is running, it reads the data itself, so run it with the same settings as your gateways. If you give none of the three, it asks the first gateway that it finds on this machine.`
+With --admin-listen, it asks the gateway at that address. With --data or REDIS_URL, it asks a gateway on this machine that uses the same data. If you give none of the three, it asks the first gateway that it finds on this machine.
+
+A gateway responds only to an API key. If you have no suitable key, or no gateway is running, the command reads the data in --data or REDIS_URL itself. So run it with the same settings as your gateways.`
 }
 
 // explainTimeout is longer than a gateway takes to ask the others and to search Redis.
@@ -49,15 +53,15 @@ func (x explainCommand) run(cfg *app.Config, w io.Writer) int {
 	}
 
 	if cfg.AdminListen == "off" {
-		return complain(errors.New("--admin-listen (HERALD_ADMIN_LISTEN) is off, and explain needs a gateway's admin listener: give its address, or use GET /users/<id>/timeline"), 2)
+		return x.readDirectly(cfg, errors.New("--admin-listen (HERALD_ADMIN_LISTEN) is off: give a gateway's address"), w)
 	}
 
 	given := cfg.Flagged("admin-listen") || cfg.Variable("HERALD_ADMIN_LISTEN") != ""
-	hasRedis := cfg.RedisURL != "" || cfg.Variable("REDIS_URL_FILE") != "" || cfg.Flagged("redis-url-file")
-	if hasRedis && !given {
+	if hasRedis(cfg) && !given {
 		if err := cfg.Check(); err != nil {
 			return complain(fmt.Errorf("%w; correct that, or name a gateway with --admin-listen", err), 2)
 		}
+		x.checked = true
 		return x.runOnRedis(cfg, w)
 	}
 
@@ -65,10 +69,14 @@ func (x explainCommand) run(cfg *app.Config, w io.Writer) int {
 	if !given {
 		gateways = runningAdmins()
 	}
-	address := strings.TrimSuffix(strings.TrimPrefix(cfg.AdminListen, "http://"), "/") // as the dashboard has it
-	gateways = append(gateways, record{Admin: address})
+	cfg.AdminListen = strings.TrimSuffix(strings.TrimPrefix(cfg.AdminListen, "http://"), "/") // as the dashboard has it
+	gateways = append(gateways, record{Admin: cfg.AdminListen})
 
-	return x.askEach(gateways, x.key(cfg), nil, w)
+	return x.askEach(cfg, gateways, nil, w)
+}
+
+func hasRedis(cfg *app.Config) bool {
+	return cfg.RedisURL != "" || cfg.Variable("REDIS_URL_FILE") != "" || cfg.Flagged("redis-url-file")
 }
 
 // runOnRedis asks a gateway on this machine that uses REDIS_URL. If there is none, it reads Redis itself.
@@ -81,15 +89,33 @@ func (x explainCommand) runOnRedis(cfg *app.Config, w io.Writer) int {
 		gateways = samePrefix
 	}
 	if len(gateways) > 0 {
-		return x.askEach(gateways, x.key(cfg), nil, w)
+		cfg.KeyPrefix = gateways[0].KeyPrefix // in case the gateway wants a key, and the command reads Redis itself
+		return x.askEach(cfg, gateways, nil, w)
 	}
 
-	redis.SetLogger(redisLog{newLog(cfg)})
-	return x.readDirectly(cfg, x.key(cfg), w)
+	return x.visit(cfg, w)
 }
 
-// readDirectly explains without a gateway's admin listener.
-func (x explainCommand) readDirectly(cfg *app.Config, key string, w io.Writer) int {
+// readDirectly explains from --data or REDIS_URL. If there is neither, it reports why no gateway could be asked.
+func (x explainCommand) readDirectly(cfg *app.Config, whyNoGateway error, w io.Writer) int {
+	if cfg.Data == "" && !hasRedis(cfg) {
+		return complain(fmt.Errorf("%w, or run the command with the gateway's REDIS_URL or --data", whyNoGateway), 2)
+	}
+
+	if !x.checked {
+		err := cfg.Check()
+		if err != nil {
+			return complain(err, 2)
+		}
+	}
+
+	return withData(cfg, false, func(cfg *app.Config) int { return x.visit(cfg, w) })
+}
+
+// visit explains with a gateway inside this process, which needs no key.
+func (x explainCommand) visit(cfg *app.Config, w io.Writer) int {
+	redis.SetLogger(redisLog{newLog(cfg)})
+
 	transport, end, err := commands.Visit(cfg)
 	if err != nil {
 		return complain(err, 1)
@@ -97,7 +123,7 @@ func (x explainCommand) readDirectly(cfg *app.Config, key string, w io.Writer) i
 	defer end()
 
 	self := record{Admin: inProcess, Redis: cfg.RedisName(), KeyPrefix: cfg.KeyPrefix}
-	return x.askEach([]record{self}, key, transport, w)
+	return x.askEach(cfg, []record{self}, transport, w)
 }
 
 // inProcess stands for the address of commands.Visit's listener.
@@ -124,7 +150,7 @@ func storeName(redisName, keyPrefix string) string {
 	return fmt.Sprintf("%s, key prefix %q", redisName, keyPrefix)
 }
 
-// key returns "" if there is none. There are no titles then.
+// key returns "" if there is none.
 func (x explainCommand) key(cfg *app.Config) string {
 	key, _, _ := remoteFlags{APIKey: x.APIKey}.key(cfg, []string{"timeline", "support"})
 	return key
@@ -132,8 +158,10 @@ func (x explainCommand) key(cfg *app.Config) string {
 
 // askEach prints the response of the first listener that has one, and returns the exit code. A nil transport
 // uses the network.
-func (x explainCommand) askEach(gateways []record, key string, transport *http.Transport, w io.Writer) int {
+func (x explainCommand) askEach(cfg *app.Config, gateways []record, transport *http.Transport, w io.Writer) int {
+	key := ""
 	if transport == nil {
+		key = x.key(cfg)
 		transport = &http.Transport{DisableKeepAlives: true} // without a proxy
 	}
 	var failed error
@@ -142,18 +170,15 @@ func (x explainCommand) askEach(gateways []record, key string, transport *http.T
 		switch {
 		case errors.Is(err, errNoSingleUser):
 			return complain(fmt.Errorf("%w (asked %s)", err, gateway.describe()), 2)
+		case errors.Is(err, errNeedsKey):
+			return x.readDirectly(cfg, fmt.Errorf("%s %w", gateway.describe(), err), w)
 		case err != nil:
 			failed = errors.Join(failed, err)
-		case status == http.StatusForbidden && x.APIKey == "":
-			return complain(fmt.Errorf("%s requires a login: give one of its keys with the scope timeline or support in --api-key or HERALD_API_KEYS", gateway.describe()), 2)
 		case status != http.StatusOK:
 			return complain(fmt.Errorf("%s (asked %s)", printable(strings.TrimSpace(string(body))), gateway.describe()), 2)
 		default:
 			if err := x.print(body, x.askLabels(transport, gateway.Admin, key), w); err != nil {
 				return complain(err, 1)
-			}
-			if key == "" && x.Notification != "" && !x.JSON { // a list says so itself
-				_, _ = fmt.Fprintln(w, "\n"+hiddenHint)
 			}
 			note("Asked %s.", gateway.describe())
 			return 0
@@ -162,7 +187,7 @@ func (x explainCommand) askEach(gateways []record, key string, transport *http.T
 	return complain(fmt.Errorf("%w; name the operators' listener of a running gateway with --admin-listen", failed), 1)
 }
 
-const hiddenHint = "Titles and the address are hidden. To see them, give a key with the scope timeline in --api-key or HERALD_API_KEYS."
+var errNeedsKey = errors.New("needs an API key: give one with the scope timeline or support in --api-key or HERALD_API_KEYS")
 
 // runningAdmins returns the gateways that run here and have an admin listener.
 func runningAdmins() (gateways []record) {
@@ -189,7 +214,7 @@ func (x explainCommand) ask(transport *http.Transport, address, key string) (bod
 func (x explainCommand) send(transport *http.Transport, req *http.Request, address, key string) (body []byte, status int, _ error) {
 	client := http.Client{Timeout: explainTimeout, Transport: transport}
 	req.Host = "localhost" // the listener checks the names that browsers ask for
-	if x.APIKey != "" {
+	if x.APIKey != "" || req.Method == http.MethodPost {
 		req.Header.Set("Herald-Key", key)
 	} else if key != "" { // it may be another deployment's, which the listener then ignores
 		req.Header.Set("Authorization", "Bearer "+key)
@@ -199,6 +224,10 @@ func (x explainCommand) send(transport *http.Transport, req *http.Request, addre
 		return nil, 0, fmt.Errorf("no gateway responds at %s: %w", address, app.Cause(err))
 	}
 	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode == http.StatusForbidden && x.APIKey == "" && address != inProcess {
+		return nil, resp.StatusCode, errNeedsKey
+	}
+
 	body, err = io.ReadAll(resp.Body)
 	if err == nil && !slices.Contains([]int{http.StatusOK, http.StatusBadRequest, http.StatusForbidden, http.StatusTooManyRequests}, resp.StatusCode) {
 		err = fmt.Errorf("what listens at %s is not a gateway, or is an older version: it responds with %s", address, resp.Status)
@@ -443,10 +472,6 @@ func userText(u explain.User) string {
 	}
 	for _, c := range slices.Concat(u.Repairs, u.Connections) {
 		event(c.At, c.Text)
-	}
-	if u.Known && !u.Private {
-		s.line("")
-		s.line("%s", hiddenHint)
 	}
 	return s.String()
 }

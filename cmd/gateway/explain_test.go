@@ -19,9 +19,12 @@ func TestExplainShowsASuppressedAddress(t *testing.T) {
 }
 
 func TestExplainDoesNotDialAListenerThatIsOff(t *testing.T) {
-	var cfg app.Config
-	cfg.AdminListen = "off"
-	if code := (explainCommand{User: "ana"}).run(&cfg, io.Discard); code != 2 {
+	cfg, err := app.Parse([]string{"--admin-listen=off"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if code := (explainCommand{User: "ana"}).run(cfg, io.Discard); code != 2 {
 		t.Errorf("exit code %d", code)
 	}
 }

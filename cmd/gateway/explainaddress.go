@@ -33,19 +33,18 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 
 	isID := notify.ValidUserID(x.User)
 	if isID {
-		body, _, err := explainCommand{User: x.User, APIKey: x.APIKey}.askUnaudited(transport, admin, key)
-		if err != nil {
-			return nil, 0, err
-		}
-
-		var user struct{ Known bool }
-		if json.Unmarshal(body, &user) == nil && user.Known {
+		var known struct{ UserID string }
+		err := x.post(transport, admin, key, "/known.json", map[string]string{"text": x.User}, &known)
+		if err == nil && known.UserID == x.User {
 			return x.ask(transport, admin, key)
 		}
 	}
 
-	found, err := x.search(transport, admin, key)
+	var found searchResult
+	err := x.post(transport, admin, key, "/search.json", map[string]string{"email": x.User}, &found)
 	switch {
+	case errors.Is(err, errNeedsKey):
+		return nil, 0, err
 	case err != nil:
 		note("Cannot search for this address: %s.", printable(err.Error()))
 	case !found.Complete:
@@ -62,52 +61,33 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 		note("This is the address of the user %s.", printable(x.User))
 	case !isID:
 		return nil, 0, fmt.Errorf("%w: no contact was found, and a user id %w", errNoSingleUser, notify.ErrUserID)
-	default:
-		return x.askUnaudited(transport, admin, key)
 	}
 
 	return x.ask(transport, admin, key)
 }
 
-// askUnaudited is like ask, but sends the API key only if the admin listener requires one. A request with a key is
-// written to the audit log, which should not record an email address that was merely tried as a user ID.
-func (x explainCommand) askUnaudited(transport *http.Transport, admin, key string) (body []byte, status int, err error) {
-	body, status, err = x.ask(transport, admin, "")
-	if status == http.StatusForbidden {
-		return x.ask(transport, admin, key)
-	}
-
-	return body, status, err
-}
-
-func (x explainCommand) search(transport *http.Transport, admin, key string) (found searchResult, _ error) {
-	if key == "" {
-		return found, errors.New("give a key with the scope timeline or support in --api-key or HERALD_API_KEYS")
-	}
-
-	query := compactJSON(map[string]string{"email": x.User})
-	req, err := http.NewRequest(http.MethodPost, "http://"+listen.Dialable(admin)+"/search.json", bytes.NewReader(query))
+// post sends a request whose body may hold an email address, and decodes the response into result.
+func (x explainCommand) post(transport *http.Transport, admin, key, path string, query, result any) error {
+	req, err := http.NewRequest(http.MethodPost, "http://"+listen.Dialable(admin)+path, bytes.NewReader(compactJSON(query)))
 	if err != nil {
-		return found, err
+		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("Herald-Key", key)
 
 	body, status, err := x.send(transport, req, admin, key)
 	if status == http.StatusOK && err == nil {
-		err = json.Unmarshal(body, &found)
-		return found, err
+		return json.Unmarshal(body, result)
 	}
 
 	var problem struct{ Detail string }
 	if json.Unmarshal(body, &problem) == nil && problem.Detail != "" {
-		return found, errors.New(problem.Detail)
+		return errors.New(problem.Detail)
 	}
 	if err != nil {
-		return found, err
+		return err
 	}
 
-	return found, fmt.Errorf("the gateway responds with status %d", status)
+	return fmt.Errorf("the gateway responds with status %d", status)
 }
 
 func listUsers(userIDs []string) string {

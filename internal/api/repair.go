@@ -132,13 +132,9 @@ func (a repairAPI) preview(r module.Request, userID string) (_ any, err error) {
 	response.Resubscribe.Ends = ends
 	response.Resubscribe.NeedsConsent = slices.ContainsFunc(ends, recipients.Unsubscribe.NeedsConsent)
 
-	response.Resend, err = a.explainer.MissedEmail(r.Context(), userID, seesTitles(r.Principal()))
+	response.Resend, err = a.explainer.MissedEmail(r.Context(), userID)
 
 	return response, err
-}
-
-func seesTitles(p auth.Principal) bool {
-	return p.Require(auth.ScopeSupport) == nil || p.Require(auth.ScopeTimeline) == nil
 }
 
 func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
@@ -149,7 +145,7 @@ func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
 		return nil, err
 	}
 
-	m, err := a.explainer.MissedEmail(r.Context(), userID, seesTitles(r.Principal()))
+	m, err := a.explainer.MissedEmail(r.Context(), userID)
 	if err != nil {
 		return nil, err
 	}

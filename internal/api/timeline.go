@@ -20,7 +20,6 @@ func Timeline(e *explain.Explainer) module.Module {
 		if err != nil {
 			return nil, err
 		}
-		q.Private = true
 		t, err := e.Timeline(r.Context(), q)
 		if errors.Is(err, explain.ErrReference) {
 			err = &notify.FieldError{Field: "notification", Problem: err.Error()}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"herald/auth"
 	"herald/internal/api/module"
 	"herald/internal/delivery"
 	"herald/server/admin"
@@ -22,9 +23,23 @@ func dashboard(g *Gateway) module.Module {
 		ChannelLabels: g.channelLabels,
 	}, admin.Options{
 		Listen: g.cfg.AdminListen, Level: g.cfg.Level, Version: g.o.Version, Keys: g.keys, Log: g.log,
-		LoginRequired: g.cfg.loginRequired() && !g.o.visiting, // a command that reads Redis itself needs no login
+		LoginRequired: g.cfg.loginRequired(), Keyless: g.keylessScopes(),
 	})
 	return module.Module{}
+}
+
+// keylessScopes returns admin.Options.Keyless.
+func (g *Gateway) keylessScopes() auth.Scopes {
+	switch {
+	case g.o.visiting: // the command can read Redis anyway
+		return auth.ScopeTimeline
+	case !g.cfg.demo || g.cfg.loginRequired():
+		return 0
+	case g.cfg.embedded:
+		return auth.ScopeTimeline | auth.ScopeSupport | auth.ScopeSending
+	default: // this Redis may hold a real deployment, whose messages the demo must not resend or discard
+		return auth.ScopeTimeline
+	}
 }
 
 // channelLabels implements admin.Deps.ChannelLabels.

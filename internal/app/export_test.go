@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"herald/hub"
@@ -37,6 +38,15 @@ func (g *Gateway) BackendRoutes() (routes []module.Route) {
 		}
 	}
 	return routes
+}
+
+// AdminPatterns returns the patterns of all routes of the admin listener.
+func (g *Gateway) AdminPatterns() (patterns []string) {
+	for _, pattern := range reflect.ValueOf(g.admin).Elem().FieldByName("access").MapKeys() {
+		patterns = append(patterns, pattern.String())
+	}
+
+	return patterns
 }
 
 // Announce publishes on a channel of Redis.

@@ -42,7 +42,7 @@ func TestSupportSeesWhoWasMissed_Race(t *testing.T) {
 func TestFailuresNeedAKeyAndValidInput(t *testing.T) {
 	t.Parallel()
 	const support, publisher = "support-0123456789", "publisher-0123456789"
-	g := apptest.Start(t, "HERALD_API_KEYS=s:"+support+":timeline,p:"+publisher+":publish")
+	g := apptest.Start(t, "HERALD_API_KEYS=s:"+support+":timeline,p:"+publisher+":publish", "HERALD_DEMO=off")
 	admin := *g
 	admin.URL = g.AdminURL
 	expectAnswer(t, g.Do("GET", "/failures", ""), 401, "")
@@ -66,7 +66,7 @@ func TestFailuresNeedAKeyAndValidInput(t *testing.T) {
 func TestResendOnTheAdminListenerNeedsAKeyThatMayPublish(t *testing.T) {
 	t.Parallel()
 	const support, publisher = "support-0123456789", "publisher-0123456789"
-	g := apptest.Start(t, "HERALD_API_KEYS=s:"+support+":timeline,p:"+publisher+":publish")
+	g := apptest.Start(t, "HERALD_API_KEYS=s:"+support+":timeline,p:"+publisher+":publish+timeline", "HERALD_DEMO=off")
 	admin := *g
 	admin.URL = g.AdminURL
 
@@ -75,9 +75,10 @@ func TestResendOnTheAdminListenerNeedsAKeyThatMayPublish(t *testing.T) {
 	stored := fmt.Sprint("user=ana&channel=email&notification=", receipt.ID)
 
 	expectAnswer(t, admin.Do("GET", "/failures.json", "", "Herald-Key: "+support), 200, `"mayResend":false`)
-	for _, header := range []string{"Accept: */*", "Authorization: Bearer " + publisher, "Herald-Key: " + support} {
-		expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", header), 403, "scope publish")
+	for _, header := range []string{"Accept: */*", "Authorization: Bearer " + publisher} {
+		expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", header), 403, "send an API key")
 	}
+	expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", "Herald-Key: "+support), 403, "scope publish")
 	expectAnswer(t, admin.Do("POST", "/resend?"+stored, "", "Herald-Key: x"), 403, "unknown API key")
 
 	for query, says := range map[string]string{

@@ -13,8 +13,8 @@ import (
 
 type listenSettings struct {
 	Listen      string `basic:"" placeholder:"ADDRESSES" help:"Lists the addresses on which the gateway serves browsers and your backend, such as \":3000\". Separate several addresses with commas. Each is \"host:port\", a Unix socket (\"unix:/path\" or \"unix:/path?mode=660\"), or a socket that systemd passes in (\"systemd\", \"systemd:name\" or \"fd:3\"). Environment variables are expanded, as in \":$PORT\". The default is \":3000\", or \"127.0.0.1:3000\" with the embedded Redis."`
-	AdminListen string `default:"127.0.0.1:3001" help:"Sets the address of the admin listener, which serves the dashboard, \"/metrics\" and pprof profiles. Keep this address private, because most of it needs no API key unless you set HERALD_ADMIN_LOGIN. Set it to \"off\" to turn the listener off."`
-	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"Set this to \"required\" to make the admin listener ask for an API key. Its data then needs a key with the \"timeline\" or \"support\" scope, and a key with the \"sending\" scope opens only the dashboard. Profiles and the log level need a key without scopes. The pages themselves and \"/metrics\" stay public."`
+	AdminListen string `default:"127.0.0.1:3001" help:"Sets the address of the admin listener, which serves the dashboard, \"/metrics\" and pprof profiles. Anything about a user, profiles and every change need an API key, except with the demo. Figures and metrics need none, so keep this address private. Set it to \"off\" to turn the listener off."`
+	AdminLogin  string `enum:"off,required" default:"off" placeholder:"off|required" help:"Set this to \"required\" to make the dashboard's figures need an API key too, with the \"timeline\", \"support\" or \"sending\" scope. The demo's gateway then also asks for keys. The pages themselves and \"/metrics\" stay public."`
 
 	places []listen.Place // of Listen
 }

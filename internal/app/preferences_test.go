@@ -78,7 +78,7 @@ func TestPreferencesHoldOnAllNodes_Race(t *testing.T) {
 	admin := *b
 	admin.URL = b.AdminURL
 	for _, part := range []string{`"cause":"muted"`, `"cause":"quiet_hours"`, `"storedPreferences":` + both} {
-		expectAnswer(t, admin.Do("GET", "/explain.json?user=ana", ""), 200, part)
+		expectAnswer(t, admin.Backend("GET", "/explain.json?user=ana", ""), 200, part)
 	}
 
 	expectAnswer(t, a.Backend("DELETE", "/users/ana", ""), 200, "erased")

@@ -260,7 +260,7 @@ func TestTheTimelineSaysWhatItLacks(t *testing.T) {
 func TestTheTimelineGuardsItsInputAndItsTitles(t *testing.T) {
 	t.Parallel()
 	const support, publisher = "support-0123456789", "publisher-0123456789"
-	g := apptest.Start(t, "HERALD_API_KEYS=all:"+strings.TrimPrefix(gatewaytest.BearerKey, "Authorization: Bearer ")+",s:"+support+":timeline,p:"+publisher+":publish")
+	g := apptest.Start(t, "HERALD_API_KEYS=all:"+strings.TrimPrefix(gatewaytest.BearerKey, "Authorization: Bearer ")+",s:"+support+":timeline,p:"+publisher+":publish", "HERALD_DEMO=off")
 	v := visitor{t, g, "ana"}
 	v.do("PUT", "/users/$/contact", `{"email":"ana@example.com"}`)
 	id := v.send(`"userId":"$"`)
@@ -278,7 +278,7 @@ func TestTheTimelineGuardsItsInputAndItsTitles(t *testing.T) {
 	admin := *g
 	admin.URL = g.AdminURL
 	for header, want := range map[string]string{
-		"Accept: */*": "200 false", "Authorization: Basic cHJveHk6": "200 false", "Authorization: Bearer " + publisher: "200 false",
+		"Accept: */*": "403 false", "Authorization: Basic cHJveHk6": "403 false", "Authorization: Bearer " + publisher: "403 false",
 		"Authorization: Bearer " + support: "200 true", "Herald-Key: " + support: "200 true", "Herald-Key: " + publisher: "403 false", "Herald-Key: x": "403 false",
 	} {
 		for _, query := range []string{"", "&notification=" + id} {

@@ -61,7 +61,7 @@ func (v visitor) report() (u explain.User) {
 	v.t.Helper()
 	admin := *v.g
 	admin.URL = v.g.AdminURL
-	admin.Do("GET", "/explain.json?user="+v.name, "").Decode(v.t, &u)
+	admin.Backend("GET", "/explain.json?user="+v.name, "").Decode(v.t, &u)
 	return u
 }
 

@@ -1,5 +1,6 @@
 // Package admin serves the operators' listener: the dashboard, Prometheus metrics and
-// profiles. Without Options.LoginRequired most of it needs no key, so it belongs on the loopback interface.
+// profiles. Anything about a user, profiles and every change need an API key (see login.go). The figures
+// need one only with Options.LoginRequired, so the listener belongs on a private address.
 //
 // A Host other than localhost, an IP address or the configured host gets 421. Only /metrics accepts every host,
 // if the listener is open to other machines. An API key travels in Herald-Key, which leaves Authorization to a
@@ -103,7 +104,7 @@ type Deps struct {
 	Latency    *Latency                      // optional
 	Broadcasts *broadcast.Broadcasts         // optional
 	Explainer  *explain.Explainer
-	Auth       *auth.Authenticator // of the keys that reveal titles, addresses and failures; optional
+	Auth       *auth.Authenticator // checks API keys; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
 	SendingPaused func() bool                // reports the pause of all nodes; optional
@@ -146,9 +147,12 @@ type Options struct {
 	Log     *slog.Logger    // default: discarded
 	Level   *slog.LevelVar  // Log's; /log-level shows and changes it
 
-	// LoginRequired makes everything but pages, assets and /metrics need a key with the scope timeline or support.
-	// The scope sending opens only the dashboard. Profiles and the log level then need a key without scopes.
+	// LoginRequired makes the figures need a key too. Pages, assets and /metrics stay open.
 	LoginRequired bool
+
+	// Keyless are the scopes of a request without a key. If there are any, such a request may also read profiles and
+	// change the log level. This is for the demo, and for a listener that only this process can reach.
+	Keyless auth.Scopes
 }
 
 // Admin is the operators' HTTP server.
@@ -162,6 +166,7 @@ type Admin struct {
 	cancel context.CancelFunc
 
 	access     map[string]access                       // by pattern
+	isFigure   map[string]bool                         // the patterns that need no key unless the login is required
 	fromModule map[string]bool                         // the patterns of the modules' routes
 	wrongKeys  recent.Map[[sha256.Size]byte, struct{}] // those that have been counted
 }
@@ -180,7 +185,7 @@ func New(d Deps, o Options) *Admin {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 
-	a := &Admin{Deps: d, o: o, access: map[string]access{}, fromModule: map[string]bool{}}
+	a := &Admin{Deps: d, o: o, access: map[string]access{}, isFigure: map[string]bool{}, fromModule: map[string]bool{}}
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.wrongKeys.Life = time.Minute
 	a.wrongKeys.Most = 1000
@@ -191,12 +196,16 @@ func New(d Deps, o Options) *Admin {
 	return a
 }
 
-// routes returns the listener's routes. If the login is required, a route needs it unless it says otherwise.
+// routes returns the listener's routes. A route needs a key that may look users up, unless it says otherwise.
 func (a *Admin) routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	handle := func(needs access, pattern string, handler http.HandlerFunc) {
 		a.access[pattern] = needs
 		mux.HandleFunc(pattern, handler)
+	}
+	handleFigure := func(needs access, pattern string, handler http.HandlerFunc) {
+		a.isFigure[pattern] = true
+		handle(needs, pattern, handler)
 	}
 
 	handle(byAnyone, "GET /{$}", page)
@@ -207,17 +216,18 @@ func (a *Admin) routes() *http.ServeMux {
 	handle(byAnyone, "GET /key.json", a.showKey)
 	handle(byAnyone, "GET /metrics", metricsHandler(a.Deps).ServeHTTP)
 
-	handle(byDashboardKey, "GET /stats.json", a.stats)
-	handle(byDashboardKey, "GET /nodes.json", a.nodes)
-	handle(byDashboardKey, "GET /channels.json", a.channels)
-	handle(byDashboardKey, "GET /broadcasts.json", a.broadcasts)
-	handle(byLogin, "GET /explain.json", a.explain)
-	handle(byLogin, "POST /known.json", a.known)
-	handle(byLogin, "GET /failures.json", a.failures)
-	handle(byLogin, "POST /resend", a.resend)
+	handleFigure(byDashboardKey, "GET /stats.json", a.stats)
+	handleFigure(byDashboardKey, "GET /nodes.json", a.nodes)
+	handleFigure(byDashboardKey, "GET /channels.json", a.channels)
+	handleFigure(byDashboardKey, "GET /broadcasts.json", a.broadcasts)
+	handleFigure(byUnscopedKey, "GET /log-level", a.showLevel)
+
+	handle(byLookupKey, "GET /explain.json", a.explain)
+	handle(byLookupKey, "POST /known.json", a.known)
+	handle(byLookupKey, "GET /failures.json", a.failures)
+	handle(byLookupKey, "POST /resend", a.resend)
 	a.mountModules(mux)
 
-	handle(byUnscopedKey, "GET /log-level", a.showLevel)
 	handle(byUnscopedKey, "PUT /log-level", a.setLevel)
 	handle(byUnscopedKey, "GET /debug/pprof/", pprof.Index)
 	handle(byUnscopedKey, "GET /debug/pprof/cmdline", programName)

@@ -34,7 +34,26 @@ func (a *Admin) broadcasts(w http.ResponseWriter, r *http.Request) {
 			body = list
 		}
 	}
+
+	if !a.mayLookUpUsers(r) {
+		removeNames(body.Broadcasts, body.Finished, body.Announcements)
+	}
+
 	a.answerJSON(w, r, body)
+}
+
+// removeNames keeps only the progress of each broadcast. The names that an app chooses often contain a user's ID, as
+// the topic followers:ana does.
+func removeNames(lists ...[]broadcast.Status) {
+	for _, list := range lists {
+		for i, s := range list {
+			list[i] = broadcast.Status{
+				ID: s.ID, State: s.State, Reason: s.Reason, Changing: s.Changing, Everyone: s.Everyone,
+				Members: s.Members, Delivered: s.Delivered, Skipped: s.Skipped, Failed: s.Failed,
+				DeliverAt: s.DeliverAt, FinishedAt: s.FinishedAt, ExpiresAt: s.ExpiresAt,
+			}
+		}
+	}
 }
 
 func (a *Admin) readBroadcasts(ctx context.Context) (l broadcastList, err error) {

@@ -17,7 +17,7 @@ import (
 func userPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.User()) }
 
 // explain is GET /explain.json?user=<id>: a report on the user. With notification=<id> it is
-// why the user did not get that one. Titles and the address need a key.
+// why the user did not get that one.
 func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 	userID := r.FormValue("user")
 	if !notify.ValidUserID(userID) {
@@ -30,13 +30,6 @@ func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	key, p := a.requireKey(r, userDataScopes...)
-	if p != nil && r.Header.Get(keyHeader) != "" && a.Auth != nil {
-		sendProblemText(w, p)
-		return
-	}
-	q.Private = p == nil
-
 	var answer any
 	if q.Reference == "" {
 		answer = a.Explainer.Report(r.Context(), q)
@@ -45,9 +38,8 @@ func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if q.Private {
-		audit.Entry{Action: audit.Timeline, By: key, Users: a.auditedUsers(r.Context(), userID)}.Log(a.o.Log)
-	}
+	key, _ := a.keyOf(r) // guard has checked it
+	audit.Entry{Action: audit.Timeline, By: key, Users: a.auditedUsers(r.Context(), userID)}.Log(a.o.Log)
 
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"herald/auth"
 	"herald/internal/api"
 	"herald/internal/feature/explain"
 	"herald/web"
@@ -22,14 +23,8 @@ type failureList struct {
 	MayResend bool               `json:"mayResend"` // the key has the scope publish or support
 }
 
-// failures is GET /failures.json. It names users, so it needs a key.
+// failures is GET /failures.json.
 func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
-	key, p := a.requireKey(r, userDataScopes...)
-	if p != nil {
-		sendProblemText(w, p)
-		return
-	}
-
 	q, err := api.FailureQuery(func(name string) []string { return r.URL.Query()[name] })
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -48,6 +43,8 @@ func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	mayResend := a.Fallback != nil && r.Header.Get(keyHeader) != "" && slices.ContainsFunc(resendScopes, key.Has)
+	key, _ := a.keyOf(r)                                                            // guard has checked it
+	isFromProxy := key.Method == auth.MethodAPIKey && r.Header.Get(keyHeader) == "" // such a key does not count in a POST
+	mayResend := a.Fallback != nil && !isFromProxy && slices.ContainsFunc(resendScopes, key.Has)
 	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, MayResend: mayResend})
 }

@@ -17,17 +17,17 @@ import (
 // cross-site request forgery. Using it also leaves the Authorization header free for a login proxy.
 const keyHeader = "Herald-Key"
 
-// access says who may use a route when the login is required. Routes that declare nothing get the zero value.
+// access says who may use a route. Routes that declare nothing get the zero value.
 type access int
 
 const (
-	byLogin        access = iota // a key with one of userDataScopes
+	byLookupKey    access = iota // a key with one of userDataScopes
 	byDashboardKey               // a key with one of dashboardScopes
 	byUnscopedKey                // a key without scopes
 	byAnyone
 )
 
-// userDataScopes are the scopes that may log in and see users' data, such as titles and addresses.
+// userDataScopes are the scopes that may look users up.
 var userDataScopes = []auth.Scopes{auth.ScopeTimeline, auth.ScopeSupport}
 
 // dashboardScopes are the scopes that may see the dashboard's statistics. They include "sending", so that an operator
@@ -36,7 +36,7 @@ var userDataScopes = []auth.Scopes{auth.ScopeTimeline, auth.ScopeSupport}
 var dashboardScopes = []auth.Scopes{auth.ScopeTimeline, auth.ScopeSupport, auth.ScopeSending}
 
 // loginScopes maps each access level that scopes can grant to the scopes that grant it.
-var loginScopes = map[access][]auth.Scopes{byLogin: userDataScopes, byDashboardKey: dashboardScopes}
+var loginScopes = map[access][]auth.Scopes{byLookupKey: userDataScopes, byDashboardKey: dashboardScopes}
 
 // guard checks the API key before mux sees a request, so that no route can omit the check.
 func (a *Admin) guard(mux *http.ServeMux) http.Handler {
@@ -45,12 +45,17 @@ func (a *Admin) guard(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, pattern := mux.Handler(r)
 		needs := a.access[pattern]
-		if !a.o.LoginRequired || needs == byAnyone || pattern == "" { // without a pattern, mux responds with 404 or 405
+		isOpen := needs == byAnyone || (a.isFigure[pattern] && !a.o.LoginRequired)
+		if isOpen || pattern == "" { // without a pattern, mux responds with 404 or 405
 			next.ServeHTTP(w, r)
 			return
 		}
 
 		p := a.checkLogin(r, needs)
+		if p != nil && a.isFigure[pattern] {
+			p.Detail = "this listener requires a login (HERALD_ADMIN_LOGIN): " + p.Detail
+		}
+
 		switch {
 		case p == nil:
 			next.ServeHTTP(w, r)
@@ -64,13 +69,8 @@ func (a *Admin) guard(mux *http.ServeMux) http.Handler {
 
 // checkLogin returns the error for a request that lacks the required access, or nil if it may proceed.
 func (a *Admin) checkLogin(r *http.Request, needs access) *module.Problem {
-	const setting = "this listener requires a login (HERALD_ADMIN_LOGIN): "
-
 	if scopes, ok := loginScopes[needs]; ok {
 		_, p := a.requireKey(r, scopes...)
-		if p != nil {
-			p.Detail = setting + p.Detail
-		}
 		return p
 	}
 
@@ -78,15 +78,15 @@ func (a *Admin) checkLogin(r *http.Request, needs access) *module.Problem {
 	if errors.Is(err, auth.ErrCredentials) {
 		return a.wrongKey(r)
 	}
-	if key.Unscoped {
+	if key.Unscoped || a.o.Keyless != 0 {
 		return nil
 	}
 
-	return forbidden("insufficient_scope", setting+"profiles and the log level need an API key without scopes in the header "+keyHeader)
+	return forbidden("insufficient_scope", "profiles and the log level need a key without scopes: send the secret of one in HERALD_API_KEYS in the header "+keyHeader)
 }
 
 // keyOf returns the request's API key. It fails with auth.ErrCredentials if Herald-Key holds an unknown key, and with
-// auth.ErrNoCredentials if the request has no key.
+// auth.ErrNoCredentials if the request has no key and Options.Keyless does not apply.
 //
 // The Authorization header may belong to a login proxy, so it is ignored unless it holds a known key. A POST must use
 // Herald-Key, because a proxy that adds an Authorization header to every request would also add it to a form that a
@@ -106,11 +106,28 @@ func (a *Admin) keyOf(r *http.Request) (auth.Principal, error) {
 
 	bearer := auth.BackendBearer(r.Header.Values("Authorization"))
 	key, known := a.Auth.Keys().Lookup(bearer.Value)
-	if !known || r.Method == http.MethodPost {
-		return auth.Principal{}, auth.ErrNoCredentials
+	if known && r.Method != http.MethodPost {
+		return key, nil
 	}
 
-	return key, nil
+	if a.o.Keyless != 0 && sameOrigin.Check(r) == nil {
+		return auth.Principal{Name: keylessName, Scopes: a.o.Keyless}, nil
+	}
+
+	return auth.Principal{}, auth.ErrNoCredentials
+}
+
+// keylessName stands for the key's name in the audit log, if Options.Keyless has admitted a request.
+const keylessName = "demo"
+
+// sameOrigin rejects the forms of other sites, which only the need for keyHeader stops otherwise.
+var sameOrigin http.CrossOriginProtection
+
+// mayLookUpUsers reports whether the request may see anything about users.
+func (a *Admin) mayLookUpUsers(r *http.Request) bool {
+	key, _ := a.keyOf(r) // a missing or unknown key has no scopes
+
+	return slices.ContainsFunc(userDataScopes, key.Has)
 }
 
 // requireKey returns the request's API key if it has one of the scopes.
@@ -179,6 +196,7 @@ type keyInfo struct {
 	Name          string   `json:"name,omitempty"`
 	Scopes        []string `json:"scopes,omitempty"`
 	Unscoped      bool     `json:"unscoped,omitempty"`
+	Keyless       bool     `json:"keyless,omitempty"` // the scopes are those of Options.Keyless
 	LoginRequired bool     `json:"loginRequired"`
 
 	ChannelLabels map[string]string `json:"channelLabels,omitempty"` // only if the request may see the dashboard
@@ -195,6 +213,7 @@ func (a *Admin) showKey(w http.ResponseWriter, r *http.Request) {
 
 	info := keyInfo{
 		Name: key.Name, Scopes: strings.Fields(key.Scopes.String()), Unscoped: key.Unscoped, LoginRequired: a.o.LoginRequired,
+		Keyless: err == nil && key.Method != auth.MethodAPIKey,
 	}
 
 	admitted := !a.o.LoginRequired || slices.ContainsFunc(dashboardScopes, key.Has)

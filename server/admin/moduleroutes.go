@@ -38,6 +38,7 @@ func (a *Admin) mountModules(mux *http.ServeMux) {
 			method, _, _ := strings.Cut(route.Pattern, " ")
 			pattern := method + " /" + route.Admin
 			a.fromModule[pattern] = true
+			a.access[pattern] = byLookupKey
 			if slices.Contains(route.Guard.Scopes, auth.ScopeSending) {
 				a.access[pattern] = byDashboardKey
 			}

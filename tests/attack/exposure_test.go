@@ -50,7 +50,7 @@ func testExposure(t *testing.T, g *target) {
 				t.Fatal(err)
 			}
 			defer func() { _ = conn.Close() }()
-			_, _ = io.WriteString(conn, "GET /debug/pprof/cmdline HTTP/1.1\r\nConnection: close\r\n"+r.send+"\r\n\r\n")
+			_, _ = io.WriteString(conn, "GET /debug/pprof/cmdline HTTP/1.1\r\nConnection: close\r\n"+gatewaytest.BearerKey+"\r\n"+r.send+"\r\n\r\n")
 			if b, err := io.ReadAll(conn); !strings.HasPrefix(string(b), "HTTP/1.1 "+r.want) {
 				t.Errorf("%.200s %v, want %s", b, err, r.want)
 			}

@@ -29,7 +29,7 @@ func (m *monitor) idle() (list []map[string]float64) {
 	m.r.t.Helper()
 	for _, n := range m.r.nodes {
 		g := n.gateway.Load()
-		if a := g.Admin("/debug/pprof/heap?gc=1"); a.Status != 200 {
+		if a := g.Admin("/debug/pprof/heap?gc=1", "Herald-Key: "+m.r.keys.api()); a.Status != 200 {
 			m.r.t.Fatalf("heap profile: %d", a.Status)
 		}
 		values, err := m.read(context.Background(), g.AdminURL+"/metrics")
@@ -64,7 +64,7 @@ func (m *monitor) conclude(result row, before []map[string]float64, length time.
 		for i := range after {
 			c := change{before[i][g.metric], after[i][g.metric]}
 			if all = append(all, c); !g.stays(c) {
-				m.r.t.Logf("%s:\n%s", m.programs[i], m.r.nodes[i].gateway.Load().Admin("/debug/pprof/"+g.profile+"?debug=1").Body)
+				m.r.t.Logf("%s:\n%s", m.programs[i], m.r.nodes[i].gateway.Load().Admin("/debug/pprof/"+g.profile+"?debug=1", "Herald-Key: "+m.r.keys.api()).Body)
 			}
 		}
 		m.judgeChange(g, "without clients, before and after", all)

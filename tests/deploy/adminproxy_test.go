@@ -13,7 +13,7 @@ import (
 // TestTheGuidesLoginProxy runs the nginx configuration of docs/operating.md.
 func TestTheGuidesLoginProxy(t *testing.T) {
 	t.Parallel()
-	g := gatewaytest.Start(t)
+	g := gatewaytest.Start(t, gatewaytest.Settings("", "HERALD_DEMO=off")...)
 	_, recipe, _ := strings.Cut(read(t, "../../docs/operating.md"), "```nginx\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
 	n := launchNginx(t, "nginx", func(n *nginx, dir string) string {
@@ -36,6 +36,7 @@ func TestTheGuidesLoginProxy(t *testing.T) {
 		req, _ := http.NewRequestWithContext(t.Context(), "GET", "http://"+n.Addr+"/ops/herald"+c.path, nil)
 		if c.password != "" {
 			req.SetBasicAuth("support", c.password)
+			req.Header.Set("Herald-Key", gatewaytest.Key)
 		}
 		resp, err := client.Do(req)
 		if err != nil {

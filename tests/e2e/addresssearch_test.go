@@ -55,7 +55,9 @@ func TestUsersAreFoundByTheirAddress(t *testing.T) {
 		{[]string{"id@example.com", key}, "", 0, "Email: other@example.com"},
 		{[]string{"team@example.com", key}, "", 2, "bob, cy"},
 		{[]string{"nobody@example.com", key}, "", 0, "No contact has this address"},
-		{[]string{"ana@example.com"}, "", 0, "give a key"},
+		{[]string{"ana@example.com"}, "", 2, "needs an API key"},
+		{[]string{"ana@example.com"}, "REDIS_URL=" + r.URL(), 0, "Email: Ana@example.com"},
+		{[]string{"to=<ana@example.com>,\tstatus=sent"}, "REDIS_URL=" + r.URL(), 0, "the user ana."},
 	} {
 		code, out := runExplain(t, append(c.args, listener), strings.Fields(c.env)...)
 		if code != c.code || !strings.Contains(out, c.want) {

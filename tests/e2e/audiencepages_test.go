@@ -50,7 +50,10 @@ func TestIntegrationDashboardShowsBroadcasts(t *testing.T) {
 			const jobs = `document.querySelectorAll("#jobs li")`
 			p.await("the states", `[...`+jobs+`].map((e) => e.firstChild.textContent).join() === "paused,queued" + ",scheduled".repeat(8)`)
 			p.await("the others", textOf("jobs-note")+` === "and 3 more"`)
-			p.await("the topic as text", fmt.Sprintf(`document.querySelector("#jobs bdi").textContent === %q && !document.querySelector("#jobs bdi *")`, topic))
+			p.await("no topic without a key", jobs+`[0].textContent.includes("a support key shows their names") && !document.querySelector("#jobs bdi")`)
+			p.picture("broadcasts-no-key-" + scheme + ".png")
+			p.submit("key", gatewaytest.Key)
+			p.await("the topic as text", fmt.Sprintf(`document.querySelector("#jobs bdi")?.textContent === %q && !document.querySelector("#jobs bdi *")`, topic))
 			p.await("further topics", jobs+`[1].textContent.includes("and 2 more")`)
 			p.await("the reason and counts", `/\d stored · up to 2.?500 members.*maxmemory/.test(`+jobs+`[0].textContent)`)
 			r.Client().HSet(t.Context(), "broadcast:{jobs}:"+paused, "delivered", 1000) // as if Redis had filled up meanwhile

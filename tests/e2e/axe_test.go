@@ -103,7 +103,7 @@ func checkAccessible(t *testing.T, scheme, setting string) {
 	check(person, "the page about a user")
 	rejecting, _ := rejectingRelay(t, redistest.Start(t), "ana", "bo")
 	failures := b.openAt(rejecting.AdminURL + "/failures")
-	failures.awaitRow("verdict", "needs an API key")
+	failures.awaitShown("login", "needs an API key")
 	check(failures, "the failures without a key")
 	failures.submit("key", gatewaytest.Key)
 	failures.await("the failures", failureLinks+`.length === 2`)

@@ -145,7 +145,7 @@ func TestDashboardShowsCustomChannels(t *testing.T) {
 	p.run(`history.replaceState(null, "", "?"); location.reload()`)
 	p.await("the channel among the choices", `location.search === "" && document.querySelector("#channel [value=sms]:not(:checked)")?.text === "Text message"`)
 
-	p = browser.openAt(g.AdminURL + "/user?user=alice")
+	p = browser.openWithKey(g.AdminURL + "/user?user=alice")
 	p.awaitRow("notifications", "Time", "Text message")
 	p.openRows()
 	p.awaitRow("notifications", "Text message: failed.", "Its fallback via Text message failed.")
@@ -163,14 +163,14 @@ func TestUserPageLeadsWithAFailureOnAnotherChannel(t *testing.T) {
 	await.True(t, "the failure", func() bool { return strings.Contains(g.Admin("/explain.json?user=alice").Body, "failed via sms") })
 
 	for _, reference := range [][]string{nil, {fmt.Sprint(id)}} {
-		args := append([]string{"explain", "--admin-listen", g.AdminURL, "alice"}, reference...)
+		args := append([]string{"explain", "--admin-listen", g.AdminURL, "--api-key", gatewaytest.Key, "alice"}, reference...)
 		text := newSubcommand(t, args...).start().exits(0)
 		if !strings.Contains(text, "Text message failed: ") || strings.Contains(text, "via sms") {
 			t.Errorf("gateway explain does not use the label:\n%s", text)
 		}
 	}
 
-	p := startBrowser(t, g).openAt(g.AdminURL + "/user?user=alice")
+	p := startBrowser(t, g).openWithKey(g.AdminURL + "/user?user=alice")
 	headline := fmt.Sprintf("Notification %d failed via Text message.", id)
 	p.await("one sentence as the headline", `document.querySelector("#verdict p")?.textContent === `+jsonText(headline))
 	p.await("the rest as a list, worst first", `/422.*\|No email was sent.*\|Offline/.test([...document.querySelectorAll("#verdict li")].map((e) => e.textContent).join("|"))`)
@@ -181,7 +181,7 @@ func TestChannelLabelsNeedTheRequiredLogin(t *testing.T) {
 
 	g, _ := node(t, "HERALD_ADMIN_LOGIN=required", declareChannels(t, http.StatusOK, map[string]any{"name": "sms", "label": "Text message"}))
 
-	body := g.Admin("/key.json").Body
+	body := g.Admin("/key.json", "Accept: */*").Body
 	if body != `{"loginRequired":true}` {
 		t.Errorf("without a key: %s", body)
 	}

@@ -69,6 +69,8 @@ func TestDashboard(t *testing.T) {
 	var job, announcement struct{ Broadcast string }
 	g.Backend("POST", "/notify", `{"topics":["<i>team"],"message":1}`).Decode(t, &job)
 	g.Backend("POST", "/notify", `{"everyone":true,"message":1}`).Decode(t, &announcement)
+	p.awaitRow("finished", "done", "a support key shows their names", job.Broadcast)
+	p.submit("key", gatewaytest.Key)
 	p.awaitRow("finished", "done", "<i>team", job.Broadcast)
 	p.awaitRow("announcements", "live", announcement.Broadcast)
 	p.await("each broadcast once", `document.querySelectorAll(".jobs li").length === 2`)
@@ -173,6 +175,7 @@ func TestAdminHosts(t *testing.T) {
 				t.Fatal(err)
 			}
 			req.Host = host
+			req.Header.Set("Herald-Key", gatewaytest.Key)
 			resp, err := http.DefaultClient.Do(req)
 			if err != nil {
 				t.Fatal(err)

@@ -289,8 +289,6 @@ func tellsTheCommandLine(t *testing.T, g lossy, dir string) {
 	}{
 		{[]string{admin, "cli", id}, 0, "offline: The user is not connected"},
 		{[]string{admin, "cli", id}, 0, " UTC  " + id + ", order\n  No device"},
-		{[]string{admin, "cli", id}, 0, "Titles and the address are hidden"},
-		{[]string{admin, "cli"}, 0, "Titles and the address are hidden"},
 		{[]string{admin, "later"}, 0, "scheduled: It is not due yet"},
 		{[]string{admin, "nobody"}, 0, "No notifications are stored"},
 		{[]string{admin, "cli"}, 0, id + ", order"},
@@ -301,15 +299,20 @@ func tellsTheCommandLine(t *testing.T, g lossy, dir string) {
 		{[]string{"--admin-listen=127.0.0.1:1", "cli", id}, 1, "--admin-listen"},
 		{[]string{admin}, 2, "explain needs a user"},
 	} {
-		code, out := runExplain(t, row.args)
+		code, out := runExplain(t, row.args, explainKey)
 		if code != row.code || !strings.Contains(out, row.want) {
 			t.Errorf("%v: exit code %d, want %d and %q:\n%s", row.args, code, row.code, row.want, out)
 		}
 	}
-	if code, out := runExplain(t, []string{"cli", id}, dir); code != 0 || !strings.HasPrefix(out, "offline") {
+	if code, out := runExplain(t, []string{"cli", id}, dir, explainKey); code != 0 || !strings.HasPrefix(out, "offline") {
 		t.Errorf("it does not find the running gateway: %d %s", code, out)
 	}
+	if code, out := runExplain(t, []string{admin, "cli"}); code != 2 || !strings.Contains(out, "needs an API key") || strings.Contains(out, id) {
+		t.Errorf("without a key or the gateway's settings: %d %s", code, out)
+	}
 }
+
+const explainKey = "HERALD_API_KEYS=backend:" + gatewaytest.Key
 
 func runExplain(t *testing.T, args []string, env ...string) (code int, output string) {
 	t.Helper()
@@ -358,7 +361,7 @@ func TestExplainFollowsRedisURLAndNamesItsSource(t *testing.T) {
 		here:      "Asked the gateway at " + strings.TrimPrefix(g.AdminURL, "http://"),
 		elsewhere: "Asked Redis at " + ours.Addrs()[0],
 	} {
-		code, out := runExplain(t, []string{"alice", id}, machine, "REDIS_URL="+ours.URL(), patientWithRedis)
+		code, out := runExplain(t, []string{"alice", id}, machine, "REDIS_URL="+ours.URL(), patientWithRedis, explainKey)
 		if code != 0 || !strings.HasPrefix(out, "offline") || !strings.Contains(out, source) {
 			t.Errorf("exit code %d, want the cause and %q:\n%s", code, source, out)
 		}

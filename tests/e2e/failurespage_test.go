@@ -52,7 +52,7 @@ func TestFailuresPage(t *testing.T) {
 
 	const noUsers = `!document.documentElement.outerHTML.includes("customer-")`
 	p = browser.openAt(admin + "/failures?channel=email")
-	p.awaitRow("verdict", "needs an API key")
+	p.awaitShown("login", "needs an API key")
 	p.picture("failures-no-key.png")
 	p.submit("key", "not-the-key-of-anybody")
 	p.awaitRow("unlock", "The key was rejected")
@@ -82,7 +82,7 @@ func TestFailuresPage(t *testing.T) {
 	p.awaitRow("verdict", "55 failures are recorded on all channels.")
 	p.forgetKey()
 	p.await("that the key is forgotten", noUsers)
-	p.awaitRow("verdict", "needs an API key")
+	p.awaitShown("login", "needs an API key")
 	r.Kill()
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("verdict", "Redis is unavailable")

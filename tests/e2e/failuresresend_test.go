@@ -46,7 +46,7 @@ func TestIntegrationOneActionResendsAllThatABrokenRelayRejected(t *testing.T) {
 	}
 	open := func() *tab {
 		p := browser.openAt(url)
-		p.awaitRow("verdict", "needs an API key")
+		p.awaitShown("login", "needs an API key")
 		p.submit("key", gatewaytest.Key)
 		p.awaitRow("verdict", "200 failures are recorded")
 		askToResendAll(p)
@@ -97,7 +97,7 @@ func TestFailuresPageGroupsRepeatsAndResendsOneRow(t *testing.T) {
 	}
 
 	p := startBrowser(t, g, chromedp.Flag("disable-lcd-text", true)).openAt(g.AdminURL + "/failures")
-	p.awaitRow("verdict", "needs an API key")
+	p.awaitShown("login", "needs an API key")
 	p.submit("key", supportKey)
 	p.awaitRow("failures", "customer-42", "Order 1042 was delivered", "order.delivered", "and 2 more", "3 not sent")
 	p.awaitRow("failures", "New comment on <Roadmap>")
@@ -149,7 +149,7 @@ func TestUserPageShowsASuppressedAddress(t *testing.T) {
 	})
 
 	p := startBrowser(t, g).openAt(g.AdminURL + "/user?user=ana")
-	p.awaitRow("contact", "Enter a key")
+	p.awaitShown("login", "needs an API key")
 	p.submit("key", gatewaytest.Key)
 
 	p.awaitRow("contact", "Blocked since a bounce", "<b>no such user</b>")
@@ -176,7 +176,7 @@ func TestUserPageHasNoDevelopersWords(t *testing.T) {
 		"bo":  "No email was sent",
 		"cy":  "Offline",
 	} {
-		p := b.openAt(g.AdminURL + "/user?user=" + userID)
+		p := b.openWithKey(g.AdminURL + "/user?user=" + userID)
 		p.awaitRow("verdict", headline)
 		p.run(`document.querySelectorAll(".subject").forEach((row) => row.click())`)
 		p.picture("user-words-" + userID + ".png")

@@ -64,7 +64,7 @@ func TestKindsPage(t *testing.T) {
 	}
 
 	p.do(chromedp.EmulateViewport(1200, 700))
-	p.awaitRow("verdict", "Enter your key")
+	p.awaitShown("login", "Enter your key")
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("verdict", "14 notifications and 4 users")
 	awaitCells("New commentscomment.new", "8", "6 75% of 8", "0", "0", "1 25% of 4", "0")

@@ -216,7 +216,8 @@ func TestIntegrationScreenshotsOfBroadcasts(t *testing.T) {
 	}
 
 	p := s.openDashboard()
-	p.awaitRow("finished", "done")
+	p.submit("key", gatewaytest.Key)
+	p.awaitRow("finished", "done", "project:7")
 	p.awaitRow("announcements", "live")
 	p.screenshotOf("broadcast", 1000, ".audiences")
 }

@@ -217,14 +217,20 @@ func listsSeveralUsersAndPrefersAnID(p *tab, d *supportDesk) {
 
 func TestSearchForAnAddressAsksForAKey(t *testing.T) {
 	t.Parallel()
-	g := gatewaytest.Start(t, gatewaytest.Settings("", supportKeys)...)
+	g := gatewaytest.Start(t, gatewaytest.Settings("", supportKeys, "HERALD_DEMO=off")...)
 	responds(t, g.Backend("PUT", "/users/ana/contact", anaContact), 200, "")
 	awaitAddressIndex(t, g)
 
-	p := startBrowser(t, g).openAt(g.AdminURL + "/user?user=ana@example.com")
+	b := startBrowser(t, g)
+	p := b.openAt(g.AdminURL + "/")
+	p.submit("user", "ana@example.com")
 	p.awaitShown("found", "needs a key")
 	p.await("neither a denial nor the address in the URL", `!document.body.innerText.includes("knows nothing") && location.search === ""`)
+	p.submit("key", supportKey)
+	p.await("the user's page", `location.search === "?user=ana"`)
 
+	p = b.openAt(g.AdminURL + "/user?user=ana@example.com")
+	p.awaitShown("login", "needs an API key")
 	p.submit("key", supportKey)
 	p.awaitRow("contact", "ana@example.com")
 	p.await("the id in the URL", `location.search === "?user=ana"`)
@@ -239,7 +245,7 @@ func TestSearchForAnAddressAsksForAKey(t *testing.T) {
 		p.awaitShown("title", "ana@example.com")
 	}
 
-	p.run(`Promise.all(["", "{}", '{"text":1}'].map((body) => fetch("known.json", {method: "POST", body})))
+	p.run(`Promise.all(["", "{}", '{"text":1}'].map((body) => fetch("known.json", {method: "POST", body, headers: {"Herald-Key": "` + supportKey + `"}})))
 		.then((responses) => { window.statuses = responses.map((r) => r.status).join(); }); void 0`)
 	p.await("that bodies without a text are rejected", `statuses === "400,400,400"`)
 }

@@ -42,7 +42,7 @@ func TestUserPage(t *testing.T) {
 	s.first(t, "notification")
 	events.expect(t, "notification")
 
-	p, device := browser.openAt(admin+"/user?user=alice"), "session "+session.Handle[:12]+"…"
+	p, device := browser.openWithKey(admin+"/user?user=alice"), "session "+session.Handle[:12]+"…"
 	p.awaitRow("verdict", "The user is online, and has 2 unread")
 	p.awaitRow("open", "WebSocket to "+host, device, "at id "+last+", up to date")
 	p.awaitRow("open", "event stream to "+host, "token", "at id "+last+", up to date")
@@ -59,6 +59,8 @@ func TestUserPage(t *testing.T) {
 	p.picture("user-two-nodes-phone.png")
 
 	showsTitlesWithAKey(p, g)
+	p.submit("key", gatewaytest.Key)
+	p.awaitShown("title", "carol@example.com")
 	for range 56 {
 		g.publish("dave", "")
 	}
@@ -71,17 +73,29 @@ func TestUserPage(t *testing.T) {
 
 	app.wants("bob", quietFrom(-time.Hour))
 	bob := connectAs(t, a, "bob")
-	p = browser.openAt(a.AdminURL + "/user?user=bob")
+	p = browser.openWithKey(a.AdminURL + "/user?user=bob")
 	p.awaitRow("open", "no notification yet")
 	p.awaitRow("figures", "Last id", "none")
 
 	urgent := g.publish("bob", `,"urgency":"high"`)
 	bob.expect(t, "notification")
 	g.publish("bob", "") // stored, but not announced in quiet hours
-	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("open", "at id "+urgent+", behind the last one")
+	browser.openWithKey(a.AdminURL+"/user?user=bob").awaitRow("open", "at id "+urgent+", behind the last one")
 
 	r.Kill()
-	browser.openAt(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not respond")
+	browser.openWithKey(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not respond")
+}
+
+// openWithKey opens an admin page that asks for a key, and enters one without scopes.
+func (b *browser) openWithKey(url string) *tab {
+	b.t.Helper()
+
+	p := b.openAt(url)
+	p.awaitShown("login", "needs an API key")
+	p.submit("key", gatewaytest.Key)
+	p.awaitShown("key-name", "API key")
+
+	return p
 }
 
 // submit fills in a field and submits its form.
@@ -93,7 +107,7 @@ func (p *tab) submit(id, value string) {
 
 func showsTitlesWithAKey(p *tab, g lossy) {
 	const title, address = "<img src=x> Salary & bonus", "carol@example.com"
-	const hidden = `!/Salary|carol@/.test(document.documentElement.outerHTML)`
+	const hidden = `!/Salary|carol@|payroll|tips/.test(document.documentElement.outerHTML)`
 	g.done(g.Backend("PUT", "/users/carol/contact", `{"email":"`+address+`"}`))
 	g.done(g.Backend("PUT", "/users/carol/preferences", `{"muted":["tips"]}`))
 	g.done(g.Backend("POST", "/topics/payroll/members", `{"add":["carol"]}`))
@@ -110,12 +124,13 @@ func showsTitlesWithAKey(p *tab, g lossy) {
 	p.awaitRow("preferences", "Muted", "tips")
 	p.awaitRow("topics", "payroll")
 	p.awaitRow("devices", "1 browser")
-	p.await("no title and no address", hidden)
-	p.await("the id as the heading", textOf("title")+` === "User carol" && `+textOf("subtitle")+` === "Enter a key to see the address"`)
-	p.picture("user-without-key.png")
 	p.await("no sentence in a row", `!/\w\.( |$)/.test(`+textOf("notifications")+`)`)
+
+	p.forgetKey()
+	p.await("nothing about the user", visible("login")+` && `+hidden)
+	p.picture("user-without-key.png")
 	p.submit("key", "not-the-key-of-anybody")
-	p.await("the rejection", textOf("key-note")+`.includes("rejected") && !document.getElementById("about").hidden && `+hidden)
+	p.await("the rejection", textOf("key-note")+`.includes("rejected") && `+visible("login")+` && `+hidden)
 
 	p.submit("key", gatewaytest.Key)
 	p.awaitRow("notifications", title)
@@ -138,7 +153,7 @@ func showsTitlesWithAKey(p *tab, g lossy) {
 	p.submit("user", "carol")
 	p.awaitShown("title", address)
 	p.forgetKey()
-	p.await("that the key is forgotten", `!document.getElementById("about").hidden && `+hidden)
+	p.await("that the key is forgotten", visible("login")+` && `+hidden)
 }
 
 // forgetKey clicks the header's button, and waits for the page that then loads.

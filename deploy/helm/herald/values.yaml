@@ -49,7 +49,7 @@ autoscaling:
   # herald_connections of pods.
   connections: ""
 
-# Who may connect to the dashboard, profiles and metrics, which have no authentication: the pods
+# Who may connect to the admin port, whose figures and metrics need no API key: the pods
 # of this namespace. Everyone may connect to the public port.
 networkPolicy:
   enabled: true

@@ -1,9 +1,7 @@
 package broadcast_test
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -16,14 +14,9 @@ import (
 
 func (n node) explain(user string, reference any) (a explain.Answer) {
 	n.t.Helper()
-	resp, err := http.Get(fmt.Sprintf("%s/explain.json?user=%s&notification=%v", n.AdminURL, user, reference))
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close(); http.DefaultClient.CloseIdleConnections() }()
-	if err := json.NewDecoder(resp.Body).Decode(&a); err != nil {
-		n.t.Fatalf("%s for %v: %v", resp.Status, reference, err)
-	}
+	admin := *n.Gateway
+	admin.URL = n.AdminURL
+	admin.Backend("GET", fmt.Sprintf("/explain.json?user=%s&notification=%v", user, reference), "").Decode(n.t, &a)
 	return a
 }
 

@@ -35,7 +35,7 @@ func (e *Explainer) attachments(ctx context.Context, f *facts, emailID string) (
 
 	list := make([]Attachment, len(files))
 	for i, file := range files {
-		list[i] = Attachment{Name: f.reveal(file.Name), Bytes: file.Bytes}
+		list[i] = Attachment{Name: shortTitle(file.Name), Bytes: file.Bytes}
 	}
 
 	return &list, ""

@@ -16,7 +16,7 @@ func (e *Explainer) broadcast(ctx context.Context, f *facts, id string) (Answer,
 	if err != nil {
 		return Answer{}, err
 	}
-	a := Answer{UserID: f.userID, ID: fate.Copy, At: fate.DeliverAt, Title: f.reveal(fate.Title), Broadcast: id}.labelled(labelsOf(fate))
+	a := Answer{UserID: f.userID, ID: fate.Copy, At: fate.DeliverAt, Title: shortTitle(fate.Title), Broadcast: id}.labelled(labelsOf(fate))
 	a.planned = fate.State == broadcast.Scheduled || fate.Recalled && a.At.After(time.Now())
 	switch {
 	case fate.Copy != 0:

@@ -74,7 +74,7 @@ func (e *Explainer) channels(ctx context.Context, f *facts, t *trail) (_ *Steps,
 			receivers[receiver] = t.withForecast(name, s, fc, c)
 		}
 
-		steps[name] = t.resends[name].describe(name, combine(name, receivers), f.private)
+		steps[name] = t.resends[name].describe(name, combine(name, receivers))
 	}
 
 	return &steps, forgotten, nil

@@ -162,7 +162,7 @@ func (e *Explainer) isReference(reference string) bool {
 	return scheduled || noID == nil || noTime == nil || e.Broadcasts != nil && broadcast.ValidID(reference)
 }
 
-// Explain is One without the title.
+// Explain is One for a user and a reference.
 func (e *Explainer) Explain(ctx context.Context, userID, reference string) (Answer, error) {
 	return e.One(ctx, Query{UserID: userID, Reference: reference})
 }

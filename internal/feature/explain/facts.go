@@ -17,7 +17,6 @@ import (
 type facts struct {
 	sending sendingPauses
 	userID  string
-	private bool // titles and addresses may be shown
 	nodes   []Node
 
 	// Set by load.

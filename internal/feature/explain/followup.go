@@ -34,7 +34,6 @@ const (
 func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]FollowUp, error) {
 	list := make([]FollowUp, len(failures))
 	journals := map[string][]history.Event{}
-	recipient := facts{private: true}
 
 	for i, failure := range failures {
 		n, stored, err := e.Broker.Boxes().Notification(ctx, failure.UserID, failure.Notification)
@@ -57,7 +56,7 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 
 		fr := parseFrame(n.JSON)
 		list[i].Labels = cmp.Or(fr.Labels, storedLabelsOf(journal, failure.Notification).Labels)
-		list[i].Title = recipient.title(fr.Message)
+		list[i].Title = titleOf(fr.Message)
 	}
 
 	return list, nil

@@ -41,12 +41,10 @@ type MissedEmail struct {
 	considered map[notify.ID]bool // keyed by Answer.resendAs
 }
 
-// MissedEmail returns the emails that a user has missed, with their titles if private is set. It leaves out emails for
-// which a resend is already pending, so a caller that lists and resends twice sends no email twice. It fails with
-// redisx.ErrUnavailable.
-func (e *Explainer) MissedEmail(ctx context.Context, userID string, private bool) (MissedEmail, error) {
+// MissedEmail returns the emails that a user has missed. It leaves out emails for which a resend is already pending, so
+// a caller that lists and resends twice sends no email twice. It fails with redisx.ErrUnavailable.
+func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail, error) {
 	f := e.ask(ctx, userID)
-	f.private = private
 	if err := e.load(ctx, f); err != nil {
 		return MissedEmail{}, err
 	}

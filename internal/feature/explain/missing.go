@@ -67,7 +67,7 @@ func (e *Explainer) missing(ctx context.Context, f *facts, a Answer, t *trail) (
 			return Answer{}, err
 		}
 		a = a.labelled(cmp.Or(a.labels(), labelsOf(fate)))
-		a.Title = cmp.Or(a.Title, f.reveal(fate.Title))
+		a.Title = cmp.Or(a.Title, shortTitle(fate.Title))
 	}
 	if absent.Why == inbox.Expired {
 		t.gone = Expired

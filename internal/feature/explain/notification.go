@@ -34,8 +34,8 @@ func parseFrame(text string) (fr frame) {
 // maxTitle is the most characters of a title.
 const maxTitle = 200
 
-// title returns what names a message: its title, or else its text.
-func (f *facts) title(message []byte) (title string) {
+// titleOf returns what names a message: its title, or else its text.
+func titleOf(message []byte) (title string) {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(message, &fields) // a message may be any JSON
 	for _, value := range [][]byte{message, fields["title"], fields["text"], fields["body"]} {
@@ -43,14 +43,11 @@ func (f *facts) title(message []byte) (title string) {
 			break
 		}
 	}
-	return f.reveal(title)
+	return shortTitle(title)
 }
 
-// reveal returns a title as the request may see it.
-func (f *facts) reveal(title string) string {
-	if !f.private {
-		return ""
-	}
+// shortTitle cuts a title to maxTitle characters.
+func shortTitle(title string) string {
 	if runes := []rune(title); len(runes) > maxTitle {
 		return string(runes[:maxTitle-1]) + "…"
 	}
@@ -60,7 +57,7 @@ func (f *facts) reveal(title string) string {
 // describe adds what a frame says.
 func (f *facts) describe(a Answer, fr frame) Answer {
 	a.At, a.Broadcast = time.UnixMilli(fr.TS), fr.Broadcast
-	a.Title = f.title(fr.Message)
+	a.Title = titleOf(fr.Message)
 
 	return a.labelled(fr.Labels)
 }

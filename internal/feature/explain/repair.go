@@ -9,7 +9,6 @@ import (
 )
 
 // repairs lists the occasions on which someone turned the user's email back on or resent a notification, newest first.
-// It says who did so only if the current request was made with an API key.
 func (f *facts) repairs() (list []Past) {
 	for _, e := range f.journal {
 		if e.What != history.Repaired || len(list) == listed {
@@ -20,7 +19,7 @@ func (f *facts) repairs() (list []Past) {
 		if e.Why == history.Resent {
 			text = fmt.Sprintf("The notification %d was resent via %s", e.ID, e.Ref)
 		}
-		if f.private && e.Kind != "" {
+		if e.Kind != "" {
 			text += " by " + e.Kind
 		}
 

@@ -59,13 +59,13 @@ func (r resend) addEarlier(record inbox.Record) {
 
 // describe adds two facts to a channel's step: that a resend was requested, and how the previous message ended. If the
 // resend was skipped but the previous message was sent, the returned step has the state Sent.
-func (r resend) describe(channel string, s Step, private bool) Step {
+func (r resend) describe(channel string, s Step) Step {
 	if r.at.IsZero() {
 		return s
 	}
 
 	request := " A resend was requested at " + clock(r.at)
-	if private && r.by != "" {
+	if r.by != "" {
 		request += " by " + r.by
 	}
 	request += "."

@@ -70,7 +70,6 @@ type Query struct {
 	Reference string
 	Before    notify.ID // the page ends before this id or Unix ms; 0: it is the newest
 	Limit     int       // of the page; default 20
-	Private   bool      // include titles and addresses
 }
 
 const (
@@ -104,7 +103,6 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 	if q.Reference != "" && !e.isReference(q.Reference) {
 		return t, ErrReference
 	}
-	f.private = q.Private
 	if err = e.load(ctx, f); err == nil && q.Reference == "" {
 		rows, t.Next, err = e.page(ctx, f, cmp.Or(q.Before, notify.MaxID), cmp.Or(q.Limit, listed), true)
 	}
@@ -271,7 +269,7 @@ func cutPage(rows []row, before int64, limit int) (_ []row, next *int64) {
 
 // addProfile adds what decides about a user's next notifications.
 func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error {
-	if f.private && f.contact.Email != "" {
+	if f.contact.Email != "" {
 		t.Contact = new(f.contact)
 		t.Contact.Bounced = f.contact.Bounce()
 	}
@@ -287,7 +285,7 @@ func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error
 		}
 		files, _ := e.attachments(ctx, f, d.EmailID)
 		t.Scheduled = append(t.Scheduled, Later{
-			ID: s.ID, At: s.At, Kind: d.Kind, Title: f.title(d.Message),
+			ID: s.ID, At: s.At, Kind: d.Kind, Title: titleOf(d.Message),
 			Workspace: d.Workspace, About: d.About, Ref: d.Ref, WorkspaceName: name, Attachments: files,
 		})
 	}

@@ -61,7 +61,6 @@ type User struct {
 	Scheduled     []Later              `json:"scheduled"`
 	Stored        *recipients.Document `json:"storedPreferences"`
 	Profile
-	Private bool `json:"private"` // titles and addresses are included
 
 	Connections []Past `json:"pastConnections"` // the newest first
 	Nodes       []Node `json:"nodes"`
@@ -81,7 +80,7 @@ type Past struct {
 	Text string    `json:"text"`
 }
 
-// User is Report for the newest page, without titles and addresses.
+// User is Report for the newest page.
 func (e *Explainer) User(ctx context.Context, userID string) User {
 	return e.Report(ctx, Query{UserID: userID})
 }
@@ -89,7 +88,7 @@ func (e *Explainer) User(ctx context.Context, userID string) User {
 // Report reports on a user, with a page of the timeline. q must have no Reference.
 func (e *Explainer) Report(ctx context.Context, q Query) User {
 	f := e.ask(ctx, q.UserID)
-	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past(), Private: q.Private}
+	u := User{UserID: q.UserID, Nodes: f.nodes, Devices: []Device{}, Connections: f.past()}
 	var state inbox.State
 	t, err := e.summarized(ctx, f, q)
 	u.Summary, u.Repairs = t.Summary, t.Repairs

@@ -199,10 +199,14 @@ func (g *Gateway) Addr() string {
 	return addr
 }
 
-// Admin is a GET on the operators' listener.
-func (g *Gateway) Admin(path string) Answer {
+// Admin is a GET on the operators' listener. Without header lines it sends Key, which a gateway with other keys ignores.
+func (g *Gateway) Admin(path string, header ...string) Answer {
 	g.t.Helper()
-	a, err := g.send("GET", g.AdminURL+path, "", nil)
+	if len(header) == 0 {
+		header = []string{BearerKey}
+	}
+
+	a, err := g.send("GET", g.AdminURL+path, "", header)
 	if err != nil {
 		g.t.Fatalf("GET %s of the admin listener: %v", path, err)
 	}
