@@ -5835,6 +5835,9 @@ paths:
                     description: |
                       Whether the node can read your app's sessions. It is present if you have set
                       `HERALD_SESSION_REDIS_URL`. The node stays ready in both states.
+                  sessionRedisCause:
+                    type: string
+                    description: Why the sessions cannot be read. It is present while `sessionRedis` is `unavailable`.
                   login:
                     description: |
                       The state of the login checks against your app. It is present if you have set

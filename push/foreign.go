@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -17,6 +18,9 @@ const (
 	lookAgain = time.Second      // the shortest pause between two looks at a session
 	queueLook = 30 * time.Second // between two looks at the queue for what other nodes have planned
 )
+
+// ErrUnreadableSession is returned by Options.Foreign for a session that exists, but whose user cannot be read.
+var ErrUnreadableSession = errors.New("the session's user is unknown")
 
 // lookQueue has an entry for each subscription of a foreign session that expires. Its text is the
 // subscription's id.
@@ -116,6 +120,14 @@ func (s *Sender) checkForeign(ctx context.Context, userID string, sub Subscripti
 		return false, time.Time{}, nil
 	}
 	owner, expires, found, err := s.o.Foreign(ctx, sub.Login.Key)
+	if errors.Is(err, ErrUnreadableSession) { // this can last, and must not hold up the user's messages
+		if s.failures.Allow() {
+			s.o.Log.Warn("the session of a push subscription or device cannot be checked, so it stays", "error", err)
+		}
+
+		owner, err = userID, nil
+	}
+
 	switch {
 	case err != nil:
 		return false, time.Time{}, err

@@ -52,7 +52,8 @@ type Options struct {
 	History  *history.Log    // learns whose subscription another user has taken; optional
 
 	// Foreign looks up another program's session by Login.Key. userID is "" if the session names no
-	// user, and expires is zero if it does not expire. nil: no program has such sessions.
+	// user, and expires is zero if it does not expire. With ErrUnreadableSession, the session
+	// counts as live until expires. nil: no program has such sessions.
 	Foreign func(ctx context.Context, key string) (userID string, expires time.Time, found bool, err error)
 	// ForeignClock returns the time by which those sessions expire. Default: the time of the Sender's Redis.
 	ForeignClock func(ctx context.Context) (time.Time, error)

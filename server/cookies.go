@@ -22,6 +22,7 @@ var cookieReasons = [...]struct {
 }{
 	{sessions.ErrSignature, "signature", "HERALD_SESSION_SECRETS must have the secret with which the app signs"},
 	{sessions.ErrMalformed, "malformed", "another program's cookie may have the same name: see HERALD_SESSION_COOKIE"},
+	{sessions.ErrNotJSON, "not_json", "the gateway reads only JSON sessions: for others, such as PHP's, set HERALD_AUTH_URL instead of HERALD_SESSION_FORMAT"},
 	{sessions.ErrNoUser, "no_user", "the visitor has not logged in, or the app writes the user's id elsewhere: see HERALD_SESSION_USER_PATH"},
 	{sessions.ErrNotFound, "ended", "the session has expired or was revoked, or is in another Redis or database; for another program's, see HERALD_SESSION_PREFIX"},
 }

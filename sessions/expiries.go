@@ -17,15 +17,15 @@ const expiriesChunk = 1000
 // Ref names a session, and the user that a connection was opened for.
 type Ref struct{ Handle, UserID string }
 
-// PartialError means that a part of a Redis Cluster did not answer. What is not Unknown is
-// valid.
+// PartialError means that some sessions could not be read, as when a part of a Redis Cluster does not respond. The
+// results of those that are not Unknown are valid.
 type PartialError struct {
 	Unknown []int // indexes of the sessions that were not read
 	Err     error // the cause
 }
 
 func (e *PartialError) Error() string {
-	return fmt.Sprintf("%d sessions were not read: %v", len(e.Unknown), e.Err)
+	return fmt.Sprintf("some sessions were not read: %v", e.Err)
 }
 
 // Unwrap returns the cause.

@@ -42,6 +42,11 @@ var (
 	ErrMalformed = fmt.Errorf("%w: the cookie contains no session id", ErrNotFound)
 	ErrSignature = fmt.Errorf("%w: the cookie was signed with another secret", ErrNotFound)
 	ErrNoUser    = fmt.Errorf("%w: the session names no user", ErrNotFound)
+	ErrNotJSON   = fmt.Errorf("%w, because it is not JSON", ErrNoUser)
+
+	// ErrUnreadable means that another program's session exists, but is too large or of the wrong Redis type. It has
+	// not ended, so this is an ErrUnavailable, and no ErrNotFound.
+	ErrUnreadable = fmt.Errorf("%w: the session cannot be read", ErrUnavailable)
 
 	// ErrData means that a data member was refused; the text says which and why.
 	ErrData = errors.New("session data rejected")

@@ -194,11 +194,11 @@ func (s *Streams) checkSessions(ctx context.Context, batch []*hub.Socket) bool {
 			}
 		}
 	}
+	if err != nil && ctx.Err() == nil && s.unchecked.Allow() {
+		s.o.Log.Warn("sessions of open connections cannot be checked", "retrying", len(again), "error", err)
+	}
 	if len(again) == 0 {
 		return true
-	}
-	if ctx.Err() == nil {
-		s.o.Log.Warn("sessions of open connections cannot be checked", "sessions", len(again), "error", err)
 	}
 	s.checks.add(again...)
 	return len(again) < len(batch)

@@ -131,6 +131,7 @@ type Streams struct {
 	loginsChecked, loginsFailed atomic.Uint64
 
 	unavailable redisx.Throttle // of log lines
+	unchecked   redisx.Throttle // of log lines about sessions
 	resumes     *histogram.Histogram[int]
 
 	ctx    context.Context // ends with Close; every stream's calls to Redis end with it

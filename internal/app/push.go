@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -88,6 +89,9 @@ func (g *Gateway) findForeign(ctx context.Context, id string) (userID string, ex
 	s, err := g.sessions.foreign.Find(ctx, id)
 	if errors.Is(err, sessions.ErrNotFound) {
 		return "", time.Time{}, errors.Is(err, sessions.ErrNoUser), nil
+	}
+	if errors.Is(err, sessions.ErrUnreadable) {
+		err = fmt.Errorf("%w: %w", push.ErrUnreadableSession, err)
 	}
 	return s.UserID, s.ExpiresAt, true, err
 }

@@ -184,11 +184,11 @@ func (s *separateSessions) Find(ctx context.Context, id string) (foreign.Session
 	return namingSessionRedis(s.Store.Find(ctx, id))
 }
 
-// Expiries fails at once during an outage. A node that has lost its main subscription checks all sessions before it
-// delivers again, and must not wait for a timeout with each batch of them.
+// Expiries fails at once while Redis does not respond. A node that has lost its main subscription checks all sessions
+// before it delivers again, and must not wait for a timeout with each batch of them.
 func (s *separateSessions) Expiries(ctx context.Context, refs []sessions.Ref) ([]time.Time, error) {
 	outage := s.watcher.Outage()
-	if outage != nil && !redisx.Clustered(s.rdb) { // the other shards of a Cluster may work
+	if outage != nil && !redisx.Clustered(s.rdb) && !redisx.IsReply(outage.Err) { // other shards or keys may work
 		return nil, redisx.Unavailable("sessions", outage.Err)
 	}
 
@@ -209,7 +209,7 @@ func (s *separateSessions) now(ctx context.Context) (time.Time, error) {
 }
 
 func namingSessionRedis(session foreign.Session, err error) (foreign.Session, error) {
-	if errors.Is(err, foreign.ErrUnavailable) {
+	if errors.Is(err, foreign.ErrUnavailable) && !errors.Is(err, sessions.ErrUnreadable) {
 		err = api.SessionRedisFailure(err)
 	}
 

@@ -20,13 +20,13 @@ import (
 // sessionSettings are pointers where "not set" differs from every value: some settings are
 // refused with some formats.
 type sessionSettings struct {
-	SessionFormat   string         `enum:"herald,json,express" default:"herald" placeholder:"herald|json|express" help:"Tells the gateway who stores your users' sessions. With \"herald\", the gateway stores them itself. With \"json\", your app writes them to Redis as JSON. With \"express\", they come from express-session with connect-redis."`
+	SessionFormat   string         `enum:"herald,json,express" default:"herald" placeholder:"herald|json|express" help:"Tells the gateway who stores your users' sessions. With \"herald\", the gateway stores them itself. With \"json\", your app writes them to Redis as JSON. With \"express\", they come from express-session with connect-redis, or from @fastify/session."`
 	SessionTTL      *time.Duration `name:"session-ttl" placeholder:"24h" help:"Sets how long a session lasts after it was last used. The default is 24h."`
 	SessionMaxAge   *time.Duration `placeholder:"720h" help:"Sets the longest time that a session can last, however often it is used. The default is 720h (30 days)."`
 	SessionCookie   *string        `placeholder:"NAME" help:"Sets the name of the session cookie. The default is \"sid\", or \"connect.sid\" for \"express\" sessions."`
 	SessionPrefix   *string        `placeholder:"TEXT" help:"Sets the prefix of the Redis keys in which your app stores its sessions. The default is \"session:\" for \"json\" sessions, and \"sess:\" for \"express\" sessions."`
 	SessionUserPath *string        `placeholder:"PATH" help:"Tells the gateway where to find the user ID in your app's sessions. The default is \"userId\" for \"json\" sessions, and \"passport.user\" for \"express\" sessions."`
-	SessionSecrets  config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Lists the secrets with which express-session signs its cookie, separated by commas. Each must have at least 8 bytes."`
+	SessionSecrets  config.Entries `secret:"" reload:"" placeholder:"SECRETS" help:"Lists the secrets with which express-session or @fastify/session signs its cookie, separated by commas. Each must have at least 8 bytes."`
 	SessionSlide    bool           `default:"off" placeholder:"on|off" help:"Lets requests to the gateway keep your app's \"json\" or \"express\" sessions alive, by extending them to HERALD_SESSION_TTL."`
 	SessionCheck    *time.Duration `placeholder:"30s" help:"Sets how often the gateway checks that the \"json\" or \"express\" session of each open connection is still valid. It can be from 1s to 30s, and the default is 30s."`
 
@@ -173,6 +173,7 @@ type foreignStore interface {
 	Peek(ctx context.Context, cookie string) (foreign.Session, error)
 	Find(ctx context.Context, id string) (foreign.Session, error)
 	Changed(channel, event string) (handle string, ok bool)
+	Handles(changed string) []string
 	Users(handle string) []string
 	Notified(ctx context.Context) (bool, error)
 	SetSecrets(secrets []string)
@@ -219,8 +220,12 @@ func (g *Gateway) foreignSessions(c sessionConfig) module.Module {
 
 // sessionChanged handles a keyspace event about a session of another program.
 func (g *Gateway) sessionChanged(channel, event string) {
-	handle, ok := g.sessions.foreign.Changed(channel, event)
-	if ok {
+	changed, ok := g.sessions.foreign.Changed(channel, event)
+	if !ok {
+		return
+	}
+
+	for _, handle := range g.sessions.foreign.Handles(changed) {
 		g.server.Streams.SessionChanged(handle, g.sessions.foreign.Users(handle))
 	}
 }
@@ -254,6 +259,8 @@ func noSession(err error) error {
 		return fmt.Errorf("%w: %w", auth.ErrSessionForm, err)
 	case errors.Is(err, sessions.ErrNotFound):
 		return fmt.Errorf("%w: %w", auth.ErrNoSession, err)
+	case errors.Is(err, sessions.ErrUnreadable):
+		return fmt.Errorf("%w: %w", api.ErrUnreadableSession, err)
 	}
 	return err
 }

@@ -61,7 +61,7 @@ var (
 	descLimited       = desc("limiter_decisions_total", "Decisions of the rate limiters. The scope workspace counts notifications by workspace, connect counts refused credentials by address, user-connect counts connection attempts by user, and connect-rate counts connection attempts on this node.", "scope", "decision")
 	descRefused       = desc("http_refused_total", "Requests answered with an error, by status.", "status")
 	descTickets       = desc("tickets_total", "Connects with a resume ticket. After refused the client's credentials decide.", "result")
-	descCookies       = desc("session_cookies_refused_total", "Requests whose session cookie proved no user, by reason: signature, malformed, no_user or ended.", "reason")
+	descCookies       = desc("session_cookies_refused_total", "Requests whose session cookie proved no user, by reason: signature, malformed, not_json, no_user or ended.", "reason")
 	descPanics        = desc("panics_total", "Recovered panics. Please report them.")
 	descOverloaded    = desc("publishes_overloaded_total", "Requests to publish that were refused because they would have waited too long.")
 	descPipelined     = desc("http_pipelined_total", "Pipelined requests whose answers were delayed, usually a flood. Authenticated backends are exempt.")

@@ -5,7 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"net/url"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"herald/sessions"
 )
@@ -19,7 +22,7 @@ func (s *Store) sessionID(cookie string) (id string, err error) {
 			return "", err
 		}
 	}
-	if !validID(id) {
+	if !s.validID(id) {
 		return "", sessions.ErrMalformed
 	}
 	return id, nil
@@ -31,22 +34,26 @@ func (s *Store) unsign(cookie string) (id string, err error) {
 	if decoded, err := url.PathUnescape(cookie); err == nil {
 		cookie = decoded
 	}
-	signed, ok := strings.CutPrefix(cookie, "s:")
-	dot := strings.LastIndexByte(signed, '.')
-	if !ok || dot < 0 {
+
+	dot := strings.LastIndexByte(cookie, '.')
+	if dot < 0 {
 		return "", sessions.ErrMalformed
 	}
-	id, signature := signed[:dot], []byte(signed[dot+1:])
-	valid := false
-	for _, secret := range *s.secrets.Load() {
-		if hmac.Equal(signature, sign(id, []byte(secret))) {
-			valid = true
+
+	// In a cookie without the prefix, "s:" can be the beginning of the id.
+	signed, signature := cookie[:dot], []byte(cookie[dot+1:])
+	candidates := slices.Compact([]string{strings.TrimPrefix(signed, "s:"), signed})
+
+	err = sessions.ErrSignature
+	for _, candidate := range candidates {
+		for _, secret := range *s.secrets.Load() {
+			if hmac.Equal(signature, sign(candidate, []byte(secret))) {
+				id, err = candidate, nil
+			}
 		}
 	}
-	if !valid {
-		return "", sessions.ErrSignature
-	}
-	return id, nil
+
+	return id, err
 }
 
 func sign(id string, key []byte) []byte {
@@ -55,7 +62,11 @@ func sign(id string, key []byte) []byte {
 	return base64.RawStdEncoding.AppendEncode(nil, mac.Sum(nil))
 }
 
-func validID(id string) bool {
+func (s *Store) validID(id string) bool {
+	if s.format == Express {
+		return id != "" && utf8.ValidString(id) && !strings.ContainsFunc(id, unicode.IsControl)
+	}
+
 	if len(id) < MinIDBytes || len(id) > MaxIDBytes {
 		return false
 	}

@@ -21,7 +21,7 @@ func keyspace(db int) string { return "__keyspace@" + strconv.Itoa(db) + "__:" }
 
 // Changed returns the handle of the session in a message of Pattern, if the event may have
 // ended the session or changed its user. Any program with access to Redis can publish
-// there, so the caller must look the session up.
+// there, so the caller must look the session up, and the others that Handles returns.
 func (s *Store) Changed(channel, event string) (handle string, ok bool) {
 	switch event {
 	case "expire", "persist": // only the lifetime changed; an expiry has its own event
@@ -32,7 +32,7 @@ func (s *Store) Changed(channel, event string) (handle string, ok bool) {
 		return "", false
 	}
 	id, ok := strings.CutPrefix(channel[at+len("__:"):], s.prefix)
-	if !ok || !validID(id) {
+	if !ok || !s.validID(id) {
 		return "", false
 	}
 	return sessions.Handle(id), true

@@ -12,8 +12,11 @@
 package foreign
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,16 +35,17 @@ const (
 	// JSON: SETEX session:<id>, the id as it is in the cookie.
 	JSON Format = "json"
 	// Express is express-session with connect-redis: sess:<id>, and a cookie
-	// s:<id>.<signature> (cookie-signature: HMAC-SHA256, base64 without padding).
+	// s:<id>.<signature> (cookie-signature: HMAC-SHA256, base64 without padding). The cookie may lack "s:", as that of
+	// @fastify/session does. Because it is signed, the id may have any length and any printable characters.
 	Express Format = "express"
 )
 
 // Limits of a session.
 const (
-	MinIDBytes = 8
-	MaxIDBytes = 256      // of [A-Za-z0-9_-], so that an id cannot change the meaning of a key
-	MaxBytes   = 64 << 10 // of a session's JSON; a longer one counts as no session
-	MinSecret  = 8        // bytes of a cookie secret
+	MinIDBytes = 8       // of an id that is not signed
+	MaxIDBytes = 256     // of [A-Za-z0-9_-], so that such an id cannot change the meaning of a key
+	MaxBytes   = 1 << 20 // of a session's JSON; a longer one is sessions.ErrUnreadable
+	MinSecret  = 8       // bytes of a cookie secret
 )
 
 // Options of a Store. The zero value works for JSON; Express needs Secrets.
@@ -62,7 +66,7 @@ type Session struct {
 // Store reads the sessions of another program in one Redis. It is safe for concurrent use
 // and needs no closing; the caller owns the client. Its errors are sessions.ErrNotFound
 // for a session that is not live or has the wrong form (ErrMalformed if its cookie has), and
-// ErrUnavailable if Redis did not answer, which says nothing about the session.
+// ErrUnavailable if the session could not be read, which does not mean that it has ended.
 type Store struct {
 	// Static after construction.
 	rdb    redisx.Commands
@@ -76,6 +80,8 @@ type Store struct {
 
 	mu    sync.Mutex
 	known map[string]*known // guarded by mu: handle → what is behind it
+
+	generations map[string][]string // guarded by mu: handle of a key's name → other handles in known that have this key
 }
 
 // known is a session that was used through this Store.
@@ -92,7 +98,7 @@ func New(rdb redis.UniversalClient, format Format, o Options) *Store {
 	if format == Express {
 		prefix, path = "sess:", "passport.user"
 	}
-	s := &Store{rdb: rdb, format: format, prefix: prefix, slide: o.Slide, budget: 400 * time.Millisecond, known: map[string]*known{}}
+	s := &Store{rdb: rdb, format: format, prefix: prefix, slide: o.Slide, budget: 400 * time.Millisecond, known: map[string]*known{}, generations: map[string][]string{}}
 	if o.Prefix != "" {
 		s.prefix = o.Prefix
 	}
@@ -138,9 +144,9 @@ func (s *Store) Peek(ctx context.Context, cookie string) (Session, error) {
 func (s *Store) ID(cookie string) (string, error) { return s.sessionID(cookie) }
 
 // Find returns the session with an id, without sliding it. The error is sessions.ErrNoUser if its key
-// exists and names no user.
+// exists and names no user. With sessions.ErrUnreadable, the result still has the key's expiry.
 func (s *Store) Find(ctx context.Context, id string) (Session, error) {
-	if !validID(id) {
+	if !s.validID(id) {
 		return Session{}, sessions.ErrMalformed
 	}
 	return s.findID(ctx, id, 0)
@@ -156,77 +162,78 @@ func (s *Store) find(ctx context.Context, cookie string, slide time.Duration) (i
 }
 
 func (s *Store) findID(ctx context.Context, id string, slide time.Duration) (Session, error) {
-	r, err := s.read(ctx, s.prefix+id, slide)
-	if err != nil {
-		return Session{}, err
-	}
-	if r.value == nil {
-		return Session{}, sessions.ErrNotFound
-	}
-	session, ok := s.decode(id, r)
-	if !ok {
-		return Session{}, sessions.ErrNoUser
-	}
-	return session, nil
+	return s.read(ctx, s.key(id), slide).session(id)
 }
 
-func (s *Store) decode(id string, r row) (Session, bool) {
-	userID, ok := userAt(r.value, s.path)
-	return Session{Handle: sessions.Handle(id), UserID: userID, ExpiresAt: r.expires}, ok
+func (s *Store) key(id string) string {
+	name, _ := splitID(id)
+
+	return s.prefix + name
+}
+
+// session returns the session that an id finds in the row of its key.
+func (r row) session(id string) (Session, error) {
+	if r.err != nil {
+		return Session{ExpiresAt: r.expires}, r.err
+	}
+
+	name, generation := splitID(id)
+	if generation != cmp.Or(r.generation, name) {
+		return Session{}, sessions.ErrNotFound
+	}
+
+	return Session{Handle: sessions.Handle(id), UserID: r.userID, ExpiresAt: r.expires}, nil
 }
 
 // Forever is how far ahead Expiries puts the end of a session that has none.
 const Forever = 100 * 365 * 24 * time.Hour
 
-// Limits of one round trip of Expiries.
-const (
-	fewest      = 16      // sessions; all together have at most a megabyte
-	group       = 250     // sessions
-	answerBytes = 1 << 20 // so that the answer fits into a call's budget
-)
-
 // Expiries returns, for each session, when it expires unless it is used before;
 // the zero time if it is gone or no longer that user's. It slides nothing. It is
 // for looking many open connections' sessions up again: at most 250 in a round
 // trip, and about a megabyte. With a *sessions.PartialError the sessions that it does not list
-// are valid.
+// are valid. A session that is sessions.ErrUnreadable causes that error, but is not listed: it lasts as long as its key.
 func (s *Store) Expiries(ctx context.Context, held []sessions.Ref) ([]time.Time, error) {
 	ids := s.ids(held)
-	expiries := make([]time.Time, len(held))
-	var failed error
-	var unknown []int
-	for at, n := 0, fewest; at < len(held); {
-		keys := make([]string, min(n, len(held)-at))
-		for i := range keys {
-			keys[i] = s.prefix + ids[at+i]
-		}
-		rows, errs := s.readEach(ctx, keys)
-		bytes := 0
-		for i, r := range rows {
-			if errs[i] != nil {
-				unknown, failed = append(unknown, at+i), errs[i]
-				continue
-			}
-			expiries[at+i] = s.expiry(ids[at+i], held[at+i].UserID, r)
-			bytes += len(r.value)
-		}
-		at += len(keys)
-		n = min(max(answerBytes/(bytes/len(keys)+1), fewest), group) // the next ones are about as long
-	}
-	if failed != nil {
-		return expiries, fmt.Errorf("expiries of sessions: %w", &sessions.PartialError{Unknown: unknown, Err: failed})
-	}
-	return expiries, nil
-}
 
-// expiry returns the zero time if the session is gone, not remembered or another user's.
-func (s *Store) expiry(id, userID string, r row) time.Time {
-	session, ok := s.decode(id, r)
-	switch {
-	case !ok || id == "" || session.UserID != userID:
-		return time.Time{}
-	case session.ExpiresAt.IsZero():
-		return time.Now().Add(Forever)
+	var keys []string
+	for _, id := range ids {
+		if id != "" {
+			keys = append(keys, s.key(id))
+		}
 	}
-	return session.ExpiresAt
+
+	slices.Sort(keys)
+	rows := s.readAll(ctx, slices.Compact(keys))
+
+	expiries := make([]time.Time, len(held))
+	var unknown []int
+	var failed, unreadable error
+
+	for i, id := range ids {
+		if id == "" {
+			continue
+		}
+
+		session, err := rows[s.key(id)].session(id)
+		live := err == nil && session.UserID == held[i].UserID
+
+		switch {
+		case errors.Is(err, sessions.ErrUnreadable):
+			live, unreadable = true, err
+		case errors.Is(err, ErrUnavailable):
+			unknown, failed = append(unknown, i), err
+		}
+
+		if live {
+			expiries[i] = cmp.Or(session.ExpiresAt, time.Now().Add(Forever))
+		}
+	}
+
+	err := errors.Join(failed, unreadable)
+	if err != nil {
+		return expiries, fmt.Errorf("expiries of sessions: %w", &sessions.PartialError{Unknown: unknown, Err: err})
+	}
+
+	return expiries, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,12 +72,12 @@ func signed(id, secret string) string {
 }
 
 // encoded is how the cookie package of Node writes a value.
-func encoded(s string) string { return url.QueryEscape(s) }
+func encoded(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
 func TestExpressCookies(t *testing.T) {
 	onBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
 		set(t, rdb, "sess:"+id, alice, time.Hour)
-		for _, long := range []string{strings.Repeat("a", MaxIDBytes+1), strings.Repeat("a", MaxIDBytes), "short-7", "../../etc", "a b c d e f", id + "*", id + "\x00", id + ".x"} {
+		for _, long := range []string{strings.Repeat("a", MaxIDBytes+1), strings.Repeat("a", MaxIDBytes), "short-7", "../../etc", "a b c d e f", id + "*", id + "\x00", id + ".x", "ana:7f3e", "s:ana", "jörg+1%/{a}", "\xff" + id} {
 			set(t, rdb, "sess:"+long, alice, time.Hour)
 		}
 		s := newStore(rdb, Express, Options{Secrets: []string{"a new secret", secret}})
@@ -88,14 +89,21 @@ func TestExpressCookies(t *testing.T) {
 			"as browsers send it":      {encoded(good), true},
 			"decoded":                  {good, true},
 			"newest secret":            {encoded(signed(id, "a new secret")), true},
-			"longest id":               {signed(strings.Repeat("a", MaxIDBytes), secret), true},
-			"overlong id":              {signed(strings.Repeat("a", MaxIDBytes+1), secret), false},
-			"short id":                 {signed("short-7", secret), false},
-			"path in the id":           {signed("../../etc", secret), false},
-			"spaces in the id":         {signed("a b c d e f", secret), false},
-			"pattern in the id":        {signed(id+"*", secret), false},
+			"long id":                  {signed(strings.Repeat("a", MaxIDBytes), secret), true},
+			"longer id":                {signed(strings.Repeat("a", MaxIDBytes+1), secret), true},
+			"short id":                 {signed("short-7", secret), true},
+			"path in the id":           {signed("../../etc", secret), true},
+			"spaces in the id":         {encoded(signed("a b c d e f", secret)), true},
+			"pattern in the id":        {signed(id+"*", secret), true},
+			"colon in the id":          {encoded(signed("ana:7f3e", secret)), true},
+			"s: in the id":             {encoded(signed("s:ana", secret)), true},
+			"s: only in the id":        {encoded(signed("s:ana", secret)[2:]), true},
+			"other characters":         {encoded(signed("jörg+1%/{a}", secret)), true},
+			"id that is not UTF-8":     {encoded(signed("\xff"+id, secret)), false},
+			"empty id":                 {signed("", secret), false},
+			"no s:, other secret":      {signed(id, "another secret")[2:], false},
 			"NUL in the id":            {signed(id+"\x00", secret), false},
-			"dot in the id":            {signed(id+".x", secret), false},
+			"dot in the id":            {signed(id+".x", secret), true},
 			"another session":          {signed("another-session", secret), false},
 			"other secret":             {encoded(signed(id, "another secret")), false},
 			"empty secret":             {encoded(signed(id, "")), false},
@@ -103,7 +111,7 @@ func TestExpressCookies(t *testing.T) {
 			"unsigned":                 {"s:" + id, false},
 			"empty signature":          {"s:" + id + ".", false},
 			"bare id":                  {id, false},
-			"no s:":                    {good[2:], false},
+			"no s:":                    {good[2:], true},
 			"capital s":                {"S" + good[1:], false},
 			"padded signature":         {good + "=", false},
 			"encoded twice":            {encoded(encoded(good)), false},
@@ -182,26 +190,29 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSession(t *testing.T) {
+func TestAnUnreadableSessionIsNotAMissingOne(t *testing.T) {
 	onBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
 		s := newStore(rdb, JSON, Options{})
 		_, err := s.Use(t.Context(), id)
 		wantErr(t, "no key", err, sessions.ErrNotFound)
 		rdb.HSet(t.Context(), "session:"+id, "userId", "42")
 		_, err = s.Use(t.Context(), id)
-		wantErr(t, "a hash", err, sessions.ErrNotFound)
+		wantErr(t, "a hash", err, sessions.ErrUnreadable)
 		rdb.Del(t.Context(), "session:"+id)
 		fill := func(n int) string {
 			head, tail := `{"userId":"42","x":"`, `"}`
 			return head + strings.Repeat("x", n-len(head)-len(tail)) + tail
 		}
-		set(t, rdb, "session:"+id, fill(MaxBytes), time.Hour)
+		set(t, rdb, "session:"+id, fill(1<<20), time.Hour)
 		if _, err = s.Use(t.Context(), id); err != nil {
-			t.Errorf("64 KiB: %v", err)
+			t.Errorf("1 MiB: %v", err)
 		}
-		set(t, rdb, "session:"+id, fill(MaxBytes+1), time.Hour)
+		set(t, rdb, "session:"+id, fill(1<<20+1), time.Hour)
 		_, err = s.Use(t.Context(), id)
-		wantErr(t, "more than 64 KiB", err, sessions.ErrNotFound)
+		wantErr(t, "more than 1 MiB", err, ErrUnavailable)
+		if errors.Is(err, sessions.ErrNotFound) {
+			t.Errorf("more than 1 MiB counts as missing: %v", err)
+		}
 	})
 }
 
@@ -258,8 +269,8 @@ func TestExpiries(t *testing.T) {
 			}
 			held = append(held, sessions.Ref{Handle: session.Handle, UserID: session.UserID})
 		}
-		pad := strings.Repeat("x", answerBytes/group*5/4) // so that a round trip has fewer than a group
-		for i := range 2*group + 1 {
+		pad := strings.Repeat("x", batchBytes/batchKeys*5/4) // so that a round trip has fewer than batchKeys
+		for i := range 2*batchKeys + 1 {
 			use(fmt.Sprintf("session-%d", i), `{"userId":"42","pad":"`+pad+`"}`)
 		}
 		rdb.Del(t.Context(), "session:session-0")
@@ -402,4 +413,75 @@ func TestCookieSecretsAreReplacedWhileInUse(t *testing.T) {
 			t.Errorf("a cookie with the new one: %v", err)
 		}
 	})
+}
+
+// replySizes records the most bytes of sessions that one round trip has returned, and the bytes of all.
+type replySizes struct{ largest, total int }
+
+func (*replySizes) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (r *replySizes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		defer r.record(cmd)
+		return next(ctx, cmd)
+	}
+}
+
+func (r *replySizes) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		defer r.record(cmds...)
+		return next(ctx, cmds)
+	}
+}
+
+func (r *replySizes) record(cmds ...redis.Cmder) {
+	bytes := 0
+	for _, cmd := range cmds {
+		if script, ok := cmd.(*redis.Cmd); ok {
+			if pair, _ := script.Slice(); len(pair) > 0 {
+				value, _ := pair[0].(string)
+				bytes += len(value)
+			}
+		}
+	}
+
+	r.largest, r.total = max(r.largest, bytes), r.total+bytes
+}
+
+func TestLargeSessionsAreCheckedAMegabyteAtATime(t *testing.T) {
+	rdb := redistest.StartAlone(t).Client()
+	s := newStore(rdb, JSON, Options{})
+
+	var held []sessions.Ref
+	stored := 0
+
+	for i := range 300 {
+		name, value := fmt.Sprintf("session-%03d", i), `{"userId":"42"}`
+		if i >= 280 {
+			value += strings.Repeat(" ", 1<<20/(1+i%3)-len(value))
+		}
+
+		set(t, rdb, "session:"+name, value, time.Hour)
+		stored += len(value)
+
+		session, err := s.Use(t.Context(), name)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		ref := sessions.Ref{Handle: session.Handle, UserID: "42"}
+		held = append(held, ref, ref) // two connections
+	}
+
+	var sizes replySizes
+	rdb.AddHook(&sizes)
+
+	expiries, err := s.Expiries(t.Context(), held)
+	if err != nil || slices.ContainsFunc(expiries, time.Time.IsZero) {
+		t.Fatalf("%v, %v", expiries, err)
+	}
+
+	if sizes.largest > 1<<20 || sizes.total != stored {
+		t.Errorf("read %+v bytes of the %d that are stored", sizes, stored)
+	}
 }

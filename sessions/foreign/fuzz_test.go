@@ -1,6 +1,8 @@
 package foreign
 
 import (
+	"cmp"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -19,7 +21,8 @@ func FuzzSession(f *testing.F) {
 		if id, err := json.sessionID(cookie); err == nil && (id != cookie || strings.ContainsAny(id, "*?[]{}:%\r\n ")) {
 			t.Errorf("accepted %q from %q", id, cookie)
 		}
-		if id, err := express.sessionID(cookie); err == nil && !strings.Contains(cookie, id) {
+		decoded, _ := url.PathUnescape(cookie)
+		if id, err := express.sessionID(cookie); err == nil && !strings.Contains(cmp.Or(decoded, cookie), id+".") {
 			t.Errorf("accepted %q from %q", id, cookie)
 		}
 		if user, ok := userAt(value, express.path); ok && !notify.ValidUserID(user) {

@@ -18,11 +18,29 @@ func (s *Store) remember(id string, session Session) {
 	if k == nil {
 		k = &known{id: id}
 		s.known[session.Handle] = k
+		s.indexLocked(session.Handle, id)
 	}
 	k.used = time.Now()
 	if !slices.Contains(k.users, session.UserID) {
 		k.users = append(k.users, session.UserID)
 	}
+}
+
+// indexLocked lets Handles find a session whose id is not the name in its key.
+func (s *Store) indexLocked(handle, id string) {
+	name, _ := splitID(id)
+	if name != id {
+		changed := sessions.Handle(name)
+		s.generations[changed] = append(s.generations[changed], handle)
+	}
+}
+
+// Handles returns the handles of all sessions that may be stored in the key for which Changed has returned a handle.
+func (s *Store) Handles(changed string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return append([]string{changed}, s.generations[changed]...)
 }
 
 // ids returns the id of each session, "" if it is not remembered.
@@ -55,9 +73,12 @@ func (s *Store) Forget(held map[string]bool) {
 	old := time.Now().Add(-memory)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	clear(s.generations)
 	for handle, k := range s.known {
 		if !held[handle] && k.used.Before(old) {
 			delete(s.known, handle)
+		} else {
+			s.indexLocked(handle, k.id)
 		}
 	}
 }

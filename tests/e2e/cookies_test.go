@@ -62,10 +62,12 @@ func TestTheLogAndMetricsSayWhyASessionCookieIsRefused(t *testing.T) {
 		return "Cookie: connect.sid=" + url.QueryEscape("s:"+id+"."+base64.RawStdEncoding.EncodeToString(mac.Sum(nil)))
 	}
 	r.Client().Set(t.Context(), "sess:anonymous", `{"cookie":{}}`, time.Hour)
+	r.Client().Set(t.Context(), "sess:written-by-php", `userId|s:3:"ana";`, time.Hour)
 	answers := map[string]bool{}
 	for reason, cookie := range map[string]string{
 		"signature": sign("anonymous", "another secret"),
-		"malformed": sign("../../etc", cookieSecret),
+		"malformed": sign("line\nbreak", cookieSecret),
+		"not_json":  sign("written-by-php", cookieSecret),
 		"no_user":   sign("anonymous", cookieSecret),
 		"ended":     sign("0123456789", cookieSecret),
 	} {

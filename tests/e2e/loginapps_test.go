@@ -17,7 +17,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// integration is what a section of docs/login-cookies.md tells its reader to add.
+// integration is what a section of the manual tells its reader to add.
 type integration struct {
 	files    map[string]string // code, by the name in its first line
 	settings []string
@@ -25,27 +25,39 @@ type integration struct {
 
 var (
 	namedCode      = regexp.MustCompile("(?ms)^```(?:python|js)\n(?:#|//) (\\S+)\n(.*?)^```$")
-	commandSetting = regexp.MustCompile(`(?m)^ *(HERALD_(?:AUTH|ALLOWED)_\w+=\S+) \\$`)
+	commandSetting = regexp.MustCompile(`(?m)^ *(HERALD_(?:AUTH|ALLOWED|TRUSTED|SESSION)_\w+=\S+)(?: \\)?$`)
 )
 
 func integrationOf(t *testing.T, heading string) integration {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/login-cookies.md")
+	in := integrationIn(t, "login-cookies.md", heading)
+	lines := len(in.settings)
+	for _, code := range in.files {
+		lines += strings.Count(code, "\n")
+	}
+	if lines > 10 {
+		t.Fatalf("%s: %d lines of code and settings, want at most 10: %v", heading, lines, in)
+	}
+	return in
+}
+
+func integrationIn(t *testing.T, name, heading string) integration {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(page), "\n### "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n##")
-	in, lines := integration{files: map[string]string{}}, 0
+	in := integration{files: map[string]string{}}
 	for _, m := range namedCode.FindAllStringSubmatch(section, -1) {
 		in.files[m[1]] = m[2]
-		lines += strings.Count(m[2], "\n")
 	}
 	for _, m := range commandSetting.FindAllStringSubmatch(section, -1) {
 		in.settings = append(in.settings, strings.ReplaceAll(m[1], "'", ""))
 	}
-	if lines += len(in.settings); len(in.files) == 0 || len(in.settings) == 0 || lines > 10 {
-		t.Fatalf("%s: %d lines of code and settings, want at most 10: %v", heading, lines, in)
+	if len(in.files) == 0 || len(in.settings) == 0 {
+		t.Fatalf("%s: the section lacks code or settings: %v", heading, in)
 	}
 	return in
 }
@@ -56,6 +68,8 @@ type realApp struct {
 	url    string
 	header http.Header // of a browser's requests
 	g      *gatewaytest.Gateway
+
+	transport http.RoundTripper
 }
 
 const appPage = "Origin: http://localhost:8000"
@@ -69,6 +83,7 @@ func startRealApp(t *testing.T, cmd *exec.Cmd, in integration) *realApp {
 		t.Fatalf("the app does not listen: %v", lines.Err())
 	}
 	a := &realApp{t: t, url: "http://127.0.0.1:" + lines.Text(), header: http.Header{"Content-Type": {"application/json"}}}
+	a.transport = http.DefaultTransport
 	settings := []string{"HERALD_AUTH_TTL=1s"}
 	for _, s := range in.settings {
 		settings = append(settings, strings.Replace(s, "http://127.0.0.1:8000", a.url, 1))
@@ -82,7 +97,7 @@ func (a *realApp) post(path, body string) (userID string) {
 	a.t.Helper()
 	req, _ := http.NewRequestWithContext(a.t.Context(), "POST", a.url+path, strings.NewReader(body))
 	req.Header, req.Host, req.Close = a.header, cmp.Or(a.header.Get("Host"), req.Host), true
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := a.transport.RoundTrip(req)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -95,7 +110,9 @@ func (a *realApp) post(path, body string) (userID string) {
 		pair, _, _ := strings.Cut(line, ";")
 		pairs = append(pairs, pair)
 	}
-	a.header.Set("Cookie", strings.Join(pairs, "; "))
+	if len(pairs) > 0 {
+		a.header.Set("Cookie", strings.Join(pairs, "; "))
+	}
 	var told struct{ User struct{ ID string } }
 	_ = json.NewDecoder(resp.Body).Decode(&told) // a logout may have no body
 	return told.User.ID

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
@@ -216,6 +218,97 @@ func TestMistakesInTheSessionRedisSettingsStopTheStart(t *testing.T) {
 		code, output := gatewaytest.Refused(t, settings...)
 		if code != 2 || !strings.Contains(output, want) || strings.Contains(output, ":one@") {
 			t.Errorf("%q: exit code %d, %s", settings, code, output)
+		}
+	}
+}
+
+func TestLogoutsAreHeardInAnotherDatabaseThanZero(t *testing.T) {
+	t.Parallel()
+
+	for _, setting := range []string{"HERALD_SESSION_REDIS_URL", "REDIS_URL"} {
+		r := redistest.StartAlone(t, "--notify-keyspace-events", "Kgx")
+		rdb := redis.NewClient(&redis.Options{Addr: r.Addr, DB: 3})
+		t.Cleanup(func() { _ = rdb.Close() })
+
+		// The user may subscribe only to the events of database 3.
+		app := appSessions{t, r}
+		app.setRules("+@all", "~*", "resetchannels", "&__keyspace@3__:sess:*")
+		settings := append([]string{setting + "=redis://herald:secret@" + r.Addr + "/3"}, appSessionSettings...)
+
+		levels, advice := sessionFindings(t, settings...)
+		if levels != "ok ok" {
+			t.Errorf("%s: the findings are %q: %s", setting, levels, advice)
+		}
+
+		app.setRules("allchannels")
+		g := gatewaytest.Start(t, gatewaytest.Settings("", settings...)...)
+
+		// PUBLISH returns how many subscribers have received the message.
+		heard := func() bool {
+			return r.Client().Publish(t.Context(), "__keyspace@3__:sess:nobody", "expire").Val() > 0
+		}
+		eventually(t, setting+": a subscription to the events of database 3", heard)
+
+		rdb.Set(t.Context(), "sess:session-of-ana", `{"userId":"ana"}`, time.Hour)
+		s := connectByCookie(t, g, "Cookie: sid=session-of-ana")
+
+		rdb.Del(t.Context(), "sess:session-of-ana")
+		s.expectClose(t, 4002)
+	}
+}
+
+func TestHealthAndDoctorNameAServerThatCannotServeSessions(t *testing.T) {
+	t.Parallel()
+
+	check := func(url, cause, remedy string, more ...string) {
+		t.Helper()
+		settings := append(append(more, "HERALD_SESSION_REDIS_URL="+url), appSessionSettings...)
+
+		_, out, _ := doctor(t, nil, settings...)
+		levels, advice := sessionFindings(t, settings...)
+		if !strings.HasPrefix(levels, "fail") || !strings.Contains(out, cause) || !strings.Contains(advice, remedy) || strings.Contains(advice, "start it") {
+			t.Errorf("%s: doctor says %s", url, out)
+		}
+
+		g := gatewaytest.Start(t, gatewaytest.Settings("", settings...)...)
+		eventually(t, "/health to name "+cause, func() bool {
+			health := g.Do("GET", "/health", "").Body
+			return strings.Contains(health, `"sessionRedis":"unavailable"`) && strings.Contains(health, cause)
+		})
+	}
+
+	cluster := redistest.StartCluster(t, 3, false)
+	for _, addr := range cluster.Addrs() {
+		check("redis://"+addr, "one server of a Cluster", "redis+cluster://")
+	}
+
+	primary, replicas := redistest.StartReplicated(t, 1)
+	check("redis://"+replicas[0].Addr, "read-only replica", "primary", "HERALD_SESSION_SLIDE=on")
+	check("redis+cluster://"+primary.Addr, "cluster mode", "redis://")
+
+	for _, url := range []string{cluster.URL(), "redis://" + replicas[0].Addr} {
+		levels, advice := sessionFindings(t, append([]string{"HERALD_SESSION_REDIS_URL=" + url}, appSessionSettings...)...)
+		if levels != "ok ok" {
+			t.Errorf("%s can serve sessions, but the findings are %q: %s", url, levels, advice)
+		}
+	}
+}
+
+func TestDoctorDoesNotAdviseStartingARedisThatRuns(t *testing.T) {
+	t.Parallel()
+
+	_, replicas := redistest.StartReplicated(t, 1)
+	orphan := redistest.StartAlone(t, "--replica-serve-stale-data", "no")
+	orphan.Client().Do(t.Context(), "REPLICAOF", "127.0.0.1", redistest.FreePort(t))
+	member := redistest.StartCluster(t, 3, false).Addrs()[0]
+
+	for url, remedy := range map[string]string{
+		"redis://" + member: "redis+cluster://", "redis://" + member + "/3": "redis+cluster://",
+		"redis://" + replicas[0].Addr: "name the primary", "redis://" + orphan.Addr: "name the primary",
+	} {
+		code, out, _ := doctor(t, nil, "REDIS_URL="+url)
+		if code == 0 || !strings.Contains(out, remedy) || strings.Contains(out, "start it") {
+			t.Errorf("%s: exit code %d, %s", url, code, out)
 		}
 	}
 }

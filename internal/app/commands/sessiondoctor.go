@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/app"
+	"herald/internal/redis/appredis"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/sessions/foreign"
@@ -36,6 +37,10 @@ func examineSessions(cfg *app.Config) []redisinfo.Finding {
 	reading := redisinfo.Finding{Name: "sessions", Text: fmt.Sprintf("%s* can be read at %s", store.Prefix(), source.Redis)}
 
 	missing, err := rulesMissingToRead(ctx, rdb, store.Prefix(), source.Options.Slide > 0)
+	if err == nil && len(missing) == 0 {
+		err = store.Probe(ctx)
+	}
+
 	switch {
 	case err != nil && source.Setting == "REDIS_URL":
 		return nil // the finding about Redis has the cause
@@ -51,7 +56,7 @@ func examineSessions(cfg *app.Config) []redisinfo.Finding {
 
 // rulesMissingToRead runs each command that reading a session needs, on a key that does not exist.
 func rulesMissingToRead(ctx context.Context, rdb redis.UniversalClient, prefix string, slides bool) (missing []string, _ error) {
-	key := prefix + "herald:probe" // no session's ID has a colon
+	key := prefix + "herald\tprobe" // no session's ID has a control character
 
 	commands := [][]any{
 		{"ping"}, {"time"}, {"type", key}, {"strlen", key}, {"pttl", key}, {"get", key},
@@ -118,15 +123,10 @@ func examineSessionEvents(ctx context.Context, source *app.SessionSource, store 
 }
 
 func unreachableSessionRedis(t redisx.Topology, err error) redisinfo.Finding {
-	const setting = "HERALD_SESSION_REDIS_URL"
-
-	advice := "start it, or correct " + setting + ": until it responds, requests with a cookie get 503"
-	if strings.Contains(err.Error(), "WRONGPASS") || strings.Contains(err.Error(), "AUTH") {
-		advice = "correct the user and password in " + setting + ", or HERALD_SESSION_REDIS_PASSWORD"
-	}
+	cause := appredis.Explain(err)
 
 	return redisinfo.Finding{
-		Name: "sessions", Level: redisinfo.Fail, Text: fmt.Sprintf("the session Redis cannot be used at %s: %v", t, app.Cause(err)),
-		Advice: cmp.Or(certificateAdvice(err, "HERALD_SESSION_REDIS_CA", "the host in "+setting), advice),
+		Name: "sessions", Level: redisinfo.Fail, Text: fmt.Sprintf("the session Redis at %s %s: %v", t, cause.Text, app.Cause(err)),
+		Advice: cmp.Or(certificateAdvice(err, "HERALD_SESSION_REDIS_CA", "the host in HERALD_SESSION_REDIS_URL"), cause.Advice),
 	}
 }

@@ -43,7 +43,7 @@ type Watcher struct {
 // Outage is a time in which sessions cannot be read.
 type Outage struct {
 	Since time.Time
-	Err   error // of the first probe that failed
+	Err   error // of the last probe
 }
 
 // Outage returns nil unless the last probe has failed.
@@ -67,8 +67,10 @@ func (w *Watcher) probe(ctx context.Context) {
 	case ctx.Err() != nil:
 	case err != nil && before == nil:
 		w.outage.Store(&Outage{Since: time.Now(), Err: err})
-		w.Log.Warn("the session Redis is unavailable, so requests with a cookie get 503", "error", err)
-	case err == nil && before != nil:
+		w.Log.Warn("the session Redis is unavailable, so requests with a cookie get 503", "error", err, "advice", Explain(err).Advice)
+	case err != nil:
+		w.outage.Store(&Outage{Since: before.Since, Err: err})
+	case before != nil:
 		w.outage.Store(nil)
 		w.Log.Info("the session Redis is back", "after", time.Since(before.Since).Round(time.Second))
 	}

@@ -96,7 +96,8 @@ func (r Rehearsal) tryCommands(ctx context.Context, rdb redisx.Commands) Finding
 	case redisx.ForbiddenKey(err):
 		f.Text = "the user of REDIS_URL may not use the gateway's keys"
 		f.Advice = "add ~" + r.Keys.Key("*") + " to its ACL rules, or correct HERALD_KEY_PREFIX" + keepACL
-	case !redisx.Clustered(rdb) && (redis.HasErrorPrefix(err, "CROSSSLOT") || redis.IsClusterDownError(err) || redisx.Moving(err)):
+	case !redisx.Clustered(rdb) && (redis.HasErrorPrefix(err, "CROSSSLOT") || redis.IsClusterDownError(err) || redisx.Moving(err)),
+		redis.HasErrorPrefix(err, "SELECT is not allowed in cluster mode"):
 		f.Text = "Redis runs in cluster mode"
 		f.Advice = "write redis+cluster://… in REDIS_URL: redis:// is for a single server"
 	case redisx.Full(err):
