@@ -3,6 +3,7 @@ package server
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -70,6 +71,29 @@ func (s *Server) clientIP(c *fiber.Ctx) netip.Addr {
 	}
 	client, _ := limiter.ClientHop(addr, limiter.ParseForwarded(values(c, "Forwarded")), s.o.TrustedProxies)
 	return client
+}
+
+// clientAddress returns clientIP as the app's own requests have it, or "" for a peer on a Unix socket. Apps compare
+// addresses as text, so it keeps a trusted proxy's spelling, such as ::ffff:192.0.2.1.
+func (s *Server) clientAddress(c *fiber.Ctx) string {
+	client := s.clientIP(c)
+	if !client.IsValid() {
+		return ""
+	}
+
+	if client != peer(c) {
+		entries := strings.Split(strings.Join(values(c, "X-Forwarded-For"), ","), ",")
+		for _, entry := range slices.Backward(entries) {
+			entry = strings.Trim(entry, " \t")
+
+			addr, err := netip.ParseAddr(entry)
+			if err == nil && addr.Zone() == "" && addr.Unmap() == client {
+				return entry
+			}
+		}
+	}
+
+	return client.String()
 }
 
 // proxies warns, once for each cause, of a proxy that HERALD_TRUSTED_PROXIES seems to lack.

@@ -23,7 +23,7 @@ func (s *Server) appCookies(c *fiber.Ctx, creds auth.Credentials) string {
 }
 
 func (s *Server) appVisit(c *fiber.Ctx) login.Visit {
-	return s.Logins.Visit(func(name string) []string { return values(c, name) }, s.self(c))
+	return s.Logins.Visit(func(name string) []string { return values(c, name) }, s.self(c), s.clientAddress(c))
 }
 
 // askApp looks up the cookies of a request that has no live session; refused says why. The Origin is

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ type loginSettings struct {
 	AuthUserPath       *string        `placeholder:"PATH" help:"Tells the gateway where to find the user ID in the JSON that HERALD_AUTH_URL returns, such as \"user.id\". The default is \"userId\"."`
 	AuthTTL            *time.Duration `name:"auth-ttl" placeholder:"60s" help:"Sets how long a response from HERALD_AUTH_URL is cached, and how often the logins of open connections are checked again. It can be from 1s to 24h, and the default is 60s."`
 	AuthConcurrency    *int           `placeholder:"32" help:"Limits how many requests this node sends to HERALD_AUTH_URL at the same time. It can be from 1 to 4096, and the default is 32. Checks of open connections can use up to half of the limit, and so can any one client address."`
-	AuthForward        string         `placeholder:"LIST" help:"Lists the headers that HERALD_AUTH_URL receives in addition to the cookies, separated by commas. The choices are \"origin\" (Origin), \"proto\" (X-Forwarded-Proto), \"host\" (X-Forwarded-Host) and \"agent\" (User-Agent). By default, only the cookies are sent."`
+	AuthForward        string         `placeholder:"LIST" help:"Lists the headers that HERALD_AUTH_URL receives in addition to the cookies, separated by commas. The choices are \"agent\" (User-Agent), \"address\" (X-Forwarded-For), \"origin\" (Origin), \"proto\" (X-Forwarded-Proto) and \"host\" (X-Forwarded-Host). A list replaces the default, which is \"agent,address\". With \"off\", only the cookies are sent."`
 	AuthRollingCookies string         `placeholder:"NAMES" help:"Lists the cookies that HERALD_AUTH_URL keeps replacing although their old values stay valid, separated by commas. When that route replaces any other cookie, the browser has to reconnect. A name also covers the chunks of a cookie that was split up, and a \"*\" at the end of a name matches any ending."`
 
 	forward login.Forward
@@ -52,8 +53,8 @@ func (s *loginSettings) Checks(c *Config) []config.Check {
 
 			return nil
 		}),
-		config.IfSet("HERALD_AUTH_FORWARD", s.AuthForward, func(v string) error {
-			names, err := auth.ParseList(v)
+		config.That("HERALD_AUTH_FORWARD", func() error {
+			names, err := auth.ParseList(cmp.Or(s.AuthForward, "agent,address"))
 			if err == nil {
 				s.forward, err = login.ParseForward(names)
 			}
@@ -97,7 +98,7 @@ func (s *loginSettings) findings() []redisinfo.Finding {
 	f := redisinfo.Finding{Name: "login", Text: "HERALD_AUTH_URL says that nobody is logged in without cookies"}
 	if err := app.Probe(context.Background(), s.forward); err != nil {
 		f.Level, f.Text = redisinfo.Warn, "HERALD_AUTH_URL: "+err.Error() // the doctor may run where the app cannot be reached
-		f.Advice = "without cookies the route should respond with 401, or with JSON that has no user id; a redirect is fine if it leads to the login page, and one to HTTPS needs HERALD_AUTH_FORWARD=proto"
+		f.Advice = "without cookies the route should respond with 401, or with JSON that has no user id; a redirect is fine if it leads to the login page, and one to HTTPS needs HERALD_AUTH_FORWARD=agent,address,proto"
 	}
 	return []redisinfo.Finding{f}
 }

@@ -15,7 +15,7 @@ import (
 
 func TestLoginSettings(t *testing.T) {
 	const url = "HERALD_AUTH_URL=http://127.0.0.1:8000/me"
-	for _, bad := range []string{"HERALD_AUTH_URL=/me", "HERALD_AUTH_URL=http://a:b@127.0.0.1/", "HERALD_AUTH_USER_PATH=user..id", "HERALD_AUTH_TTL=0s", "HERALD_AUTH_TTL=25h", "HERALD_AUTH_CONCURRENCY=0", "HERALD_AUTH_CONCURRENCY=4097", "HERALD_AUTH_FORWARD=origin,referer"} {
+	for _, bad := range []string{"HERALD_AUTH_URL=/me", "HERALD_AUTH_URL=http://a:b@127.0.0.1/", "HERALD_AUTH_USER_PATH=user..id", "HERALD_AUTH_TTL=0s", "HERALD_AUTH_TTL=25h", "HERALD_AUTH_CONCURRENCY=0", "HERALD_AUTH_CONCURRENCY=4097", "HERALD_AUTH_FORWARD=origin,referer", "HERALD_AUTH_FORWARD=off,agent"} {
 		name, _, _ := strings.Cut(bad, "=")
 		if _, err := app.Parse(nil, []string{url, bad}); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", bad, err)

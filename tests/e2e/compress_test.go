@@ -155,20 +155,26 @@ func expressProxy(t *testing.T, g *gatewaytest.Gateway) string {
 }
 
 func gzippingNginx(t *testing.T, g *gatewaytest.Gateway) string {
+	addr := redistest.FreeAddr(t)
+	runNginx(t, addr, fmt.Sprintf(`gzip on; gzip_proxied any; gzip_http_version 1.0; gzip_types text/event-stream;
+  server {
+    listen %s;
+    location / { proxy_pass %s; proxy_http_version 1.1; proxy_set_header Host $http_host; }
+  }`, addr, g.URL))
+	return "http://" + addr
+}
+
+// runNginx starts nginx with directives of its http block, and waits until it listens at addr.
+func runNginx(t *testing.T, addr, directives string) {
 	program := redistest.Require(t, "nginx")
-	port := redistest.FreePort(t)
 	dir := t.TempDir()
 	conf := fmt.Sprintf(`daemon off; worker_processes 1; pid %[1]s/pid; error_log %[1]s/error.log;
 events {}
 http {
   access_log off; client_body_temp_path %[1]s/b; proxy_temp_path %[1]s/p; fastcgi_temp_path %[1]s/f;
   uwsgi_temp_path %[1]s/u; scgi_temp_path %[1]s/s;
-  gzip on; gzip_proxied any; gzip_http_version 1.0; gzip_types text/event-stream;
-  server {
-    listen 127.0.0.1:%[2]d;
-    location / { proxy_pass %[3]s; proxy_http_version 1.1; proxy_set_header Host $http_host; }
-  }
-}`, dir, port, g.URL)
+  %[2]s
+}`, dir, directives)
 	file := filepath.Join(dir, "nginx.conf")
 	if err := os.WriteFile(file, []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
@@ -179,7 +185,6 @@ http {
 		_ = cmd.Process.Signal(os.Interrupt)
 		_ = cmd.Wait()
 	})
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
 	eventually(t, "nginx listens", func() bool {
 		c, err := net.Dial("tcp", addr)
 		if err == nil {
@@ -187,7 +192,6 @@ http {
 		}
 		return err == nil
 	})
-	return "http://" + addr
 }
 
 // eventSourceAnswer asks for an event stream as an EventSource does.

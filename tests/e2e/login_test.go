@@ -115,6 +115,7 @@ func TestLoginByURL(t *testing.T) {
 
 	t.Run("all routes of both nodes share one request", func(t *testing.T) {
 		a, b, cookie := a.For(t), b.For(t), app.set("theme=dark; app=secret-of-ana", "ana")
+		const agent = "User-Agent: Go-http-client/1.1" // all requests are one browser's
 		var storm sync.WaitGroup
 		for i := range 20 {
 			storm.Go(func() {
@@ -132,7 +133,7 @@ func TestLoginByURL(t *testing.T) {
 		subscribe(t, a, "/events", cookie).expect(t, "hello")
 		subscribePushByCookie(t, a, service, cookie)
 		for _, g := range []*gatewaytest.Gateway{a, b} {
-			s, hello := connect(t, g, dialOptions{header: []string{cookie, g.Origin()}})
+			s, hello := connect(t, g, dialOptions{header: []string{cookie, agent, g.Origin()}})
 			a.Publish("ana", "1")
 			if s.expect(t, "notification"); hello.Ticket != "" {
 				t.Error("hello has a ticket")
@@ -145,7 +146,7 @@ func TestLoginByURL(t *testing.T) {
 		app.expectCalls(t, cookie, 1)
 		rdb := r.Client()
 		defer rdb.Close()
-		if entry := rdb.Get(t.Context(), "cache:login:"+sessions.Handle("theme=dark; app=secret-of-ana")).Val(); !strings.Contains(entry, `"ana"`) {
+		if entry := rdb.Get(t.Context(), "cache:login:"+sessions.Handle("theme=dark; app=secret-of-ana\n"+agent+"\nX-Forwarded-For: 127.0.0.1")).Val(); !strings.Contains(entry, `"ana"`) {
 			t.Errorf("the cache has %q", entry)
 		}
 		all := a.Log() + b.Log() + a.Admin("/explain.json?user=ana").Body

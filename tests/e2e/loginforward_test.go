@@ -55,7 +55,7 @@ func TestTheLoginRouteGetsTheForwardedHeaders(t *testing.T) {
 		t.Errorf("the subscription of the cookies is not active: %s", a.Body)
 	}
 
-	for name, setting := range map[string]string{"nothing is forwarded": "HERALD_TRUSTED_PROXIES=127.0.0.1", "the proxy is not trusted": forward} {
+	for name, setting := range map[string]string{"origin and host are not forwarded": "HERALD_TRUSTED_PROXIES=127.0.0.1", "the proxy is not trusted": forward} {
 		g, url := loginNode(t, route, allowed, setting)
 		for i := range 3 {
 			expectGet(t, g, "/inbox", 401, browser(host, page, fmt.Sprint("Cookie: visitor=", i))...)

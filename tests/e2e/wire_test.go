@@ -107,6 +107,11 @@ func dial(addr string, o dialOptions) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
+	return upgrade(conn, addr, o)
+}
+
+// upgrade is dial on an open connection.
+func upgrade(conn net.Conn, addr string, o dialOptions) (_ *socket, err error) {
 	if o.tls != nil {
 		conn = tls.Client(conn, o.tls)
 	}

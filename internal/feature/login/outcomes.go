@@ -30,7 +30,7 @@ var outcomeTexts = [...]struct {
 	admitted: {label: "admitted"},
 	refused:  {label: "refused"},
 	redirected: {"redirected", notLoggedIn,
-		"redirects are not followed: if this visitor was logged in, check the URL's final slash; if the app redirects to HTTPS, set HERALD_AUTH_FORWARD=proto", true},
+		"redirects are not followed: if this visitor was logged in, check the URL's final slash; if the app redirects to HTTPS, set HERALD_AUTH_FORWARD=agent,address,proto", true},
 	noID:       {"no_id", notLoggedIn, "if this visitor was logged in, check HERALD_AUTH_USER_PATH", true},
 	unreadable: {"unreadable", notLoggedIn, "the route must respond with JSON that has the user id at HERALD_AUTH_USER_PATH", false},
 	failed:     {"failed", "HERALD_AUTH_URL has failed", "requests get 503, and open connections stay", false},
@@ -87,7 +87,7 @@ func (s *outcomes) noteRefusal(o outcome) {
 	n := s.streak.Add(1)
 	if (n >= suspiciousLater || n >= suspiciousAtFirst && !s.proven.Load()) && s.streakDue.Allow() {
 		s.log.Warn("HERALD_AUTH_URL admits nobody", "lookups", n, "last", outcomeTexts[o].label,
-			"advice", "if these visitors were logged in, the app may need more than their cookies: see HERALD_AUTH_FORWARD in docs/login-cookies.md; behind a proxy, proto and host also need HERALD_TRUSTED_PROXIES")
+			"advice", "if these visitors were logged in, the app may need more than their cookies: see HERALD_AUTH_FORWARD in docs/login-cookies.md; behind a proxy, address, proto and host also need HERALD_TRUSTED_PROXIES")
 	}
 }
 

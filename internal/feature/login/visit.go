@@ -13,15 +13,19 @@ import (
 // several times.
 
 // Forward lists what the app gets beside the cookies (HERALD_AUTH_FORWARD).
-type Forward struct{ Origin, Proto, Host, Agent bool }
+type Forward struct{ Origin, Proto, Host, Agent, Address bool }
 
-// ParseForward reads the names of Forward's fields, in lower case.
+// ParseForward reads the names of Forward's fields, in lower case, or "off" for none.
 func ParseForward(names []string) (f Forward, _ error) {
-	fields := map[string]*bool{"origin": &f.Origin, "proto": &f.Proto, "host": &f.Host, "agent": &f.Agent}
+	if len(names) == 1 && strings.EqualFold(names[0], "off") {
+		return f, nil
+	}
+
+	fields := map[string]*bool{"origin": &f.Origin, "proto": &f.Proto, "host": &f.Host, "agent": &f.Agent, "address": &f.Address}
 	for _, name := range names {
 		field := fields[strings.ToLower(name)]
 		if field == nil {
-			return Forward{}, fmt.Errorf("%q is not one of origin, proto, host and agent", name)
+			return Forward{}, fmt.Errorf("%q is not one of agent, address, origin, proto and host; to send only cookies, set off alone", name)
 		}
 		*field = true
 	}
@@ -33,9 +37,9 @@ func ParseForward(names []string) (f Forward, _ error) {
 // in stream.Admission.Cookies.
 type Visit string
 
-// Visit describes a request by its headers and its own scheme://host. It returns "" if there are no
-// cookies. The caller must check the Origin before a lookup.
-func (c *Checker) Visit(header func(name string) []string, self string) Visit {
+// Visit describes a request by its headers, its own scheme://host, and the client's address, which is "" if it is
+// unknown. It returns "" if there are no cookies. The caller must check the Origin before a lookup.
+func (c *Checker) Visit(header func(name string) []string, self, address string) Visit {
 	v := CookieHeader(header("Cookie"))
 	if v == "" {
 		return ""
@@ -51,6 +55,7 @@ func (c *Checker) Visit(header func(name string) []string, self string) Visit {
 		add(f.Proto, "X-Forwarded-Proto", scheme)
 		add(f.Host, "X-Forwarded-Host", host)
 		add(f.Agent, "User-Agent", strings.Join(header("User-Agent"), " "))
+		add(f.Address, "X-Forwarded-For", address)
 	}
 	return Visit(v)
 }
@@ -61,12 +66,22 @@ func (v Visit) Device() string {
 	return sessions.Handle(cookies)
 }
 
-// Site identifies the forwarded headers. It is "" if there are none.
+// Site identifies the forwarded headers that describe the page. It is "" if there are none.
+//
+// A browser changes its address and User-Agent between subscribing and logging out, so Site leaves them out. But
+// stored subscriptions of a list with agent and without address have the User-Agent in their Site.
 func (v Visit) Site() string {
-	if _, lines, ok := strings.Cut(string(v), "\n"); ok {
-		return sessions.Handle(lines)
+	text, _, hasAddress := strings.Cut(string(v), "\nX-Forwarded-For: ")
+	if hasAddress {
+		text, _, _ = strings.Cut(text, "\nUser-Agent: ")
 	}
-	return ""
+
+	_, lines, ok := strings.Cut(text, "\n")
+	if !ok {
+		return ""
+	}
+
+	return sessions.Handle(lines)
 }
 
 // key names the cached result, which therefore holds only for the same cookies and forwarded headers.
@@ -80,6 +95,9 @@ func (v Visit) header() http.Header {
 	for _, line := range lines[1:] {
 		name, value, _ := strings.Cut(line, ": ")
 		h.Set(name, value)
+	}
+	if h.Get("X-Forwarded-For") == "" {
+		h.Del("X-Forwarded-For")
 	}
 	return h
 }
