@@ -171,7 +171,7 @@ func (x explainCommand) askEach(cfg *app.Config, gateways []record, transport *h
 		case errors.Is(err, errNoSingleUser):
 			return complain(fmt.Errorf("%w (asked %s)", err, gateway.describe()), 2)
 		case errors.Is(err, errNeedsKey):
-			return x.readDirectly(cfg, fmt.Errorf("%s %w", gateway.describe(), err), w)
+			return x.readDirectly(cfg, fmt.Errorf("asked %s: %w", gateway.describe(), err), w)
 		case err != nil:
 			failed = errors.Join(failed, err)
 		case status != http.StatusOK:
@@ -187,7 +187,7 @@ func (x explainCommand) askEach(cfg *app.Config, gateways []record, transport *h
 	return complain(fmt.Errorf("%w; name the operators' listener of a running gateway with --admin-listen", failed), 1)
 }
 
-var errNeedsKey = errors.New("needs an API key: give one with the scope timeline or support in --api-key or HERALD_API_KEYS")
+var errNeedsKey = errors.New("it needs an API key: give one with the scope timeline or support in --api-key or HERALD_API_KEYS")
 
 // runningAdmins returns the gateways that run here and have an admin listener.
 func runningAdmins() (gateways []record) {
