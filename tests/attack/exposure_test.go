@@ -27,8 +27,8 @@ func testExposure(t *testing.T, g *target) {
 		row{"as a proxy", g.get("http://169.254.169.254/latest/meta-data/"), "404 not_found"},
 	))
 	for _, path := range []string{"/user", "/explain.json"} { // which show what an operator has copied from somewhere
-		a := g.For(t).Admin(path + "?user=" + url.QueryEscape("<script>"+marker))
-		if strings.Contains(a.Body, "<script>"+marker) || a.Header.Get("X-Content-Type-Options") != "nosniff" {
+		a := g.For(t).Admin(path + "?user=" + url.QueryEscape("<script>pasted")) // not marker: the audit log names the user
+		if strings.Contains(a.Body, "<script>pasted") || a.Header.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%s repeats a tag: %.300s", path, a.Body)
 		}
 	}
