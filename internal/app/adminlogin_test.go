@@ -26,7 +26,7 @@ func startWithKeyPerScope(t *testing.T, login string) *apptest.Gateway {
 		keys += "," + scope + ":" + secretOfScope(scope) + ":" + scope
 	}
 
-	return apptest.Start(t, "HERALD_API_KEYS="+keys, "HERALD_ADMIN_LOGIN="+login, "HERALD_DEMO=off")
+	return apptest.Start(t, "HERALD_API_KEYS="+keys, "HERALD_ADMIN_LOGIN="+login, "HERALD_DEMO=off", "HERALD_JWT_BACKENDS=*")
 }
 
 func tokenWithScope(scope string) string {
