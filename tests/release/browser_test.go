@@ -61,7 +61,7 @@ func compareInABrowser(t *testing.T, r gatewaytest.Release) {
 	}
 	old, today := next("the release's client"), next("today's client")
 	if old != nil && today != nil {
-		requireAll(t, r.Version, old, today)
+		requireKept(t, r, "browser", old, today)
 	}
 }
 

@@ -110,7 +110,7 @@ func compareClientExports(t *testing.T, r gatewaytest.Release, withReact bool) {
 		}
 		return map[string]any{"files": files, "modules": decode(string(output(t, cmd)))}
 	}
-	requireAll(t, "herald-client", observe(r.Dir(t)), observe(top))
+	requireKept(t, r, "herald-client", observe(r.Dir(t)), observe(top))
 }
 
 var (
@@ -179,9 +179,33 @@ func compareClientTypes(t *testing.T, r gatewaytest.Release) {
 		"--moduleResolution", "bundler", "--lib", "es2022,dom", "app.ts")
 	cmd.Dir = project
 	if out, err := cmd.CombinedOutput(); err != nil {
-		for i, line := range slices.Backward(lines) {
-			out = []byte(strings.ReplaceAll(string(out), fmt.Sprintf("app.ts(%d,", i+1), line+"\n  (column "))
+		if len(out) == 0 {
+			t.Fatalf("tsc: %v", err)
 		}
-		t.Errorf("tsc: %v\n%s", err, out)
+		reportDifferences(t, r, typeErrors(string(out), lines)...)
+	}
+}
+
+// typeError matches one error of tsc with its indented details.
+var typeError = regexp.MustCompile(`(?m)^.+(\n .*)*`)
+
+// typeErrors splits the output of tsc into its errors. Each begins with the line of app.ts that has caused it.
+func typeErrors(out string, lines []string) []string {
+	list := typeError.FindAllString(out, -1)
+	for i, text := range list {
+		var number int
+		if _, err := fmt.Sscanf(text, "app.ts(%d,", &number); err == nil {
+			list[i] = lines[number-1] + "\n" + text
+		}
+	}
+	return list
+}
+
+// A break that excuses one error must not hide the next.
+func TestEachTypeErrorIsADifferenceOfItsOwn(t *testing.T) {
+	got := typeErrors("app.ts(2,6): error A\n  detail\napp.ts(1,6): error B\nerror C\n", []string{"one", "two"})
+	want := []string{"two\napp.ts(2,6): error A\n  detail", "one\napp.ts(1,6): error B", "error C"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

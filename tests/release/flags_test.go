@@ -48,14 +48,11 @@ func compareFlags(t *testing.T, r gatewaytest.Release, pkg, today string) {
 	tried := map[string]bool{}
 	for _, command := range commands(t, old) {
 		flags := flagsOf(t, old, command)
-		args := []string{command}
-		for _, f := range slices.Sorted(maps.Keys(flags)) {
-			args = append(args, flags[f].example(f))
-		}
-		if out, code := runProgram(t, today, append(args, "--help")...); code != 0 {
-			t.Errorf("%s %s: %s", name, command, lastLine(out))
+		if out, code := runProgram(t, today, command, "--help"); code != 0 {
+			reportDifferences(t, r, name+" "+command+" is missing: "+lastLine(out))
 			continue
 		}
+		reportDifferences(t, r, rejectedFlags(t, name, today, command, flags)...)
 		listed := flagsOf(t, today, command)
 		if name == "gateway" { // every command accepts the settings, but only serve lists them all
 			maps.Copy(listed, flagsOf(t, today, "serve"))
@@ -65,22 +62,44 @@ func compareFlags(t *testing.T, r gatewaytest.Release, pkg, today string) {
 				continue
 			}
 			tried[f] = true
-			requireAll(t, name+" "+f+" variables", set(was.variables...), set(listed[f].variables...))
+			requireKept(t, r, name+" "+f+" variables", set(was.variables...), set(listed[f].variables...))
 			for _, tag := range oldTags[f] {
-				checkDefault(t, name+" "+f, tag.Get("default"), tags[f])
+				checkDefault(t, r, name+" "+f, tag.Get("default"), tags[f])
 				if tag.Get("enum") != "" {
-					requireAll(t, name+" "+f+" choices", choices(t, old, command, f), choices(t, today, command, f))
+					requireKept(t, r, name+" "+f+" choices", choices(t, old, command, f), choices(t, today, command, f))
 				}
 			}
 		}
 	}
 }
 
-func checkDefault(t *testing.T, flag, was string, today []reflect.StructTag) {
+// rejectedFlags returns a difference for each flag that a program's command does not accept.
+func rejectedFlags(t *testing.T, name, program, command string, flags map[string]listedFlag) (list []string) {
+	t.Helper()
+	var args []string
+	for _, f := range slices.Sorted(maps.Keys(flags)) {
+		args = append(args, flags[f].example(f))
+	}
+	together, code := runProgram(t, program, slices.Concat([]string{command}, args, []string{"--help"})...)
+	if code == 0 {
+		return nil
+	}
+	for _, arg := range args {
+		if out, code := runProgram(t, program, command, arg, "--help"); code != 0 {
+			list = append(list, name+" "+arg+" is rejected by "+command+": "+lastLine(out))
+		}
+	}
+	if list == nil {
+		return []string{name + " " + command + " rejects its flags together: " + lastLine(together)}
+	}
+	return list
+}
+
+func checkDefault(t *testing.T, r gatewaytest.Release, flag, was string, today []reflect.StructTag) {
 	t.Helper()
 	same := func(tag reflect.StructTag) bool { return tag.Get("default") == was }
 	if was != "" && was != "0" && !slices.ContainsFunc(today, same) && !slices.Contains(newDefaults, flag+"="+was) {
-		t.Errorf("%s: the default is no longer %s", flag, was)
+		reportDifferences(t, r, flag+": the default is no longer "+was)
 	}
 }
 

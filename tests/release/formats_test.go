@@ -89,7 +89,7 @@ func readFormat(t *testing.T, r gatewaytest.Release, today, archive string) {
 				got := decode(encode(t, withMarkedShapes(p.generalize("", p.steps))))
 				for _, line := range missing(p.user, withShapes(want.Responses[p.user]), withShapes(got)) {
 					if !isAnnounced(r, line) {
-						t.Error(line)
+						reportDifferences(t, r, line)
 					}
 				}
 			}
@@ -118,6 +118,7 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 		clock.Set(ahead) // before the data is loaded, or it would expire
 		writeFile(t, filepath.Join(server.Dir(), snapshotName), readFile(t, dir, snapshotName))
 		server.Restart()
+		s.redis = server.Client()
 		s.settings = append(settings(r, server.URL(), s.backend), clockSetting(ahead))
 	case "export":
 		s.startRedis(t, redistest.OneServer)

@@ -13,7 +13,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// announced matches the differences from a release that the changelog lists as changes.
+// announced matches the differences from an older release that the changelog lists as changes. New ones go into breaks.
 var announced = map[string]*regexp.Regexp{
 	// /events is no-cache, no-transform. HERALD_CONNECT_LIMIT counts only rejected credentials.
 	"0.1.0": regexp.MustCompile(`^(connecting|log) > .* > Cache-Control > no-store |^(errors > (no upgrade|origin)|pages > demo) > headers > (X-)?Ratelimit`),
@@ -142,7 +142,7 @@ func compareRuns(t *testing.T, r gatewaytest.Release, topology redistest.Topolog
 	}
 	for i, got := range recorded {
 		for _, name := range slices.Sorted(maps.Keys(got.scenes)) {
-			for _, line := range missing(name, want.scenes[name], got.scenes[name]) {
+			for _, line := range unexcused(breaks, r, missing(name, want.scenes[name], got.scenes[name])) {
 				// On a busy machine the limiter of 0.1.0 times out, and sends no headers.
 				slow := r.Before("0.2.0") && runs[i].name != "today" && strings.Contains(line, "Ratelimit")
 				if runs[i].storage != sharedRedis && announcedLimit.MatchString(line) {

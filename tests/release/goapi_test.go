@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -22,24 +23,28 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// Programs that import the packages outside internal/ still compile.
+// Programs that import the public packages still compile.
 func TestGoAPI(t *testing.T) { lastRelease(t, compareGoAPI) }
 
 func TestIntegrationGoAPI(t *testing.T) { olderReleases(t, "0.2.0", compareGoAPI) }
 
-// notImported matches the packages that are not for other modules. scripts/lastrelease.sh has the same pattern.
-var notImported = regexp.MustCompile(`/internal/|^herald/(tests|examples|scripts)(/|$)`)
+// publicPackages are the packages that the manual shows. No other package's API is promised.
+var publicPackages = []string{"./sdk", "./limiter", "./sessions", "./patterns/cache", "./patterns/lock", "./patterns/idempotent"}
 
 func compareGoAPI(t *testing.T, r gatewaytest.Release) {
-	old := publicPackages(t, func(args ...string) *exec.Cmd {
-		return r.Go(t, "list", args...)
-	})
+	args := []string{"-export", "-json=ImportPath,Export"}
+	for _, pkg := range publicPackages {
+		if _, err := os.Stat(filepath.Join(r.Dir(t), pkg)); err == nil { // the first releases lack some
+			args = append(args, pkg)
+		}
+	}
 
-	checkPins(t, r, old)
+	today := exec.Command("go", append([]string{"list"}, args...)...)
+	today.Dir = top
 
-	for _, change := range incompatibleWith(pinsOf(t, r), old, checkoutAPI(t)) {
+	for _, change := range incompatible(load(t, r.Go(t, "list", args...)), load(t, today)) {
 		if !r.Before("0.4.0") || !widened(change) {
-			t.Error(change)
+			reportDifferences(t, r, change)
 		}
 	}
 }
@@ -57,40 +62,6 @@ var internalDir = regexp.MustCompile(`herald/internal/(\w+/)*`)
 func widened(change string) bool {
 	m := changedMethod.FindStringSubmatch(internalDir.ReplaceAllString(change, ""))
 	return m != nil && m[2] == strings.Replace(m[1], "(context.Context, github.com/redis/go-redis/v9.UniversalClient,", "(context.Context, redisx.Commands,", 1)
-}
-
-// checkoutAPI returns the public packages of the checkout.
-func checkoutAPI(t *testing.T) []*types.Package {
-	t.Helper()
-
-	return publicPackages(t, func(args ...string) *exec.Cmd {
-		list := exec.Command("go", append([]string{"list"}, args...)...)
-		list.Dir = top
-		return list
-	})
-}
-
-// publicPackages loads the packages that other modules can import. list runs go list in the module.
-func publicPackages(t *testing.T, list func(args ...string) *exec.Cmd) []*types.Package {
-	t.Helper()
-
-	var paths []string
-	listed := output(t, list("-find", "-f", "{{.Name}} {{.ImportPath}}", "./..."))
-
-	for line := range strings.Lines(string(listed)) {
-		name, importPath, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if name != "main" && !notImported.MatchString(importPath) {
-			paths = append(paths, importPath)
-		}
-	}
-
-	if len(paths) == 0 {
-		t.Fatal("the module has no public package")
-	}
-
-	args := append([]string{"-export", "-json=ImportPath,Export"}, paths...)
-
-	return load(t, list(args...))
 }
 
 // load reads the packages that go list -export has compiled.
@@ -113,11 +84,9 @@ func load(t *testing.T, list *exec.Cmd) (packages []*types.Package) {
 	return packages
 }
 
-func incompatible(old, today []*types.Package) []string { return incompatibleWith(nil, old, today) }
-
-// incompatibleWith returns the changes that break what the old packages offer.
-func incompatibleWith(pinned pins, old, today []*types.Package) (list []string) {
-	for _, change := range apidiff.Changes(merge(old, pinned), merge(today, nil)).Changes {
+// incompatible returns the changes that break what the old packages offer.
+func incompatible(old, today []*types.Package) (list []string) {
+	for _, change := range apidiff.Changes(merge(old), merge(today)).Changes {
 		if !change.Compatible {
 			list = append(list, change.Message)
 		}

@@ -8,10 +8,14 @@
 // skip those that the clone lacks, even with CI=true; `git fetch --unshallow` gets the history.
 //
 // The comparison covers routes, frames, webhooks, metrics, commands, flags, OpenAPI with its tags, the Go and browser APIs,
-// the SDKs, export files, stored data and queued messages. Everything that a release exports in Go keeps working.
-// So does what 0.7.0 exposed of internal types, as listed in pinned.txt; their later methods and fields are not offered
-// to programs. Types may move behind aliases, and internal packages may move. A test fails if the offered API exposes
-// a further internal type.
+// the SDKs, export files, stored data and queued messages. In Go it covers the publicPackages of goapi_test.go, with the
+// fields and methods of the types that they expose. Types may move behind aliases, and other packages may move.
+//
+// To break a release on purpose, add an entry to breaks in breaks_test.go. It has a pattern for the differences that
+// the tests report, which excuses them in every comparison, and the heading of its step under "Upgrade steps" in the
+// Unreleased section of CHANGELOG.md. A test fails if that step is missing, or does not say whether to take it
+// "before", "with" or "after the new program". If the break stops a scene, make the scene follow the step. Keep the
+// entry after the next release, because older releases and their recorded responses still differ.
 //
 // The CI stage `.ci/run releases` runs this package, including its TestIntegration… tests; `make test` does not.
 // The plain tests check the last release, which is built from last/herald.tar.gz and needs no history. Its data

@@ -10,9 +10,9 @@ import (
 // merge copies the API of several packages of Herald into one package, with names such as
 // "Herald/broker.Options". apidiff follows a type to its new name only within a package; of a type from
 // another package it compares the name alone. After merge, a type that moves behind an alias is
-// no change, and a change to an internal type that the API exposes is one. What is not offered becomes unexported.
-func merge(packages []*types.Package, pinned pins) *types.Package {
-	m := merger{into: types.NewPackage("herald", "herald"), pinned: pinned, copies: map[types.Type]types.Type{}}
+// no change, and a change to an internal type that the API exposes is one.
+func merge(packages []*types.Package) *types.Package {
+	m := merger{into: types.NewPackage("herald", "herald"), copies: map[types.Type]types.Type{}}
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
 			if o := p.Scope().Lookup(name); o.Exported() {
@@ -25,7 +25,6 @@ func merge(packages []*types.Package, pinned pins) *types.Package {
 
 type merger struct {
 	into   *types.Package
-	pinned pins
 	copies map[types.Type]types.Type // of named types and type parameters
 }
 
@@ -113,33 +112,11 @@ func (m merger) named(t *types.Named) types.Type {
 	c := types.NewNamed(types.NewTypeName(token.NoPos, m.into, mergedName(t.Obj()), nil), nil, nil)
 	m.copies[t] = c
 	c.SetTypeParams(m.typeParams(t.TypeParams()))
-	c.SetUnderlying(m.underlying(t))
+	c.SetUnderlying(m.copy(t.Underlying()))
 	for f := range t.Methods() {
-		c.AddMethod(types.NewFunc(token.NoPos, m.into, m.memberName(t, f), m.signature(f.Signature(), f.Signature().Recv())))
+		c.AddMethod(types.NewFunc(token.NoPos, m.into, f.Name(), m.signature(f.Signature(), f.Signature().Recv())))
 	}
 	return c
-}
-
-// underlying keeps the fields that are not offered, because they decide whether a struct is comparable.
-func (m merger) underlying(t *types.Named) types.Type {
-	fields, isStruct := t.Underlying().(*types.Struct)
-	if !isStruct {
-		return m.copy(t.Underlying())
-	}
-
-	return types.NewStruct(each(fields.Fields(), func(f *types.Var) *types.Var {
-		embedded := f.Embedded() && m.pinned.offers(t, f)
-
-		return types.NewField(token.NoPos, m.into, m.memberName(t, f), m.copy(f.Type()), embedded)
-	}), nil)
-}
-
-func (m merger) memberName(owner *types.Named, member types.Object) string {
-	if !m.pinned.offers(owner, member) {
-		return "unoffered" + member.Name()
-	}
-
-	return member.Name()
 }
 
 func (m merger) signature(s *types.Signature, receiver *types.Var) *types.Signature {

@@ -25,7 +25,7 @@ func compareOpenAPI(t *testing.T, r gatewaytest.Release) {
 		old = slices.DeleteFunc(old, func(promise string) bool { return strings.Contains(promise, " has the tag ") })
 	}
 
-	requireAll(t, "docs/openapi.yaml", set(old...), set(today...))
+	requireKept(t, r, "docs/openapi.yaml", set(old...), set(today...))
 }
 
 func loadOpenAPI(t *testing.T, file string) *openapi.Document {

@@ -264,6 +264,11 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 		call("updatePreferences", user+`,{"timezone":"Asia/Tokyo","emailSchedule":{"a":"90m"}}`)
 	}
 
+	if !p.release.Before("0.13.0") {
+		result("createSession", user+`,{}`)
+		call("logoutUser", user)
+	}
+
 	var sent any
 	await.True(p.t, p.user+" > a webhook", func() (ok bool) { sent, ok = p.backend.signed.Load(p.user); return ok })
 	webhook, _ := json.Marshal(sent) // strings cannot fail
@@ -290,5 +295,5 @@ func comparePythonAPI(t *testing.T, r gatewaytest.Release) {
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(root, "sdk/python/src"))
 		return decode(string(output(t, cmd)))
 	}
-	requireAll(t, "herald_sdk", observe(r.Dir(t)), observe(top))
+	requireKept(t, r, "herald_sdk", observe(r.Dir(t)), observe(top))
 }
