@@ -24,7 +24,7 @@ const (
 )
 
 // scenesWithMoreNodes cannot play on a data directory, which has one gateway.
-var scenesWithMoreNodes = []string{"pausing", "login", "queues", "failing", "backpressure", "held", "withdrawn", "remembering", "shortening", "disbanded", "stopped"}
+var scenesWithMoreNodes = []string{"pausing", "login", "queues", "failing", "backpressure", "held", "withdrawn", "remembering", "shortening", "disbanded", "stopped", "reserve"}
 
 // dataRuns returns the plays in which today's program gets a release's data directory and backup file.
 func dataRuns(r gatewaytest.Release, old, today string) []run {

@@ -26,6 +26,9 @@ var transient = regexp.MustCompile(`canary|presence|reported|reporting|^herald:|
 // retryList matches the lists of queues whose timers are in a sorted set. Only a retry passes through them.
 var retryList = regexp.MustCompile(`^(mobile1:\w+|push:sessions|digests1|postponed2?|retention):\{shard\}:<delay>$`)
 
+// inheritedQueue matches the keys that releases since 0.13.0 read but never fill. TestStoredFormats has older data.
+var inheritedQueue = regexp.MustCompile(`^(fallback[23]:\{shard\}:<delay>|schedule:\{shard\}:due2)$`)
+
 // lasting are the keys that transient matches, but that the next gateway needs.
 var lasting = []string{"herald:retention:policy", "herald:retention:pending1"}
 
@@ -52,6 +55,9 @@ func keyRows(t *testing.T, r gatewaytest.Release) map[string]keyDoc {
 	}
 	rows := map[string]keyDoc{}
 	for _, m := range keyRow.FindAllStringSubmatch(readFile(t, filepath.Join(r.Dir(t), page)), -1) {
+		if !r.Before("0.13.0") && inheritedQueue.MatchString(m[1]) {
+			continue
+		}
 		isTransient := transient.MatchString(m[1]) || retryList.MatchString(m[1])
 		if !isTransient || slices.Contains(lasting, m[1]) {
 			rows[m[1]] = keyDoc{word.FindAllString(m[2], -1), m[3]}

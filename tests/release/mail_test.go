@@ -23,6 +23,7 @@ import (
 type mailbox struct {
 	URL      string
 	newest   sync.Map // receivedEmail by recipient
+	subjects arrivals
 	failures sync.Map // the reply to RCPT, by recipient
 }
 
@@ -83,6 +84,7 @@ func (m *mailbox) serve(c *textproto.Conn) {
 			if err != nil {
 				return
 			}
+			m.subjects.add(to, message.Header.Get("Subject"))
 			m.newest.Store(to, receivedEmail{message.Header, partsOf(message)})
 		}
 	}

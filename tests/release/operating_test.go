@@ -45,9 +45,8 @@ var operatingScenes = []scene{
 		for _, path := range []string{"/health", "/health/live", "/health/ready", "/health/redis"} {
 			p.record(path, shape{decode(p.send("GET "+path, "").Body)})
 		}
-		for _, path := range []string{"/", "/debug/pprof/"} {
-			p.record("admin "+path, p.g.Admin(path).Status)
-		}
+		p.record("admin /", p.g.Admin("/").Status)
+		p.record("admin /debug/pprof/", p.sendToAdmin("GET /debug/pprof/", "", operatorLogin).Status)
 		// The figures have the log's last warning. Without this one, it depends on the load whether there is any.
 		p.send("GET /inbox", "", "Cookie: sid=0123456789abcdef", "X-Forwarded-For: 127.0.0.2")
 		var stats string
@@ -66,8 +65,8 @@ var operatingScenes = []scene{
 	}},
 	{"support", "0.2.0", func(p *player) func() {
 		id := p.publish("missed")
-		p.record("/user", p.g.Admin("/user").Status)
-		p.record("/log-level", p.g.Admin("/log-level").Body)
+		p.record("/user", p.sendToAdmin("GET /user", "", operatorLogin).Status)
+		p.record("/log-level", p.sendToAdmin("GET /log-level", "", operatorLogin).Body)
 		var nodes string
 		await.True(p.t, "the node's figures", func() bool { // a node that responds late is listed without them
 			nodes = p.g.Admin("/nodes.json").Body
@@ -124,6 +123,7 @@ var operatingScenes = []scene{
 		return nil
 	}},
 	{"admin-login", "0.8.0", playAdminLogin},
+	{"session-redis", "0.13.0", playSessionRedis},
 	{"sending", "0.9.0", playSendingCommand},
 	{"data", "0.5.0", playDataCommands},
 	{"draining", "0.1.0", func(p *player) func() {

@@ -29,7 +29,7 @@ var outcomeScenes = []scene{
 			p.call("second page", "GET /failures?channel=email&before="+url.QueryEscape(cursor), "", key)
 			p.rejected("wrong scope", "GET /failures", "", "Authorization: Bearer "+presenceKey)
 
-			p.record("admin page", p.g.Admin("/failures").Status)
+			p.record("admin page", p.sendToAdmin("GET /failures", "", operatorLogin).Status)
 			p.record("admin list", p.adminWithKey("GET /failures.json?channel=email", key))
 
 			p.call("erase", "DELETE /users/$user", "", key)

@@ -179,6 +179,7 @@ type backend struct {
 	channelSetting   string   // declares the custom channel
 	pagerSetting     string   // also declares a channel with a maxLength
 	customMessages   sync.Map // the newest customMessage by user
+	customBodies     arrivals // of all custom messages
 	failedMessageIDs sync.Map // by user: the ID of the last request that has failed
 }
 
@@ -213,12 +214,14 @@ func startBackend(t *testing.T) *backend {
 		}
 		event, _ := decode(string(body)).(map[string]any)
 		data, _ := event["data"].(map[string]any)
-		if strings.HasPrefix(fmt.Sprint(data["userId"]), "outbox") && !b.replaced.Load() {
+		failsForNow := strings.HasPrefix(fmt.Sprint(data["userId"]), "outbox") && !b.replaced.Load()
+		if failsForNow || data["userId"] == unreachableUser {
 			b.failedMessageIDs.Store(data["userId"], r.Header.Get("webhook-id"))
 			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
 		if event["type"] == "channel.message" {
+			b.customBodies.add(fmt.Sprint(data["userId"]), string(body))
 			b.customMessages.Store(data["userId"], customMessage{r.Header, string(body)})
 			return
 		}

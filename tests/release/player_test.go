@@ -138,7 +138,8 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 // scenes returns those that the run can play with a release.
 func (run run) scenes(r gatewaytest.Release) []scene {
 	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
-		supportScenes, floodScenes, emailScenes(), stepScenes(), bookingScenes(), storedScenes)
+		supportScenes, floodScenes, emailScenes(), stepScenes(), bookingScenes(), logoutScenes, fairnessScenes, orderScenes,
+		storedScenes)
 	if run.all {
 		scenes = slices.Concat(wireScenes, operatingScenes, programScenes, scenes)
 	}
@@ -261,6 +262,9 @@ func (s *stage) launch(t *testing.T, more ...string) *gatewaytest.Gateway {
 	own := []string{"HERALD_REDIS_TIMEOUT=5s"} // for a busy machine
 	if s.release.Before("0.2.0") && s.program != gatewaytest.Build(t) {
 		own = []string{"HERALD_DRAIN_DELAY", "HERALD_REDIS_TIMEOUT"} // Launch sets them, and 0.1.0 has neither
+	}
+	if !s.release.Before("0.13.0") || s.program == gatewaytest.Build(t) {
+		own = append(own, "HERALD_JWT_BACKENDS=job,desk") // the scenes' tokens with scopes
 	}
 	g := gatewaytest.Launch(t, s.program, slices.Concat(s.settings, own, more)...)
 	g.AwaitReady()

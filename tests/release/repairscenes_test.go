@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"strings"
 
-	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
 )
 
@@ -74,7 +73,7 @@ var repairScenes = []scene{
 			p.awaitSent(id, "webpush")
 			p.timeline("timeline", id)
 
-			p.record("failures page", p.adminWithKey("POST /resend?user=resent&channel=webpush&notification="+id, "Herald-Key: "+gatewaytest.Key))
+			p.record("failures page", p.adminWithKey("POST /resend?user=resent&channel=webpush&notification="+id, operatorLogin))
 			p.record("second push", decode(browser.Await(p.t, 2).Payload))
 		}
 	}},

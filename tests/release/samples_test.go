@@ -244,6 +244,12 @@ var samples = []sample{
 	endedIntervalSample,
 	longPauseSample,
 	shortMessageSample,
+	logoutSample,
+	droppedEventsSample,
+	webhookSourcesSample,
+	fileReserveSample,
+	orderedInvitationsSample,
+	orderedTextsSample,
 	{"outbox", "0.2.0", func(p *player, _ map[string]string) {
 		id := p.publish("rejected", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	bySupport    = "Authorization: Bearer " + supportKey
-	supportLogin = "Herald-Key: " + supportKey // on the admin port
+	bySupport     = "Authorization: Bearer " + supportKey
+	supportLogin  = "Herald-Key: " + supportKey // on the admin port
+	operatorLogin = "Herald-Key: " + gatewaytest.Key
 
 	allEmailOff = `{"channels":{"*":{"email":false}}}`
 	emailAtOnce = `"fallback":{"after":"1s","via":["email"]}`
@@ -218,7 +219,7 @@ func playAdminLogin(p *player) func() {
 	for _, path := range []string{"/kinds", "/metrics", "/key.json", "/stats.json", "/explain.json?user=$user", "/failures.json", "/log-level"} {
 		p.record(path+" without a key", p.sendToAdmin("GET "+path, "").Status)
 		p.record(path+" for support", p.sendToAdmin("GET "+path, "", supportLogin).Status)
-		p.record(path+" without scopes", p.sendToAdmin("GET "+path, "", "Herald-Key: "+gatewaytest.Key).Status)
+		p.record(path+" without scopes", p.sendToAdmin("GET "+path, "", operatorLogin).Status)
 	}
 	p.admin("key", "GET /key.json", "")
 
