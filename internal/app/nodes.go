@@ -35,10 +35,7 @@ func nodes(g *Gateway) module.Module {
 // abilities returns what other nodes may ask for with membership.Requirement. Keep an ability for as long as the last
 // release asks for it, or its nodes take this one for an old node.
 func (g *Gateway) abilities() []string {
-	return []string{
-		g.cfg.permitsAbility(),
-		"intervals1", // release 0.12.0 asks for this before it accepts intervals, timezone, attachments and senders
-	}
+	return []string{g.cfg.permitsAbility()}
 }
 
 // HistoryNodes returns a retention.EnforcerOptions.Nodes.

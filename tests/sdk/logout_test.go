@@ -46,7 +46,7 @@ func logoutRetries(s *scene) {
 	s.ok("logoutUser", user).is(obj{"revoked": 1})
 	s.sent(2)
 
-	// Release 0.12.0 lacks the route, so its 404 is no success, even after an attempt that may have worked.
+	// A 404 means that the request has not reached the route. It is no success, even after an attempt that may have worked.
 	s.stub(problem(503, "unavailable"), problem(404, "not_found"))
 	s.fails("not_found", "logoutUser", user)
 	s.sent(2)

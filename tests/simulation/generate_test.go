@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"herald/internal/testing/gatewaytest"
 )
 
 // maxEvents keeps a bell and a timeline on one page.
@@ -101,7 +103,9 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 }
 
 // isCurrent reports whether the program under test has all features that lives use.
-func isCurrent() bool { return *releaseFlag == "" || *releaseFlag == "0.12.0" }
+func isCurrent() bool {
+	return *releaseFlag == "" || !gatewaytest.Release{Version: *releaseFlag}.Before("0.12.0")
+}
 
 // on reports whether this life has a feature, which is decided when it is first asked for.
 func (g *generator) on(feature string) bool {
