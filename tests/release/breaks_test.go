@@ -14,7 +14,14 @@ import (
 // breaks lists the deliberate changes that can stop a release's programs from working. For example:
 //
 //	{release: "0.13.0", step: "Set a shorter drain", excuses: `^gateway --drain: the default is no longer 20s$`},
-var breaks = []deliberateBreak{}
+var breaks = []deliberateBreak{
+	{release: "0.13.0", step: "List the backends that use a JWT"},
+	{release: "0.13.0", step: "Set your identity provider's audience"},
+	{release: "0.13.0", step: "Give people a key for the admin listener"},
+	{release: "0.13.0", step: "Check what your login route receives"},
+	{release: "0.13.0", step: "Keep your app's sessions below 1 MiB"},
+	{release: "0.13.0", step: "Expect a message for each workspace on custom channels"},
+}
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {
