@@ -207,7 +207,7 @@ func TestTokensWithoutWhatTheSettingsRequireAreRefused(t *testing.T) {
 		issuer, old, new string
 		want             string
 	}{
-		"another audience":       {"Auth0 access token", `"https://api.example.com"`, `"https://other.example.com"`, "token has the wrong audience"},
+		"another audience":       {"Auth0 access token", `"https://api.example.com"`, `"https://other.example.com"`, Detail(errAudience)},
 		"another client":         {"Cognito access token", `"client_id": "3n4b5urk1ft4fl3mg5e62d9ado"`, `"client_id": "x"`, "token's client_id is missing or not as required"},
 		"an id token":            {"Cognito access token", `"token_use": "access"`, `"token_use": "id"`, "token's token_use is missing or not as required"},
 		"no such claim":          {"Keycloak", `"azp"`, `"azp2"`, "token's azp is missing or not as required"},

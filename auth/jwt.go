@@ -33,7 +33,7 @@ var (
 	errNotYet     = refuse(ErrCredentials, "token not valid yet")
 	errFromFuture = refuse(ErrCredentials, "token issued in the future")
 	errIssuer     = refuse(ErrCredentials, "token has the wrong issuer")
-	errAudience   = refuse(ErrCredentials, "token has the wrong audience")
+	errAudience   = refuse(ErrCredentials, "token has the wrong audience: its aud is missing, or not in HERALD_JWT_AUDIENCE")
 	errNoKeys     = refuse(ErrCredentials, "no JWT is accepted here: set HERALD_JWT_KEYS, HERALD_JWKS_URL or HERALD_OIDC_ISSUER")
 )
 

@@ -121,7 +121,7 @@ function forget(reason = '') {
 async function identify(key) {
   const response = await send('key.json', {}, key);
   if (response.status === 429) return { rejection: 'The key was rejected, and too many wrong ones were tried. Check that you copied all of it.' };
-  if (response.status === 403) return { rejection: 'The key was rejected: Herald does not know it. Check that you copied all of it.' };
+  if (response.status === 403) return { rejection: 'The key was rejected: Herald does not know it. Check that you copied all of it, and that it is an API key and not a JWT.' };
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
 
   const found = await response.json();

@@ -184,6 +184,12 @@ func (x explainCommand) askEach(cfg *app.Config, gateways []record, transport *h
 			return 0
 		}
 	}
+
+	// A node's own settings name its listener, but that node may be down.
+	if gateways[0].Admin != inProcess && hasRedis(cfg) && !cfg.Flagged("admin-listen") {
+		return x.readDirectly(cfg, failed, w)
+	}
+
 	return complain(fmt.Errorf("%w; name the operators' listener of a running gateway with --admin-listen", failed), 1)
 }
 

@@ -110,8 +110,8 @@ const (
 	noAudience = "HERALD_JWT_AUDIENCE is not set, so your identity provider's tokens for other apps would open inboxes"
 
 	noAudienceAdvice = "set it, or HERALD_JWT_REQUIRE; gateway doctor --token suggests the value. " +
-		"It applies to every token, so first add aud to the tokens that your app signs itself. " +
-		"If the provider serves no other app, HERALD_JWT_AUDIENCE='*' accepts any audience"
+		"Both apply to every token, so first add aud or the required claims to the tokens that your app signs itself. " +
+		"HERALD_JWT_AUDIENCE='*' accepts any audience"
 )
 
 // host is the part of the address that log lines show.

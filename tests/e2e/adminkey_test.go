@@ -60,6 +60,13 @@ func TestExplainWorksWithANodesOwnSettings(t *testing.T) {
 					t.Errorf("exit code %d, want the user's mute and connection, and %q:\n%s", code, c.source, out)
 				}
 			}
+
+			g.Stop()
+
+			code, out := runExplain(t, []string{"ana"}, append(settings, inContainer)...)
+			if code != 0 || !strings.Contains(out, "lab.result") {
+				t.Errorf("while the node is down: exit code %d, want the user's mute:\n%s", code, out)
+			}
 		})
 	}
 }
