@@ -173,6 +173,12 @@ func TestIntegrationPushClickSkipsFramesAndOtherUsers(t *testing.T) {
 	bob.run(pushRouter + `; herald.mark = () => { window.marked = true; }; import("/client/push.js").then(() => { window.loaded = true; })`)
 	bob.await("push.js", `window.loaded === true`)
 
+	// Bob's login has ended Alice's subscription. She subscribes again while his tab stays open.
+	a.await("the end of the subscription", `push.state === "off" && !localStorage.subscription`)
+	a.nextDevice()
+	a.run(`void push.enable()`)
+	a.await("the new subscription", `push.state === "on"`)
+
 	a.clickPush("/bob#c3", "open /bob#c3")
 	bob.await("an untouched page", `!window.routed && !window.marked && !location.hash`)
 }

@@ -29,6 +29,35 @@ const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   }));
 }};
 
+/** Replaces each file that src/bundle.js shares with its exports from herald.js. */
+const shared = {name: 'shared', setup({onLoad}) {
+  const lines = readFileSync(join(here, 'src/bundle.js'), 'utf8').matchAll(/^export (\{.*\}) from '(.*)';$/gm);
+  const names = new Map([...lines].map(([, list, file]) => [join(here, 'src', file), list.replace(/(\w+) as (\$\w?)/g, '$2 as $1')]));
+
+  onLoad({filter: /\.js$/}, ({path}) => (names.has(path) ? {contents: `export ${names.get(path)} from 'herald-client';`} : null));
+}};
+
+/** States and events of the client's state machines that never leave their tab. They are both property names and strings. */
+const privateStates = [
+  'following', 'catchingUp', 'joining', 'leading', 'handingOver', 'yielding', 'resigning', 'detached', 'idle', 'left',
+  'lockGranted', 'lockLost', 'leaderOpen', 'leaderFailed', 'otherCredentials', 'behind', 'caughtUp', 'catchUpFailed', 'timeout', 'leave',
+  'greeted', 'rejected', 'revoked', 'otherUser', 'reconnecting', 'unknown', 'ended', 'start',
+];
+
+/**
+ * Has esbuild shorten those strings as it does the property names. It also drops the `undefined` that a field only has
+ * as a place for its type.
+ */
+const shortSource = {name: 'short source', setup({onLoad}) {
+  const state = new RegExp(`(?<!^\\s*/?\\*.*)'(${privateStates.join('|')})'`, 'gm'); // not in a comment
+  const emptyField = /^( {2}#?\w+) = (\/\*\* @type .*\*\/) \(undefined\);/gm;
+
+  onLoad({filter: /\.js$/}, ({path}) => {
+    const code = readFileSync(path, 'utf8').replace(emptyField, '$1; $2');
+    return {contents: /src.(group|login|tab)\.js$/.test(path) ? code.replace(state, '/* @__KEY__ */ $&') : code};
+  });
+}};
+
 const panelTexts = Object.fromEntries(readdirSync(join(here, '../inbox/preferences/texts')).filter((name) => name !== 'en.js')
   .map((name) => [`preferences-${basename(name, '.js')}`, `../inbox/preferences/texts/${name}`]));
 
@@ -55,8 +84,8 @@ const internalToClient = [
   'forget', 'freeze', 'gateway', 'labels', 'leave', 'listed', 'listen', 'load', 'logins', 'look', 'move', 'network', 'note', 'offer', 'offline', 'online',
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
-  'base', 'rest',
-  'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
+  'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
+  'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 
 /** Terser makes esbuild's scripts another 3% smaller after compression. Returns them with their source maps. */
@@ -68,7 +97,7 @@ async function shrink(format, {outputFiles}) {
     const onlyTexts = basename(path, '.js') in {...panelTexts, ...inboxTexts}; // the script that loads them has the banner
     const {code, map} = await minify(text, {
       module: format === 'esm',
-      compress: {passes: 2},
+      compress: {passes: 2, keep_fargs: false, lhs_constants: false, pure_getters: true, unsafe: true, unsafe_arrows: true, unsafe_methods: true, ecma: 2020},
       format: {ascii_only: format !== 'esm', preamble: onlyTexts ? undefined : '/*! herald-client | MIT */'},
       sourceMap: {content: sourceMap.text, url: basename(sourceMap.path), includeSources: true},
     });
@@ -84,17 +113,20 @@ const bundle = async (format, entryPoints, alsoInternal = [], options = {}) => s
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
   bundle: true, minify: true, sourcemap: true, target: 'es2022', charset: format === 'esm' ? 'utf8' : 'ascii', // modules are always UTF-8
   mangleProps: new RegExp(`^(${[...internal, ...alsoInternal].join('|')})$`),
-  external: ['react'], plugins: [neighbours], ...options,
+  external: ['react'], plugins: [neighbours, shortSource], ...options,
 }));
+const besideHerald = {plugins: [shared, neighbours, shortSource]};
 const outputFiles = [
-  ...await bundle('esm', {herald: 'src/herald.js', core: 'src/core.js'}, internalToClient),
-  ...await bundle('esm', {inbox: '../inbox/inbox.js'}, ['connection', 'current', 'cut', 'offerSearch', 'pending', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate']),
+  ...await bundle('esm', {herald: 'src/bundle.js'}, [...internalToClient, ...privateStates]),
+  ...await bundle('esm', {inbox: '../inbox/inbox.js'}, [
+    'connection', 'current', 'cut', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',
+  ], besideHerald),
   ...await bundle('esm', {react: '../inbox/react.js', 'on-demand': '../inbox/on-demand.js'}, [
     'admit', 'end', 'entryFor', 'holds', 'informed', 'markEach', 'moves', 'navigated', 'notePause', 'pointed', 'pointer', 'rank', 'reaction',
     'resting', 'saved', 'scrolled', 'settle', 'tooSoonForKey',
   ]),
-  ...await bundle('esm', {push: 'src/push.js'}, ['gateway', 'script']),
-  ...await bundle('esm', {preferences: '../inbox/preferences.js'}),
+  ...await bundle('esm', {push: 'src/push.js'}, ['gateway', 'script'], besideHerald),
+  ...await bundle('esm', {preferences: '../inbox/preferences.js'}, ['chooseWorkspace', 'endSchedule', 'flushed', 'identity', 'onlyBy', 'setOptions'], besideHerald),
   ...await bundle('esm', {
     tally: '../inbox/tally.js', preload: '../inbox/preload.js', results: '../inbox/results.js', 'words-file': '../inbox/words-file.js',
     adapter: 'src/adapter.js',
@@ -109,6 +141,9 @@ for (const {path, text} of outputFiles) {
   // The directive of React Server Components shares the banner's line, so the source map stays right.
   writeFileSync(join(out, basename(path)), basename(path) === 'react.js' ? `"use client";${text}` : text);
 }
+// The small client is a part of the whole one.
+writeFileSync(join(out, 'core.js'), 'export{$ as Herald,translate}from"./herald.js";\n');
+
 // The file that a translator starts from.
 const english = await build({
   stdin: {resolveDir: join(here, '../inbox'), contents: `

@@ -3,7 +3,7 @@ import {adapt} from 'herald-client/adapt';
 import {Binding} from './binding.js';
 import {h} from './dom.js';
 import {watchLanguage} from './language.js';
-import {fetchToken} from './token.js';
+import {clientOptions} from './token.js';
 import {View} from './view.js';
 import {words} from './words.js';
 
@@ -204,13 +204,17 @@ export class HeraldInbox extends Base {
 
   /**
    * The options for the client that the element creates. If you change `user`, or change a `token` that is a string,
-   * the element creates a new client. The other options are only read when a client is created, so set them before you
-   * add the element to the page, or immediately afterward in the same task.
+   * the element creates a new client. A new `token` function replaces the old one. The other options are only read when
+   * a client is created, so set them before you add the element to the page, or immediately afterward in the same task.
    */
   get options() { return this.#options; }
   set options(options) {
+    const {token} = this.#options;
     this.#options = options ?? {};
     this.#follow();
+
+    // A new function may return another user's token. An app that sets `user` says so itself.
+    if (this.#madeFor && token !== this.#options.token && !this.#options.user) this.#herald?.checkToken();
   }
 
   /**
@@ -350,9 +354,7 @@ export class HeraldInbox extends Base {
     const src = this.getAttribute('src') ?? '/ws';
 
     if (this.#herald === undefined && this.#options.user !== null) {
-      const tokens = this.getAttribute('token-url');
-      const options = tokens ? {token: () => fetchToken(tokens), ...this.options} : this.options;
-      this.#herald = new Herald(src, options);
+      this.#herald = new Herald(src, clientOptions(this));
       this.#madeFor = this.#identity;
 
       // Requests with credentials cannot use the scripts' connection. Theirs opens while the token is fetched.

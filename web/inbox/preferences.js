@@ -198,8 +198,7 @@ export class HeraldPreferences extends Base {
    */
   get options() { return this.#link.options; }
   set options(options) {
-    this.#link.options = options ?? {};
-    this.#link.follow();
+    this.#link.setOptions(options ?? {});
     this.#later();
   }
 

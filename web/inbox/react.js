@@ -45,8 +45,8 @@ const noInbox = {...nothing, unreadHere: 0};
  * `undefined` during server rendering, and until the component has mounted.
  *
  * The hook creates a new client when `url` or `options.user` changes, or when `options.token` is a string and changes.
- * The other options are only read when a client is created. Setting `user` to `null` logs the user out, and the hook
- * then returns `undefined`.
+ * The client always calls the newest `token` function, and the other options are only read when a client is created.
+ * Setting `user` to `null` logs the user out, and the hook then returns `undefined`.
  *
  * @template [Message=any]
  * @param {string} [url] The address of the gateway. The default is `/ws`.
@@ -70,6 +70,10 @@ export function useHerald(url = '/ws', options = {}) {
       setMade(undefined);
     };
   }, [key]);
+
+  // A new function may return another user's token. An app that sets `user` says so itself.
+  useEffect(() => { if (user === undefined) made?.herald.checkToken(); }, [token]);
+
   return made?.key === key ? made.herald : undefined; // no render shows the last user's notifications
 }
 

@@ -1,10 +1,28 @@
+import {failure} from '../client/src/failure.js';
+
+/** @typedef {Element & {options: import('herald-client').Options}} Host */
+
+/**
+ * Returns the options for an element's own client. That client always calls the element's newest token function.
+ *
+ * @param {Host} element
+ * @returns {import('herald-client').Options}
+ */
+export function clientOptions(element) {
+  const {options} = element;
+  const url = element.getAttribute('token-url');
+  if (typeof options.token === 'function') return {...options, token: () => /** @type {() => string} */ (element.options.token)()};
+
+  return url ? {token: () => fetchToken(url), ...options} : options;
+}
+
 /**
  * A JWT from the page's server: as text, or as `{"token": …}`. If the user is logged out, it rejects with the status
  * 401, however the server says so. The client itself treats a page of HTML in that way.
  *
  * @param {string} url
  */
-export async function fetchToken(url) {
+async function fetchToken(url) {
   const response = await fetch(url, {cache: 'no-store'}).catch(async (error) => {
     // A redirect to a login page on another origin fails like the network.
     const {type} = await fetch(url, {cache: 'no-store', redirect: 'manual'});
@@ -33,9 +51,3 @@ function tokenIn(text) {
     return undefined;
   }
 }
-
-/**
- * @param {string} message
- * @param {number} status
- */
-const failure = (message, status) => Object.assign(new Error(message), {status});

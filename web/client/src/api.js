@@ -5,12 +5,16 @@ import {checked, expiry, trimmed} from './token.js';
 const MIN_TOKEN_LIFE = 30_000; // ms; a token that expires sooner is fetched again
 const SHARE_TIME = 5_000; // ms in which requests wait for the connection's call of the token function
 
+const userChanged = () => failure('The user has changed.', 401);
+
 /** Requests to the gateway with the user's credentials: a token if the app has one, and the cookies. */
 export class Api {
   gateway;
   logins = 0; // it grows whenever the next token may be another user's
+  mismatch = false; // the credentials may not be those of the page's user, so no request is sent
+  jwt = /** @type {string|undefined} */ (undefined); // the token function's last result
   #options;
-  #jwt = /** @type {string|undefined} */ (undefined); // the token function's last result
+  #changing;
   #call = /** @type {string|Promise<string>} */ (''); // its last call
   #sharedUntil = 0; // Date.now(); 0 once that call has ended
 
@@ -18,10 +22,12 @@ export class Api {
    * @param {typeof globalThis} env
    * @param {string|URL} url
    * @param {import('./types.js').Options} options
+   * @param {(next: string|undefined) => void} changing is called with each result of the token function, before it is used
    */
-  constructor(env, url, options) {
+  constructor(env, url, options, changing) {
     this.gateway = new Gateway(env, url);
     this.#options = options;
+    this.#changing = changing;
   }
 
   /** @param {boolean} [fresh] calls the token function even if its last token is still valid */
@@ -29,25 +35,41 @@ export class Api {
     const {token} = this.#options;
     if (typeof token !== 'function') return trimmed(token);
 
-    const valid = expiry(this.#jwt) > Date.now() + MIN_TOKEN_LIFE;
-    if (valid && !fresh) return this.#jwt;
+    const valid = expiry(this.jwt) > Date.now() + MIN_TOKEN_LIFE;
+    if (valid && !fresh) return this.jwt;
 
     if (fresh || Date.now() >= this.#sharedUntil) {
       this.#call = token();
       if (fresh) this.#sharedUntil = Date.now() + SHARE_TIME;
     }
 
+    const {logins} = this;
     try {
-      this.#jwt = checked(await this.#call);
-      return this.#jwt;
+      const next = checked(await this.#call);
+      if (logins !== this.logins) throw userChanged();
+
+      this.#changing(next);
+      this.jwt = next;
+      return next;
     } finally {
       this.#sharedUntil = 0;
     }
   }
 
+  /**
+   * Returns the token if a request may use it.
+   *
+   * @param {string|undefined} token
+   */
+  permit(token) {
+    if (this.mismatch) throw userChanged();
+    return token;
+  }
+
   forgetToken() {
-    this.#jwt = undefined;
+    this.jwt = undefined;
     this.#sharedUntil = 0;
+    this.mismatch = false;
     this.logins++;
   }
 
@@ -60,10 +82,10 @@ export class Api {
    */
   async authorized(send) {
     const {logins} = this;
-    const kept = this.#jwt;
-    const response = await send(await this.token());
+    const kept = this.jwt;
+    const response = await send(this.permit(await this.token()));
 
-    return response.status === 401 && kept && logins === this.logins ? send(await this.token(true)) : response;
+    return response.status === 401 && kept && logins === this.logins ? send(this.permit(await this.token(true))) : response;
   }
 
   /**
@@ -87,7 +109,7 @@ export class Api {
   async request(path, init) {
     const send = (/** @type {string|undefined} */ token) => this.gateway.fetch(this.gateway.url(path), token, init);
 
-    return init?.leaving && this.#jwt ? send(this.#jwt) : this.authorized(send);
+    return init?.leaving && this.jwt ? send(this.permit(this.jwt)) : this.authorized(send);
   }
 
   /**
@@ -97,7 +119,7 @@ export class Api {
    */
   pinToken() {
     const {token} = this.#options;
-    const jwt = typeof token === 'function' ? this.#jwt : token;
+    const jwt = typeof token === 'function' ? this.jwt : token;
     return (path, init) => this.gateway.fetch(this.gateway.url(path), jwt, init);
   }
 }

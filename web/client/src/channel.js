@@ -7,7 +7,7 @@ export const MESSAGE_TIME = 200;
 /**
  * The messages between the tabs of a group. Tabs with released clients read and send them too.
  *
- *     leader → all   {state, lost, hello, at, toasts}   its status has changed, or a tab has asked
+ *     leader → all   {state, lost, hello, at, toasts, credentials}   its status has changed, or a tab has asked
  *     leader → all   {frame, at}                a frame; `at` is the leader's position before it
  *     tab → leader   {ask} or {send: frame}
  *     tab ↔ leader   {echo, leads}              the other side returns it as {echoed, to}

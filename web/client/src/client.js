@@ -1,7 +1,11 @@
 import {Emitter} from './emitter.js';
 import {failure} from './failure.js';
 import {iterate} from './iterator.js';
+import {endPushAtLogout, settlePush} from './push-logout.js';
 import {Tab} from './tab.js';
+
+// A page that makes no client, because nobody is logged in, still finishes the last page's logout.
+settlePush().catch(() => {});
 
 /**
  * What a client is made of. Only what is here ends up in a page's bundle.
@@ -39,6 +43,7 @@ export class Client extends Emitter {
       shows: this.shows.bind(this),
       inbox: (query) => this.inbox(query),
     }, url, options, parts);
+    endPushAtLogout(this);
   }
 
   /** The state of the connection: `connecting`, `open`, `waiting` or `closed`. All tabs share the same state. */
@@ -288,9 +293,15 @@ export class Client extends Emitter {
   reconnect() { this.#tab.reconnect(); }
 
   /**
+   * Calls your `token` function to find out whether the user has changed. If it returns another user's token, the
+   * client clears the page and closes. Otherwise the connection stays open. Calls in quick succession are combined.
+   */
+  checkToken() { this.#tab.renewal.check(); }
+
+  /**
    * Logs the user out of Herald in this browser. It closes the connection and clears the list of notifications in all
-   * of the user's tabs, and deletes the saved position. If you use Web Push through the `Push` class, it also ends the
-   * browser's subscription.
+   * of the user's tabs, and deletes the saved position. It also ends the browser's Web Push subscription. If the page
+   * is left before that is done, the next page that loads the client finishes it.
    *
    * It doesn't revoke the user's session or token.
    */

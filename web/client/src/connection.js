@@ -1,5 +1,4 @@
 import {Outbox} from './outbox.js';
-import {expiry} from './token.js';
 
 const BACKOFF_MIN = 1_000; // ms; the first retry waits a random part of it
 const BACKOFF_MAX = 30_000; // ms; where the doubling stops
@@ -13,7 +12,7 @@ const NEW_COOKIE = 1_000; // ms in which the response that has replaced a sessio
 const HOUR = 3_600_000; // ms, how long a fallback is remembered
 const TICKET_LIFE = 570_000; // ms, half a minute less than the gateway's
 const MAX_FRAME = 4_096; // bytes; for a longer frame the gateway closes
-const MAX_TIMER = 2 ** 31 - 1; // ms; a longer setTimeout fires at once
+export const MAX_TIMER = 2 ** 31 - 1; // ms; a longer setTimeout fires at once
 const LOG_IN = 'Log in again, then call reconnect().';
 
 /** What to do about a closed connection, by code. */
@@ -74,7 +73,6 @@ export class Connection {
   // One attempt, or connection. Aborting #run ends every callback that belongs to it.
   #run = new AbortController();
   #timer = /** @type {any} */ (0); // connecting: deadline; open: next tick; waiting: next attempt
-  #renewal = /** @type {any} */ (0);
   #ticketed = false; // it used the ticket
   #send = /** @type {((frame: object) => void)|void} */ (undefined);
   #outboxes = /** @type {Outbox[]} */ ([]); // without #send: for other frames, and for acks, which must not delay them
@@ -157,6 +155,15 @@ export class Connection {
     }
     if (this.#send) this.#write(frame);
     else (this.#outboxes[Number(ack)] ??= new Outbox(this.#o, this.#run.signal)).add(frame);
+  }
+
+  /**
+   * Extends an open WebSocket with a newer token of the same user.
+   *
+   * @param {string|undefined} token
+   */
+  extend(token) {
+    if (this.#phase === 'open' && this.#send && token && token !== this.#token) this.#write({type: 'token', token: this.#token = token});
   }
 
   async #dial() {
@@ -305,7 +312,6 @@ export class Connection {
     this.#run.abort();
     this.#run = new AbortController();
     env.clearTimeout(this.#timer);
-    env.clearTimeout(this.#renewal);
     this.#send = this.#bye = undefined;
     this.#outboxes = [];
     this.#openedAt = this.#askedAt = 0;
@@ -354,7 +360,6 @@ export class Connection {
     if (hello.ticket) this.#keep(hello.ticket);
     if (this.#rung && !this.#climbAt) this.#o.via(`${this.#rung} ${this.#climbAt = now + HOUR}`);
     this.#tick();
-    this.#renewBefore(this.#token);
     this.#o.heard(hello);
   }
 
@@ -394,24 +399,5 @@ export class Connection {
   /** @param {object} frame */
   #write(frame) {
     if (this.#send && JSON.stringify(frame).length <= MAX_FRAME) this.#send(frame);
-  }
-
-  /**
-   * Fetches a new token after four fifths of the remaining life, and sooner if the function returns
-   * the same one again. If the gateway accepted a token that has expired by this clock, it will say
-   * so with 4001.
-   *
-   * @param {string|undefined} token
-   */
-  #renewBefore(token) {
-    const left = expiry(token) - Date.now();
-    if (!this.#o.renews || !this.#send || !(left > 0)) return;
-    const {signal} = this.#run;
-    this.#renewal = this.#o.env.setTimeout(async () => {
-      const next = await this.#o.token(true).catch(() => token);
-      if (signal.aborted) return;
-      if (next && next !== token) this.#write({type: 'token', token: this.#token = next});
-      this.#renewBefore(next || token);
-    }, Math.max(1_000, Math.min(left * 0.8, MAX_TIMER)));
   }
 }

@@ -9,6 +9,9 @@ import {ToastElection} from './toast-election.js';
 // session ends meanwhile. If the new leader is rejected or closes, the tab listens for another 200 ms and then
 // takes that status.
 //
+// Each tab may have its own token. So a tab takes a rejection from the leader only if it has the same credentials.
+// Otherwise it tries its own.
+//
 // Limit: Tabs cannot always share a connection. That needs Web Locks and BroadcastChannel. Without HTTPS, in a
 // sandboxed frame, or with site data blocked, each tab connects and shows toasts by itself. Such tabs and frozen
 // ones learn of a logout through localStorage, so do not set store: false if you rely on that.
@@ -28,7 +31,7 @@ const CHECK_HIDDEN = 30_000; // ms
  *     yielding     its own      no      the new leader has failed; listens a moment longer, then takes its status
  *     resigning    closed       holds   the others must hear why before one of them may lead
  *     idle         no           no      is closed, and waits for another tab's login or to be shown
- *     detached     its own      no      could not catch up, and ignores the leader until it has connected
+ *     detached     its own      no      could not catch up, or has other credentials than a rejected leader; connects by itself
  *     left         -            no      is out of the group for good
  *
  * @typedef {'following'|'catchingUp'|'joining'|'leading'|'handingOver'|'yielding'|'resigning'|'idle'|'detached'|'left'} GroupState
@@ -40,11 +43,12 @@ const CHECK_HIDDEN = 30_000; // ms
  * - `lockGranted`, `lockLost`: the tab has got the lock, or another tab has taken it by force.
  * - `leaderOpen`: a leader says that its connection is open.
  * - `leaderFailed`: a leader says that it is closed, or that its credentials were rejected.
+ * - `otherCredentials`: the leader's credentials were rejected, and this tab has different ones.
  * - `behind`, `caughtUp`, `catchUpFailed`: see CatchUp.
  * - `timeout`: the moment of `yielding` or `resigning` is over.
  * - `leave`: the tab leaves the group, from any state.
  *
- * @typedef {import('./types.js').State|'start'|'lockGranted'|'lockLost'|'leaderOpen'|'leaderFailed'|'behind'|'caughtUp'|'catchUpFailed'|'timeout'|'leave'} GroupEvent
+ * @typedef {import('./types.js').State|'start'|'lockGranted'|'lockLost'|'leaderOpen'|'leaderFailed'|'otherCredentials'|'behind'|'caughtUp'|'catchUpFailed'|'timeout'|'leave'} GroupEvent
  */
 
 /**
@@ -56,7 +60,7 @@ const TO_FOLLOWING = {leaderOpen: 'following', connecting: 'following', waiting:
 
 /** @type {Record<GroupState, Partial<Record<GroupEvent, GroupState>>>} */
 const NEXT = {
-  following: {lockGranted: 'leading', closed: 'idle', behind: 'catchingUp'},
+  following: {lockGranted: 'leading', closed: 'idle', behind: 'catchingUp', otherCredentials: 'detached'},
   catchingUp: {lockGranted: 'leading', closed: 'idle', caughtUp: 'following', catchUpFailed: 'detached'},
   joining: {lockGranted: 'leading', closed: 'idle', leaderOpen: 'following'},
   leading: {lockLost: 'handingOver', closed: 'resigning'},
@@ -64,9 +68,16 @@ const NEXT = {
   yielding: {closed: 'idle', ...TO_FOLLOWING, timeout: 'following'},
   resigning: {lockLost: 'idle', timeout: 'idle', start: 'following'},
   idle: {start: 'following'},
-  detached: {open: 'joining'},
+  detached: {open: 'joining', start: 'following'},
   left: {},
 };
+
+/**
+ * Whether a status is due to one tab's credentials. The codes above 4001 concern the user, in every tab.
+ *
+ * @param {import('./types.js').StateChange} status
+ */
+const isRejection = ({state, code = 0}) => (state === 'closed' ? code <= 4001 : code >= 400 && code <= 403);
 
 /**
  * One tab's membership among the tabs of a browser that show the same user. One of them, the leader, has
@@ -87,7 +98,7 @@ export class Group {
   #hiddenResponses = 0; // in a row, from a hidden leader to this visible tab
   #ownHello = false; // the gateway has greeted this tab itself, since it joined
   #catchUp = /** @type {CatchUp|undefined} */ (undefined); // while catchingUp
-  #failure = /** @type {any} */ (undefined); // while yielding: the leader's status
+  #failure = /** @type {any} */ (undefined); // while yielding: the leader's message
   #echoAtClose = 0; // the last echo that this tab had sent when it closed
 
   /**
@@ -133,7 +144,7 @@ export class Group {
     // A tab that is connected begins as `joining`, a closed one as `idle`, any other as `following`.
     const {state} = tab.status;
     if (state === 'open') this.#state = 'detached';
-    if (state === 'closed') this.#channel.post({ask: true});
+    if (state === 'closed') this.#channel.post({'ask': true});
     else this.#transition(state === 'open' ? 'open' : 'start');
   }
 
@@ -165,7 +176,7 @@ export class Group {
         connection.stop();
         if (event === 'start') connection.lost = undefined;
         if (event === 'start' || from === 'yielding') this.#waitForLock();
-        if (event === 'timeout') this.#tab.setStatus(this.#failure);
+        if (event === 'timeout') this.#takeStatus(this.#failure);
         break;
 
       case 'joining':
@@ -201,11 +212,15 @@ export class Group {
 
       case 'idle':
         this.#giveUpLock();
-        if (from === 'resigning') this.#channel.post({ask: true}); // as the leader, it has ignored any new login
+        if (from === 'resigning') this.#channel.post({'ask': true}); // as the leader, it has ignored any new login
         break;
 
       case 'detached':
         this.#giveUpLock();
+        if (event === 'otherCredentials') {
+          this.#leader = '';
+          connection.doubt(); // a ticket would hide that this tab's user has logged out too
+        }
         connection.start();
         break;
 
@@ -224,6 +239,7 @@ export class Group {
     this.#postStatus();
     if (state === 'open') this.election.recover();
     if (state === 'closed') this.#echoAtClose = this.#channel.echoSent;
+    if (this.#tab.credentials && isRejection(this.#tab.status)) this.#ownHello = false; // it must not live on another tab's token
 
     this.#transition(state);
   }
@@ -289,7 +305,7 @@ export class Group {
   #checkLeader() {
     const {env} = this.#tab;
     this.#responded = false;
-    this.#channel.post({ask: true});
+    this.#channel.post({'ask': true});
 
     env.clearTimeout(this.#timer);
     this.#timer = env.setTimeout(() => {
@@ -305,8 +321,9 @@ export class Group {
   #postStatus() {
     if (!this.leads) return;
 
-    const {status, connection, stream} = this.#tab;
-    this.#channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts: [...this.election.toasted].slice(-100)});
+    const {status, connection, stream, credentials} = this.#tab;
+    const toasts = [...this.election.toasted].slice(-100);
+    this.#channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts, credentials});
   }
 
   /** @param {any} m */
@@ -323,18 +340,24 @@ export class Group {
     if (revoked && this.#in('catchingUp', 'detached')) connection.lost = {said: 'session revoked', code: REVOKED, until: 0};
 
     if (m.logout) this.#tab.checkLogout(m.logout);
-    else if (m['doubt']) connection.doubt();
+    else if (m['doubt']) this.#recheckUser();
     else if (this.leads) this.#serve(m);
     else if (this.#in('idle')) this.#awaitLogin(m);
     else if (!this.#in('detached')) this.#follow(m);
+    else if (status.state === 'closed' && m.from !== this.#leader) this.#awaitLogin(m); // one try for each leader
 
     this.#explainRejection();
+  }
+
+  #recheckUser() {
+    if (this.#hasConnection) this.#tab.connection.doubt();
+    else this.#tab.renewal.renew();
   }
 
   /** @param {any} m */
   #serve(m) {
     if (m.toasts) this.election.saveLater();
-    if (m.ask) this.#postStatus();
+    if (m['ask']) this.#postStatus();
     if (m.send) this.#tab.connection.send(m.send);
   }
 
@@ -346,7 +369,7 @@ export class Group {
    */
   #awaitLogin(m) {
     const channel = this.#channel;
-    if (m.to === channel.id) channel.post({ask: true});
+    if (m.to === channel.id) channel.post({'ask': true});
     if (m.state?.state !== 'open') return;
 
     if (channel.echoReturned <= this.#echoAtClose) {
@@ -375,7 +398,7 @@ export class Group {
       this.#transition('leaderOpen');
       if (takesHello) this.#tab.setStatus({state: 'connecting'});
     } else if (m.state?.state === 'closed' || m.state?.code === 401) {
-      this.#failure = m.state;
+      this.#failure = m;
       this.#transition('leaderFailed');
     }
 
@@ -395,7 +418,7 @@ export class Group {
     if (state === 'closed' && m.state?.state !== 'open') return;
 
     if (m.state && m.state.state !== 'open') {
-      if (m.state.state !== state) tab.setStatus(m.state);
+      if (m.state.state !== state) this.#takeStatus(m);
     } else if (!this.#ownHello || last === undefined || m.at > last) {
       this.#startCatchUp(m);
     } else if (m.state) {
@@ -403,6 +426,12 @@ export class Group {
     } else if (m.frame.type !== 'gap' || m.at === last) {
       tab.stream.take(m.frame);
     }
+  }
+
+  /** @param {any} m the status of a leader that is not open; up to 0.13.0 it has no `credentials` */
+  #takeStatus({state, credentials = ''}) {
+    if (isRejection(state) && credentials !== this.#tab.credentials) this.#transition('otherCredentials');
+    else this.#tab.setStatus(state);
   }
 
   /** @param {any} m */

@@ -12,7 +12,7 @@ export const REVOKED = 4002;
 
 /**
  * - `greeted`: a hello of `user` was accepted.
- * - `rejected`: the credentials have expired or were rejected. The same user may be back in a moment.
+ * - `rejected`: the credentials have expired, were rejected, or may be another user's. The same user may be back in a moment.
  * - `reconnect`: the page has called `reconnect()`.
  * - `loggedOut`: this tab or another has called `logout()`.
  * - `revoked`: the gateway has revoked the session, and no new session has replaced it.
@@ -73,6 +73,7 @@ export class Login {
     switch (event) {
       case 'greeted':
         this.#former = undefined;
+        this.#tab.api.mismatch = false;
         if (from === 'unknown' || from === 'reconnecting') this.#tab.store?.login(/** @type {string} */ (this.user));
         break;
 

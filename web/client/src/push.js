@@ -1,20 +1,18 @@
 import {adapt} from './adapt.js';
 import {takeClicks} from './clicks.js';
 import {coalesce, onReturn, whileAlive} from './lifecycle.js';
+import {ENDING, USER} from './push-keys.js';
+import {endPush, endPushAtLogout, settlePush} from './push-logout.js';
 import {locate, register, trusted} from './registration.js';
-import {subscribed, subscriber, USER} from './subscriber.js';
-import {ask, checkLogin, statusOf, unsubscribe} from './subscription.js';
+import {subscribed, subscriber} from './subscriber.js';
+import {ask, checkLogin, statusOf} from './subscription.js';
 import {closeWhenRead} from './tray.js';
 
 // Code that is shared with React Native imports this file where there is no EventTarget.
 const Base = /** @type {typeof EventTarget} */ (globalThis.EventTarget ?? Object);
 
-/**
- * Sends a request as the subscribed user, also after the page has made a client for another one.
- *
- * @type {import('./types.js').Clear['request']|undefined}
- */
-let asSubscriber;
+/** The subscribed user as this page last read it, so that the switch stays on when the app clears localStorage. */
+let remembered = /** @type {string|null} */ (null);
 
 /** The page's instances whose clients are not closed for good. */
 const instances = /** @type {Set<Push>} */ (new Set());
@@ -37,6 +35,11 @@ export function followTray(herald) {
   adapt(herald);
   closeWhenRead(herald);
   takeClicks(herald);
+  if ('checkToken' in /** @type {object} */ (herald)) return;
+
+  // Up to 0.13.0, a client leaves the logout to this module.
+  const opened = endPushAtLogout(herald);
+  if (herald.state === 'open') herald.ready().then(opened, () => {});
 }
 
 /**
@@ -77,20 +80,20 @@ export class Push extends Base {
     whileAlive(herald, (signal) => this.#followPage(signal));
 
     herald.on('open', ({userId}) => this.#renew(userId));
+    let asFormer = this.#request; // with the credentials of the user who was cleared
     herald.on('clear', ({userId, loggedOut, byGateway, request}) => {
       this.#renewed = false; // the gateway ends a subscription with its session, and the user may get a new one
-      const user = subscribed();
-      if (user === null || user !== (userId ?? user)) return;
-      asSubscriber = request;
-      if (loggedOut) (byGateway ? this.#disableUnlessSuspended(user, request) : this.disable()).catch(() => {});
+      asFormer = request;
+      if (byGateway && userId === remembered) this.#disableUnlessSuspended(userId, request).catch(() => {});
+      else if (loggedOut) remembered = null;
     });
     herald.on('state', ({state, code}) => {
       this.#announce();
 
-      const user = subscribed();
-      if (state === 'closed' && code === 4001 && user !== null) this.#disableIfEnded(user).catch(() => {});
+      if (state === 'closed' && code === 4001 && remembered) this.#disableIfEnded(remembered, asFormer).catch(() => {});
     });
     if (herald.state === 'open') herald.ready().then(({userId}) => this.#renew(userId), () => {});
+    else this.#restore();
   }
 
   /** @returns {PushState} */
@@ -103,8 +106,8 @@ export class Push extends Base {
 
   /** Whether the user has switched it on, and the browser allows it. */
   get #wanted() {
-    const user = subscribed();
-    return Notification.permission === 'granted' && user !== null && user === (this.#herald.userId ?? user);
+    remembered = subscribed() ?? remembered;
+    return Notification.permission === 'granted' && remembered !== null && remembered === (this.#herald.userId ?? remembered);
   }
 
   /** The worker's address, as trusted types require it. For the package's own elements. */
@@ -135,9 +138,10 @@ export class Push extends Base {
     }
     if (await Notification.requestPermission() === 'granted') {
       const {userId} = await this.#herald.ready();
+      await settlePush(this.#request, userId); // the previous user's endpoint must not be used again
       await this.#subscribe(userId);
       localStorage.setItem(USER, userId);
-      if (userId !== this.#herald.userId) await this.disable(); // the user has logged out meanwhile
+      if (userId !== this.#herald.userId) await this.#end(this.#request, userId); // the user has logged out meanwhile
       else if (this.#locale !== language()) await this.#renew(userId);
     }
     this.#announce();
@@ -147,11 +151,29 @@ export class Push extends Base {
   /** Ends the subscription of this browser, and closes the notifications that it has shown. */
   async disable() {
     if (this.state === 'unsupported') return this.state;
-    const request = asSubscriber ?? this.#request;
-    localStorage.removeItem(USER);
-    this.#announce();
-    await unsubscribe(request, this.#script);
+    await this.#end(this.#request);
     return this.state;
+  }
+
+  /**
+   * @param {import('./types.js').Clear['request']} request
+   * @param {string} [userId] another user's subscription stays
+   */
+  #end(request, userId) {
+    const ended = endPush(request, userId);
+    remembered = null;
+    this.#announce();
+    return ended;
+  }
+
+  /** Finishes an interrupted logout, or finds the subscribed user again after the app has cleared localStorage. */
+  async #restore() {
+    const owner = subscribed() === null && await settlePush(this.#request).catch(() => {});
+    const current = owner && owner === (this.#herald.userId ?? owner); // another user's is about to end
+    if (current && localStorage.getItem(ENDING) === null) localStorage.setItem(USER, owner);
+
+    remembered = subscribed();
+    this.#announce();
   }
 
   /** @param {AbortSignal} signal */
@@ -176,7 +198,10 @@ export class Push extends Base {
 
     onReturn(refresh, signal);
     navigator.permissions?.query({name: 'notifications'}).then((status) => status.addEventListener('change', refresh, {signal}), () => {});
-    globalThis.addEventListener?.('storage', () => this.#announce(), {signal});
+    globalThis.addEventListener?.('storage', ({key}) => {
+      if (key?.startsWith(USER)) remembered = null; // another tab has turned it on or off
+      this.#announce();
+    }, {signal});
   }
 
   /** Fires `change` on each instance whose state has changed. */
@@ -193,6 +218,7 @@ export class Push extends Base {
   async #verify() {
     const herald = this.#herald;
     await this.#renewal.catch(() => {});
+    await this.#restore();
     if (!this.#wanted) return;
 
     const status = herald.state === 'open' ? await statusOf(this.#request, this.#script).catch(() => undefined) : undefined;
@@ -210,7 +236,7 @@ export class Push extends Base {
    */
   async #disableUnlessSuspended(userId, request) {
     const {suspended} = await checkLogin(userId, request); // in doubt the logout counts
-    if (!suspended && subscribed() === userId) await this.disable();
+    if (!suspended) await this.#end(request, userId);
   }
 
   /**
@@ -218,10 +244,11 @@ export class Push extends Base {
    * logout in the same way.
    *
    * @param {string} userId
+   * @param {import('./types.js').Clear['request']} request
    */
-  async #disableIfEnded(userId) {
-    const {ended} = await checkLogin(userId, asSubscriber ?? this.#request);
-    if (ended && subscribed() === userId) await this.disable();
+  async #disableIfEnded(userId, request) {
+    const {ended} = await checkLogin(userId, request);
+    if (ended) await this.#end(request, userId);
   }
 
   /** @type {import('./types.js').Clear['request']} */
@@ -234,19 +261,19 @@ export class Push extends Base {
    * @param {Awaited<ReturnType<typeof statusOf>>} [status] if it has just been read
    */
   async #renew(userId, status) {
-    const user = subscribed();
-    if (user === null || (this.#renewed && user === userId && this.#locale === language())) return;
+    await this.#restore();
+    if (remembered !== userId || !this.#wanted || (this.#renewed && this.#locale === language())) return;
     this.#renewed = true;
     this.#locale = language();
     try {
-      if (user === userId && this.#wanted) {
-        this.#renewal = this.#subscribe(userId, status);
-        await this.#renewal;
-      }
-      if (subscribed() !== userId) await this.disable(); // another user is here, or this one has switched it off meanwhile
+      this.#renewal = this.#subscribe(userId, status);
+      await this.#renewal;
     } catch {
       this.#renewed = false; // the next connection tries again
     }
+
+    // The user has switched it off or logged out meanwhile, and the renewal may have subscribed the browser again.
+    if ((subscribed() ?? remembered) !== userId) await this.#end(this.#request, userId).catch(() => {});
     this.#announce();
   }
 
@@ -255,7 +282,6 @@ export class Push extends Base {
    * @param {Awaited<ReturnType<typeof statusOf>>} [status]
    */
   async #subscribe(userId, status) {
-    asSubscriber = this.#request;
     const {key, gateway, ended, dead} = status ?? await statusOf(this.#request, this.#script);
 
     try {

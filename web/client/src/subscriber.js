@@ -1,4 +1,10 @@
-export const USER = 'herald push'; // key in localStorage
+import {USER} from './push-keys.js';
+
+/** The registrations that `Push` has made. The app's own service workers have other scopes. */
+export async function workers() {
+  const registrations = await navigator.serviceWorker.getRegistrations();
+  return registrations.filter(({scope}) => scope.endsWith('/herald-push/'));
+}
 
 /** The user whose notifications this browser shows; null if there is none, or site data is blocked. */
 export function subscribed() {

@@ -1,4 +1,4 @@
-// Checks and ends this browser's push subscription at the gateway.
+// Checks this browser's push subscription at the gateway.
 import {locate} from './registration.js';
 import {subscriber} from './subscriber.js';
 
@@ -66,28 +66,4 @@ export async function checkLogin(userId, request) {
   } catch {
     return {};
   }
-}
-
-/**
- * Ends the subscription, and closes the notifications that it has shown.
- *
- * @param {Requester} request
- * @param {string} path of the worker's script
- */
-export async function unsubscribe(request, path) {
-  const {scope} = locate(path);
-  const registration = await navigator.serviceWorker.getRegistration(scope);
-  if (registration?.scope !== scope) return;
-
-  const subscription = await registration.pushManager.getSubscription();
-  const known = await subscriber();
-  await subscriber(null);
-
-  await Promise.all([
-    subscription?.unsubscribe(),
-    registration.getNotifications().then((shown) => { for (const n of shown) n.close(); }, () => {}),
-    // Without a response the gateway learns it from the push service.
-    ...[...new Set([subscription?.endpoint, known?.subscription.endpoint])].map((endpoint) =>
-      endpoint && request('push/subscriptions', {method: 'DELETE', body: JSON.stringify({endpoint})}).catch(() => {})),
-  ]);
 }

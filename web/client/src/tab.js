@@ -2,8 +2,10 @@ import {Api} from './api.js';
 import {Connection} from './connection.js';
 import {Login, loginEventOf, REVOKED} from './login.js';
 import {followPage, isVisible} from './page.js';
+import {Renewal} from './renewal.js';
 import {Stream} from './stream.js';
 import {Toaster} from './toaster.js';
+import {changesUser} from './token.js';
 import {Viewing} from './viewing.js';
 
 // client.js is the public API. The other parts are:
@@ -13,6 +15,7 @@ import {Viewing} from './viewing.js';
 //   - channel.js: the messages between tabs, which released clients read too
 //   - catch-up.js, toast-election.js: what a tab fetches for itself; which tab shows a toast
 //   - connection.js, transports.js: one stream that reconnects
+//   - renewal.js: when the token function is called again
 //   - stream.js: the position, and frames as events, counts, marks and acks
 
 /**
@@ -47,6 +50,7 @@ export class Tab {
   store;
   stream;
   login = new Login(this);
+  renewal = new Renewal(this);
   toaster = new Toaster(this);
   viewing = new Viewing(this);
   visible = () => isVisible(this.env, this.#options.appState);
@@ -71,7 +75,7 @@ export class Tab {
     this.#parts = parts;
     this.#since = options.since;
     this.#Group = options.share === false ? undefined : parts.Group;
-    this.api = new Api(this.env, url, options);
+    this.api = new Api(this.env, url, options, (next) => this.#checkUser(next));
     this.store = parts.Store && new parts.Store(this.env, `herald ${this.api.gateway.base}`, options.store);
     this.stream = new Stream(this);
 
@@ -81,6 +85,15 @@ export class Tab {
 
   /** Whether this tab's position is the one that new tabs begin with. */
   get leads() { return this.#group?.leads ?? true; }
+
+  /**
+   * Tabs with the same value have the same credentials: '' for the cookies, or the end of a token's signature. Nothing
+   * tells what another tab's function would return, so its value is random.
+   */
+  get credentials() {
+    const {token} = this.#options;
+    return typeof token === 'function' ? Math.random() : String(token ?? '').slice(-16);
+  }
 
   /** @param {import('./outbox.js').Frame} frame */
   send(frame) { (this.#group ?? this.connection).send(frame); }
@@ -196,6 +209,7 @@ export class Tab {
     if (this.phase === 'closed' && status.state !== 'closed') return;
 
     this.status = status;
+    this.renewal.plan();
     this.#group?.statusChanged();
     if (status.state === 'closed') stream.counter.stop();
     if (loginEvent) this.login.transition(loginEvent);
@@ -229,16 +243,39 @@ export class Tab {
     if (this.status.state !== 'closed') this.connection.start();
   }
 
+  /**
+   * Clears the page at once if the token function has returned what looks like another user's token. The hello on
+   * a new connection of this tab's own then says whose it is.
+   *
+   * @param {string|undefined} next
+   */
+  #checkUser(next) {
+    const {api, login, connection} = this;
+    if (!api.jwt || !changesUser(api.jwt, next, login.user)) return;
+
+    api.mismatch = true;
+    this.#group?.doubt();
+    this.#disconnect();
+    connection.doubt();
+    login.transition('rejected');
+
+    // A listener may have closed the client, or called reconnect().
+    api.jwt = next;
+    if (this.phase === 'running' && this.status.state !== 'closed') this.connection.start();
+  }
+
   /** @param {string} userId whom the credentials belong to now */
   #meetOtherUser(userId) {
     const {state, user} = this.login;
+    const accepted = state === 'unknown' || state === 'reconnecting';
+    this.api.mismatch = !accepted;
     this.#group?.doubt();
     this.#disconnect();
     this.stream.received.clear();
     if (state !== 'unknown' && this.#since) this.#since = undefined; // that id was the former user's
     this.login.transition('otherUser');
 
-    if (state === 'unknown' || state === 'reconnecting') this.#load(userId);
+    if (accepted) this.#load(userId);
     else this.setStatus({state: 'closed', reason: `This page shows ${user}, but the browser is logged in as ${userId}. Reload the page, or call reconnect().`});
   }
 
@@ -254,7 +291,7 @@ export class Tab {
       gateway: api.gateway,
       transports: this.#parts.transports,
       renews: typeof token === 'function',
-      token: (fresh) => api.token(fresh),
+      token: async (fresh) => (fresh ? api.token(true) : api.permit(await api.token())),
       position: () => stream.last,
       changed: (status) => this.setStatus(status),
       heard: (frame) => this.heard(frame),
@@ -297,7 +334,7 @@ export class Tab {
   }
 
   #start() {
-    this.#join();
+    if (!this.api.mismatch) this.#join(); // otherwise it needs a hello of its own
     if (!this.#group) this.connection.start();
   }
 
@@ -334,6 +371,7 @@ export class Tab {
     this.#group?.shown();
     this.stream.acks.look();
     this.viewing.update();
+    this.renewal.renew();
 
     if (state !== 'closed') this.connection.wake(false);
     else if (returns) (this.#group ?? this.connection).start();

@@ -1,17 +1,43 @@
 import {failure} from './failure.js';
 
 /**
- * When a JWT expires, in Unix ms; NaN if that cannot be read. The gateway verifies it.
+ * Returns the claims of a JWT, or none if they cannot be read. The gateway verifies it.
  *
  * @param {string|undefined} token
  */
-export function expiry(token) {
+function claimsOf(token) {
   try {
     const payload = String(token).split('.')[1].replace(/-/g, '+').replace(/_/g, '/');
-    return JSON.parse(atob(payload)).exp * 1000;
+    return Object(JSON.parse(decodeURIComponent(escape(atob(payload))))); // as UTF-8, without a TextDecoder
   } catch {
-    return NaN;
+    return {};
   }
+}
+
+/**
+ * When a JWT expires, in Unix ms; NaN if that cannot be read.
+ *
+ * @param {string|undefined} token
+ */
+export const expiry = (token) => claimsOf(token).exp * 1000;
+
+/**
+ * Whether a new token may belong to another user than the last one. Only the gateway knows which claim names the user,
+ * so this compares `sub`, and every claim that had the user's ID.
+ *
+ * @param {string} last
+ * @param {string|undefined} next
+ * @param {string|undefined} user
+ */
+export function changesUser(last, next, user) {
+  /** @type {(value: unknown) => boolean} */
+  const isUser = (value) => value === user || value === Number(user);
+
+  /** @type {(a: any, b: any) => boolean} */
+  const differs = (a, b) => (a === Object(a) ? Object.keys(a).some((name) => differs(a[name], b?.[name])) : isUser(a) && !isUser(b));
+
+  const [before, after] = [last, next].map(claimsOf);
+  return before.sub !== after.sub || differs(before, after);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Closes the system's notifications that are no longer unread. Frames only say when to check: the
 // gateway decides, because a page knows just a part of the inbox.
 import {coalesce, onReturn, sleep, whileAlive} from './lifecycle.js';
-import {subscribed} from './subscriber.js';
+import {subscribed, workers} from './subscriber.js';
 import {withTrayLock} from './tray-lock.js';
 
 // Limit: A push that was read elsewhere stays in the tray until a page of your site opens. A digest's push also
@@ -46,8 +46,7 @@ function describe(notification) {
 }
 
 async function list() {
-  const registrations = await navigator.serviceWorker.getRegistrations();
-  const ours = registrations.filter(({scope}) => scope.endsWith('/herald-push/'));
+  const ours = await workers();
   const lists = await withTrayLock(() => Promise.all(ours.map((registration) => registration.getNotifications())));
 
   return lists.flat().flatMap(describe);

@@ -72,6 +72,12 @@ export class Clock {
   }
 }
 
+/** The claims of a JWT. Other tokens, and cookies, have none. */
+function claimsOf(token) {
+  const payload = token?.split('.')[1];
+  return payload ? JSON.parse(Buffer.from(payload, 'base64url')) : {};
+}
+
 /** The gateway: one user's log, and the connections that listen to it. */
 export class Gateway {
   log = []; // ids
@@ -83,7 +89,8 @@ export class Gateway {
   strips = false; // a proxy lets no WebSocket through
   holds = false; // a proxy holds back event streams
   only = ''; // the one path that a proxy passes on
-  userId = '42';
+  userId = '42'; // unless a token has the claim `user`
+  requests = []; // each with its path and its user
 
   constructor(clock, random) {
     this.clock = clock;
@@ -91,6 +98,14 @@ export class Gateway {
   }
 
   get last() { return this.log.at(-1) ?? 0; }
+
+  userOf(token) { return claimsOf(token).user ?? this.userId; }
+
+  /** The status with which it rejects a request; 0: none. A token can ask for one in the claim `status`. */
+  statusFor(token) {
+    const {exp, status = 0} = claimsOf(token);
+    return this.status || (exp * 1000 <= this.clock.now ? 401 : status);
+  }
 
   /** Takes an ack once it has crossed the link. */
   acknowledge(frame) {
@@ -106,7 +121,7 @@ export class Gateway {
 
   after(since) { return this.log.slice(lowerBound(this.log, since + 1)).map((id) => ({type: 'notification', id, ts: id, message: id})); }
 
-  hello() { return {type: 'hello', userId: this.userId, connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden']}; }
+  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden']}; }
 
   /** Some device has read. */
   markRead(upTo) {
@@ -116,8 +131,20 @@ export class Gateway {
 
   join(connection, since) {
     this.open.add(connection);
-    connection.say(this.hello());
+    connection.say(this.hello(connection.token));
+    this.#expire(connection);
     if (since !== undefined) for (const frame of this.after(since)) connection.say(frame);
+  }
+
+  #expire(connection) {
+    const {token} = connection;
+    const {exp} = claimsOf(token);
+    if (!exp) return;
+
+    this.clock.at(exp * 1000, null, () => {
+      if (connection.token !== token) this.#expire(connection);
+      else if (this.open.delete(connection)) connection.end(4001);
+    });
   }
 
   /** Closes what is open, by default as a node that is drained does. */
@@ -251,7 +278,7 @@ export class Tab {
       localStorage: shared(browser, tab),
       sessionStorage: area(session),
       fetch: (url, init) => tab.fetch(new URL(url), init),
-      WebSocket: class extends Socket { constructor(url) { super(tab, new URL(url)); } },
+      WebSocket: class extends Socket { constructor(url, protocols) { super(tab, new URL(url), protocols?.[1]?.replace('bearer.', '')); } },
       BroadcastChannel: class {
         constructor(name) {
           Object.assign(this, {name, tab, at: 0});
@@ -310,7 +337,8 @@ export class Tab {
     });
   }
 
-  fetch(url, {signal, body: sent}) {
+  fetch(url, {signal, headers, body: sent}) {
+    const token = headers?.Authorization?.replace('Bearer ', '');
     const {gateway, online} = this.browser;
     const path = url.pathname.slice(1);
     const since = url.searchParams.has('since') ? Number(url.searchParams.get('since')) : undefined;
@@ -321,14 +349,15 @@ export class Tab {
       const answer = (status, data, body) => this.clock.after(gateway.delay + 1 + this.random.below(50), this, () =>
         resolve({status, ok: status === 200, json: async () => data, headers: {get: () => null}, body}));
       if (path === 'health/live') return answer(200, {});
-      if (gateway.status) return answer(gateway.status, {detail: 'refused'});
+      if (gateway.statusFor(token)) return answer(gateway.statusFor(token), {detail: 'refused'});
+      if (gateway.requests.push({path, user: gateway.userOf(token)}) > 1_000) gateway.requests.shift();
       if (gateway.only && path !== gateway.only) return answer(404, {});
       if (path === 'ws') return answer(426, {});
       if (path === 'inbox/ack') gateway.acknowledge({type: 'ack', ...JSON.parse(sent)});
       if (path === 'inbox' && url.searchParams.has('unread')) return answer(200, {items: gateway.after(Number(url.searchParams.get('after')))});
       if (path.startsWith('inbox')) return answer(200, {items: []});
-      if (path === 'events') return answer(200, null, new Events(this, since, signal).body);
-      const poll = new Poll(this, since, (frames, hello) => answer(200, {frames, last: Math.max(frames.at(-1)?.id ?? 0, since ?? hello.last), hello}), () => answer(204, null));
+      if (path === 'events') return answer(200, null, new Events(this, since, signal, token).body);
+      const poll = new Poll(this, since, token, (frames, hello) => answer(200, {frames, last: Math.max(frames.at(-1)?.id ?? 0, since ?? hello.last), hello}), () => answer(204, null));
       if (url.searchParams.get('wait') === '0' || poll.frames.length) poll.answer();
     });
   }
@@ -358,7 +387,7 @@ function shared(browser, tab) {
 class Link {
   #at = 0;
   lost = false;
-  constructor(tab) { this.tab = tab; }
+  constructor(tab, token) { Object.assign(this, {tab, token}); }
 
   later(run) {
     const {clock, random} = this.tab;
@@ -371,10 +400,10 @@ class Socket extends Link {
   #listeners = {message: [], close: [], error: []};
   #closed = false;
 
-  constructor(tab, url) {
-    super(tab);
+  constructor(tab, url, token) {
+    super(tab, token);
     const {gateway, online} = tab.browser;
-    if (!online || gateway.strips || gateway.status) return void this.later(() => this.#close(1006));
+    if (!online || gateway.strips || gateway.statusFor(token)) return void this.later(() => this.#close(1006));
     const since = url.searchParams.get('since');
     this.later(() => { if (!this.#closed) gateway.join(this, since === null ? undefined : Number(since)); });
   }
@@ -383,8 +412,11 @@ class Socket extends Link {
   say(frame) { this.later(() => { if (!this.#closed) for (const listener of this.#listeners.message) listener({data: JSON.stringify(frame)}); }); }
   end(code) { this.later(() => this.#close(code)); }
   send(text) {
-    const {type, upTo} = JSON.parse(text);
+    const {type, upTo, token} = JSON.parse(text);
+    const {gateway} = this.tab.browser;
     if (this.lost) return;
+    if (type === 'token' && gateway.userOf(token) === gateway.userOf(this.token)) this.token = token;
+    if (type !== 'ping' && gateway.requests.push({path: `inbox/${type}`, user: gateway.userOf(this.token)}) > 1_000) gateway.requests.shift();
     if (type === 'ack') this.tab.browser.gateway.acknowledge(JSON.parse(text));
     if (type === 'ping') this.say({type: 'pong'});
     if (type === 'read') this.tab.browser.gateway.markRead(upTo);
@@ -406,8 +438,8 @@ class Events extends Link {
   #reading = null;
   #failing = () => {};
 
-  constructor(tab, since, signal) {
-    super(tab);
+  constructor(tab, since, signal, token) {
+    super(tab, token);
     const {gateway} = tab.browser;
     this.body = {getReader: () => ({read: () => new Promise((resolve, reject) => {
       this.#failing = reject;
@@ -446,10 +478,10 @@ class Events extends Link {
 }
 
 class Poll extends Link {
-  constructor(tab, since, answered, empty) {
-    super(tab);
+  constructor(tab, since, token, answered, empty) {
+    super(tab, token);
     const {gateway, clock} = tab.browser;
-    Object.assign(this, {frames: since === undefined ? [] : gateway.after(since).slice(0, 20), hello: gateway.hello(), answered});
+    Object.assign(this, {frames: since === undefined ? [] : gateway.after(since).slice(0, 20), hello: gateway.hello(token), answered});
     gateway.open.add(this);
     clock.after(25_000, null, () => { if (gateway.open.delete(this) && !this.lost) empty(); });
   }

@@ -70,6 +70,7 @@ export function controlPage() {
     world.page = Object.assign(new EventTarget(), {baseURI: URL_, visibilityState: 'hidden'});
     globalThis.document = world.page;
     globalThis.addEventListener = world.page.addEventListener.bind(world.page);
+    globalThis.removeEventListener = world.page.removeEventListener.bind(world.page);
     mock.timers.enable({apis: ['setTimeout', 'Date'], now: START});
     mock.method(Math, 'random', () => 0.5);
     mock.method(globalThis, 'fetch', async (url, init) => {
@@ -85,6 +86,7 @@ export function controlPage() {
     mock.restoreAll();
     delete globalThis.document;
     delete globalThis.addEventListener;
+    delete globalThis.removeEventListener;
   });
 }
 

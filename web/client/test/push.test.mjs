@@ -6,12 +6,14 @@ import {advance, connected, controlPage, current, happen, json, paths, problem, 
 
 controlPage();
 
+const SCOPE = 'http://gateway.test/herald-push/';
+
 /** Sets the globals, and returns a function that asks the page as the worker does. */
 function browser(stored = new Map()) {
-  const serviceWorker = Object.assign(new EventTarget(), {startMessages() {}});
+  const serviceWorker = Object.assign(new EventTarget(), {startMessages() {}, getRegistrations: async () => []});
   for (const [name, value] of Object.entries({
     navigator: {serviceWorker}, Notification: {permission: 'default'}, PushManager: class {}, location: {href: 'http://gateway.test/'},
-    localStorage: {getItem: (key) => stored.get(key) ?? null, removeItem: (key) => stored.delete(key)},
+    localStorage: {getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value), removeItem: (key) => stored.delete(key)},
   })) Object.defineProperty(globalThis, name, {value, configurable: true});
   return (question) => {
     const answers = [];
@@ -43,8 +45,8 @@ test('logout() ends the subscription although the page never learned who the use
   const stored = new Map([['herald push', '42']]);
   browser(stored);
   const unsubscribe = t.mock.fn();
-  navigator.serviceWorker.getRegistration = async (scope) =>
-    ({scope, pushManager: {getSubscription: async () => ({unsubscribe})}, getNotifications: async () => []});
+  navigator.serviceWorker.getRegistrations = async () =>
+    [{scope: SCOPE, pushManager: {getSubscription: async () => ({unsubscribe})}, getNotifications: async () => []}];
   const {client} = await start();
   new Push(client);
   client.logout();
@@ -55,8 +57,8 @@ test('logout() ends the subscription although the page never learned who the use
 test('the next user of a browser finds no notification whose tag theirs could have', async (t) => {
   browser(new Map([['herald push', 'the former user']]));
   const [unsubscribe, close] = [t.mock.fn(), t.mock.fn()];
-  navigator.serviceWorker.getRegistration = async (scope) =>
-    ({scope, pushManager: {getSubscription: async () => ({unsubscribe})}, getNotifications: async () => [{close}]});
+  navigator.serviceWorker.getRegistrations = async () =>
+    [{scope: SCOPE, pushManager: {getSubscription: async () => ({unsubscribe})}, getNotifications: async () => [{close}]}];
   new Push((await connected()).client);
   await settle();
   assert.deepEqual([unsubscribe.mock.callCount(), close.mock.callCount()], [1, 1]);

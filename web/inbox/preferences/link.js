@@ -1,6 +1,6 @@
 import {Herald} from 'herald-client';
 import {adapt} from 'herald-client/adapt';
-import {fetchToken} from '../token.js';
+import {clientOptions} from '../token.js';
 
 /**
  * The client of an element: the one that the page shares, or its own for `src`, `token-url` and `options`.
@@ -15,7 +15,7 @@ export class Link {
   options = /** @type {import('herald-client').Options} */ ({});
 
   /**
-   * @param {Element} element
+   * @param {import('../token.js').Host} element
    * @param {(herald: Herald|undefined) => void} changed
    */
   constructor(element, changed) {
@@ -24,6 +24,16 @@ export class Link {
   }
 
   get herald() { return this.shared === undefined ? this.#own?.herald : this.shared; }
+
+  /** @param {import('herald-client').Options} options */
+  setOptions(options) {
+    const {token} = this.options;
+    this.options = options;
+    this.follow();
+
+    // A new function may return another user's token. An app that sets `user` says so itself.
+    if (token !== options.token && !options.user) this.#own?.herald.checkToken();
+  }
 
   /** Catches up in a microtask, so that a script can set several properties, or move the element. */
   follow() { queueMicrotask(() => this.#catchUp()); }
@@ -39,7 +49,7 @@ export class Link {
       this.#own.herald.close();
       this.#own = undefined;
     }
-    if (owns) this.#own ??= {identity, herald: new Herald(src ?? '/ws', tokens ? {token: () => fetchToken(tokens), ...options} : options)};
+    if (owns) this.#own ??= {identity, herald: new Herald(src ?? '/ws', clientOptions(this.#element))};
     const used = isConnected ? adapt(this.herald, () => this.follow()) : undefined;
     if (used !== this.#used) this.#changed(this.#used = used);
   }

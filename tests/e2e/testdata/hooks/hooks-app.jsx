@@ -36,12 +36,12 @@ function Probe({herald, name, call: [hook, ...args]}) {
   return null;
 }
 
-function App({user, calls}) {
+function App({user, named, calls}) {
   const token = async () => (await (await realFetch(`/token?user=${user}`)).json()).token;
-  const herald = useHerald(main.dataset.gateway, {user, token});
+  const herald = useHerald(main.dataset.gateway, {user: named ? user : undefined, token});
   useLayoutEffect(() => { window.herald = herald; });
   return Object.entries(calls).map(([name, call]) => <Probe key={name} herald={herald} name={name} call={call}/>);
 }
 
-window.show = (calls, user = 'alice') => root.render(<StrictMode><App user={user} calls={calls}/></StrictMode>);
+window.show = (calls, user = 'alice', named = true) => root.render(<StrictMode><App user={user} named={named} calls={calls}/></StrictMode>);
 window.unmount = () => root.unmount();

@@ -4,14 +4,23 @@ export declare class Api {
     #private;
     gateway: Gateway;
     logins: number;
+    mismatch: boolean;
+    jwt: string | undefined;
     /**
      * @param {typeof globalThis} env
      * @param {string|URL} url
      * @param {import('./types.js').Options} options
+     * @param {(next: string|undefined) => void} changing is called with each result of the token function, before it is used
      */
-    constructor(env: typeof globalThis, url: string | URL, options: import('./types.js').Options);
+    constructor(env: typeof globalThis, url: string | URL, options: import('./types.js').Options, changing: (next: string | undefined) => void);
     /** @param {boolean} [fresh] calls the token function even if its last token is still valid */
     token(fresh?: boolean): Promise<string | undefined>;
+    /**
+     * Returns the token if a request may use it.
+     *
+     * @param {string|undefined} token
+     */
+    permit(token: string | undefined): string | undefined;
     forgetToken(): void;
     /**
      * Sends a request with a token. If the gateway rejects one that was kept, it sends the request again with a new one,

@@ -235,9 +235,14 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      */
     reconnect(): void;
     /**
+     * Calls your `token` function to find out whether the user has changed. If it returns another user's token, the
+     * client clears the page and closes. Otherwise the connection stays open. Calls in quick succession are combined.
+     */
+    checkToken(): void;
+    /**
      * Logs the user out of Herald in this browser. It closes the connection and clears the list of notifications in all
-     * of the user's tabs, and deletes the saved position. If you use Web Push through the `Push` class, it also ends the
-     * browser's subscription.
+     * of the user's tabs, and deletes the saved position. It also ends the browser's Web Push subscription. If the page
+     * is left before that is done, the next page that loads the client finishes it.
      *
      * It doesn't revoke the user's session or token.
      */

@@ -1,3 +1,4 @@
+export declare const MAX_TIMER: number;
 export type Lost = {
     said: string;
     code: number;
@@ -100,4 +101,10 @@ export declare class Connection {
      * @param {import('./outbox.js').Frame} frame
      */
     send(frame: import('./outbox.js').Frame): void;
+    /**
+     * Extends an open WebSocket with a newer token of the same user.
+     *
+     * @param {string|undefined} token
+     */
+    extend(token: string | undefined): void;
 }

@@ -1,6 +1,6 @@
 import { ToastElection } from './toast-election.js';
 export type GroupState = 'following' | 'catchingUp' | 'joining' | 'leading' | 'handingOver' | 'yielding' | 'resigning' | 'idle' | 'detached' | 'left';
-export type GroupEvent = import('./types.js').State | 'start' | 'lockGranted' | 'lockLost' | 'leaderOpen' | 'leaderFailed' | 'behind' | 'caughtUp' | 'catchUpFailed' | 'timeout' | 'leave';
+export type GroupEvent = import('./types.js').State | 'start' | 'lockGranted' | 'lockLost' | 'leaderOpen' | 'leaderFailed' | 'otherCredentials' | 'behind' | 'caughtUp' | 'catchUpFailed' | 'timeout' | 'leave';
 /**
  * One tab's membership among the tabs of a browser that show the same user. One of them, the leader, has
  * the connection and passes on what it hears. Each tab has a position of its own. A tab that lacks

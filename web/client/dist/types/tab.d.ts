@@ -1,6 +1,7 @@
 import { Api } from './api.js';
 import { Connection } from './connection.js';
 import { Login } from './login.js';
+import { Renewal } from './renewal.js';
 import { Stream } from './stream.js';
 import { Toaster } from './toaster.js';
 import { Viewing } from './viewing.js';
@@ -36,6 +37,7 @@ export declare class Tab {
     store: import("./store.js").Store | undefined;
     stream: Stream;
     login: Login;
+    renewal: Renewal;
     toaster: Toaster;
     viewing: Viewing;
     visible: () => boolean | undefined;
@@ -48,6 +50,11 @@ export declare class Tab {
     constructor(client: Owner, url: string | URL, options: import('./types.js').Options, parts: import('./client.js').Parts);
     /** Whether this tab's position is the one that new tabs begin with. */
     get leads(): boolean;
+    /**
+     * Tabs with the same value have the same credentials: '' for the cookies, or the end of a token's signature. Nothing
+     * tells what another tab's function would return, so its value is random.
+     */
+    get credentials(): string | number;
     /** @param {import('./outbox.js').Frame} frame */
     send(frame: import('./outbox.js').Frame): void;
     /** @param {import('./types.js').Notification} n */

@@ -541,9 +541,9 @@ export type AppState = {
 export type Options = {
     /**
      * The user's JWT, or a function that fetches a fresh one. The
-     * client calls the function each time it connects, and before the JWT expires. If the function throws an error whose
-     * `status` is 401, the inbox is cleared. The client never puts the token in a URL. Without this option, the page's
-     * cookies identify the user.
+     * client calls the function each time it connects, before the JWT expires, and when the user returns to the page. If
+     * the function returns another user's token, or throws an error whose `status` is 401, the inbox is cleared. The
+     * client never puts the token in a URL. Without this option, the page's cookies identify the user.
      */
     token?: string | (() => string | Promise<string>);
     /**
@@ -856,9 +856,9 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *
  * @typedef {object} Options
  * @property {string|(() => string|Promise<string>)} [token] The user's JWT, or a function that fetches a fresh one. The
- *   client calls the function each time it connects, and before the JWT expires. If the function throws an error whose
- *   `status` is 401, the inbox is cleared. The client never puts the token in a URL. Without this option, the page's
- *   cookies identify the user.
+ *   client calls the function each time it connects, before the JWT expires, and when the user returns to the page. If
+ *   the function returns another user's token, or throws an error whose `status` is 401, the inbox is cleared. The
+ *   client never puts the token in a URL. Without this option, the page's cookies identify the user.
  * @property {string|number|null} [user] Tells `<herald-inbox>` and `useHerald` who is logged in. You can use any value
  *   that identifies the user, because it is never sent to the gateway. When the value changes, the element or the hook
  *   creates a new client. `null` logs the user out.

@@ -176,8 +176,8 @@ export declare class HeraldInbox extends Base {
     set herald(herald: Herald<any> | null | undefined);
     /**
      * The options for the client that the element creates. If you change `user`, or change a `token` that is a string,
-     * the element creates a new client. The other options are only read when a client is created, so set them before you
-     * add the element to the page, or immediately afterward in the same task.
+     * the element creates a new client. A new `token` function replaces the old one. The other options are only read when
+     * a client is created, so set them before you add the element to the page, or immediately afterward in the same task.
      */
     get options(): import("herald-client").Options;
     set options(options: import("herald-client").Options);

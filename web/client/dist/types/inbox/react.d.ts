@@ -6,8 +6,8 @@ import { Store } from './preferences/store.js';
  * `undefined` during server rendering, and until the component has mounted.
  *
  * The hook creates a new client when `url` or `options.user` changes, or when `options.token` is a string and changes.
- * The other options are only read when a client is created. Setting `user` to `null` logs the user out, and the hook
- * then returns `undefined`.
+ * The client always calls the newest `token` function, and the other options are only read when a client is created.
+ * Setting `user` to `null` logs the user out, and the hook then returns `undefined`.
  *
  * @template [Message=any]
  * @param {string} [url] The address of the gateway. The default is `/ws`.

@@ -1419,10 +1419,7 @@ export interface WebhookData {
     detail?: string;
     /** The name of the custom channel, in `channel.message`. */
     channel?: string;
-    /**
-     * The workspace of a `channel.message`. A digest that covers several workspaces has none, so
-     * don't send it through any one tenant's account.
-     */
+    /** The workspace of a `channel.message`. A digest never covers several workspaces. */
     workspace?: string;
     /** The user's language, in `channel.message`, if their link or their contact has one. */
     locale?: string;
