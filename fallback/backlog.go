@@ -31,7 +31,7 @@ type FlowSurvey struct {
 	first *delayed.Entry
 }
 
-// Survey describes a channel's queue. It fails with ErrUnavailable, and panics for an unknown channel.
+// Survey describes a channel's queue. It fails with redisx.ErrUnavailable, and panics for an unknown channel.
 func (f *Fallback) Survey(ctx context.Context, channel string) (s Survey, err error) {
 	queue := named(f.channels, channel).queue
 
@@ -96,7 +96,7 @@ func (f *Fallback) Since(ctx context.Context, s FlowSurvey) time.Time {
 	entry, _ := sendpolicy.ParseEntry(s.first.Text)
 	// FallbackID can fail only if it has to look up the notification's ID in Redis. An entry that has reached a
 	// channel's queue needs no such lookup.
-	id, _ := f.d.Inbox.FallbackID(ctx, *s.first, entry.Reference)
+	id, _ := f.d.Broker.FallbackID(ctx, *s.first, entry.Reference)
 
 	g, err := f.boxes.Group(ctx, s.first.UserID, id)
 	if err != nil || g.Event(id) == nil {
@@ -150,7 +150,7 @@ func (f *Fallback) sourceOf(ctx context.Context, e delayed.Entry) *delivery.Sour
 	} else if entry, ok := sendpolicy.ParseEntry(e.Text); ok {
 		// FallbackID can fail only if it has to look up the notification's ID in Redis. An entry that has reached a
 		// channel's queue needs no such lookup.
-		id, _ = f.d.Inbox.FallbackID(ctx, e, entry.Reference)
+		id, _ = f.d.Broker.FallbackID(ctx, e, entry.Reference)
 	}
 
 	g, err := f.boxes.Group(ctx, e.UserID, id)

@@ -3,6 +3,7 @@ package fallback
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,12 +16,13 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
 
-// Channels that release 0.2.0 does not know.
+// Channels that are not built in.
 var (
 	pager  = via.Register(via.Spec{Name: "pager", Personal: true})
 	digest = via.Register(via.Spec{Name: "digest", Personal: true, Queued: true})
@@ -46,29 +48,30 @@ func TestAChannelIsTreatedByItsSpec(t *testing.T) {
 		quiet                    bool
 		later, recorded, counted string
 	}{
-		"sent":               {channel: fixed{pager, sent}, entry: "1a00+pager 7", recorded: "pager sent", counted: "pager_sent"},
-		"refused":            {channel: fixed{pager, []delivery.Outcome{{Result: delivery.Refused}}}, entry: "1a00+pager 7", recorded: "pager refused", counted: refused},
-		"busy":               {channel: fixed{pager, busy}, entry: "1a30+pager 7", later: "1a00+pager 7 ", recorded: "pager waiting"},
-		"not named":          {channel: fixed{pager, sent}, entry: "1a30 7", counted: unreached},
-		"queued":             {channel: fixed{digest, sent}, entry: "1a00+digest 7", recorded: "digest waiting", counted: "digest_sent"},
-		"queued, no one":     {channel: fixed{digest, nil}, entry: "1a00+digest 7", recorded: "digest expired", counted: unreached},
-		"queued and quiet":   {channel: fixed{digest, sent}, entry: "1a00+digest 7", quiet: true, later: "1a00+digest 7 ", recorded: "digest quiet"},
-		"of a later release": {channel: fixed{pager, sent}, entry: "1a00+pager+fax 7", later: "1a00+pager 7 1a00+fax 7 "},
-		"only of another":    {channel: fixed{pager, sent}, entry: "1a00+fax 7", later: "1a00+fax 7"},
+		"sent":               {channel: fixed{pager, sent}, entry: "1a00+pager f:7", recorded: "pager sent", counted: "pager_sent"},
+		"refused":            {channel: fixed{pager, []delivery.Outcome{{Result: delivery.Refused}}}, entry: "1a00+pager f:7", recorded: "pager refused", counted: refused},
+		"busy":               {channel: fixed{pager, busy}, entry: "1a30+pager f:7", later: "1a00+pager f:7 ", recorded: "pager waiting"},
+		"not named":          {channel: fixed{pager, sent}, entry: "1a30 f:7", counted: unreached},
+		"queued":             {channel: fixed{digest, sent}, entry: "1a00+digest f:7", recorded: "digest waiting", counted: "digest_sent"},
+		"queued, no one":     {channel: fixed{digest, nil}, entry: "1a00+digest f:7", recorded: "digest expired", counted: unreached},
+		"queued and quiet":   {channel: fixed{digest, sent}, entry: "1a00+digest f:7", quiet: true, later: "1a00+digest f:7 ", recorded: "digest quiet"},
+		"of a later release": {channel: fixed{pager, sent}, entry: "1a00+pager+fax f:7", later: "1a00+pager f:7 1a00+fax <id> "},
+		"only of another":    {channel: fixed{pager, sent}, entry: "1a00+fax f:7", later: "1a00+fax f:7"},
 	} {
-		w := newWorld(7)
-		w.quiet = c.quiet
-		f := unstarted(t, Deps{Inbox: w, Mark: w.deps().Mark, Channels: []delivery.Channel{c.channel}})
+		w := newWorld(t, 7)
+		w.quiet.Store(c.quiet)
+		f := w.nodeWith(Deps{Broker: w.b, Mark: w.mark, Channels: []delivery.Channel{c.channel}})
 		var later, recorded, counted string
 		for _, next := range f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: c.entry}) {
 			later += next.Text
 		}
-		for _, d := range w.state[7].Deliveries {
+		for _, d := range w.deliveries("alice", 7) {
 			recorded += d.Channel + " " + string(d.Outcome)
 		}
 		for outcome, n := range f.Outcomes() {
 			counted += strings.Repeat(outcome, int(n))
 		}
+		later = strings.ReplaceAll(later, fmt.Sprint(w.ids[7]), "<id>")
 		if later != c.later || recorded != c.recorded || counted != c.counted {
 			t.Errorf("%s: later %q, recorded %q, counted %q", name, later, recorded, counted)
 		}
@@ -90,14 +93,14 @@ func TestARegisteredChannelIsSentAndErasedFromEveryQueue(t *testing.T) {
 		}
 		keys := broker.Fallbacks(redisx.Keyspace{})
 		channel := fixed{pager, []delivery.Outcome{{Receiver: "belt", Result: delivery.Sent}}}
-		f := New(rdb, Deps{Inbox: b, Channels: []delivery.Channel{channel}}, Options{Queue: delayed.Options{Budget: budget}})
+		f := New(rdb, Deps{Broker: b, Channels: []delivery.Channel{channel}}, Options{Queue: delayed.Options{Budget: budget}})
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { defer close(done); f.Run(ctx) }()
 		defer func() { stop(); <-done }()
 		await.True(t, "the message", func() bool { return f.Outcomes()["pager_sent"] == 1 })
-		n, _, err := b.Notification(t.Context(), "alice", published[0].ID)
-		if !slices.EqualFunc(n.Deliveries, []string{"pager belt"}, func(d broker.Delivery, want string) bool { return d.Via()+" "+d.Subscription == want }) {
+		n, _, err := b.Boxes().Notification(t.Context(), "alice", published[0].ID)
+		if !slices.EqualFunc(n.Deliveries, []string{"pager belt"}, func(d inbox.Delivery, want string) bool { return d.Via()+" "+d.Subscription == want }) {
 			t.Errorf("the receipt has %+v, %v", n.Deliveries, err)
 		}
 		for _, lane := range via.Lanes {

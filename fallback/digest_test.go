@@ -80,7 +80,7 @@ func newOffice(t *testing.T, rdb redis.UniversalClient) *office {
 			drafts[i].Quiet = o.quiet && drafts[i].Urgency != notify.UrgencyHigh
 		}
 	}
-	o.f = New(rdb, Deps{Inbox: o.b, Mark: mark, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
+	o.f = New(rdb, Deps{Broker: o.b, Mark: mark, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
 	return o
 }
 

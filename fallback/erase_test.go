@@ -61,7 +61,7 @@ func TestAnErasureReadsOnlyAroundTheUsersPublishes(t *testing.T) {
 			pass(at)
 			return id
 		}
-		recall := func(id notify.ID) { _, err := o.b.Recall(ctx, "alice", id); o.must(err) }
+		recall := func(id notify.ID) { _, err := o.b.Boxes().Recall(ctx, "alice", id); o.must(err) }
 		recall(publish(later))
 		publish(later)
 		o.publish("alice", "kept", later)
@@ -101,7 +101,7 @@ func TestWorkThatOutlastsAnErasureLeavesNothing(t *testing.T) {
 		},
 	} {
 		o.publish("alice", "x", `"kind":"k"`)
-		o.must(o.b.Erase(ctx, "alice"))
+		o.must(o.b.Boxes().Erase(ctx, "alice"))
 		if o.must(write()); len(o.traces("alice")) > 0 {
 			t.Errorf("%s: the user is in %q", name, o.traces("alice"))
 		}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"herald/broker"
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
 
@@ -12,8 +14,8 @@ func TestForgetWithoutRedisFailsWithErrUnavailable(t *testing.T) {
 	rdb := redistest.Start(t).Client()
 	_ = rdb.Close()
 
-	err := New(rdb, Deps{}, Options{}).Forget(t.Context(), "ana")
-	if !errors.Is(err, ErrUnavailable) {
+	err := New(rdb, Deps{Broker: broker.New(rdb, broker.Options{})}, Options{}).Forget(t.Context(), "ana")
+	if !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -183,7 +184,7 @@ var eventScenes = map[string]func(o *office){
 		for i := range 10 {
 			last = o.eventOf("comment", fmt.Sprint("c", i), unlessSeen)
 		}
-		_, err := o.b.MarkSeen(o.Context(), "alice", last.id)
+		_, err := o.b.Boxes().Apply(o.Context(), inbox.Change{UserID: "alice", Kind: inbox.SeenUpTo, UpTo: last.id})
 		o.must(err)
 		o.eventOf("comment", "new", unlessSeen)
 		o.shows(first.entry, "new (1 by 1: new)")
@@ -266,7 +267,7 @@ var eventScenes = map[string]func(o *office){
 		o.comments(1)
 		mention, assignment := o.eventOf("mention", "m", inAnHour), o.eventOf("assignment", "a", inAnHour)
 		o.comments(7)
-		_, err := o.b.Update(o.Context(), "alice", mention.id, []byte(`"edited"`))
+		_, err := o.b.Boxes().Update(o.Context(), "alice", mention.id, []byte(`"edited"`))
 		o.must(err)
 		o.recall(assignment)
 		o.shows(assignment.entry, "")

@@ -25,14 +25,11 @@
 // unsubscribe link. In a backlog a digest has the rank of its most urgent
 // notification. A push may replace only the earlier
 // pushes of its own notification, collapseKey, group or digest.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package fallback
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -46,32 +43,25 @@ import (
 	"herald/internal/base/recent"
 	"herald/internal/delivery"
 	"herald/internal/message/via"
-	"herald/internal/net/tracing"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/sendpolicy"
 	"herald/internal/store/digests"
 	"herald/internal/store/history"
 	"herald/internal/store/inbox"
+	"herald/internal/store/recipients"
 	"herald/internal/store/sendcontrol"
 	"herald/internal/store/workspaces"
 	"herald/limiter"
 	"herald/notify"
-	"herald/push"
 )
 
 // Deps are what a Fallback works with.
 type Deps struct {
-	Inbox Inbox // Required.
+	Broker *broker.Broker // Required.
 	// Channels are those that this node can send on. What is for another is left to a node that has
 	// it, and skipped if there is none.
 	Channels []delivery.Channel
-	// Push sends to the user's browsers (push.Sender). It is an alternative to push.NewChannel in Channels.
-	Push func(ctx context.Context, userID string, n push.Notification, only ...string) ([]push.Outcome, error)
-	// Event tells the backend that a notification is unacknowledged, in an event with the id EventID.
-	// EventTried must be called after each attempt to send it. It is an alternative to
-	// webhook.Sender.Channel in Channels. For a digest it is called with each notification that is listed.
-	Event func(ctx context.Context, userID string, id notify.ID, frame json.RawMessage) error
 	// Mark applies the user's preferences as they are now. nil: every user wants everything.
 	Mark func(ctx context.Context, drafts []notify.Draft)
 	// QuietUntil returns when the quiet hours that Mark finds end, zero outside them. With Mark and without
@@ -86,22 +76,6 @@ type Deps struct {
 	HasFewRecipients func(ctx context.Context, broadcastID string) bool
 	// EndSuppression lets a user's address be e-mailed again after a bounce. Resend calls it. Optional.
 	EndSuppression func(ctx context.Context, userID string) error
-	// OlderNodes is ignored.
-	//
-	// Deprecated: every node that may run beside this version reports its channels.
-	OlderNodes func() bool
-}
-
-// Inbox has the users' notifications (broker.Broker). Package broker exports the types of its methods.
-type Inbox interface {
-	// Notification returns a notification as it is now, with who has it.
-	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
-	// Reached records what became of the messages of a notification's fallback.
-	Reached(ctx context.Context, userID string, id notify.ID, deliveries ...inbox.Delivery) error
-	// FallbackID returns which notification an entry is about, 0 if it was never published.
-	FallbackID(ctx context.Context, e delayed.Entry, reference string) (notify.ID, error)
-	// DropFallback is called with each reference that is not needed any more.
-	DropFallback(ctx context.Context, userID, reference string)
 }
 
 // Options configures a Fallback. The zero value works.
@@ -110,8 +84,7 @@ type Options struct {
 	Queue delayed.Options
 	Log   *slog.Logger // default: nothing is logged
 
-	History *history.Log    // is told why messages are not sent; default: nothing is
-	Tracer  *tracing.Tracer // of the messages of Deps.Push for traced notifications; default: none is traced
+	History *history.Log // is told why messages are not sent; default: nothing is
 
 	Troubled func() // is called when Reports may have another Trouble; it must not block. Optional
 
@@ -131,9 +104,6 @@ type Options struct {
 	Kept func() time.Duration
 	// LogLength returns how many notifications a user's history holds. A pause holds at most half as many. Optional.
 	LogLength func() int
-
-	// AllUpdated is ignored: every node that may run beside this version reads compact records.
-	AllUpdated func(context.Context) error
 }
 
 // Fallback is safe for concurrent use. A nil Fallback has nothing to forget.
@@ -152,11 +122,9 @@ type Fallback struct {
 	sources   sendpolicy.FactLoader
 	counts    map[string]*atomic.Uint64 // by outcome
 
-	// Set by adapt.
-	boxes       boxes
-	preferences sendpolicy.Preferences
+	boxes       *inbox.Boxes
+	preferences *recipients.Store
 	while       delayed.While
-	urge        func(ctx context.Context, e delayed.Entry, name string) []delayed.Next
 
 	changed     changes
 	dropped     recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
@@ -172,12 +140,12 @@ func named(list []*channel, name string) *channel {
 	return nil
 }
 
-// The outcomes that all channels share. Stats explains them.
+// The outcomes that all channels share.
 const (
-	needless  = "needless"
-	unreached = "unreached"
-	refused   = "refused"
-	givenUp   = "given_up"
+	needless  = "needless"  // the user had it in time, or has muted its kind, or it was recalled or had expired
+	unreached = "unreached" // no channel had a receiver for the user
+	refused   = "refused"   // every receiver of a channel refused the message
+	givenUp   = "given_up"  // Redis or a channel failed for a day after it was due
 )
 
 const (
@@ -196,15 +164,20 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 	f := &Fallback{d: d, log: o.Log, past: o.History, rdb: rdb, keys: o.Keys, budget: cmp.Or(o.Queue.Budget, delayed.DefaultBudget)}
 	f.dropped.Life = droppedFor
 	f.changed.wake, f.changed.users = make(chan struct{}, 1), map[string]bool{}
-	f.adapt(d.Inbox, &o)
+
+	f.boxes = d.Broker.Boxes()
+	f.preferences = d.Broker.Preferences()
+	f.preferences.OnQuietChange(f.changed.add)
+	f.while = inbox.Keys{Keyspace: o.Keys}.State
+
 	o.Queue.While = f.while
+	o.Queue.Sift = f.sift
 	for lane := range delivery.NumPartitions {
 		f.postponed[lane] = newPostponed(f, lane, o)
 	}
 	f.counts = map[string]*atomic.Uint64{needless: {}, unreached: {}, refused: {}, givenUp: {}}
 	configured := map[string]delivery.Channel{}
-	own := d.channels(o.Tracer)
-	for _, ch := range own {
+	for _, ch := range d.Channels {
 		configured[ch.Spec().Name] = ch
 	}
 	for _, s := range via.All() {
@@ -234,7 +207,7 @@ func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
 
 	f.sources = sendpolicy.FactLoader{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
-		Kept: o.Kept, LogLength: o.LogLength, QuietSummary: o.QuietSummary, Channels: own,
+		Kept: o.Kept, LogLength: o.LogLength, QuietSummary: o.QuietSummary, Channels: d.Channels,
 		Discarded: o.Discarded, Flood: sendcontrol.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
 		FetchZone: d.Zone, Windows: f.windows,
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
@@ -261,7 +234,7 @@ func (f *Fallback) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Forget removes what waits for a user. It fails with ErrUnavailable.
+// Forget removes what waits for a user. It fails with redisx.ErrUnavailable.
 func (f *Fallback) Forget(ctx context.Context, userID string) error {
 	return f.ForgetTraced(ctx, userID, delayed.Trace{Spans: delayed.Since(0), Stored: true})
 }
@@ -298,9 +271,6 @@ func (f *Fallback) ForgetTraced(ctx context.Context, userID string, where delaye
 
 // Notice must be called after a notification with a fallback was stored. It never blocks.
 func (f *Fallback) Notice() { f.queues[0].Notice() }
-
-// NoticeIn is Notice, for broker.Options.PlannedIn.
-func (f *Fallback) NoticeIn(string) { f.Notice() }
 
 // Look makes Run look for what other nodes have stored. It never blocks.
 func (f *Fallback) Look() {

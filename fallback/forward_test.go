@@ -147,12 +147,12 @@ var groupScenes = map[string]func(o *office){
 	},
 	"sent by release 0.4.0": func(o *office) {
 		first, second := o.event("one", "normal", inADay), o.event("two", "normal", inAnHour)
-		for planner, want := range map[notify.ID]notify.ID{first.id: 0, second.id: second.id} {
-			if n, err := o.b.FollowGroup(o.Context(), "alice", planner); err != nil || n.ID != want {
-				o.Fatalf("%d leads to %d, want %d; %v", planner, n.ID, want, err)
+		for _, planner := range []notify.ID{first.id, second.id} {
+			if g, err := o.b.Boxes().FollowGroup(o.Context(), "alice", planner); err != nil || g.ID != second.id {
+				o.Fatalf("%d leads to %d, want %d; %v", planner, g.ID, second.id, err)
 			}
 		}
-		o.must(o.b.Reached(o.Context(), "alice", second.id, inbox.Delivery{Channel: "pager", Outcome: inbox.DeliverySent}))
+		o.must(o.b.Boxes().Reached(o.Context(), "alice", second.id, inbox.Delivery{Channel: "pager", Outcome: inbox.DeliverySent}))
 		o.dropNotes() // that release wrote none
 		o.sends(first.entry)
 	},
@@ -202,7 +202,7 @@ var groupScenes = map[string]func(o *office){
 			return n
 		}
 		before := stored()
-		_, err := o.b.Recall(o.Context(), "alice", last.id)
+		_, err := o.b.Boxes().Recall(o.Context(), "alice", last.id)
 		if o.must(err); before != 33 || stored() != 0 {
 			o.Errorf("%d members, and %d after a recall", before, stored())
 		}

@@ -1,53 +1,61 @@
 package fallback
 
 import (
-	"context"
 	"fmt"
 	"testing"
 	"time"
 
-	"herald/broker"
+	"github.com/alicebob/miniredis/v2"
+
 	"herald/internal/queue/delayed"
-	"herald/internal/store/inbox"
-	"herald/notify"
 )
 
-// thread is a world in which the fallback of any event leads to one item.
-type thread struct {
-	*world
-	newest inbox.Newest
-}
-
-func (w thread) FollowGroup(context.Context, string, notify.ID) (inbox.Newest, error) {
-	return w.newest, nil
-}
-
 func TestAGroupsFallbackIsJudgedByItsNewestItem(t *testing.T) {
-	const first, due = 1000, 61000
-	acked := []broker.Holder{{Device: "phone", Acknowledged: true}}
+	const due, fields = time.Minute, `,"group":{"key":"g"},"fallback":{"after":60,"unless":"acked","via":["webpush"]}`
 	for name, c := range map[string]struct {
-		newest     notify.ID
-		devices    []broker.Holder
+		newest     time.Duration // after the first event
+		acked      bool
 		firstAcked bool
+		recalled   bool
 		late       time.Duration
 		quiet      bool
 		sent       bool
 		next       string
 	}{
-		"offline":                       {newest: due - 1, sent: true},
-		"acknowledged":                  {newest: due - 1, devices: acked, firstAcked: true},
-		"gone":                          {},
-		"offline since the first event": {newest: due - 5000, firstAcked: true, sent: true},
-		"the ack may be on its way":     {newest: due - 1, firstAcked: true, next: "[{60a10* 1000 2s}]"},
-		"it has had time enough":        {newest: due + 3999, firstAcked: true, late: 2 * ackTime, sent: true},
-		"quiet hours":                   {newest: due - 1, quiet: true, next: "[{60a10* 1000  15m0s}]"},
+		"offline":                       {newest: due - time.Millisecond, sent: true},
+		"acknowledged":                  {newest: due - time.Millisecond, acked: true, firstAcked: true},
+		"gone":                          {newest: time.Second, recalled: true},
+		"offline since the first event": {newest: due - 5*time.Second, firstAcked: true, sent: true},
+		"the ack may be on its way":     {newest: due - time.Millisecond, firstAcked: true, next: "[{60a10* f:1 2s}]"},
+		"it has had time enough":        {newest: due + 2*ackTime - time.Millisecond, firstAcked: true, late: 2 * ackTime, sent: true},
+		"quiet hours":                   {newest: due - time.Millisecond, quiet: true, next: "[{60a10* f:1  15m0s}]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := thread{newWorld(), inbox.Newest{ID: c.newest, FirstAcked: c.firstAcked}}
-			w.newest.JSON, w.newest.Devices, w.quiet = `{"kind":"order.shipped","message":1}`, c.devices, c.quiet
-			d := w.deps()
-			d.Inbox = w
-			next := unstarted(t, d).handle(t.Context(), delayed.Entry{UserID: "u", Text: "60a10* 1000", Added: first, Age: time.Minute + c.late})
+			server, began := miniredis.RunT(t), time.Now().Add(-due)
+			w := newWorldAt(t, server.Addr())
+			w.quiet.Store(c.quiet)
+
+			server.SetTime(began)
+			first := w.store("alice", 1, fields)
+			if c.firstAcked {
+				w.ack(1, "phone", false)
+			}
+
+			if c.newest > due { // it has an entry of its own, so another event must be left for the first entry
+				server.SetTime(began.Add(time.Second))
+				w.store("alice", 3, fields)
+			}
+
+			server.SetTime(began.Add(c.newest))
+			newest := w.store("alice", 2, fields)
+			if c.acked {
+				w.ack(2, "phone", false)
+			}
+			if c.recalled {
+				w.must(w.b.Boxes().Recall(t.Context(), "alice", newest))
+			}
+
+			next := w.node().handle(t.Context(), delayed.Entry{UserID: "alice", Text: "60a10* f:1", Added: int64(first), Age: due + c.late})
 			if (len(next) > 0 || c.next != "") && fmt.Sprint(next) != c.next {
 				t.Errorf("next is %v, want %q", next, c.next)
 			}
@@ -55,7 +63,7 @@ func TestAGroupsFallbackIsJudgedByItsNewestItem(t *testing.T) {
 				t.Fatalf("%d messages", len(w.sent))
 			}
 			if c.sent {
-				if got, want := <-w.sent, fmt.Sprintf("push u %d 1 []", c.newest); got != want {
+				if got, want := <-w.sent, `push alice 2 "2" []`; got != want {
 					t.Errorf("%s, want %s", got, want)
 				}
 			}

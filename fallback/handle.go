@@ -79,7 +79,7 @@ func (f *Fallback) handleOn(ctx context.Context, e delayed.Entry, channels []*ch
 	}
 	if name, ok := strings.CutPrefix(e.Text, via.UrgeMark); ok {
 		e.Leave()
-		return f.urge(ctx, e, name)
+		return f.handleUrge(ctx, e, name)
 	}
 
 	t, ok := newTask(e, channels)
@@ -97,7 +97,7 @@ func (f *Fallback) handleOn(ctx context.Context, e delayed.Entry, channels []*ch
 	}
 
 	if len(next) == 0 {
-		f.d.Inbox.DropFallback(ctx, e.UserID, t.Reference)
+		f.d.Broker.DropFallback(ctx, e.UserID, t.Reference)
 	}
 
 	return next
@@ -111,7 +111,7 @@ func (f *Fallback) splitForeign(ctx context.Context, t *task) []delayed.Next {
 		return t.retryAfter(unknownPause)
 	}
 
-	id, err := f.d.Inbox.FallbackID(ctx, t.claimed, t.Reference)
+	id, err := f.d.Broker.FallbackID(ctx, t.claimed, t.Reference)
 	if err != nil {
 		f.warnDelayed(err)
 		return t.retryAfter(retryPause)
@@ -183,7 +183,7 @@ func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
 // decide returns the verdicts on all channels of an entry. There are none if its notification was never published, or if
 // the events of its group were recalled or have had their message.
 func (f *Fallback) decide(ctx context.Context, t *task) (_ []*sendpolicy.Verdict, err error) {
-	t.id, err = f.d.Inbox.FallbackID(ctx, t.claimed, t.Reference)
+	t.id, err = f.d.Broker.FallbackID(ctx, t.claimed, t.Reference)
 	if err != nil || t.id == 0 {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 const usersPerCount = 200
 
 // NotDue estimates, for all nodes, how many fallbacks and digests are not due yet, or are postponed until quiet hours
-// end. The estimate is 0 only if there are none. It fails with ErrUnavailable.
+// end. The estimate is 0 only if there are none. It fails with redisx.ErrUnavailable.
 func (f *Fallback) NotDue(ctx context.Context) (int64, error) {
 	total, timers, err := f.countEntries(ctx)
 	if err != nil {

@@ -46,7 +46,7 @@ func TestAnEventThatOvertakesAPendingMessageDoesNotCancelIt(t *testing.T) {
 		},
 		"stored": func(o *office) func() []delivery.Message {
 			id := o.publish("alice", "one", group)
-			n, _, err := o.b.Notification(o.Context(), "alice", id)
+			n, _, err := o.b.Boxes().Notification(o.Context(), "alice", id)
 			o.must(err)
 			return func() []delivery.Message {
 				m, ok, err := o.f.Refresh(o.Context(), "webhook", "alice", delivery.Message{UserID: "alice", ID: id}.EventID(), n.JSON)

@@ -36,7 +36,7 @@ const heldPerShard = 500
 
 // Waiting returns, by channel and for all nodes, how many messages wait for their turn, for a retry or for their
 // digest's window to close. atLeast reports that there were too many to count. It fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (f *Fallback) Waiting(ctx context.Context) (counts map[string]int64, atLeast bool, err error) {
 	counts = map[string]int64{}
 	for _, ch := range f.channels {

@@ -61,7 +61,7 @@ var (
 
 // Resend sends a stored notification on the given channels, whether or not it had a fallback. It skips a channel on
 // which a resend of the notification is already pending. found is false if the notification is gone. Resend fails with
-// a *notify.FieldError if one of the channels is not configured on any node. It can also fail with ErrUnavailable,
+// a *notify.FieldError if one of the channels is not configured on any node. It can also fail with redisx.ErrUnavailable,
 // after which the call should be repeated.
 func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, channels []string) (found bool, _ error) {
 	g, err := f.boxes.Group(ctx, userID, id)
@@ -116,7 +116,7 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 }
 
 // PendingResends returns, for each user, the notifications that wait to be resent on a channel. It fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (f *Fallback) PendingResends(ctx context.Context, channel string, userIDs []string) (map[string][]notify.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
@@ -212,7 +212,7 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 func (f *Fallback) handleResend(ctx context.Context, e delayed.Entry, ch *channel) []delayed.Next {
 	c, _ := sendpolicy.ParseEntry(e.Text)
 	// FallbackID can fail only if it has to look up the notification's ID in Redis. A resend needs no such lookup.
-	id, _ := f.d.Inbox.FallbackID(ctx, e, c.Reference)
+	id, _ := f.d.Broker.FallbackID(ctx, e, c.Reference)
 
 	limited, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()

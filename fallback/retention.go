@@ -51,7 +51,7 @@ func (f *Fallback) review(ctx context.Context, ch *channel, turn *delivery.Turn)
 		return f.newSummary(turn.Entry, ch, w.ID).review(ctx)
 	}
 
-	id, err := f.d.Inbox.FallbackID(ctx, t.claimed, t.Reference)
+	id, err := f.d.Broker.FallbackID(ctx, t.claimed, t.Reference)
 	if err != nil || f.sources.IsOld(id) {
 		return true, err
 	}

@@ -13,7 +13,7 @@ import (
 
 // sift is delayed.Options.Sift. Most users have the notification by the time its fallback is due, and their
 // entries end here. Whatever is in doubt is left to handle.
-func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) []bool {
+func (f *Fallback) sift(ctx context.Context, entries []delayed.Entry) []bool {
 	var usual []delayed.Entry
 	var references []string
 	var tasks []task
@@ -32,7 +32,7 @@ func (f *Fallback) sift(ctx context.Context, s sifter, entries []delayed.Entry) 
 
 	// The receipt has no frame, so only the user's having it can be trusted. The one other cause of a drop is that it is gone.
 	verdicts := make([][]*sendpolicy.Verdict, len(tasks))
-	dropped := s.DropNeedless(ctx, usual, references, func(i int, n inbox.Notification) bool {
+	dropped := f.d.Broker.DropNeedless(ctx, usual, references, func(i int, n inbox.Notification) bool {
 		verdicts[i] = nil
 		for _, ch := range tasks[i].channels {
 			scope := sendpolicy.DecisionScope{UserID: usual[i].UserID, Channel: ch.Spec, Entry: tasks[i].QueueEntry, ID: n.Asked}

@@ -2,7 +2,6 @@ package fallback
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,8 +13,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/broker"
+	"herald/internal/delivery"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -24,13 +25,13 @@ import (
 
 // watched notes for which users a notification was loaded.
 type watched struct {
-	*broker.Broker
+	*inbox.Boxes
 	loaded sync.Map
 }
 
-func (w *watched) Notification(ctx context.Context, userID string, id notify.ID) (broker.Notification, bool, error) {
+func (w *watched) Notification(ctx context.Context, userID string, id notify.ID) (inbox.Notification, bool, error) {
 	w.loaded.Store(userID, true)
-	return w.Broker.Notification(ctx, userID, id)
+	return w.Boxes.Notification(ctx, userID, id)
 }
 
 func TestOnlyWhatIsSentIsLoaded(t *testing.T) {
@@ -53,7 +54,7 @@ func TestOnlyWhatIsSentIsLoaded(t *testing.T) {
 }
 
 func onlyWhatIsSentIsLoaded(t *testing.T, rdb redis.UniversalClient) {
-	ctx, b := t.Context(), &watched{Broker: broker.New(rdb, broker.Options{Budget: time.Minute})}
+	ctx, b := t.Context(), broker.New(rdb, broker.Options{Budget: time.Minute})
 	must := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -64,10 +65,10 @@ func onlyWhatIsSentIsLoaded(t *testing.T, rdb redis.UniversalClient) {
 	var user string
 	var ids []notify.ID
 	ack := func(after, upTo notify.ID, hidden bool) {
-		must(b.AcknowledgeRange(ctx, user, "phone", notify.Ack{After: after, UpTo: upTo, Hidden: hidden}))
+		must(b.Boxes().AcknowledgeRange(ctx, user, "phone", notify.Ack{After: after, UpTo: upTo, Hidden: hidden}))
 	}
 	mark := func(read, archived *bool) {
-		must(b.Mark(ctx, user, "phone", notify.MarkRequest{IDs: ids[1:2], Read: read, Archived: archived}))
+		must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Device: "phone", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: ids[1:2], Read: read, Archived: archived}}))
 	}
 	cases := map[string]struct {
 		do   func()
@@ -79,15 +80,22 @@ func onlyWhatIsSentIsLoaded(t *testing.T, rdb redis.UniversalClient) {
 		"acked-others": {func() { ack(0, ids[0], false); ack(ids[1], ids[2], false) }, "asr"},
 		"hidden":       {func() { ack(0, ids[2], true) }, "asr"}, // but see below
 		"hidden-later": {func() { ack(0, ids[2], true); ack(ids[0], ids[1], false) }, "sr"},
-		"seen":         {func() { must(b.MarkSeen(ctx, user, ids[1])) }, "r"},
-		"seen-before":  {func() { must(b.MarkSeen(ctx, user, ids[0])) }, "asr"},
-		"read":         {func() { must(b.MarkRead(ctx, user, "phone", ids[1])) }, ""},
-		"read-before":  {func() { must(b.MarkRead(ctx, user, "phone", ids[0])) }, "asr"},
-		"unread-again": {func() { must(b.MarkRead(ctx, user, "phone", ids[2])); mark(new(false), nil) }, "r"},
-		"marked":       {func() { mark(new(true), nil) }, ""},
-		"archived":     {func() { mark(nil, new(true)) }, ""},
-		"restored":     {func() { mark(nil, new(true)); mark(nil, new(false)) }, "asr"},
-		"recalled":     {func() { must(b.Recall(ctx, user, ids[0])); must(b.Recall(ctx, user, ids[1])) }, ""},
+		"seen":         {func() { must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Kind: inbox.SeenUpTo, UpTo: ids[1]})) }, "r"},
+		"seen-before":  {func() { must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Kind: inbox.SeenUpTo, UpTo: ids[0]})) }, "asr"},
+		"read": {func() {
+			must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Device: "phone", Kind: inbox.ReadUpTo, UpTo: ids[1]}))
+		}, ""},
+		"read-before": {func() {
+			must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Device: "phone", Kind: inbox.ReadUpTo, UpTo: ids[0]}))
+		}, "asr"},
+		"unread-again": {func() {
+			must(b.Boxes().Apply(ctx, inbox.Change{UserID: user, Device: "phone", Kind: inbox.ReadUpTo, UpTo: ids[2]}))
+			mark(new(false), nil)
+		}, "r"},
+		"marked":   {func() { mark(new(true), nil) }, ""},
+		"archived": {func() { mark(nil, new(true)) }, ""},
+		"restored": {func() { mark(nil, new(true)); mark(nil, new(false)) }, "asr"},
+		"recalled": {func() { must(b.Boxes().Recall(ctx, user, ids[0])); must(b.Boxes().Recall(ctx, user, ids[1])) }, ""},
 	}
 	var want []string
 	total := 0
@@ -112,25 +120,25 @@ func onlyWhatIsSentIsLoaded(t *testing.T, rdb redis.UniversalClient) {
 	}
 
 	var sent sync.Map
-	f := New(rdb, Deps{
-		Inbox: b,
-		Push: func(_ context.Context, userID string, _ push.Notification, _ ...string) ([]push.Outcome, error) {
-			sent.Store(userID, true)
-			return []push.Outcome{{Subscription: "phone", Result: push.Delivered}}, nil
-		},
-		Event: func(_ context.Context, userID string, _ notify.ID, _ json.RawMessage) error {
-			sent.Store(userID, true)
-			return nil
-		},
-	}, Options{Queue: delayed.Options{Budget: time.Minute}})
+	browsers := push.NewChannel(func(_ context.Context, userID string, _ push.Notification, _ ...string) ([]push.Outcome, error) {
+		sent.Store(userID, true)
+		return []push.Outcome{{Subscription: "phone", Result: push.Delivered}}, nil
+	}, nil)
+	backend := webhookFunc(func(m delivery.Message) error {
+		sent.Store(m.UserID, true)
+		return nil
+	})
+	f := New(rdb, Deps{Broker: b, Channels: []delivery.Channel{browsers, backend}}, Options{Queue: delayed.Options{Budget: time.Minute}})
+	boxes := &watched{Boxes: b.Boxes()}
+	f.sources.Inbox = boxes
 	running, stop := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() { defer close(done); f.Run(running) }()
 	defer func() { stop(); <-done }()
-	await.True(t, "all outcomes", func() bool { s := f.Stats(); return int(s.Needless+s.Pushed+s.Told) >= total })
+	await.True(t, "all outcomes", func() bool { s := statsOf(f); return int(s.Needless+s.Pushed+s.Told) >= total })
 
 	slices.Sort(want)
-	for what, users := range map[string]*sync.Map{"sent": &sent, "loaded": &b.loaded} {
+	for what, users := range map[string]*sync.Map{"sent": &sent, "loaded": &boxes.loaded} {
 		var got []string
 		for user := range users.Range {
 			got = append(got, user.(string))
@@ -139,12 +147,12 @@ func onlyWhatIsSentIsLoaded(t *testing.T, rdb redis.UniversalClient) {
 			t.Errorf("%s for %q, want %q", what, got, want)
 		}
 	}
-	if s := f.Stats(); int(s.Needless) != total-len(want) {
+	if s := statsOf(f); int(s.Needless) != total-len(want) {
 		t.Errorf("%+v, want %d needless", s, total-len(want))
 	}
 	for name := range cases {
 		await.True(t, "the reference to be dropped", func() bool {
-			fields, err := rdb.HKeys(ctx, b.StateKey(name+"-a-"+notify.ViaWebPush)).Result()
+			fields, err := rdb.HKeys(ctx, inbox.Keys{}.State(name+"-a-"+notify.ViaWebPush)).Result()
 			return err == nil && !slices.ContainsFunc(fields, func(field string) bool { return strings.HasPrefix(field, "f:") })
 		})
 	}

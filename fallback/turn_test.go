@@ -18,6 +18,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/message/via"
 	"herald/internal/queue/delayed"
+	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
@@ -40,7 +41,7 @@ const (
 
 // node returns another Fallback on the office's Redis.
 func (o *office) node(d Deps, channels ...delivery.Channel) *Fallback {
-	d.Inbox, d.Channels = o.b, channels
+	d.Broker, d.Channels = o.b, channels
 	return New(o.rdb, d, Options{Queue: delayed.Options{Budget: 30 * time.Second}})
 }
 
@@ -124,8 +125,8 @@ func TestWhatWaitsIsCheckedAgainInItsTurn(t *testing.T) {
 	var members atomic.Int64
 	f := o.node(Deps{InAudience: func(context.Context, string, string) (bool, error) { members.Add(1); return false, nil }}, o.pager)
 	for _, suffix := range []string{"", "-digest"} {
-		_, err1 := o.b.MarkRead(ctx, "read"+suffix, "token", ids["read"+suffix])
-		_, err2 := o.b.Recall(ctx, "recalled"+suffix, ids["recalled"+suffix])
+		_, err1 := o.b.Boxes().Apply(ctx, inbox.Change{UserID: "read" + suffix, Device: "token", Kind: inbox.ReadUpTo, UpTo: ids["read"+suffix]})
+		_, err2 := o.b.Boxes().Recall(ctx, "recalled"+suffix, ids["recalled"+suffix])
 		o.prefer("muted"+suffix, `{"muted":["tips"]}`)
 		o.must(errors.Join(err1, err2, o.b.Preferences().TurnOff(ctx, "unsubscribed"+suffix, "pager"), f.Forget(ctx, "erased"+suffix)))
 	}
@@ -150,8 +151,8 @@ func TestAMessageOutlastsADailyQuota(t *testing.T) {
 	}
 	o.run(f)
 	await.True(t, "the queue to be empty", func() bool { return o.queued("pager") == 0 })
-	if got := o.pager.await(t, 1); !slices.Equal(got, []string{"patient"}) || f.Stats().GivenUp != 1 {
-		t.Errorf("sent to %q; %+v", got, f.Stats())
+	if got := o.pager.await(t, 1); !slices.Equal(got, []string{"patient"}) || statsOf(f).GivenUp != 1 {
+		t.Errorf("sent to %q; %+v", got, statsOf(f))
 	}
 }
 
@@ -398,7 +399,7 @@ func TestIntegrationQueuesSurviveSlowMigrations(t *testing.T) {
 		}
 		return []delivery.Outcome{{Result: delivery.Sent}}, nil
 	}
-	f := o.run(New(rdb, Deps{Inbox: o.b, Channels: []delivery.Channel{narrow{o.pager, delivery.Limits{Concurrent: 2}}}}, Options{Queue: delayed.Options{Budget: time.Second}}))
+	f := o.run(New(rdb, Deps{Broker: o.b, Channels: []delivery.Channel{narrow{o.pager, delivery.Limits{Concurrent: 2}}}}, Options{Queue: delayed.Options{Budget: time.Second}}))
 	published := 0
 	step := func() {
 		for _, fallback := range []string{byPager, pagerDigest} {

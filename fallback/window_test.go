@@ -18,6 +18,7 @@ import (
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/digests"
+	"herald/internal/store/inbox"
 	"herald/internal/store/recipients"
 	"herald/internal/testing/redistest"
 	"herald/notify"
@@ -102,7 +103,7 @@ func (o *office) fire(timer delayed.Entry, again time.Duration, want ...string) 
 
 func (o *office) expectReceipt(id notify.ID, want string) {
 	o.Helper()
-	n, _, err := o.b.Notification(o.Context(), "alice", id)
+	n, _, err := o.b.Boxes().Notification(o.Context(), "alice", id)
 	o.must(err)
 	var got []string
 	for _, d := range n.Deliveries {
@@ -128,7 +129,7 @@ func (o *office) expectCounts(want string) {
 
 func (o *office) read(upTo notify.ID) {
 	o.Helper()
-	_, err := o.b.MarkRead(o.Context(), "alice", "token", upTo)
+	_, err := o.b.Boxes().Apply(o.Context(), inbox.Change{UserID: "alice", Device: "token", Kind: inbox.ReadUpTo, UpTo: upTo})
 	o.must(err)
 }
 
@@ -143,11 +144,11 @@ func TestADigestListsWhatIsStillUnread(t *testing.T) {
 		newest := o.join("newest")
 
 		o.read(read)
-		_, err := o.b.Recall(ctx, "alice", recalled)
+		_, err := o.b.Boxes().Recall(ctx, "alice", recalled)
 		o.must(err)
-		_, err = o.b.Update(ctx, "alice", edited, []byte(`"edited"`))
+		_, err = o.b.Boxes().Update(ctx, "alice", edited, []byte(`"edited"`))
 		o.must(err)
-		o.must(o.b.Acknowledge(ctx, "alice", "token", newest))
+		o.must(o.b.Boxes().Acknowledge(ctx, "alice", "token", newest))
 		o.publish("alice", "without a fallback", `"collapseKey":"k"`)
 		d, err := recipients.ParseDocument([]byte(`{"muted":["ads"],"channels":{"tips":{"pager":false}}}`))
 		o.must(errors.Join(err, o.b.Preferences().PutEach(ctx, []string{"alice"}, []recipients.Document{d})[0]))
@@ -347,7 +348,7 @@ func TestTwoTimersOfAWindowRetryItOnce(t *testing.T) {
 			return locked
 		}
 
-		o.must(o.f.windows.Settle(o.Context(), w, everyReceiver)) // a timer that has lost the first attempt
+		o.must(o.f.windows.SettleAs(o.Context(), w, everyReceiver, "")) // a timer that has lost the first attempt
 		if lock("other", everyReceiver...) {
 			o.Error("a timer would send to a receiver that no longer waits")
 		}
@@ -383,7 +384,7 @@ func TestTheAttemptsOfAQueuedDigestAreInEachReceipt(t *testing.T) {
 		o.read(ids[0])
 		o.fire(o.timer(), 0)
 		o.expectReceipt(ids[1], ":waiting")
-		o.f.EventTried(o.Context(), Attempt{UserID: "alice", ID: o.hook.take()[0].EventID(), Sent: true})
+		o.f.Tried(o.Context(), notify.ViaWebhook, Attempt{UserID: "alice", ID: o.hook.take()[0].EventID(), Sent: true})
 		for i, want := range []string{"", ":sent", ":sent"} {
 			o.expectReceipt(ids[i], want)
 		}
@@ -514,7 +515,7 @@ func TestADigestsStateIsBoundedAndErased(t *testing.T) {
 		t.Error("something is left")
 	}
 	o.join("between the stages of the erasure")
-	o.must(o.b.Erase(ctx, "alice"))
+	o.must(o.b.Boxes().Erase(ctx, "alice"))
 	if o.fire(o.timer(), 0); o.rdb.Exists(ctx, keys...).Val() != 0 {
 		t.Error("something is left after the window")
 	}

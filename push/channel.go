@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/delivery/pushtext"
 	"herald/internal/message/via"
 	"herald/internal/net/tracing"
 	"herald/notify"
@@ -74,14 +73,4 @@ func (o Outcome) translated() delivery.Outcome {
 		t.Blame = delivery.Unclear
 	}
 	return t
-}
-
-// Text returns what a push shows of a message, also of a digest, in a language. The title is never empty.
-func Text(m delivery.Message, locale string) (title, body, link string) {
-	t := pushtext.Of(m).In(locale)
-	if m.Digest != nil && m.Digest.Count > 1 {
-		t.URL = ""
-	}
-	title, body = t.Plain()
-	return title, body, t.URL
 }

@@ -28,7 +28,7 @@ type Login struct {
 
 // End removes the user's subscriptions for which ends returns true. One that is renewed meanwhile stays,
 // because it may belong to another login now. It works while Redis is out of memory, and fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (s *Sender) End(ctx context.Context, userID string, ends func(Subscription) bool) error {
 	return s.inEachStore(func(store *Sender) error { return store.end(ctx, userID, ends) })
 }
@@ -71,7 +71,7 @@ func (s *Sender) endSession(ctx context.Context, handle string, ends func(Subscr
 }
 
 // Suspend stops the messages to a session's subscriptions until a page renews them. It fails with
-// ErrUnavailable, also while Redis is out of memory.
+// redisx.ErrUnavailable, also while Redis is out of memory.
 func (s *Sender) Suspend(ctx context.Context, userID, handle string) error {
 	return s.inEachStore(func(store *Sender) error { return store.suspend(ctx, userID, handle) })
 }

@@ -2,8 +2,6 @@
 // the users' subscriptions in Redis, and the key that signs the messages, so every node can send.
 //
 // It does not retry. The outcomes of Send say to whom the caller should send again, and when.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package push
 
 import (

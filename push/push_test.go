@@ -280,7 +280,7 @@ func TestWithoutRedis(t *testing.T) {
 	_, keyErr := s.Key(t.Context())
 	_, sendErr := s.Send(t.Context(), "42", order)
 	for _, err := range []error{keyErr, sendErr, s.Subscribe(t.Context(), "42", Subscription{Endpoint: "http://127.0.0.1/"}), s.Unsubscribe(t.Context(), "42", "x")} {
-		if !errors.Is(err, ErrUnavailable) {
+		if !errors.Is(err, redisx.ErrUnavailable) {
 			t.Errorf("%v", err)
 		}
 	}

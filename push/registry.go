@@ -8,7 +8,7 @@ import (
 
 // Registry keeps receivers of another kind, such as phones, by the rules of subscriptions: each has one owner,
 // a user has at most ten, and Sender.End, EndSession, Suspend and Revoked cover them. A receiver is a
-// Subscription whose Endpoint is any secret. Its methods fail with ErrUnavailable.
+// Subscription whose Endpoint is any secret. Its methods fail with redisx.ErrUnavailable.
 type Registry struct{ store *Sender }
 
 // Registry adds one whose keys have their own name. Call it before the Sender is used.

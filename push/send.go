@@ -104,7 +104,7 @@ const (
 // Send sends a notification to the user's browsers, and returns an outcome for each subscription;
 // none if the user has no subscription. only limits it to the subscriptions with these ids: pass
 // those whose outcome was Retry. Send takes up to Options.Timeout, and some seconds more if Redis fails to
-// remove a subscription that is gone. It fails, with ErrUnavailable, only before it has sent anything.
+// remove a subscription that is gone. It fails, with redisx.ErrUnavailable, only before it has sent anything.
 func (s *Sender) Send(ctx context.Context, userID string, n Notification, only ...string) ([]Outcome, error) {
 	list, err := s.subscriptions(ctx, userID)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 
 // Subscribe stores a subscription of the user, or renews it. Another user's subscription of the same
 // endpoint ends. It fails with a *notify.FieldError if the endpoint is none of a known push service, and
-// with ErrUnavailable.
+// with redisx.ErrUnavailable.
 func (s *Sender) Subscribe(ctx context.Context, userID string, sub Subscription) error {
 	if !s.o.Hosts.allow(sub.Endpoint) {
 		return &notify.FieldError{Field: "endpoint", Problem: "does not belong to a push service in HERALD_PUSH_HOSTS"}
@@ -74,7 +74,7 @@ func (s *Sender) UnsubscribeAll(ctx context.Context, userID string) error {
 }
 
 // Remove forgets the user's subscriptions with these ids, and returns how many there were. It works while
-// Redis is out of memory, and fails with ErrUnavailable.
+// Redis is out of memory, and fails with redisx.ErrUnavailable.
 func (s *Sender) Remove(ctx context.Context, userID string, ids ...string) (int, error) {
 	if len(ids) == 0 {
 		return 0, nil
@@ -147,7 +147,7 @@ func (s *Sender) Browsers(ctx context.Context, userID string) (int, error) {
 }
 
 // List returns the subscriptions that Send would send to, the newest first. It fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (s *Sender) List(ctx context.Context, userID string) ([]Subscription, error) {
 	return s.subscriptions(ctx, userID)
 }

@@ -131,7 +131,7 @@ const keyAge = time.Minute
 
 // Key returns the key that signs the messages. Without one in Options it is the one in Redis,
 // which the first call on any node generates. While Redis is away, a key that was read before
-// remains valid; otherwise Key fails with ErrUnavailable.
+// remains valid; otherwise Key fails with redisx.ErrUnavailable.
 func (s *Sender) Key(ctx context.Context) (Key, error) {
 	if s.o.Key != (Key{}) {
 		return s.o.Key, nil

@@ -11,6 +11,7 @@ import (
 
 	"herald/broker"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -76,7 +77,7 @@ func (s *side) round(b *testing.B, ttl time.Duration, read bool) {
 				user := strconv.Itoa((worker*125 + i) % 1000)
 				_, _, err := s.Publish(b.Context(), []notify.Draft{{UserID: user, Message: []byte(`{"text":"Your order has shipped"}`), TTL: ttl}}, broker.Idempotency{})
 				if err == nil && read {
-					_, err = s.MarkRead(b.Context(), user, "token", notify.MaxID)
+					_, err = s.Boxes().Apply(b.Context(), inbox.Change{UserID: user, Device: "token", Kind: inbox.ReadUpTo, UpTo: notify.MaxID})
 				}
 				if err != nil {
 					b.Error(err)

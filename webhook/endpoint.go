@@ -125,7 +125,7 @@ func (s *Sender) Report() delivery.Report {
 	return r
 }
 
-// Waiting returns how many events of all nodes are not sent yet. It fails with ErrUnavailable.
+// Waiting returns how many events of all nodes are not sent yet. It fails with redisx.ErrUnavailable.
 func (s *Sender) Waiting(ctx context.Context) (int64, error) {
 	events, err := s.outbox.Count(ctx)
 	if err != nil {

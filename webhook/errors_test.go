@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
 
@@ -13,7 +14,7 @@ func TestForgetWithoutRedisFailsWithErrUnavailable(t *testing.T) {
 	_ = rdb.Close()
 
 	err := New(rdb, Options{}).Forget(t.Context(), "ana")
-	if !errors.Is(err, ErrUnavailable) {
+	if !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -31,7 +31,7 @@ func (s *ScriptEvents) Lua() string { return s.outbox.Lua() }
 func (s *ScriptEvents) Key(userID string) string { return s.outbox.ItemsKey(userID) }
 
 // Prepare returns an event without the end of its body, where the script adds members to data. It
-// fails with ErrUnavailable.
+// fails with redisx.ErrUnavailable.
 func (s *ScriptEvents) Prepare(ctx context.Context, userID string, within time.Duration) (event string, stored func(context.Context, []string), _ error) {
 	e := Event{Type: s.kind, UserID: userID, Time: time.Now()}
 	body, err := e.encode()

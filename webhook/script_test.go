@@ -17,6 +17,7 @@ import (
 	"herald/broker"
 	"herald/internal/delivery/outbox"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/await"
 	"herald/internal/testing/childtest"
 	"herald/internal/testing/redistest"
@@ -56,13 +57,13 @@ func testReadEvents(t *testing.T, rdb redis.UniversalClient) {
 	ids, yes, no := publish(t, b, user, 6), true, false
 	mark := func(read, archived *bool, ids ...notify.ID) {
 		t.Helper()
-		if _, err := b.Mark(t.Context(), user, "token", notify.MarkRequest{IDs: ids, Read: read, Archived: archived}); err != nil {
+		if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: user, Device: "token", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: ids, Read: read, Archived: archived}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	upTo := func(id notify.ID) {
 		t.Helper()
-		if st, err := b.MarkRead(t.Context(), user, "token", id); err != nil || st.Last != ids[5] {
+		if st, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: user, Device: "token", Kind: inbox.ReadUpTo, UpTo: id}); err != nil || st.Last != ids[5] {
 			t.Fatalf("%+v, %v", st, err)
 		}
 	}
@@ -73,7 +74,7 @@ func testReadEvents(t *testing.T, rdb redis.UniversalClient) {
 	upTo(ids[1])
 	mark(&no, nil, ids[0], ids[1])
 	upTo(ids[1])
-	if _, err := b.MarkSeen(t.Context(), user, ids[5]); err != nil {
+	if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: user, Kind: inbox.SeenUpTo, UpTo: ids[5]}); err != nil {
 		t.Fatal(err)
 	}
 	upTo(notify.MaxID)
@@ -119,7 +120,7 @@ func readUntilKilled(addr string) {
 	s := New(rdb, Options{Events: []string{Read}, Outbox: outbox.Options{Budget: time.Second}})
 	b := broker.New(rdb, broker.Options{Budget: time.Second, ReadEvents: killedEvents{s.ScriptEvents(Read)}})
 	for { // on a busy machine Redis may be late
-		_, err := b.MarkRead(context.Background(), "a", "token", notify.MaxID)
+		_, err := b.Boxes().Apply(context.Background(), inbox.Change{UserID: "a", Device: "token", Kind: inbox.ReadUpTo, UpTo: notify.MaxID})
 		fmt.Println(err)
 	}
 }
@@ -158,7 +159,7 @@ func publishTTL(t testing.TB, b *broker.Broker, ttl time.Duration, n int) (ids [
 func reportExpired(t testing.TB, b *broker.Broker) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { b.ReportExpired(ctx) })
+	running.Go(func() { b.Boxes().ReportExpired(ctx) })
 	t.Cleanup(func() { cancel(); running.Wait() })
 }
 
@@ -179,20 +180,20 @@ func TestExpiredEvents(t *testing.T) {
 	// check of the first notifications would stand for this one's too, if it is still running then.
 	m.SetTime(now.Add(time.Millisecond))
 	later := publishTTL(t, b, time.Hour, 1)
-	_, err := b.MarkRead(t.Context(), "a|1", "token", ids[0])
+	_, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "a|1", Device: "token", Kind: inbox.ReadUpTo, UpTo: ids[0]})
 	for _, change := range []notify.MarkRequest{{IDs: ids[1:2], Read: &yes}, {IDs: ids[2:3], Archived: &yes}} {
 		if err == nil {
-			_, err = b.Mark(t.Context(), "a|1", "token", change)
+			_, err = b.Boxes().Apply(t.Context(), inbox.Change{UserID: "a|1", Device: "token", Kind: inbox.MarkEach, Marks: change})
 		}
 	}
 	if err == nil {
-		_, err = b.Recall(t.Context(), "a|1", ids[3])
+		_, err = b.Boxes().Recall(t.Context(), "a|1", ids[3])
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	m.SetTime(now.Add(time.Minute + time.Second))
-	if _, err := b.MarkRead(t.Context(), "a|1", "token", ids[5]); err != nil { // finds what has expired first
+	if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "a|1", Device: "token", Kind: inbox.ReadUpTo, UpTo: ids[5]}); err != nil { // finds what has expired first
 		t.Fatal(err)
 	}
 	reportExpired(t, b)
@@ -201,7 +202,7 @@ func TestExpiredEvents(t *testing.T) {
 		want  []notify.ID
 	}{{2 * time.Minute, ids[4:]}, {time.Hour + time.Minute, later}} {
 		m.SetTime(now.Add(step.after))
-		b.LookForExpired()
+		b.Boxes().LookForExpired()
 		await.True(t, "an event", func() bool { return len(r.list()) > n })
 		if e := r.list()[n]; e.Type != Expired || e.Data.UserID != "a|1" || !slices.Equal(e.Data.IDs, step.want) {
 			t.Errorf("got %+v, want %v", e, step.want)
@@ -209,7 +210,7 @@ func TestExpiredEvents(t *testing.T) {
 		await.True(t, "the end of the attempt", func() bool { return !m.Exists(s.outbox.ItemsKey("a|1")) })
 	}
 	publishTTL(t, b, time.Hour, 1)
-	if err := b.ForgetExpiries(t.Context(), "a|1"); err != nil {
+	if err := b.Boxes().ForgetExpiries(t.Context(), "a|1"); err != nil {
 		t.Error(err)
 	}
 	for _, key := range m.Keys() {
@@ -240,10 +241,10 @@ func TestExpiredEventsOfTheRetention(t *testing.T) {
 	b := broker.New(rdb, broker.Options{Budget: patience, LogRetention: 16 * time.Hour, ExpiryEvents: s.ScriptEvents(Expired)})
 	ids := publishTTL(t, b, 0, 150)
 	yes, no := true, false
-	_, err := b.MarkRead(t.Context(), "a|1", "token", ids[9])
+	_, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "a|1", Device: "token", Kind: inbox.ReadUpTo, UpTo: ids[9]})
 	for _, change := range []notify.MarkRequest{{IDs: ids[3:4], Read: &no}, {IDs: ids[10:11], Read: &yes}, {IDs: ids[11:12], Archived: &yes}} {
 		if err == nil {
-			_, err = b.Mark(t.Context(), "a|1", "token", change)
+			_, err = b.Boxes().Apply(t.Context(), inbox.Change{UserID: "a|1", Device: "token", Kind: inbox.MarkEach, Marks: change})
 		}
 	}
 	if err != nil {
@@ -265,7 +266,7 @@ func TestExpiredEventsOfTheRetention(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %d: %v, want %d", len(got), got, len(want))
 	}
-	if page, err := b.After(t.Context(), "a|1", 0, 10, 1000); err != nil || len(page.Entries) != 1 || page.Entries[0].ID != stays[0] {
+	if page, err := b.Boxes().After(t.Context(), "a|1", 0, 10, 1000); err != nil || len(page.Entries) != 1 || page.Entries[0].ID != stays[0] {
 		t.Errorf("the log has %+v, %v", page.Entries, err)
 	}
 }

@@ -3,8 +3,6 @@
 //
 // Send stores an event in an outbox, which sends the events of a user in order and at least once.
 // The receiver recognizes a repeated one by its webhook-id.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package webhook
 
 import (
@@ -203,7 +201,7 @@ func (s *Sender) Resume() {
 func (s *Sender) Wants(kind string) bool { return s != nil && slices.Contains(s.o.Events, kind) }
 
 // Send stores an event, which then is sent at least once, or reported as given up.
-// It ignores types that are not wanted. It fails with ErrUnavailable.
+// It ignores types that are not wanted. It fails with redisx.ErrUnavailable.
 func (s *Sender) Send(ctx context.Context, e Event) error {
 	if !s.Wants(e.Type) {
 		return nil
@@ -227,7 +225,7 @@ func (s *Sender) Send(ctx context.Context, e Event) error {
 	return queue.Add(ctx, outbox.Item{UserID: e.UserID, ID: idPrefix + e.ID, Body: body, While: e.While, Source: e.source()})
 }
 
-// Forget removes the events of a user that are not sent yet. It fails with ErrUnavailable.
+// Forget removes the events of a user that are not sent yet. It fails with redisx.ErrUnavailable.
 func (s *Sender) Forget(ctx context.Context, userID string) error {
 	if s == nil {
 		return nil

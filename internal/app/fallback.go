@@ -69,7 +69,7 @@ func (s *fallbackSettings) parseFloodLimit() (err error) {
 
 // Module sends fallbacks on the channels of the modules before it.
 func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
-	d := fallback.Deps{Inbox: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
+	d := fallback.Deps{Broker: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
 	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
 	if g.directory != nil {

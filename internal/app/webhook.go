@@ -66,7 +66,9 @@ func (s *webhookSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.webhooks = webhook.New(g.shared, webhook.Options{
 		URL: s.WebhookURL, Secrets: s.secrets, Events: s.events, Tracer: g.tracer, Troubled: g.troubleChanged,
-		Tried: func(ctx context.Context, a webhook.Attempt) { g.fallback.EventTried(ctx, fallback.Attempt(a)) },
+		Tried: func(ctx context.Context, a webhook.Attempt) {
+			g.fallback.Tried(ctx, notify.ViaWebhook, fallback.Attempt(a))
+		},
 		Refresh: func(ctx context.Context, userID, eventID, frame string) (delivery.Message, bool, error) {
 			return g.fallback.Refresh(ctx, notify.ViaWebhook, userID, eventID, frame)
 		},

@@ -119,23 +119,9 @@ type Group struct {
 	Origin notify.ID // its first item; 0 if that is not known
 }
 
-// Join is JoinGroup with only the group's key.
-//
-// Deprecated: use JoinLane.
-func (s *Store) Join(ctx context.Context, userID, channel string, m Member, group string) (w Window, closes int64, err error) {
-	return s.JoinGroup(ctx, userID, channel, m, Group{Key: group})
-}
-
-// JoinGroup adds a notification to the user's open window, which then closes after the fallback's digest at the
-// latest. It returns the notification's window and when that closes, in Unix ms by Redis's clock. That is 0 if the
-// window has ended or the notification is gone.
-func (s *Store) JoinGroup(ctx context.Context, userID, channel string, m Member, group Group) (w Window, closes int64, err error) {
-	t, err := s.join(ctx, Window{UserID: userID, Channel: channel}, m, group, Lane{})
-
-	return t.Window, t.Closes, err
-}
-
-// join is JoinGroup. If w has an ID, the notification joins no other window.
+// join adds a notification to the user's open window, which then closes after the fallback's digest at the latest.
+// If w has an ID, the notification joins no other window. The timer's Closes is 0 if the window has ended or the
+// notification is gone.
 func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane Lane, events ...notify.ID) (Timer, error) {
 	opener := m.ID
 	if len(events) > 0 {
@@ -305,40 +291,6 @@ func (s *Store) Members(ctx context.Context, w Window) (list []Member, _ error) 
 	return list, failure("read a digest", err)
 }
 
-// Pending returns by channel when the windows close that have a notification and have not been tried, in Unix ms.
-//
-// Deprecated: use Live.
-func (s *Store) Pending(ctx context.Context, userID string, id notify.ID) (map[string]int64, error) {
-	within, cancel := context.WithTimeout(ctx, s.budget)
-	defer cancel()
-	score := strconv.FormatInt(int64(id), 10)
-	members, err := s.rdb.ZRangeByScore(within, s.membersKey(userID), &redis.ZRangeBy{Min: score, Max: score}).Result()
-	closes := map[string]int64{}
-	for _, member := range members {
-		channel, rest, _ := strings.Cut(member, " ")
-		state, err := s.State(ctx, Window{userID, channel, parseMember(rest).ID})
-		if err != nil {
-			return nil, err
-		}
-		if state.Closes != 0 && state.Waiting == nil {
-			closes[channel] = state.Closes
-		}
-	}
-	return closes, failure("read a digest", err)
-}
-
-// Companions returns the members of the window that has a notification on a channel; none if no window has it.
-//
-// Deprecated: use WindowOf and Members.
-func (s *Store) Companions(ctx context.Context, userID, channel string, id notify.ID) ([]Member, error) {
-	window, _, err := s.WindowOf(ctx, userID, channel, id)
-	if window == 0 {
-		return nil, err
-	}
-
-	return s.Members(ctx, Window{userID, channel, window})
-}
-
 // WindowOf returns the window that has a notification on a channel, or 0, and the notification as its member.
 func (s *Store) WindowOf(ctx context.Context, userID, channel string, id notify.ID) (notify.ID, Member, error) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
@@ -360,12 +312,8 @@ func (s *Store) Seal(ctx context.Context, w Window) error {
 	return failure("seal a digest", s.run(ctx, sealScript, w.UserID, redisx.Values{"channel": w.Channel, "window": decimal(w.ID)}).Err())
 }
 
-// Settle records which receivers of a sealed window get another attempt. Without any the window ends.
-func (s *Store) Settle(ctx context.Context, w Window, waiting []string) error {
-	return s.SettleAs(ctx, w, waiting, "")
-}
-
-// SettleAs is Settle, and releases the lock of LockRetry if holder has it.
+// SettleAs records which receivers of a sealed window get another attempt. Without any the window ends. It releases
+// the lock of LockRetry if holder has it.
 func (s *Store) SettleAs(ctx context.Context, w Window, waiting []string, holder string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()

@@ -149,8 +149,8 @@ type Timer struct {
 	Scheduled bool  // the window is for a daily or weekly digest, or holds back email during a pause
 }
 
-// JoinLane is like JoinGroup, but joins the window of the given lane. A notification that has already joined a window
-// stays there.
+// JoinLane adds a notification to the user's open window of the given lane. A notification that has already joined a
+// window stays there.
 func (s *Store) JoinLane(ctx context.Context, userID, channel string, m Member, group Group, lane Lane) (Timer, error) {
 	return s.join(ctx, Window{UserID: userID, Channel: channel}, m, group, lane)
 }
