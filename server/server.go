@@ -206,7 +206,7 @@ func New(d Deps, o Options) (*Server, error) {
 		so.CheckLogin = api.CheckLogin(d.Logins, d.Push)
 		so.LoginChecks = d.Logins.Share()
 	}
-	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Broker: d.Broker, Tokens: d.Tokens, Sessions: d.Sessions}, so)
+	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Bus: d.Broker.Bus(), Boxes: d.Broker.Boxes(), Tokens: d.Tokens, Sessions: d.Sessions}, so)
 	s.app = fiber.New(fiber.Config{
 		StrictRouting: true, CaseSensitive: true,
 		// A buffer is held only while a request is read, not by idle connections.

@@ -26,7 +26,7 @@ type pendingAcks struct {
 	list    []notify.Ack // guarded by mu
 }
 
-// add queues an ack, merged with those that it touches. start is true if the caller must call sendAcks.
+// add queues an ack, merged with those that it touches. start is true if the caller must call postAcks.
 func (p *pendingAcks) add(ack notify.Ack) (start bool, err error) {
 	if ack.UpTo <= ack.After {
 		return false, nil
@@ -85,13 +85,9 @@ var noWait = func() context.Context {
 	return ctx
 }()
 
-// postAcksTo returns a store.sendAcks. It posts the usual ack, which acknowledges what this connection has
-// delivered, and leaves anything else to storeAcks.
-func postAcksTo(poster ackPoster) func(*stream, *pendingAcks) {
-	return func(st *stream, p *pendingAcks) { st.postAcks(poster, p) }
-}
-
-func (st *stream) postAcks(poster ackPoster, p *pendingAcks) {
+// postAcks stores the pending acks, and never waits. It posts the usual ack, which acknowledges what this
+// connection has delivered, and leaves anything else to storeAcks.
+func (st *stream) postAcks(p *pendingAcks) {
 	view := st.sock.View()
 	ack, ok, idle := p.takeToPost(view.Position)
 	if idle {
@@ -105,14 +101,14 @@ func (st *stream) postAcks(poster ackPoster, p *pendingAcks) {
 		return
 	}
 	st.s.open.add()
-	poster.PostAck(st.sock.UserID, inbox.Device(st.sock.Session), ack, func(err error) {
+	st.s.Boxes.PostAck(st.sock.UserID, inbox.Device(st.sock.Session), ack, func(err error) {
 		defer st.s.open.done()
 		if err != nil {
 			p.putBack(ack)
 			st.storeAcksLater(p)
 			return
 		}
-		st.postAcks(poster, p)
+		st.postAcks(p)
 	})
 }
 
@@ -135,6 +131,6 @@ func (st *stream) storeAcks(p *pendingAcks) {
 }
 
 func (st *stream) acknowledge(ack notify.Ack) error {
-	_, err := st.s.store().AcknowledgeRange(st.s.ctx, st.sock.UserID, inbox.Device(st.sock.Session), ack)
+	_, err := st.s.Boxes.AcknowledgeRange(st.s.ctx, st.sock.UserID, inbox.Device(st.sock.Session), ack)
 	return err
 }

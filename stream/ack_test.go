@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"herald/broker"
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -17,12 +17,12 @@ type stalled struct {
 	*node
 	until time.Time
 	acks  []notify.Ack
-	calls []string
+	calls []inbox.Change
 }
 
 func stall(n *node, d time.Duration) *stalled {
 	s := &stalled{node: n, until: time.Now().Add(d)}
-	n.streams.Broker = s
+	n.streams.Boxes = s
 	return s
 }
 
@@ -34,18 +34,10 @@ func (s *stalled) AcknowledgeRange(_ context.Context, _, _ string, ack notify.Ac
 	return ack.UpTo, nil
 }
 
-func (s *stalled) record(call string) (broker.State, error) {
+func (s *stalled) Apply(_ context.Context, c inbox.Change) (inbox.State, error) {
 	time.Sleep(time.Until(s.until))
-	s.set(func() { s.calls = append(s.calls, call) })
-	return broker.State{Moved: true}, nil
-}
-
-func (s *stalled) MarkRead(context.Context, string, string, notify.ID) (broker.State, error) {
-	return s.record("read")
-}
-
-func (s *stalled) Mark(context.Context, string, string, notify.MarkRequest) (broker.State, error) {
-	return s.record("state")
+	s.set(func() { s.calls = append(s.calls, c) })
+	return inbox.State{Moved: true}, nil
 }
 
 func TestAcksOutlastAStallAndTheirConnection(t *testing.T) {
@@ -79,8 +71,9 @@ func TestReadAndStateFramesKeepTheirOrder(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		n.set(func() {
-			if want := []string{"read", "read", "state"}; !slices.Equal(s.calls, want) {
-				t.Errorf("%q, want %q", s.calls, want)
+			want := []inbox.Change{{Kind: inbox.ReadUpTo}, {Kind: inbox.ReadUpTo}, {Kind: inbox.MarkEach}}
+			if !slices.EqualFunc(s.calls, want, func(a, b inbox.Change) bool { return a.Kind == b.Kind }) {
+				t.Errorf("%+v, want the kinds of %+v", s.calls, want)
 			}
 		})
 	})

@@ -20,7 +20,7 @@ type posting struct {
 // connectPosting returns a client that has got the notifications 1 to 3.
 func connectPosting(n *node) (*posting, *client) {
 	p := &posting{stalled: stall(n, 0)}
-	n.streams.Broker = p
+	n.streams.Boxes = p
 	c := n.connect(Admission{})
 	c.expect("hello 0")
 	for range 3 {

@@ -17,73 +17,52 @@ import (
 	"herald/broker"
 	"herald/hub"
 	"herald/internal/net/transport"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/await"
 	"herald/internal/testing/brokertest"
 	"herald/notify"
 	"herald/stream"
 )
 
-// The Brokers of this file are written as another program would. Only the fixture uses internal packages.
-
-// embedding overrides some methods of a broker, and inherits AcknowledgeRange and PostAck.
-type embedding struct {
-	*broker.Broker
+// recording is a real inbox that reports the calls of a stream, and stands in for the subscription.
+type recording struct {
+	*inbox.Boxes
+	stream.Bus
 	calls chan string // never closed
 }
 
-func (e embedding) Follow(ctx context.Context, userID string) error {
-	e.calls <- "Follow"
-	return e.Broker.Follow(ctx, userID)
+func (r recording) Follow(context.Context, string) error {
+	r.calls <- "Follow"
+	return nil
 }
 
-func (e embedding) State(ctx context.Context, userID string) (broker.State, error) {
-	e.calls <- "State"
-	return e.Broker.State(ctx, userID)
+func (r recording) State(ctx context.Context, userID string) (inbox.State, error) {
+	r.calls <- "State"
+	return r.Boxes.State(ctx, userID)
 }
 
-func (e embedding) Acknowledge(ctx context.Context, userID, device string, upTo notify.ID) error {
-	e.calls <- fmt.Sprint("Acknowledge ", upTo)
-	return e.Broker.Acknowledge(ctx, userID, device, upTo)
+func (r recording) Apply(_ context.Context, c inbox.Change) (inbox.State, error) {
+	switch c.Kind {
+	case inbox.ReadUpTo:
+		r.calls <- fmt.Sprint("read ", c.UserID, " ", c.Device, " ", c.UpTo)
+	case inbox.SeenUpTo:
+		r.calls <- fmt.Sprint("seen ", c.UserID, " ", c.UpTo)
+	case inbox.MarkEach:
+		r.calls <- fmt.Sprint("state ", c.UserID, " ", c.Device, " ", c.Marks.IDs)
+	}
+
+	return inbox.State{Moved: true}, nil
 }
 
-func (e embedding) MarkRead(_ context.Context, userID, device string, upTo notify.ID) (broker.State, error) {
-	e.calls <- fmt.Sprint("MarkRead ", userID, " ", device, " ", upTo)
-	return broker.State{Moved: true}, nil
-}
-
-func (e embedding) MarkSeen(_ context.Context, userID string, upTo notify.ID) (broker.State, error) {
-	e.calls <- fmt.Sprint("MarkSeen ", userID, " ", upTo)
-	return broker.State{Moved: true}, nil
-}
-
-func (e embedding) Mark(_ context.Context, userID, device string, m notify.MarkRequest) (broker.State, error) {
-	e.calls <- fmt.Sprint("Mark ", userID, " ", device, " ", m.IDs)
-	return broker.State{Moved: true}, nil
-}
-
-// minimal has only the methods of stream.Broker.
-type minimal struct{ stream.Broker }
-
-// ranging also has AcknowledgeRange.
-type ranging struct {
-	stream.Broker
-	calls chan string // never closed
-}
-
-func (r ranging) AcknowledgeRange(_ context.Context, _, _ string, ack notify.Ack) (notify.ID, error) {
-	r.calls <- fmt.Sprint("AcknowledgeRange ", ack.After, " ", ack.UpTo, " ", ack.Hidden)
-	return ack.UpTo, nil
-}
-
-// program has streams, and one client whose user has one notification.
-type program struct {
-	embedding
+// fixture has streams, and one client whose user has one notification.
+type fixture struct {
+	recording
 	t    *testing.T
 	id   notify.ID
 	conn net.Conn
 }
 
-func newProgram(t *testing.T) *program {
+func newFixture(t *testing.T) *fixture {
 	rdb := brokertest.Client(t, miniredis.RunT(t).Addr())
 	b := broker.New(rdb, broker.Options{Budget: brokertest.Patience})
 
@@ -92,15 +71,15 @@ func newProgram(t *testing.T) *program {
 		t.Fatal(err)
 	}
 
-	return &program{embedding: embedding{b, make(chan string, 100)}, t: t, id: receipts[0].ID}
+	return &fixture{recording: recording{b.Boxes(), b.Bus(), make(chan string, 100)}, t: t, id: receipts[0].ID}
 }
 
-func (p *program) streams(b stream.Broker) *stream.Streams {
+func (p *fixture) streams() *stream.Streams {
 	turn := func(context.Context, string) bool {
 		p.calls <- "Turn"
 		return false
 	}
-	s := stream.New(stream.Deps{Hub: hub.New(hub.Options{}), Broker: b}, stream.Options{Turn: turn})
+	s := stream.New(stream.Deps{Hub: hub.New(hub.Options{}), Bus: p.recording, Boxes: p.recording}, stream.Options{Turn: turn})
 
 	p.t.Cleanup(func() {
 		s.Hub.Close()
@@ -113,7 +92,7 @@ func (p *program) streams(b stream.Broker) *stream.Streams {
 }
 
 // connect opens a WebSocket, and checks the features of its hello.
-func (p *program) connect(s *stream.Streams, features ...string) {
+func (p *fixture) connect(s *stream.Streams, features ...string) {
 	p.t.Helper()
 	server, client := net.Pipe()
 	p.conn = client
@@ -146,7 +125,7 @@ func (p *program) connect(s *stream.Streams, features ...string) {
 	p.expect("Follow", "State")
 }
 
-func (p *program) send(format string, args ...any) {
+func (p *fixture) send(format string, args ...any) {
 	p.t.Helper()
 	text := fmt.Sprintf(format, args...)
 	head := []byte{0x81, 0x80 | byte(len(text)), 0, 0, 0, 0}
@@ -156,7 +135,7 @@ func (p *program) send(format string, args ...any) {
 	}
 }
 
-func (p *program) expect(calls ...string) {
+func (p *fixture) expect(calls ...string) {
 	p.t.Helper()
 
 	for _, want := range calls {
@@ -167,51 +146,9 @@ func (p *program) expect(calls ...string) {
 	}
 }
 
-// expectMarks checks that each kind of mark reaches its own method.
-func (p *program) expectMarks() {
-	p.t.Helper()
-	device := broker.Device("")
-
-	p.send(`{"type":"read","upTo":3}`)
-	p.expect("Turn", "MarkRead ana "+device+" 3")
-
-	p.send(`{"type":"seen","upTo":4}`)
-	p.expect("Turn", "MarkSeen ana 4")
-
-	p.send(`{"type":"state","id":5,"read":false}`)
-	p.expect("Turn", "Mark ana "+device+" [5]")
-}
-
-func TestOwnMinimalBrokerGetsOnlyPlainAcks(t *testing.T) {
-	p := newProgram(t)
-	p.connect(p.streams(minimal{p.embedding}))
-
-	p.send(`{"type":"ack","upTo":1,"hidden":true}`)
-	p.expect("Turn")
-
-	p.send(`{"type":"ack","after":1,"upTo":2}`)
-	p.expect("Turn")
-
-	p.send(`{"type":"ack","upTo":3}`)
-	p.expect("Turn", "Acknowledge 3")
-
-	p.expectMarks()
-}
-
-func TestOwnBrokerWithAcknowledgeRangeGetsAllAcks(t *testing.T) {
-	p := newProgram(t)
-	p.connect(p.streams(ranging{p.embedding, p.calls}), "ack.after", "ack.hidden")
-
-	p.send(`{"type":"ack","upTo":1}`)
-	p.expect("Turn", "AcknowledgeRange 0 1 false")
-
-	p.send(`{"type":"ack","after":1,"upTo":2,"hidden":true}`)
-	p.expect("Turn", "AcknowledgeRange 1 2 true")
-}
-
-func TestOwnEmbeddingBrokerKeepsOverridesAndPromotedMethods(t *testing.T) {
-	p := newProgram(t)
-	p.connect(p.streams(p.embedding), "ack.after", "ack.hidden")
+func TestFramesOfAClientReachItsInbox(t *testing.T) {
+	p := newFixture(t)
+	p.connect(p.streams(), "ack.after", "ack.hidden")
 
 	p.send(`{"type":"ack","upTo":%d}`, p.id)
 	p.expect("Turn")
@@ -220,14 +157,14 @@ func TestOwnEmbeddingBrokerKeepsOverridesAndPromotedMethods(t *testing.T) {
 		return acknowledged
 	})
 
-	p.expectMarks()
-}
+	device := inbox.Device("")
 
-func TestOwnBrokerCanBeAssignedAfterNew(t *testing.T) {
-	p := newProgram(t)
-	s := p.streams(p.Broker)
-	s.Broker = minimal{p.embedding}
+	p.send(`{"type":"read","upTo":3}`)
+	p.expect("Turn", "read ana "+device+" 3")
 
-	p.connect(s)
-	p.expectMarks()
+	p.send(`{"type":"seen","upTo":4}`)
+	p.expect("Turn", "seen ana 4")
+
+	p.send(`{"type":"state","id":5,"read":false}`)
+	p.expect("Turn", "state ana "+device+" [5]")
 }

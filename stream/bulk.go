@@ -42,11 +42,11 @@ func (s *Streams) OpenWebSockets(clients []Client) {
 
 // states subscribes to the users' messages and then reads their states.
 func (s *Streams) states(users []string) ([]*inbox.State, error) {
-	if err := s.store().FollowEach(s.ctx, users); err != nil {
+	if err := s.Bus.FollowEach(s.ctx, users); err != nil {
 		return nil, err
 	}
 	s.o.Contact(s.ctx, users...)
-	return s.store().StateEach(s.ctx, users)
+	return s.Boxes.StateEach(s.ctx, users)
 }
 
 // start writes the answers and begins to read. Late clients get theirs later.

@@ -4,21 +4,21 @@ import (
 	"context"
 	"testing"
 
-	"herald/broker"
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
-// overtaken is a broker whose responses are slower than the announcement of a later recall.
+// overtaken is a node whose responses are slower than the announcement of a later recall.
 type overtaken struct{ *node }
 
-func (o overtaken) MarkSeen(context.Context, string, notify.ID) (broker.State, error) {
+func (o overtaken) Apply(context.Context, inbox.Change) (inbox.State, error) {
 	o.announce(notify.Frame{Event: "recall", JSON: `{"type":"recall","id":1,"last":1,"unread":0,"unseen":0}`})
-	return broker.State{Last: 1, Unread: 1}, nil
+	return inbox.State{Last: 1, Unread: 1}, nil
 }
 
 func TestOvertakenCountsAreSentAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *node) {
-		n.streams.Broker = overtaken{n}
+		n.streams.Boxes = overtaken{n}
 		c := n.connect(Admission{})
 		c.expect("hello 0")
 		c.send(`{"type":"seen","upTo":1}`)

@@ -18,8 +18,8 @@ func (st *stream) readThenJoin(a Admission, r receiver) {
 	if a.Resuming {
 		from = a.Resume
 	}
-	page, _ := st.s.store().After(st.s.ctx, a.UserID, from, inbox.MaxPage, pageBytes)
+	page, _ := st.s.Boxes.After(st.s.ctx, a.UserID, from, inbox.MaxPage, pageBytes)
 	if st.enter(a, r) {
-		st.greet(a, state, st.s.store().Follow(st.s.ctx, a.UserID), stalePage{r, page})
+		st.greet(a, state, st.s.Bus.Follow(st.s.ctx, a.UserID), stalePage{r, page})
 	}
 }

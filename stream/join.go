@@ -77,11 +77,11 @@ func (st *stream) greet(a Admission, state inbox.State, err error, r receiver) {
 }
 
 func (st *stream) subscribe(userID string) (inbox.State, error) {
-	if err := st.s.store().Follow(st.s.ctx, userID); err != nil {
+	if err := st.s.Bus.Follow(st.s.ctx, userID); err != nil {
 		return inbox.State{}, err
 	}
 	st.s.o.Contact(st.s.ctx, userID)
-	return st.s.store().State(st.s.ctx, userID)
+	return st.s.Boxes.State(st.s.ctx, userID)
 }
 
 // hello sends the hello frame and goes live, at once or after reading the log in
@@ -184,6 +184,9 @@ func (st *stream) End() {
 	st.s.open.done()
 }
 
+// helloFeatures tells clients which optional fields an ack frame may have.
+var helloFeatures = []string{"ack.after", "ack.hidden"}
+
 func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 	h := struct {
 		notify.Hello
@@ -200,7 +203,7 @@ func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 		Last: state.Last, Read: state.Read, Unread: state.Unread, Unseen: state.Unseen, Changed: state.Changed, Ping: int(st.s.o.Ping / time.Second),
 		Ticket: ticket,
 	}
-	h.Features = st.s.store().features
+	h.Features = helloFeatures
 	h.PausedUntil = state.PausedUntil
 	frame, _ := json.Marshal(h) // strings and integers: cannot fail
 	return frame

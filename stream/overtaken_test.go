@@ -8,34 +8,35 @@ import (
 	"github.com/alicebob/miniredis/v2"
 
 	"herald/broker"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/brokertest"
 	"herald/notify"
 )
 
 // slowBroker runs the real scripts. Another device can act while one of their responses is on its way.
 type slowBroker struct {
-	*broker.Broker
+	*inbox.Boxes
+	broker    *broker.Broker
 	n         *node
-	meanwhile chan func() // the next call of Changes or MarkRead runs one before it returns; never closed
+	meanwhile chan func() // the next call of Changes or Apply runs one before it returns; never closed
 }
 
 func newSlowBroker(t *testing.T) *slowBroker {
 	rdb := brokertest.Client(t, miniredis.RunT(t).Addr())
-	b := &slowBroker{broker.New(rdb, broker.Options{Budget: brokertest.Patience}), newNode(t), make(chan func(), 1)}
-	b.n.streams.Broker = b
+	scripts := broker.New(rdb, broker.Options{Budget: brokertest.Patience})
+	b := &slowBroker{scripts.Boxes(), scripts, newNode(t), make(chan func(), 1)}
+	b.n.streams.Boxes = b
 	return b
 }
 
-func (b *slowBroker) Follow(ctx context.Context, userID string) error { return b.n.Follow(ctx, userID) }
-
-func (b *slowBroker) Changes(ctx context.Context, userID string, had, since notify.ID) (broker.Changes, error) {
+func (b *slowBroker) Changes(ctx context.Context, userID string, had, since notify.ID) (inbox.Changes, error) {
 	defer b.delay()
-	return b.Broker.Changes(ctx, userID, had, since)
+	return b.Boxes.Changes(ctx, userID, had, since)
 }
 
-func (b *slowBroker) MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (broker.State, error) {
+func (b *slowBroker) Apply(ctx context.Context, c inbox.Change) (inbox.State, error) {
 	defer b.delay()
-	return b.Broker.MarkRead(ctx, userID, device, upTo)
+	return b.Boxes.Apply(ctx, c)
 }
 
 func (b *slowBroker) delay() {
@@ -48,12 +49,12 @@ func (b *slowBroker) delay() {
 
 // publish stores a notification without announcing it.
 func (b *slowBroker) publish(message string) notify.ID {
-	return brokertest.Publish[broker.Idempotency, broker.Receipt](b.n.t, b.Broker, brokertest.Draft(testUser, message))[0].ID
+	return brokertest.Publish[broker.Idempotency, broker.Receipt](b.n.t, b.broker, brokertest.Draft(testUser, message))[0].ID
 }
 
 // readUpTo and mark are requests of another device.
 func (b *slowBroker) readUpTo(id notify.ID) {
-	state, err := b.Broker.MarkRead(context.Background(), testUser, "other", id)
+	state, err := b.Boxes.Apply(context.Background(), inbox.Change{UserID: testUser, Device: "other", Kind: inbox.ReadUpTo, UpTo: id})
 	if err != nil {
 		b.n.t.Error(err)
 	}
@@ -62,7 +63,7 @@ func (b *slowBroker) readUpTo(id notify.ID) {
 
 func (b *slowBroker) mark(id notify.ID, read, archived bool) {
 	m := notify.MarkRequest{IDs: []notify.ID{id}, Read: &read, Archived: &archived}
-	if _, err := b.Mark(context.Background(), testUser, "other", m); err != nil {
+	if _, err := b.Boxes.Apply(context.Background(), inbox.Change{UserID: testUser, Device: "other", Kind: inbox.MarkEach, Marks: m}); err != nil {
 		b.n.t.Error(err)
 	}
 	b.n.announce(notify.Frame{Event: "state", JSON: fmt.Sprintf(`{"type":"state","id":%d,"read":%t,"archived":%t}`, id, read, archived)})

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/broker"
 	"herald/hub"
 	"herald/internal/net/transport"
+	"herald/internal/store/inbox"
 	"herald/notify"
 	"herald/sessions"
 )
@@ -183,7 +183,7 @@ func newNode(t *testing.T) *node {
 		OnPing:     func(s *hub.Socket) { n.streams.Pinged(s) },
 	})
 	n.cork = n.hub.NewCork()
-	n.streams = New(Deps{Hub: n.hub, Broker: n, Tokens: n, Sessions: n}, Options{Ticket: n.ticket, CheckLogin: n.checkLogin})
+	n.streams = New(Deps{Hub: n.hub, Bus: n, Boxes: n, Tokens: n, Sessions: n}, Options{Ticket: n.ticket, CheckLogin: n.checkLogin})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { n.streams.Run(ctx); close(done) }()
@@ -223,13 +223,13 @@ func (n *node) Follow(context.Context, string) error {
 	return nil
 }
 
-func (n *node) State(context.Context, string) (broker.State, error) {
+func (n *node) State(context.Context, string) (inbox.State, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.down {
-		return broker.State{}, errDown
+		return inbox.State{}, errDown
 	}
-	return broker.State{Last: n.last, Changed: n.lastChangeLocked()}, nil
+	return inbox.State{Last: n.last, Changed: n.lastChangeLocked()}, nil
 }
 
 func (n *node) FollowEach(ctx context.Context, userIDs []string) error {
@@ -237,8 +237,8 @@ func (n *node) FollowEach(ctx context.Context, userIDs []string) error {
 }
 
 // StateEach leaves every second user to State.
-func (n *node) StateEach(ctx context.Context, userIDs []string) ([]*broker.State, error) {
-	states := make([]*broker.State, len(userIDs))
+func (n *node) StateEach(ctx context.Context, userIDs []string) ([]*inbox.State, error) {
+	states := make([]*inbox.State, len(userIDs))
 	for i := 0; i < len(userIDs); i += 2 {
 		state, err := n.State(ctx, userIDs[i])
 		if err != nil {
@@ -249,9 +249,9 @@ func (n *node) StateEach(ctx context.Context, userIDs []string) ([]*broker.State
 	return states, nil
 }
 
-func (n *node) After(_ context.Context, _ string, after notify.ID, limit, _ int) (broker.Page, error) {
+func (n *node) After(_ context.Context, _ string, after notify.ID, limit, _ int) (inbox.Page, error) {
 	n.mu.Lock()
-	page := broker.Page{Last: n.last, Changed: n.lastChangeLocked()}
+	page := inbox.Page{Last: n.last, Changed: n.lastChangeLocked()}
 	for _, m := range n.entries {
 		if page.Full = len(page.Entries) == limit; page.Full {
 			break
@@ -269,22 +269,20 @@ func (n *node) After(_ context.Context, _ string, after notify.ID, limit, _ int)
 	return page, nil
 }
 
-func (n *node) MarkRead(_ context.Context, _, _ string, upTo notify.ID) (broker.State, error) {
-	return broker.State{Last: upTo, Read: upTo}, nil
-}
-
-func (n *node) MarkSeen(_ context.Context, _ string, upTo notify.ID) (broker.State, error) {
-	return broker.State{Last: upTo}, nil
-}
-
-func (n *node) Mark(context.Context, string, string, notify.MarkRequest) (broker.State, error) {
-	return broker.State{Last: n.last}, nil
+func (n *node) Apply(_ context.Context, c inbox.Change) (inbox.State, error) {
+	switch c.Kind {
+	case inbox.ReadUpTo:
+		return inbox.State{Last: c.UpTo, Read: c.UpTo}, nil
+	case inbox.SeenUpTo:
+		return inbox.State{Last: c.UpTo}, nil
+	}
+	return inbox.State{Last: n.last}, nil
 }
 
 // change is a change of a notification at a time.
 type change struct{ at, id notify.ID }
 
-func (n *node) Changes(_ context.Context, _ string, had, since notify.ID) (c broker.Changes, _ error) {
+func (n *node) Changes(_ context.Context, _ string, had, since notify.ID) (c inbox.Changes, _ error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	c.Last, c.Lost = n.lastChangeLocked(), len(n.changes) > 1000
@@ -316,9 +314,14 @@ func (n *node) recall(id notify.ID) {
 	n.announce(c.frame())
 }
 
-func (n *node) Acknowledge(_ context.Context, _, _ string, upTo notify.ID) error {
-	n.set(func() { n.acknowledged = upTo })
-	return nil
+func (n *node) AcknowledgeRange(_ context.Context, _, _ string, ack notify.Ack) (notify.ID, error) {
+	n.set(func() { n.acknowledged = ack.UpTo })
+	return ack.UpTo, nil
+}
+
+func (n *node) PostAck(_, _ string, ack notify.Ack, done func(error)) {
+	n.set(func() { n.acknowledged = ack.UpTo })
+	go done(nil)
 }
 
 func (n *node) Verify(_ context.Context, token string) (auth.Principal, error) {

@@ -8,6 +8,7 @@ import (
 
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -32,7 +33,7 @@ func (h slowHub) Repaired(userID string, target, newest notify.ID) bool {
 
 // resubscribe repairs testUser as a node does whose subscription is back.
 func (b *slowBroker) resubscribe(local broker.Local) {
-	r := broker.NewRepairer(b.Broker, local)
+	r := broker.NewRepairer(b.broker, local)
 	r.Missed([]string{testUser})
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(b.n.t.Context()) })
@@ -41,7 +42,7 @@ func (b *slowBroker) resubscribe(local broker.Local) {
 
 // recall removes a notification without announcing that.
 func (b *slowBroker) recall(id notify.ID) {
-	if _, err := b.Recall(b.n.t.Context(), testUser, id); err != nil {
+	if _, err := b.Boxes.Recall(b.n.t.Context(), testUser, id); err != nil {
 		b.n.t.Error(err)
 	}
 }
@@ -109,8 +110,8 @@ func TestAResumeSendsAReadPositionThatItsNodeHasNotHeard(t *testing.T) {
 	id, no := b.publish("1"), false
 	b.mark(id, true, false)
 	b.meanwhile <- func() {
-		_, errRead := b.Broker.MarkRead(t.Context(), testUser, "other", id)
-		_, errMark := b.Mark(t.Context(), testUser, "other", notify.MarkRequest{IDs: []notify.ID{id}, Read: &no})
+		_, errRead := b.Boxes.Apply(t.Context(), inbox.Change{UserID: testUser, Device: "other", Kind: inbox.ReadUpTo, UpTo: id})
+		_, errMark := b.Boxes.Apply(t.Context(), inbox.Change{UserID: testUser, Device: "other", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Read: &no}})
 		if err := errors.Join(errRead, errMark); err != nil {
 			t.Error(err)
 		}
@@ -139,7 +140,7 @@ func TestARepairSendsTheReadPositionOnlyToWhoeverLacksIt(t *testing.T) {
 		b := newSlowBroker(t)
 		id := b.publish("1")
 		early := b.connectLive(id)
-		if _, err := b.MarkRead(t.Context(), testUser, "other", id); err != nil {
+		if _, err := b.Apply(t.Context(), inbox.Change{UserID: testUser, Device: "other", Kind: inbox.ReadUpTo, UpTo: id}); err != nil {
 			t.Fatal(err)
 		}
 		late := b.connectLive(id)

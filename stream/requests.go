@@ -94,7 +94,7 @@ func (st *stream) request(f notify.ClientFrame) {
 	var err error
 	if f.Kind == notify.ClientAck {
 		if start, err = q.acks.add(notify.Ack{After: f.After, UpTo: f.UpTo, Hidden: f.Hidden}); start {
-			st.s.store().sendAcks(st, &q.acks)
+			st.postAcks(&q.acks)
 		}
 	} else if start, err = q.add(f); start {
 		st.background(func() { st.handle(q) })
@@ -194,7 +194,7 @@ func (st *stream) turn() bool {
 // or only what this change has read if an earlier notification may be marked as unread.
 func (st *stream) change(name string, c inbox.Change) {
 	before := st.sock.Changes()
-	state, err := st.s.store().Apply(st.s.ctx, c)
+	state, err := st.s.Boxes.Apply(st.s.ctx, c)
 	switch {
 	case err != nil:
 		st.sock.Send("error", notify.ErrorFrame(name+" was not stored: Redis is not available"))

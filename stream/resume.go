@@ -124,7 +124,7 @@ func (st *stream) sendChanges(since notify.ID) (ok bool) {
 // changes reads what has changed since a time of the notifications up to had. It retries as state does.
 func (st *stream) changes(had, since notify.ID) (c inbox.Changes, ok bool) {
 	ok = st.retry(func() (err error) {
-		c, err = st.s.store().Changes(st.s.ctx, st.sock.UserID, had, since)
+		c, err = st.s.Boxes.Changes(st.s.ctx, st.sock.UserID, had, since)
 		return err
 	})
 	st.charge(c.Frames)
@@ -146,7 +146,7 @@ func (st *stream) charge(frames []notify.Frame) {
 // client is gone.
 func (st *stream) state() (state inbox.State, ok bool) {
 	ok = st.retry(func() (err error) {
-		state, err = st.s.store().State(st.s.ctx, st.sock.UserID)
+		state, err = st.s.Boxes.State(st.s.ctx, st.sock.UserID)
 		return err
 	})
 	return state, ok
@@ -154,7 +154,7 @@ func (st *stream) state() (state inbox.State, ok bool) {
 
 func (st *stream) page() (page inbox.Page, ok bool) {
 	ok = st.retry(func() (err error) {
-		page, err = st.s.store().After(st.s.ctx, st.sock.UserID, st.sock.Last(), inbox.MaxPage, pageBytes)
+		page, err = st.s.Boxes.After(st.s.ctx, st.sock.UserID, st.sock.Last(), inbox.MaxPage, pageBytes)
 		return err
 	})
 	st.charge(page.Entries)

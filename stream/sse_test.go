@@ -91,7 +91,7 @@ func TestFramesThatAreNotStoredDoNotMoveAnEventSource(t *testing.T) {
 		e.connect()
 		e.expect("hello 0")
 		n.announce(notify.Frame{Event: "notification", JSON: `{"type":"notification","ephemeral":true,"ts":1,"message":"now"}`})
-		n.announce(notify.Frame{Event: "read", JSON: string(notify.ReadFrame(0, 0, 0))})
+		n.announce(notify.Frame{Event: "read", JSON: `{"type":"read","upTo":0,"unread":0,"unseen":0}`})
 		e.expect(`"now"`, "read")
 		_ = e.c.conn.Close()
 		n.publish()

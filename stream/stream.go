@@ -18,14 +18,11 @@
 // write finished frames, and a pool of library connections parses whole messages. With HERALD_EVENT_LOOP=off and
 // outside Linux, the library reads and writes every frame, and guard.go adds the limits that it lacks.
 // server/differential_test.go compares the modes.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package stream
 
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,25 +40,28 @@ import (
 // Deps are what the streams work with. All are required.
 type Deps struct {
 	Hub      *hub.Hub
-	Broker   Broker
+	Bus      Bus
+	Boxes    Boxes
 	Tokens   Tokens
 	Sessions Sessions
 }
 
-// Broker subscribes to a user's messages, and reads the user's log and read position. Its calls
-// return an error while Redis is down; resuming clients then wait, with their connections open.
-// Package broker exports the types of its methods.
-type Broker interface {
+// Bus subscribes this node to a user's messages. pubsub.Bus implements it.
+type Bus interface {
 	Follow(ctx context.Context, userID string) error
-	State(ctx context.Context, userID string) (inbox.State, error)
 	FollowEach(ctx context.Context, userIDs []string) error
+}
+
+// Boxes reads and changes the users' inboxes. inbox.Boxes implements it. Its calls, like those of Bus,
+// return an error while Redis is down; resuming clients then wait, with their connections open.
+type Boxes interface {
+	State(ctx context.Context, userID string) (inbox.State, error)
 	StateEach(ctx context.Context, userIDs []string) ([]*inbox.State, error) // for OpenWebSockets only
 	After(ctx context.Context, userID string, after notify.ID, limit, bytes int) (inbox.Page, error)
 	Changes(ctx context.Context, userID string, had, since notify.ID) (inbox.Changes, error)
-	MarkRead(ctx context.Context, userID, device string, upTo notify.ID) (inbox.State, error)
-	MarkSeen(ctx context.Context, userID string, upTo notify.ID) (inbox.State, error)
-	Mark(ctx context.Context, userID, device string, m notify.MarkRequest) (inbox.State, error)
-	Acknowledge(ctx context.Context, userID, device string, upTo notify.ID) error
+	Apply(ctx context.Context, c inbox.Change) (inbox.State, error)
+	AcknowledgeRange(ctx context.Context, userID, device string, ack notify.Ack) (notify.ID, error)
+	PostAck(userID, device string, ack notify.Ack, done func(error))
 }
 
 // Tokens verifies the JWT that a client shows to extend its connection.
@@ -117,11 +117,10 @@ type Options struct {
 	Panicked func(where string, v any) // gets a recovered panic, which closes its own connection; default: ignored
 }
 
-// Streams serves the client connections of this process. Broker may be replaced until the first one opens.
+// Streams serves the client connections of this process.
 type Streams struct {
 	Deps
 	o       Options
-	store   func() *store  // Broker, adapted at its first use
 	polled  PolledSessions // nil: the store announces when a session ends
 	checks  *recheck
 	logins  *recheck
@@ -169,7 +168,6 @@ func New(d Deps, o Options) *Streams {
 		o.Panicked = func(string, any) {}
 	}
 	s := &Streams{Deps: d, o: o, resumes: histogram.New(0, 1, 10, 100, 1000, 10_000)}
-	s.store = sync.OnceValue(func() *store { return adapt(s.Broker) })
 	s.polled, _ = d.Sessions.(PolledSessions)
 	s.checks = newRecheck(recheckBatch, s.checkSessions)
 	s.logins = newRecheck(1, s.checkLogin)

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/broker"
 	"herald/hub"
 	"herald/internal/net/transport"
+	"herald/internal/store/inbox"
 	"herald/notify"
 	"herald/sessions"
 )
@@ -61,14 +61,14 @@ func TestAChangeComesBeforeNewerNotifications(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *node) {
 		n.publishMany(3)
 		n.recall(1)
-		n.publishMany(broker.MaxPage + 1) // two pages
+		n.publishMany(inbox.MaxPage + 1) // two pages
 		n.onRead = func() {
 			n.recall(2) // announced at once, and again before the next page
 			n.recall(4) // announced before the page that has 4
 		}
 		c := n.connect(Admission{Resume: 3, Resuming: true})
 		c.expect("hello 504", "recall 2", "recall 4", "recall 1", "recall 2")
-		for id := range broker.MaxPage {
+		for id := range inbox.MaxPage {
 			c.expect(fmt.Sprint(id + 4))
 		}
 		c.expect("recall 2", "recall 4", "504")
