@@ -92,7 +92,7 @@ func TestPublishesThatWaitGoTogether(t *testing.T) {
 		logs := map[string][]notify.Frame{}
 		for i, r := range receipts {
 			if _, ok := logs[user(i)]; !ok {
-				logs[user(i)] = readAll(t, b, user(i))
+				logs[user(i)] = readAll(t, b.Boxes(), user(i))
 			}
 			log := logs[user(i)]
 			if log[0].ID != r.ID || !strings.HasSuffix(log[0].JSON, fmt.Sprintf(`"message":%d}`, i)) {
@@ -125,7 +125,7 @@ func TestBatchOfKnownAndNewUsers(t *testing.T) {
 				}
 			}
 			for user, want := range map[string]int{known: 4, fresh: 1} {
-				log, last := readAll(t, b, user), notify.ID(0)
+				log, last := readAll(t, b.Boxes(), user), notify.ID(0)
 				for _, f := range log {
 					if f.Prev != last || !strings.HasSuffix(f.JSON, `"message":"same"}`) {
 						t.Errorf("%s, behind %d: %+v", user, last, f)
@@ -156,7 +156,7 @@ func TestAUsersNotificationsKeepTheirOrderAcrossScripts(t *testing.T) {
 		}
 		b.shards.Only().publishBatch(t.Context(), batch)
 		var got string
-		for _, f := range readAll(t, b, "ann") {
+		for _, f := range readAll(t, b.Boxes(), "ann") {
 			got += f.JSON[len(f.JSON)-2:]
 		}
 		if want := "1}2}3}4}5}"; got != want {
@@ -188,7 +188,7 @@ func TestPublishThatFailsFailsAlone(t *testing.T) {
 			}
 		}
 		for _, user := range []string{"a", "b"} {
-			if n := len(readAll(t, b, user)); n != 1 {
+			if n := len(readAll(t, b.Boxes(), user)); n != 1 {
 				t.Errorf("%s has %d", user, n)
 			}
 		}
@@ -244,7 +244,7 @@ func TestStoppedRedisHoldsNoLineUp(t *testing.T) {
 	}
 	awaitPublishing(t, b)
 	publish(t, patient, draft("a", "3"))
-	if log := readAll(t, patient, "a"); len(log) != 2 {
+	if log := readAll(t, patient.Boxes(), "a"); len(log) != 2 {
 		t.Errorf("the log has %d entries: what was refused was stored", len(log))
 	}
 }
@@ -271,7 +271,7 @@ func TestCancelledPublishIsWithdrawn(t *testing.T) {
 		}
 		close(g.pass)
 		wg.Wait()
-		if log := readAll(t, b, "gone"); len(log) != 0 {
+		if log := readAll(t, b.Boxes(), "gone"); len(log) != 0 {
 			t.Errorf("a withdrawn publish is stored: %+v", log)
 		}
 	})
@@ -303,7 +303,7 @@ func TestJobsOfEveryShapeAreLimited(t *testing.T) {
 			}
 		}
 		for _, user := range []string{"first", "several", "other"} {
-			if log := readAll(t, b, user); len(log) != 3 {
+			if log := readAll(t, b.Boxes(), user); len(log) != 3 {
 				t.Errorf("%s has %d notifications, want 3", user, len(log))
 			}
 		}
@@ -331,8 +331,12 @@ func TestPublishAdmitted(t *testing.T) {
 		var wg sync.WaitGroup
 		for i, key := range keys {
 			wg.Go(func() {
-				d := draft(fmt.Sprint("u", i), "1")
-				results[i].r, results[i].a, results[i].err = b.PublishAdmitted(t.Context(), &d, key)
+				j := &Job{Drafts: []notify.Draft{draft(fmt.Sprint("u", i), "1")}, AdmitKey: key}
+				results[i].err = b.Do(t.Context(), j)
+				results[i].a = j.Admission
+				if len(j.Receipts) > 0 {
+					results[i].r = j.Receipts[0]
+				}
 			})
 			b.awaitTurn(g, i+1)
 		}
@@ -350,7 +354,7 @@ func TestPublishAdmitted(t *testing.T) {
 			if want := max(0, 3-seen[key]); asked && (got.a.Clock != got.a.Numbers[2] || got.a.Numbers[1] != int64(want)) {
 				t.Errorf("%d under %q has another's answer: %+v", i, key, got.a)
 			}
-			if n := len(readAll(t, b, fmt.Sprint("u", i))); (n == 0) != denied {
+			if n := len(readAll(t, b.Boxes(), fmt.Sprint("u", i))); (n == 0) != denied {
 				t.Errorf("%d under %q: %d stored", i, key, n)
 			}
 		}

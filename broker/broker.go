@@ -16,8 +16,6 @@
 // until a minute after it has crashed. It subscribes through one random server. If that hangs, its
 // deliveries pause for about 0.5 s, or up to 2 s on an idle node. A node that finds no SSUBSCRIBE at
 // its start must be restarted after Redis is upgraded.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package broker
 
 import (
@@ -75,8 +73,6 @@ type Options struct {
 	Planned       func() // called after a notification with a fallback was stored; must not block. Default: nothing
 	ExpiryPlanned func() // makes the other nodes call LookForExpired; must not block. Default: nothing
 
-	PlannedIn func(lane string) // if set, it is called instead of Planned; lane is always ""
-
 	// BelowBadge is called before a mark, an action or a recall returns, if it leaves fewer notifications unread
 	// than a phone of the user may show. Optional.
 	BelowBadge func(ctx context.Context, userID string)
@@ -88,9 +84,6 @@ type Options struct {
 	// LazyIndex makes readers store a user's index only once it lacks 32 entries, and otherwise read those from the
 	// log. It is for a Redis that syncs every write.
 	LazyIndex bool
-
-	// SparesFlows is ignored: a full log always keeps the newest notifications of each workspace and kind.
-	SparesFlows func(context.Context) (bool, error)
 
 	// StoredFallback gets each draft that was stored with a fallback, and when, in Unix ms by Redis's clock. It must
 	// neither block nor keep the draft. Optional.
@@ -139,9 +132,6 @@ func New(rdb redis.UniversalClient, o Options) *Broker {
 	}
 	if o.IsHere == nil {
 		o.IsHere = func(string) bool { return false }
-	}
-	if o.PlannedIn != nil {
-		o.Planned = func() { o.PlannedIn("") }
 	}
 	if o.Planned == nil {
 		o.Planned = func() {}

@@ -40,14 +40,14 @@ func publishStores(t *testing.T, rdb redis.UniversalClient) {
 	if int64(first.ID) < before || second.ID <= first.ID || first.Nodes != 0 {
 		t.Errorf("receipts %+v %+v", first, second)
 	}
-	log := readAll(t, b, "42")
+	log := readAll(t, b.Boxes(), "42")
 	if len(log) != 2 || log[0].ID != first.ID || log[0].Prev != 0 || log[1].Prev != first.ID {
 		t.Fatalf("log %+v", log)
 	}
 	if !strings.HasSuffix(log[0].JSON, `"kind":"order.shipped","message":{"a" : "é\u0041", "a":1e400}}`) {
 		t.Errorf("frame %s", log[0].JSON)
 	}
-	if log := readAll(t, b, "7"); len(log) != 1 || log[0].ID != other.ID {
+	if log := readAll(t, b.Boxes(), "7"); len(log) != 1 || log[0].ID != other.ID {
 		t.Errorf("other user's log %+v", log)
 	}
 	for _, key := range []string{"user:{42}:log", "user:{42}:state"} {
@@ -72,10 +72,10 @@ func TestIDsNeverGoBack(t *testing.T) {
 	// The state is lost, the log is not.
 	m.Del("user:{42}:state")
 	third := publish(t, b, draft("42", `3`))[0]
-	if log := readAll(t, b, "42"); third.ID != second.ID+1 || log[2].Prev != second.ID {
+	if log := readAll(t, b.Boxes(), "42"); third.ID != second.ID+1 || log[2].Prev != second.ID {
 		t.Errorf("%d after %d without the state", third.ID, second.ID)
 	}
-	if s, err := b.State(t.Context(), "42"); err != nil || s.Unread != 3 {
+	if s, err := b.Boxes().State(t.Context(), "42"); err != nil || s.Unread != 3 {
 		t.Errorf("state %+v, %v", s, err)
 	}
 }
@@ -96,13 +96,13 @@ func manyInOneCall(t *testing.T, rdb redis.UniversalClient) {
 	if r[2].ID <= r[0].ID || r[3].ID != 0 {
 		t.Errorf("receipts %+v", r)
 	}
-	if log := readAll(t, b, "1"); len(log) != 2 || !strings.HasSuffix(log[1].JSON, `"message":"x"}`) {
+	if log := readAll(t, b.Boxes(), "1"); len(log) != 2 || !strings.HasSuffix(log[1].JSON, `"message":"x"}`) {
 		t.Errorf("log of 1: %+v", log)
 	}
-	if log := readAll(t, b, "2"); len(log) != 1 || !strings.HasSuffix(log[0].JSON, `"message":{"for":"all"}}`) {
+	if log := readAll(t, b.Boxes(), "2"); len(log) != 1 || !strings.HasSuffix(log[0].JSON, `"message":{"for":"all"}}`) {
 		t.Errorf("log of 2: %+v", log)
 	}
-	if log := readAll(t, b, "3"); len(log) != 0 {
+	if log := readAll(t, b.Boxes(), "3"); len(log) != 0 {
 		t.Errorf("an ephemeral one was stored: %+v", log)
 	}
 }
@@ -118,11 +118,11 @@ func trimming(t *testing.T, rdb redis.UniversalClient) {
 	for i := range 5 {
 		ids = append(ids, publish(t, b, draft("42", fmt.Sprint(i)))[0].ID)
 	}
-	log := readAll(t, b, "42")
+	log := readAll(t, b.Boxes(), "42")
 	if len(log) != 3 || log[0].ID != ids[2] || log[0].Prev != ids[1] {
 		t.Errorf("log %+v", log)
 	}
-	if s, err := b.State(t.Context(), "42"); err != nil || s.Unread != 3 || s.Last != ids[4] {
+	if s, err := b.Boxes().State(t.Context(), "42"); err != nil || s.Unread != 3 || s.Last != ids[4] {
 		t.Errorf("state %+v, %v", s, err)
 	}
 }
@@ -139,14 +139,14 @@ func TestRetention(t *testing.T) {
 	second := publish(t, b, draft("42", `2`))[0]
 	m.SetTime(now.Add(80 * time.Minute))
 	publish(t, b, draft("42", `3`))
-	if log := readAll(t, b, "42"); len(log) != 2 || log[0].ID != second.ID {
+	if log := readAll(t, b.Boxes(), "42"); len(log) != 2 || log[0].ID != second.ID {
 		t.Errorf("log %+v", log)
 	}
 	m.SetTime(now.Add(3 * time.Hour))
-	if log := readAll(t, b, "42"); len(log) != 0 {
+	if log := readAll(t, b.Boxes(), "42"); len(log) != 0 {
 		t.Errorf("log %+v", log)
 	}
-	if s, err := b.State(t.Context(), "42"); err != nil || s.Last == 0 || s.Unread != 0 {
+	if s, err := b.Boxes().State(t.Context(), "42"); err != nil || s.Last == 0 || s.Unread != 0 {
 		t.Errorf("the state must outlive the log: %+v, %v", s, err)
 	}
 }
@@ -167,7 +167,7 @@ func expiringIsBounded(t *testing.T, rdb redis.UniversalClient) {
 	if n := rdb.ZCard(t.Context(), "user:{42}:expiring").Val(); n > 10 {
 		t.Errorf("%d ids for a log of 5", n)
 	}
-	if s, err := b.State(t.Context(), "42"); err != nil || s.Unread != 5 {
+	if s, err := b.Boxes().State(t.Context(), "42"); err != nil || s.Unread != 5 {
 		t.Errorf("state %+v, %v", s, err)
 	}
 }
@@ -199,8 +199,8 @@ func idempotency(t *testing.T, rdb redis.UniversalClient) {
 	wg.Wait()
 	first := 0
 	replays.Range(func(any, any) bool { first++; return true })
-	if first != 1 || len(readAll(t, b, "1")) != 1 || len(readAll(t, b, "2")) != 1 {
-		t.Errorf("%d firsts, logs %v", first, readAll(t, b, "1"))
+	if first != 1 || len(readAll(t, b.Boxes(), "1")) != 1 || len(readAll(t, b.Boxes(), "2")) != 1 {
+		t.Errorf("%d firsts, logs %v", first, readAll(t, b.Boxes(), "1"))
 	}
 	for _, r := range receipts {
 		if fmt.Sprint(r) != fmt.Sprint(receipts[0]) {
@@ -238,7 +238,7 @@ func TestStoppedRedisRefusesAndForgets(t *testing.T) {
 	awaitPublishing(t, b)
 	publish(t, patient, draft("42", `3`))
 	var frames []string
-	for _, m := range readAll(t, patient, "42") {
+	for _, m := range readAll(t, patient.Boxes(), "42") {
 		frames = append(frames, m.JSON[strings.LastIndexByte(m.JSON, ':'):])
 	}
 	if got := strings.Join(frames, " "); got != ":1} :3}" {
@@ -248,7 +248,7 @@ func TestStoppedRedisRefusesAndForgets(t *testing.T) {
 	if _, _, err := b.Publish(t.Context(), []notify.Draft{draft("42", `4`)}, Idempotency{}); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("published to a dead Redis: %v", err)
 	}
-	if _, err := b.State(t.Context(), "42"); !errors.Is(err, redisx.ErrUnavailable) {
+	if _, err := b.Boxes().State(t.Context(), "42"); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("state of a dead Redis: %v", err)
 	}
 }
@@ -285,7 +285,7 @@ func TestOutOfMemoryAnnouncesNothing(t *testing.T) {
 	for range stored {
 		<-heard.Messages
 	}
-	if log := readAll(t, b, "42"); len(log) != stored {
+	if log := readAll(t, b.Boxes(), "42"); len(log) != stored {
 		t.Errorf("%d accepted, %d in the log", stored, len(log))
 	}
 	select {
@@ -343,7 +343,7 @@ func TestWaitReplicas(t *testing.T) {
 		}
 	}
 	insist(draft("42", `1`))
-	if log := readAll(t, onReplica, "42"); len(log) != 1 {
+	if log := readAll(t, onReplica.Boxes(), "42"); len(log) != 1 {
 		t.Fatalf("the replica has %+v", log)
 	}
 
@@ -359,7 +359,7 @@ func TestWaitReplicas(t *testing.T) {
 	if _, replayed := insist(draft("42", `2`)); !replayed {
 		t.Error("published twice")
 	}
-	if log := readAll(t, onReplica, "42"); len(log) != 2 {
+	if log := readAll(t, onReplica.Boxes(), "42"); len(log) != 2 {
 		t.Errorf("the replica has %+v", log)
 	}
 	primary.Client().ScriptFlush(t.Context())

@@ -154,7 +154,7 @@ func TestAStoppedShardFailsOnlyItsUsersOfARequest(t *testing.T) {
 			if user == users[1][0] {
 				want++
 			}
-			if n := len(readAll(t, patient, user)); n != want {
+			if n := len(readAll(t, patient.Boxes(), user)); n != want {
 				t.Errorf("%s has %d notifications, want %d", user, n, want)
 			}
 		}
@@ -175,7 +175,7 @@ func TestAKeyBelongsToOneRequestAlsoForOtherUsers(t *testing.T) {
 		if _, _, err := b.Publish(t.Context(), []notify.Draft{draft(list[1], `1`)}, idem); !errors.Is(err, ErrMismatch) {
 			t.Errorf("another request: %v", err)
 		}
-		if n := len(readAll(t, b, list[1])); n != 0 {
+		if n := len(readAll(t, b.Boxes(), list[1])); n != 0 {
 			t.Errorf("%d notifications of a refused request", n)
 		}
 	}
@@ -203,7 +203,7 @@ func TestFirstUserDecides(t *testing.T) {
 		if n := rdb.Exists(t.Context(), b.RecordKey(idem, drafts[0].UserID)).Val(); n != int64(bad) {
 			t.Errorf("without the log of %d: %d records", bad, n)
 		}
-		if n := len(readAll(t, b, drafts[2].UserID)); n != bad {
+		if n := len(readAll(t, b.Boxes(), drafts[2].UserID)); n != bad {
 			t.Errorf("without the log of %d: %d notifications for another", bad, n)
 		}
 		rdb.Del(t.Context(), key)
@@ -246,7 +246,7 @@ func TestAMovingSlotLosesAndDoublesNothing(t *testing.T) {
 	stop()
 	all.Wait()
 	want := counts[0] + counts[1] + counts[2]
-	if s, err := b.State(t.Context(), moving); err != nil || s.Unread != want {
+	if s, err := b.Boxes().State(t.Context(), moving); err != nil || s.Unread != want {
 		t.Errorf("%+v, %v; want %v", s, err, counts)
 	}
 	if n := b.rdb.XLen(t.Context(), logKey(moving)).Val(); n != int64(want) {
@@ -271,7 +271,7 @@ func TestAPublishWaitsLongerThanItsBudgetForAMovingSlot(t *testing.T) {
 		time.Sleep(budget + budget/2) // the length of the move
 	}))
 	all.Wait()
-	if n := len(readAll(t, b, user)); n != 4 {
+	if n := len(readAll(t, b.Boxes(), user)); n != 4 {
 		t.Errorf("%d notifications, want 4", n)
 	}
 }

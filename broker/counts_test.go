@@ -11,6 +11,7 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
 
+	"herald/internal/store/inbox"
 	"herald/notify"
 )
 
@@ -33,7 +34,7 @@ func TestTheLastCountOfARepairIsTrue(t *testing.T) {
 	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
 	id := publish(t, b, draft("42", `1`))[0].ID
 	local := &overtaken{read: func() {
-		if _, err := b.MarkRead(context.Background(), "42", "", id); err != nil {
+		if _, err := b.Boxes().Apply(context.Background(), inbox.Change{UserID: "42", Kind: inbox.ReadUpTo, UpTo: id}); err != nil {
 			t.Error(err)
 		}
 	}}
@@ -58,11 +59,11 @@ func TestTheLastStateOfARepairIsTrue(t *testing.T) {
 	t.Parallel()
 	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
 	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
-	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Archived: &yes}); err != nil {
+	if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Archived: &yes}}); err != nil {
 		t.Fatal(err)
 	}
 	local := &readMeanwhile{overtaken{read: func() {
-		if _, err := b.MarkRead(context.Background(), "42", "", id); err != nil {
+		if _, err := b.Boxes().Apply(context.Background(), inbox.Change{UserID: "42", Kind: inbox.ReadUpTo, UpTo: id}); err != nil {
 			t.Error(err)
 		}
 	}}}
@@ -91,7 +92,7 @@ func TestARepairThatHasEndedSendsOnlyCounts(t *testing.T) {
 	t.Parallel()
 	b := New(client(t, miniredis.RunT(t).Addr()), Options{Budget: patience})
 	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
-	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}); err != nil {
+	if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}}); err != nil {
 		t.Fatal(err)
 	}
 	local := &recording{at: id}
@@ -123,7 +124,7 @@ func TestChangesWithoutEndDoNotHoldUpARepair(t *testing.T) {
 	id, archived, frames := publish(t, b, draft("42", `1`))[0].ID, false, 0
 	change := func() {
 		archived = !archived
-		if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Archived: &archived}); err != nil {
+		if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Archived: &archived}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -153,7 +154,7 @@ func TestARepairSendsAReadPositionThatMovesMeanwhile(t *testing.T) {
 		}
 		told += frame
 		if event == "page" {
-			if _, err := b.MarkRead(t.Context(), "42", "", id); err != nil {
+			if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Kind: inbox.ReadUpTo, UpTo: id}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -215,7 +216,7 @@ func TestARepairForResumingSocketsOutlastsAnOutage(t *testing.T) {
 	server, local := miniredis.RunT(t), &resuming{}
 	b := New(client(t, server.Addr()), Options{Budget: patience})
 	id, yes := publish(t, b, draft("42", `1`))[0].ID, true
-	if _, err := b.Mark(t.Context(), "42", "", notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}); err != nil {
+	if _, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Read: &yes}}); err != nil {
 		t.Fatal(err)
 	}
 	server.SetError("ERR out of order")

@@ -111,10 +111,10 @@ func TestWithoutItsFallbackNothingIsStored(t *testing.T) {
 	if _, _, err := b.Publish(t.Context(), []notify.Draft{draft("b", `1`), planned1s("a", `2`)}, Idempotency{}); err == nil {
 		t.Error("published without a fallback")
 	}
-	if s, err := b.State(t.Context(), "a"); err != nil || s.Last != before[0].ID || s.Unread != 1 {
+	if s, err := b.Boxes().State(t.Context(), "a"); err != nil || s.Last != before[0].ID || s.Unread != 1 {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if s, err := b.State(t.Context(), "b"); err != nil || s.Unread != 0 {
+	if s, err := b.Boxes().State(t.Context(), "b"); err != nil || s.Unread != 0 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }

@@ -25,7 +25,7 @@ func wantGroup(t *testing.T, b *Broker, user string, count, actorCount int, acto
 	for _, id := range actors {
 		want.Actors = append(want.Actors, notify.Actor{ID: id})
 	}
-	if got := slices.Collect(maps.Values(groupsOf(t, b, user))); !reflect.DeepEqual(got, []shownGroup{want}) {
+	if got := slices.Collect(maps.Values(groupsOf(t, b.Boxes(), user))); !reflect.DeepEqual(got, []shownGroup{want}) {
 		t.Errorf("%s has %+v, want only %+v", user, got, want)
 	}
 }
@@ -72,8 +72,13 @@ func aGroupHasOneFallback(t *testing.T, rdb redis.UniversalClient) {
 	}
 	follow := func(first, want notify.ID) {
 		t.Helper()
-		if n, err := b.FollowGroup(t.Context(), "busy", first); err != nil || n.ID != want {
-			t.Errorf("the fallback of %d is about %d, want %d; %v", first, n.ID, want, err)
+		g, err := b.Boxes().FollowGroup(t.Context(), "busy", first)
+		got := g.Newest.ID
+		if g.Plans.Superseded(first) {
+			got = 0
+		}
+		if err != nil || got != want {
+			t.Errorf("the fallback of %d is about %d, want %d; %v", first, got, want, err)
 		}
 	}
 	first, second, third := send(), send(), send()
@@ -125,7 +130,7 @@ func groupsAreBounded(t *testing.T, rdb redis.UniversalClient) {
 		t.Errorf("%d groups are stored for a log of 5", n)
 	}
 	for i := range 10 {
-		if _, err := b.Recall(ctx, "many", publish(t, b, groupEvent("many", fmt.Sprint("recalled", i), "ana"))[0].ID); err != nil {
+		if _, err := b.Boxes().Recall(ctx, "many", publish(t, b, groupEvent("many", fmt.Sprint("recalled", i), "ana"))[0].ID); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -15,7 +15,7 @@ func (o Options) forInbox() inbox.Options {
 	}
 }
 
-// Boxes returns the users' inboxes. It is for Herald's own packages: its API may change in any release.
+// Boxes returns the users' inboxes.
 func (b *Broker) Boxes() *inbox.Boxes { return b.boxes }
 
 func (b *Broker) newBoxes() *inbox.Boxes {

@@ -71,7 +71,7 @@ func TestEveryKindOfJobSharesABatch(t *testing.T) {
 		}
 		for user, want := range map[string]string{"a": `"ttl"} "plain"}`, "b": `"many"}`, "c": `"new"}`, "due": `1} 3}`, "undone": ""} {
 			var messages []string
-			for _, f := range readAll(t, b, user) {
+			for _, f := range readAll(t, b.Boxes(), user) {
 				if _, message, stored := strings.Cut(f.JSON, `"message":`); stored {
 					messages = append(messages, message)
 				}
@@ -136,7 +136,7 @@ func TestLargeRequestsTakeTurns(t *testing.T) {
 	}
 	close(g.pass)
 	wg.Wait()
-	if n := len(readAll(t, b, "999")); n != alone+1 {
+	if n := len(readAll(t, b.Boxes(), "999")); n != alone+1 {
 		t.Errorf("%d of the large requests are stored", n)
 	}
 }
@@ -153,7 +153,7 @@ func TestANewLogIsShrunkUnlessRedisForbidsIt(t *testing.T) {
 			t.Errorf("%s: keys %v, and the log lives for %v", rule, keys, left)
 		}
 		publish(t, b, draft("a", `2`))
-		if log := readAll(t, b, "a"); len(log) != 2 || log[1].Prev != first.ID {
+		if log := readAll(t, b.Boxes(), "a"); len(log) != 2 || log[1].Prev != first.ID {
 			t.Errorf("%s: the log has %+v", rule, log)
 		}
 	}

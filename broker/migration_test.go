@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/store/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -23,8 +24,8 @@ func TestIntegrationAPublishAfterAReplacementIsWholeWhileItsSlotMigrates(t *test
 
 	// Redis runs the script only if all of its keys exist.
 	read := true
-	_, updateErr := b.Update(ctx, "a", old[0].ID, []byte(`5`))
-	_, markErr := b.Mark(ctx, "a", "", notify.MarkRequest{IDs: []notify.ID{old[1].ID}, Read: &read})
+	_, updateErr := b.Boxes().Update(ctx, "a", old[0].ID, []byte(`5`))
+	_, markErr := b.Boxes().Apply(ctx, inbox.Change{UserID: "a", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{old[1].ID}, Read: &read}})
 	if updateErr != nil || markErr != nil {
 		t.Fatal(updateErr, markErr)
 	}

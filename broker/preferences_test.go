@@ -52,7 +52,7 @@ func everyRoleObeys(t *testing.T, rdb redis.UniversalClient) {
 	prefer(t, b, "bo", `{"quietHours":{"from":"00:00","to":"24:00"}}`)
 	muted := notify.SkipMuted
 	expect("plain", publish(t, b, of("ana", "ad")), nil, muted)
-	if frames := readAll(t, b, "ana"); len(frames) == 0 || frames[len(frames)-1].JSON == "" {
+	if frames := readAll(t, b.Boxes(), "ana"); len(frames) == 0 || frames[len(frames)-1].JSON == "" {
 		t.Errorf("a muted notification has replaced another: %v", frames)
 	}
 

@@ -89,24 +89,3 @@ type Admission struct {
 
 // Denied reports whether admit refused the publish.
 func (a Admission) Denied() bool { return a.Asked && a.Numbers[0] > 0 }
-
-// PublishAdmitted is Do for one draft with this Job.AdmitKey.
-func (b *Broker) PublishAdmitted(ctx context.Context, d *notify.Draft, key string) (Receipt, Admission, error) {
-	j := &Job{Drafts: []notify.Draft{*d}, AdmitKey: key}
-	err := b.Do(ctx, j)
-	return j.first(), j.Admission, err
-}
-
-// PostAdmitted is Post for one draft with this Job.AdmitKey.
-func (b *Broker) PostAdmitted(d *notify.Draft, key string, answered func(r Receipt, a Admission, err error, last bool)) {
-	j := &Job{Drafts: []notify.Draft{*d}, AdmitKey: key}
-	b.Post(j, func(err error, last bool) { answered(j.first(), j.Admission, err, last) })
-}
-
-// first returns the first receipt, or a zero one after an error.
-func (j *Job) first() Receipt {
-	if len(j.Receipts) == 0 {
-		return Receipt{}
-	}
-	return j.Receipts[0]
-}

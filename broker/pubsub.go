@@ -10,7 +10,7 @@ import (
 	"herald/internal/store/pubsub"
 )
 
-// Bus returns this node's subscription. It is for Herald's own packages: its API may change in any release.
+// Bus returns this node's subscription.
 func (b *Broker) Bus() *pubsub.Bus { return b.bus }
 
 // Single reports whether all keys are on one server. Reading the states of many users at once needs that.

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redis/redisx"
+	"herald/internal/store/inbox"
 	"herald/internal/testing/redistest"
 	"herald/notify"
 )
@@ -47,11 +48,11 @@ func TestWhatIsStoredIsAcknowledgedThoughRedisForbidsPublish(t *testing.T) {
 				if err != nil || r[0].ID == 0 || r[0].Nodes != 0 || r[len(r)-1].Nodes != 0 || r[len(r)-1].Skip != 0 {
 					t.Errorf("%s: %+v, %v", what, r, err)
 				}
-				if log := readAll(t, b, what); len(log) != 1 || log[0].ID != r[0].ID {
+				if log := readAll(t, b.Boxes(), what); len(log) != 1 || log[0].ID != r[0].ID {
 					t.Errorf("%s: the log has %+v", what, log)
 				}
 			}
-			if b.Trouble() == nil {
+			if b.Bus().Trouble() == nil {
 				t.Error("nothing records that Redis refused to announce")
 			}
 			for i := range 2 {
@@ -67,7 +68,7 @@ func TestWhatIsStoredIsAcknowledgedThoughRedisForbidsPublish(t *testing.T) {
 			if err != nil || due[0].ID == 0 || due[0].Nodes != 0 {
 				t.Errorf("scheduled: %+v, %v", due, err)
 			}
-			if state, err := b.MarkRead(t.Context(), "one", "token", notify.MaxID); err != nil || !state.Moved {
+			if state, err := b.Boxes().Apply(t.Context(), inbox.Change{UserID: "one", Device: "token", Kind: inbox.ReadUpTo, UpTo: notify.MaxID}); err != nil || !state.Moved {
 				t.Errorf("read mark: %+v, %v", state, err)
 			}
 			// What is not stored reaches no user.
@@ -98,12 +99,12 @@ func TestWhatRedisRefusesIsNotStored(t *testing.T) {
 					acknowledged++
 				}
 			}
-			if n := len(readAll(t, reader, "a")); n != min(2, acknowledged) {
+			if n := len(readAll(t, reader.Boxes(), "a")); n != min(2, acknowledged) {
 				t.Errorf("%d acknowledged, %d stored", acknowledged, n)
 			}
 			publish(t, reader, draft("known", `1`))
 			_, _, err := b.Publish(t.Context(), []notify.Draft{draft("known", `2`)}, Idempotency{})
-			if n := len(readAll(t, reader, "known")); (n == 2) != (err == nil) {
+			if n := len(readAll(t, reader.Boxes(), "known")); (n == 2) != (err == nil) {
 				t.Errorf("a known user has %d notifications after %v", n, err)
 			}
 		})
@@ -119,10 +120,10 @@ func TestWhatRedisRefusesIsNotStored(t *testing.T) {
 			if _, _, err := b.Publish(t.Context(), drafts, key); !errors.Is(err, redisx.ErrUnavailable) {
 				t.Errorf("published: %v", err)
 			}
-			if old, young := readAll(t, b, "old"), readAll(t, b, "new"); len(old) != 1 || len(young) != 0 {
+			if old, young := readAll(t, b.Boxes(), "old"), readAll(t, b.Boxes(), "new"); len(old) != 1 || len(young) != 0 {
 				t.Errorf("stored: %+v and %+v", old, young)
 			}
-			state, err := b.State(t.Context(), "old")
+			state, err := b.Boxes().State(t.Context(), "old")
 			if err != nil || state.Last != first.ID || state.Unread != 1 {
 				t.Errorf("state %+v, %v", state, err)
 			}
@@ -131,7 +132,7 @@ func TestWhatRedisRefusesIsNotStored(t *testing.T) {
 			if err != nil || replayed {
 				t.Fatalf("a retry: %+v, %v, %v", r, replayed, err)
 			}
-			if log := readAll(t, b, "old"); len(log) != 3 || log[1].Prev != first.ID || log[2].Prev != log[1].ID {
+			if log := readAll(t, b.Boxes(), "old"); len(log) != 3 || log[1].Prev != first.ID || log[2].Prev != log[1].ID {
 				t.Errorf("after the retry: %+v", log)
 			}
 		})

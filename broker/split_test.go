@@ -31,7 +31,7 @@ func wantGroupCounts(t *testing.T, b *Broker, user string, want ...int) {
 	t.Helper()
 
 	var got []int
-	groups := groupsOf(t, b, user)
+	groups := groupsOf(t, b.Boxes(), user)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		got = append(got, groups[id].Count)
 	}
@@ -108,7 +108,7 @@ func TestPendingMessageFindsItsGroupAfterASplit(t *testing.T) {
 	}
 	check("beside the new group")
 
-	if _, err := b.Recall(t.Context(), "u", receipts[4].ID); err != nil {
+	if _, err := b.Boxes().Recall(t.Context(), "u", receipts[4].ID); err != nil {
 		t.Fatal(err)
 	}
 	check("after the new group's recall")
@@ -120,7 +120,7 @@ func TestButtonsFromAnEditStayAndCanBeAnswered(t *testing.T) {
 	comment := eventOfKind("comment", 0, "1")
 
 	id := publish(t, b, comment, eventOfKind("approval", 0, "1"))[1].ID
-	if _, err := b.Update(t.Context(), "u", id, []byte(withButtons)); err != nil {
+	if _, err := b.Boxes().Update(t.Context(), "u", id, []byte(withButtons)); err != nil {
 		t.Fatal(err)
 	}
 

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
 )
 
 func TestSweep(t *testing.T) {
@@ -54,7 +56,7 @@ func sweep(t *testing.T, rdb redis.UniversalClient) {
 func TestSweepWithoutRedis(t *testing.T) {
 	t.Parallel()
 	b := New(client(t, "127.0.0.1:1"), Options{})
-	if _, err := b.Sweep(t.Context(), []string{"42"}); !errors.Is(err, ErrUnavailable) {
+	if _, err := b.Sweep(t.Context(), []string{"42"}); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -71,7 +73,7 @@ func trimmed(t *testing.T, rdb redis.UniversalClient) {
 	for i := range 10 * length {
 		d := draft("u", `1`)
 		d.CollapseKey = strconv.Itoa(i)
-		if n, err := b.Update(t.Context(), "u", publish(t, b, d)[0].ID, []byte(`2`)); n != 2 || err != nil {
+		if n, err := b.Boxes().Update(t.Context(), "u", publish(t, b, d)[0].ID, []byte(`2`)); n != 2 || err != nil {
 			t.Fatalf("revision %d, %v", n, err)
 		}
 	}

@@ -54,7 +54,7 @@ func ticketsAdmitOnce(t *testing.T, rdb redis.UniversalClient) {
 			t.Errorf("again: receipt %d is %+v", i, r)
 		}
 	}
-	if log := readAll(t, b, "a"); len(log) != 1 || log[0].ID != r[2].ID {
+	if log := readAll(t, b.Boxes(), "a"); len(log) != 1 || log[0].ID != r[2].ID {
 		t.Errorf("log %+v", log)
 	}
 	if _, err := b.PublishTickets(t.Context(), drafts, tickets[:2]); err == nil {
@@ -83,7 +83,7 @@ func TestTicketsAdmitOneOfManyPublishers(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if log := readAll(t, b, "u"); len(log) != len(drafts) {
+	if log := readAll(t, b.Boxes(), "u"); len(log) != len(drafts) {
 		t.Errorf("%d in the log, want %d", len(log), len(drafts))
 	}
 }
@@ -135,7 +135,7 @@ func TestTicketsBeforeARefusedOneAreGood(t *testing.T) {
 	if _, err := sub.ReceiveMessage(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if log := readAll(t, b, "good"); len(log) != 1 {
+	if log := readAll(t, b.Boxes(), "good"); len(log) != 1 {
 		t.Errorf("%d in the log, want 1", len(log))
 	}
 	if n := rdb.HLen(t.Context(), heldKey("bad")).Val(); n != 1 {

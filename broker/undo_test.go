@@ -35,7 +35,7 @@ func TestAnUndoneIDIsNotUsedAgain(t *testing.T) {
 	}
 	publish(t, b, draft("u", `4`))
 	var ids []notify.ID
-	for _, f := range readAll(t, b, "u") {
+	for _, f := range readAll(t, b.Boxes(), "u") {
 		ids = append(ids, f.ID)
 	}
 	if want := []notify.ID{first, first + 5}; !slices.Equal(ids, want) {
@@ -51,7 +51,7 @@ func TestKeysExpireAfterAnUndoneRequest(t *testing.T) {
 	server := redistest.StartAlone(t)
 	rdb := client(t, server.Addr)
 	b := New(rdb, Options{Budget: patience})
-	if _, err := b.Recall(t.Context(), "u", publish(t, b, draft("u", `1`))[0].ID); err != nil {
+	if _, err := b.Boxes().Recall(t.Context(), "u", publish(t, b, draft("u", `1`))[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	publishUndone(t, b, server, draft("u", `2`), draft("new", `1`)) // deletes the empty logs

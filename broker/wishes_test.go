@@ -52,11 +52,11 @@ func TestQuietAndSkipped(t *testing.T) {
 				t.Errorf("announced %s, want id %d", m.Payload, first[4].ID)
 			}
 		}
-		if a := readAll(t, b, "a"); len(a) != 2 || a[0].ID != first[0].ID || a[1].Prev != first[0].ID {
+		if a := readAll(t, b.Boxes(), "a"); len(a) != 2 || a[0].ID != first[0].ID || a[1].Prev != first[0].ID {
 			t.Errorf("a's log: %+v", a)
 		}
 		for _, user := range []string{"b", "d"} {
-			if log := readAll(t, b, user); len(log) != 0 {
+			if log := readAll(t, b.Boxes(), user); len(log) != 0 {
 				t.Errorf("%s's log: %+v", user, log)
 			}
 		}

@@ -1,7 +1,5 @@
 package notify
 
-import "slices"
-
 // Edit is the body of a request that edits notifications.
 type Edit struct {
 	Message []byte // shares its memory with the request's body
@@ -9,23 +7,14 @@ type Edit struct {
 }
 
 // ParseEdit parses {"message":…,"email":…}. Its errors are *FieldError.
-func ParseEdit(body []byte) (Edit, error) { return parseEdit(body, fieldMessage, fieldEmail) }
-
-// ParseUpdate is like ParseEdit, but rejects the field "email". The result shares its memory with body.
-func ParseUpdate(body []byte) (message []byte, _ error) {
-	edit, err := parseEdit(body, fieldMessage)
-
-	return edit.Message, err
-}
-
-func parseEdit(body []byte, known ...string) (Edit, error) {
+func ParseEdit(body []byte) (Edit, error) {
 	var edit Edit
 	var hasMessage, hasEmail bool
 
 	err := document(body, func(name string, value []byte) (err error) {
 		switch {
-		case !slices.Contains(known, name):
-			return unknownField("", name, known...)
+		case name != fieldMessage && name != fieldEmail:
+			return unknownField("", name, fieldMessage, fieldEmail)
 		case name == fieldMessage:
 			edit.Message = value
 			return once(&hasMessage, name, checkMessage(value))

@@ -15,9 +15,6 @@ import (
 
 // The limits of the field "email".
 const (
-	// MaxEmailHTMLBytes is the largest HTML body that older releases accept. This release does not enforce it, and
-	// limits only the size of the whole request.
-	MaxEmailHTMLBytes = 256 << 10
 	MaxEmailTextBytes = 64 << 10
 	MaxEmailHeaders   = 24 // for one recipient's email
 	MaxReplyAddresses = 10

@@ -3,7 +3,6 @@ package notify
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"strconv"
 	"strings"
 )
@@ -101,9 +100,6 @@ func appendMessage(dst []byte, d *Draft) []byte {
 }
 
 var escapedQuotes = strings.NewReplacer(`\\`, `\u005c`, `\"`, `\u0022`)
-
-// KindOf returns the kind in a stored notification's frame, "" if it has none.
-func KindOf(frame string) string { return LabelsOf(frame).Kind }
 
 // TraceParentOf returns the traceparent in a notification's frame, or in a text around it. It returns
 // "" if there is none.
@@ -224,12 +220,6 @@ func GapFrame(after, next ID) []byte {
 	b := append([]byte(`{"type":"gap","after":`), strconv.FormatInt(int64(after), 10)...)
 	b = append(b, `,"next":`...)
 	return append(strconv.AppendInt(b, int64(next), 10), '}')
-}
-
-// ReadFrame returns the frame that reports to a user's devices how far one of them has
-// read.
-func ReadFrame(upTo ID, unread, unseen int) []byte {
-	return fmt.Appendf(nil, `{"type":"read","upTo":%d,"unread":%d,"unseen":%d}`, upTo, unread, unseen)
 }
 
 // EventOf returns the type of a frame that begins with it, as all of ours do; "" otherwise.

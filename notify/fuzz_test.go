@@ -18,8 +18,8 @@ func FuzzParseMarks(f *testing.F) {
 		if id, err := ParseUpTo(data); err == nil && (id < 0 || id > MaxID) {
 			t.Errorf("accepted %d from %q", id, data)
 		}
-		if message, err := ParseUpdate(data); err == nil && (!json.Valid(message) || len(message) > MaxMessageBytes) {
-			t.Errorf("accepted the message %q", message)
+		if edit, err := ParseEdit(data); err == nil && (!json.Valid(edit.Message) || len(edit.Message) > MaxMessageBytes) {
+			t.Errorf("accepted the message %q", edit.Message)
 		}
 		users, err := ParsePresenceRequest(data)
 		one, errOne := ParseUserID(data)

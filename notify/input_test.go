@@ -89,7 +89,7 @@ func TestInvalidJSONHasAPlace(t *testing.T) {
 		`{"a":// no comment 1}`: "JSON has no comments",
 	} {
 		for name, parse := range map[string]func(string) error{
-			"publish": failure(ParseRequest), "batch": failure(ParseBatch), "update": failure(ParseUpdate), "state": failure(ParseMarkRequest),
+			"publish": failure(ParseRequest), "batch": failure(ParseBatch), "update": failure(ParseEdit), "state": failure(ParseMarkRequest),
 			"read": failure(ParseUpTo), "ack": failure(ParseAck), "session": failure(ParseSessionRequest), "presence": failure(ParsePresenceRequest),
 			"frame": failure(ParseClientFrame),
 		} {

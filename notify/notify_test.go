@@ -180,7 +180,7 @@ func TestStoredFrame(t *testing.T) {
 
 func TestOwnFramesAreJSON(t *testing.T) {
 	for _, frame := range [][]byte{
-		Hello{UserID: "42"}.Frame(), GapFrame(1, 2), ReadFrame(3, 4, 2), PongFrame(), ErrorFrame("a \"quoted\"\n\u2028 <b> thing"),
+		Hello{UserID: "42"}.Frame(), GapFrame(1, 2), PongFrame(), ErrorFrame("a \"quoted\"\n\u2028 <b> thing"),
 		ByeFrame(CloseDraining, 3120), ByeFrame(CloseRevoked, 0),
 	} {
 		if !json.Valid(frame) || !utf8.Valid(frame) {

@@ -117,22 +117,3 @@ func (f *Fallback) LastAfter() (after time.Duration) {
 
 	return after
 }
-
-// Without returns a copy of the fallback without the channels for which omit returns true. Steps that are left with no
-// channel are dropped. It returns nil if no step is left.
-func (f *Fallback) Without(omit func(channel string) bool) *Fallback {
-	var steps []Fallback
-	for step := range f.Steps {
-		rest := *step
-		rest.Via = slices.DeleteFunc(slices.Clone(step.Via), omit)
-		rest.Later = nil
-
-		if len(rest.Via) > 0 {
-			steps = append(steps, rest)
-		}
-	}
-
-	rest, _ := joinSteps(steps) // fails only if there are no steps, and then returns nil
-
-	return rest
-}

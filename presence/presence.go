@@ -5,8 +5,6 @@
 // While Redis is down, Get fails with ErrUnavailable. Changes are kept, the
 // newest count of each user only, and written when Redis is back. On a Redis Cluster that
 // holds for the users of each shard on their own.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package presence
 
 import (

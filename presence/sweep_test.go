@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
@@ -37,7 +38,7 @@ func TestSweepWithoutRedis(t *testing.T) {
 	srv := redistest.Start(t)
 	n := start(t, client(t, srv.Addr), newGroup(), "a", Options{Budget: 50 * time.Millisecond})
 	srv.Kill()
-	if _, err := n.Sweep(t.Context(), []string{"42"}); !errors.Is(err, ErrUnavailable) {
+	if _, err := n.Sweep(t.Context(), []string{"42"}); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -14,6 +14,10 @@ import (
 // Broadcasts takes notifications for topics and for everyone (broadcast.Broadcasts).
 type Broadcasts interface {
 	Accept(ctx context.Context, d *notify.Draft, to *notify.Audience, when notify.When, idem broker.Idempotency) (id string, replayed bool, err error)
+	// Accepted reports whether a request is a retry.
+	Accepted(ctx context.Context, idem broker.Idempotency) bool
+	// Warnings returns the warnings for the response to a request.
+	Warnings(ctx context.Context, d *notify.Draft, to *notify.Audience) []string
 }
 
 // broadcast reports whether the request is for topics or for everyone. A batch never is.
@@ -24,7 +28,7 @@ func (p *Publisher) publishBroadcast(ctx context.Context, r *Request) (body []by
 		return nil, false, &notify.FieldError{Field: "topics and everyone", Problem: "are not supported by this server"}
 	}
 	item := &r.Items[0]
-	warnings := p.advisor().Warnings(ctx, &r.drafts[0], item.Audience)
+	warnings := p.Broadcasts.Warnings(ctx, &r.drafts[0], item.Audience)
 	id, replayed, err := p.Broadcasts.Accept(ctx, &r.drafts[0], item.Audience, item.When, r.Idempotency)
 	if err != nil {
 		return nil, false, err

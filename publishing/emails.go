@@ -20,8 +20,6 @@ type Emails interface {
 	// Validate checks the email against the rules that the request parser cannot check. Its errors are
 	// *notify.FieldError.
 	Validate(*notify.Email) error
-	// CheckNodes is never called, because every release that can run alongside this one understands the "email" field.
-	CheckNodes(context.Context) error
 	// Warnings returns a warning for each part of the content that the sent email will lack.
 	Warnings(e *notify.Email, message []byte) []string
 	// Put stores the email content of requests under their EmailID, and Discard undoes that.

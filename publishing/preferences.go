@@ -17,7 +17,7 @@ func (p *Publisher) mark(ctx context.Context, drafts []notify.Draft) (failedOpen
 	if p.Recipients == nil || len(drafts) == 0 {
 		return nil, nil
 	}
-	failedOpen = p.directory().Apply(ctx, drafts)
+	failedOpen = p.Recipients.Apply(ctx, drafts)
 	if err := ctx.Err(); err != nil {
 		return nil, redisx.Unavailable("look up preferences", err)
 	}
@@ -27,7 +27,10 @@ func (p *Publisher) mark(ctx context.Context, drafts []notify.Draft) (failedOpen
 // ForgetPreferences removes a user's preferences from the cache that all nodes share. It fails with
 // ErrUnavailable.
 func (p *Publisher) ForgetPreferences(ctx context.Context, userID string) error {
-	return p.directory().Forget(ctx, userID)
+	if p.Recipients == nil {
+		return nil
+	}
+	return p.Recipients.Forget(ctx, userID)
 }
 
 // keepFailedOpen records with an idempotency key which drafts failed open, one byte each, because the

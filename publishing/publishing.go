@@ -10,8 +10,6 @@
 // On a Redis Cluster, the rate limit is checked before the publish, so a failed publish counts. A batch
 // with scheduled items publishes to its first unscheduled user first; if that fails, nothing takes
 // effect. After a partial failure, Idempotency-Replay appears once a retry has nothing left to publish.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package publishing
 
 import (
@@ -37,10 +35,13 @@ import (
 // when to retry, unless the error is a *WorkspaceError.
 var ErrDenied = errors.New("publishing: the publisher's rate limit was exceeded")
 
-// Recipients sets Skip and Quiet of drafts as their recipients want. It leaves a draft
-// unchanged if the preferences are not available.
+// Recipients looks up preferences in the backend. recipients.Directory implements it.
 type Recipients interface {
-	Mark(ctx context.Context, drafts []notify.Draft)
+	// Apply sets Skip and Quiet of drafts as their recipients want. It reports for each draft whether it failed open,
+	// which means that the preferences were unavailable and the draft is unchanged. The result is nil if none did.
+	Apply(ctx context.Context, drafts []notify.Draft) (failedOpen []bool)
+	Forget(ctx context.Context, userID string) error
+	Overloaded() bool
 }
 
 // Schedule stores notifications until they are due (schedule.Scheduler).
@@ -67,8 +68,6 @@ type Publisher struct {
 	History     *history.Log                              // remembers what users will miss; nil: nothing does
 	Permits     *permits.Pool                             // the pool that is attached to Limit; nil: there is none
 	Emails      Emails                                    // nil: the field email is rejected
-	Nodes       Nodes                                     // ignored
-	Updated     Nodes                                     // ignored
 
 	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.
 	WorkspaceLimit *limiter.Limiter
@@ -143,7 +142,7 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 		return p.publishAdmitted(ctx, client, r)
 	}
 	p.extendDefaults(r)
-	if p.directory().Overloaded() {
+	if p.Recipients != nil && p.Recipients.Overloaded() {
 		return Outcome{Decision: p.Limit.Ask(ctx, client, 0)}, redisx.ErrOverloaded
 	}
 	cost := len(r.drafts)

@@ -23,13 +23,17 @@ import (
 // muted are the recipients that want nothing.
 type muted []string
 
-func (m muted) Mark(_ context.Context, drafts []notify.Draft) {
+func (m muted) Apply(_ context.Context, drafts []notify.Draft) []bool {
 	for i := range drafts {
 		if slices.Contains(m, drafts[i].UserID) {
 			drafts[i].Skip = notify.SkipMuted
 		}
 	}
+	return nil
 }
+
+func (muted) Forget(context.Context, string) error { return nil }
+func (muted) Overloaded() bool                     { return false }
 
 // failing calls after when the pending half is stored.
 type failing struct {
@@ -126,7 +130,7 @@ func TestEveryEntrance(t *testing.T) {
 				t.Errorf("muted: %d notifications, want %d; %s, %v", after, before, out.Body, err)
 			}
 			r.Kill()
-			if _, err := p.Publish(t.Context(), "away", request(t, name, "")); !errors.Is(err, ErrUnavailable) {
+			if _, err := p.Publish(t.Context(), "away", request(t, name, "")); !errors.Is(err, redisx.ErrUnavailable) {
 				t.Errorf("Redis away: %v", err)
 			}
 			if n := p.Limit.Stats().FailedOpen; n != 0 {
@@ -143,7 +147,7 @@ func TestMixedBatchCutBetweenItsHalves(t *testing.T) {
 	r := redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always")
 	p, s, rdb := newPublisher(t, r)
 	p.Schedule = failing{s, r.Kill}
-	if _, err := p.Publish(t.Context(), "c", request(t, "mixed", "")); !errors.Is(err, ErrUnavailable) {
+	if _, err := p.Publish(t.Context(), "c", request(t, "mixed", "")); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Fatalf("cut off: %v", err)
 	}
 	r.Restart()
@@ -199,7 +203,7 @@ func TestKeyedRetrySchedulesAgainWhatWasTakenBack(t *testing.T) {
 	p, s, rdb := newPublisher(t, redistest.Start(t))
 	ctx, cancel := context.WithCancel(t.Context())
 	p.Schedule = failing{s, cancel}
-	if _, err := p.Publish(ctx, "c", request(t, "mixed", "k")); !errors.Is(err, ErrUnavailable) {
+	if _, err := p.Publish(ctx, "c", request(t, "mixed", "k")); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Fatalf("cut off: %v", err)
 	}
 	p.Schedule = s

@@ -219,7 +219,7 @@ func (p *Publisher) isRetry(ctx context.Context, r *Request) bool {
 	case idem.Key == "":
 		return false
 	case r.broadcast():
-		return p.acceptor().Accepted(ctx, idem)
+		return p.Broadcasts != nil && p.Broadcasts.Accepted(ctx, idem)
 	case r.scheduled > 0:
 		claimed, err := p.Idempotency(idem.Client).Claimed(ctx, idem.Key, idem.Print)
 		return err == nil && claimed

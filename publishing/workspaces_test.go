@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
@@ -119,7 +120,7 @@ func TestAnOutageUsesNoWorkspaceLimitInMemory(t *testing.T) {
 	server.Kill()
 
 	for range 2 {
-		if _, err := p.Publish(t.Context(), "c", one(t, "ana", inAcme)); !errors.Is(err, ErrUnavailable) {
+		if _, err := p.Publish(t.Context(), "c", one(t, "ana", inAcme)); !errors.Is(err, redisx.ErrUnavailable) {
 			t.Fatal(err)
 		}
 	}
@@ -164,7 +165,7 @@ func TestALostReplyCountsTowardTheWorkspaceLimit(t *testing.T) {
 	stored := server.Client().XLen(t.Context(), "user:{ana}:log").Val()
 	left := p.WorkspaceLimit.Check(t.Context(), "acme", 0).Remaining
 
-	if !errors.Is(err, ErrUnavailable) || stored != 2 || left != 0 {
+	if !errors.Is(err, redisx.ErrUnavailable) || stored != 2 || left != 0 {
 		t.Errorf("%d notifications are stored, and %d is left: %v", stored, left, err)
 	}
 }

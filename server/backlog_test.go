@@ -47,7 +47,7 @@ func TestBacklog(t *testing.T) {
 	t.Parallel()
 	h := newTestServer(t, withLog(2*backlog), withRedis(redistest.Start(t).Addr))
 	since := h.publishBacklog("42")
-	s, err := h.Broker.State(t.Context(), "42")
+	s, err := h.Broker.Boxes().State(t.Context(), "42")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestBacklog(t *testing.T) {
 func BenchmarkBacklog(b *testing.B) {
 	h := newTestServer(b, withLog(2*backlog), withRedis(redistest.Start(b).Addr))
 	since := h.publishBacklog("42")
-	s, err := h.Broker.State(b.Context(), "42")
+	s, err := h.Broker.Boxes().State(b.Context(), "42")
 	if err != nil {
 		b.Fatal(err)
 	}

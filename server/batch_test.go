@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/store/inbox"
 	"herald/internal/testing/await"
 	"herald/limiter"
 	"herald/notify"
@@ -19,7 +20,7 @@ func TestHandshakesOfABatch(t *testing.T) {
 	h := newTestServer(t, withLimits(limiter.Limit{}, limiter.Limit{N: 2, Per: time.Minute}, limiter.Limit{}))
 	h.publish("43", `"plain"`)
 	read := true
-	if _, err := h.Broker.Mark(t.Context(), "44", "token", notify.MarkRequest{IDs: []notify.ID{h.publish("44", `"marked"`)}, Read: &read}); err != nil {
+	if _, err := h.Broker.Boxes().Apply(t.Context(), inbox.Change{UserID: "44", Device: "token", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{h.publish("44", `"marked"`)}, Read: &read}}); err != nil {
 		t.Fatal(err)
 	}
 	h.publish("44", `"unread"`)

@@ -81,7 +81,7 @@ func TestOutage(t *testing.T) {
 	// What is refused until Redis has answered something is not delivered.
 	publish("after")
 	c.expect(`"after"`)
-	if s, err := broker.New(patient, broker.Options{Budget: time.Minute}).State(t.Context(), "42"); err != nil || s.Unread != 2 {
+	if s, err := broker.New(patient, broker.Options{Budget: time.Minute}).Boxes().State(t.Context(), "42"); err != nil || s.Unread != 2 {
 		t.Errorf("state %+v, %v", s, err)
 	}
 }

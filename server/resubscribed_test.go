@@ -58,10 +58,10 @@ func TestWhatWasMissedComesBeforeWhatIsNewer(t *testing.T) {
 	h.client.AddHook(compared)
 	redisDo("ACL", "SETUSER", "default", "-subscribe")
 	redisDo("CLIENT", "KILL", "TYPE", "pubsub")
-	if _, err := h.Broker.Recall(t.Context(), "42", recalled); err != nil {
+	if _, err := h.Broker.Boxes().Recall(t.Context(), "42", recalled); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.Broker.Update(t.Context(), "42", updated, []byte(`"updated"`)); err != nil {
+	if _, err := h.Broker.Boxes().Update(t.Context(), "42", updated, []byte(`"updated"`)); err != nil {
 		t.Fatal(err)
 	}
 	redisDo("ACL", "SETUSER", "default", "+subscribe")

@@ -30,6 +30,7 @@ import (
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/store/pubsub"
 	"herald/internal/store/schedule"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
@@ -114,7 +115,7 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 		p.redis = m.Addr()
 	}
 	o := redisx.Configure(&redis.Options{Addr: p.redis}, p.budget)
-	rdb, sub := redis.NewClient(o), broker.NewSubscriber(o)
+	rdb, sub := redis.NewClient(o), pubsub.NewSubscriber(o)
 	keys, err := auth.ParseAPIKeys([]string{"shop:" + secret})
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +161,7 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 	limits := limiter.New(rdb, "publish", p.publishes, limiter.Options{Budget: p.budget})
 	b := broker.New(rdb, broker.Options{LogLength: p.log, Budget: p.budget, Admit: limits.Lua()})
 	tickets := auth.NewTickets(auth.TicketOptions{Handle: sessions.Handle, Valid: func(user, session string) bool {
-		return b.Hears() && h.shared.Valid(user, session)
+		return b.Bus().Hears() && h.shared.Valid(user, session)
 	}})
 	h.shared = sessions.NewTicketStore(rdb, func(keys []sessions.SharedKey) {
 		var all []auth.TicketKey
@@ -212,7 +213,7 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 		func() { h.shared.Run(ctx) },
 		func() {
 			cork := hb.NewCork()
-			b.Listen(ctx, sub, broker.Handlers{
+			b.Bus().Listen(ctx, sub, pubsub.Handlers{
 				Deliver: cork.Deliver, Idle: cork.Uncork,
 				Subscribing: func() { hb.HoldBack(nil) },
 				Subscribed:  func() { h.shared.Subscribed(); repairer.All() },
@@ -241,7 +242,7 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 		hb.Close()
 		_ = rdb.Close()
 	})
-	await.True(t, "the subscription", b.Hears)
+	await.True(t, "the subscription", b.Bus().Hears)
 	return h
 }
 
@@ -422,7 +423,7 @@ func testResume(t *testing.T, way func(*testOptions)) {
 
 // lastID asks for the user's newest id.
 func (c *wsClient) lastID(h *testServer) notify.ID {
-	s, err := h.Broker.State(c.t.Context(), "42")
+	s, err := h.Broker.Boxes().State(c.t.Context(), "42")
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -121,7 +121,7 @@ func TestWhatTheUserMarkedAsUnreadHasArrived(t *testing.T) {
 	for device, want := range map[string]Cause{"token": Delivered, backendDevice: Offline} {
 		e, id := newExplainer(t, func(notify.ID) []Node { return nil })
 		for _, read := range []bool{true, false} {
-			if _, err := e.Broker.Mark(t.Context(), "42", device, notify.MarkRequest{IDs: []notify.ID{id}, Read: &read}); err != nil {
+			if _, err := e.Broker.Boxes().Apply(t.Context(), inbox.Change{UserID: "42", Device: device, Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{id}, Read: &read}}); err != nil {
 				t.Fatal(err)
 			}
 		}

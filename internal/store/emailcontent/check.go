@@ -1,10 +1,6 @@
 package emailcontent
 
-import (
-	"context"
-
-	"herald/notify"
-)
+import "herald/notify"
 
 var errUnsupported = &notify.FieldError{Field: "email", Problem: "is not supported by this server"}
 
@@ -17,9 +13,6 @@ func (s *Store) Validate(e *notify.Email) error {
 
 	return s.o.Validate(e)
 }
-
-// CheckNodes always returns nil. It exists because the released interface publishing.Emails requires it.
-func (*Store) CheckNodes(context.Context) error { return nil }
 
 // Warnings returns a warning for each part of e that will be left out of the email when it is sent.
 func (s *Store) Warnings(e *notify.Email, message []byte) []string {

@@ -142,15 +142,6 @@ func (b *Boxes) Follow(ctx context.Context, userID string, first notify.ID) (New
 	return g.Newest, err
 }
 
-// FollowAny is Follow for the group's other fallbacks too. The plans say on which channels one is still needed.
-//
-// Deprecated: use FollowGroup.
-func (b *Boxes) FollowAny(ctx context.Context, userID string, first notify.ID) (Newest, Plans, error) {
-	g, err := b.FollowGroup(ctx, userID, first)
-
-	return g.Newest, g.Plans, err
-}
-
 // ParseGroup reads the reply of groupview.lua. asked is the event that Newest.FirstAcked is about.
 func ParseGroup(reply []string, asked notify.ID) *Group {
 	if len(reply) == 0 {

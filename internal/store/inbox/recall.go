@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"context"
-	"time"
 
 	"herald/notify"
 )
@@ -59,16 +58,4 @@ func (b *Boxes) recall(ctx context.Context, op *operation) (found bool, rewound 
 		rewound = &Rewound{CollapseKey: v[3], Item: idIn(v[1]), Newest: idIn(v[2])}
 	}
 	return err == nil && v[0] == "1", rewound, err
-}
-
-// RecallWorkspace recalls the notifications that have exactly this workspace, archived ones too, and
-// returns how many. It leaves those that are published meanwhile. A script takes only a few, so Redis
-// serves others in between. After an error some may be recalled, and another call recalls the rest.
-func (b *Boxes) RecallWorkspace(ctx context.Context, userID, workspace string) (recalled int, _ error) {
-	found, err := b.Find(ctx, userID, &notify.Selection{Workspace: workspace, Exact: true}, time.Now().Add(b.o.Budget))
-	if err != nil {
-		return 0, err
-	}
-
-	return ChangeEach(ctx, found.Matches, func(m Match) (bool, error) { return b.RecallItem(ctx, userID, m.ID) })
 }

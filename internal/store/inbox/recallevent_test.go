@@ -248,7 +248,8 @@ func fallbackOfRecalledEvents(t *testing.T, b *node) {
 	}
 	follow := func(first, want notify.ID, count int) {
 		t.Helper()
-		if n, err := b.Follow(t.Context(), "away", first); err != nil || n.ID != want || want != 0 && groupIn(t, n.JSON).Count != count {
+		g, err := b.FollowGroup(t.Context(), "away", first)
+		if n := g.Newest; err != nil || n.ID != want || want != 0 && groupIn(t, n.JSON).Count != count {
 			t.Errorf("the fallback of %d is about %q, want %d with %d events; %v", first, n.JSON, want, count, err)
 		}
 	}

@@ -66,15 +66,6 @@ func (b *Boxes) Removed(ctx context.Context, userID string) (ids []notify.ID, _ 
 	return slices.DeleteFunc(idsAfter("c", members), func(id notify.ID) bool { return id < horizon }), err
 }
 
-// Planner returns the event that has planned the last fallback of the group whose newest item has this id, 0 if
-// there is none.
-//
-// Deprecated: a group can have several planners; use Plans.
-func (b *Boxes) Planner(ctx context.Context, userID string, item notify.ID) (notify.ID, error) {
-	members, err := b.changesIn(ctx, userID, scores(sortGroup, item, item))
-	return append(idsAfter("f", members), 0)[0], err
-}
-
 func (b *Boxes) changesIn(ctx context.Context, userID string, by *redis.ZRangeBy) ([]string, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()

@@ -291,7 +291,7 @@ func TestRecallByRefFromAGroupThatHasEnded(t *testing.T) {
 		publish(t, b, like("u", actor, fmt.Sprint(i+1)))
 	}
 
-	if _, err := b.broker.MarkRead(t.Context(), "u", "", findRef(t, b, "u", "10").Matches[0].ID); err != nil {
+	if _, err := b.broker.Boxes().Apply(t.Context(), inbox.Change{UserID: "u", Kind: inbox.ReadUpTo, UpTo: findRef(t, b, "u", "10").Matches[0].ID}); err != nil {
 		t.Fatal(err)
 	}
 

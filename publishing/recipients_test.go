@@ -16,16 +16,8 @@ import (
 	"herald/publishing"
 )
 
-// The Recipients and Broadcasts of this file are written as another program would.
-
-// muting has only the method of publishing.Recipients.
-type muting struct{}
-
-func (muting) Mark(_ context.Context, drafts []notify.Draft) { drafts[0].Skip = notify.SkipMuted }
-
-// directory has the optional methods too.
+// directory fails open for every notification.
 type directory struct {
-	muting
 	overloaded bool
 	forgotten  []string
 }
@@ -39,21 +31,20 @@ func (d *directory) Forget(_ context.Context, userID string) error {
 	return nil
 }
 
-// accepting has only the method of publishing.Broadcasts.
-type accepting struct{}
+// advising accepts every broadcast with two warnings.
+type advising struct{}
 
-func (accepting) Accept(context.Context, *notify.Draft, *notify.Audience, notify.When, broker.Idempotency) (string, bool, error) {
+func (advising) Accept(context.Context, *notify.Draft, *notify.Audience, notify.When, broker.Idempotency) (string, bool, error) {
 	return "b1", false, nil
 }
 
-// advising has the optional method too.
-type advising struct{ accepting }
+func (advising) Accepted(context.Context, broker.Idempotency) bool { return false }
 
 func (advising) Warnings(context.Context, *notify.Draft, *notify.Audience) []string {
 	return []string{"one", "two"}
 }
 
-func newOwnPublisher(t *testing.T) *publishing.Publisher {
+func newBarePublisher(t *testing.T) *publishing.Publisher {
 	rdb := brokertest.Client(t, miniredis.RunT(t).Addr())
 
 	return &publishing.Publisher{
@@ -80,27 +71,17 @@ func publishOne(t *testing.T, p *publishing.Publisher, body string) (receipt pub
 	return receipt, err
 }
 
-// One Publisher gets each in turn, because a program may assign the field between publishes.
-func TestOwnRecipientsAreUsedWithTheMethodsThatTheyHave(t *testing.T) {
+func TestPublisherConsultsTheRecipientDirectory(t *testing.T) {
 	const body = `{"userId":"ana","message":1}`
-	p := newOwnPublisher(t)
+	p := newBarePublisher(t)
 
 	if err := p.ForgetPreferences(t.Context(), "ana"); err != nil {
 		t.Errorf("forgetting without Recipients: %v", err)
 	}
 
-	p.Recipients = muting{}
-	r, err := publishOne(t, p, body)
-	if err != nil || r.Skip != notify.SkipMuted || r.FailedOpen {
-		t.Errorf("with Mark: %+v, %v", r, err)
-	}
-	if err := p.ForgetPreferences(t.Context(), "ana"); err != nil {
-		t.Errorf("forgetting without Forget: %v", err)
-	}
-
 	d := &directory{}
 	p.Recipients = d
-	r, err = publishOne(t, p, body)
+	r, err := publishOne(t, p, body)
 	if err != nil || r.ID == 0 || !r.FailedOpen {
 		t.Errorf("with Apply: %+v, %v", r, err)
 	}
@@ -116,15 +97,12 @@ func TestOwnRecipientsAreUsedWithTheMethodsThatTheyHave(t *testing.T) {
 	}
 }
 
-func TestOwnBroadcastsWarnIfTheyCan(t *testing.T) {
-	p := newOwnPublisher(t)
+func TestBroadcastWarningsAreJoinedInTheReceipt(t *testing.T) {
+	p := newBarePublisher(t)
+	p.Broadcasts = advising{}
 
-	for warning, broadcasts := range map[string]publishing.Broadcasts{"": accepting{}, "one; two": advising{}} {
-		p.Broadcasts = broadcasts
-
-		r, err := publishOne(t, p, `{"topics":["news"],"message":1}`)
-		if err != nil || r.Broadcast != "b1" || r.Warning != warning {
-			t.Errorf("%T: %+v, %v", broadcasts, r, err)
-		}
+	r, err := publishOne(t, p, `{"topics":["news"],"message":1}`)
+	if err != nil || r.Broadcast != "b1" || r.Warning != "one; two" {
+		t.Errorf("%+v, %v", r, err)
 	}
 }
