@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -78,7 +79,6 @@ type Page struct {
 	Count int
 	More  string // "and 5 more", if Items stand for fewer than Count
 
-	// A new field also belongs in laterField.
 	Subject           string
 	Headline, Summary string // above the items of a digest; Summary is their number, unless Headline is
 	SharedTitle       bool   // Headline is the title of all items
@@ -91,11 +91,10 @@ type Page struct {
 	Continues string // says that this is that other email, or that the user's pause has held its notifications
 	Compact   bool   // there are so many items that the simple ones should take one line each
 
-	// forContent chooses the defaults for these, so they are not in laterField.
 	Conversation bool   // Items are single events, oldest first, and may have a Body
 	ReadMore     string // the link after a Body that is cut
 
-	// Only older templates show these.
+	// Only operators' templates show these.
 	Heading string // "3 unread notifications"
 	Reason  string // the same for all kinds
 
@@ -118,8 +117,7 @@ type Template struct {
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
 
 	ignoresBodies bool
-	own           map[string]bool // the names of the operator's files
-	printed       [][]string      // their matches of printedField
+	printed       [][]string // their matches of printedField
 }
 
 // IgnoresBodies reports whether e-mails show only messages, because one of the operator's templates lacks Item.Body.
@@ -133,33 +131,15 @@ func (t *Template) printsBodies() bool {
 	return err == nil && strings.Contains(r.HTML, content.HTML) && strings.Contains(r.Text, content.Text)
 }
 
-// forContent returns the template for an e-mail with the app's own values, which the defaults of 0.7.0 cannot show.
-func (t *Template) forContent(hasSubject, hasBodies bool) *Template {
-	current := *t
-
-	if hasSubject && !t.own["subject.txt"] {
-		current.subject = standard.subject
-	}
-
-	if hasBodies && !t.own["body.txt"] {
-		current.text = standard.text
-	}
-	if hasBodies && !t.own["body.html"] {
-		current.html = standard.html
-	}
-
-	return &current
-}
-
 type executor interface {
 	Execute(io.Writer, any) error
 }
 
-//go:embed template released
+//go:embed template
 var files embed.FS
 
 var standard = func() *Template {
-	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist }, "template", true)
+	t, err := parseTemplate(func(string) ([]byte, error) { return nil, fs.ErrNotExist })
 	if err != nil {
 		panic(err)
 	}
@@ -170,27 +150,22 @@ var standard = func() *Template {
 func Render(l Letter) (Rendered, error) { return standard.Render(l) }
 
 // ParseTemplate reads subject.txt, body.txt and body.html, and tries them on examples. Where read fails
-// with fs.ErrNotExist it uses a default (see defaultsFor), but one of them must exist, or one of wordFiles.
+// with fs.ErrNotExist it uses the default, but one of them must exist, or one of wordFiles.
 func ParseTemplate(read func(name string) ([]byte, error), wordFiles ...string) (*Template, error) {
 	found := len(wordFiles) > 0
-	defaults := defaultsFor(read)
-	try := func(conditionals bool) (*Template, error) {
-		t, err := parseTemplate(func(name string) ([]byte, error) {
-			text, err := read(name)
-			found = found || err == nil
-			return text, err
-		}, defaults, conditionals)
-		if err != nil {
-			return nil, err
-		} else if !found {
-			return nil, errors.New("has none of subject.txt, body.txt and body.html, and no words.<tag>.json")
-		}
-		return t, t.tryExamples()
+	t, err := parseTemplate(func(name string) ([]byte, error) {
+		text, err := read(name)
+		found = found || err == nil
+		return text, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	t, err := try(true)
-	if _, malformed := errors.AsType[*htmltemplate.Error](err); malformed {
-		t, err = try(false) // 0.3.0 accepted malformed HTML inside comments, by dropping them
+	if !found {
+		return nil, errors.New("has none of subject.txt, body.txt and body.html, and no words.<tag>.json")
 	}
+
+	err = t.tryExamples()
 	if err != nil {
 		return nil, err
 	}
@@ -217,17 +192,22 @@ func (t *Template) tryExamples() error {
 	return nil
 }
 
-// parseTemplate takes missing files from the folder defaults. It keeps the conditional comments of body.html if
-// conditionals is set.
-func parseTemplate(read func(name string) ([]byte, error), defaults string, conditionals bool) (*Template, error) {
+// fieldPrefix matches a template action up to the name of a field. It does not match a template comment.
+const fieldPrefix = `\{\{([^}/]*[\s(|])?(\$\w*)?\.`
+
+var (
+	repeatsField = regexp.MustCompile(fieldPrefix + `Repeats\b`)
+	followsField = regexp.MustCompile(fieldPrefix + `Follows\b`)
+)
+
+// parseTemplate uses the default for each missing file.
+func parseTemplate(read func(name string) ([]byte, error)) (*Template, error) {
 	var failed error
 	sources := map[string]string{}
-	own := map[string]bool{}
 	source := func(name string) string {
 		text, err := read(name)
-		own[name] = err == nil
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = files.ReadFile(defaults + "/" + name)
+			text, err = files.ReadFile("template/" + name)
 		}
 		s := strings.ReplaceAll(string(input.Text(text)), "\r\n", "\n")
 		if err == nil && strings.TrimSpace(s) == "" {
@@ -251,13 +231,12 @@ func parseTemplate(read func(name string) ([]byte, error), defaults string, cond
 		walk(t.Root, blankOutput)
 	}
 	for _, t := range html.Templates() {
-		if walk(t.Tree.Root, blankArguments); conditionals {
-			walk(t.Tree.Root, disguiseConditionals)
-		}
+		walk(t.Tree.Root, blankArguments)
+		walk(t.Tree.Root, disguiseConditionals)
 	}
 
 	return &Template{
-		subject: subject, text: text, html: html, own: own, languages: languages,
+		subject: subject, text: text, html: html, languages: languages,
 		announces: followsField.MatchString(sources["body.txt"]) && followsField.MatchString(sources["body.html"]),
 		condenses: repeatsField.MatchString(sources["body.txt"]) && repeatsField.MatchString(sources["body.html"]),
 		printed:   printedField.FindAllStringSubmatch(sources["body.txt"]+" "+sources["body.html"], -1),
@@ -293,7 +272,6 @@ func (t *Template) Render(l Letter) (Rendered, error) {
 
 	subject := display.OneLine(l.fields().Subject, maxSubject)
 	p.Conversation = !t.ignoresBodies && slices.ContainsFunc(slices.Collect(maps.Values(l.Contents)), Content.HasBody)
-	t = t.forContent(subject != "", p.Conversation)
 
 	p.ReadMore = w.Email.ReadMore
 	p.mixed = l.mixed()

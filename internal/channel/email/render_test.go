@@ -126,8 +126,13 @@ func TestTheOperatorsTemplate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := own.Render(Letter{Frames: []string{`{"message":{"order":12345678901,"note":"<b>"}}`}})
-	if err != nil || r.Subject != "Acme: 1" || r.HTML != "<p>12345678901 &lt;b&gt;</p>" || !strings.HasPrefix(r.Text, "1 unread notification\n") {
+	letter := Letter{Frames: []string{`{"message":{"order":12345678901,"note":"<b>"}}`}}
+	defaults, err := Render(letter)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := own.Render(letter)
+	if err != nil || r.Subject != "Acme: 1" || r.HTML != "<p>12345678901 &lt;b&gt;</p>" || r.Text != defaults.Text {
 		t.Errorf("%+v, %v", r, err)
 	}
 	for want, sources := range map[string]map[string]string{

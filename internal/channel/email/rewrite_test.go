@@ -42,7 +42,6 @@ func TestConditionalCommentsAreKept(t *testing.T) {
 		`<!--[if gte mso 9]><xml><o:PixelsPerInch>96</o:PixelsPerInch></xml><style>td { color: red }</style><![endif]-->`: "",
 		`<!--[if mso]><v:roundrect href="{{.Message.link}}" title="{{.Title}}">{{.Title}}</v:roundrect><![endif]-->`:      `<!--[if mso]><v:roundrect href="#ZgotmplZ" title="` + escaped + `">` + escaped + `</v:roundrect><![endif]-->`,
 		`a<!-- a note, {{.Title}} -->b<!-- off: <!--[if mso]>x<![endif]-->c`:                                              "abc",
-		`a<!--[if mso]><td width="1><![endif]-->b`:                                                                        "ab", // malformed, and so dropped as by 0.3.0
 	} {
 		if want == "" {
 			want = source

@@ -66,7 +66,7 @@ func TestDigestShortensTextsBeforeItDropsItems(t *testing.T) {
 }
 
 func TestFullDigestKeepsImportantItemsAndEveryKind(t *testing.T) {
-	own, err := templateOf(releasedSources(t, 7))
+	own, err := templateOf(customSources(t))
 	if err != nil {
 		t.Fatal(err)
 	}
