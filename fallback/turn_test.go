@@ -128,7 +128,8 @@ func TestWhatWaitsIsCheckedAgainInItsTurn(t *testing.T) {
 		_, err1 := o.b.Boxes().Apply(ctx, inbox.Change{UserID: "read" + suffix, Device: "token", Kind: inbox.ReadUpTo, UpTo: ids["read"+suffix]})
 		_, err2 := o.b.Boxes().Recall(ctx, "recalled"+suffix, ids["recalled"+suffix])
 		o.prefer("muted"+suffix, `{"muted":["tips"]}`)
-		o.must(errors.Join(err1, err2, o.b.Preferences().TurnOff(ctx, "unsubscribed"+suffix, "pager"), f.Forget(ctx, "erased"+suffix)))
+		o.prefer("unsubscribed"+suffix, `{"channels":{"*":{"pager":false}}}`)
+		o.must(errors.Join(err1, err2, f.Forget(ctx, "erased"+suffix)))
 	}
 	if n := o.queued("pager"); n != 12 {
 		t.Errorf("%d items are left after the erasure", n)

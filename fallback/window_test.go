@@ -266,7 +266,7 @@ func TestARetryFollowsGroupsAndPreferences(t *testing.T) {
 		o.fire(timer, time.Hour, "one")
 		second := o.publish("alice", "two", `"group":{"key":"g"}`)
 		o.fire(timer, time.Hour, "two")
-		o.must(o.b.Preferences().TurnOff(o.Context(), "alice", "pager"))
+		o.prefer("alice", `{"channels":{"*":{"pager":false}}}`)
 		o.fire(timer, 0)
 		o.expectReceipt(second, ":turned_off")
 	})

@@ -11,6 +11,7 @@ import (
 	"herald/internal/redis/redisx"
 	"herald/internal/store/recipients"
 	"herald/internal/testing/redistest"
+	"herald/notify"
 )
 
 func imported(t *testing.T, b *Backup, file string) {
@@ -84,7 +85,7 @@ func TestAnUnsubscribeSurvivesExportAndImport(t *testing.T) {
 	}
 	older := header + `{"type":"preferences","userId":"ana","preferences":` + largest + "}\n" + end
 	imported(t, b, older)
-	if err := store.TurnOff(ctx, "ana", "email"); err != nil {
+	if err := store.UnsubscribeBy(ctx, "ana", recipients.ByUnknown); err != nil {
 		t.Fatal(err)
 	}
 	file := exported(t, b)
@@ -92,7 +93,7 @@ func TestAnUnsubscribeSurvivesExportAndImport(t *testing.T) {
 	imported(t, open(rdb, "new:"), file)
 	for _, prefix := range []string{"", "new:"} {
 		choices, errs := recipients.NewStore(rdb, redisx.Keyspace{Prefix: prefix}, time.Minute).ReadEach(ctx, []string{"ana"})
-		if c := choices[0]; errs[0] != nil || len(c.Muted) != 190 || c.Allows("news", "email") {
+		if c := choices[0]; errs[0] != nil || len(c.Muted) != 190 || c.WishesFor(notify.Labels{Kind: "news"}, "email", notify.UrgencyHigh).TurnedOff == "" {
 			t.Errorf("prefix %q: %d patterns, channels %v (%v)", prefix, len(c.Muted), c.Channels, errs[0])
 		}
 	}

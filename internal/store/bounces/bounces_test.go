@@ -172,7 +172,7 @@ func TestComplaintUndoesNoLaterResubscribe(t *testing.T) {
 		r.expect("", Event{Address: address, Complaint: true, At: at})
 
 		choice, _, err := r.d.Recipients.ReadUser(t.Context(), "ana", false)
-		if err != nil || choice.Allows("news", recipients.Email) == want {
+		if err != nil || (choice.WishesFor(notify.Labels{Kind: "news"}, recipients.Email, notify.UrgencyHigh).TurnedOff != "") != want {
 			t.Errorf("unsubscribed is not %t; %v", want, err)
 		}
 		r.check(r.d.Recipients.Erase(t.Context(), "ana"))

@@ -147,12 +147,6 @@ func (c *Choice) MutesThing(l notify.Labels) bool {
 	return c.catalogue.ObeysMutes(l) && slices.ContainsFunc(c.muted, func(m Mute) bool { return m.Thing == l.Thing() })
 }
 
-// Allows reports whether the user wants a kind on a channel. A channel that the catalogue locks is always
-// allowed. For Inbox it also applies Muted.
-func (c *Choice) Allows(kind, channel string) bool {
-	return c.forbids(notify.Labels{Kind: kind}, channel) == ""
-}
-
 // Mark sets Skip or Quiet of a draft as the publish script would (obey.lua).
 func (c *Choice) Mark(d *notify.Draft) {
 	switch by := c.forbids(d.Labels(), Inbox); {

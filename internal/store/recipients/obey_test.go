@@ -174,8 +174,13 @@ func TestWhatPatternsMean(t *testing.T) {
 		{`{"channels":{"a*":{"email":false},"a":{"email":true}}}`, "a", "email", true},
 	} {
 		choice := Choice{Document: mustParse(t, row.document), catalogue: c}
-		if choice.Allows(row.kind, row.channel) != row.want {
+		if choice.allows(row.kind, row.channel) != row.want {
 			t.Errorf("%+v", row)
 		}
 	}
+}
+
+// allows reports whether the user wants a kind on a channel.
+func (c *Choice) allows(kind, channel string) bool {
+	return c.WishesFor(notify.Labels{Kind: kind}, channel, notify.UrgencyHigh).TurnedOff == ""
 }

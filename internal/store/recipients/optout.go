@@ -16,13 +16,8 @@ const Email = "email"
 // A narrower one is "email":false for its kind, or for every kind in its workspace's document. It is also listed in
 // Document.Unsubscribed.
 
-// Unsubscribe turns e-mail off for all of a user's kinds, until a write turns it on by name. It succeeds
+// UnsubscribeBy turns e-mail off for all of a user's kinds, until a write turns it on by name. It succeeds
 // whatever the size of the document, and in a full Redis.
-func (s *Store) Unsubscribe(ctx context.Context, userID string) error {
-	return s.UnsubscribeBy(ctx, userID, ByUnknown)
-}
-
-// UnsubscribeBy is Unsubscribe with a known origin.
 func (s *Store) UnsubscribeBy(ctx context.Context, userID string, how UnsubscribeMethod) error {
 	_, err := s.unsubscribe(ctx, userID, UnsubscribeScope{}, how)
 
@@ -69,12 +64,6 @@ func (s *Store) unsubscribe(ctx context.Context, userID string, scope Unsubscrib
 	d, err := s.update(ctx, userID, optingOut, change)
 
 	return d.intent.changes, err
-}
-
-// TurnOff turns a channel off for all of a user's kinds.
-func (s *Store) TurnOff(ctx context.Context, userID, channel string) error {
-	_, err := s.update(ctx, userID, optingOut, func(d *Document) error { d.TurnOff(channel); return nil })
-	return err
 }
 
 // ByBackend notes that a backend has made the change, which it can therefore take back by leaving it out.

@@ -48,7 +48,7 @@ func TestTheLargestDocumentCanUnsubscribeInAFullRedisAndBeImported(t *testing.T)
 	}
 	large := largestDocument(t)
 	err := errors.Join(s.PutEach(ctx, []string{"ana", "bo"}, []Document{large, large})...)
-	if err := errors.Join(err, rdb.ConfigSet(ctx, "maxmemory", "1").Err(), s.Unsubscribe(ctx, "ana"), s.Unsubscribe(ctx, "ana"), s.Unsubscribe(ctx, "new"),
+	if err := errors.Join(err, rdb.ConfigSet(ctx, "maxmemory", "1").Err(), s.UnsubscribeBy(ctx, "ana", ByUnknown), s.UnsubscribeBy(ctx, "ana", ByUnknown), s.UnsubscribeBy(ctx, "new", ByUnknown),
 		patch("bo", `{"channels":{"*":{"email":false,"webpush":false}}}`), patch("new", `{"muted":["ads"]}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestLockedChannelsIgnoreTheUsersChoice(t *testing.T) {
 	for kind, want := range map[string]string{"billing.declined": "inbox email", "billing.ads": "inbox", "billing.late": "email", "alarm": "inbox webpush", "other": ""} {
 		var allowed []string
 		for _, channel := range []string{Inbox, "webpush", Email} {
-			if choice.Allows(kind, channel) {
+			if choice.allows(kind, channel) {
 				allowed = append(allowed, channel)
 			}
 		}

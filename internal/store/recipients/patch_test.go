@@ -70,7 +70,7 @@ func TestTurnOffOverridesNarrowerPatternsOfAFullDocument(t *testing.T) {
 	d := mustParse(t, `{"channels":{`+patterns(200, `"%d":{"email":true,"webpush":false}`)+`}}`)
 	d.TurnOff("email")
 	c := Choice{Document: mustParse(t, string(d.json()))}
-	if c.Allows("7", "email") || c.Allows("other", "email") || c.Allows("7", "webpush") || !c.Allows("other", "webpush") {
+	if c.allows("7", "email") || c.allows("other", "email") || c.allows("7", "webpush") || !c.allows("other", "webpush") {
 		t.Errorf("%.200s", d.json())
 	}
 }

@@ -8,11 +8,6 @@ import (
 	"herald/notify"
 )
 
-// Wishes is WishesFor a notification that has only a kind.
-func (c *Choice) Wishes(kind, channel string, urgency notify.Urgency) delivery.Wishes {
-	return c.WishesFor(notify.Labels{Kind: kind}, channel, urgency)
-}
-
 // WishesFor returns what the choice says about a notification on a channel. The choice must have been read for
 // these labels.
 func (c *Choice) WishesFor(l notify.Labels, channel string, urgency notify.Urgency) delivery.Wishes {
