@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"herald/loadtest/report"
-	"herald/loadtest/scenario"
 	"herald/loadtest/target"
 )
 
@@ -25,14 +24,8 @@ func parsed(t *testing.T, args ...string) *cli {
 	return c
 }
 
-func TestAbreastSetsTheConcurrency(t *testing.T) {
-	if n := parsed(t, "storm", "--abreast=7").Storm.withDefaults(scenario.Options{Concurrency: 512}, 0).Concurrency; n != 7 {
-		t.Errorf("concurrency %d", n)
-	}
-}
-
 func TestKindSaysWhatTheTargetIs(t *testing.T) {
-	for name, want := range map[string]target.Kind{"herald": target.Herald, "nchan": target.Nchan, "article": target.Baseline, "article-unlimited": target.BaselineUnlimited} {
+	for name, want := range map[string]target.Kind{"herald": target.Herald, "nchan": target.Nchan, "baseline": target.Baseline, "baseline-unlimited": target.BaselineUnlimited} {
 		m := measurement{scenarioCmd: parsed(t, "publish", "--target=http://127.0.0.1:1", "--kind="+name).Publish}
 		s, err := m.server(t.Context(), nil)
 		if err != nil {
@@ -44,11 +37,11 @@ func TestKindSaysWhatTheTargetIs(t *testing.T) {
 	}
 }
 
-func TestArticleNamesTheBaseline(t *testing.T) {
-	if got := parsed(t, "compare", "--only=article-unlimited").Compare.kinds(); !slices.Equal(got, []target.Kind{target.Herald, target.BaselineUnlimited}) {
+func TestFlagsSelectTheBaseline(t *testing.T) {
+	if got := parsed(t, "compare", "--only=baseline-unlimited").Compare.kinds(); !slices.Equal(got, []target.Kind{target.Herald, target.BaselineUnlimited}) {
 		t.Errorf("--only: %q", got)
 	}
-	if got := kindOf(parsed(t, "idle", "--start=article").Idle.Start); got != target.Baseline {
+	if got := target.Kind(parsed(t, "idle", "--start=baseline").Idle.Start); got != target.Baseline {
 		t.Errorf("--start: %q", got)
 	}
 }

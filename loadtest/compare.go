@@ -100,7 +100,7 @@ func (c compareCmd) kinds() []target.Kind {
 		return target.Kinds
 	}
 	return slices.DeleteFunc(slices.Clone(target.Kinds), func(k target.Kind) bool {
-		return k != target.Herald && !slices.ContainsFunc(c.Only, func(name string) bool { return kindOf(name) == k })
+		return k != target.Herald && !slices.ContainsFunc(c.Only, func(name string) bool { return target.Kind(name) == k })
 	})
 }
 

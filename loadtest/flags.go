@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"herald/loadtest/scenario"
@@ -24,19 +23,13 @@ type serverFlags struct {
 }
 
 // kindNames are the values of flags that name a kind of server.
-const kindNames = "herald,baseline,baseline-unlimited,socketio,nchan,raw,article,article-unlimited"
-
-// kindOf returns the kind with one of kindNames. Release 0.1.0 called the baseline "article".
-func kindOf(name string) target.Kind {
-	return target.Kind(strings.Replace(name, "article", string(target.Baseline), 1))
-}
+const kindNames = "herald,baseline,baseline-unlimited,socketio,nchan,raw"
 
 // loadFlags set the load. A zero value means the scenario's default.
 type loadFlags struct {
 	scenario.Options
 	Runs    int  `group:"Load" placeholder:"N" help:"Number of runs; the report shows medians."`
 	Confine bool `group:"Load" help:"Run everything on one CPU that is kept awake: latencies without the time a hypervisor takes to wake idle CPUs. Not with --target."`
-	Abreast int  `hidden:"" help:"The name of --concurrency in release 0.1.0."`
 }
 
 // withDefaults fills in flags that are not given: from the scenario's defaults, or
@@ -46,7 +39,7 @@ func (f loadFlags) withDefaults(d scenario.Options, runs int) loadFlags {
 	f.Publishers, f.Message = cmp.Or(f.Publishers, d.Publishers, 32), cmp.Or(f.Message, d.Message, 200)
 	f.Rate, f.Runs = cmp.Or(f.Rate, d.Rate), cmp.Or(f.Runs, runs, 3)
 	f.WarmUp, f.Duration = cmp.Or(f.WarmUp, d.WarmUp, time.Second), cmp.Or(f.Duration, d.Duration, 5*time.Second)
-	f.Concurrency, f.InFlight = cmp.Or(f.Concurrency, f.Abreast, d.Concurrency, 32), cmp.Or(f.InFlight, d.InFlight, 1)
+	f.Concurrency, f.InFlight = cmp.Or(f.Concurrency, d.Concurrency, 32), cmp.Or(f.InFlight, d.InFlight, 1)
 	f.Window, f.Churn, f.Slow = cmp.Or(f.Window, d.Window, 4096), cmp.Or(f.Churn, d.Churn, 50), cmp.Or(f.Slow, d.Slow, 10)
 	f.Missed, f.Members = cmp.Or(f.Missed, 1), cmp.Or(f.Members, d.Members)
 	return f

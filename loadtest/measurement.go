@@ -34,7 +34,7 @@ func (m *measurement) execute(ctx context.Context, line commandLine) error {
 	if m.Confine && m.URL != "" {
 		return fmt.Errorf("%w: --confine needs a server that loadtest starts, not --target", errUsage)
 	}
-	if u := m.setup; (m.URL != "" || kindOf(m.Start) != target.Herald) && (u.TLS || u.Token || u.RequestLog || u.Embedded || u.Data || u.Callgrind || u.Mail || u.Relay || u.Shards > 0) {
+	if u := m.setup; (m.URL != "" || target.Kind(m.Start) != target.Herald) && (u.TLS || u.Token || u.RequestLog || u.Embedded || u.Data || u.Callgrind || u.Mail || u.Relay || u.Shards > 0) {
 		return fmt.Errorf("%w: the load %s needs a gateway that loadtest starts", errUsage, m.name)
 	}
 	if m.Hold {
@@ -108,7 +108,7 @@ func (m *measurement) one(ctx context.Context, pr *progress, b *target.Builder, 
 func (m *measurement) server(ctx context.Context, b *target.Builder) (*target.Server, error) {
 	if m.URL != "" {
 		existing := m.Existing
-		existing.Kind = kindOf(m.TargetKind)
+		existing.Kind = target.Kind(m.TargetKind)
 		s, err := target.Connect(existing)
 		if err != nil {
 			err = fmt.Errorf("%w: %w", errUsage, err)
@@ -118,7 +118,7 @@ func (m *measurement) server(ctx context.Context, b *target.Builder) (*target.Se
 	if m.Program != "" {
 		b.Use(m.Program)
 	}
-	s, err := start(ctx, b, kindOf(m.Start), m.setup)
+	s, err := start(ctx, b, target.Kind(m.Start), m.setup)
 	if err == nil && m.twoGateways {
 		if err = s.AddNode(ctx, b, m.setup.Flags...); err != nil {
 			s.Close()

@@ -149,21 +149,13 @@ func TestCommandsRefuseOneServerOfACluster(t *testing.T) {
 		t.Fatalf("the import exited with %d", code)
 	}
 
-	for _, command := range [][]string{{"export", out}, {"gather"}} {
-		for _, addr := range cluster.Addrs() {
-			if code := run(append(command, "--redis-url=redis://"+addr)); code != 1 {
-				t.Errorf("%q on one server exited with %d", command, code)
-			}
-		}
-
-		if code := run(append(command, whole)); code != 0 {
-			t.Errorf("%q on the Cluster exited with %d", command, code)
+	for _, addr := range cluster.Addrs() {
+		if code := run([]string{"export", out, "--redis-url=redis://" + addr}); code != 1 {
+			t.Errorf("the export from one server exited with %d", code)
 		}
 	}
 
-	for range 2 { // what the first run writes must not satisfy the second
-		if code := run([]string{"gather", whole, "--key-prefix=mistyped:"}); code != 1 {
-			t.Errorf("gather with a wrong prefix exited with %d", code)
-		}
+	if code := run([]string{"export", out, whole}); code != 0 {
+		t.Errorf("the export from the Cluster exited with %d", code)
 	}
 }

@@ -30,7 +30,6 @@ type cli struct {
 	Import      importCommand      `cmd:"" shows:"redis-url* data log-retention log-length" help:"Import an export file, or notifications from your database."`
 	Trim        trimCommand        `cmd:"" shows:"redis-url* data log-retention log-length" help:"Show the history that is due for deletion, or delete it now."`
 	Copy        copyCommand        `cmd:"" shows:"redis-url* key-prefix" help:"Copy all data from one Redis server to a Redis Cluster."`
-	Gather      gatherCommand      `cmd:"" shows:"redis-url*" help:"Move finished broadcasts back to one Redis Cluster shard."`
 	Script      scriptCommand      `cmd:"" help:"Print one of the Lua scripts that the gateway runs in Redis."`
 	Version     kong.VersionFlag   `env:"-" help:"Print the version and exit."`
 }
@@ -95,8 +94,6 @@ func run(args []string) int {
 		return withData(cfg, false, c.Trim.run)
 	case "copy":
 		return c.Copy.run(cfg)
-	case "gather":
-		return c.Gather.run(cfg)
 	}
 	if err := cfg.CheckServing(); err != nil {
 		return complain(err, 2)

@@ -39,11 +39,6 @@ func (v *CommandGateway) Enforcer() (*retention.Enforcer, retention.Policy, erro
 // Bodies returns the sweeper that deletes unneeded email bodies.
 func (v *CommandGateway) Bodies() *bodies.Sweeper { return v.g.bodies }
 
-// GatherBroadcasts calls broadcast.Broadcasts.Gather.
-func (v *CommandGateway) GatherBroadcasts(ctx context.Context) (int, error) {
-	return v.g.broadcasts.Gather(ctx)
-}
-
 // ServeAdmin serves the admin routes until ctx ends and l is closed.
 func (v *CommandGateway) ServeAdmin(ctx context.Context, l net.Listener) {
 	var subscribed sync.WaitGroup

@@ -88,7 +88,6 @@ func TestAKilledBackupIsNotRecordedAndTheNextCleansUp(t *testing.T) {
 	file := filepath.Join(files, "tuesday.rdb")
 	foreign := filepath.Join(files, "download.partial-1")
 	check(t, os.WriteFile(foreign, nil, 0o600))
-	check(t, os.WriteFile(file+".partial-1", nil, 0o600)) // as 0.5.0 named it
 	check(t, os.Remove(conf))
 	command(t, env, 0, "Backed up", "backup", file)
 

@@ -75,7 +75,7 @@ func TestIntegrationManualsACLServesEveryTopologyAndCommand(t *testing.T) {
 			}
 
 			file := filepath.Join(t.TempDir(), "export.jsonl")
-			for _, args := range [][]string{{"export", file}, {"import", file}, {"trim"}, {"gather"}, {"doctor"}} {
+			for _, args := range [][]string{{"export", file}, {"import", file}, {"trim"}, {"doctor"}} {
 				newSubcommand(t, args...).with(settings...).start().exits(0)
 			}
 			if a := g.Backend("DELETE", "/users/ana", ""); a.Status != 200 {

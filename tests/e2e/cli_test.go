@@ -151,7 +151,7 @@ func TestCLIHelp(t *testing.T) {
 	shown := map[string]string{
 		"serve": "--publish-limit=", "send": "--topic=", "tail": "--api-key=", "token": "--jwt-keys-file=", "explain": "--admin-listen=",
 		"doctor": "--redis-url=", "healthcheck": "--listen=", "export": "--redis-url=", "import": "--redis-url=", "script": "<name>",
-		"backup": "--data=", "restore": "--data=", "sending": "--all-kinds", "gather": "--redis-url=", "copy": "--key-prefix=",
+		"backup": "--data=", "restore": "--data=", "sending": "--all-kinds", "copy": "--key-prefix=",
 	}
 	for command, flag := range shown {
 		own := newSubcommand(t, command, "--ping=1s", "--help").start().exits(0)

@@ -48,7 +48,7 @@ var (
 	})
 	_ = keyschema.Declare(keyschema.Family{
 		Name: "broadcast:{jobs}:gathered", Type: keyschema.String, Ends: keyschema.AfterTime,
-		Doc: "keeps finished broadcasts in this slot, for a day after `gateway gather`",
+		Doc: "keeps finished broadcasts in this slot, for a day after an earlier release's command `gather`",
 	})
 	ownFamily = keyschema.Declare(keyschema.Family{
 		Name: "broadcast:{shard}:<id>", Type: keyschema.Hash, Ends: keyschema.WithLog,

@@ -102,10 +102,10 @@ func (m mover) recall() {
 
 func (m mover) erase() { m.must(m.Erase(m.t.Context(), "ana")) }
 
-// gather is Gather for this broadcast alone.
+// gather does what release 0.13.0's command does to a broadcast that is still in the common slot.
 func (m mover) gather() {
-	m.must(m.holdMoves(m.t.Context()))
-	m.must(m.moveBack(m.t.Context(), m.id))
+	m.must(m.rdb.Set(m.t.Context(), m.gatheredKey(), 1, time.Hour).Err())
+	m.must(m.rdb.Del(m.t.Context(), m.own(m.id).record(), m.own(m.id).pages(), m.own(m.id).moving()).Err())
 	m.t.Cleanup(func() { m.rdb.Del(context.Background(), m.gatheredKey()) })
 }
 
@@ -167,18 +167,6 @@ func TestANodeThatStallsDuringAMoveUndoesNothing(t *testing.T) {
 			if _, err := m.beginChange(m.t.Context(), m.id, []byte("1"), ""); !errors.Is(err, ErrNotFound) {
 				m.t.Errorf("the edit got %v", err)
 			}
-			m.expect(Recalled, "ana", "bo")
-		},
-		"back for good, erasure": func(m mover, step *redisx.Script) {
-			m.leave()
-			m.before(step, m.erase)
-			m.must(m.moveBack(m.t.Context(), m.id))
-			m.expect(Done, "bo")
-		},
-		"back for good, recall": func(m mover, step *redisx.Script) {
-			m.leave()
-			m.before(step, m.recall)
-			m.must(m.moveBack(m.t.Context(), m.id))
 			m.expect(Recalled, "ana", "bo")
 		},
 	}

@@ -18,8 +18,7 @@ import (
 // the others. Each job that ends is added to leavingKey, and any node can then move it. Broadcasts that an earlier
 // release or a single server has stored are found by a scan.
 //
-// While a shard is down or full, the broadcasts that would move to it stay in the common slot. Gather moves all
-// broadcasts back to the common slot.
+// While a shard is down or full, the broadcasts that would move to it stay in the common slot.
 
 const (
 	// A node looks for finished broadcasts every spreadEvery while it works on jobs, and otherwise every spreadIdle.
@@ -79,8 +78,7 @@ func (s *spreader) spread(ctx context.Context) error {
 			return err
 		}
 		if held {
-			// Restart the scan, because only a scan can find the broadcasts that Gather has moved back. Gather does not
-			// add them to leavingKey.
+			// Restart the scan, because the broadcasts that have been moved back are not in leavingKey.
 			s.scan = jobScan{}
 			return nil
 		}
@@ -98,6 +96,19 @@ func (s *spreader) spread(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// movesHeld reports whether gatheredKey exists.
+func (b *Broadcasts) movesHeld(ctx context.Context) (bool, error) {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	found, err := b.rdb.Exists(ctx, b.gatheredKey()).Result()
+	if err != nil {
+		return false, redisx.Unavailable("spread broadcasts", err)
+	}
+
+	return found > 0, nil
 }
 
 // continueScan scans the common slot until it has found some broadcasts, and schedules their moves. It returns false at

@@ -49,7 +49,7 @@ func (s sharded) sendElsewhere(body string) (ids []string) {
 	return ids
 }
 
-// startGathered is startSharded after `gateway gather`. No broadcast moves until endHold is called.
+// startGathered is startSharded after release 0.13.0's `gateway gather`. No broadcast moves until endHold is called.
 func startGathered(t *testing.T) (_ sharded, endHold func()) {
 	const hold = "broadcast:{jobs}:gathered"
 
