@@ -64,9 +64,8 @@ var fields = [...]field{
 		framed: func(d Draft) string { return d.Kind },
 	},
 	{
-		name:   "type", // the name of kind in 0.1.0
-		parse:  parseKind,
-		listed: func(d *Draft) any { return d.Kind },
+		name:  "type", // the name of kind in 0.1.0
+		parse: parseKind,
 	},
 	{
 		name: "ttl",

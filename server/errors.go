@@ -20,7 +20,6 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/feature/broadcast"
 	"herald/internal/feature/login"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/emailcontent"
 	"herald/internal/store/inbox"
@@ -75,7 +74,6 @@ func translate(err error) *problem {
 	var ofModule *module.Problem
 	var field *notify.FieldError
 	var full *schedule.FullError
-	var outdated *membership.OutdatedError
 	var running *idempotent.RunningError
 	var taken *inbox.TakenError
 	var httpErr *fiber.Error
@@ -118,8 +116,6 @@ func translate(err error) *problem {
 		return badRequest("action is not the id of one of the message's actions")
 	case errors.As(err, &taken):
 		return &problem{status: 409, code: "action_taken", detail: taken.Error(), action: taken.Action}
-	case errors.As(err, &outdated):
-		return &problem{status: 409, code: "outdated_node", detail: outdated.Error()}
 	case errors.As(err, &running), errors.Is(err, idempotent.ErrSuperseded), errors.Is(err, schedule.ErrFenced):
 		return errRunning
 	case errors.Is(err, broker.ErrMismatch), errors.Is(err, idempotent.ErrMismatch):

@@ -118,7 +118,7 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 	return sendJSON(c, body)
 }
 
-// appendSearch adds the field q to a page. It tells a result from the page of an older node, which ignores q.
+// appendSearch adds the field q to a page. Clients of release 0.13.0 reject a search result without it.
 func appendSearch(page []byte, query string) []byte {
 	quoted, _ := json.Marshal(query) // a string: cannot fail
 	page = append(page[:len(page)-1], `,"q":`...)

@@ -283,8 +283,8 @@ func client(c *fiber.Ctx) string {
 }
 
 // idempotency reads the Idempotency-Key header. The fingerprint covers the path and the
-// body. Client is set also without a key. Idempotency-Unique only permits a shortcut, so like older
-// nodes it ignores what it does not understand.
+// body. Client is set also without a key. Idempotency-Unique only permits a shortcut, so
+// it ignores what it does not understand.
 func idempotency(c *fiber.Ctx, body []byte) (broker.Idempotency, error) {
 	idem := broker.Idempotency{Client: client(c)}
 	v := values(c, "Idempotency-Key")

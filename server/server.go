@@ -1,7 +1,5 @@
 // Package server is the gateway's HTTP side: routes, checks, handlers, the table of
 // errors, and the upgrade of a request to a stream. Only this package imports Fiber.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package server
 
 import (
@@ -20,7 +18,6 @@ import (
 
 	"herald/auth"
 	"herald/broker"
-	"herald/fallback"
 	"herald/hub"
 	"herald/internal/api"
 	"herald/internal/api/module"
@@ -29,21 +26,18 @@ import (
 	"herald/internal/feature/login"
 	"herald/internal/net/tracing"
 	"herald/internal/net/transport"
-	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/history"
 	"herald/internal/store/schedule"
 	"herald/limiter"
 	"herald/notify"
-	"herald/presence"
 	"herald/publishing"
 	"herald/push"
 	"herald/stream"
-	"herald/webhook"
 )
 
 // Deps are the parts of the gateway that the server puts on the network. All but
-// Webhooks and those marked optional are required.
+// those marked optional are required.
 type Deps struct {
 	Hub       *hub.Hub
 	Broker    *broker.Broker
@@ -54,13 +48,9 @@ type Deps struct {
 	Refused   *limiter.Refusals // credentials, by client address
 	Connects  *limiter.Limiter  // by user
 	Rate      *limiter.Rate     // of connects on this node
-	Presence  *presence.Tracker
 	Schedule  *schedule.Scheduler
 	Publisher *publishing.Publisher
 	Push      *push.Sender
-	Redis     *redisinfo.Sampler
-	Webhooks  *webhook.Sender // nil if none are sent
-	Fallback  *fallback.Fallback
 	History   *history.Log   // nil: refusals are not remembered
 	Logins    *login.Checker // nil without HERALD_AUTH_URL
 	Logouts   Logouts        // nil: no token is rejected because of a logout
@@ -71,15 +61,9 @@ type Deps struct {
 	// StepOutcomes returns a word for each channel of a notification's fallback: "pending", "sent", or the timeline's
 	// reason why nothing was sent. Only the demo uses it. Optional.
 	StepOutcomes func(ctx context.Context, userID string, id notify.ID) (map[string]string, error)
-	// EraseOnNodes closes a user's connections on all nodes, with 4002, and makes the nodes forget what
-	// has happened to the user. Optional.
-	EraseOnNodes func(ctx context.Context, userID string) error
-	// EraseShared removes a user's cached preferences and counted connects from Redis. Optional.
-	EraseShared func(ctx context.Context, userID string) error
 
 	// Modules are the features whose routes, health and erasure are served; the caller runs and closes
-	// them. If they are given, Presence, Redis, Webhooks, Fallback, EraseOnNodes and EraseShared are
-	// not used.
+	// them.
 	Modules []module.Module
 }
 
@@ -89,18 +73,6 @@ type Logouts interface {
 	Cutoff(ctx context.Context, userID string) (time.Time, error)
 	// Recent is Cutoff for the logouts that this node has learned of lately. It never blocks.
 	Recent(userID string) time.Time
-}
-
-// modules returns Modules, or else those of the features that the other fields name.
-func (d Deps) modules() []module.Module {
-	if d.Modules != nil {
-		return d.Modules
-	}
-	return []module.Module{
-		api.Sessions(d.Sessions, d.Push, nil), api.Connections(d.EraseOnNodes), api.Push(d.Push, d.Sessions, d.Logins, d.Broker),
-		api.Schedule(d.Schedule, d.History), api.Publishing(d.Publisher), api.Fallback(d.Fallback), api.Log(d.Broker),
-		api.Webhooks(d.Webhooks), api.Presence(d.Presence), api.Redis(d.Redis, d.Broker), {Erase: d.EraseShared},
-	}
 }
 
 // Options configures a Server. The zero value works.
@@ -188,9 +160,8 @@ func New(d Deps, o Options) (*Server, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	modules := d.modules()
 	s := &Server{
-		Deps: d, o: o, features: append(slices.Clip(modules), api.Erasure(d.Broker, modules)), started: time.Now(), cookieRefusals: newCookieRefusals(),
+		Deps: d, o: o, features: append(slices.Clip(d.Modules), api.Erasure(d.Broker, d.Modules)), started: time.Now(), cookieRefusals: newCookieRefusals(),
 		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -26,6 +26,8 @@ import (
 	"herald/auth"
 	"herald/broker"
 	"herald/hub"
+	"herald/internal/api"
+	"herald/internal/api/module"
 	"herald/internal/net/tracing"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
@@ -177,23 +179,29 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 	})
 	repairer = broker.NewRepairer(b, hb)
 	scheduler := schedule.New(rdb, "node", nil, schedule.Options{Budget: p.budget})
+	publisher := &publishing.Publisher{
+		Broker: b, Limit: limits, Schedule: scheduler,
+		Idempotency: func(client string) *idempotent.Processor {
+			return idempotent.New(rdb, client, idempotent.Options{Budget: p.budget})
+		},
+	}
+	tracker := presence.New(rdb, membership.New(rdb, "node", membership.Options{Budget: p.budget}), hb, presence.Options{Budget: p.budget})
+	sender := push.New(rdb, (&net.Dialer{}).DialContext, push.Options{Hosts: push.Hosts{"127.0.0.1"}, Budget: p.budget})
+	sampler := redisinfo.NewSampler(rdb, redisinfo.Options{Budget: p.budget})
 	h.Server, err = New(Deps{
 		Hub: hb, Broker: b, Sessions: kept, Tokens: jwts,
-		Auth:     auth.NewAuthenticator(keys, jwts, use, use),
-		Tickets:  tickets,
-		Refused:  limiter.NewRefusals(limiter.New(rdb, "connect", p.refused, limiter.Options{Budget: p.budget})),
-		Connects: limiter.New(rdb, "user-connect", p.connects, limiter.Options{Budget: p.budget}),
-		Rate:     limiter.NewRate(p.rate),
-		Presence: presence.New(rdb, membership.New(rdb, "node", membership.Options{Budget: p.budget}), hb, presence.Options{Budget: p.budget}),
-		Schedule: scheduler,
-		Publisher: &publishing.Publisher{
-			Broker: b, Limit: limits, Schedule: scheduler,
-			Idempotency: func(client string) *idempotent.Processor {
-				return idempotent.New(rdb, client, idempotent.Options{Budget: p.budget})
-			},
+		Auth:      auth.NewAuthenticator(keys, jwts, use, use),
+		Tickets:   tickets,
+		Refused:   limiter.NewRefusals(limiter.New(rdb, "connect", p.refused, limiter.Options{Budget: p.budget})),
+		Connects:  limiter.New(rdb, "user-connect", p.connects, limiter.Options{Budget: p.budget}),
+		Rate:      limiter.NewRate(p.rate),
+		Schedule:  scheduler,
+		Publisher: publisher,
+		Push:      sender,
+		Modules: []module.Module{
+			api.Sessions(kept, sender, nil), api.Push(sender, kept, nil, b), api.Schedule(scheduler, nil),
+			api.Publishing(publisher), api.Log(b), api.Presence(tracker), api.Redis(sampler, b),
 		},
-		Push:  push.New(rdb, (&net.Dialer{}).DialContext, push.Options{Hosts: push.Hosts{"127.0.0.1"}, Budget: p.budget}),
-		Redis: redisinfo.NewSampler(rdb, redisinfo.Options{Budget: p.budget}),
 	}, Options{Demo: p.demo, Goroutines: p.goroutines, Tracer: p.tracer, UserRequests: p.own})
 	if err != nil {
 		t.Fatal(err)

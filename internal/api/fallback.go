@@ -12,11 +12,8 @@ var metricBacklog = module.NewMetric("delivery_queued", "Messages in the queue o
 
 var metricOldest = module.NewMetric("delivery_oldest_age_seconds", "How long the oldest queued email or push notification had been due when this node last checked.", "channel")
 
-// Fallback reaches users who do not get a notification in time. f may be nil.
+// Fallback reaches users who do not get a notification in time.
 func Fallback(f *fallback.Fallback) module.Module {
-	if f == nil {
-		return module.Module{}
-	}
 	return module.Module{
 		Send: f.Run, Run: f.FollowChanges, Wake: f.Look, DataLost: f.DataLost, Forget: f.ForgetTraced,
 		Health: func(fields map[string]any) {

@@ -12,11 +12,8 @@ var (
 	metricJanitor     = module.NewMetric("janitor_removed_total", "Keys that the janitor of this node removed, by kind; without_expiry: keys that got an expiry.", "kind")
 )
 
-// Locks exports the counters of the locks. l may be nil.
+// Locks exports the counters of the locks.
 func Locks(l *lock.Locker) module.Module {
-	if l == nil {
-		return module.Module{}
-	}
 	return module.Module{Metrics: func(m module.Metrics) {
 		st := l.Stats()
 		module.CountEach(m, metricLocks, map[string]uint64{
@@ -25,11 +22,8 @@ func Locks(l *lock.Locker) module.Module {
 	}}
 }
 
-// Janitor removes stale keys once a day. j may be nil.
+// Janitor removes stale keys once a day.
 func Janitor(j *janitor.Janitor) module.Module {
-	if j == nil {
-		return module.Module{}
-	}
 	return module.Module{Run: j.Run, Metrics: func(m module.Metrics) {
 		st := j.Stats()
 		m.Count(metricJanitorRuns, st.Runs, "done")

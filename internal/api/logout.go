@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"herald/auth"
 	"herald/internal/api/module"
@@ -31,12 +30,6 @@ func Logout(logOut func(ctx context.Context, userID string) (LogoutResult, error
 		Rejects: module.SomeDevices,
 		Narrow:  "this route logs the user out everywhere; to end one session, use DELETE /sessions/:handle",
 	}}}
-}
-
-// ErrOldNode means that a living node runs a release that does not know the logout.
-var ErrOldNode = &module.Problem{
-	Status: http.StatusServiceUnavailable, Code: "unavailable", RetryAfter: 1,
-	Detail: "a node still runs release 0.12.0, which keeps this user's connections open and accepts their old tokens, so the request is incomplete: update that node, and retry",
 }
 
 // LogoutChecker is implemented by requests on the public listener.

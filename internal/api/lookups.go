@@ -33,11 +33,3 @@ func FetchedPreferences(d *recipients.Directory, timeout time.Duration) module.M
 		return d.Forget(ctx, userID)
 	}}
 }
-
-// Recipients exports the decisions that preferences have led to. d may be nil.
-func Recipients(d *recipients.Directory) module.Module {
-	if d == nil {
-		return module.Module{}
-	}
-	return module.Module{Metrics: func(m module.Metrics) { countDecisions(m, d.Stats()) }}
-}

@@ -14,11 +14,8 @@ var (
 	metricWebhook      = module.NewMetric("webhook_disabled", "1 while the webhook endpoint is disabled, because all attempts of a day have failed.")
 )
 
-// Webhooks posts events to the backend. s may be nil.
+// Webhooks posts events to the backend.
 func Webhooks(s *webhook.Sender) module.Module {
-	if s == nil {
-		return module.Module{}
-	}
 	return module.Module{
 		Send: s.Run, Wake: s.Look, Pools: []capacity.Pool{s.Pool().(capacity.Pool)},
 		Erase:  s.Forget, // after the log, when not even a running fallback can store another event

@@ -3,7 +3,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"herald/internal/api/module"
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 	"herald/internal/store/logouts"
 )
@@ -93,10 +91,7 @@ func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, 
 // confirmLogout fails unless every living node has closed the user's connections.
 func (g *Gateway) confirmLogout(ctx context.Context, logout logouts.Logout) error {
 	for _, answer := range g.members.Ask(ctx, logoutQuestion, []byte(logout.String())) {
-		switch {
-		case errors.Is(answer.Err, membership.ErrOld):
-			return api.ErrOldNode
-		case answer.Err != nil:
+		if answer.Err != nil {
 			return fmt.Errorf("%w: %s: %w", api.ErrSilentNode, answer.Node, answer.Err)
 		}
 	}

@@ -32,7 +32,7 @@ func nodes(g *Gateway) module.Module {
 	return module.Module{Run: g.members.Run, Channels: g.members.Channels()}
 }
 
-// abilities returns what other nodes may ask for with membership.Requirement. Keep an ability for as long as the last
+// abilities returns what other nodes may ask for with Membership.AllHave. Keep an ability for as long as the last
 // release asks for it, or its nodes take this one for an old node.
 func (g *Gateway) abilities() []string {
 	return []string{g.cfg.permitsAbility()}

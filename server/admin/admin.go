@@ -19,8 +19,6 @@
 // the data; if the retention auto keeps less than its full time or cannot make room; and 50 hours after the last
 // backup or without one. A channel is failing after a run of failures on any node. A node counts as dead after
 // about 8 s of silence, and stays listed for an hour.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package admin
 
 import (
@@ -41,21 +39,15 @@ import (
 	"herald/broker"
 	"herald/fallback"
 	"herald/hub"
-	"herald/internal/api"
 	"herald/internal/api/module"
 	"herald/internal/base/histogram"
 	"herald/internal/base/recent"
 	"herald/internal/feature/broadcast"
 	"herald/internal/feature/explain"
-	"herald/internal/redis/janitor"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/recipients"
-	"herald/internal/store/schedule"
 	"herald/limiter"
-	"herald/patterns/cache"
-	"herald/patterns/lock"
 	"herald/web"
 	"herald/webhook"
 )
@@ -91,18 +83,13 @@ type Deps struct {
 	Hub        *hub.Hub
 	Broker     *broker.Broker
 	Limits     map[string]Limit // by scope
-	Schedule   *schedule.Scheduler
 	Redis      *redisinfo.Sampler
-	Members    *membership.Membership        // this node among the others; New registers what it answers them
-	Warning    func() *Warning               // the last warning in this node's log; nil: there is none
-	Locks      *lock.Locker                  // optional
-	Janitor    *janitor.Janitor              // optional
-	Recipients *recipients.Directory         // optional
-	Caches     map[string]func() cache.Stats // by name; optional
-	Webhooks   *webhook.Sender               // optional
-	Fallback   *fallback.Fallback            // optional
-	Latency    *Latency                      // optional
-	Broadcasts *broadcast.Broadcasts         // optional
+	Members    *membership.Membership // this node among the others; New registers what it answers them
+	Warning    func() *Warning        // the last warning in this node's log; nil: there is none
+	Webhooks   *webhook.Sender        // optional
+	Fallback   *fallback.Fallback     // optional
+	Latency    *Latency               // optional
+	Broadcasts *broadcast.Broadcasts  // optional
 	Explainer  *explain.Explainer
 	Auth       *auth.Authenticator // checks API keys; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
@@ -115,28 +102,10 @@ type Deps struct {
 	// Handle serves the routes of Modules that have Admin. It is server.Server.HandleAdmin. Optional.
 	Handle func(module.Route, module.Request) (any, error)
 
-	RedisCalls         func() map[string]histogram.Counts[time.Duration]
-	SettingsRefused    func() int64     // number of settings whose changed files are refused
-	CertificateExpires func() time.Time // when the public listener's certificate expires; zero: there is none
+	RedisCalls func() map[string]histogram.Counts[time.Duration]
 
-	// Modules are the features whose metrics are exported. If they are given, Schedule, Locks, Janitor,
-	// Recipients, Caches, SettingsRefused and CertificateExpires are not used.
+	// Modules are the features whose metrics are exported.
 	Modules []module.Module
-}
-
-// modules returns Modules, or else those of the features that the other fields name.
-func (d Deps) modules() []module.Module {
-	if d.Modules != nil {
-		return d.Modules
-	}
-	list := []module.Module{
-		api.Schedule(d.Schedule, nil), api.Locks(d.Locks), api.Janitor(d.Janitor), api.Recipients(d.Recipients),
-		api.Webhooks(d.Webhooks), api.Fallback(d.Fallback), api.Reloading(d.SettingsRefused), api.Certificate(d.CertificateExpires),
-	}
-	for name, stats := range d.Caches {
-		list = append(list, api.Cache(name, stats))
-	}
-	return list
 }
 
 // Options configures an Admin. The zero value works.

@@ -18,7 +18,7 @@ import (
 // packages count with plain numbers; only this one depends on Prometheus.
 func metricsHandler(d Deps) http.Handler {
 	r := prometheus.NewRegistry()
-	r.MustRegister(collector{d, d.modules()}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	r.MustRegister(collector{d}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if d.Latency != nil {
 		r.MustRegister(d.Latency.seconds)
 	}
@@ -27,7 +27,6 @@ func metricsHandler(d Deps) http.Handler {
 
 type collector struct {
 	Deps
-	modules []module.Module
 }
 
 var desc = module.NewMetric
@@ -99,7 +98,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.collectSubscription(m)
 	c.collectServer(m)
 	c.collectRedis(m)
-	for _, feature := range c.modules {
+	for _, feature := range c.Modules {
 		if feature.Metrics != nil {
 			feature.Metrics(m)
 		}

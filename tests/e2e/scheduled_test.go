@@ -80,7 +80,7 @@ func TestScheduled(t *testing.T) {
 	if got := page.Scheduled[0]; got.ID != second.Scheduled || !got.Ephemeral || string(got.Message) != "2" {
 		t.Errorf("listed first: %+v", got)
 	}
-	if got := page.Scheduled[1]; got.ID != first.Scheduled || got.Kind != "k" || got.Type != "k" || got.TTL != 3600 || string(got.Message) != `{ "n" :1}` {
+	if got := page.Scheduled[1]; got.ID != first.Scheduled || got.Kind != "k" || got.Type != "" || got.TTL != 3600 || string(got.Message) != `{ "n" :1}` {
 		t.Errorf("listed second: %+v", got)
 	}
 

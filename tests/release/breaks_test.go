@@ -21,7 +21,17 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Check what your login route receives"},
 	{release: "0.13.0", step: "Keep your app's sessions below 1 MiB"},
 	{release: "0.13.0", step: "Expect a message for each workspace on custom channels"},
+	{release: "0.13.0", step: "Copy the email templates that you lack"},
+	{release: "0.13.0", step: "Read `kind` from scheduled notifications", excuses: `scheduled\[\]\.type\b`},
+	{release: "0.13.0", step: "Stop referring to `outdated_node`", excuses: outdatedNodeResponses},
+	{release: "0.13.0", step: "Remove `gateway gather` from your scripts", excuses: `^gateway gather is missing`},
+	{release: "0.13.0", step: "Use the current names in `loadtest`", excuses: `^loadtest (--abreast=\S+ is rejected|--\w+ choices > article(-unlimited)? is missing)`},
 }
+
+// outdatedNodeResponses matches that error code, and the 409 of the operations that had no other cause for one.
+const outdatedNodeResponses = `may be outdated_node is missing|^docs/openapi.yaml > (PUT /workspaces/\{workspace\}|` +
+	`(PUT|PATCH) \S*/preferences\S*|PUT \S*/inbox/mutes\S*|PATCH \S*/notifications\S*|POST /sending/pause|` +
+	`(PATCH|DELETE) /broadcasts/\{id\}) 409 `
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {

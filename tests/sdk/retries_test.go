@@ -80,7 +80,7 @@ func temporaryFailures(s *scene) {
 	}
 	s.stored("temporary").is(slices.Repeat(list{1}, 8))
 
-	for code, status := range map[string]int{"schedule_full": 409, "outdated_node": 409, "internal": 500} {
+	for code, status := range map[string]int{"schedule_full": 409, "internal": 500} {
 		s.stub(problem(status, code))
 		s.fails(code, "notify", to("temporary", 2)).is(obj{"status": status, "retryable": false})
 		s.sent(1)

@@ -257,9 +257,6 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 		browsers, err := e.Browsers(ctx, f.userID)
 		c.noReceiver = browsers == 0 && err == nil
 	}
-	if e.Paused != nil {
-		c.pause = cmp.Or(c.pause, e.Paused(ctx, name))
-	}
 	if e.Trouble != nil {
 		c.trouble = e.Trouble(ctx, name)
 	}

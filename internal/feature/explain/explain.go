@@ -72,7 +72,6 @@ type Deps struct {
 	Browsers      func(ctx context.Context, userID string) (n int, _ error)                // that take push messages; optional
 	Phones        func(ctx context.Context, userID string) ([]push.Subscription, error)    // optional
 	Subscriptions func(ctx context.Context, userID string) ([]push.Subscription, error)    // of browsers; optional
-	Paused        func(ctx context.Context, channel string) (why string)                   // for importers, who cannot set Trouble; optional
 	Trouble       func(ctx context.Context, channel string) delivery.Trouble               // what a node reports about a channel; optional
 	Sessions      func(ctx context.Context, userID string) (n int, _ error)                // live ones; optional
 	Preferences   func(ctx context.Context, userID string) (recipients.Preferences, error) // optional

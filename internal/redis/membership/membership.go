@@ -39,7 +39,7 @@ type Options struct {
 
 	About     About         // what the others get to know about this node
 	Shared    Shared        // this node warns if another differs in these; optional
-	Abilities []string      // what this node can take part in, for Requirement and AllHave; optional
+	Abilities []string      // what this node can take part in, for AllHave; optional
 	Patience  time.Duration // the longest that Ask waits for answers; default 1 s
 	// Signalled is called after any node has called Signal, at the next heartbeat, and once at
 	// the start. It is also called after a node has died, which may have had no time to signal. It

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"herald/internal/redis/redisx"
 )
 
 // Shared holds fingerprints of the settings that all nodes must share, by name. Two nodes are compared only
@@ -63,10 +65,16 @@ func (m *Membership) Differences(ctx context.Context) (list []Difference, _ erro
 	return list, nil
 }
 
-// Older returns false.
-//
-// Deprecated: nodes of release 0.3.0 and before do not run beside this version.
-func (m *Membership) Older() bool { return false }
+// beating reports whether a node has a count of heartbeats.
+func (m *Membership) beating(ctx context.Context, name string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
+	defer cancel()
+	counts, err := m.rdb.HMGet(ctx, m.nodesKey(), name).Result()
+	if err != nil {
+		return false, redisx.Unavailable("read the nodes", err)
+	}
+	return counts[0] != nil && counts[0] != deadMark, nil
+}
 
 // remindEvery is the time between two warnings of the same nodes.
 const remindEvery = time.Hour
