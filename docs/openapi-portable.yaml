@@ -1137,7 +1137,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1288,7 +1287,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1311,7 +1309,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1361,7 +1358,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1382,7 +1378,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1522,7 +1517,6 @@ paths:
                         kind:
                           type: string
                           description: The notification's kind (type), such as `comment.new`.
-                        type: {type: string, deprecated: true, description: A copy of `kind`.}
                         ttl:
                           type: integer
                           format: int64
@@ -1802,7 +1796,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     delete:
@@ -1847,7 +1840,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     delete:
@@ -1931,7 +1923,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2186,7 +2177,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '404': {$ref: '#/components/responses/NotFound'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2317,7 +2307,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '404': {$ref: '#/components/responses/NotFound'}
-        '409': {$ref: '#/components/responses/ResendConflict'}
+        '409': {$ref: '#/components/responses/NeedsConsent'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /topics/{topic}/members:
@@ -3166,7 +3156,6 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /sending/resume:
@@ -3493,7 +3482,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '404': {$ref: '#/components/responses/NotFound'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3536,7 +3524,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '404': {$ref: '#/components/responses/NotFound'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /sessions:
@@ -3796,9 +3783,9 @@ paths:
         The route works with every kind of login, so it never responds with a 409. It also works
         when Redis is full.
 
-        If a running node doesn't confirm that it has closed the connections, or still runs release
-        0.12.0, Herald does everything else and responds with a 503 whose `detail` names the cause.
-        It is safe to retry the request. A retry also ends any login since the previous attempt.
+        If a running node doesn't confirm that it has closed the connections, Herald does everything
+        else and responds with a 503 whose `detail` names the cause. It is safe to retry the
+        request. A retry also ends any login since the previous attempt.
       security:
         - apiKey: [sessions]
         - jwt: [sessions]
@@ -4995,7 +4982,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '429': {$ref: '#/components/responses/RateLimited'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
@@ -5041,7 +5027,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '429': {$ref: '#/components/responses/RateLimited'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
@@ -5130,7 +5115,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -5152,7 +5136,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -5260,7 +5243,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -5282,7 +5264,6 @@ paths:
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/ForeignOrigin'}
-        '409': {$ref: '#/components/responses/OutdatedNode'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -7030,8 +7011,7 @@ components:
       in: query
       required: true
       description: |
-        The resource's name, such as `issue:17`. It can have at most 128 bytes. A node that still
-        runs an older release may respond with 405, because it accepts the name only in the path.
+        The resource's name, such as `issue:17`. It can have at most 128 bytes.
       schema: {type: string, minLength: 1}
       example: 'issue:17'
     WebhookId:
@@ -7499,9 +7479,6 @@ components:
         - `idempotency_in_progress`: the first request with this idempotency key is still running.
           Retry after the time in `Retry-After`.
         - `schedule_full`: a user would have more than 1,000 scheduled notifications.
-        - `outdated_node`: another running node is too old for this request. This happens only
-          during [some upgrades](upgrades.md). In a batch, the code can also appear as the
-          `error` of the affected notification.
       headers:
         Retry-After:
           description: |
@@ -7583,29 +7560,9 @@ components:
           examples:
             acme:
               value: {name: Acme}
-    OutdatedNode:
-      description: |
-        `outdated_node`: another running node is too old for this change and would ignore it. This
-        happens only during [some upgrades](upgrades.md).
-      content:
-        application/problem+json:
-          schema: {$ref: '#/components/schemas/Problem'}
     DiscardConflict:
-      x-summary: Herald can't accept this discard.
       description: |
-        - `conflict`: there have already been 1,000 different discards within 90 days.
-        - `outdated_node`: another running node is too old and would ignore the discard. This
-          happens only during [some upgrades](upgrades.md).
-      content:
-        application/problem+json:
-          schema: {$ref: '#/components/schemas/Problem'}
-    ResendConflict:
-      x-summary: Herald can't accept this resend.
-      description: |
-        - `needs_consent`: nothing was changed, because the request needs a confirmation. `detail`
-          names the field to add to the body.
-        - `outdated_node`: another running node is too old for this resend. This happens only
-          during [some upgrades](upgrades.md).
+        `conflict`: there have already been 1,000 different discards within 90 days.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -10430,7 +10387,6 @@ components:
             - overloaded
             - rate_limited
             - schedule_full
-            - outdated_node
             - timeout
             - too_large
             - two_users
