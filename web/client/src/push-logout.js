@@ -11,6 +11,9 @@ import {subscribed, subscriber, workers} from './subscriber.js';
 /** Sends requests as each user whom this page has shown, also after it has made a client for the next one. */
 const requesters = /** @type {Map<string|undefined, Requester>} */ (new Map());
 
+/** The page's clients that are not closed. A page may show several users, or connect to several gateways. */
+const clients = /** @type {Set<import('./client.js').Client<any>>} */ (new Set());
+
 /** Without the permission, a browser has no subscription, but it may still have a record of one. */
 const mayHavePush = () => globalThis.navigator?.serviceWorker && (globalThis.Notification?.permission === 'granted' || subscribed());
 
@@ -83,6 +86,22 @@ export async function endPush(request, userId = '') {
 }
 
 /**
+ * Ends another user's subscription after a login, unless the page is also connected as that user.
+ *
+ * @param {Requester} request
+ * @param {string} userId who has logged in
+ */
+async function settleLogin(request, userId) {
+  if (!mayHavePush()) return;
+
+  await Promise.allSettled([...clients].map((client) => client.ready()));
+
+  const owner = await reconcile(request);
+  const present = owner && [...clients].some((client) => client.userId === owner);
+  if (!present) await reconcile(request, userId);
+}
+
+/**
  * Ends the subscription when a client's user logs out, or another user logs in. Returns its listener for `open`.
  *
  * @param {import('./client.js').Client<any>} herald
@@ -97,9 +116,11 @@ export function endPushAtLogout(herald) {
     if (settled) return;
 
     settled = true;
-    settlePush(own, userId).catch(() => { settled = false; });
+    settleLogin(own, userId).catch(() => { settled = false; });
   };
 
+  if (herald.state !== 'closed') clients.add(herald);
+  herald.on('state', ({state}) => (state === 'closed' ? clients.delete(herald) : clients.add(herald)));
   herald.on('open', opened);
   herald.on('clear', ({userId, loggedOut, byGateway, request}) => {
     settled = false;

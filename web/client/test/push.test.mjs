@@ -25,7 +25,7 @@ function browser(stored = new Map()) {
 test('a page that a click has opened marks the notification as read once it is connected', () => {
   const ask = browser();
   const marked = [];
-  new Push({state: 'connecting', on() {}, mark: (id, as) => marked.push([id, as])}); // mark waits for the connection
+  new Push({state: 'connecting', on() {}, checkToken() {}, mark: (id, as) => marked.push([id, as])}); // mark waits for the connection
   const answers = ask({read: 7});
   assert.deepEqual({marked, answers}, {marked: [[7, {read: true}]], answers: [false]});
 });
@@ -62,6 +62,52 @@ test('the next user of a browser finds no notification whose tag theirs could ha
   new Push((await connected()).client);
   await settle();
   assert.deepEqual([unsubscribe.mock.callCount(), close.mock.callCount()], [1, 1]);
+});
+
+/** Starts two clients in a browser that has Ana's subscription, and returns their sockets. */
+async function twoClients(t) {
+  browser(new Map([['herald push', 'ana']]));
+  const unsubscribe = t.mock.fn();
+  navigator.serviceWorker.getRegistrations = async () =>
+    [{scope: SCOPE, pushManager: {getSubscription: async () => ({unsubscribe})}, getNotifications: async () => []}];
+
+  await start({token: 'first'});
+  await start({token: 'second'});
+  return {sockets: world.sockets, ended: () => unsubscribe.mock.callCount() > 0};
+}
+
+for (const [users, ends] of [[['ana', 'bob'], false], [['bob', 'ana'], false], [['bob', 'carl'], true]]) {
+  test(`a page that connects as ${users.join(' and ')} ${ends ? 'ends' : 'keeps'} Ana's subscription`, async (t) => {
+    const {sockets, ended} = await twoClients(t);
+
+    for (const [i, userId] of users.entries()) {
+      sockets[i].hello({userId});
+      await settle();
+    }
+
+    assert.equal(ended(), ends);
+  });
+}
+
+test("Bob's client ends Ana's subscription if the page's other client closes without connecting", async (t) => {
+  const {sockets, ended} = await twoClients(t);
+  sockets[0].hello({userId: 'bob'});
+  await settle();
+
+  world.clients[1].close();
+  await settle();
+  assert.equal(ended(), true);
+});
+
+test("Ana's closed client does not keep her subscription from ending", async (t) => {
+  const {sockets, ended} = await twoClients(t);
+  sockets[0].hello({userId: 'ana'});
+  world.clients[0].close();
+  await settle();
+
+  sockets[1].hello({userId: 'bob'});
+  await settle();
+  assert.equal(ended(), true);
 });
 
 test('a page that returns reads the status of its subscription once to renew it', async () => {
