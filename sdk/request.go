@@ -77,13 +77,9 @@ func list[P, T any](ctx context.Context, c *Client, first request, items func(P)
 		r.query = maps.Clone(first.query)
 		for {
 			var page P
-			var position struct{ Next, Q json.RawMessage }
+			var position struct{ Next json.RawMessage }
 			if err := c.send(ctx, r, func(b []byte) *Error { return cmp.Or(decode(b, &page), decode(b, &position)) }); err != nil {
 				yield(*new(T), err)
-				return
-			}
-			if r.query.Has("q") && position.Q == nil {
-				yield(*new(T), &Error{Status: http.StatusOK, Code: "unexpected_response", Detail: "the gateway ignored q; search needs a release after 0.5.0"})
 				return
 			}
 

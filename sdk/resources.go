@@ -2,9 +2,7 @@ package sdk
 
 import (
 	"context"
-	"errors"
 	"iter"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -161,8 +159,7 @@ func (c *Client) Unmute(ctx context.Context, userID, about string, o MuteOptions
 }
 
 // setMute mutes or unmutes a resource. It sends the name of the resource in the query, because proxies may rewrite a
-// path. A gateway of release 0.7.0 accepts the name only in the path, so after a 405 setMute tries again with the name
-// there.
+// path.
 func (c *Client) setMute(ctx context.Context, method, userID, about string, o MuteOptions) error {
 	r := to(method, "users", userID, "inbox", "mutes")
 	r.alwaysFound = true
@@ -170,15 +167,6 @@ func (c *Client) setMute(ctx context.Context, method, userID, about string, o Mu
 	if o.Workspace != "" {
 		r.query.Set("workspace", o.Workspace)
 	}
-
-	err := c.do(ctx, r, nil)
-	failed, ok := errors.AsType[*Error](err)
-	if !ok || failed.Status != http.StatusMethodNotAllowed {
-		return err
-	}
-
-	r.path = append(r.path, about)
-	r.query.Del("about")
 
 	return c.do(ctx, r, nil)
 }

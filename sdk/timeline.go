@@ -37,7 +37,7 @@ type Timeline struct {
 	// The user's next 20 scheduled notifications.
 	Scheduled []TimelineScheduled `json:"scheduled"`
 
-	// The user's current situation, which is the same on every page. Older gateways don't send it.
+	// The user's current situation, which is the same on every page.
 	Summary TimelineSummary `json:"summary,omitzero"`
 
 	// The last 20 times that someone resubscribed the user or resent a notification, newest first.

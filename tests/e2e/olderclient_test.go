@@ -13,8 +13,7 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// olderClientPage has a release's client as window.herald, and notes all errors. The client's URL has a query,
-// which clients up to 0.6.0 append to a path that has one too.
+// olderClientPage has the last release's client as window.herald, and notes all errors.
 const olderClientPage = `<!doctype html><html lang="en"><link rel="icon" href="data:,"><title>An older client</title>
 <script>
   window.errors = [];
@@ -27,46 +26,40 @@ const olderClientPage = `<!doctype html><html lang="en"><link rel="icon" href="d
 </script>
 <main><h1>A page</h1></main>`
 
-// withOlderClients runs check for each release that has elements, on a page with its client and today's gateway.
+// withOlderClient runs check on a page with the last release's client and today's gateway.
 // The page can import /hooks.js, which exports React and today's hooks.
-func withOlderClients(t *testing.T, check func(*testing.T, gatewaytest.Release, *tab)) {
-	for _, r := range gatewaytest.Releases(t) {
-		if r.Before("0.2.0") {
-			continue
-		}
+func withOlderClient(t *testing.T, check func(*tab)) {
+	r := gatewaytest.LastRelease(t)
 
-		t.Run(r.Version, func(t *testing.T) {
-			mux := http.NewServeMux()
-			mux.Handle("/old/", http.StripPrefix("/old/", http.FileServer(http.Dir(filepath.Join(r.Dir(t), "web/client/dist")))))
-			pages := httptest.NewServer(mux)
-			t.Cleanup(pages.Close)
+	mux := http.NewServeMux()
+	mux.Handle("/old/", http.StripPrefix("/old/", http.FileServer(http.Dir(filepath.Join(r.Dir(t), "web/client/dist")))))
+	pages := httptest.NewServer(mux)
+	t.Cleanup(pages.Close)
 
-			g, _ := node(t, withMail(t, "HERALD_ALLOWED_ORIGINS="+pages.URL, kindsFile(t, someKinds))...)
-			mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
-				_, _ = fmt.Fprintf(w, olderClientPage, g.URL, gatewaytest.UserToken("alice"))
-			})
-			mux.HandleFunc("/hooks.js", func(w http.ResponseWriter, _ *http.Request) { serveHooks(t, w) })
+	g, _ := node(t, withMail(t, "HERALD_ALLOWED_ORIGINS="+pages.URL, kindsFile(t, someKinds))...)
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, olderClientPage, g.URL, gatewaytest.UserToken("alice"))
+	})
+	mux.HandleFunc("/hooks.js", func(w http.ResponseWriter, _ *http.Request) { serveHooks(t, w) })
 
-			g.Backend("PUT", "/users/alice/inbox/mutes/issue:1", "")
-			g.PublishBody(`{"userId":"alice","workspace":"beta","kind":"comment.new","message":"elsewhere"}`)
-			g.PublishBody(`{"userId":"alice","workspace":"acme","kind":"billing.due","message":"invoice"}`)
-			g.PublishBody(`{"userId":"alice","workspace":"acme","kind":"comment.new","about":"issue:17",
+	g.Backend("PUT", "/users/alice/inbox/mutes/issue:1", "")
+	g.PublishBody(`{"userId":"alice","workspace":"beta","kind":"comment.new","message":"elsewhere"}`)
+	g.PublishBody(`{"userId":"alice","workspace":"acme","kind":"billing.due","message":"invoice"}`)
+	g.PublishBody(`{"userId":"alice","workspace":"acme","kind":"comment.new","about":"issue:17",
 				"message":{"text":"comment","actions":[{"id":"ok","label":"Accept"}]}}`)
 
-			p := startBrowser(t, g).openFocused(pages.URL)
-			p.await("the connection", `window.herald?.state === "open"`)
-			check(t, r, p)
+	p := startBrowser(t, g).openFocused(pages.URL)
+	p.await("the connection", `window.herald?.state === "open"`)
+	check(p)
 
-			p.run(`document.body.append(errors.join())`) // for the failure's message
-			p.await("no errors", `errors.length === 0`)
-		})
-	}
+	p.run(`document.body.append(errors.join())`) // for the failure's message
+	p.await("no errors", `errors.length === 0`)
 }
 
 func TestIntegrationInboxWithAnOlderClient(t *testing.T) {
 	t.Parallel()
 
-	withOlderClients(t, func(t *testing.T, r gatewaytest.Release, p *tab) {
+	withOlderClient(t, func(p *tab) {
 		p.run(fmt.Sprintf(`document.querySelector("main").innerHTML += '<herald-inbox workspace="acme" viewing="issue:99"></herald-inbox>';
 			%[1]s.herald = herald;
 			%[1]s.tabs = ["all", {label: "Talk", kinds: ["comment.*", "chat"]}];
@@ -84,21 +77,14 @@ func TestIntegrationInboxWithAnOlderClient(t *testing.T) {
 		p.run(part("action") + `[0].click()`)
 		p.await("the action", texts("action-taken", "Accept")+` && `+texts("badge", "2"))
 
-		mutes := 1
-		if r.Before("0.7.0") {
-			mutes = 0
-		}
-		p.await("a mute button only if it works", fmt.Sprintf(`%s.length === %d`, part("mute"), mutes))
+		p.await("a mute button", part("mute")+`.length === 1`)
 
 		inPanel := func(script string) string {
 			return inSettings(strings.ReplaceAll(script, thePanel, theInbox))
 		}
 		p.run(part("settings") + `[0].click()`)
 		p.await("the settings", inPanel(ticks(defaultTicks))+` && `+inPanel(part("scope"))+`.length === 2`)
-		p.await("a list of mutes only if it works", fmt.Sprintf(`%s.length === %d`, inPanel(part("mutes")), mutes))
-		if r.Version == "0.6.0" {
-			p.picture("preferences-older-client.png")
-		}
+		p.await("the list of mutes", inPanel(part("mutes"))+`.length === 1`)
 
 		p.run(inPanel(part("scope")) + `[0].click()`) // the panel opens on the workspace
 		p.run(inPanel(box("comment.mention", "email")) + `.click()`)
@@ -113,7 +99,7 @@ func TestIntegrationHooksWithAnOlderClient(t *testing.T) {
 	tool(t, "../../web/client/node_modules/esbuild/bin/esbuild")
 	tool(t, "node/node_modules/react-dom")
 
-	withOlderClients(t, func(_ *testing.T, r gatewaytest.Release, p *tab) {
+	withOlderClient(t, func(p *tab) {
 		p.run(`void import("/hooks.js").then((r) => {
 			function App() {
 				r.useViewing(herald, "issue:99");
@@ -128,11 +114,7 @@ func TestIntegrationHooksWithAnOlderClient(t *testing.T) {
 			r.createRoot(document.querySelector("main")).render(r.createElement(App));
 		})`)
 
-		want := "1,1,5,true"
-		if r.Before("0.7.0") {
-			want = "1,1,5,unknown"
-		}
-		p.await("the hooks' values", fmt.Sprintf(`document.querySelector("main").textContent === %q`, want))
+		p.await("the hooks' values", `document.querySelector("main").textContent === "1,1,5,true"`)
 	})
 }
 

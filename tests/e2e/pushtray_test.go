@@ -348,31 +348,18 @@ func TestIntegrationPushWithReactHooks(t *testing.T) {
 	a.await("denied", textOf("root")+` === "denied"`)
 }
 
-// A site may have a release's copy of the worker, or of the pages' scripts.
+// A site may have the last release's copy of the worker, or of the pages' scripts.
 func TestIntegrationPushWithAReleasedClient(t *testing.T) {
 	t.Parallel()
 
-	for _, r := range gatewaytest.Releases(t) {
-		if !r.Before("0.5.0") {
-			t.Run(r.Version, func(t *testing.T) { pushWithRelease(t, r) })
-		}
-	}
-}
-
-func pushWithRelease(t *testing.T, r gatewaytest.Release) {
-	old := filepath.Join(r.Dir(t), "web/client/dist")
-
-	toHash := "focus"
-	if r.Before("0.6.0") {
-		toHash = "open /home#c3"
-	}
+	old := filepath.Join(gatewaytest.LastRelease(t).Dir(t), "web/client/dist")
 
 	t.Run("its pages", func(t *testing.T) {
 		a := newPushApp(t, old, todaysClient)
 		a.visit("/home")
 		a.clickPush("/home", "focus")
 		a.clickPush("", "focus")
-		a.clickPush("/home#c3", toHash)
+		a.clickPush("/home#c3", "focus")
 		a.clickPush("/orders/7", "open /orders/7")
 	})
 

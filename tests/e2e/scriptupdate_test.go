@@ -245,7 +245,7 @@ func TestIntegrationPartsAreFetchedAfterTheBadge(t *testing.T) {
 
 			p := startBrowser(t, s.gateway.Load()).openFocused(s.url)
 			p.awaitPreloaded()
-			p.await("no part before the badge", `performance.getEntriesByType("resource").filter((e) => /on-demand|push|preferences|adapter/.test(e.name)).every((e) => e.startTime >= shownAt)`)
+			p.await("no part before the badge", `performance.getEntriesByType("resource").filter((e) => /on-demand|push|preferences/.test(e.name)).every((e) => e.startTime >= shownAt)`)
 		})
 	}
 }

@@ -104,8 +104,7 @@ func TestSearchByKeyboard(t *testing.T) {
 	press(kb.Escape)
 	awaitItems("the whole list in the open panel", 20)
 
-	// Release 0.5.0 responds as if there were no q.
-	p.run(`{ const real = fetch; window.fetch = (url, init) => real(String(url).replace(/\bq=/, "ignored="), init); }`)
+	p.run(`{ const real = fetch; window.fetch = (url, init) => /\bq=/.test(url) ? Promise.resolve(new Response("{}", {status: 500})) : real(url, init); }`)
 	press("invoice")
 	p.await("a failure", part("notice")+`[0]?.textContent.includes("Could not be loaded")`)
 	p.await("nothing like a result", part("item")+`.length + `+part("empty")+`.length === 0`)

@@ -3,7 +3,6 @@ package sdk_test
 import (
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 )
@@ -141,11 +140,6 @@ func paging(s *scene) {
 	s.ok("listInbox", "nobody").is(list{})
 
 	s.ok("listInbox", "paged", with{"q": "HER ót"}).at("*.message").is(list{"other"})
-	s.stub(func(w http.ResponseWriter, _ *http.Request) { // release 0.5.0 ignores q
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write([]byte(`{"items":[],"last":0,"read":0,"unread":0,"unseen":0,"next":null}`))
-	})
-	s.fails("unexpected_response", "listInbox", "paged", with{"q": "other"}).at("detail").says("ignored q")
 
 	s.sent(-1)
 	s.ok("listInbox", "paged", with{"take": 1}).at("*.message").is(list{"other"})

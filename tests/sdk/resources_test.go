@@ -45,14 +45,6 @@ func thingRoutes(s *scene, user string) {
 	s.ok("unmute", user, about, acme)
 	s.ok("listMutes", user).at("*.about").is(list{"second"})
 
-	olderGateway := problem(405, "method_not_allowed") // how release 0.7.0 responds to ?about=
-	s.stub(olderGateway)
-	s.ok("mute", other, about, acme)
-	s.ok("listMutes", other).is(list{obj{"about": about, "workspace": "acme"}})
-	s.stub(olderGateway)
-	s.ok("unmute", other, about, acme)
-	s.ok("listMutes", other).is(list{})
-
 	s.ok("recallAbout", about, acme).is(3)
 	s.stored(user).is(list{"unrelated"})
 }
@@ -77,6 +69,7 @@ func emptyNames(s *scene) {
 		s.fails("bad_request", "updateAbout", about, empty, 2)
 		s.fails("bad_request", "markRead", user, obj{"about": empty, "workspace": "acme"})
 		s.fails("bad_request", "markRead", user, obj{"about": about, "ref": empty})
+		s.fails("bad_request", "markRead", user, obj{"about": about, "kind": empty})
 		s.fails("bad_request", "mute", user, empty)
 	}
 	s.fails("bad_request", "recallAbout", about, with{"kinds": list{}})

@@ -28,8 +28,8 @@ func everyRoute(s *scene) {
 	userRoutes(s, user)
 	logoutRoutes(s, user+"-logout")
 	sendingRoutes(s, user+"-flooded")
-	// `type` is another name of `kind`. The SDKs add a mark's `kind` to its `kinds`, which release 0.10.0 needs.
-	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"markReadForUser.kind", "publish.type"})
+	// `type` is another name of `kind`.
+	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
 }
 
 func notificationRoutes(s *scene, user string) {
@@ -45,7 +45,7 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("notifyBatch", list{to(user, 2)}, with{"traceparent": traceparent})
 	s.ok("notify", obj{"userIds": list{user}, "message": 3, "ephemeral": true}).is(obj{"results": list{obj{"userId": user, "id": nil}}})
 	s.ok("countInbox", user, with{"workspace": "acme", "kinds": list{"comm*"}}).is(obj{"unread": 1, "kinds": obj{"comment": 1}, "workspaces": obj{"acme": 1}})
-	s.ok("markRead", user, obj{"upTo": id, "workspace": "acme", "kinds": list{"comment"}}).is(obj{"unread": 1})
+	s.ok("markRead", user, obj{"upTo": id, "workspace": "acme", "kind": "comment", "kinds": list{"other"}}).is(obj{"unread": 1})
 	s.ok("markNotifications", user, obj{"ids": list{id}, "read": false, "archived": true}).is(obj{"unread": 1})
 	s.ok("listInbox", user, with{"archived": true, "workspace": "acme", "kinds": list{"comment"}, "after": 0}).is(list{obj{"id": id, "archived": true}})
 	s.ok("listInbox", user, with{"q": "absent"}).is(list{})

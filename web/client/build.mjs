@@ -17,9 +17,8 @@ const shortName = (name) => (declared.includes(name) ? `--_${declared.indexOf(na
 
 /** The inbox imports the client by the package's name. In dist/ and at the gateway they are neighbours. */
 const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
-  onResolve({filter: /^herald-client\/adapt$/}, () => ({path: join(here, 'src/adapt.js')})); // too small for a request of its own
   onResolve({filter: /^herald-client/}, ({path}) => ({path: path === 'herald-client' ? './herald.js' : `./${basename(path)}.js`, external: true}));
-  onResolve({filter: /^\.\/(adapter|results|words-file)\.js$/}, ({path}) => ({path, external: true}));
+  onResolve({filter: /^\.\/(results|words-file)\.js$/}, ({path}) => ({path, external: true}));
   onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
     // esbuild keeps the spaces in custom properties. No string or selector in these files needs one that this removes.
@@ -129,7 +128,6 @@ const outputFiles = [
   ...await bundle('esm', {preferences: '../inbox/preferences.js'}, ['chooseWorkspace', 'endSchedule', 'flushed', 'identity', 'onlyBy', 'setOptions'], besideHerald),
   ...await bundle('esm', {
     tally: '../inbox/tally.js', preload: '../inbox/preload.js', results: '../inbox/results.js', 'words-file': '../inbox/words-file.js',
-    adapter: 'src/adapter.js',
   }),
   // These import nothing, and bundling would make their export longer.
   ...await bundle('esm', {...panelTexts, ...inboxTexts}, [], {bundle: false, format: undefined, external: []}),

@@ -85,7 +85,7 @@ export class Binding {
 
     this.#viewed = viewed;
     this.#endView?.();
-    this.#endView = viewing ? this.herald.view?.(viewing, {workspace}) : undefined;
+    this.#endView = viewing ? this.herald.view(viewing, {workspace}) : undefined;
   }
 
   close() {

@@ -1,5 +1,4 @@
 import {Herald} from 'herald-client';
-import {adapt} from 'herald-client/adapt';
 import {Binding} from './binding.js';
 import {h} from './dom.js';
 import {watchLanguage} from './language.js';
@@ -361,10 +360,9 @@ export class HeraldInbox extends Base {
       document.head.appendChild(h('link', '', {rel: 'preconnect', href: src.replace(/^ws/, 'http')})).remove();
     }
 
-    const herald = adapt(this.#herald, () => this.#follow());
-    if (!herald) return;
+    if (!this.#herald) return;
 
-    this.#view.binding = new Binding(herald, this.#view);
+    this.#view.binding = new Binding(this.#herald, this.#view);
     this.#view.later();
   }
 

@@ -44,7 +44,7 @@ const buttons = /** @type {WeakMap<object, HTMLButtonElement>} */ (new WeakMap()
  */
 export function drawMuteButtons(herald, articles, text, toggle) {
   const aboutThings = articles.filter(({row}) => row.n.about && !row.parent);
-  if (!aboutThings.length || !herald.mutes) return;
+  if (!aboutThings.length) return;
 
   const mutes = Mutes.of(herald);
   const kinds = MutableKinds.of(herald);

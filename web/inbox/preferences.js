@@ -254,7 +254,7 @@ export class HeraldPreferences extends Base {
     this.#store?.close();
     this.#store = herald && new Store(herald, () => this.#later(), visited ?? this.workspace, this.#lost);
     this.#mutes?.close();
-    this.#mutes = herald?.mutes && new MuteList(herald, this.#text, () => this.#later(), this.#lost);
+    this.#mutes = herald && new MuteList(herald, this.#text, () => this.#later(), this.#lost);
     if (this.#mutes) this.#end.append(this.#mutes.node);
     this.#scope.chooseWorkspace();
     this.#withdrawPush();
@@ -310,7 +310,7 @@ export class HeraldPreferences extends Base {
     const focused = this.shadowRoot?.activeElement;
     const {preferences, options, kinds, loaded} = this.#general?.snapshot ?? unknown;
     const ownName = this.getAttribute('workspace-name');
-    const scoped = this.#store?.general && options ? this.#store : undefined; // a gateway without options has no workspaces
+    const scoped = this.#store?.general && options ? this.#store : undefined;
     const workspaceName = scoped?.snapshot.options?.workspaceName || this.#visited || ownName;
     this.#scope.draw(Boolean(scoped), workspaceName);
 

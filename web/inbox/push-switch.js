@@ -1,7 +1,7 @@
 import {Push} from 'herald-client/push';
 import {h, say} from './dom.js';
 
-const SILENT_WORKER = 3_000; // ms; a copy of herald-sw.js up to 0.3.0 does not report
+const SILENT_WORKER = 3_000; // ms; the site's own script at that path may not report
 
 /** A switch for Web Push. The browser asks for permission only when the user turns it on. */
 export class PushSwitch {
@@ -24,11 +24,11 @@ export class PushSwitch {
   }
 
   /**
-   * @param {Push} push outlives its switches; the page's own may be of 0.5.0, which has no events
+   * @param {Push} push outlives its switches
    * @param {WeakRef<PushSwitch>} ref
    */
   static #follow(push, ref) {
-    push.addEventListener?.('change', () => {
+    push.addEventListener('change', () => {
       const pushSwitch = ref.deref();
       if (!pushSwitch) return;
 
@@ -76,14 +76,13 @@ function lacksWorker({workerURL}) {
 
 /**
  * Whether a switch would work. A page that names its worker expects it, so there a 404 is worth logging.
- * The page's own `Push` has no `workerURL` up to 0.3.0.
  *
  * @param {Push} push
  * @param {string|null} named the attribute `push`
  */
 export async function works(push, named) {
   try {
-    if (push.state === 'unsupported' || !named && push.state !== 'on' && push.workerURL && await lacksWorker(push)) return false;
+    if (push.state === 'unsupported' || !named && push.state !== 'on' && await lacksWorker(push)) return false;
   } catch {
     // The page's Content-Security-Policy forbids the attempt.
   }

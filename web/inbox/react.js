@@ -1,6 +1,5 @@
 import {Herald, translate} from 'herald-client';
 import {createElement, useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore} from 'react';
-import {adapt} from 'herald-client/adapt';
 import {Device} from './device.js';
 import {anchorProps} from './links.js';
 import {List, nothing} from './list.js';
@@ -12,14 +11,6 @@ import {render, Slots} from './react-slots.js';
 import {Tally} from './tally.js';
 
 const useBeforePaint = globalThis.document ? useLayoutEffect : useEffect; // on a server, React 18 warns about the first
-
-/**
- * The client, once it can be used. The state only causes a render then.
- *
- * @template {Herald} Client
- * @param {Client|undefined} herald
- */
-const useAdapted = (herald) => adapt(herald, useState(/** @type {unknown} */ (undefined))[1]);
 
 /**
  * An app's state often has `null` while no workspace is chosen, which a request would name as the workspace "null".
@@ -120,7 +111,6 @@ export function useHerald(url = '/ws', options = {}) {
  *   `locale` is the language into which the hook translates the messages in `items`.
  */
 export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {}) {
-  herald = useAdapted(herald);
   workspace = idOf(workspace);
   const store = useMemo(() => {
     const filter = {workspace, kinds, ...(about !== undefined && {about, ref})};
@@ -208,7 +198,6 @@ const noCounts = /** @type {Record<string, number>} */ ({});
  * @returns {Record<string, number>}
  */
 export function useUnread(herald, about, {workspace} = {}) {
-  herald = useAdapted(herald);
   workspace = idOf(workspace);
   const store = useMemo(() => {
     let tally = /** @type {Tally|undefined} */ (undefined);
@@ -239,7 +228,7 @@ export function useUnread(herald, about, {workspace} = {}) {
  */
 export function useViewing(herald, about, {workspace} = {}) {
   useFilteredAcks(herald, workspace);
-  useEffect(() => (about || about === 0 ? herald?.view?.(about, {workspace}) : undefined), [herald, about, workspace]);
+  useEffect(() => (about || about === 0 ? herald?.view(about, {workspace}) : undefined), [herald, about, workspace]);
 }
 
 /**
@@ -259,7 +248,7 @@ export function useViewing(herald, about, {workspace} = {}) {
 export function useMute(herald, about, {workspace} = {}) {
   useFilteredAcks(herald, workspace);
   const store = useMemo(() => {
-    const mutes = herald?.mutes && Mutes.of(herald);
+    const mutes = herald && Mutes.of(herald);
     const thing = {about: String(about), workspace: idOf(workspace)};
     return {
       /** @param {() => void} changed */
@@ -337,7 +326,6 @@ const unregistered = /** @type {import('./device.js').DeviceState} */ ({});
  * @returns {import('./device.js').DeviceState}
  */
 export function useDevice(herald, {app, token, locale, platform}) {
-  herald = useAdapted(herald);
   const store = useMemo(() => {
     const device = herald && (devices.get(herald) ?? devices.set(herald, new Device(herald)).get(herald));
     return {
@@ -397,7 +385,6 @@ export function useDevice(herald, {app, token, locale, platform}) {
  */
 export function usePreferences(herald, {workspace} = {}) {
   useFilteredAcks(herald, workspace);
-  herald = useAdapted(herald);
   const source = useMemo(() => {
     let store = /** @type {Store|undefined} */ (undefined);
     return {

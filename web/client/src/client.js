@@ -1,5 +1,4 @@
 import {Emitter} from './emitter.js';
-import {failure} from './failure.js';
 import {iterate} from './iterator.js';
 import {endPushAtLogout, settlePush} from './push-logout.js';
 import {Tab} from './tab.js';
@@ -120,7 +119,6 @@ export class Client extends Emitter {
    * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
    * `true` or `false`. If the client is offline, it sends the change when it reconnects.
    *
-   * @remarks A gateway older than 0.2 can only mark it and all older ones as read.
    * @param {number} id The notification's ID.
    * @param {{read?: boolean, archived?: boolean}} as
    * @returns {undefined}
@@ -136,7 +134,6 @@ export class Client extends Emitter {
    */
   async inbox(query = {}) {
     const page = await this.#tab.api.ask('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
-    if (query.q && !page.q) throw failure('The gateway cannot search.', 501); // 0.5.0 ignores q
 
     this.#tab.stream.acks.plan(); // a list that has changed its filter may now show what came earlier
     return page;
@@ -218,7 +215,7 @@ export class Client extends Emitter {
   mutes(query) { return this.#tab.api.ask('inbox/mutes', {...query, workspace: query?.workspace || []}); }
 
   /**
-   * The name is a parameter, because a proxy may decode a `/` in the path. A gateway of 0.7.0 takes it only there.
+   * The name is a parameter, because a proxy may decode a `/` in the path.
    * The empty array keeps a `workspace` in the client's URL out of the request.
    *
    * @param {string} method
@@ -226,13 +223,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options]
    */
   #setMute(method, about, {workspace} = {}) {
-    /** @type {(path: string, about?: string|number) => Promise<unknown>} */
-    const ask = (path, about) => this.#tab.api.ask(`inbox/mutes${path}`, {about, workspace: workspace || []}, undefined, method);
-
-    return ask('', about).catch((err) => {
-      if (err.status !== 405 && err.name !== 'TypeError') throw err; // a page of another origin cannot read that 405
-      return ask(`/${encodeURIComponent(about)}`);
-    });
+    return this.#tab.api.ask('inbox/mutes', {about, workspace: workspace || []}, undefined, method);
   }
 
   /**

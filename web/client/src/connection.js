@@ -65,7 +65,6 @@ export class Connection {
   #token = /** @type {string|undefined} */ (undefined);
   #ticket = /** @type {string|undefined} */ (undefined);
   #ticketUntil = 0;
-  #hadRanges = false; // a node of this gateway has taken acks with after and hidden
   #rung = 0; // index of the transport
   #blocked = 0; // signs that a proxy blocks it; at 2 the next one is tried
   #climbAt = 0; // Date.now() when the best transport is tried again; 0: not decided
@@ -76,7 +75,6 @@ export class Connection {
   #ticketed = false; // it used the ticket
   #send = /** @type {((frame: object) => void)|void} */ (undefined);
   #outboxes = /** @type {Outbox[]} */ ([]); // without #send: for other frames, and for acks, which must not delay them
-  #ranges = false; // this node takes acks with after and hidden
   #openedAt = 0; // 0: no hello yet
   #interval = 0; // ms between pings while the page is hidden
   #bye = /** @type {any} */ (undefined);
@@ -146,15 +144,8 @@ export class Connection {
    */
   send(frame) {
     if (this.#phase !== 'open') return;
-    const ack = frame.type === 'ack';
-    if (ack && !this.#ranges && (frame.after || frame.hidden)) {
-      // A node of 0.2.0 would take it as a full ack. During an update it is kept for the next
-      // connection. A gateway that has only such nodes gets what its own client sends.
-      if (this.#hadRanges) return;
-      frame = {type: 'ack', upTo: frame.upTo};
-    }
     if (this.#send) this.#write(frame);
-    else (this.#outboxes[Number(ack)] ??= new Outbox(this.#o, this.#run.signal)).add(frame);
+    else (this.#outboxes[Number(frame.type === 'ack')] ??= new Outbox(this.#o, this.#run.signal)).add(frame);
   }
 
   /**
@@ -355,8 +346,6 @@ export class Connection {
     this.#interval = (hello.ping || 25) * 1000;
     this.#refused.clear();
     this.lost = undefined;
-    this.#ranges = ['ack.after', 'ack.hidden'].every((feature) => hello.features?.includes(feature));
-    this.#hadRanges ||= this.#ranges;
     if (hello.ticket) this.#keep(hello.ticket);
     if (this.#rung && !this.#climbAt) this.#o.via(`${this.#rung} ${this.#climbAt = now + HOUR}`);
     this.#tick();

@@ -335,7 +335,7 @@ export class Group {
     const connected = this.#hasConnection && status.state === 'open';
     if (m.lost && !connected) connection.lost = m.lost;
 
-    // These states do not take the leader's status, and clients up to 0.6.0 send no `lost` for a token.
+    // These states do not take the leader's status, but must learn that the revocation is final.
     const revoked = m.state?.state === 'closed' && m.state.code === REVOKED;
     if (revoked && this.#in('catchingUp', 'detached')) connection.lost = {said: 'session revoked', code: REVOKED, until: 0};
 

@@ -37,8 +37,7 @@ export class Outbox {
       const {type, ...body} = this.#queue[0];
       const answer = await token().then((t) => gateway.ask(gateway.url(`inbox/${type}`), t, {body})).catch(() => undefined);
       const status = answer?.status ?? 503;
-      // During an update, the request may reach a node of 0.2.0, which rejects these two fields.
-      if (status === 429 || status >= 500 || status === 400 && (body.after || body.hidden)) {
+      if (status === 429 || status >= 500) {
         await this.#pause(env, Math.max(answer?.retryAfter ?? 0, wait * (0.5 + Math.random() / 2)));
         wait = Math.min(2 * wait, RETRY_MAX);
       } else {

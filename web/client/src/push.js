@@ -1,4 +1,3 @@
-import {adapt} from './adapt.js';
 import {takeClicks} from './clicks.js';
 import {coalesce, onReturn, whileAlive} from './lifecycle.js';
 import {ENDING, USER} from './push-keys.js';
@@ -32,7 +31,6 @@ export function followTray(herald) {
   if (!globalThis.navigator?.serviceWorker || following.has(herald)) return;
 
   following.add(herald);
-  adapt(herald);
   closeWhenRead(herald);
   takeClicks(herald);
   if ('checkToken' in /** @type {object} */ (herald)) return;
@@ -332,7 +330,7 @@ export class Push extends Base {
   #answer({key, subscription, data}) {
     const herald = this.#herald;
     const user = subscribed();
-    if (herald.state !== 'open' || herald.shows?.(data) === false) return false;
+    if (herald.state !== 'open' || herald.shows(data) === false) return false;
     if (user !== herald.userId) return user === null && !subscription;
 
     if (subscription) this.#store(user, key, subscription).catch(() => { this.#renewed = false; });

@@ -33,7 +33,7 @@ export class Stream {
   constructor(tab) {
     const {env, client} = tab;
     this.#tab = tab;
-    this.acks = new Acks(tab, (frame) => this.#oldGateway || tab.send(frame));
+    this.acks = new Acks(tab, (frame) => tab.send(frame));
     this.counter = new Counts({
       env,
       changed: client.emit,
@@ -41,9 +41,6 @@ export class Stream {
       fetched: (frame) => tab.heard(frame),
     });
   }
-
-  /** Whether the gateway is older than 0.2: it closes a connection that sends `state`, `seen` or `ack`. */
-  get #oldGateway() { return this.hello && this.hello.unseen === undefined; }
 
   /** The highest id that this tab has heard of. */
   get highestId() { return Math.max(this.#newest, this.counter.last, this.last ?? 0); }
@@ -53,8 +50,6 @@ export class Stream {
 
   /** @param {number} [upTo] default: everything */
   seen(upTo) {
-    if (this.#oldGateway) return;
-
     const newest = Math.max(this.#newest, this.counter.last);
     upTo ??= newest;
 
@@ -67,10 +62,7 @@ export class Stream {
    * @param {number} id
    * @param {{read?: boolean, archived?: boolean}} as
    */
-  mark(id, as) {
-    if (!this.#oldGateway) this.#tab.send(this.#marks.mark(id, as));
-    else if (as.read) this.read(id);
-  }
+  mark(id, as) { this.#tab.send(this.#marks.mark(id, as)); }
 
   /**
    * Sends the acks and marks that the last connection may have lost.

@@ -36,7 +36,7 @@ export async function statusOf(request, path) {
   const known = await subscriber();
   const endpoint = known?.subscription.endpoint;
   const response = await ask(request, endpoint ? `push/key?subscription=${await idOf(endpoint)}` : 'push/key');
-  const {key, subscribed: stored} = await response.json(); // 0.5.0 has only the key
+  const {key, subscribed: stored} = await response.json();
 
   const registration = await navigator.serviceWorker.getRegistration(locate(path).scope);
   const current = await registration?.pushManager.getSubscription();

@@ -95,7 +95,7 @@
  */
 
 /**
- * When a user's notifications end. A gateway of release 0.2.0 says nothing about it.
+ * When a user's notifications end.
  *
  * @typedef {Pick<Hello, 'oldest'|'expiresIn'|'room'>} Lifetimes
  */

@@ -15,7 +15,7 @@ const withoutHash = (url) => url.split('#')[0];
 /**
  * Returns the windows that a click may use. A client's own `url` does not follow a router, so they are asked.
  *
- * @returns {Promise<{page: any, url: string, responds: boolean, outdated: boolean}[]>} `outdated`: its push.js takes no clicks
+ * @returns {Promise<{page: any, url: string, responds: boolean}[]>}
  */
 async function locate() {
   const windows = (await pages()).filter((page) => page.frameType !== 'nested');
@@ -23,7 +23,7 @@ async function locate() {
     const response = await askPage(page, {locate: true}, BUDGET / 4);
     if (response?.otherUser) return [];
 
-    return {page, url: response?.url ?? page.url, responds: Boolean(response?.url), outdated: typeof response === 'boolean'};
+    return {page, url: response?.url ?? page.url, responds: Boolean(response?.url)};
   }));
 
   return located.flat();
@@ -35,7 +35,7 @@ async function locate() {
  * @param {URL} target
  * @param {any} clicked the system's notification
  */
-async function reuse({href, origin, hash}, {title, body, timestamp, data: {id, kind, workspace, broadcast, group}}) {
+async function reuse({href, origin}, {title, body, timestamp, data: {id, kind, workspace, broadcast, group}}) {
   const home = new URL('/', location.href);
   if (origin !== home.origin) return undefined;
 
@@ -45,8 +45,7 @@ async function reuse({href, origin, hash}, {title, body, timestamp, data: {id, k
   const click = {url: href, notification, deadline: Date.now() + BUDGET};
   const windows = await locate();
 
-  const same = windows.find(({url}) => url === href) ??
-    windows.find(({url, outdated}) => withoutHash(url) === withoutHash(href) && !(hash && outdated));
+  const same = windows.find(({url}) => url === href) ?? windows.find(({url}) => withoutHash(url) === withoutHash(href));
   if (same) {
     askPage(same.page, {click}); // a frozen page gets it when the focus wakes it
     return same.page;

@@ -8,8 +8,7 @@ export const worker = /** @type {any} */ (self); // TypeScript has no types for 
 export const pages = () => worker.clients.matchAll({type: 'window', includeUncontrolled: true});
 
 /**
- * Returns a page's response: undefined if it is frozen or has no push.js. Up to 0.5.0, push.js responds
- * to an unknown question with whether it is connected.
+ * Returns a page's response: undefined if it is frozen or has no push.js.
  *
  * @param {any} page
  * @param {object} question

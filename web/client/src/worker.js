@@ -14,7 +14,6 @@ import {pages, worker, yes} from './worker-pages.js';
 // renotify.
 
 const LOAD_RETRIES = 30; // a second apart, until a new page has loaded push.js
-const READ_ATTEMPTS = 3; // during an update, a request may reach a node of 0.11.0, which lacks push/read
 
 {
   const gateway = new URL(new URL(location.href).searchParams.get('gateway') ?? '.', location.href);
@@ -64,9 +63,7 @@ const READ_ATTEMPTS = 3; // during an update, a request may reach a node of 0.11
     const sameUser = !user || user === (await cookieUser() ?? user);
     if (sameUser && await ok(ask('inbox/state', {ids: [id], read: true}))) return;
 
-    for (let i = 0; known && i < READ_ATTEMPTS; i++) {
-      if (await ok(ask('push/read', {userId: user, subscription: known.subscription, id}))) return;
-    }
+    if (known && await ok(ask('push/read', {userId: user, subscription: known.subscription, id}))) return;
     if (!opened) return;
 
     for (let i = 0; i < LOAD_RETRIES && !await markInPage(); i++) await sleep(1_000);

@@ -138,15 +138,6 @@ for (const [name, end] of Object.entries({pagehide: () => happen('pagehide'), 'c
   });
 }
 
-test('during an update, a node of 0.2.0 gets no ack that it would take for more', async () => {
-  await connected({}, {features});
-  current().notify(101);
-  await reconnect({});
-  assert.deepEqual(acks(), []);
-  await reconnect({features});
-  assert.deepEqual(acks(), [{after: 100, upTo: 101, hidden: true}]);
-});
-
 async function overEvents(hello) {
   const stream = streaming();
   world.answers.events = stream.answer;
@@ -162,7 +153,7 @@ async function overEvents(hello) {
 
 const posted = (path) => world.requests.filter(({url}) => url.pathname === path).map(({body}) => JSON.parse(body));
 
-for (const [name, failure] of Object.entries({503: problem(503), 429: problem(429), 'no response': unreachable, '400 of an older node': problem(400)})) {
+for (const [name, failure] of Object.entries({503: problem(503), 429: problem(429), 'no response': unreachable})) {
   test(`over HTTP it is retried after ${name}`, async () => {
     const {stream} = await overEvents({features});
     world.answers.ack = failure;
@@ -173,14 +164,6 @@ for (const [name, failure] of Object.entries({503: problem(503), 429: problem(42
     assert.deepEqual(posted('/inbox/ack'), Array(2).fill({upTo: 101, after: 100, hidden: true}));
   });
 }
-
-test('over HTTP a gateway of 0.2.0 gets only the field that it knows', async () => {
-  const {stream} = await overEvents({});
-  world.answers.ack = json({});
-  await stream.frame({type: 'notification', id: 101});
-  await advance(1_000);
-  assert.deepEqual(posted('/inbox/ack'), [{upTo: 101}]);
-});
 
 test('over HTTP a mark waits for the read before it, which would undo it', async () => {
   const {client} = await overEvents({features});

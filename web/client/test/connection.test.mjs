@@ -649,15 +649,3 @@ test('another user gets none of the marks', async () => {
   assert.equal(run.client.state, 'open');
   assert.deepEqual(current().sent, []);
 });
-
-test('a gateway older than 0.2 gets no frames that it would refuse', async () => {
-  const run = await connected({}, {unread: 4, unseen: undefined});
-  assert.equal(run.client.unseen, 4);
-  current().notify(101);
-  run.client.seen();
-  run.client.mark(101, {archived: true});
-  run.client.mark(101, {read: true});
-  await advance(1_000);
-  assert.deepEqual(current().sent, [{type: 'read', upTo: 101}]);
-  assert.equal(run.client.unseen, 5);
-});

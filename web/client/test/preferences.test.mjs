@@ -277,8 +277,8 @@ test('each cause of no email has a sentence, and its button ends it', async () =
     [off('*'), {}, 'off-all', {kind: '*'}],
     [off('*'), off('b'), 'off-all', {kind: '*'}],
     [{...off('*', 'a'), unsubscribed: ['a']}, undefined, 'off-all', {kind: '*'}],
-    [off('b'), unsubscribed('*'), 'off-workspace', {workspace: 'acme'}],
-    [off('*'), unsubscribed('*'), 'off-workspace', {workspace: 'acme'}],
+    [off('b'), unsubscribed('*'), 'off-workspace', {workspace: 'acme', kind: '*'}],
+    [off('*'), unsubscribed('*'), 'off-workspace', {workspace: 'acme', kind: '*'}],
   ]) {
     const store = await storeWith(general, inAcme);
     const causes = causesOf(store);
@@ -300,18 +300,9 @@ test('locked kinds ignore mutes too, and the closest entry decides', () => {
   assert.deepEqual(ignoringMutes(kinds).map(({kind}) => kind), ['a.*', 'a.b', 'bill']);
 });
 
-test('only a gateway of release 0.8.0 has an unsubscribe ended by writing its switch', async () => {
-  const unsubscribed = {channels: {'*': {email: false}}};
-
-  const old = await loaded({...unsubscribed, options});
-  const ended = old.store.resubscribe();
-  await old.respond({}, 404);
-  assert.deepEqual([await old.respond({}), await old.respond({})], [{channels: {'*': {email: true}}}, {channels: {'*': {email: null}}}]);
-  await old.respond({options});
-  assert.equal(await ended, true);
-
-  for (const [offered, status] of [[{...options, workspacesChanged: []}, 404], [options, 502]]) {
-    const {store, respond, requests} = await loaded({...unsubscribed, options: offered});
+test('a resubscribe that fails writes no switch', async () => {
+  for (const status of [404, 502]) {
+    const {store, respond, requests} = await loaded({channels: {'*': {email: false}}, options});
     const saved = store.resubscribe();
     await respond({}, status);
     assert.deepEqual([await saved, requests, store.snapshot.failed], [false, [], 'save']);

@@ -361,25 +361,19 @@ for (const [credentials, options] of Object.entries(CREDENTIALS)) {
     });
   }
 
-  for (const sendsLost of [true, false]) {
-    const name = `a tab with ${credentials} whose catch-up is rejected hears of the revocation later`;
-    inBrowser(sendsLost ? name : `${name}, from a leader of 0.6.0`, async (browser, gateway, clock) => {
-      const [first, ...others] = await threeTabs(browser, options);
-      const channel = [...browser.channels].find(({tab}) => tab === first);
-      const post = channel.postMessage.bind(channel);
-      channel.postMessage = (m) => (sendsLost || m.state || !m.lost) && post(m);
+  inBrowser(`a tab with ${credentials} whose catch-up is rejected hears of the revocation later`, async (browser, gateway, clock) => {
+    const tabs = await threeTabs(browser, options);
 
-      const late = open(browser, {options});
-      late.logouts = [];
-      late.client.on('clear', (clear) => clear.loggedOut && late.logouts.push(clear));
-      gateway.status = 401;
-      await clock.pass(500);
-      revoke(gateway);
-      await clock.pass(30_000);
+    const late = open(browser, {options});
+    late.logouts = [];
+    late.client.on('clear', (clear) => clear.loggedOut && late.logouts.push(clear));
+    gateway.status = 401;
+    await clock.pass(500);
+    revoke(gateway);
+    await clock.pass(30_000);
 
-      assertRevoked([first, ...others, late]);
-    });
-  }
+    assertRevoked([...tabs, late]);
+  });
 }
 
 inBrowser('a handover keeps the old connection until the new one is open, and the counts stay right', async (browser, gateway, clock) => {

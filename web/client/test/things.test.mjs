@@ -6,7 +6,7 @@ import {obeysMutes} from '../../inbox/mutable-kinds.js';
 import {Mutes} from '../../inbox/mutes.js';
 import {Tally} from '../../inbox/tally.js';
 import {Herald} from '../src/herald.js';
-import {advance, connected, controlPage, current, happen, json, problem, settle, show, unreachable, world} from './page.mjs';
+import {advance, connected, controlPage, current, happen, json, problem, settle, show, world} from './page.mjs';
 
 controlPage();
 
@@ -208,19 +208,13 @@ test("mutes and marks ignore a workspace in the client's URL", async () => {
   ]);
 });
 
-test('a gateway of 0.7.0 gets the name of a mute in the path, and only that gateway', async () => {
-  world.answers.default = json({});
+test('a mute that the gateway rejects has its status', async () => {
+  world.answers.mutes = problem(400);
   const client = new Herald('http://gateway.test', {store: false});
   client.close();
 
-  // A page of another origin cannot read its 405.
-  for (world.answers.mutes of [problem(405), unreachable]) await client.mute('a/b', {workspace: 'acme'});
-
-  world.answers.mutes = problem(400);
   await assert.rejects(client.mute('a/b', {workspace: 'acme'}), {status: 400});
-
-  const [asParameter, inPath] = ['/inbox/mutes?about=a%2Fb&workspace=acme', '/inbox/mutes/a%2Fb?workspace=acme'];
-  assert.deepEqual(world.requests.map(({url}) => url.pathname + url.search), [asParameter, inPath, asParameter, inPath, asParameter]);
+  assert.deepEqual(world.requests.map(({url}) => url.pathname + url.search), ['/inbox/mutes?about=a%2Fb&workspace=acme']);
 });
 
 test('the closest entry of the catalogue decides whether a mute stops a kind', () => {

@@ -58,7 +58,7 @@ const databaseWith = (record) => ({open() {
 /**
  * Clicks one of Ana's notifications while the site is closed, and returns the worker's POST requests.
  *
- * @param {{data?: object, cookie?: string, responses?: (number|Error)[]}} setup `cookie`: whom it logs in.
+ * @param {{data?: object, cookie?: string, responses?: number[]}} setup `cookie`: whom it logs in.
  *   `responses`: of /push/read, before it succeeds.
  */
 async function click({data = {id: 7}, cookie, responses = []}) {
@@ -68,7 +68,6 @@ async function click({data = {id: 7}, cookie, responses = []}) {
     if (pathname !== '/herald/push/read') return Response.json({hello: {userId: cookie}}, {status: cookie ? 200 : 401});
 
     const status = responses.shift() ?? 204;
-    if (status instanceof Error) throw status;
     return new Response(null, {status});
   };
   const scope = {
@@ -100,11 +99,6 @@ test('a click on a digest of several marks nothing', async () => {
   assert.deepEqual(await click({data: {digest: {count: 2, first: 6, last: 7}}}), []);
 });
 
-test('a click is sent again after it has reached a node without the route', async () => {
-  const failedPreflight = new TypeError('failed to fetch');
-  assert.deepEqual(await click({cookie: 'bob', responses: [failedPreflight, 404]}), [bySecret, bySecret, bySecret]);
-});
-
 test('the worker gives up a click that the gateway keeps rejecting', async () => {
-  assert.equal((await click({cookie: 'bob', responses: Array(100).fill(404)})).length, 3);
+  assert.equal((await click({cookie: 'bob', responses: Array(100).fill(404)})).length, 1);
 });

@@ -1,5 +1,4 @@
 import {Herald} from 'herald-client';
-import {adapt} from 'herald-client/adapt';
 import {clientOptions} from '../token.js';
 
 /**
@@ -50,7 +49,7 @@ export class Link {
       this.#own = undefined;
     }
     if (owns) this.#own ??= {identity, herald: new Herald(src ?? '/ws', clientOptions(this.#element))};
-    const used = isConnected ? adapt(this.herald, () => this.follow()) : undefined;
+    const used = (isConnected && this.herald) || undefined;
     if (used !== this.#used) this.#changed(this.#used = used);
   }
 }

@@ -118,8 +118,7 @@ export class MuteList {
     const request = {unmuted: /** @type {Set<string>} */ (new Set())};
     this.#request = request;
 
-    // A gateway that knows no mutes has none.
-    const page = await this.#herald.mutes({after, limit: PAGE}).catch(({status}) => (status === 404 ? {mutes: [], next: null} : undefined));
+    const page = await this.#herald.mutes({after, limit: PAGE}).catch(() => undefined);
     if (request !== this.#request) return;
 
     this.#request = undefined;

@@ -7,7 +7,7 @@
  * @typedef {import('herald-client').Schedule} Schedule
  * @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, lockedChannels?: string[], ignoreMutes?: boolean, emailOnly?: boolean, channels?: string[], default?: Record<string, boolean>}} Kind
  *
- * @typedef {object} Options what the gateway can do; older releases lack the later fields
+ * @typedef {object} Options what the gateway can do
  * @property {string[]} channels
  * @property {Schedule[]} schedules
  * @property {string} timezone
@@ -25,7 +25,7 @@
  *
  * @typedef {object} Context
  * @property {Stored} [general] the general preferences, if the stored ones are a workspace's
- * @property {Options} [options] a gateway of release 0.6.0 has none
+ * @property {Options} [options] absent until the preferences have loaded
  * @property {Options} [generalOptions] those of `general`
  *
  * @typedef {object} Patch a JSON merge patch

@@ -20,7 +20,7 @@ const RESUBSCRIBE = 'preferences/resubscribe';
  * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
  * @property {Stored} preferences including the changes that are being saved
  * @property {import('./rules.js').Kind[]} kinds the catalogue
- * @property {import('./rules.js').Options} [options] what the gateway can do; absent with release 0.6.0
+ * @property {import('./rules.js').Options} [options] what the gateway can do; absent until the preferences have loaded
  * @property {string[]} channels those of each row: with `mobile` if the gateway has it
  * @property {import('./rules.js').Row[]} rows
  * @property {boolean} loaded
@@ -212,11 +212,7 @@ export class Store {
    * @returns {Change}
    */
   #ending(kind) {
-    if (!this.general) return {ends: {kind}};
-
-    // Release 0.9.0 rejects a kind beside a workspace, and makes no such unsubscribes.
-    const hasKinds = this.snapshot.preferences.unsubscribed?.some((pattern) => pattern !== ALL);
-    return {ends: {workspace: String(this.#workspace), ...(hasKinds && {kind})}};
+    return {ends: this.general ? {workspace: String(this.#workspace), kind} : {kind}};
   }
 
   /**
@@ -386,35 +382,15 @@ export class Store {
 
   /**
    * @param {AbortSignal} login
-   * @param {NonNullable<Change['ends']>} unsubscribe
-   */
-  async #end(login, unsubscribe) {
-    try {
-      await this.#send(login, RESUBSCRIBE, 'POST', unsubscribe);
-    } catch (error) {
-      // Up to release 0.8.0 there is no such route, and writing the switch restores nothing. During an update it is
-      // better to fail, because the next try may reach a newer node.
-      const {status = 404} = /** @type {{status?: number}} */ (error); // a rejected preflight has none
-      const newer = (this.general ?? this).snapshot.options?.workspacesChanged;
-      if (newer || ![404, 405].includes(status)) throw error;
-
-      // An unsubscribe survives its removal unless it is turned on first.
-      for (const email of [true, null]) await this.#send(login, this.#path, 'PATCH', {channels: {[unsubscribe.kind ?? ALL]: {email}}});
-    }
-  }
-
-  /**
-   * @param {AbortSignal} login
    * @param {Change} [change]
    * @returns {Promise<Partial<Snapshot>>}
    */
   async #exchange(login, change) {
-    if (change?.ends) await this.#end(login, change.ends);
+    if (change?.ends) await this.#send(login, RESUBSCRIBE, 'POST', change.ends);
 
     const frames = this.#frames;
     const patch = change?.patch && (change.flushed ? this.#flushedPatch() : change.patch(this.#stored));
-    const end = 'view' in this.#herald ? '' : '&'; // up to 0.6.0, a client appends its own query with another `?`
-    const document = await (patch ? this.#send(login, this.#path, 'PATCH', patch) : this.#send(login, `${this.#path}?include=options${end}`));
+    const document = await (patch ? this.#send(login, this.#path, 'PATCH', patch) : this.#send(login, `${this.#path}?include=options`));
     login.throwIfAborted();
 
     const stored = storedIn(document);

@@ -699,17 +699,11 @@ class Herald:
     def _set_mute(
         self, method: str, user_id: UserId, about: str | int, workspace: str | int | None
     ) -> None:
-        """Names the thing in the query, which proxies leave alone, or for 0.7.0 in the path."""
-        mutes = _path("users", user_id, "inbox", "mutes")
-        in_query = mutes + _search({"about": about, "workspace": workspace})
-        in_path = mutes + _path(about) + _search({"workspace": workspace})
+        """Names the thing in the query, which proxies leave alone."""
+        path = _path("users", user_id, "inbox", "mutes")
+        query = _search({"about": about, "workspace": workspace})
 
-        try:
-            self._transport.send(Call(method, in_query, always_found=True))
-        except HeraldError as error:
-            if error.status != 405:
-                raise
-            self._transport.send(Call(method, in_path, always_found=True))
+        self._transport.send(Call(method, path + query, always_found=True))
 
     def list_mutes(
         self,
@@ -854,10 +848,6 @@ class Herald:
             before="" if after is None and before is None else before,
             limit=100,
         ):
-            if q and "q" not in page:
-                detail = "the gateway ignored q; search needs a release after 0.5.0"
-                raise HeraldError("unexpected_response", detail, status=200)
-
             for item in page["items"]:
                 item.setdefault("read", item["id"] <= page["read"])
                 item.setdefault("archived", False)
@@ -916,12 +906,8 @@ class Herald:
         """
         check_fields(selection, list(schema.ReadSelection.__annotations__))
 
-        body: dict[str, Any] = dict(selection)
-        if "kind" in body:
-            body["kinds"] = with_kind(body.get("kinds"), body.pop("kind"))
-
         path = _path("users", user_id, "inbox", "read")
-        return cast(schema.Counts, self._send("POST", path, body))
+        return cast(schema.Counts, self._send("POST", path, dict(selection)))
 
     def mark_notifications(self, user_id: UserId, marks: schema.Marks) -> schema.Counts:
         """Marks specific notifications as read or unread, or moves them into or out of the archive.

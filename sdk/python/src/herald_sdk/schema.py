@@ -1067,7 +1067,7 @@ class Timeline(_Timeline, total=False):
     moreTopics: bool
     """Whether the user has more topics than `topics` lists."""
     summary: TimelineSummary
-    """The user's current situation, which is the same on every page. Older gateways don't send it.
+    """The user's current situation, which is the same on every page.
     """
     repairs: list[TimelineRepair]
     """The last 20 times that someone resubscribed the user or resent a notification, newest first.

@@ -910,17 +910,12 @@ var Herald = class {
   async unmute(userId, about, where = {}, options) {
     await this.#setMute("DELETE", userId, about, where, options);
   }
-  /** Names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path. */
+  /** Names the thing in the query, which proxies leave alone. */
   async #setMute(method, userId, about, where, options) {
     checkNames({ about });
     const { workspace } = this.#transport.checked(where, ["workspace"]);
-    const send = (target) => this.#transport.send({ method, path: target, alwaysFound: true, signal: this.#signalOf(options) });
-    try {
-      await send(path`/users/${userId}/inbox/mutes` + search({ about, workspace }));
-    } catch (error) {
-      if (!(error instanceof HeraldError) || error.status !== 405) throw error;
-      await send(path`/users/${userId}/inbox/mutes/${about}` + search({ workspace }));
-    }
+    const target = path`/users/${userId}/inbox/mutes` + search({ about, workspace });
+    await this.#transport.send({ method, path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /**
    * Lists the resources that a user has muted.
@@ -1015,7 +1010,6 @@ var Herald = class {
     const before = filter.before ?? (after == null ? "" : void 0);
     const query = { kind: kindsOf(filter), workspace, about, ref, unread, archived, after, before, q: q || void 0, limit: 100 };
     for await (const page of this.#pages(path`/users/${userId}/inbox`, query, options)) {
-      if (q && !page.q) throw new HeraldError("unexpected_response", "the gateway ignored q; search needs a release after 0.5.0", { status: 200 });
       yield* page.items.map((item) => ({ read: item.id <= page.read, archived: false, ...item }));
     }
   }
@@ -1055,7 +1049,7 @@ var Herald = class {
    */
   async markRead(userId, selection, options) {
     checkFilter(selection, ["upTo", "kind", "kinds", "workspace", "about", "ref", "shownKinds"]);
-    return this.#send("POST", path`/users/${userId}/inbox/read`, options, { ...selection, kind: void 0, kinds: kindsOf(selection) });
+    return this.#send("POST", path`/users/${userId}/inbox/read`, options, selection);
   }
   /**
    * Marks specific notifications as read or unread, or moves them into or out of the archive.

@@ -87,7 +87,6 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
      * `true` or `false`. If the client is offline, it sends the change when it reconnects.
      *
-     * @remarks A gateway older than 0.2 can only mark it and all older ones as read.
      * @param {number} id The notification's ID.
      * @param {{read?: boolean, archived?: boolean}} as
      * @returns {undefined}

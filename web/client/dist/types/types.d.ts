@@ -671,7 +671,7 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   Herald removes the oldest.
  */
 /**
- * When a user's notifications end. A gateway of release 0.2.0 says nothing about it.
+ * When a user's notifications end.
  *
  * @typedef {Pick<Hello, 'oldest'|'expiresIn'|'room'>} Lifetimes
  */

@@ -621,18 +621,13 @@ export class Herald {
     await this.#setMute('DELETE', userId, about, where, options);
   }
 
-  /** Names the thing in the query, which proxies leave alone. Release 0.7.0 takes it only in the path. */
+  /** Names the thing in the query, which proxies leave alone. */
   async #setMute(method: string, userId: UserId, about: Name, where: MuteOptions, options?: CallOptions): Promise<void> {
     checkNames({about});
     const {workspace} = this.#transport.checked(where, ['workspace']);
-    const send = (target: string) => this.#transport.send({method, path: target, alwaysFound: true, signal: this.#signalOf(options)});
+    const target = path`/users/${userId}/inbox/mutes` + search({about, workspace});
 
-    try {
-      await send(path`/users/${userId}/inbox/mutes` + search({about, workspace}));
-    } catch (error) {
-      if (!(error instanceof HeraldError) || error.status !== 405) throw error;
-      await send(path`/users/${userId}/inbox/mutes/${about}` + search({workspace}));
-    }
+    await this.#transport.send({method, path: target, alwaysFound: true, signal: this.#signalOf(options)});
   }
 
   /**
@@ -734,8 +729,7 @@ export class Herald {
     const {workspace, unread, archived, after, q, about, ref} = this.#transport.checked(filter, INBOX_FILTER);
     const before = filter.before ?? (after == null ? '' : undefined);
     const query = {kind: kindsOf(filter), workspace, about, ref, unread, archived, after, before, q: q || undefined, limit: 100};
-    for await (const page of this.#pages<{items: InboxItem[]; read: number; q?: string}>(path`/users/${userId}/inbox`, query, options)) {
-      if (q && !page.q) throw new HeraldError('unexpected_response', 'the gateway ignored q; search needs a release after 0.5.0', {status: 200});
+    for await (const page of this.#pages<{items: InboxItem[]; read: number}>(path`/users/${userId}/inbox`, query, options)) {
       yield* page.items.map((item) => ({read: item.id <= page.read, archived: false, ...item}));
     }
   }
@@ -779,7 +773,7 @@ export class Herald {
   async markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts> {
     checkFilter(selection, ['upTo', 'kind', 'kinds', 'workspace', 'about', 'ref', 'shownKinds']);
 
-    return this.#send('POST', path`/users/${userId}/inbox/read`, options, {...selection, kind: undefined, kinds: kindsOf(selection)});
+    return this.#send('POST', path`/users/${userId}/inbox/read`, options, selection);
   }
 
   /**

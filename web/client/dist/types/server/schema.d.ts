@@ -420,7 +420,7 @@ export interface Timeline {
     /** The user's next 20 scheduled notifications. */
     scheduled: TimelineScheduled[];
     /**
-     * The user's current situation, which is the same on every page. Older gateways don't send it.
+     * The user's current situation, which is the same on every page.
      */
     summary?: TimelineSummary;
     /**

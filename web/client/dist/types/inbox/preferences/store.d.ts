@@ -27,7 +27,7 @@ export type Snapshot = {
      */
     kinds: import('./rules.js').Kind[];
     /**
-     * what the gateway can do; absent with release 0.6.0
+     * what the gateway can do; absent until the preferences have loaded
      */
     options?: import('./rules.js').Options;
     /**
@@ -62,7 +62,7 @@ export type Snapshot = {
  * @typedef {object} Snapshot Each change makes a new object, so React can compare them.
  * @property {Stored} preferences including the changes that are being saved
  * @property {import('./rules.js').Kind[]} kinds the catalogue
- * @property {import('./rules.js').Options} [options] what the gateway can do; absent with release 0.6.0
+ * @property {import('./rules.js').Options} [options] what the gateway can do; absent until the preferences have loaded
  * @property {string[]} channels those of each row: with `mobile` if the gateway has it
  * @property {import('./rules.js').Row[]} rows
  * @property {boolean} loaded
