@@ -28,8 +28,10 @@ func everyRoute(s *scene) {
 	userRoutes(s, user)
 	logoutRoutes(s, user+"-logout")
 	sendingRoutes(s, user+"-flooded")
-	// `type` is another name of `kind`.
-	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{"publish.type"})
+	// `type` is another name of `kind`. The SDKs name a muted resource in the query, never in the path.
+	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{
+		"muteForUser", "muteForUser?workspace", "publish.type", "unmuteForUser", "unmuteForUser?workspace",
+	})
 }
 
 func notificationRoutes(s *scene, user string) {

@@ -603,7 +603,7 @@ test('a hidden page acknowledges what its listeners have got after a second', as
   await advance(999);
   assert.deepEqual(sent('ack'), []);
   await advance(1);
-  assert.deepEqual(sent('ack'), [{type: 'ack', upTo: 103}]);
+  assert.deepEqual(sent('ack'), [{type: 'ack', after: 100, upTo: 103, hidden: true}]);
 });
 
 test('a notification that comes late and was archived before is followed by its state', async () => {

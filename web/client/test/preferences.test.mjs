@@ -391,7 +391,7 @@ test('an unsubscribe ends although the page is hidden at once', async (t) => {
   t.after(() => delete globalThis.addEventListener);
 
   for (const [pattern, act, ending] of [
-    ['*', (store) => store.reset('*'), {workspace: 'acme'}],
+    ['*', (store) => store.reset('*'), {workspace: 'acme', kind: '*'}],
     ['tips', (store) => store.reset('tips'), {channels: {tips: {email: true}}}],
     ['tips', resumeEmail, {channels: {tips: {email: true}}}],
   ]) {
