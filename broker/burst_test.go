@@ -71,7 +71,7 @@ func TestRoomIsReservedForWhatWasStoredBefore(t *testing.T) {
 	_, err = boxes.Act(ctx, "u", "device", id, "yes")
 	expectEnoughRoom("an action", err)
 
-	_, err = boxes.Update(ctx, "u", id, []byte("1"))
+	_, _, err = boxes.UpdateMessage(ctx, "u", id, []byte("1"))
 	expectEnoughRoom("an edit", err)
 
 }

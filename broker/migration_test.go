@@ -24,7 +24,7 @@ func TestIntegrationAPublishAfterAReplacementIsWholeWhileItsSlotMigrates(t *test
 
 	// Redis runs the script only if all of its keys exist.
 	read := true
-	_, updateErr := b.Boxes().Update(ctx, "a", old[0].ID, []byte(`5`))
+	_, _, updateErr := b.Boxes().UpdateMessage(ctx, "a", old[0].ID, []byte(`5`))
 	_, markErr := b.Boxes().Apply(ctx, inbox.Change{UserID: "a", Kind: inbox.MarkEach, Marks: notify.MarkRequest{IDs: []notify.ID{old[1].ID}, Read: &read}})
 	if updateErr != nil || markErr != nil {
 		t.Fatal(updateErr, markErr)

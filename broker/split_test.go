@@ -120,7 +120,7 @@ func TestButtonsFromAnEditStayAndCanBeAnswered(t *testing.T) {
 	comment := eventOfKind("comment", 0, "1")
 
 	id := publish(t, b, comment, eventOfKind("approval", 0, "1"))[1].ID
-	if _, err := b.Boxes().Update(t.Context(), "u", id, []byte(withButtons)); err != nil {
+	if _, _, err := b.Boxes().UpdateMessage(t.Context(), "u", id, []byte(withButtons)); err != nil {
 		t.Fatal(err)
 	}
 

@@ -73,7 +73,7 @@ func trimmed(t *testing.T, rdb redis.UniversalClient) {
 	for i := range 10 * length {
 		d := draft("u", `1`)
 		d.CollapseKey = strconv.Itoa(i)
-		if n, err := b.Boxes().Update(t.Context(), "u", publish(t, b, d)[0].ID, []byte(`2`)); n != 2 || err != nil {
+		if n, _, err := b.Boxes().UpdateMessage(t.Context(), "u", publish(t, b, d)[0].ID, []byte(`2`)); n != 2 || err != nil {
 			t.Fatalf("revision %d, %v", n, err)
 		}
 	}

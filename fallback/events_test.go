@@ -102,7 +102,8 @@ func describeGroup(m delivery.Message) string {
 
 func (o *office) acknowledge(upTo notify.ID) {
 	o.Helper()
-	o.must(o.b.Boxes().Acknowledge(o.Context(), "alice", "token", upTo))
+	_, err := o.b.Boxes().AcknowledgeRange(o.Context(), "alice", "token", notify.Ack{UpTo: upTo})
+	o.must(err)
 }
 
 // dropNotes leaves only the ids in the list of a group's events.
@@ -267,7 +268,7 @@ var eventScenes = map[string]func(o *office){
 		o.comments(1)
 		mention, assignment := o.eventOf("mention", "m", inAnHour), o.eventOf("assignment", "a", inAnHour)
 		o.comments(7)
-		_, err := o.b.Boxes().Update(o.Context(), "alice", mention.id, []byte(`"edited"`))
+		_, _, err := o.b.Boxes().UpdateMessage(o.Context(), "alice", mention.id, []byte(`"edited"`))
 		o.must(err)
 		o.recall(assignment)
 		o.shows(assignment.entry, "")

@@ -198,13 +198,6 @@ type Hello struct {
 	Ticket       string `json:"ticket,omitempty"`  // lets this client return without other credentials, for ten minutes
 }
 
-// Frame returns h as JSON text.
-func (h Hello) Frame() []byte {
-	h.Type = "hello"
-	b, _ := json.Marshal(h) // strings and integers: cannot fail
-	return b
-}
-
 // TicketFrame returns the frame with a new resume ticket, which replaces that of hello.
 func TicketFrame(ticket string) []byte {
 	b, _ := json.Marshal(struct { // strings: cannot fail

@@ -180,7 +180,7 @@ func TestStoredFrame(t *testing.T) {
 
 func TestOwnFramesAreJSON(t *testing.T) {
 	for _, frame := range [][]byte{
-		Hello{UserID: "42"}.Frame(), GapFrame(1, 2), PongFrame(), ErrorFrame("a \"quoted\"\n\u2028 <b> thing"),
+		GapFrame(1, 2), PongFrame(), ErrorFrame("a \"quoted\"\n\u2028 <b> thing"),
 		ByeFrame(CloseDraining, 3120), ByeFrame(CloseRevoked, 0),
 	} {
 		if !json.Valid(frame) || !utf8.Valid(frame) {
@@ -371,12 +371,6 @@ func BenchmarkFrame(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			dst = AppendEphemeral(dst[:0], &d, 1764000001234)
-		}
-	})
-	b.Run("hello", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			Hello{UserID: "42", ConnectionID: "c", Last: 1764000000017, Ping: 25}.Frame()
 		}
 	})
 	frame := StoredHead + `1764000000018,"prev":1764000000017,"ts":1764000001234,` + string(AppendTail(nil, &d))

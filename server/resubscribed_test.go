@@ -61,7 +61,7 @@ func TestWhatWasMissedComesBeforeWhatIsNewer(t *testing.T) {
 	if _, err := h.Broker.Boxes().Recall(t.Context(), "42", recalled); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.Broker.Boxes().Update(t.Context(), "42", updated, []byte(`"updated"`)); err != nil {
+	if _, _, err := h.Broker.Boxes().UpdateMessage(t.Context(), "42", updated, []byte(`"updated"`)); err != nil {
 		t.Fatal(err)
 	}
 	redisDo("ACL", "SETUSER", "default", "+subscribe")

@@ -3,5 +3,4 @@ package sessions
 import "herald/internal/redis/redisx"
 
 // ErrUnavailable means that Redis did not respond in time, or rejected a command. Test for it with errors.Is.
-// It is the same error as broker.ErrUnavailable.
 var ErrUnavailable = redisx.ErrUnavailable

@@ -24,12 +24,6 @@ const (
 	ackSlack = time.Minute
 )
 
-// Acknowledge is AcknowledgeRange for everything up to an id.
-func (b *Boxes) Acknowledge(ctx context.Context, userID, device string, upTo notify.ID) error {
-	_, err := b.AcknowledgeRange(ctx, userID, device, notify.Ack{UpTo: upTo})
-	return err
-}
-
 // AcknowledgeRange records that a device of the user has these notifications, and when. It returns
 // ack.UpTo, or the user's newest id if that is lower: an ack never covers what is published later. Only
 // the acks of the 32 devices that are furthest are kept. It is safe to retry.

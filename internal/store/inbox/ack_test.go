@@ -60,7 +60,7 @@ func TestAnAckThat020StoredBeyondTheLogEndsAtItsTime(t *testing.T) {
 		rdb.HSet(t.Context(), b.keys.Acks("u"), "phone", fmt.Sprintf("%d %d %d;", far, far, ids[0]-far))
 		checkAcknowledged(t, b, ids[0], true)
 		checkAcknowledged(t, b, ids[1], false)
-		if err := b.Acknowledge(t.Context(), "u", "phone", ids[1]); err != nil {
+		if err := b.ackUpTo(t.Context(), "u", "phone", ids[1]); err != nil {
 			t.Fatal(err)
 		}
 		checkAcknowledged(t, b, ids[1], true)

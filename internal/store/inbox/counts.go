@@ -17,15 +17,11 @@ type Counts struct {
 	About map[string]int `json:"about,omitzero"` // of the selected ones, by the things that CountThings was given; else nil
 }
 
-// Counts counts the user's unread notifications. It reads no entry that the index already has.
+// CountThings counts the user's unread notifications, also by the names of some things. It reads no entry that the
+// index already has.
 //
 // The index may list removed entries, and a renumbered log has no marks for them. They can only make the
 // total too high, so the counts are exact if the total is that of the State.
-func (b *Boxes) Counts(ctx context.Context, userID string, sel *notify.Selection) (Counts, error) {
-	return b.CountThings(ctx, userID, sel, nil)
-}
-
-// CountThings is Boxes.Counts, and also counts by the names of some things.
 func (b *Boxes) CountThings(ctx context.Context, userID string, sel *notify.Selection, abouts []string) (Counts, error) {
 	fresh := false
 	for try := 1; ; try++ {

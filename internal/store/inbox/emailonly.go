@@ -37,7 +37,7 @@ func (b *Boxes) StoredAfter(ctx context.Context, userID string, after notify.ID,
 	return s.page(ctx, cursor{from: after + 1}, limit, bytes)
 }
 
-// StoredBefore is like Before, but includes email-only notifications.
+// StoredBefore is like StoredAfter for the entries before an id, newest first.
 func (b *Boxes) StoredBefore(ctx context.Context, userID string, before notify.ID, limit, bytes int) (Page, error) {
 	s := snapshot{b: b, userID: userID, noBells: true}
 

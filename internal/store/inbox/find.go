@@ -188,7 +188,7 @@ func (b *Boxes) RecallItem(ctx context.Context, userID string, id notify.ID) (fo
 	return found, err
 }
 
-// Edit is like Boxes.Update, but for a Match.
+// Edit is like Boxes.UpdateMessage, but for a Match.
 func (b *Boxes) Edit(ctx context.Context, userID string, m Match, message []byte) (found bool, _ error) {
 	reply, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: m.ID, message: string(message), isCopy: m.Event})
 

@@ -50,20 +50,9 @@ type Group struct {
 	Events    []*GroupEvent // oldest first; none if the item only counts forgotten ones
 	Forgotten int           // how many further events it counts
 
-	forgottenKinds []string  // see headerOf in earlier.lua
-	soonest        notify.ID // likewise
+	forgottenKinds []string // see headerOf in earlier.lua
 	runs           []eventRun
 	members        []string // of the sorts GROUP and PLANS
-}
-
-// GroupOf returns a group that is known only by its item.
-func GroupOf(n Newest) *Group {
-	g := &Group{Newest: n}
-	if n.ID != 0 {
-		g.Events = []*GroupEvent{{Notification: n.Notification, ID: n.ID, ReceiptID: n.ID, Recent: true}}
-	}
-
-	return g
 }
 
 // Owes reports whether an event's fallback may still need a message on a channel.
@@ -132,16 +121,6 @@ func (b *Boxes) FollowGroup(ctx context.Context, userID string, planner notify.I
 	return g, nil
 }
 
-// Follow is FollowGroup for a caller that does not judge events. It finds the item only for the group's soonest fallback.
-func (b *Boxes) Follow(ctx context.Context, userID string, first notify.ID) (Newest, error) {
-	g, err := b.FollowGroup(ctx, userID, first)
-	if first != g.soonest && (g.soonest != 0 || g.Plans.Superseded(first)) {
-		return Newest{}, err
-	}
-
-	return g.Newest, err
-}
-
 // ParseGroup reads the reply of groupview.lua. asked is the event that Newest.FirstAcked is about.
 func ParseGroup(reply []string, asked notify.ID) *Group {
 	if len(reply) == 0 {
@@ -157,7 +136,7 @@ func ParseGroup(reply []string, asked notify.ID) *Group {
 	g.Notification = Notification{JSON: item[0], Read: item[1] == "1", Archived: item[2] == "1", Seen: item[3] == "1"}
 	g.TTL = time.Duration(idIn(item[4])) * time.Millisecond
 	g.ID, _, _ = notify.ParseStored(g.JSON)
-	g.Plans = parsePlans(g.ID, members)
+	g.Plans = parsePlans(members)
 	g.runs = parseRuns(members)
 
 	last, details := idIn(item[5]), item[6:]
@@ -197,9 +176,9 @@ func ParseGroup(reply []string, asked notify.ID) *Group {
 	return g
 }
 
-var headerPattern = regexp.MustCompile(`^h\d+ (\S+) (\d+)`)
+var headerPattern = regexp.MustCompile(`^h\d+ (\S+) \d+`)
 
-// readHistory takes the two words before the events from the member 'h', and returns that member. Without one the group
+// readHistory takes the forgotten kinds from the member 'h', and returns that member. Without one the group
 // holds only the event that its item shows.
 func (g *Group) readHistory(members []string) string {
 	i := slices.IndexFunc(members, func(member string) bool { return strings.HasPrefix(member, "h") })
@@ -208,7 +187,7 @@ func (g *Group) readHistory(members []string) string {
 	}
 
 	if header := headerPattern.FindStringSubmatch(members[i]); header != nil {
-		g.forgottenKinds, g.soonest = strings.Split(header[1], "/"), idIn(header[2])
+		g.forgottenKinds = strings.Split(header[1], "/")
 	}
 
 	return members[i]

@@ -27,7 +27,7 @@ func changeFive(t *testing.T, b *node) []notify.ID {
 	nextTime(t, b.rdb)
 	mark(t, b, "u", ids[:1], new(true), nil)
 	mark(t, b, "u", ids[1:2], nil, new(true))
-	if _, err := b.Update(t.Context(), "u", ids[2], []byte(`"edited"`)); err != nil {
+	if _, err := b.update(t.Context(), "u", ids[2], []byte(`"edited"`)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := b.Recall(t.Context(), "u", ids[3]); err != nil {
@@ -118,7 +118,7 @@ func TestSweepRemovesOutlivedMessages(t *testing.T) {
 	b := newNode(rdb, broker.Options{Budget: patience})
 	changeFive(t, b)
 	clock.Set(6 * day)
-	if _, err := b.Update(t.Context(), "u", fill(t, b, "u", 1)[0], []byte(`6`)); err != nil {
+	if _, err := b.update(t.Context(), "u", fill(t, b, "u", 1)[0], []byte(`6`)); err != nil {
 		t.Fatal(err)
 	}
 	clock.Set(8 * day)

@@ -33,7 +33,7 @@ func TestLargeMessagesMakeShortPages(t *testing.T) {
 		t.Errorf("pages of %v items, want %v", sizes, want)
 	}
 	for _, r := range receipts {
-		if _, err := b.Update(t.Context(), "u", r.ID, large.Message); err != nil {
+		if _, err := b.update(t.Context(), "u", r.ID, large.Message); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -73,16 +73,6 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 	return a, nil
 }
 
-// TrimmedUpTo returns the id of a user's newest notification that is Trimmed, 0 if none is known.
-func (b *Boxes) TrimmedUpTo(ctx context.Context, userID string) (notify.ID, error) {
-	id, why, err := b.DroppedUpTo(ctx, userID)
-	if why != Trimmed {
-		return 0, err
-	}
-
-	return id, nil
-}
-
 // DroppedUpTo returns the newest id that a user's log has lost to its length or age, and why; 0 and "" if none is
 // known. Older ones may have been spared.
 func (b *Boxes) DroppedUpTo(ctx context.Context, userID string) (notify.ID, Missing, error) {

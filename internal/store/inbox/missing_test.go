@@ -96,7 +96,11 @@ func TestWhyANotificationIsMissing(t *testing.T) {
 	}
 	want("emptied", id, inbox.Trimmed)
 	for user, upTo := range map[string]notify.ID{"emptied": id, "recalled": 0, "nobody": 0} {
-		if got, err := b.TrimmedUpTo(t.Context(), user); got != upTo || err != nil {
+		got, why, err := b.DroppedUpTo(t.Context(), user)
+		if why != inbox.Trimmed {
+			got = 0
+		}
+		if got != upTo || err != nil {
 			t.Errorf("%s is trimmed up to %d, want %d: %v", user, got, upTo, err)
 		}
 	}

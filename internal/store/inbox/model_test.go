@@ -269,7 +269,7 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			m.Recall(id)
 		}
 	case 9:
-		_, err := b.Update(t.Context(), user, id, []byte(text))
+		_, err := b.update(t.Context(), user, id, []byte(text))
 		check(err)
 		if e := m.Find(id, pass(0)); e != nil {
 			e.Text = text

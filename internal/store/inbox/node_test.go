@@ -77,3 +77,17 @@ func (n *node) seenUpTo(ctx context.Context, user string, id notify.ID) (inbox.S
 func (n *node) markEach(ctx context.Context, user, device string, m notify.MarkRequest) (inbox.State, error) {
 	return n.Apply(ctx, inbox.Change{UserID: user, Device: device, Kind: inbox.MarkEach, Marks: m})
 }
+
+func (n *node) ackUpTo(ctx context.Context, user, device string, id notify.ID) error {
+	_, err := n.AcknowledgeRange(ctx, user, device, notify.Ack{UpTo: id})
+	return err
+}
+
+func (n *node) update(ctx context.Context, user string, id notify.ID, message []byte) (revision int, err error) {
+	revision, _, err = n.UpdateMessage(ctx, user, id, message)
+	return revision, err
+}
+
+func (n *node) counts(ctx context.Context, user string, sel *notify.Selection) (inbox.Counts, error) {
+	return n.CountThings(ctx, user, sel, nil)
+}

@@ -41,12 +41,6 @@ func (b *Boxes) After(ctx context.Context, userID string, after notify.ID, limit
 	return page, nil
 }
 
-// Before is After for the entries before an id, newest first.
-func (b *Boxes) Before(ctx context.Context, userID string, before notify.ID, limit, bytes int) (Page, error) {
-	s := snapshot{b: b, userID: userID}
-	return s.page(ctx, cursor{from: max(before-1, 0), backward: true}, limit, bytes)
-}
-
 // page reads at most limit entries from a cursor on, until their frames have so many bytes.
 func (s *snapshot) page(ctx context.Context, c cursor, limit, bytes int) (page Page, err error) {
 	left := min(limit, MaxPage)

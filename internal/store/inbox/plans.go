@@ -16,7 +16,6 @@ type Plans struct {
 	Planners []notify.ID        // oldest first; their fallbacks may have ended
 	Waiting  map[string]Waiting // by channel
 
-	item      notify.ID
 	overtaken []notify.ID                    // planners whose fallback was not yet due when the next came
 	urgent    map[notify.Urgency][]notify.ID // the last events with each urgency but low
 	sent      map[string]lastMessage         // by channel
@@ -31,8 +30,8 @@ type Waiting struct {
 type lastMessage struct{ planner, item notify.ID }
 
 // parsePlans reads the members of the sorts GROUP and PLANS.
-func parsePlans(item notify.ID, members []string) Plans {
-	p := Plans{item: item, Waiting: map[string]Waiting{}, urgent: map[notify.Urgency][]notify.ID{}, sent: map[string]lastMessage{}}
+func parsePlans(members []string) Plans {
+	p := Plans{Waiting: map[string]Waiting{}, urgent: map[notify.Urgency][]notify.ID{}, sent: map[string]lastMessage{}}
 	last := append(idsAfter("f", members), 0)[0]
 	p.Origin, p.overtaken = GroupOrigin(members), idsAfter("1o", members)
 	if last != 0 { // a recall by release 0.4.0 leaves later planners behind
@@ -61,7 +60,7 @@ func (b *Boxes) Plans(ctx context.Context, userID string, item notify.ID) (Plans
 	if origin := GroupOrigin(members); origin != 0 {
 		more, err = b.changesIn(ctx, userID, scores(sortPlans, origin, origin))
 	}
-	return parsePlans(item, append(members, more...)), err
+	return parsePlans(append(members, more...)), err
 }
 
 // Superseded reports whether a later event has planned a fallback too.
@@ -69,28 +68,10 @@ func (p Plans) Superseded(planner notify.ID) bool {
 	return len(p.Planners) > 0 && planner < p.Planners[len(p.Planners)-1]
 }
 
-// UpTo returns an item that counts all the events that rely on a planner's fallback.
-func (p Plans) UpTo(planner notify.ID) notify.ID {
-	if i := slices.IndexFunc(p.Planners, func(id notify.ID) bool { return id > planner }); i >= 0 {
-		return p.Planners[i]
-	}
-	return p.item
-}
-
 // Sent reports whether the last message on a channel was the planner's. The planner of a digest is 0.
 func (p Plans) Sent(planner notify.ID, channel string) bool {
 	last, ok := p.sent[channel]
 	return ok && last.planner == planner
-}
-
-// Covered reports whether another's message on a channel has made the planner's needless. The planner of a digest
-// is 0.
-func (p Plans) Covered(planner notify.ID, channel string) bool {
-	last, ok := p.sent[channel]
-	if planner == 0 {
-		return ok && last.planner != 0 && last.item >= p.item
-	}
-	return ok && last.planner != planner && last.item >= p.UpTo(planner)
 }
 
 // Urgency returns the higher of own and the urgencies of the events from since on that no message on the channel has
@@ -167,21 +148,15 @@ func (b *Boxes) UnlockGroup(ctx context.Context, m GroupMessage) error {
 	return err
 }
 
-// EndGroup records that a message about an item was sent, or with item 0 that none will be.
-func (b *Boxes) EndGroup(ctx context.Context, m GroupMessage, item notify.ID) error {
-	_, err := b.progress(ctx, m, "end", m.Holder, item)
-	return err
-}
-
 // Ending is what has come of some events of a group on a channel.
 type Ending struct {
-	UpTo   notify.ID   // as the item of EndGroup
+	UpTo   notify.ID   // the item that the message was about; 0 if none will be sent
 	Window notify.ID   // of the digest that has listed them, if any
 	Ended  []notify.ID // are no longer owed
 	Passed []notify.ID // were left out of the message, so they stay as they are whatever UpTo says
 }
 
-// EndEvents is EndGroup that also notes the events.
+// EndEvents records that a message was sent, or that none will be, and notes the events.
 func (b *Boxes) EndEvents(ctx context.Context, m GroupMessage, e Ending) error {
 	op := b.progressOperation(m, "end", m.Holder, e.UpTo)
 	op.ended, op.passed = e.Ended, e.Passed

@@ -38,7 +38,7 @@ func TestARecallDuringAResumeDoesNotUndoAnUpdate(t *testing.T) {
 		reader, writer, h := readerAndWriter(t, rdb)
 		ids := fill(t, writer, "u", 4)
 		for _, id := range ids[1:3] {
-			if revision, err := writer.Update(t.Context(), "u", id, []byte(`"new"`)); err != nil || revision != 2 {
+			if revision, err := writer.update(t.Context(), "u", id, []byte(`"new"`)); err != nil || revision != 2 {
 				t.Fatal(revision, err)
 			}
 		}

@@ -128,7 +128,7 @@ func randomRecalls(t *testing.T, b *node) {
 		}
 		wantItems(t, b, "u", events)
 		kind := itemOf(events).Kind
-		c, err := b.Counts(t.Context(), "u", nil)
+		c, err := b.counts(t.Context(), "u", nil)
 		if err != nil || c.Unread != 1 || kind == "" && len(c.Kinds) > 0 || kind != "" && (c.Kinds[kind] != 1 || len(shownItems(t, b, "u", inbox.Filter{Kind: kind})) != 1) {
 			t.Fatalf("an item of the kind %q is not listed, or counted as %+v; %v", kind, c, err)
 		}
@@ -216,7 +216,7 @@ func replacedEvents(t *testing.T, b *node) {
 	update := func(message string) {
 		t.Helper()
 		events[0].Message = []byte(message)
-		if rev, err := b.Update(ctx, "old", events[0].id, events[0].Message); err != nil || rev == 0 {
+		if rev, err := b.update(ctx, "old", events[0].id, events[0].Message); err != nil || rev == 0 {
 			t.Fatal(rev, err)
 		}
 	}
@@ -284,7 +284,7 @@ func TestIntegrationARecallCompletesWhileItsSlotMigrates(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := publish(t, b, d, d, d)[1].ID // the only mark is now about a trimmed entry
-	if _, err := b.Update(ctx, user, id, []byte(`2`)); err != nil {
+	if _, err := b.update(ctx, user, id, []byte(`2`)); err != nil {
 		t.Fatal(err)
 	}
 	b.rdb.HSet(ctx, b.keys.Presence(user), "node", "1 1")

@@ -77,9 +77,9 @@ func receipts[C redis.UniversalClient](t *testing.T, rdb C) {
 		act(err)
 	}
 	check(0, "")
-	act(b.Acknowledge(t.Context(), "u", "phone", ids[1]))
-	act(b.Acknowledge(t.Context(), "u", "phone", ids[4]))
-	act(b.Acknowledge(t.Context(), "u", "laptop", ids[0]))
+	act(b.ackUpTo(t.Context(), "u", "phone", ids[1]))
+	act(b.ackUpTo(t.Context(), "u", "phone", ids[4]))
+	act(b.ackUpTo(t.Context(), "u", "laptop", ids[0]))
 	check(0, "laptop acknowledged, phone acknowledged")
 	check(4, "phone acknowledged")
 	check(5, "")
@@ -115,7 +115,7 @@ func TestAReceiptHasTheTimes(t *testing.T) {
 			if i == len(ids) {
 				break
 			}
-			if err := b.Acknowledge(t.Context(), "u", "phone", ids[i]); err != nil {
+			if err := b.ackUpTo(t.Context(), "u", "phone", ids[i]); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := b.readUpTo(t.Context(), "u", "phone", ids[i]); err != nil {
@@ -148,7 +148,7 @@ func TestReceiptsTakeFewBytes(t *testing.T) {
 		if i >= 50 {
 			device = "phone"
 		}
-		if err := b.Acknowledge(t.Context(), "u", device, id); err != nil {
+		if err := b.ackUpTo(t.Context(), "u", device, id); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := b.readUpTo(t.Context(), "u", device, id); err != nil {

@@ -29,7 +29,7 @@ func TestSearchContinuesAfterItsBound(t *testing.T) {
 
 		want := []notify.ID{receipts[0].ID, receipts[len(receipts)-1].ID}
 		for _, id := range want {
-			if _, err := b.Update(t.Context(), "u", id, []byte(`"A needle"`)); err != nil {
+			if _, err := b.update(t.Context(), "u", id, []byte(`"A needle"`)); err != nil {
 				t.Fatal(err)
 			}
 		}

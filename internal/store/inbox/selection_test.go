@@ -104,7 +104,7 @@ func (m *spacesModel) checkCounts() {
 			}
 		}
 	}
-	if got, err := m.b.Counts(m.t.Context(), "u", sel); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := m.b.counts(m.t.Context(), "u", sel); err != nil || !reflect.DeepEqual(got, want) {
 		m.t.Fatalf("counts of %+v: %+v, %v; want %+v", sel, got, err, want)
 	}
 }
@@ -163,7 +163,7 @@ func playSpaces(t *testing.T, rdb *redis.Client, steps int, at func(ahead time.D
 				m.Recall(id)
 			}
 		case n < 62:
-			m.must(m.b.Update(t.Context(), "u", id, []byte(`"new"`)))
+			m.must(m.b.update(t.Context(), "u", id, []byte(`"new"`)))
 		case n < 67:
 			ahead += time.Duration(1+m.rng.IntN(3)) * day
 			m.now = at(ahead)
@@ -205,7 +205,7 @@ func inWorkspace(workspace string, n int) []notify.Draft {
 
 func wantWorkspaces(t *testing.T, b *node, want map[string]int) {
 	t.Helper()
-	if c, err := b.Counts(t.Context(), "u", nil); err != nil || !reflect.DeepEqual(c.Workspaces, want) {
+	if c, err := b.counts(t.Context(), "u", nil); err != nil || !reflect.DeepEqual(c.Workspaces, want) {
 		t.Fatalf("%+v, %v; want %v", c, err, want)
 	}
 }

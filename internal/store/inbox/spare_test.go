@@ -49,7 +49,7 @@ func expectSpared(t *testing.T, b *node, mention notify.ID) {
 	}
 
 	state, _ := b.State(t.Context(), "ana")
-	counts, _ := b.Counts(t.Context(), "ana", nil)
+	counts, _ := b.counts(t.Context(), "ana", nil)
 	if ids[0] != mention || gaps != 1 || state.Unread != len(ids) || counts.Unread != len(ids) || counts.Kinds["mention"] != 1 {
 		t.Fatalf("%d items from %d with %d gaps, for the mention %d: %+v, %+v", len(ids), ids[0], gaps, mention, state, counts)
 	}
@@ -142,7 +142,7 @@ func TestTrimmedGroupsLeaveNothingBehindAMention(t *testing.T) {
 		d.TTL = day
 		id := publish(t, b, d, d)[1].ID
 
-		_, _ = b.Update(t.Context(), "ana", id, []byte("2"))
+		_, _ = b.update(t.Context(), "ana", id, []byte("2"))
 		_ = b.Reached(t.Context(), "ana", id, inbox.Delivery{Channel: "email", Outcome: inbox.DeliverySent})
 	}
 

@@ -69,16 +69,9 @@ func (b *Boxes) readState(operation string, v []string) (State, error) {
 	}, nil
 }
 
-// Update replaces the message of a notification, and tells the user's devices. message is one
+// UpdateMessage replaces the message of a notification, and tells the user's devices. message is one
 // JSON value. It returns the notification's new revision: 2 after the first update, 0 if there is
-// no such notification.
-func (b *Boxes) Update(ctx context.Context, userID string, id notify.ID, message []byte) (revision int, err error) {
-	revision, _, err = b.UpdateMessage(ctx, userID, id, message)
-
-	return revision, err
-}
-
-// UpdateMessage is Update that also returns the notification's emailId, or "".
+// no such notification. emailID is the notification's emailId, or "".
 func (b *Boxes) UpdateMessage(ctx context.Context, userID string, id notify.ID, message []byte) (revision int, emailID string, _ error) {
 	v, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: id, message: string(message)})
 	if err != nil || len(v) < 2 {

@@ -29,7 +29,7 @@ func TestAnUpdateChangesOnlyTheMessageAndTheRevision(t *testing.T) {
 		_, ts, _ := strings.Cut(head, notify.StoredTS)
 		for rev := 2; rev <= 3; rev++ {
 			message := fmt.Sprintf(`{"rev":1,"message": "\ud800 %d"}`, rev)
-			if got, err := b.Update(t.Context(), "u", id, []byte(message)); got != rev || err != nil {
+			if got, err := b.update(t.Context(), "u", id, []byte(message)); got != rev || err != nil {
 				t.Fatalf("revision %d, %v; want %d", got, err, rev)
 			}
 			rest := `,"expiresAt":` + details + message + "}"
