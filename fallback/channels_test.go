@@ -54,16 +54,19 @@ func TestAChannelIsTreatedByItsSpec(t *testing.T) {
 		"not named":          {channel: fixed{pager, sent}, entry: "1a30 f:7", counted: unreached},
 		"queued":             {channel: fixed{digest, sent}, entry: "1a00+digest f:7", recorded: "digest waiting", counted: "digest_sent"},
 		"queued, no one":     {channel: fixed{digest, nil}, entry: "1a00+digest f:7", recorded: "digest expired", counted: unreached},
-		"queued and quiet":   {channel: fixed{digest, sent}, entry: "1a00+digest f:7", quiet: true, later: "1a00+digest f:7 ", recorded: "digest quiet"},
+		"queued and quiet":   {channel: fixed{digest, sent}, entry: "1a00+digest f:7", quiet: true, later: "postponed 1a00+digest <id> ", recorded: "digest quiet"},
 		"of a later release": {channel: fixed{pager, sent}, entry: "1a00+pager+fax f:7", later: "1a00+pager f:7 1a00+fax <id> "},
 		"only of another":    {channel: fixed{pager, sent}, entry: "1a00+fax f:7", later: "1a00+fax f:7"},
 	} {
 		w := newWorld(t, 7)
 		w.quiet.Store(c.quiet)
-		f := w.nodeWith(Deps{Broker: w.b, Mark: w.mark, Channels: []delivery.Channel{c.channel}})
+		f := w.nodeWith(Deps{Broker: w.b, Mark: w.mark, QuietUntil: w.quietUntil, Channels: []delivery.Channel{c.channel}})
 		var later, recorded, counted string
 		for _, next := range f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: c.entry}) {
 			later += next.Text
+		}
+		for _, e := range takePostponed(t, f) {
+			later += "postponed " + e.Text
 		}
 		for _, d := range w.deliveries("alice", 7) {
 			recorded += d.Channel + " " + string(d.Outcome)
@@ -107,7 +110,7 @@ func TestARegisteredChannelIsSentAndErasedFromEveryQueue(t *testing.T) {
 			added := keys.Add(t.Context(), rdb, []delayed.Addition{{UserID: "alice", Text: "entry", Delay: time.Hour, Lane: lane}})
 			list, _ := keys.In(lane).Of(t.Context(), rdb, "alice", time.Hour)
 			before := rdb.LLen(t.Context(), list).Val()
-			if err := errors.Join(added[0], f.Forget(t.Context(), "alice")); err != nil || before != 1 || rdb.LLen(t.Context(), list).Val() != 0 {
+			if err := errors.Join(added[0], f.ForgetTraced(t.Context(), "alice", everywhere)); err != nil || before != 1 || rdb.LLen(t.Context(), list).Val() != 0 {
 				t.Errorf("%d entries of lane %q were not forgotten: %v", before, lane, err)
 			}
 		}

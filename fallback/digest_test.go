@@ -80,7 +80,13 @@ func newOffice(t *testing.T, rdb redis.UniversalClient) *office {
 			drafts[i].Quiet = o.quiet && drafts[i].Urgency != notify.UrgencyHigh
 		}
 	}
-	o.f = New(rdb, Deps{Broker: o.b, Mark: mark, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
+	until := func(context.Context, string) (end time.Time) {
+		if o.quiet {
+			end = time.Now().Add(time.Hour)
+		}
+		return end
+	}
+	o.f = New(rdb, Deps{Broker: o.b, Mark: mark, QuietUntil: until, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
 	return o
 }
 

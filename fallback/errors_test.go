@@ -14,7 +14,7 @@ func TestForgetWithoutRedisFailsWithErrUnavailable(t *testing.T) {
 	rdb := redistest.Start(t).Client()
 	_ = rdb.Close()
 
-	err := New(rdb, Deps{Broker: broker.New(rdb, broker.Options{})}, Options{}).Forget(t.Context(), "ana")
+	err := New(rdb, Deps{Broker: broker.New(rdb, broker.Options{})}, Options{}).ForgetTraced(t.Context(), "ana", everywhere)
 	if !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}

@@ -64,8 +64,7 @@ type Deps struct {
 	Channels []delivery.Channel
 	// Mark applies the user's preferences as they are now. nil: every user wants everything.
 	Mark func(ctx context.Context, drafts []notify.Draft)
-	// QuietUntil returns when the quiet hours that Mark finds end, zero outside them. With Mark and without
-	// QuietUntil, a postponed message is checked every 15 minutes instead.
+	// QuietUntil returns when the quiet hours that Mark finds end, zero outside them. It must be set with Mark.
 	QuietUntil func(ctx context.Context, userID string) time.Time
 	// Zone returns the time zone of the quiet hours that Mark finds, or nil if there is none. Optional.
 	Zone func(ctx context.Context, userID string) (*time.Location, error)
@@ -234,12 +233,8 @@ func (f *Fallback) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Forget removes what waits for a user. It fails with redisx.ErrUnavailable.
-func (f *Fallback) Forget(ctx context.Context, userID string) error {
-	return f.ForgetTraced(ctx, userID, delayed.Trace{Spans: delayed.Since(0), Stored: true})
-}
-
-// ForgetTraced is Forget that searches only where the user's notifications can have left something.
+// ForgetTraced removes what waits for a user. It searches only where the user's notifications can have left something.
+// It fails with redisx.ErrUnavailable.
 func (f *Fallback) ForgetTraced(ctx context.Context, userID string, where delayed.Trace) (err error) {
 	if f == nil {
 		return nil

@@ -171,8 +171,36 @@ func (w *world) expectReceipt(userID string, number int, want ...string) {
 }
 
 func (w *world) deps() Deps {
-	return Deps{Broker: w.b, Channels: []delivery.Channel{push.NewChannel(w.push, nil), w.event}, Mark: w.mark}
+	return Deps{Broker: w.b, Channels: []delivery.Channel{push.NewChannel(w.push, nil), w.event}, Mark: w.mark, QuietUntil: w.quietUntil}
 }
+
+func (w *world) quietUntil(context.Context, string) time.Time {
+	if !w.quiet.Load() {
+		return time.Time{}
+	}
+
+	return time.Now().Add(time.Hour)
+}
+
+// takePostponed removes alice's entries that wait for the end of quiet hours, and returns them.
+func takePostponed(t *testing.T, f *Fallback) (entries []delayed.Entry) {
+	t.Helper()
+
+	members, err := f.rdb.ZPopMin(t.Context(), f.postponed[delivery.MainPartition].key("alice"), 100).Result()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, member := range members {
+		_, it := delivery.ParsePostponed("alice", fmt.Sprint(member.Member))
+		entries = append(entries, it.Entry)
+	}
+
+	return entries
+}
+
+// everywhere makes ForgetTraced search all queues.
+var everywhere = delayed.Trace{Spans: delayed.Since(0), Stored: true}
 
 // node returns a Fallback that does not run.
 func (w *world) node() *Fallback { return w.nodeWith(w.deps()) }
@@ -292,16 +320,17 @@ func TestABusyPushServiceAndQuietHoursDelayIt(t *testing.T) {
 	}
 	w.quiet.Store(true)
 	add("alice", "1a10 f:8")
-	later(2)
+	postponed := f.postponed[delivery.MainPartition].key("alice")
+	await.True(t, "the entry to be postponed", func() bool { return rdb.ZCard(t.Context(), postponed).Val() == 1 })
 	if len(w.sent) > 0 {
 		t.Errorf("sent in quiet hours: %s", <-w.sent)
 	}
 	add("alice", "1a10 f:8")
-	if err := f.Forget(t.Context(), "alice"); err != nil {
+	w.must(nil, w.b.Boxes().Erase(t.Context(), "alice"))
+	if err := f.ForgetTraced(t.Context(), "alice", everywhere); err != nil {
 		t.Error(err)
 	}
 	later(0)
-	w.must(nil, w.b.Boxes().Erase(t.Context(), "alice"))
 	await.True(t, "nothing to be left", func() bool {
 		return !slices.ContainsFunc(rdb.Keys(t.Context(), "*").Val(), func(key string) bool { return !strings.HasSuffix(key, ":served") })
 	})
@@ -309,19 +338,22 @@ func TestABusyPushServiceAndQuietHoursDelayIt(t *testing.T) {
 
 // Quiet hours are about the user's devices. What is muted is not for the backend either.
 func TestPreferencesApplyToTheBackend(t *testing.T) {
-	handle := func(mark notify.Draft) ([]delayed.Next, stats) {
+	handle := func(mark notify.Draft) ([]delayed.Entry, stats) {
 		w := newWorld(t, 7)
 		w.mark = func(_ context.Context, drafts []notify.Draft) {
 			drafts[0].Skip, drafts[0].Quiet = mark.Skip, mark.Quiet
 		}
 		f := w.node()
-		return f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a30 f:7"}), statsOf(f)
+		if next := f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a30 f:7"}); len(next) > 0 {
+			t.Errorf("the entry goes on as %q", next)
+		}
+		return takePostponed(t, f), statsOf(f)
 	}
-	if later, got := handle(notify.Draft{Quiet: true}); len(later) != 1 || !strings.HasPrefix(later[0].Text, "1a10 f:7") || got != (stats{Told: 1}) {
-		t.Errorf("in quiet hours %+v, and later %q", got, later)
+	if later, got := handle(notify.Draft{Quiet: true}); len(later) != 1 || !strings.HasPrefix(later[0].Text, "1a10 ") || got != (stats{Told: 1}) {
+		t.Errorf("in quiet hours %+v, and later %+v", got, later)
 	}
 	if later, got := handle(notify.Draft{Skip: notify.SkipMuted}); len(later) > 0 || got != (stats{Needless: 1}) {
-		t.Errorf("muted: %+v, and later %q", got, later)
+		t.Errorf("muted: %+v, and later %+v", got, later)
 	}
 }
 
@@ -346,7 +378,7 @@ func TestEachBusyPushServiceGetsAnotherAttempt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.must(nil, f.Forget(t.Context(), "alice")) // or the entries would queue up behind themselves
+	w.must(nil, f.ForgetTraced(t.Context(), "alice", everywhere)) // or the entries would queue up behind themselves
 	for _, e := range slices.Backward(queued) {
 		w.node().handle(t.Context(), e)
 	}

@@ -58,6 +58,9 @@ func (o *office) sends(e delayed.Entry, want ...string) delayed.Entry {
 	if !slices.Equal(got, want) {
 		o.Fatalf("%q has sent %q, want %q", e.Text, got, want)
 	}
+	if postponed := takePostponed(o.T, o.f); len(postponed) > 0 {
+		return postponed[0]
+	}
 	e.Text = next[0].Text
 	return e
 }

@@ -28,7 +28,7 @@ func TestAGroupsFallbackIsJudgedByItsNewestItem(t *testing.T) {
 		"offline since the first event": {newest: due - 5*time.Second, firstAcked: true, sent: true},
 		"the ack may be on its way":     {newest: due - time.Millisecond, firstAcked: true, next: "[{60a10* f:1 2s}]"},
 		"it has had time enough":        {newest: due + 2*ackTime - time.Millisecond, firstAcked: true, late: 2 * ackTime, sent: true},
-		"quiet hours":                   {newest: due - time.Millisecond, quiet: true, next: "[{60a10* f:1  15m0s}]"},
+		"quiet hours":                   {newest: due - time.Millisecond, quiet: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, began := miniredis.RunT(t), time.Now().Add(-due)
@@ -55,9 +55,14 @@ func TestAGroupsFallbackIsJudgedByItsNewestItem(t *testing.T) {
 				w.must(w.b.Boxes().Recall(t.Context(), "alice", newest))
 			}
 
-			next := w.node().handle(t.Context(), delayed.Entry{UserID: "alice", Text: "60a10* f:1", Added: int64(first), Age: due + c.late})
+			f := w.node()
+			next := f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "60a10* f:1", Added: int64(first), Age: due + c.late})
 			if (len(next) > 0 || c.next != "") && fmt.Sprint(next) != c.next {
 				t.Errorf("next is %v, want %q", next, c.next)
+			}
+			postponed := takePostponed(t, f)
+			if c.quiet != (len(postponed) == 1 && postponed[0].Text == "60a10* 0 ") {
+				t.Errorf("postponed %+v", postponed)
 			}
 			if (len(w.sent) > 0) != c.sent {
 				t.Fatalf("%d messages", len(w.sent))

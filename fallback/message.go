@@ -209,16 +209,12 @@ func (m *message) rankOf(ctx context.Context, it *sendpolicy.Verdict) delivery.R
 	return delivery.RankOf(it.Urgency, true)
 }
 
-// postpone puts the message aside until the quiet hours end. If their end cannot be known, it returns when to check
-// again instead.
-func (m *message) postpone(ctx context.Context) (again time.Duration, _ error) {
+// postpone puts the message aside until the quiet hours end.
+func (m *message) postpone(ctx context.Context) error {
 	m.noteWait(ctx)
 	m.record(ctx, m.items[0].Decision)
 
-	if m.f.polls() {
-		return quietPause, nil
-	}
-	return 0, m.f.postpone(ctx, m.ch, m.ranked(ctx), m.overdue)
+	return m.f.postpone(ctx, m.ch, m.ranked(ctx), m.overdue)
 }
 
 // ready reports whether send may be called.

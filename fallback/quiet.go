@@ -44,9 +44,6 @@ func newPostponed(f *Fallback, lane delivery.Partition, o Options) *postponed {
 
 func (p *postponed) key(userID string) string { return p.lane.PostponedKey(p.f.keys, userID) }
 
-// polls reports whether the end of quiet hours is unknown, so that a postponed entry must check for itself.
-func (f *Fallback) polls() bool { return f.d.Mark != nil && f.d.QuietUntil == nil }
-
 // postpone puts an item aside until its user's quiet hours end. The time for which it is overdue already counts toward
 // delivery.LongestWait, so that a digest is given up before the keys of its window expire.
 func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item, overdue time.Duration) error {

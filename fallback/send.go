@@ -22,14 +22,13 @@ func (f *Fallback) reach(ctx context.Context, t *task, verdicts []*sendpolicy.Ve
 	reached := false
 	for _, v := range needed {
 		m := f.single(t, v)
-		var again time.Duration
 		var queued bool
 		var err error
 		switch {
 		case v.Reason == sendpolicy.InDigest:
 			reached = true
 		case v.Action == delivery.Wait:
-			again, err = m.postpone(ctx)
+			err = m.postpone(ctx)
 			reached = true
 		case m.ch.inLine():
 			inLine = append(inLine, m)
@@ -43,8 +42,6 @@ func (f *Fallback) reach(ctx context.Context, t *task, verdicts []*sendpolicy.Ve
 		}
 		if err != nil {
 			later = append(later, m.failed(err).later...)
-		} else if again > 0 {
-			later = append(later, retry{m.ch.Name, t.Receiver, again})
 		}
 	}
 	for _, r := range f.sendAll(ctx, t, inLine, direct) {

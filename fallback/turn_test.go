@@ -129,7 +129,7 @@ func TestWhatWaitsIsCheckedAgainInItsTurn(t *testing.T) {
 		_, err2 := o.b.Boxes().Recall(ctx, "recalled"+suffix, ids["recalled"+suffix])
 		o.prefer("muted"+suffix, `{"muted":["tips"]}`)
 		o.prefer("unsubscribed"+suffix, `{"channels":{"*":{"pager":false}}}`)
-		o.must(errors.Join(err1, err2, f.Forget(ctx, "erased"+suffix)))
+		o.must(errors.Join(err1, err2, f.ForgetTraced(ctx, "erased"+suffix, everywhere)))
 	}
 	if n := o.queued("pager"); n != 12 {
 		t.Errorf("%d items are left after the erasure", n)
@@ -222,7 +222,7 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 	if got := o.pager.await(t, 4); !slices.Equal(slices.Sorted(slices.Values(got)), []string{"fetched", "fetched", "stored", "stored"}) {
 		t.Errorf("sent to %q", got)
 	}
-	if o.must(f.Forget(t.Context(), "asleep")); o.rdb.Exists(t.Context(), f.postponed[delivery.MainPartition].key("asleep")).Val() != 0 {
+	if o.must(f.ForgetTraced(t.Context(), "asleep", everywhere)); o.rdb.Exists(t.Context(), f.postponed[delivery.MainPartition].key("asleep")).Val() != 0 {
 		t.Error("an erased user's messages are left")
 	}
 }

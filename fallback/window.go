@@ -153,7 +153,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		}
 	}
 	if !tooLate && sendpolicy.MustWait(s.items) { // the window stays open, so that one message follows the quiet hours
-		return s.wait(ctx)
+		return 0, s.wait(ctx)
 	}
 	if delay := s.sequenceDelay(); !tooLate && first && delay > 0 {
 		return 0, s.closeLater(ctx, delay)
@@ -195,7 +195,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		s.record(ctx, givenUpOn)
 		f.endSkipped(ctx, s.entry, s.items)
 	case sendpolicy.MustWait(s.items):
-		return s.wait(ctx)
+		return 0, s.wait(ctx)
 	case !s.ready():
 		return retryPause, nil
 	default:
@@ -209,7 +209,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 			if err := s.carry(ctx, loners); err != nil {
 				return 0, err
 			}
-			return s.wait(ctx)
+			return 0, s.wait(ctx)
 		}
 		if len(s.items) > 0 {
 			if waiting, again, err = s.sendToEach(ctx, first); err != nil {
@@ -251,7 +251,7 @@ func (s *summary) holder() string {
 
 // wait is postpone, except for a window that is over the flood limit. A thing's window joins the ordinary one, and a
 // sequence or a continued digest waits by itself.
-func (s *summary) wait(ctx context.Context) (again time.Duration, _ error) {
+func (s *summary) wait(ctx context.Context) error {
 	if slices.ContainsFunc(s.items, func(v *sendpolicy.Verdict) bool { return !v.Flooded }) {
 		return s.postpone(ctx)
 	}
@@ -263,13 +263,13 @@ func (s *summary) wait(ctx context.Context) (again time.Duration, _ error) {
 	}
 
 	if s.state.InSequence() {
-		return 0, s.closeLater(ctx, soonest.Lane.Length)
+		return s.closeLater(ctx, soonest.Lane.Length)
 	}
 
 	timer, err := s.f.windows.Merge(ctx, s.stored(), soonest.Lane.Length)
 	if err != nil {
-		return 0, err
+		return err
 	}
 
-	return 0, s.f.addTimer(ctx, timer)
+	return s.f.addTimer(ctx, timer)
 }

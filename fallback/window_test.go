@@ -101,6 +101,16 @@ func (o *office) fire(timer delayed.Entry, again time.Duration, want ...string) 
 	return got
 }
 
+// postpones handles a timer, and expects it to wait for the end of quiet hours.
+func (o *office) postpones(timer delayed.Entry) {
+	o.Helper()
+	o.fire(timer, 0)
+
+	if got := takePostponed(o.T, o.f); len(got) != 1 || got[0].Text != timer.Text {
+		o.Fatalf("postponed %+v, want %+v", got, timer)
+	}
+}
+
 func (o *office) expectReceipt(id notify.ID, want string) {
 	o.Helper()
 	n, _, err := o.b.Boxes().Notification(o.Context(), "alice", id)
@@ -281,7 +291,7 @@ func TestOneDigestFollowsTheQuietHours(t *testing.T) {
 			if strings.Contains(timer.Text, "webhook") {
 				o.fire(timer, 0)
 			} else {
-				o.fire(timer, quietPause)
+				o.postpones(timer)
 			}
 		}
 		if got := o.hook.take(); len(got) != 1 {
@@ -290,7 +300,7 @@ func TestOneDigestFollowsTheQuietHours(t *testing.T) {
 		o.expectReceipt(a, "*:quiet :waiting")
 		o.join("b")
 		timer := o.timer()
-		o.fire(timer, quietPause)
+		o.postpones(timer)
 		o.quiet = false
 		o.fire(timer, 0, "b a")
 
@@ -511,7 +521,7 @@ func TestADigestsStateIsBoundedAndErased(t *testing.T) {
 	o.fire(o.timer(), 0, "like")
 
 	o.join("a")
-	o.must(o.f.Forget(ctx, "alice"))
+	o.must(o.f.ForgetTraced(ctx, "alice", everywhere))
 	if o.rdb.Exists(ctx, keys...).Val() != 0 || len(o.timers()) > 0 {
 		t.Error("something is left")
 	}
