@@ -119,9 +119,8 @@ type revocation struct {
 // maxRevocations is how many revocations may be queued for Run.
 const maxRevocations = 1024
 
-// Revoked makes Run end the subscriptions of revoked sessions, in case whoever revoked them has not: a
-// node of release 0.2.0, or a program that uses package sessions. It never blocks, and drops the
-// revocation if too many are queued.
+// Revoked makes Run end the subscriptions of revoked sessions, in case whoever revoked them has not, such as a
+// program that uses package sessions. It never blocks, and drops the revocation if too many are queued.
 func (s *Sender) Revoked(userID string, handles []string) {
 	select {
 	case s.revoked <- revocation{userID, handles}:

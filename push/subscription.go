@@ -40,12 +40,8 @@ type Subscription struct {
 	warning string // see Warning
 }
 
-// encode returns the value in Redis. A suspended subscription looks expired, so that nodes of release
-// 0.3.0 do not send to it either.
+// encode returns the value in Redis.
 func (s Subscription) encode() []byte {
-	if s.Suspended {
-		s.Expires = 1
-	}
 	value, _ := json.Marshal(s) // it was JSON before
 	return value
 }

@@ -1,9 +1,7 @@
 package push
 
 import (
-	"encoding/json"
 	"testing"
-	"time"
 
 	"herald/internal/testing/pushtest"
 	"herald/internal/testing/redistest"
@@ -23,10 +21,8 @@ func TestASuspendedSubscriptionGetsNothingUntilItIsRenewed(t *testing.T) {
 	if list, _ := s.List(ctx, "ann"); len(list) != 1 || list[0].Login.Session != "phone" {
 		t.Errorf("messages go to %+v", list)
 	}
-	var old struct{ ExpirationTime int64 } // what release 0.3.0 reads
-	_ = json.Unmarshal([]byte(rdb.HGet(ctx, s.subscriptionsKey("ann"), sub.ID()).Val()), &old)
-	if old.ExpirationTime <= 0 || old.ExpirationTime > time.Now().UnixMilli() {
-		t.Errorf("an older node would send to it, or it is gone: %+v", old)
+	if !rdb.HExists(ctx, s.subscriptionsKey("ann"), sub.ID()).Val() {
+		t.Error("the suspended subscription is gone")
 	}
 	subscribeWith(t, s, "ann", laptop, Login{Session: "laptop"})
 	if n, _ := s.Browsers(ctx, "ann"); n != 2 {
