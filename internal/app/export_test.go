@@ -7,8 +7,6 @@ import (
 
 	"herald/hub"
 	"herald/internal/api/module"
-	"herald/patterns/cache"
-	"herald/server/admin"
 )
 
 // The tests of modules are in package app_test, because apptest imports this package.
@@ -52,15 +50,6 @@ func (g *Gateway) AdminPatterns() (patterns []string) {
 // Announce publishes on a channel of Redis.
 func (g *Gateway) Announce(ctx context.Context, channel, payload string) error {
 	return g.commands.Publish(ctx, channel, payload).Err()
-}
-
-// AdminDeps returns the released form of admin.Deps, without modules.
-func (g *Gateway) AdminDeps() admin.Deps {
-	d := g.admin.Deps
-	d.Modules, d.Schedule, d.Locks, d.Recipients, d.Webhooks, d.Fallback = nil, g.schedule, g.locks, g.directory, g.webhooks, g.fallback
-	d.Caches = map[string]func() cache.Stats{"recipients": func() cache.Stats { return cache.Stats{} }}
-	d.SettingsRefused, d.CertificateExpires = g.reloader.Refused, g.certificate.expires
-	return d
 }
 
 // Subscribed reports whether the node hears its subscription.

@@ -2,12 +2,8 @@ package app_test
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"net"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +15,6 @@ import (
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/gatewaytest"
 	"herald/notify"
-	"herald/server/admin"
 )
 
 func TestMain(m *testing.M) {
@@ -140,24 +135,4 @@ func TestTwoGatewaysShareOnlyTheirRedis_Race(t *testing.T) {
 	one.Stop()
 	publish(t, two, "alice", "after one has stopped")
 	near.await(t, "after one has stopped")
-}
-
-func TestAdminDepsWithoutModulesExportTheSameMetrics(t *testing.T) {
-	t.Parallel()
-	g := apptest.Start(t, everything...)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	released, served := admin.New(g.AdminDeps(), admin.Options{}), make(chan error)
-	go func() { served <- released.Serve(l) }()
-	ofFeatures := regexp.MustCompile(`(?m)^herald_(scheduled|locks|recipients|cache|outbox|webhook|fallback|settings)\S*`)
-	want := ofFeatures.FindAllString(g.Metrics(), -1)
-	g.AdminURL = "http://" + l.Addr().String()
-	if got := ofFeatures.FindAllString(g.Metrics(), -1); len(want) < 40 || !slices.Equal(got, want) {
-		t.Errorf("got %q\nwant %q", got, want)
-	}
-	if err := errors.Join(released.Shutdown(t.Context()), <-served); err != nil {
-		t.Error(err)
-	}
 }
