@@ -23,7 +23,7 @@ const (
 var homes = map[declaration][]string{
 	aRoute:      {"internal/api/", "server/routes.go", "server/admin/", "server/mount.go", "server/request.go", "server/bodylimit.go"},
 	aMetric:     {"internal/api/", "server/admin/"},
-	anEraseStep: {"internal/api/", "server/server.go"}, // Deps.EraseShared
+	anEraseStep: {"internal/api/"},
 }
 
 func TestRoutesAreDeclaredInTwoPlaces(t *testing.T) {
