@@ -46,10 +46,6 @@ flakes: deps ## repeat the quick Go tests, then those that fill a Redis, ROUNDS=
 windows: ## check the gateway's types for Windows, as `make lint` does
 	go run ./internal/testing/typecheck -platform windows/amd64 ./cmd/gateway
 
-released: deps ## the guard with the programs of all releases; `.ci/run releases` has the last one
-	TIMEOUT=90m scripts/gotest.sh "-count=1 ./tests/release -release.all" \
-		"-count=1 -run ErasuresOfARelease|PushWithAReleasedClient|WithAnOlderClient ./tests/box ./tests/e2e -release.all"
-
 race: deps ## all tests of whole gateways with the race detector; `.ci/run race` has some
 	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/feature/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy ./loadtest"
 

@@ -16,14 +16,14 @@ git archive "$commit" | tar -x -C "$work"
 (
 	cd "$work"
 	module=$(go list -m)
-	# The programs, the packages that other modules can import, and what these import.
-	public=$(go list -find ./... | grep -Ev "/internal/|^$module/(tests|examples|scripts)(/|\$)")
+	# The programs, the public packages, and what these import.
+	public="./cmd/gateway ./loadtest ./sdk ./limiter ./sessions ./patterns/cache ./patterns/lock ./patterns/idempotent"
 	# shellcheck disable=SC2086 # a list of words
 	go list -deps -f '{{if .Module}}{{if .Module.Main}}{{$dir := .ImportPath}}{{range .GoFiles}}{{$dir}}/{{.}}
 {{end}}{{range .EmbedFiles}}{{$dir}}/{{.}}
 {{end}}{{end}}{{end}}' $public >imported
 	sed -n "s|^$module/||p" imported >listed
-	for name in go.mod go.sum docs/metrics.md docs/redis-keys.md docs/openapi.yaml \
+	for name in go.mod go.sum docs/openapi.yaml \
 		docs/reference/metrics.md docs/reference/redis-keys.md \
 		web/client/package.json web/client/dist sdk/python tests/sdk/testdata; do
 		[ ! -e "$name" ] || find "$name" -type f >>listed

@@ -16,7 +16,6 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
-        with: {fetch-depth: 0} # older releases are built from their commits
       - uses: actions/setup-node@v7
         with: {node-version: 22}
       - uses: mamba-org/setup-micromamba@v3 # for what Debian lacks
@@ -27,22 +26,6 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v7
         with: {name: artefacts, path: artefacts, if-no-files-found: ignore}
-  # The programs of every release. pull.yml runs only those of the last one.
-  released:
-    runs-on: ubuntu-latest
-    container:
-      image: golang:1.26-bookworm
-      options: --shm-size=1g
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v7
-        with: {fetch-depth: 0} # older releases are built from their commits
-      - uses: actions/setup-node@v7
-        with: {node-version: 22}
-      - uses: mamba-org/setup-micromamba@v3
-        with: {init-shell: none}
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make released
   # Valkey instead of Redis: one server, with Sentinels, and as a cluster.
   compat:
     strategy:

@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
-        with: {fetch-depth: 0} # older releases are built from their commits
+        with: {fetch-depth: 0} # a test compares the last release's archive with its commit
       - uses: actions/setup-node@v7
         with: {node-version: 22}
       - uses: mamba-org/setup-micromamba@v3 # for what Debian lacks

@@ -201,16 +201,8 @@ func TestErasuresLeaveTheFilesAfterACrash(t *testing.T) {
 	s.expectRecovery()
 }
 
-// Release 0.6.0 does not mark its erasures.
 func TestIntegrationErasuresOfAReleaseLeaveTheFiles(t *testing.T) {
-	for _, r := range gatewaytest.Releases(t) {
-		if !r.Before("0.6.0") {
-			t.Run(r.Version, func(t *testing.T) { eraseWithRelease(t, r.Build(t, "cmd/gateway")) })
-		}
-	}
-}
-
-func eraseWithRelease(t *testing.T, released string) {
+	released := gatewaytest.LastRelease(t).Build(t, "cmd/gateway")
 	s := newSiteWithPlainFiles(t)
 
 	s.g = gatewaytest.Launch(t, released, s.settings()...)

@@ -19,7 +19,7 @@ import (
 // preferences, contacts, digests and logins.
 var audienceScenes = []scene{
 	// On a Cluster, 0.3.0 takes a minute to notice a fallback in an empty shard. So no shard stays empty.
-	{"crowd", "0.3.0", func(p *player) func() {
+	{"crowd", func(p *player) func() {
 		var users []string
 		for n := range 150 {
 			users = append(users, fmt.Sprint("crowd-", n))
@@ -29,7 +29,7 @@ var audienceScenes = []scene{
 		p.call("publish", "POST /notify", `{"userIds":`+string(list)+`,"message":1,"fallback":{"after":"1h","via":["email"]}}`, "Authorization: Bearer "+token)
 		return nil
 	}},
-	{"topics", "0.3.0", func(p *player) func() {
+	{"topics", func(p *player) func() {
 		p.call("add", "POST /topics/team:1/members", `{"add":["$user","topics|2","topics-3"]}`, key)
 		p.call("remove", "POST /topics/team:1/members", `{"remove":["topics-3"]}`, key)
 		p.call("another", "POST /topics/team:2/members", `{"add":["$user"]}`, key)
@@ -48,7 +48,7 @@ var audienceScenes = []scene{
 			p.call("without the erased", "GET /topics/team:1/members", "", key)
 		}
 	}},
-	{"jobs", "0.3.0", func(p *player) func() {
+	{"jobs", func(p *player) func() {
 		p.call("add", "POST /topics/jobs/members", `{"add":["$user","$user-2","$user-3"]}`, key)
 		const to = `"topics":["jobs"],"except":["$user-3"],"kind":"news","workspace":"acme"`
 		edited, recalled := p.broadcast("edited", to), p.broadcast("recalled", to)
@@ -65,7 +65,7 @@ var audienceScenes = []scene{
 			p.call("changed copies", "GET /inbox", "", p.token())
 		}
 	}},
-	{"pausing", "0.3.0", func(p *player) func() { // pauses reach every user, so it has its own Redis
+	{"pausing", func(p *player) func() { // pauses reach every user, so it has its own Redis
 		rdb, ownURL := p.startOwnRedis()
 		p.pauseBroadcasts(rdb)
 		defer p.with(ownURL)()
@@ -79,7 +79,7 @@ var audienceScenes = []scene{
 			p.call("one copy", "GET /inbox", "", p.token())
 		}
 	}},
-	{"announcing", "0.3.0", func(p *player) func() {
+	{"announcing", func(p *player) func() {
 		others := `"first"` // the user of start
 		for _, user := range p.users {
 			if user != p.user {
@@ -97,7 +97,7 @@ var audienceScenes = []scene{
 			p.await("recalled", "/users/$user/inbox", `"items":[]`)
 		}
 	}},
-	{"groups", "0.3.0", func(p *player) func() {
+	{"groups", func(p *player) func() {
 		comment := func(message, actor string) {
 			p.publish(message, `"group":{"key":"post:9","actor":{"id":"`+actor+`","name":"`+actor+`"}}`, `"fallback":{"after":"1h","via":["webhook"]}`)
 		}
@@ -109,7 +109,7 @@ var audienceScenes = []scene{
 			p.call("continued", "GET /inbox", "", p.token())
 		}
 	}},
-	{"workspaces", "0.3.0", func(p *player) func() {
+	{"workspaces", func(p *player) func() {
 		cookie, _ := p.session("phone")
 		first, second := p.publish("first", `"workspace":"acme"`, `"kind":"a.b"`), p.publish("second", `"workspace":"other"`, `"kind":"c"`)
 		asking := p.name(p.call("ask", "POST /notify", `{"userId":"$user","message":{"actions":[{"id":"yes"},{"id":"no"}]}}`, key)["id"], "question")
@@ -129,7 +129,7 @@ var audienceScenes = []scene{
 			p.call("marked by the backend", "POST /users/$user/inbox/state", `{"ids":[`+second+`],"read":false}`, key)
 		}
 	}},
-	{"preferences", "0.3.0", func(p *player) func() {
+	{"preferences", func(p *player) func() {
 		p.publish("before any", `"kind":"ads.shoes"`)
 		p.call("put", "PUT /preferences", `{"muted":["ads.*"],"channels":{"comment.*":{"webpush":false}}}`, p.token())
 		p.call("quiet hours", "PUT /users/$user-2/preferences", `{"quietHours":{"from":"22:00","to":"07:00","timezone":"Europe/Berlin"}}`, key)
@@ -142,7 +142,7 @@ var audienceScenes = []scene{
 			p.call("invalidate", "DELETE /users/$user/preferences/cache", "", key)
 		}
 	}},
-	{"unsubscribing", "0.3.0", func(p *player) func() {
+	{"unsubscribing", func(p *player) func() {
 		link := p.unsubscribeLink()
 		return func() {
 			p.call("contact", "GET /users/$user/contact", "", key)
@@ -151,7 +151,7 @@ var audienceScenes = []scene{
 			p.record("the link afterwards", p.send("POST "+link, "").Status)
 		}
 	}},
-	{"digests", "0.3.0", func(p *player) func() {
+	{"digests", func(p *player) func() {
 		p.contact()
 		digest := func(length string) string {
 			return `"fallback":{"after":"1s","unless":"read","via":["webhook","email"],"digest":"` + length + `"}`
@@ -168,22 +168,17 @@ var audienceScenes = []scene{
 			p.email("digest")
 		}
 	}},
-	{"exporting", "0.3.0", func(p *player) func() {
+	{"exporting", func(p *player) func() {
 		link, file := p.unsubscribeLink(), filepath.Join(p.t.TempDir(), "herald.jsonl")
 		p.call("preferences", "PUT /users/$user/preferences", `{"muted":["ads.*"],"channels":{"tips":{"webpush":false}}}`, key)
 		p.call("member", "POST /topics/export:1/members", `{"add":["$user"]}`, key)
-		parts := []string{"preferences", "contact", "topics"}
-		if !p.release.Before("0.7.0") {
-			p.call("workspace", "PUT /workspaces/exported", `{"name":"Exported"}`, key)
-			p.call("preferences there", "PUT /users/$user/preferences/workspaces/exported", `{"emailSchedule":{"*":"daily"}}`, key)
-			p.call("mute", "PUT /users/$user/inbox/mutes/issue:1?workspace=exported", "", key)
-			parts = append(parts, "preferences/workspaces/exported", "inbox/mutes")
-		}
-		if !p.release.Before("0.8.0") {
-			id := p.publish("unwanted", `"kind":"comment"`, emailAtOnce)
-			p.awaitSent(id, "email")
-			p.submit("unsubscribe from the kind", p.email("unwanted e-mail"), "only=kind")
-		}
+		parts := []string{"preferences", "contact", "topics", "preferences/workspaces/exported", "inbox/mutes"}
+		p.call("workspace", "PUT /workspaces/exported", `{"name":"Exported"}`, key)
+		p.call("preferences there", "PUT /users/$user/preferences/workspaces/exported", `{"emailSchedule":{"*":"daily"}}`, key)
+		p.call("mute", "PUT /users/$user/inbox/mutes/issue:1?workspace=exported", "", key)
+		id := p.publish("unwanted", `"kind":"comment"`, emailAtOnce)
+		p.awaitSent(id, "email")
+		p.submit("unsubscribe from the kind", p.email("unwanted e-mail"), "only=kind")
 		p.record("export", p.run("export", file))
 		records := map[string]any{}
 		for line := range strings.Lines(readFile(p.t, file)) {
@@ -198,21 +193,17 @@ var audienceScenes = []scene{
 		p.record("file", records)
 		return func() {
 			p.call("erase", "DELETE /users/$user", "", key)
-			if !p.release.Before("0.7.0") {
-				p.call("delete the workspace", "DELETE /workspaces/exported", "", key)
-				defer p.call("imported workspace", "GET /workspaces/exported", "", key)
-			}
+			p.call("delete the workspace", "DELETE /workspaces/exported", "", key)
+			defer p.call("imported workspace", "GET /workspaces/exported", "", key)
 			p.record("import", p.run("import", file))
 			for _, part := range parts {
 				p.call("imported "+part, "GET /users/$user/"+part, "", key)
 			}
-			if !p.release.Before("0.8.0") {
-				p.call("imported origin", "POST /users/$user/resubscribe", `{"kind":"comment"}`, bySupport)
-			}
+			p.call("imported origin", "POST /users/$user/resubscribe", `{"kind":"comment"}`, bySupport)
 			p.unsubscribe(link)
 		}
 	}},
-	{"devices", "0.3.0", func(p *player) func() {
+	{"devices", func(p *player) func() {
 		service := pushtest.Start(p.t)
 		cookie, handle := p.session("phone")
 		replaced := service.Subscribe()
@@ -234,28 +225,21 @@ var audienceScenes = []scene{
 			p.call("remove all", "DELETE /users/$user/push/subscriptions", "", key)
 		}
 	}},
-	{"login", "0.3.0", func(p *player) func() {
+	{"login", func(p *player) func() {
 		settings := []string{"HERALD_AUTH_URL=" + p.backend.URL + "/whoami", "HERALD_AUTH_TTL=1h", "HERALD_DEMO=off",
 			"HERALD_SESSION_FORMAT=json", "HERALD_SESSION_PREFIX=app:", "HERALD_SESSION_COOKIE=app", "HERALD_SESSION_USER_PATH=id"}
 		// A cached login holds only for the same forwarded headers, and their default has changed after 0.13.0.
-		hasForward := !p.release.Before("0.4.0")
-		if hasForward {
-			settings = append(settings, "HERALD_AUTH_FORWARD=agent")
-		}
+		settings = append(settings, "HERALD_AUTH_FORWARD=agent")
 		defer p.with(settings...)()
 		p.call("asked", "GET /inbox", "", "Cookie: own=1")
 		p.redis.Set(p.t.Context(), "app:9876543210", `{"id":"login"}`, time.Hour)
 		p.call("subscribe with the app's session", "POST /push/subscriptions", pushtest.Start(p.t).Subscribe().Subscription, "Cookie: app=9876543210", fromSite)
-		if !p.release.Before("0.7.0") {
-			device := `{"app":"expo","token":"` + p.backend.phones.expo.Token(p.user) + `"}`
-			p.name(p.call("register with the app's session", "POST /devices", device, "Cookie: app=9876543210", fromSite)["id"], "device")
-		}
+		device := `{"app":"expo","token":"` + p.backend.phones.expo.Token(p.user) + `"}`
+		p.name(p.call("register with the app's session", "POST /devices", device, "Cookie: app=9876543210", fromSite)["id"], "device")
 		p.metrics()
 		return func() {
 			defer p.with(settings...)()
-			if hasForward {
-				p.call("cached", "GET /inbox", "", "Cookie: own=1")
-			}
+			p.call("cached", "GET /inbox", "", "Cookie: own=1")
 			p.call("log out", "DELETE /users/$user/sessions", "", key)
 			p.rejected("logged out", "GET /inbox", "", "Cookie: own=1")
 		}

@@ -13,8 +13,8 @@ import (
 // bookingScenes are stored scenes about reminders, attachments, senders, intervals, long pauses and short messages.
 func bookingScenes() []scene {
 	scenes := []scene{
-		{"clicked-push", "0.12.0", playClickedPush},
-		{"digest-timers", "0.12.0", playDigestTimers},
+		{"clicked-push", playClickedPush},
+		{"digest-timers", playDigestTimers},
 	}
 
 	for _, s := range []sample{

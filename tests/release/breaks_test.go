@@ -15,6 +15,11 @@ import (
 //
 //	{release: "0.13.0", step: "Set a shorter drain", excuses: `^gateway --drain: the default is no longer 20s$`},
 var breaks = []deliberateBreak{
+	// The recorded responses in testdata/formats still show these three. Their steps have been released.
+	{release: "0.1.0", excuses: `^log > .* > Cache-Control > no-store is missing`},
+	{release: "0.7.0", excuses: ` > subject was "\d+ ungelesene `},
+	{release: "0.11.0", excuses: ` > longestPause was 518400, is 7776000$`},
+
 	{release: "0.13.0", step: "List the backends that use a JWT"},
 	{release: "0.13.0", step: "Set your identity provider's audience"},
 	{release: "0.13.0", step: "Give people a key for the admin listener"},

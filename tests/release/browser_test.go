@@ -21,18 +21,13 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// In Chromium, testdata/client/page.js uses each release's client with today's gateway, as a page does that has it
+// In Chromium, testdata/client/page.js uses the last release's client with today's gateway, as a page does that has it
 // in its bundle. Then it uses today's client in the same way: events, methods, and the element's
 // attributes, parts, slots and custom properties.
 func TestClientInABrowser(t *testing.T) { lastRelease(t, compareInABrowser) }
 
-func TestIntegrationClientInABrowser(t *testing.T) { olderReleases(t, "0.1.0", compareInABrowser) }
-
 func compareInABrowser(t *testing.T, r gatewaytest.Release) {
 	client := filepath.Join(r.Dir(t), "web/client/dist")
-	if r.Before("0.2.0") {
-		client = filepath.Join(r.Dir(t), "web")
-	}
 	chromium := chromiumtest.Whole(t)
 	mux := http.NewServeMux()
 	site := httptest.NewServer(mux)
@@ -41,8 +36,8 @@ func compareInABrowser(t *testing.T, r gatewaytest.Release) {
 	mux.HandleFunc("GET /herald-sw.js", func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", "text/javascript") })
 
 	reports := make(chan string, 2)
-	servePage(mux, g, 0, client, r, reports)
-	servePage(mux, g, 1, filepath.Join(top, "web/client/dist"), r, reports)
+	servePage(mux, g, 0, client, reports)
+	servePage(mux, g, 1, filepath.Join(top, "web/client/dist"), reports)
 	startChromium(t, chromium, site.URL+"/0/")
 
 	next := func(whose string) any {
@@ -65,8 +60,8 @@ func compareInABrowser(t *testing.T, r gatewaytest.Release) {
 	}
 }
 
-// servePage serves the n-th page, with a client from a directory and the features of a release.
-func servePage(mux *http.ServeMux, g *gatewaytest.Gateway, n int, client string, r gatewaytest.Release, reports chan<- string) {
+// servePage serves the n-th page, with a client from a directory.
+func servePage(mux *http.ServeMux, g *gatewaytest.Gateway, n int, client string, reports chan<- string) {
 	at, user := fmt.Sprintf("/%d/", n), fmt.Sprint("user", n)
 	handle := func(name string, respond func(body string) string) {
 		mux.HandleFunc(at+name, func(w http.ResponseWriter, r *http.Request) {
@@ -84,8 +79,7 @@ func servePage(mux *http.ServeMux, g *gatewaytest.Gateway, n int, client string,
 	})
 	handle("token", func(string) string { return gatewaytest.UserToken(user) })
 	handle("settings", func(string) string {
-		return fmt.Sprintf(`{"gateway":%q,"token":%q,"inbox":%t,"stack":%t,"pauses":%t}`,
-			g.URL, gatewaytest.UserToken(user), !r.Before("0.2.0"), !r.Before("0.9.0"), !r.Before("0.11.0"))
+		return fmt.Sprintf(`{"gateway":%q,"token":%q}`, g.URL, gatewaytest.UserToken(user))
 	})
 	handle("publish", func(fields string) string {
 		a, _ := g.Try("POST", "/notify", fmt.Sprintf(`{"userId":%q,%s`, user, strings.TrimPrefix(fields, "{")), key)

@@ -81,7 +81,7 @@ func TestClientExports(t *testing.T) {
 
 // The module for React loads only where React is installed.
 func TestIntegrationClientExports(t *testing.T) {
-	eachRelease(t, "0.2.0", "", func(t *testing.T, r gatewaytest.Release) { compareClientExports(t, r, true) })
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) { compareClientExports(t, r, true) })
 }
 
 func compareClientExports(t *testing.T, r gatewaytest.Release, withReact bool) {
@@ -140,8 +140,6 @@ func declarations(t *testing.T, file string) map[string]string {
 // TypeScript that compiles with a release's types compiles with today's. The old inbox and React types
 // import the client by the package's name, and so get today's client, as an app would pass it.
 func TestClientTypes(t *testing.T) { lastRelease(t, compareClientTypes) }
-
-func TestIntegrationClientTypes(t *testing.T) { olderReleases(t, "0.2.0", compareClientTypes) }
 
 func compareClientTypes(t *testing.T, r gatewaytest.Release) {
 	node, project := redistest.Require(t, "node"), t.TempDir()

@@ -26,18 +26,6 @@ const (
 // scenesWithMoreNodes cannot play on a data directory, which has one gateway.
 var scenesWithMoreNodes = []string{"pausing", "login", "queues", "failing", "backpressure", "held", "withdrawn", "remembering", "shortening", "disbanded", "stopped", "reserve"}
 
-// dataRuns returns the plays in which today's program gets a release's data directory and backup file.
-func dataRuns(r gatewaytest.Release, old, today string) []run {
-	if r.Before("0.5.0") {
-		return nil
-	}
-
-	return []run{
-		{name: "directory", first: old, second: today, storage: dataDirectory},
-		{name: "backup", first: old, second: today, storage: backupFile},
-	}
-}
-
 // dataSettings replace REDIS_URL with a data directory. Every release finds the same server program.
 func dataSettings(t *testing.T, dir string) []string {
 	t.Helper()
@@ -75,9 +63,7 @@ func (s *stage) backUpAndRestore(t *testing.T, writer, reader string) {
 
 	s.command(t, writer, "backup", file)
 
-	if !s.release.Before("0.6.0") {
-		s.compareCounts(t, file, reader)
-	}
+	s.compareCounts(t, file, reader)
 
 	s.useNewDataDirectory(t)
 	s.command(t, reader, "restore", file)
@@ -139,9 +125,7 @@ func playDataCommands(p *player) func() {
 	p.record("health", health["data"])
 	p.record("backup", p.run("backup", file)["exit code"])
 
-	if !p.release.Before("0.6.0") {
-		p.metrics("herald_data_disk_free_bytes", "herald_data_size_bytes")
-	}
+	p.metrics("herald_data_disk_free_bytes", "herald_data_size_bytes")
 
 	piped, _ := p.run("backup", "-")["output"].(string)
 	writeFile(p.t, file+".piped", piped)

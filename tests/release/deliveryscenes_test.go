@@ -29,7 +29,7 @@ var withoutChannels = []string{
 // deliveryScenes are stored scenes about messages on their way to offline users, and about the timeline that
 // reports on them. Those that hold up a whole channel have their own Redis.
 var deliveryScenes = []scene{
-	{"queues", "0.4.0", func(p *player) func() {
+	{"queues", func(p *player) func() {
 		rdb, ownURL := p.startOwnRedis()
 		first, lacking := p.program, append([]string{ownURL}, withoutChannels...)
 		channels := []string{"webpush", "webhook", "email", "mobile"}
@@ -91,7 +91,7 @@ var deliveryScenes = []scene{
 			p.record("messages", []any{len(browser.Messages()), len(expo.To(expo.Token(p.user)))})
 		}
 	}},
-	{"failing", "0.4.0", func(p *player) func() {
+	{"failing", func(p *player) func() {
 		rdb, ownURL := p.startOwnRedis()
 		browser, phones := pushtest.Start(p.t).Subscribe(), startPhones(p.t)
 		settings := []string{ownURL, phones.setting}
@@ -128,7 +128,7 @@ var deliveryScenes = []scene{
 			p.timeline("timeline", id)
 		}
 	}},
-	{"backpressure", "0.4.0", func(p *player) func() {
+	{"backpressure", func(p *player) func() {
 		rdb, ownURL := p.startOwnRedis()
 		var requests atomic.Int64
 		receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -150,7 +150,7 @@ var deliveryScenes = []scene{
 			p.timeline("timeline", id, `"state":"pending"`)
 		}
 	}},
-	{"quiet", "0.4.0", func(p *player) func() {
+	{"quiet", func(p *player) func() {
 		browser := pushtest.Start(p.t).Subscribe()
 		p.subscribe(browser, "de-AT")
 		p.beginQuietHours()
@@ -170,7 +170,7 @@ var deliveryScenes = []scene{
 			p.record("sent", p.channelSteps(id)) // the rest depends on whether the socket's node still runs
 		}
 	}},
-	{"journal", "0.4.0", func(p *player) func() {
+	{"journal", func(p *player) func() {
 		p.contact()
 		p.call("mute", "PUT /users/$user/preferences", `{"muted":["ads"]}`, key)
 		p.call("member", "POST /topics/journal/members", `{"add":["$user"]}`, key)
@@ -211,7 +211,7 @@ var deliveryScenes = []scene{
 			p.record("journals afterwards", p.redis.Exists(p.t.Context(), "user:{journal}:journal").Val())
 		}
 	}},
-	{"recalling", "0.4.0", func(p *player) func() {
+	{"recalling", func(p *player) func() {
 		event := func(actor string) string {
 			return p.publish("by "+actor, `"group":{"key":9,"actor":{"id":"`+actor+`"}}`)
 		}
@@ -232,7 +232,7 @@ var deliveryScenes = []scene{
 			p.call("the group", "GET /inbox", "", p.token())
 		}
 	}},
-	{"phones", "0.4.0", func(p *player) func() {
+	{"phones", func(p *player) func() {
 		phones := p.backend.phones
 		android, ios, expo := phones.fcm.Token(p.user), phones.apns.Token(p.user), phones.expo.Token(p.user)
 		cookie, handle := p.session("phone")

@@ -10,7 +10,7 @@ import (
 
 // emailScenes are stored scenes about the app's own email, and about what a full inbox keeps.
 func emailScenes() []scene {
-	scenes := []scene{{"words", "0.10.0", func(p *player) func() {
+	scenes := []scene{{"words", func(p *player) func() {
 		p.call("set the contact", "PUT /users/$user/contact", `{"email":"$user@example.com","locale":"pl"}`, key)
 		p.publish("in an added language", emailAtOnce)
 		p.email("email", "Wypisz mnie")

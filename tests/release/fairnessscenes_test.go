@@ -15,7 +15,7 @@ import (
 // fairnessScenes are stored scenes about how one workspace is kept from displacing another's webhooks and files.
 var fairnessScenes = []scene{
 	webhookSourcesSample.scene(),
-	{fileReserveSample.name, fileReserveSample.since, func(p *player) func() { // maxmemory concerns every user
+	{fileReserveSample.name, func(p *player) func() { // maxmemory concerns every user
 		rdb, ownURL := p.startOwnRedis()
 
 		defer p.with(ownURL)()

@@ -17,21 +17,14 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// newDefaults are the defaults that the changelog says have changed, as program, flag and old default.
-var newDefaults = []string{"gateway --drain=30s", "loadtest --stored=100"}
-
 // Both programs have each command and flag of a release, also if it is hidden now, with its variable,
 // its default and its choices.
 func TestFlags(t *testing.T) {
 	lastRelease(t, func(t *testing.T, r gatewaytest.Release) { compareFlags(t, r, "cmd/gateway", gatewaytest.Build(t)) })
 }
 
-func TestIntegrationFlags(t *testing.T) {
-	olderReleases(t, "0.1.0", func(t *testing.T, r gatewaytest.Release) { compareFlags(t, r, "cmd/gateway", gatewaytest.Build(t)) })
-}
-
 func TestIntegrationLoadtestFlags(t *testing.T) {
-	eachRelease(t, "0.1.0", "", func(t *testing.T, r gatewaytest.Release) {
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
 		compareFlags(t, r, "loadtest", gatewaytest.BuildProgram(t, "loadtest"))
 	})
 }
@@ -41,8 +34,6 @@ func compareFlags(t *testing.T, r gatewaytest.Release, pkg, today string) {
 	oldTags, tags := flagTags(t, r.Dir(t), pkg), flagTags(t, top, pkg)
 	if name == "gateway" {
 		maps.Copy(tags, flagTags(t, top, "internal/app"))
-	}
-	if name == "gateway" && !r.Before("0.2.1") {
 		maps.Copy(oldTags, flagTags(t, r.Dir(t), "internal/app"))
 	}
 	tried := map[string]bool{}
@@ -98,7 +89,7 @@ func rejectedFlags(t *testing.T, name, program, command string, flags map[string
 func checkDefault(t *testing.T, r gatewaytest.Release, flag, was string, today []reflect.StructTag) {
 	t.Helper()
 	same := func(tag reflect.StructTag) bool { return tag.Get("default") == was }
-	if was != "" && was != "0" && !slices.ContainsFunc(today, same) && !slices.Contains(newDefaults, flag+"="+was) {
+	if was != "" && was != "0" && !slices.ContainsFunc(today, same) {
 		reportDifferences(t, r, flag+": the default is no longer "+was)
 	}
 }

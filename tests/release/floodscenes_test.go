@@ -19,7 +19,7 @@ const (
 
 // floodScenes are stored scenes about how an operator or a reader stops too much e-mail.
 var floodScenes = []scene{
-	{pauseSample.name, pauseSample.since, func(p *player) func() { // a pause holds every user, so it has its own Redis
+	{pauseSample.name, func(p *player) func() { // a pause holds every user, so it has its own Redis
 		_, ownURL := p.startOwnRedis()
 
 		defer p.with(ownURL)()

@@ -19,7 +19,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-var recordVersions = flag.String("release.record", "", "write testdata/formats/VERSION.zip with these releases' programs, separated by commas")
+var recordVersion = flag.String("release.record", "", "write testdata/formats/VERSION.zip; VERSION must be the last release")
 
 // The files in a release's archive.
 const (
@@ -37,8 +37,7 @@ type notes struct {
 	Responses map[string]any               // by sample and step: what the release itself has read
 }
 
-// TestStoredFormats reads what releases have stored, and expects the responses that they gave themselves. With
-// -release.all it also reads a new recording of each, which shows that the files can still be made.
+// TestStoredFormats reads what releases have stored, and expects the responses that they gave themselves.
 func TestStoredFormats(t *testing.T) {
 	t.Parallel()
 
@@ -49,19 +48,14 @@ func TestStoredFormats(t *testing.T) {
 		}
 
 		file := filepath.Join("testdata/formats", r.Version+".zip")
-		wanted := slices.Contains(strings.Split(*recordVersions, ","), r.Version)
 
 		t.Run(r.Version, func(t *testing.T) {
 			t.Parallel()
 
-			if wanted {
+			if r.Version == *recordVersion {
 				writeFile(t, file, recordFormat(t, r))
 			}
 			readFormat(t, r, today, readFile(t, file))
-
-			if *gatewaytest.EveryRelease && !wanted {
-				t.Run("recorded again", func(t *testing.T) { readFormat(t, r, today, recordFormat(t, r)) })
-			}
 		})
 	}
 }
@@ -87,11 +81,7 @@ func readFormat(t *testing.T, r gatewaytest.Release, today, archive string) {
 
 			for _, p := range players {
 				got := decode(encode(t, withMarkedShapes(p.generalize("", p.steps))))
-				for _, line := range missing(p.user, withShapes(want.Responses[p.user]), withShapes(got)) {
-					if !isAnnounced(r, line) {
-						reportDifferences(t, r, line)
-					}
-				}
+				requireKept(t, r, p.user, withShapes(want.Responses[p.user]), withShapes(got))
 			}
 		})
 	}
@@ -176,6 +166,10 @@ func clockSetting(ahead time.Duration) string {
 
 // recordFormat has a release write the samples and read them again, and returns the archive.
 func recordFormat(t *testing.T, r gatewaytest.Release) string {
+	if r != gatewaytest.LastRelease(t) {
+		t.Fatal("only the last release can be recorded")
+	}
+
 	program, dir := r.Build(t, "cmd/gateway"), t.TempDir()
 	n := writeSamples(t, r, program, dir)
 	writeFile(t, filepath.Join(dir, notesName), encode(t, n))
@@ -197,21 +191,11 @@ func recordFormat(t *testing.T, r gatewaytest.Release) string {
 // writeSamples plays the samples' first halves, and puts the stored data into a directory.
 func writeSamples(t *testing.T, r gatewaytest.Release, program, dir string) notes {
 	s := &stage{release: r, backend: startBackend(t)}
-
-	var data string
-	if r.Before("0.5.0") {
-		s.startRedis(t, redistest.OneServer)
-	} else {
-		data = s.useNewDataDirectory(t)
-	}
+	data := s.useNewDataDirectory(t)
 	s.start(t, program)
 
 	n := notes{At: time.Now(), Kept: map[string]map[string]string{}, Names: map[string]map[string]string{}, Responses: map[string]any{}}
 	for _, sample := range slices.Concat(samples, []sample{pauseSample}) {
-		if r.Before(sample.since) {
-			continue
-		}
-
 		n.Kept[sample.name] = map[string]string{}
 		n.Names[sample.name] = map[string]string{}
 		p := &player{stage: s, t: t, user: sample.name, steps: map[string]any{}, names: n.Names[sample.name]}
@@ -221,18 +205,7 @@ func writeSamples(t *testing.T, r gatewaytest.Release, program, dir string) note
 	s.g.CloseIdleConnections()
 	s.g.Stop()
 
-	if !r.Before("0.3.0") {
-		s.command(t, program, "export", filepath.Join(dir, exportName))
-	}
-
-	if data == "" {
-		must(t, s.redis.Save(t.Context()).Err())
-		redisDir := s.redis.ConfigGet(t.Context(), "dir").Val()["dir"]
-		writeFile(t, filepath.Join(dir, snapshotName), readFile(t, redisDir, snapshotName))
-
-		return n
-	}
-
+	s.command(t, program, "export", filepath.Join(dir, exportName))
 	must(t, os.CopyFS(filepath.Join(dir, directoryName), os.DirFS(data)))
 	s.command(t, program, "backup", filepath.Join(dir, snapshotName))
 

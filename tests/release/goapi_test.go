@@ -11,57 +11,27 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
 	"golang.org/x/exp/apidiff"
 
-	"herald/internal/redis/redisx"
 	"herald/internal/testing/gatewaytest"
 )
 
 // Programs that import the public packages still compile.
 func TestGoAPI(t *testing.T) { lastRelease(t, compareGoAPI) }
 
-func TestIntegrationGoAPI(t *testing.T) { olderReleases(t, "0.2.0", compareGoAPI) }
-
 // publicPackages are the packages that the manual shows. No other package's API is promised.
 var publicPackages = []string{"./sdk", "./limiter", "./sessions", "./patterns/cache", "./patterns/lock", "./patterns/idempotent"}
 
 func compareGoAPI(t *testing.T, r gatewaytest.Release) {
-	args := []string{"-export", "-json=ImportPath,Export"}
-	for _, pkg := range publicPackages {
-		if _, err := os.Stat(filepath.Join(r.Dir(t), pkg)); err == nil { // the first releases lack some
-			args = append(args, pkg)
-		}
-	}
+	args := append([]string{"-export", "-json=ImportPath,Export"}, publicPackages...)
 
 	today := exec.Command("go", append([]string{"list"}, args...)...)
 	today.Dir = top
 
-	for _, change := range incompatible(load(t, r.Go(t, "list", args...)), load(t, today)) {
-		if !r.Before("0.4.0") || !widened(change) {
-			reportDifferences(t, r, change)
-		}
-	}
-}
-
-// Every call of a widened method still compiles.
-var _ redisx.Commands = redis.UniversalClient(nil)
-
-var changedMethod = regexp.MustCompile(`^(?:redisx\.Keyspace\.ScratchKeys|\(\*delayed\.Keys\)\.(?:Add|AddDated|ForgetDated|Of)): changed from (func.*) to (func.*)$`)
-
-// internalDir matches the directory of an internal package, which may have moved since a release.
-var internalDir = regexp.MustCompile(`herald/internal/(\w+/)*`)
-
-// widened reports whether a change is the one that the changelog lists for 0.4.0: one of five methods of internal
-// types takes redisx.Commands in place of the client, and is otherwise the same.
-func widened(change string) bool {
-	m := changedMethod.FindStringSubmatch(internalDir.ReplaceAllString(change, ""))
-	return m != nil && m[2] == strings.Replace(m[1], "(context.Context, github.com/redis/go-redis/v9.UniversalClient,", "(context.Context, redisx.Commands,", 1)
+	reportDifferences(t, r, incompatible(load(t, r.Go(t, "list", args...)), load(t, today))...)
 }
 
 // load reads the packages that go list -export has compiled.

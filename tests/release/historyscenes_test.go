@@ -13,7 +13,7 @@ import (
 
 // historyScenes are stored scenes about old notifications: how they get in, how they are found, and how long they stay.
 var historyScenes = []scene{
-	{"imported", "0.6.0", func(p *player) func() {
+	{"imported", func(p *player) func() {
 		yesterday := time.Now().Add(-24 * time.Hour).UnixMilli()
 		var rows string
 		var ids []string
@@ -51,7 +51,7 @@ var historyScenes = []scene{
 			p.record("imported ranges", strings.NewReplacer(ids[0], "first", ids[3], "last").Replace(ranges))
 		}
 	}},
-	{"remembering", "0.6.0", func(p *player) func() {
+	{"remembering", func(p *player) func() {
 		rdb, ownURL := p.startOwnRedis()
 
 		// Neither value can be inferred from the logs.
@@ -66,7 +66,7 @@ var historyScenes = []scene{
 			p.call("inbox", "GET /inbox", "", p.token())
 		}
 	}},
-	{"shortening", "0.7.0", playShorterRetention},
+	{"shortening", playShorterRetention},
 }
 
 // playShorterRetention lowers the retention with one gateway. The next continues the wait, and takes the change back.

@@ -45,17 +45,9 @@ type keyDoc struct {
 func keyRows(t *testing.T, r gatewaytest.Release) map[string]keyDoc {
 	t.Helper()
 	page := "docs/reference/redis-keys.md"
-	switch {
-	case r.Before("0.2.0"):
-		page = "PROTOCOL.md"
-	case r.Before("0.2.1"):
-		page = "docs/protocol.md"
-	case r.Before("0.6.1"):
-		page = "docs/redis-keys.md"
-	}
 	rows := map[string]keyDoc{}
 	for _, m := range keyRow.FindAllStringSubmatch(readFile(t, filepath.Join(r.Dir(t), page)), -1) {
-		if !r.Before("0.13.0") && inheritedQueue.MatchString(m[1]) {
+		if inheritedQueue.MatchString(m[1]) {
 			continue
 		}
 		isTransient := transient.MatchString(m[1]) || retryList.MatchString(m[1])

@@ -12,7 +12,7 @@ import (
 // logoutScenes are stored scenes about logging a user out everywhere.
 var logoutScenes = []scene{
 	logoutSample.scene(),
-	{"logged-out-tickets", "0.13.0", playTicketsAfterALogout},
+	{"logged-out-tickets", playTicketsAfterALogout},
 }
 
 // issueToken is like token, but the token says when it was issued.

@@ -1,11 +1,7 @@
-// Package release checks that everything a released version offers still works. releases.txt lists
-// the releases, and scripts/lastrelease.sh adds one. Each test observes a release's own
+// Package release checks that everything the last release offers still works, and that the data of every release
+// opens. releases.txt lists the releases, and scripts/lastrelease.sh adds one. Each test observes the last release's own
 // programs, source or browser client, observes the checkout in the same way, and reports what is
 // missing or different. Additions pass.
-//
-// The tests run the programs of the last release, and with -release.all (`make released`) those of every
-// release. Only tests named TestIntegration… use releases before the last one. They build them from their commits, and
-// skip those that the clone lacks, even with CI=true; `git fetch --unshallow` gets the history.
 //
 // The comparison covers routes, frames, webhooks, metrics, commands, flags, OpenAPI with its tags, the Go and browser APIs,
 // the SDKs, export files, stored data and queued messages. In Go it covers the publicPackages of goapi_test.go, with the
@@ -15,15 +11,14 @@
 // the tests report, which excuses them in every comparison, and the heading of its step under "Upgrade steps" in the
 // Unreleased section of CHANGELOG.md. A test fails if that step is missing, or does not say whether to take it
 // "before", "with" or "after the new program". If the break stops a scene, make the scene follow the step. Keep the
-// entry after the next release, because older releases and their recorded responses still differ.
+// entry after the next release, if the recorded responses in testdata/formats still need it.
 //
 // The CI stage `.ci/run releases` runs this package, including its TestIntegration… tests; `make test` does not.
 // The plain tests check the last release, which is built from last/herald.tar.gz and needs no history. Its data
 // and the checkout's must open in both directions, also with both nodes running side by side, which on a
 // Cluster share one publish limit. The checkout must open its data directory, restore its backup file and
 // accept that file's counts. The integration tests add stored data on a Cluster, the load generator's flags and the
-// React module. An older release's programs and data must keep working, but its
-// nodes need not run beside today's.
+// React module.
 //
 // TestStoredFormats needs no old program. It opens what the releases in testdata/formats have stored: Redis's data, an
 // export file, a data directory and a backup file.
@@ -56,7 +51,7 @@ func TestMain(m *testing.M) {
 
 // The programs stay in a cache, so .ci/run starts this test early.
 func TestReleasesBuild(t *testing.T) {
-	eachRelease(t, "0.1.0", "", func(t *testing.T, r gatewaytest.Release) {
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
 		output(t, exec.CommandContext(t.Context(), r.Build(t, "cmd/gateway"), "--help"))
 	})
 }
@@ -82,12 +77,10 @@ func TestTheArchiveHasTheFilesOfItsCommit(t *testing.T) {
 
 // lastRelease runs a test with the last release.
 func lastRelease(t *testing.T, test func(*testing.T, gatewaytest.Release)) {
-	eachRelease(t, gatewaytest.LastRelease(t).Version, "", test)
-}
+	t.Parallel()
 
-// olderReleases runs a test with each release from a version on, except the last.
-func olderReleases(t *testing.T, since string, test func(*testing.T, gatewaytest.Release)) {
-	eachRelease(t, since, gatewaytest.LastRelease(t).Version, test)
+	r := gatewaytest.LastRelease(t)
+	t.Run(r.Version, func(t *testing.T) { test(t, r) })
 }
 
 // bothWays runs a test with the last release's gateway and today's, in both orders.
@@ -105,35 +98,15 @@ func bothWays(t *testing.T, test func(t *testing.T, first, second string)) {
 	})
 }
 
-// oneRelease runs a test that is about one release.
+// oneRelease runs a test that is about one release, and fails once that is no longer the last.
 func oneRelease(t *testing.T, version string, test func(*testing.T, gatewaytest.Release)) {
-	t.Parallel()
-
-	for _, r := range gatewaytest.Releases(t) {
-		if r.Version == version {
-			t.Run(version, func(t *testing.T) { test(t, r) })
-			return
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
+		if r.Version != version {
+			t.Fatalf("this test needs the program of %s: move its data to samples_test.go, or delete it", version)
 		}
-	}
 
-	if *gatewaytest.EveryRelease {
-		t.Fatalf("there is no release %s", version)
-	}
-	t.Skip("`make released` runs the releases before the last one")
-}
-
-// eachRelease runs a parallel subtest for each release from a version on, and before another unless that is "".
-func eachRelease(t *testing.T, since, before string, test func(*testing.T, gatewaytest.Release)) {
-	t.Parallel()
-
-	for _, r := range gatewaytest.Releases(t) {
-		if !r.Before(since) && (before == "" || r.Before(before)) {
-			t.Run(r.Version, func(t *testing.T) {
-				t.Parallel()
-				test(t, r)
-			})
-		}
-	}
+		test(t, r)
+	})
 }
 
 func readFile(t *testing.T, path ...string) string {

@@ -77,12 +77,6 @@ const nightlyMetric = "herald_janitor_removed_total"
 func requireEveryMetric(t *testing.T, r gatewaytest.Release, got recording) {
 	t.Helper()
 	unseen, page := map[string]bool{}, metricsPage
-	switch {
-	case r.Before("0.2.1"):
-		page = "docs/operations.md"
-	case r.Before("0.6.1"):
-		page = "docs/metrics.md"
-	}
 	for _, table := range metricTable.FindAllString(readFile(t, r.Dir(t), page), -1) {
 		for row := range strings.Lines(table) {
 			for _, m := range metricName.FindAllStringSubmatch(strings.Split(row, "|")[1], -1) {

@@ -15,15 +15,9 @@ import (
 // it. That covers the statuses, error codes and optional fields that no scene provokes.
 func TestOpenAPI(t *testing.T) { lastRelease(t, compareOpenAPI) }
 
-func TestIntegrationOpenAPI(t *testing.T) { olderReleases(t, "0.2.0", compareOpenAPI) }
-
 func compareOpenAPI(t *testing.T, r gatewaytest.Release) {
 	old := promises(loadOpenAPI(t, filepath.Join(r.Dir(t), "docs/openapi.yaml")))
 	today := promises(loadOpenAPI(t, filepath.Join(top, "docs/openapi.yaml")))
-
-	if r.Before("0.11.0") { // that release has changed the tags, as its upgrade steps say
-		old = slices.DeleteFunc(old, func(promise string) bool { return strings.Contains(promise, " has the tag ") })
-	}
 
 	requireKept(t, r, "docs/openapi.yaml", set(old...), set(today...))
 }

@@ -20,16 +20,11 @@ import (
 
 // operatingScenes are about what operators, their tools and their settings rely on.
 var operatingScenes = []scene{
-	{"pages", "0.1.0", func(p *player) func() {
-		paths := []string{"/", "/herald.js", "/assets/favicon.svg", "/health/live", "/health/ready"}
-		if !p.release.Before("0.2.0") {
-			paths = append(paths, "/herald.js.map", "/inbox.js", "/on-demand.js", "/push.js", "/herald-sw.js")
-		}
-		if !p.release.Before("0.3.0") {
-			paths = append(paths, "/preferences.js", "/inbox-de.js")
-		}
-		if !p.release.Before("0.5.0") {
-			paths = append(paths, "/inbox-zh-Hant.js", "/preferences-zh-Hant.js")
+	{"pages", func(p *player) func() {
+		paths := []string{
+			"/", "/herald.js", "/assets/favicon.svg", "/health/live", "/health/ready",
+			"/herald.js.map", "/inbox.js", "/on-demand.js", "/push.js", "/herald-sw.js",
+			"/preferences.js", "/inbox-de.js", "/inbox-zh-Hant.js", "/preferences-zh-Hant.js",
 		}
 		for _, path := range paths {
 			p.call(path, "HEAD "+path, "")
@@ -37,7 +32,7 @@ var operatingScenes = []scene{
 		p.call("demo", "POST /demo/login", `{"userId":"$user"}`, fromSite)
 		return nil
 	}},
-	{"health", "0.1.0", func(p *player) func() {
+	{"health", func(p *player) func() {
 		// The hit ratio needs 1,000 lookups after the node's first sample, and the idle ones depend on the load.
 		p.awaitText("/health/redis", `"usedMemory"`)
 		p.redis.Exists(p.t.Context(), slices.Repeat([]string{"absent"}, 1000)...)
@@ -54,7 +49,7 @@ var operatingScenes = []scene{
 			stats = p.g.Admin("/stats.json").Body
 			return !strings.Contains(stats, `"closed":{}`)
 		})
-		if !p.release.Before("0.2.0") && !strings.Contains(stats, `"warning":{`) {
+		if !strings.Contains(stats, `"warning":{`) {
 			p.t.Errorf("no warning in /stats.json: %s", stats)
 		}
 		p.record("/stats.json", shape{withCountsAsLists(decode(stats))})
@@ -63,7 +58,7 @@ var operatingScenes = []scene{
 		p.record("healthcheck", p.run("healthcheck", "--listen="+p.g.Addr())["exit code"])
 		return nil
 	}},
-	{"support", "0.2.0", func(p *player) func() {
+	{"support", func(p *player) func() {
 		id := p.publish("missed")
 		p.record("/user", p.sendToAdmin("GET /user", "", operatorLogin).Status)
 		p.record("/log-level", p.sendToAdmin("GET /log-level", "", operatorLogin).Body)
@@ -80,7 +75,7 @@ var operatingScenes = []scene{
 		p.record("doctor --token", shape{p.run("doctor", "--json", "--token="+gatewaytest.UserToken(p.user))})
 		return nil
 	}},
-	{"foreign", "0.1.0", func(p *player) func() {
+	{"foreign", func(p *player) func() {
 		defer p.with("HERALD_SESSION_FORMAT=json", "HERALD_SESSION_PREFIX=app:", "HERALD_SESSION_COOKIE=app", "HERALD_SESSION_USER_PATH=user.id",
 			"HERALD_DEMO=off", "HERALD_ALLOWED_ORIGINS", "HERALD_SESSION_SLIDE=on", "HERALD_SESSION_CHECK=1s", "HERALD_EVENT_LOOP=off", "HERALD_TRUSTED_PROXIES=127.0.0.0/8")()
 		p.redis.Set(p.t.Context(), "app:0123456789", `{"user":{"id":"foreign"}}`, time.Hour)
@@ -94,7 +89,7 @@ var operatingScenes = []scene{
 		c.expectEnd("logged out")
 		return nil
 	}},
-	{"settings", "0.2.0", func(p *player) func() {
+	{"settings", func(p *player) func() {
 		dir := p.t.TempDir()
 		file := func(name, text string) string {
 			writeFile(p.t, filepath.Join(dir, name), text)
@@ -122,11 +117,11 @@ var operatingScenes = []scene{
 		p.metrics("herald_redis_replication_lag_seconds")
 		return nil
 	}},
-	{"admin-login", "0.8.0", playAdminLogin},
-	{"session-redis", "0.13.0", playSessionRedis},
-	{"sending", "0.9.0", playSendingCommand},
-	{"data", "0.5.0", playDataCommands},
-	{"draining", "0.1.0", func(p *player) func() {
+	{"admin-login", playAdminLogin},
+	{"session-redis", playSessionRedis},
+	{"sending", playSendingCommand},
+	{"data", playDataCommands},
+	{"draining", func(p *player) func() {
 		restore := p.with("HERALD_DRAIN=1s")
 		c := p.dial("", p.token())
 		c.next("hello")
@@ -164,9 +159,7 @@ func (p *player) with(settings ...string) (restore func()) {
 func (p *player) run(args ...string) map[string]any {
 	cmd := exec.CommandContext(p.t.Context(), p.program, args...)
 	cmd.Env, cmd.Stderr = p.settings, io.Discard
-	if !p.release.Before("0.2.0") {
-		cmd.Env = append(slices.Clip(cmd.Env), gatewaytest.PatientWithRedis)
-	}
+	cmd.Env = append(slices.Clip(cmd.Env), gatewaytest.PatientWithRedis)
 	out, _ := cmd.Output() // the exit code tells
 	return map[string]any{"exit code": cmd.ProcessState.ExitCode(), "output": decode(string(out))}
 }

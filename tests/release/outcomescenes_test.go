@@ -15,7 +15,7 @@ import (
 
 // outcomeScenes are stored scenes about what becomes of a message: what a phone shows, and who was missed.
 var outcomeScenes = []scene{
-	{"missed", "0.5.0", func(p *player) func() {
+	{"missed", func(p *player) func() {
 		first := p.bounce("first")
 		p.call("list", "GET /failures?channel=email", "", key)
 
@@ -36,7 +36,7 @@ var outcomeScenes = []scene{
 			p.call("after the erasure", "GET /failures?channel=email", "", key)
 		}
 	}},
-	{"badges", "0.5.0", func(p *player) func() {
+	{"badges", func(p *player) func() {
 		apns := p.backend.phones.apns
 		fcm := p.backend.phones.fcm
 		p.register("ios", apns.Token(p.user), "en")
@@ -58,7 +58,7 @@ var outcomeScenes = []scene{
 			p.call("none left", "GET /users/$user/devices", "", key)
 		}
 	}},
-	{"escalating", "0.5.0", func(p *player) func() {
+	{"escalating", func(p *player) func() {
 		const group = `"group":{"key":"incident"}`
 		p.publish("first", group, `"urgency":"low"`, `"fallback":{"after":"2h","via":["webhook"]}`)
 		p.publish("sooner", group, `"fallback":{"after":"1h","via":["webhook"]}`)
@@ -68,7 +68,7 @@ var outcomeScenes = []scene{
 			p.webhook("notification.unacked")
 		}
 	}},
-	{"options", "0.5.0", func(p *player) func() {
+	{"options", func(p *player) func() {
 		expo := p.backend.phones.expo
 		browser := pushtest.Start(p.t).Subscribe()
 		p.subscribe(browser, "fr-CA")

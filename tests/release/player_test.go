@@ -24,9 +24,8 @@ import (
 // responses are the expectation. The function that play returns, if any, runs after the gateway has
 // been replaced.
 type scene struct {
-	name  string // also the user's id
-	since string // the first release that can play it
-	play  func(*player) (later func())
+	name string // also the user's id
+	play func(*player) (later func())
 }
 
 // stage is what the scenes of one play share.
@@ -63,7 +62,7 @@ type recording struct {
 // their later parts.
 func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run run) recording {
 	s := &stage{release: r, backend: startBackend(t)}
-	scenes := run.scenes(r)
+	scenes := run.scenes()
 	for _, scene := range scenes {
 		s.users = append(s.users, scene.name)
 	}
@@ -135,8 +134,8 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 	return recording{all, s.served}
 }
 
-// scenes returns those that the run can play with a release.
-func (run run) scenes(r gatewaytest.Release) []scene {
+// scenes returns those that the run can play.
+func (run run) scenes() []scene {
 	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
 		supportScenes, floodScenes, emailScenes(), stepScenes(), bookingScenes(), logoutScenes, fairnessScenes, orderScenes,
 		storedScenes)
@@ -148,7 +147,7 @@ func (run run) scenes(r gatewaytest.Release) []scene {
 		scenes = slices.DeleteFunc(scenes, func(s scene) bool { return slices.Contains(scenesWithMoreNodes, s.name) })
 	}
 
-	return slices.DeleteFunc(scenes, func(s scene) bool { return r.Before(s.since) })
+	return scenes
 }
 
 // startRedis starts the Redis that the gateways of a play share.
@@ -180,7 +179,8 @@ const (
 	fromSite    = "Origin: " + otherSite
 )
 
-// settings returns those that a deployment of the release might have. Today's gateway gets the same.
+// settings returns those that a deployment of the release might have. Today's gateway gets the same, also when
+// it opens the recorded data of an older release.
 func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 	keys := "backend:" + gatewaytest.Key + ",limited:" + limitedKey + ",asking:" + presenceKey + ":presence"
 	if !r.Before("0.8.0") {
@@ -247,24 +247,21 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 func (s *stage) start(t *testing.T, program string, more ...string) {
 	s.program = program
 	s.g = s.launch(t, more...)
-	if !s.release.Before("0.2.0") { // the key of tickets is loaded in the background
-		p := &player{stage: s, t: t, user: "first"}
-		await.True(t, "a ticket in hello", func() bool {
-			c := p.dial("", p.token())
-			defer c.close()
-			return c.next("hello")["ticket"] != nil
-		})
-	}
+
+	// The key of tickets is loaded in the background.
+	p := &player{stage: s, t: t, user: "first"}
+	await.True(t, "a ticket in hello", func() bool {
+		c := p.dial("", p.token())
+		defer c.close()
+		return c.next("hello")["ticket"] != nil
+	})
 }
 
 // launch starts a gateway with further settings.
 func (s *stage) launch(t *testing.T, more ...string) *gatewaytest.Gateway {
-	own := []string{"HERALD_REDIS_TIMEOUT=5s"} // for a busy machine
-	if s.release.Before("0.2.0") && s.program != gatewaytest.Build(t) {
-		own = []string{"HERALD_DRAIN_DELAY", "HERALD_REDIS_TIMEOUT"} // Launch sets them, and 0.1.0 has neither
-	}
-	if !s.release.Before("0.13.0") || s.program == gatewaytest.Build(t) {
-		own = append(own, "HERALD_JWT_BACKENDS=job,desk") // the scenes' tokens with scopes
+	own := []string{
+		"HERALD_REDIS_TIMEOUT=5s",      // for a busy machine
+		"HERALD_JWT_BACKENDS=job,desk", // the scenes' tokens with scopes
 	}
 	g := gatewaytest.Launch(t, s.program, slices.Concat(s.settings, own, more)...)
 	g.AwaitReady()

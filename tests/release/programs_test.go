@@ -22,7 +22,7 @@ import (
 
 // programScenes are about the programs that call a gateway: its own commands, and the release's SDKs.
 var programScenes = []scene{
-	{"commands", "0.3.0", func(p *player) func() {
+	{"commands", func(p *player) func() {
 		url := "--url=" + p.g.URL
 		send := func(step string, args ...string) map[string]any {
 			result := p.run(append([]string{"send", url}, args...)...)
@@ -52,15 +52,15 @@ var programScenes = []scene{
 		p.record("unknown command", p.run("nonsense"))
 		return nil
 	}},
-	{"go", "0.3.0", func(p *player) func() {
+	{"go", func(p *player) func() {
 		return p.useSDK(exec.Command(p.release.Build(p.t, "sdk-driver")))
 	}},
-	{"python", "0.3.0", func(p *player) func() {
+	{"python", func(p *player) func() {
 		cmd := exec.Command(redistest.Require(p.t, "python3"), "-B", filepath.Join(p.release.Dir(p.t), "tests/sdk/testdata/driver.py"))
 		cmd.Env = []string{"PYTHONPATH=" + filepath.Join(p.release.Dir(p.t), "sdk/python/src")}
 		return p.useSDK(cmd)
 	}},
-	{"typescript", "0.3.0", func(p *player) func() {
+	{"typescript", func(p *player) func() {
 		return p.useSDK(exec.Command(redistest.Require(p.t, "node"), filepath.Join(p.release.Dir(p.t), "tests/sdk/testdata/driver.mjs")))
 	}},
 }
@@ -168,106 +168,90 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 	call("getPresence", user)
 	call("queryPresence", "["+user+"]")
 
-	if !p.release.Before("0.4.0") {
-		device := p.name(result("registerDevice", user+`,{"app":"expo","token":"`+p.backend.phones.expo.Token(p.user)+`","locale":"de"}`), "device")
-		call("listDevices", user)
-		timeline, _ := result("getTimeline", user).(map[string]any)
-		entries, _ := timeline["notifications"].([]any)
-		recalled := slices.IndexFunc(entries, func(entry any) bool { return entry.(map[string]any)["cause"] == "recalled" })
-		if recalled < 0 {
-			p.t.Fatalf("%s: the timeline lacks the recalled notification: %s", p.user, brief(entries))
-		}
-		timeline["notifications"] = withoutProse(entries[recalled].(map[string]any)) // the journal's entries may be unwritten
-		p.record("timeline", withoutSummaryProse(timeline))
-		call("removeDevice", user+","+strconv.Quote(device))
-
-		event := p.name(call("notify", `{"userId":"$user","message":7,"group":{"key":"events","actor":{"id":"ana"}}}`)["id"], "event")
-		call("recallEvent", user+","+event)
-		p.name(call("notify", `{"userId":"$user","message":8,"workspace":"former"}`)["id"], "id in a workspace")
-		call("recallWorkspace", user+`,"former"`)
-
-		call("changeMembers", user+`,{"add":["$user"],"remove":["$user-2"],"recall":true}`)
-		grouped := strconv.Quote(p.name(call("notify", `{"topics":["$user"],"message":9,"group":{"key":"events"},"delay":3600}`)["broadcast"], "grouped broadcast"))
-		p.record("newest broadcast", result("listAllBroadcasts", "").([]any)[0])
-		call("recallBroadcastEvent", grouped)
-		await.True(p.t, "the end of the broadcast", func() bool { return !strings.Contains(p.send("GET /broadcasts", "", key).Body, grouped) })
+	device := p.name(result("registerDevice", user+`,{"app":"expo","token":"`+p.backend.phones.expo.Token(p.user)+`","locale":"de"}`), "device")
+	call("listDevices", user)
+	timeline, _ := result("getTimeline", user).(map[string]any)
+	entries, _ := timeline["notifications"].([]any)
+	recalled := slices.IndexFunc(entries, func(entry any) bool { return entry.(map[string]any)["cause"] == "recalled" })
+	if recalled < 0 {
+		p.t.Fatalf("%s: the timeline lacks the recalled notification: %s", p.user, brief(entries))
 	}
+	timeline["notifications"] = withoutProse(entries[recalled].(map[string]any)) // the journal's entries may be unwritten
+	p.record("timeline", withoutSummaryProse(timeline))
+	call("removeDevice", user+","+strconv.Quote(device))
 
-	if !p.release.Before("0.5.0") {
-		result("registerDevice", user+`,{"app":"expo","platform":"ios","token":"`+p.backend.phones.expo.Token(p.user)+`"}`)
-		call("removeDevices", user)
+	event := p.name(call("notify", `{"userId":"$user","message":7,"group":{"key":"events","actor":{"id":"ana"}}}`)["id"], "event")
+	call("recallEvent", user+","+event)
+	p.name(call("notify", `{"userId":"$user","message":8,"workspace":"former"}`)["id"], "id in a workspace")
+	call("recallWorkspace", user+`,"former"`)
 
-		p.bounce("bounced")
-		call("getFailures", "")
-	}
+	call("changeMembers", user+`,{"add":["$user"],"remove":["$user-2"],"recall":true}`)
+	grouped := strconv.Quote(p.name(call("notify", `{"topics":["$user"],"message":9,"group":{"key":"events"},"delay":3600}`)["broadcast"], "grouped broadcast"))
+	p.record("newest broadcast", result("listAllBroadcasts", "").([]any)[0])
+	call("recallBroadcastEvent", grouped)
+	await.True(p.t, "the end of the broadcast", func() bool { return !strings.Contains(p.send("GET /broadcasts", "", key).Body, grouped) })
 
-	if !p.release.Before("0.6.0") {
-		resent := p.name(call("notify", `{"userId":"$user","message":10}`)["id"], "resent id")
-		call("resendNotification", user+","+resent+`,["webhook"]`)
-		call("reportEmailEvent", `{"email":"nobody@example.com","type":"complaint"}`)
-	}
+	result("registerDevice", user+`,{"app":"expo","platform":"ios","token":"`+p.backend.phones.expo.Token(p.user)+`"}`)
+	call("removeDevices", user)
 
-	if !p.release.Before("0.7.0") {
-		const workspace = `"$user-acme"`
-		call("setWorkspace", workspace+`,{"name":"Acme","accent":"#c2410c"}`)
-		call("getWorkspace", workspace)
-		call("setWorkspacePreferences", user+","+workspace+`,{"muted":["tips"]}`)
-		call("updateWorkspacePreferences", user+","+workspace+`,{"emailSchedule":{"a":"daily"}}`)
-		call("getWorkspacePreferences", user+","+workspace)
-		call("getPreferenceOptions", user)
-		call("leaveWorkspace", user+","+workspace)
-		call("deleteWorkspace", workspace)
+	p.bounce("bounced")
+	call("getFailures", "")
 
-		const thing = `"$user:17"`
-		p.name(call("notify", `{"userId":"$user","message":11,"about":"$user:17","ref":"comment:9"}`)["id"], "id about a thing")
-		call("updateAbout", thing+`,"comment:9",12`)
-		call("mute", user+","+thing)
-		call("listMutes", user)
-		call("unmute", user+","+thing)
-		call("recallAboutForUser", user+","+thing)
-		call("recallAbout", thing)
-	}
+	resent := p.name(call("notify", `{"userId":"$user","message":10}`)["id"], "resent id")
+	call("resendNotification", user+","+resent+`,["webhook"]`)
+	call("reportEmailEvent", `{"email":"nobody@example.com","type":"complaint"}`)
 
-	if !p.release.Before("0.8.0") {
-		found, _ := result("searchContacts", `"$user@Example.com"`).(map[string]any)
-		found["complete"] = shape{found["complete"]} // a scan follows each start of a node
-		p.record("search", found)
+	const workspace = `"$user-acme"`
+	call("setWorkspace", workspace+`,{"name":"Acme","accent":"#c2410c"}`)
+	call("getWorkspace", workspace)
+	call("setWorkspacePreferences", user+","+workspace+`,{"muted":["tips"]}`)
+	call("updateWorkspacePreferences", user+","+workspace+`,{"emailSchedule":{"a":"daily"}}`)
+	call("getWorkspacePreferences", user+","+workspace)
+	call("getPreferenceOptions", user)
+	call("leaveWorkspace", user+","+workspace)
+	call("deleteWorkspace", workspace)
 
-		p.call("unsubscribe", "PATCH /preferences", allEmailOff, p.token())
-		p.record("export", p.sections(result("exportUser", user), "userId", "preferences", "unsubscribes"))
-		call("resubscribe", user)
-		p.record("kinds", shape{p.sections(result("getKindStats", ""), "users", "sampled", "countedAt", "kinds")})
+	const thing = `"$user:17"`
+	p.name(call("notify", `{"userId":"$user","message":11,"about":"$user:17","ref":"comment:9"}`)["id"], "id about a thing")
+	call("updateAbout", thing+`,"comment:9",12`)
+	call("mute", user+","+thing)
+	call("listMutes", user)
+	call("unmute", user+","+thing)
+	call("recallAboutForUser", user+","+thing)
+	call("recallAbout", thing)
 
-		resent := p.name(call("notify", `{"userId":"$user","message":13}`)["id"], "id resent with consent")
-		call("resendAndLiftSuppression", user+","+resent+`,["webhook"]`)
-		call("deleteTopicAndSendPending", user)
-	}
+	found, _ := result("searchContacts", `"$user@Example.com"`).(map[string]any)
+	found["complete"] = shape{found["complete"]} // a scan follows each start of a node
+	p.record("search", found)
 
-	if !p.release.Before("0.9.0") {
-		call("pauseSending", "")
-		p.record("sending", shape{result("getSending", "")})
+	p.call("unsubscribe", "PATCH /preferences", allEmailOff, p.token())
+	p.record("export", p.sections(result("exportUser", user), "userId", "preferences", "unsubscribes"))
+	call("resubscribe", user)
+	p.record("kinds", shape{p.sections(result("getKindStats", ""), "users", "sampled", "countedAt", "kinds")})
 
-		options = map[string]any{"workspace": p.user, "kind": "loop"}
-		p.record("discard", shape{result("discardMessages", "")})
-		clear(options)
+	resent = p.name(call("notify", `{"userId":"$user","message":13}`)["id"], "id resent with consent")
+	call("resendAndLiftSuppression", user+","+resent+`,["webhook"]`)
+	call("deleteTopicAndSendPending", user)
 
-		call("resumeSending", "")
-	}
+	call("pauseSending", "")
+	p.record("sending", shape{result("getSending", "")})
 
-	if !p.release.Before("0.12.0") {
-		reminder := call("notify", `{"userId":"$user","message":14,"scheduleKey":"task:5","delay":3600}`)
-		p.name(reminder["scheduled"], "reminder")
-		call("cancelScheduledByKey", user+`,"task:5"`)
+	options = map[string]any{"workspace": p.user, "kind": "loop"}
+	p.record("discard", shape{result("discardMessages", "")})
+	clear(options)
 
-		call("setWorkspace", `"$user-north",{"name":"North","from":"hello@north.example"}`)
-		call("deleteWorkspace", `"$user-north"`)
-		call("updatePreferences", user+`,{"timezone":"Asia/Tokyo","emailSchedule":{"a":"90m"}}`)
-	}
+	call("resumeSending", "")
 
-	if !p.release.Before("0.13.0") {
-		result("createSession", user+`,{}`)
-		call("logoutUser", user)
-	}
+	reminder := call("notify", `{"userId":"$user","message":14,"scheduleKey":"task:5","delay":3600}`)
+	p.name(reminder["scheduled"], "reminder")
+	call("cancelScheduledByKey", user+`,"task:5"`)
+
+	call("setWorkspace", `"$user-north",{"name":"North","from":"hello@north.example"}`)
+	call("deleteWorkspace", `"$user-north"`)
+	call("updatePreferences", user+`,{"timezone":"Asia/Tokyo","emailSchedule":{"a":"90m"}}`)
+
+	result("createSession", user+`,{}`)
+	call("logoutUser", user)
 
 	var sent any
 	await.True(p.t, p.user+" > a webhook", func() (ok bool) { sent, ok = p.backend.signed.Load(p.user); return ok })
@@ -286,8 +270,6 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 // The Python SDK has each name, parameter and field of a release. TestGoAPI and the tests of the npm
 // package check the other two SDKs.
 func TestPythonAPI(t *testing.T) { lastRelease(t, comparePythonAPI) }
-
-func TestIntegrationPythonAPI(t *testing.T) { olderReleases(t, "0.3.0", comparePythonAPI) }
 
 func comparePythonAPI(t *testing.T, r gatewaytest.Release) {
 	observe := func(root string) any {

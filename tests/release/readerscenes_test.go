@@ -9,7 +9,7 @@ import (
 
 // readerScenes are stored scenes about a reader's e-mail: when it comes, how it is stopped, and what is left of it.
 var readerScenes = []scene{
-	{"daily", "0.7.0", func(p *player) func() {
+	{"daily", func(p *player) func() {
 		p.contact()
 		p.scheduleDailyDigest(3 * time.Hour)
 
@@ -30,7 +30,7 @@ var readerScenes = []scene{
 			p.call("receipt", "GET /users/$user/notifications/"+first, "", key)
 		}
 	}},
-	{"compact", "0.7.0", func(p *player) func() {
+	{"compact", func(p *player) func() {
 		id := p.sendEmail("mailed")
 
 		return func() {
@@ -39,7 +39,7 @@ var readerScenes = []scene{
 			p.timeline("timeline", id, "It went to another address")
 		}
 	}},
-	{"doubtful", "0.7.0", func(p *player) func() {
+	{"doubtful", func(p *player) func() {
 		const bounce = `{"email":"$user@example.com","type":"bounce"}` // without a cause, it takes two
 		p.sendEmail("first")
 		p.call("first bounce", "POST /email/events", bounce, key)
@@ -54,7 +54,7 @@ var readerScenes = []scene{
 			p.await("suppressed", "/users/$user/contact", `"bounced":`)
 		}
 	}},
-	{"narrow", "0.7.0", func(p *player) func() {
+	{"narrow", func(p *player) func() {
 		p.contact()
 		p.call("register", "PUT /workspaces/globex", `{"name":"Globex"}`, key)
 		id := p.publish("mailed", `"kind":"comment","about":"issue:7","workspace":"globex"`, `"fallback":{"after":"1s","via":["email"]}`)

@@ -12,7 +12,7 @@ const providerSecret = "0123456789abcdef-of-the-mail-provider"
 
 // repairScenes are stored scenes about messages that did not arrive: bounces, suppressions, pauses and resends.
 var repairScenes = []scene{
-	{"suppressed", "0.6.0", func(p *player) func() {
+	{"suppressed", func(p *player) func() {
 		bounced := p.sendEmail("bounced")
 		p.call("report", "POST /email/events", `{"email":"$user@example.com","type":"bounce","detail":"550 5.1.1 unknown"}`, key)
 		p.webhook("contact.bounced")
@@ -37,7 +37,7 @@ var repairScenes = []scene{
 			p.record("notes afterwards", p.redis.Exists(p.t.Context(), "user:{suppressed}:mailed1").Val())
 		}
 	}},
-	{"complaining", "0.6.0", func(p *player) func() {
+	{"complaining", func(p *player) func() {
 		provider := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("herald:"+providerSecret))
 		const route = "POST /email/events/postmark"
 
@@ -52,7 +52,7 @@ var repairScenes = []scene{
 			p.timeline("timeline", id)
 		}
 	}},
-	{"resent", "0.6.0", func(p *player) func() {
+	{"resent", func(p *player) func() {
 		browser := pushtest.Start(p.t).Subscribe()
 		p.subscribe(browser, "en")
 		p.beginQuietHours()
@@ -77,7 +77,7 @@ var repairScenes = []scene{
 			p.record("second push", decode(browser.Await(p.t, 2).Payload))
 		}
 	}},
-	{"held", "0.6.0", func(p *player) func() {
+	{"held", func(p *player) func() {
 		rdb, ownURL := p.startOwnRedis()
 		channels := []string{"webpush", "webhook", "email", "mobile"}
 		browser := pushtest.Start(p.t).Subscribe()
@@ -108,7 +108,7 @@ var repairScenes = []scene{
 			p.call("one item", "GET /inbox", "", p.token())
 		}
 	}},
-	{"withdrawn", "0.6.0", func(p *player) func() { // an announcement reaches every user, so it has its own Redis
+	{"withdrawn", func(p *player) func() { // an announcement reaches every user, so it has its own Redis
 		rdb, ownURL := p.startOwnRedis()
 		apns := p.backend.phones.apns
 

@@ -2,7 +2,7 @@ package release
 
 // thingScenes are stored scenes about what notifications belong to: things and workspaces.
 var thingScenes = []scene{
-	{"things", "0.7.0", func(p *player) func() {
+	{"things", func(p *player) func() {
 		const about = `"about":"issue:17"`
 		p.publish("edited", about, `"ref":"comment:1"`, `"kind":"comment"`)
 		recalled := p.publish("recalled", about, `"ref":"comment:2"`)
@@ -46,7 +46,7 @@ var thingScenes = []scene{
 			p.call("no reminder", "GET /users/$user/scheduled", "", key)
 		}
 	}},
-	{"mutes", "0.7.0", func(p *player) func() {
+	{"mutes", func(p *player) func() {
 		p.publish("before the mute", `"about":"issue:1"`)
 		p.call("mute", "PUT /inbox/mutes/issue:1", "", p.token())
 		p.call("mute in a workspace", "PUT /users/$user/inbox/mutes/issue:2?workspace=beta", "", key)
@@ -66,7 +66,7 @@ var thingScenes = []scene{
 			p.call("none left", "GET /inbox/mutes", "", p.token())
 		}
 	}},
-	{"registered", "0.7.0", func(p *player) func() {
+	{"registered", func(p *player) func() {
 		const look = `{"name":"Initech","accent":"#c2410c","logoUrl":"https://initech.example.com/logo.png",` +
 			`"replyTo":"help@initech.example.com","appUrl":"https://initech.example.com"}`
 		const workspace = `"workspace":"initech"`

@@ -12,21 +12,10 @@ import (
 // An update keeps the retention of the release, although today's gateway is not given the setting.
 func TestUpdateKeepsTheRetentionOfADataDirectory(t *testing.T) { lastRelease(t, updateADirectory) }
 
-func TestIntegrationUpdateKeepsTheRetentionOfADataDirectory(t *testing.T) {
-	olderReleases(t, "0.5.0", updateADirectory)
-}
-
 func TestUpdateKeepsAYearOfHistory(t *testing.T) { lastRelease(t, updateAfterMonths) }
-
-func TestIntegrationUpdateKeepsAYearOfHistory(t *testing.T) {
-	olderReleases(t, "0.5.0", updateAfterMonths)
-}
 
 func updateADirectory(t *testing.T, r gatewaytest.Release) {
 	daysBySetting := map[string]float64{"365d": 365, "": 90}
-	if r.Before("0.6.0") {
-		daysBySetting[""] = 7
-	}
 
 	for setting, days := range daysBySetting {
 		env := gatewaytest.Settings("", dataSettings(t, t.TempDir())...)

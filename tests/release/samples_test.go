@@ -267,7 +267,7 @@ var samples = []sample{
 
 // scene plays both halves in one run. The sample must not wait for dueAfter.
 func (s sample) scene() scene {
-	return scene{s.name, s.since, func(p *player) func() {
+	return scene{s.name, func(p *player) func() {
 		kept := map[string]string{}
 		s.write(p, kept)
 

@@ -15,16 +15,11 @@ func TestSearchFindsContactsThatAnOldNodeStored(t *testing.T) {
 	lastRelease(t, func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.OneServer) })
 }
 
-func TestIntegrationSearchFindsContactsThatAnOldNodeStored(t *testing.T) {
-	olderReleases(t, "0.7.0", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.OneServer) })
-}
-
 func TestIntegrationSearchFindsContactsThatAnOldNodeStoredOnACluster(t *testing.T) {
-	eachRelease(t, "0.7.0", "", func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.Sharded) })
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) { searchAcrossUpdates(t, r, redistest.Sharded) })
 }
 
-// searchAcrossUpdates updates, rolls back and updates again. Only the last release runs beside today's gateway.
-// Release 0.7.0 has no index of addresses.
+// searchAcrossUpdates updates, rolls back and updates again.
 func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest.Topology) {
 	s := &stage{release: r, backend: startBackend(t)}
 	s.startRedis(t, topology)
@@ -63,19 +58,17 @@ func searchAcrossUpdates(t *testing.T, r gatewaytest.Release, topology redistest
 	today := launch(todaysProgram)
 	awaitSearch(t, today, "before", "ana")
 
-	if r == gatewaytest.LastRelease(t) {
-		old = launch(oldProgram)
-		awaitSearch(t, old, "before", "ana")
+	old = launch(oldProgram)
+	awaitSearch(t, old, "before", "ana")
 
-		// The scans have ended, so each node finds the entry that the other has written.
-		put(old, "bob", "during")
-		awaitSearch(t, today, "during", "bob")
-		put(today, "bob", "changed")
-		awaitSearch(t, old, "changed", "bob")
+	// The scans have ended, so each node finds the entry that the other has written.
+	put(old, "bob", "during")
+	awaitSearch(t, today, "during", "bob")
+	put(today, "bob", "changed")
+	awaitSearch(t, old, "changed", "bob")
 
-		put(old, "leaver", "moved")
-		stop(old)
-	}
+	put(old, "leaver", "moved")
+	stop(old)
 
 	succeed(t, today, "DELETE", "/users/leaver", "")
 	expectIndexed("ana", "bob")

@@ -1,13 +1,19 @@
 package release
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
+
+// unspreadPages matches the recipients of broadcasts that are still in the slot {jobs}.
+const unspreadPages = "broadcast:{jobs}:*:pages"
 
 func TestIntegrationAnotherReleaseChangesSpreadBroadcasts(t *testing.T) {
 	bothWays(t, func(t *testing.T, sender, changer string) {
@@ -28,29 +34,38 @@ func TestIntegrationAnotherReleaseChangesSpreadBroadcasts(t *testing.T) {
 	})
 }
 
-// Release 0.8.0 looks for broadcasts only in the slot {jobs}.
-func TestIntegrationBroadcastsSpreadAfterAnUpdateAndGatherForARollback(t *testing.T) {
-	oneRelease(t, "0.8.0", func(t *testing.T, r gatewaytest.Release) {
+// Up to 0.8.0, a Cluster kept all finished broadcasts in the slot {jobs}, as one server still does. So the test
+// copies the keys of one server to a Cluster.
+func TestIntegrationFinishedBroadcastsSpreadAfterAnUpdate(t *testing.T) {
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
 		s := &stage{release: r, backend: startBackend(t)}
-		s.startRedis(t, redistest.Sharded)
-		old := r.Build(t, "cmd/gateway")
-		today := gatewaytest.Build(t)
+		s.startRedis(t, redistest.OneServer)
+		s.start(t, r.Build(t, "cmd/gateway"))
 
-		replaceGateway := func(program string) {
-			s.g.CloseIdleConnections()
-			s.g.Stop()
-			s.start(t, program)
+		edited := s.sendToTopic(t, "unedited")
+		recalled := s.sendToTopic(t, "recalled")
+		s.g.CloseIdleConnections()
+		s.g.Stop()
+
+		server := s.redis
+		s.startRedis(t, redistest.Sharded)
+		for _, key := range keysLike(t, server, "*") {
+			value, err := server.Dump(t.Context(), key).Result()
+			if errors.Is(err, redis.Nil) {
+				continue // it has expired
+			}
+			must(t, err)
+
+			ttl := max(server.PTTL(t.Context(), key).Val(), 0)
+			must(t, s.redis.Restore(t.Context(), key, ttl, value).Err())
 		}
 
-		s.start(t, old)
-		edited := s.sendToTopic(t, "unedited")
+		if len(keysLike(t, s.redis, unspreadPages)) == 0 {
+			t.Fatal("the slot {jobs} has no broadcast to spread")
+		}
 
-		replaceGateway(today)
-		recalled := s.sendToTopic(t, "recalled")
+		s.start(t, gatewaytest.Build(t))
 		s.awaitSpread(t)
-		s.command(t, today, "gather")
-
-		replaceGateway(old)
 		s.editAndRecall(t, edited, recalled)
 	})
 }
@@ -69,7 +84,7 @@ func (s *stage) sendToTopic(t *testing.T, message string) string {
 }
 
 func (s *stage) awaitSpread(t *testing.T) {
-	await.True(t, "all broadcasts to spread", func() bool { return len(keysLike(t, s.redis, "broadcast:{jobs}:*:pages")) == 0 })
+	await.True(t, "all broadcasts to spread", func() bool { return len(keysLike(t, s.redis, unspreadPages)) == 0 })
 }
 
 func (s *stage) editAndRecall(t *testing.T, edited, recalled string) {

@@ -9,7 +9,7 @@ import (
 
 // stepScenes are stored scenes about fallback steps, custom channels, users' pauses and edited email bodies.
 func stepScenes() []scene {
-	scenes := []scene{{"stepped-rule", "0.11.0", playRuleWithSteps}}
+	scenes := []scene{{"stepped-rule", playRuleWithSteps}}
 
 	for _, s := range []sample{linkSample, heldStepsSample, pausedSample, pausedDaysSample, editedBodySample, channelQueueSample} {
 		scenes = append(scenes, s.scene())

@@ -14,7 +14,7 @@ import (
 // storedScenes leave data in Redis, and use it with the next gateway. Those with something that is
 // due soon come last, so that it is still pending when the first gateway stops.
 var storedScenes = []scene{
-	{"log", "0.1.0", func(p *player) func() {
+	{"log", func(p *player) func() {
 		var ids []string
 		for n := range 12 { // two more than the log holds; only a log of one flow is cut exactly
 			ids = append(ids, p.publish(fmt.Sprint(n), fmt.Sprintf(`"urgency":%q`, []string{"low", "high"}[n%2])))
@@ -29,7 +29,7 @@ var storedScenes = []scene{
 			p.call("read more", "POST /inbox/read", `{"upTo":`+ids[11]+`}`, p.token())
 		}
 	}},
-	{"marks", "0.2.0", func(p *player) func() {
+	{"marks", func(p *player) func() {
 		var ids []string
 		for n := range 7 {
 			ids = append(ids, p.publish(fmt.Sprint(n), []string{`"kind":"a"`, `"type":"b"`}[n%2]))
@@ -53,14 +53,14 @@ var storedScenes = []scene{
 			p.call("afterwards", "GET /users/$user/inbox", "", key)
 		}
 	}},
-	{"changes", "0.2.0", func(p *player) func() {
+	{"changes", func(p *player) func() {
 		edited, recalled, marked := p.publish("edited"), p.publish("recalled"), p.publish("marked")
 		p.call("edit", "PATCH /users/$user/notifications/"+edited, `{"message":"new"}`, key)
 		p.call("recall", "DELETE /users/$user/notifications/"+recalled, "", key)
 		p.call("mark", "POST /inbox/state", `{"ids":[`+marked+`],"archived":true}`, p.token())
 		return func() { p.resume("what has changed", marked) }
 	}},
-	{"receipts", "0.2.0", func(p *player) func() {
+	{"receipts", func(p *player) func() {
 		cookie, _ := p.session("phone")
 		ids := []string{p.publish("read"), p.publish("acknowledged"), p.publish("missed")}
 		p.call("ack", "POST /inbox/ack", `{"upTo":`+ids[1]+`}`, cookie, fromSite)
@@ -71,7 +71,7 @@ var storedScenes = []scene{
 			}
 		}
 	}},
-	{"sessions", "0.1.0", func(p *player) func() {
+	{"sessions", func(p *player) func() {
 		cookie, handle := p.session("kept")
 		revoked, revokedHandle := p.session("revoked")
 		p.call("revoke", "DELETE /sessions/"+revokedHandle, "", key)
@@ -90,7 +90,7 @@ var storedScenes = []scene{
 			p.rejected("all revoked", "GET /sessions/current", "", cookie)
 		}
 	}},
-	{"tickets", "0.2.0", func(p *player) func() {
+	{"tickets", func(p *player) func() {
 		ticketOf := func(lines ...string) string {
 			c := p.dial("", lines...)
 			defer c.close()
@@ -114,7 +114,7 @@ var storedScenes = []scene{
 			p.record("revoked", status)
 		}
 	}},
-	{"idempotency", "0.1.0", func(p *player) func() {
+	{"idempotency", func(p *player) func() {
 		requests := map[string]string{
 			"one":       `{"userId":"$user","message":1}`,
 			"scheduled": `{"userId":"$user","message":1,"delay":3600}`,
@@ -135,7 +135,7 @@ var storedScenes = []scene{
 			p.call("published once", "GET /inbox", "", p.token())
 		}
 	}},
-	{"repeating", "0.1.0", func(p *player) func() {
+	{"repeating", func(p *player) func() {
 		ids := func(step string) (list []string) {
 			results, _ := p.call(step, "POST /notify", `{"userIds":["$user-1","$user-2"],"message":1}`, key, "Idempotency-Key: several")["results"].([]any)
 			for _, r := range results {
@@ -146,7 +146,7 @@ var storedScenes = []scene{
 		first := ids("first")
 		return func() { p.record("the same ids", slices.Equal(first, ids("again"))) }
 	}},
-	{"limit", "0.1.0", func(p *player) func() {
+	{"limit", func(p *player) func() {
 		batch := `{"notifications":[` + strings.Repeat(`{"userId":"$user","message":1,"ephemeral":true},`, 149) + `{"userId":"$user","message":1}]}`
 		const limited = "Authorization: Bearer " + limitedKey
 		await.True(p.t, "the limit", func() bool { return p.send("POST /notify/batch", batch, limited).Status == http.StatusTooManyRequests })
@@ -159,7 +159,7 @@ var storedScenes = []scene{
 			})
 		}
 	}},
-	{"outbox2", "0.6.0", func(p *player) func() {
+	{"outbox2", func(p *player) func() {
 		id := p.publish("resent")
 		p.resend("resend", id, "webhook")
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)
@@ -168,7 +168,7 @@ var storedScenes = []scene{
 			p.await("sent", "/users/$user/notifications/"+id, `"outcome":"sent"`)
 		}
 	}},
-	{"outbox", "0.2.0", func(p *player) func() {
+	{"outbox", func(p *player) func() {
 		id := p.publish("unacknowledged", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.await("failed", "/users/$user/notifications/"+id, `"status":500`)
 		return func() {
@@ -176,19 +176,17 @@ var storedScenes = []scene{
 			p.await("sent", "/users/$user/notifications/"+id, `"outcome":"sent"`)
 		}
 	}},
-	{"expiring", "0.2.0", func(p *player) func() {
+	{"expiring", func(p *player) func() {
 		p.publish("short-lived", `"ttl":1`)
 		return func() { p.webhook("notification.expired") }
 	}},
-	{"fallback", "0.2.0", func(p *player) func() {
+	{"fallback", func(p *player) func() {
 		browser := pushtest.StartAs(p.t, pushtest.FCM).Subscribe()
 		p.name(p.call("key", "GET /push/key", "", p.token())["key"], "VAPID key")
 		p.call("subscribe", "POST /push/subscriptions", browser.Subscription, p.token())
 		p.publish("much later", `"fallback":{"after":"1h","unless":"read"}`)
 		p.publish("much later by Web Push", `"fallback":{"after":"1h","via":["webpush"]}`) // the default via may have another queue
-		if !p.release.Before("0.4.0") {
-			p.publish("much later by phone", `"fallback":{"after":"1h","via":["mobile"]}`)
-		}
+		p.publish("much later by phone", `"fallback":{"after":"1h","via":["mobile"]}`)
 		p.publish("by its kind", `"kind":"order.shipped"`)
 		id := p.publish("pushed", `"collapseKey":"k"`, `"urgency":"high"`, `"fallback":{"after":"2s","unless":"seen","via":["webpush"]}`)
 		return func() {
@@ -200,7 +198,7 @@ var storedScenes = []scene{
 			p.call("unsubscribe", "DELETE /push/subscriptions", `{"endpoint":"`+browser.Endpoint+`"}`, p.token())
 		}
 	}},
-	{"scheduling", "0.1.0", func(p *player) func() {
+	{"scheduling", func(p *player) func() {
 		schedule := func(name, fields string) string {
 			return p.name(p.call("schedule "+name, "POST /notify", `{"userId":"$user","message":"`+name+`",`+fields+`}`, key)["scheduled"], name)
 		}

@@ -30,7 +30,7 @@ var supportScenes = []scene{
 	repairSample.scene(),
 	deletedTopicSample.scene(),
 	heldEventsSample.scene(),
-	{"disbanded", "0.8.0", func(p *player) func() { // a pause reaches every user, so it has its own Redis
+	{"disbanded", func(p *player) func() { // a pause reaches every user, so it has its own Redis
 		rdb, ownURL := p.startOwnRedis()
 		p.pauseBroadcasts(rdb)
 
@@ -44,7 +44,7 @@ var supportScenes = []scene{
 			p.finishBroadcastOfDeletedTopic(id)
 		}
 	}},
-	{"reducing", "0.8.0", func(p *player) func() {
+	{"reducing", func(p *player) func() {
 		p.contact()
 		id := p.publish("mailed", `"kind":"comment"`, emailAtOnce)
 		link := p.email("e-mail")

@@ -10,7 +10,7 @@ const key = gatewaytest.BearerKey
 
 // wireScenes are about requests and frames.
 var wireScenes = []scene{
-	{"publishing", "0.1.0", func(p *player) func() {
+	{"publishing", func(p *player) func() {
 		c := p.dial("", p.token())
 		defer c.close()
 		c.expect("hello", "hello")
@@ -27,19 +27,19 @@ var wireScenes = []scene{
 		c.expect("frame of another program", "notification")
 		return nil
 	}},
-	{"several", "0.1.0", func(p *player) func() {
+	{"several", func(p *player) func() {
 		p.call("users", "POST /notify", `{"userIds":["$user-1","$user-2"],"message":1}`, key)
 		p.call("batch", "POST /notify/batch", `{"notifications":[{"userId":"$user","message":1},{"userIds":["$user-1"],"message":2}]}`, key)
 		a := p.send("POST /notify/batch", `{"notifications":[{"userId":"$user"},{"userId":"$user","message":1}]}`, key)
 		p.record("batch with a bad item", shape{response(a)})
 		return nil
 	}},
-	{"muting", "0.1.0", func(p *player) func() {
+	{"muting", func(p *player) func() {
 		p.call("muted", "POST /notify", `{"userId":"$user","message":1,"type":"offer.shoes"}`, key)
 		p.publish("wanted", `"type":"mention"`)
 		return nil
 	}},
-	{"errors", "0.1.0", func(p *player) func() {
+	{"errors", func(p *player) func() {
 		const good = `{"userId":"$user","message":1}`
 		p.rejected("no key", "POST /notify", good)
 		p.rejected("wrong scope", "POST /notify", good, "Authorization: Bearer "+presenceKey)
@@ -54,7 +54,7 @@ var wireScenes = []scene{
 		p.rejected("origin", "GET /events", "", p.token(), "Origin: https://other.example.com")
 		return nil
 	}},
-	{"connecting", "0.1.0", func(p *player) func() {
+	{"connecting", func(p *player) func() {
 		cookie, handle := p.session("laptop")
 		token := gatewaytest.UserToken(p.user)
 		first := p.publish("first")
@@ -86,7 +86,7 @@ var wireScenes = []scene{
 		byURL.close()
 		return nil
 	}},
-	{"changing", "0.2.0", func(p *player) func() {
+	{"changing", func(p *player) func() {
 		c := p.dial("", p.token())
 		defer c.close()
 		c.next("hello")
@@ -121,7 +121,7 @@ var wireScenes = []scene{
 		c.expectEnd("erased")
 		return nil
 	}},
-	{"polling", "0.2.0", func(p *player) func() {
+	{"polling", func(p *player) func() {
 		first := p.publish("first")
 		p.call("begin", "GET /poll?wait=0", "", p.token())
 		second := p.publish("second")
@@ -129,7 +129,7 @@ var wireScenes = []scene{
 		p.call("nothing", "GET /poll?wait=1&since="+second, "", p.token())
 		return nil
 	}},
-	{"checking", "0.6.0", func(p *player) func() {
+	{"checking", func(p *player) func() {
 		p.rejected("unsupported filter", "DELETE /users/$user/devices?token=x", "", key)
 		p.rejected("long search", "GET /inbox?q="+strings.Repeat("x", 257), "", p.token())
 		p.name(p.call("subscription", "GET /push/key?subscription=AAAAAAAAAAAAAAAA", "", p.token())["key"], "VAPID key")
@@ -137,7 +137,7 @@ var wireScenes = []scene{
 
 		return nil
 	}},
-	{"visiting", "0.2.0", func(p *player) func() {
+	{"visiting", func(p *player) func() {
 		return func() {
 			c := p.dial("", p.token())
 			p.webhook("user.online")

@@ -6,7 +6,6 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"hash/fnv"
 	"io"
@@ -58,23 +57,7 @@ func Checkout(t testing.TB) string {
 	return filepath.Dir(strings.TrimSpace(string(file)))
 }
 
-// EveryRelease is the flag that extends Releases to all of them.
-var EveryRelease = flag.Bool("release.all", false, "run the programs of every release, not only of the last one")
-
-// Releases returns the releases whose programs the tests run, the oldest first: the last one, or all with
-// -release.all. Under -short it skips the test.
-func Releases(t testing.TB) []Release {
-	t.Helper()
-
-	all := AllReleases(t)
-	if *EveryRelease {
-		return all
-	}
-
-	return all[len(all)-1:]
-}
-
-// AllReleases is Releases regardless of the flag.
+// AllReleases returns the releases, the oldest first. Under -short it skips the test.
 func AllReleases(t testing.TB) (list []Release) {
 	t.Helper()
 	top := Checkout(t)
@@ -98,7 +81,7 @@ var releaseLine = regexp.MustCompile(`^(\d+\.\d+\.\d+) ([0-9a-f]{40})$`)
 // LastRelease returns the newest release, the only one whose nodes run beside the checkout's.
 func LastRelease(t testing.TB) Release {
 	t.Helper()
-	all := Releases(t)
+	all := AllReleases(t)
 	return all[len(all)-1]
 }
 

@@ -2,6 +2,8 @@ package rules
 
 import (
 	"go/ast"
+	"go/parser"
+	"go/token"
 	"path"
 	"regexp"
 	"strings"
@@ -10,6 +12,9 @@ import (
 
 // qualifiedError matches a sentinel error or an error type, and captures the name of its package.
 var qualifiedError = regexp.MustCompile(`\b([a-z]\w*)\.(?:Err[A-Z]\w*|[A-Z]\w*Error)\b`)
+
+// publicFile matches the files of the packages whose API is promised.
+var publicFile = regexp.MustCompile(`^(sdk|limiter|sessions|patterns/(cache|lock|idempotent))/[^/]+$`)
 
 // A program cannot import an internal package, so it could not pass such an error to errors.Is or errors.As.
 func TestPublicCommentsPromiseNoInternalError(t *testing.T) {
@@ -22,11 +27,13 @@ func TestPublicCommentsPromiseNoInternalError(t *testing.T) {
 		}
 	}
 
-	for dir, files := range publicPackages(t) {
-		for _, f := range files {
-			for _, name := range promisedErrors(f, internal) {
-				t.Errorf("a doc comment in %s names %s: export that error, and use the new name", dir, name)
-			}
+	for _, f := range sources(t) {
+		if !publicFile.MatchString(f.Path) {
+			continue
+		}
+
+		for _, name := range promisedErrors(parseWithComments(t, f.Path, document(t, f.Path)), internal) {
+			t.Errorf("a doc comment in %s names %s: export that error, and use the new name", f.Path, name)
 		}
 	}
 }
@@ -65,4 +72,15 @@ func promisedErrors(f *ast.File, packages map[string]bool) (names []string) {
 	}
 
 	return names
+}
+
+func parseWithComments(t *testing.T, name, source string) *ast.File {
+	t.Helper()
+
+	parsed, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return parsed
 }

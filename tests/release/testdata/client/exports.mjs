@@ -26,6 +26,7 @@ const modules = {};
 for (const specifier of process.argv.slice(2)) {
   modules[specifier] = {};
   for (const [name, value] of Object.entries(await import(specifier))) {
+    if (name.startsWith('$')) continue; // private: the package's own modules share these
     modules[specifier][name] = {type: typeof value, static: members(value), members: members(value?.prototype)};
   }
 }

@@ -1,8 +1,8 @@
 // Uses one version of the browser client as an app does, and posts what it has seen to ./report. The
 // response is the address of the next version's page.
 
-/** @type {{gateway: string, token: string, inbox: boolean, stack: boolean, pauses: boolean}} */
-const {gateway, token, inbox, stack, pauses} = await (await fetch('settings')).json();
+/** @type {{gateway: string, token: string}} */
+const {gateway, token} = await (await fetch('settings')).json();
 
 /** @type {Record<string, any>} */
 const seen = {};
@@ -43,12 +43,6 @@ async function useEvents() {
   herald.read(id);
   await until('read', () => seen['event read']);
   seen.properties = {state: herald.state, lastId: herald.lastId === id};
-  if (!inbox) { // the release had them from EventTarget
-    let heard = 0;
-    herald.addEventListener('own', {handleEvent: () => heard++});
-    herald.dispatchEvent(new CustomEvent('own'));
-    seen.eventTarget = {heard};
-  }
   herald.close();
   seen.closed = herald.state;
 }
@@ -175,12 +169,10 @@ async function usePause() {
 
 try {
   await useEvents();
-  if (inbox) {
-    await useMethods();
-    await useElement();
-  }
-  if (stack) await useStack();
-  if (pauses) await usePause();
+  await useMethods();
+  await useElement();
+  await useStack();
+  await usePause();
 } catch (err) {
   seen.failed = String(err);
 }
