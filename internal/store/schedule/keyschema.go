@@ -31,7 +31,7 @@ var (
 	})
 	newerFamily = keyschema.Declare(keyschema.Family{
 		Name: "schedule:{shard}:due2", Type: keyschema.ZSet, Ends: keyschema.WhenEmpty, Pending: keyschema.Schedule,
-		Doc: "as `due`, for some ids that [earlier releases](reference/older-releases.md#queues-that-older-releases-dont-read) have added",
+		Doc: "as `due`, for some ids that earlier releases have added",
 	})
 	leaseFamily = keyschema.Declare(keyschema.Family{
 		Name: "schedule:{shard}:lease", Type: keyschema.String, Ends: keyschema.AfterTime, Housekeeping: true,
