@@ -26,9 +26,17 @@ func TestText(t *testing.T) {
 			t.Errorf("%q is %q", data, got)
 		}
 	}
-	for _, other := range []string{"", "\xff", "\xff\xfea", "\xff\xfe\x3d\xd8", "\xff\xfe\x3d\xd8a\x00", "a\ufeff"} {
+	for _, other := range []string{"", "\xff", "caf\xe9", "a\x00b\x00", "a\ufeff"} {
 		if got := string(Text([]byte(other))); got != other {
 			t.Errorf("%q became %q", other, got)
+		}
+	}
+}
+
+func TestBrokenUTF16IsMarked(t *testing.T) {
+	for _, broken := range []string{"\xff\xfeb\x00a", "\xff\xfeb\x00\x3d\xd8", "\xff\xfeb\x00\x3d\xd8a\x00"} {
+		if got := string(Text([]byte(broken))); !strings.HasPrefix(got, "b\ufffd") {
+			t.Errorf("%q became %q, want a replacement character after the b", broken, got)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
+	"herald/internal/base/input"
 )
 
 var (
@@ -62,12 +62,12 @@ type File struct {
 	isCharsetGuessed bool
 }
 
-// Read repairs what editors and templates do to a calendar file: UTF-16, a byte order mark, CR as the line end, leading
-// blank lines, and indentation. charset and method are the parameters of the file's media type, and may be "". The
-// method is added to a file that has none.
+// Read repairs what editors and templates do to a calendar file: a byte order mark, UTF-16 with one, CR as the line
+// end, leading blank lines, and indentation. charset and method are the parameters of the file's media type, and
+// may be "". The method is added to a file that has none.
 func Read(content []byte, charset, method string) File {
 	f := File{typeMethod: strings.ToUpper(method)}
-	f.decode(string(content), charset)
+	f.decode(content, charset)
 
 	if !strings.Contains(strings.TrimSpace(f.Text), "\n") {
 		f.Text = strings.ReplaceAll(f.Text, "\r", "\r\n")
@@ -93,22 +93,17 @@ func Read(content []byte, charset, method string) File {
 }
 
 // decode sets Text and the charsets. It trusts the bytes more than the declared charset, which is often a default.
-func (f *File) decode(content, declared string) {
-	f.Text = content
+func (f *File) decode(content []byte, declared string) {
+	f.Text = string(input.Text(content))
 	f.Charset = "UTF-8"
-	unfolded := foldedLine.ReplaceAllString(content, "")
+	unfolded := foldedLine.ReplaceAllString(f.Text, "")
 
-	// A calendar begins with an ASCII character, which has one zero byte in UTF-16.
 	switch {
-	case strings.HasPrefix(content, "\xff\xfe"), strings.HasPrefix(content, "\xfe\xff"):
-		f.decodeUTF16("UTF-16", unicode.BigEndian)
-	case strings.IndexByte(content, 0) == 0:
-		f.decodeUTF16("UTF-16BE", unicode.BigEndian)
-	case strings.IndexByte(content, 0) == 1:
-		f.decodeUTF16("UTF-16LE", unicode.LittleEndian)
-	case declared != "" && strings.Contains(content, "\x1b"): // ISO-2022-JP and its relatives look like ASCII
+	case !strings.HasSuffix(string(content), f.Text): // input.Text has done more than remove a byte order mark
+		f.ContentCharset = "UTF-16"
+	case declared != "" && strings.ContainsAny(f.Text, "\x00\x1b"): // UTF-16LE and ISO-2022-JP can pass for UTF-8
 		f.Charset = declared
-	case utf8.ValidString(content):
+	case utf8.ValidString(f.Text):
 	case utf8.ValidString(unfolded): // a line was folded in the middle of a character
 		f.Text = unfolded
 	default:
@@ -117,12 +112,6 @@ func (f *File) decode(content, declared string) {
 	}
 
 	f.ContentCharset = cmp.Or(f.ContentCharset, f.Charset)
-}
-
-// decodeUTF16 converts Text to UTF-8. A byte order mark overrides order.
-func (f *File) decodeUTF16(charset string, order unicode.Endianness) {
-	f.ContentCharset = charset
-	f.Text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(f.Text) // it replaces what is invalid
 }
 
 // Warning returns the worst reason why the file will not do what its sender evidently meant, or "". The text continues a

@@ -30,8 +30,6 @@ func TestWhatToolsWriteIsRepaired(t *testing.T) {
 		"a byte order mark":    {"\ufeff" + request, "", request, "UTF-8"},
 		"UTF-16LE with a mark": {inUTF16(t, unicode.LittleEndian, unicode.UseBOM), "", request, "UTF-16"},
 		"UTF-16BE with a mark": {inUTF16(t, unicode.BigEndian, unicode.UseBOM), "utf-8", request, "UTF-16"},
-		"UTF-16LE":             {inUTF16(t, unicode.LittleEndian, unicode.IgnoreBOM), "", request, "UTF-16LE"},
-		"UTF-16BE":             {inUTF16(t, unicode.BigEndian, unicode.IgnoreBOM), "", request, "UTF-16BE"},
 		"Latin-1":              {with("é", "\xe9"), "latin1", with("é", "\xe9"), "latin1"},
 		"LF":                   {with("\r", ""), "", with("\r", ""), "UTF-8"},
 		"CR":                   {with("\n", ""), "", request, "UTF-8"},
@@ -71,6 +69,7 @@ func TestMistakesGetAWarning(t *testing.T) {
 		{with("END:VCALENDAR", ""), "", "REQUEST", "no event"},
 		{with("\r\n", `\r\n`), "", "", "no event"},
 		{"\ufeff" + with("REQUEST", "PUBLISH"), "", "PUBLISH", "byte order mark"},
+		{inUTF16(t, unicode.LittleEndian, unicode.IgnoreBOM), "", "", "no event"},
 		{"[object Object]", "REQUEST", "", "no event"},
 		{with("é", "\xe9"), "", "REQUEST", "not valid UTF-8"},
 	} {
@@ -105,5 +104,12 @@ func TestACharsetWithEscapeSequencesIsKept(t *testing.T) {
 	f := Read([]byte(with("Café", "\x1b$B2q5D\x1b(B")), "ISO-2022-JP", "")
 	if f.Charset != "ISO-2022-JP" || f.ContentCharset != "ISO-2022-JP" || f.Warning() != "" {
 		t.Errorf("got %+v, want the declared charset and no warning", f)
+	}
+}
+
+func TestUTF16WithoutAMarkKeepsItsDeclaredCharset(t *testing.T) {
+	f := Read([]byte("B\x00E\x00G\x00I\x00N\x00"), "UTF-16LE", "")
+	if f.ContentCharset != "UTF-16LE" {
+		t.Errorf("got %+v, want the declared charset", f)
 	}
 }
