@@ -27,7 +27,7 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Keep your app's sessions below 1 MiB"},
 	{release: "0.13.0", step: "Expect a message for each workspace on custom channels"},
 	{release: "0.13.0", step: "Copy the email templates that you lack"},
-	{release: "0.13.0", step: "Read `kind` from scheduled notifications", excuses: `scheduled\[\]\.type\b`},
+	{release: "0.13.0", step: "Read `kind` from scheduled notifications", excuses: `scheduled(\[\]\.type\b|\[\d+\] > type is missing)`},
 	{release: "0.13.0", step: "Stop referring to `outdated_node`", excuses: outdatedNodeResponses},
 	{release: "0.13.0", step: "Remove `gateway gather` from your scripts", excuses: `^gateway gather is missing`},
 	{release: "0.13.0", step: "Use the current names in `loadtest`", excuses: `^loadtest (--abreast=\S+ is rejected|--\w+ choices > article(-unlimited)? is missing)`},
