@@ -47,7 +47,7 @@ windows: ## check the gateway's types for Windows, as `make lint` does
 	go run ./internal/testing/typecheck -platform windows/amd64 ./cmd/gateway
 
 race: deps ## all tests of whole gateways with the race detector; `.ci/run race` has some
-	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/feature/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy ./loadtest"
+	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/publishing/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy ./loadtest"
 
 chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster
 	scripts/chaos.sh $(SCENARIOS)
@@ -91,7 +91,7 @@ compat: deps ## the tests that depend on Redis, on REDIS_SERVER=/path (default: 
 
 kvrocks: ## the model test, kill -9 and the doctor on Apache Kvrocks: REDIS_SERVER=/path, or the one on PATH
 	"$${REDIS_SERVER:=kvrocks}" --version | grep '^kvrocks'
-	REDIS_SERVER="$${REDIS_SERVER:-kvrocks}" REQUIRE_TOOLS=1 scripts/gotest.sh '-count=1 -run ^TestModel$$|Kvrocks ./internal/store/inbox ./tests/e2e'
+	REDIS_SERVER="$${REDIS_SERVER:-kvrocks}" REQUIRE_TOOLS=1 scripts/gotest.sh '-count=1 -run ^TestModel$$|Kvrocks ./internal/inbox ./tests/e2e'
 
 chart: ## examine the Helm chart and the manifests with the code of Helm, which compiles for minutes
 	go test -C tests/chart -count=1 ./...

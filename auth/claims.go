@@ -9,7 +9,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // maxNumericDate is the last second of the year 9999. A larger value comes from an

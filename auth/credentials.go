@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Credential is the content of one place of a request that may hold a credential,

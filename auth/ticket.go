@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // TicketLife is how long a ticket is valid after it was issued, at most.

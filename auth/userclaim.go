@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"herald/internal/base/input"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // maxClaimName bounds the name or path of a claim in a setting, in bytes.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // TestUsersOfFurtherLibraries: tokens as backends write them that issue their own.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Cork coalesces the writes of a burst of messages: Deliver queues, Uncork writes, so

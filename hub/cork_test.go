@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Deliver delivers one message by a Cork. Before it writes, it overwrites the memory

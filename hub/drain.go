@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Drain refuses further joins and closes every socket with 4101, one after the other at

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // timedFraming records when each goodbye was said, and its delay.

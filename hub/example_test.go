@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"herald/hub"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // lines is a Framing that writes each frame as one line.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // fanout is what waits to be sent to one user's sockets, and the state of the

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // fanned returns a hub with n live sockets of "a". Their fanout has no goroutine; the

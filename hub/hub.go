@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"herald/internal/base/recent"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Reasons why Join refuses a socket, each with the code to close it with.

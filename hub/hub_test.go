@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Join adds s to its user's sockets. From then on s is counted, Revoke and Drain

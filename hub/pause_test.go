@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func nothingEnded(map[string][]*Socket) []string { return nil }

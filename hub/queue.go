@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // A frame is written at once if the socket's queue is empty; otherwise it is appended. A queue

@@ -3,7 +3,7 @@ package hub
 import (
 	"strconv"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // A notification that was published in quiet hours goes at once only to sockets that have asked for that

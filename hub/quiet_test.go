@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func quietly(id, prev notify.ID) notify.Frame {

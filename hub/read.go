@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // A read frame makes everything up to its id read, even what was marked as unread. So a repair must not

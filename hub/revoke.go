@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Revocation races with connecting, so the hub remembers revocations for a minute. A node accepts tickets only

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func TestShedClosesTheOldestSocketsAtAnEvenRate(t *testing.T) {

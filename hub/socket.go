@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Framing encodes frames for one kind of transport, WebSocket or SSE. It is a

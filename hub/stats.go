@@ -3,7 +3,7 @@ package hub
 import (
 	"sync/atomic"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Stats counts what the hub has done since New.

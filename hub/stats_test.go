@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func TestEachCloseCountsOnce(t *testing.T) {

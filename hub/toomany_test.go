@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // With as many sockets as a user may have, all of clients that are gone without a word, the

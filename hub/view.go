@@ -3,7 +3,7 @@ package hub
 import (
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // View is what an operator sees of a socket.

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unsafe"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // TestViewTellsWhatASocketWasSent also after its end.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Written is a notification that was written to a socket.
@@ -15,7 +15,7 @@ type Written struct {
 }
 
 // sampleEvery is how many notifications are sent for each one that Options.OnWritten gets. The gateway
-// needs 0.25 µs to count one (BenchmarkWritten in server/admin), and 7 µs or more to deliver one. So
+// needs 0.25 µs to count one (BenchmarkWritten in internal/server/admin), and 7 µs or more to deliver one. So
 // counting each would cost 3 %, and one of 16 costs less than half a percent.
 const sampleEvery = 16
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // published returns a stored notification with a whole frame, published at its id.

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/base/footprint"
-	"herald/internal/store/inbox"
-	"herald/internal/store/retention"
+	"herald/internal/inbox"
+	"herald/internal/operate/retention"
 	"herald/loadtest/scenario"
 	"herald/loadtest/target"
 )

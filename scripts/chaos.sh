@@ -38,8 +38,8 @@ step() {
 	broadcast-failover) long -run 'BroadcastIsMissedInAFailover' ./tests/chaos -chaos.long ;;
 	broadcast-slots) long -run 'BroadcastIsMissedWhileSlotsMove' ./tests/chaos -chaos.long ;;
 	failover) long -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redis/redisx -redisx.timed ;;
-	backlog) long -run 'DelaysBehind' ./fallback -backlog ;;
-	inbox-model) long -v=false -run '^TestModel$' ./internal/store/inbox -long ;;
+	backlog) long -run 'DelaysBehind' ./internal/fallback -backlog ;;
+	inbox-model) long -v=false -run '^TestModel$' ./internal/inbox -long ;;
 	model) long -v=false ./tests/model -model.steps 3000 -model.seed "$(date +%s)" ;;
 	esac
 }

@@ -21,7 +21,7 @@ echo "go vet and staticcheck"
 check ./...
 
 # These have files which that build leaves out. A list of files spares compiling every dependency with the tags.
-for dir in internal/base/failpoint internal/net/transport internal/testing/gatewaytest; do
+for dir in internal/base/failpoint internal/stream/transport internal/testing/gatewaytest; do
 	files=$(go list -tags race,failpoints -f "{{range .GoFiles}}$dir/{{.}} {{end}}{{range .TestGoFiles}}$dir/{{.}} {{end}}" ./$dir)
 	# shellcheck disable=SC2086 # a list of paths
 	check $files

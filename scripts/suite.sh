@@ -22,7 +22,7 @@ cd "$(dirname "$0")/.."
 packages=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 packages=$(echo "$packages" | grep -Ev '^herald/(tests|loadtest|scripts|web|internal/testing/rules)(/|$)' | xargs)
 # The tests of these start whole gateways in their own process.
-gateways='herald/internal/app herald/internal/feature/broadcast'
+gateways='herald/internal/app herald/internal/publishing/broadcast'
 # shellcheck disable=SC2086 # lists of words
 parts=$(printf '%s\n' $packages | grep -vxF "$(printf '%s\n' $gateways)" | xargs)
 # -count=1: results depend on programs that the test cache does not see. -vet=off: the linters run it.
@@ -93,7 +93,7 @@ integration)
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"
-	REDIS_SERVER=valkey-server scripts/gotest.sh "$plain -p 2 -run ^TestModel$|AudiencesFollowTheModel ./internal/store/inbox ./tests/model"
+	REDIS_SERVER=valkey-server scripts/gotest.sh "$plain -p 2 -run ^TestModel$|AudiencesFollowTheModel ./internal/inbox ./tests/model"
 	;;
 *) echo "usage: $0 quick|flakes|test|race|releases|integration|compile" >&2 && exit 2 ;;
 esac

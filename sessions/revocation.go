@@ -4,8 +4,8 @@ import (
 	"errors"
 	"strings"
 
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 // RevokedChannel is the name of the pub/sub channel of revocations; redisx.Keyspace.Channel

@@ -29,8 +29,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 var (

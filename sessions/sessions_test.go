@@ -15,9 +15,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"go.uber.org/goleak"
 
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 // The parallel tests mostly wait for Redis, so more of them run at once than there are CPUs.

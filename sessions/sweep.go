@@ -6,8 +6,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 // sweepHandles limits the handles of one user that are checked in one round trip.

@@ -15,7 +15,7 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/app/commands"
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 )
 
 // Backups and exports are readable only by their owner. A backup follows a symbolic link, and if root writes it

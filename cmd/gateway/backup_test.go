@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/testing/redistest"
 )

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/rdb"
 )

@@ -17,9 +17,9 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/app/commands"
-	"herald/internal/feature/explain"
 	"herald/internal/net/listen"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/operate/explain"
 )
 
 // explainCommand is `gateway explain`. It asks a running gateway with an API key, or reads the data itself.

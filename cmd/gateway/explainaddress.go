@@ -10,7 +10,7 @@ import (
 
 	"herald/internal/base/mailaddr"
 	"herald/internal/net/listen"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 var errNoSingleUser = errors.New("cannot tell which user is meant")

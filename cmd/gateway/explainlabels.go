@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"regexp"
 
-	"herald/internal/feature/explain"
 	"herald/internal/net/listen"
+	"herald/internal/operate/explain"
 )
 
 // channelLabels has the label of each custom channel that has one, by the channel's name.

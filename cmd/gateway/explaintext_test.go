@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/feature/explain"
+	"herald/internal/operate/explain"
 )
 
 func TestExplainBeginsWithTheSummaryAndFoldsAGroup(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"herald/internal/base/input"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // maxInput is the most that `gateway send` reads from standard input, in bytes. A message shrinks when it

@@ -8,7 +8,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 )
 

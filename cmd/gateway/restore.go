@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"herald/internal/app"
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/rdb"
 )

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/rdb"
 	"herald/internal/redis/redisx"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/api/module"
 	"herald/internal/app"
 	"herald/internal/base/processors"
 	"herald/internal/base/reclaim"
+	"herald/internal/server/api/module"
 )
 
 // serveCommand is `gateway serve`. Its flags are the settings.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"herald/internal/app/commands"
-	"herald/internal/feature/explain"
+	"herald/internal/operate/explain"
 	"herald/internal/redis/redisinfo"
 )
 

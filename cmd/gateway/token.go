@@ -16,8 +16,8 @@ import (
 	"herald/internal/app/commands"
 	"herald/internal/app/config"
 	"herald/internal/base/duration"
+	"herald/internal/notify"
 	"herald/internal/redis/redisinfo"
-	"herald/notify"
 )
 
 // tokenCommand is `gateway token`.

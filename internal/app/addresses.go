@@ -1,10 +1,10 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
+	"herald/internal/recipients/addresses"
 	"herald/internal/redis/janitor"
-	"herald/internal/store/addresses"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // contactSearch returns the module that finds users by their email address.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/api"
 	"herald/internal/app/commands"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/server/api"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
-	"herald/internal/feature/broadcast"
+	"herald/internal/publishing/broadcast"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 type broadcastSettings struct {

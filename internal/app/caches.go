@@ -1,9 +1,9 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/net/fetch"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
 

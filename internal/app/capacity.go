@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/base/capacity"
 	"herald/internal/base/processors"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // capacityWatch is the feature that detects when a worker pool reaches its capacity limit. It watches only the pools of

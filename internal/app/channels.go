@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/channel/custom"
 	"herald/internal/delivery/display"
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/server/api/module"
 )
 
 // channelSettings are the settings for custom channels.

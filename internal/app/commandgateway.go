@@ -5,8 +5,8 @@ import (
 	"net"
 	"sync"
 
-	"herald/internal/feature/bodies"
-	"herald/internal/store/retention"
+	"herald/internal/operate/bodies"
+	"herald/internal/operate/retention"
 )
 
 // CommandGateway is a gateway that a command-line tool builds to work on a deployment's data. It opens no port and

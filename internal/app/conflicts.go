@@ -8,8 +8,8 @@ import (
 	"herald/internal/channel/email"
 	"herald/internal/channel/mobile"
 	"herald/internal/net/listen"
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
-	"herald/notify"
 )
 
 // warnOfConflicts warns of settings that are valid each, and do not work together. They do not stop the

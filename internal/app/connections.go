@@ -5,17 +5,17 @@ import (
 	"context"
 	"time"
 
-	"herald/broker"
 	"herald/hub"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/app/machine"
 	"herald/internal/base/processors"
-	"herald/internal/net/transport"
+	"herald/internal/notify"
+	"herald/internal/publishing/broker"
 	"herald/internal/redis/redisx"
-	"herald/notify"
-	"herald/server/admin"
+	"herald/internal/server/admin"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream/transport"
 )
 
 type connectionSettings struct {

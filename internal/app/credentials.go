@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"herald/auth"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/random"
-	"herald/stream"
+	"herald/internal/server/api/module"
+	"herald/internal/stream"
 )
 
 type keySettings struct {

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"herald/auth"
-	"herald/internal/api/module"
 	"herald/internal/delivery"
-	"herald/server/admin"
+	"herald/internal/server/admin"
+	"herald/internal/server/api/module"
 )
 
 // dashboard serves the admin listener, with the metrics of the modules before it.

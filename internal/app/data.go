@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/app/machine"
 	"herald/internal/redis/box"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api/module"
 )
 
 // dataSettings are those of a gateway that runs its own Redis. It is the first feature, so that a second

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"herald/internal/delivery"
-	"herald/internal/feature/explain"
-	"herald/internal/store/workspaces"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/operate/explain"
+	"herald/internal/recipients/workspaces"
 )
 
 // demoWorkspaces are the workspaces that web/switcher.js offers. They are built in, because the demo may run on a real

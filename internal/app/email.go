@@ -19,19 +19,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/input"
 	"herald/internal/channel/email"
+	"herald/internal/channel/email/emailcontent"
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
+	"herald/internal/publishing"
+	"herald/internal/recipients/workspaces"
 	"herald/internal/redis/redisinfo"
-	"herald/internal/store/emailcontent"
-	"herald/internal/store/workspaces"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/limiter"
-	"herald/notify"
-	"herald/publishing"
 )
 
 // emailSettings are those of package email.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/store/emailcontent"
+	"herald/internal/channel/email/emailcontent"
+	"herald/internal/notify"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 // contentSite is a gateway with the readers ana and cy, whose e-mail waits until deliver.

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/channel/email/bounces"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/bounces"
-	"herald/internal/store/retention"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 const emailEventsSetting = "HERALD_EMAIL_EVENTS_SECRET"

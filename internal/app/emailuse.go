@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/base/wakeup"
 	"herald/internal/channel/email"
+	"herald/internal/notify"
+	"herald/internal/publishing"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/notify"
-	"herald/publishing"
+	"herald/internal/server/api/module"
 )
 
 // Setting up a mail server does not send anything by itself: a notification's fallback must list email as a channel.

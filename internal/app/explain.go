@@ -4,14 +4,14 @@ import (
 	"context"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/feature/explain"
-	"herald/internal/store/digests"
-	"herald/internal/store/sendcontrol"
-	"herald/internal/store/topics"
+	"herald/internal/delivery/digests"
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/operate/explain"
+	"herald/internal/recipients/topics"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream"
 	"herald/sessions"
-	"herald/stream"
 )
 
 // explainer says why a user did not get a notification.

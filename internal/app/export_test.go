@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"herald/hub"
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 )
 
 // The tests of modules are in package app_test, because apptest imports this package.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/feature/explain"
+	"herald/internal/operate/explain"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"

@@ -4,19 +4,19 @@ import (
 	"fmt"
 	"slices"
 
-	"herald/fallback"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/capacity"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
-	"herald/internal/message/via"
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/fallback"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisinfo"
-	"herald/internal/store/sendcontrol"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/limiter"
-	"herald/notify"
 )
 
 type fallbackSettings struct {

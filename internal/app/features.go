@@ -3,15 +3,15 @@ package app
 import (
 	"slices"
 
-	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/server/api/module"
 )
 
 // list returns everything that a gateway consists of, in the order in which it is checked, built and
 // shown by --help. A feature may use those before it, and later ones only in callbacks.
 //
 // To add a feature, give it a line here, a file in this package for its settings and wiring, and one in
-// internal/api for its routes, metrics and erase steps.
+// internal/server/api for its routes, metrics and erase steps.
 func (c *Config) list(more []Feature) []Feature {
 	emailEvents := new(emailEventSettings)
 

@@ -12,9 +12,9 @@ import (
 	"go.uber.org/goleak"
 
 	"herald/internal/app"
+	"herald/internal/notify"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/gatewaytest"
-	"herald/notify"
 )
 
 func TestMain(m *testing.M) {

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/channel/email"
-	"herald/internal/feature/bodies"
-	"herald/internal/feature/explain"
+	"herald/internal/channel/webhook"
+	"herald/internal/inbox"
+	"herald/internal/notify"
+	"herald/internal/operate/bodies"
+	"herald/internal/operate/explain"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/janitor"
-	"herald/internal/store/inbox"
-	"herald/internal/store/retention"
-	"herald/notify"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/patterns/lock"
-	"herald/webhook"
 )
 
 type janitorSettings struct {

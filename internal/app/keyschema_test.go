@@ -12,8 +12,8 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 
-	"herald/broker"
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
+	"herald/internal/publishing/broker"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/apptest"

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/internal/api/module"
 	"herald/internal/net/fetch"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/server/api/module"
+	"herald/internal/stream"
 	"herald/patterns/cache"
-	"herald/stream"
 )
 
 // A key set is used for an hour after its last successful fetch, so tokens stay valid while

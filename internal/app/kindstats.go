@@ -1,9 +1,9 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/feature/kindstats"
+	"herald/internal/operate/kindstats"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // kindStats returns the module that counts which kinds users read, get by email and turn off.

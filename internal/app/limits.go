@@ -3,11 +3,11 @@ package app
 import (
 	"context"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/limiter"
 )
 

@@ -6,9 +6,9 @@ import (
 	"net"
 	"strings"
 
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/net/listen"
+	"herald/internal/server/api/module"
 )
 
 type listenSettings struct {

@@ -4,15 +4,15 @@ import (
 	"context"
 	"time"
 
-	"herald/broker"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
-	"herald/internal/feature/explain"
-	"herald/internal/store/pubsub"
-	"herald/internal/store/resources"
-	"herald/internal/store/retention"
-	"herald/webhook"
+	"herald/internal/channel/webhook"
+	"herald/internal/inbox/resources"
+	"herald/internal/operate/explain"
+	"herald/internal/operate/retention"
+	"herald/internal/publishing/broker"
+	"herald/internal/pubsub"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // logSettings are those of the users' logs of notifications.

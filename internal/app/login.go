@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
-	"herald/internal/feature/login"
+	"herald/internal/login"
 	"herald/internal/net/fetch"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
 

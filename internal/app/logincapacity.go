@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"herald/internal/base/capacity"
-	"herald/internal/feature/login"
-	"herald/stream"
+	"herald/internal/login"
+	"herald/internal/stream"
 )
 
 // The names of the pools that HERALD_AUTH_CONCURRENCY limits.

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
+	"herald/internal/login/logouts"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/logouts"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // logoutQuestion makes the nodes confirm that they have closed a user's connections.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/redis/redisinfo"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // A node detects a loss of data by a counter on every primary, which it increments every 2 s and within 0.1 s of a

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/channel/mobile"
 	"herald/internal/delivery"
+	"herald/internal/inbox"
+	"herald/internal/notify"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/inbox"
-	"herald/notify"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // mobileSettings are those of package mobile.

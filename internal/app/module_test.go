@@ -16,11 +16,11 @@ import (
 	"go.uber.org/goleak"
 
 	"herald/auth"
-	"herald/internal/api/module"
 	"herald/internal/app"
 	"herald/internal/app/config"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api/module"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/base/zones"
 	"herald/internal/channel/custom"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/membership"
-	"herald/internal/store/retention"
+	"herald/internal/server/api/module"
 )
 
 // nodes makes this node known to the others, and wakes the modules when one of them signals.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/app"
 	"herald/internal/delivery"
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
+	"herald/internal/server/api/module"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 )

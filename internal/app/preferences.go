@@ -6,16 +6,16 @@ import (
 	"os"
 	"slices"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
+	"herald/internal/publishing"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisinfo"
-	"herald/internal/store/recipients"
-	"herald/notify"
-	"herald/publishing"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // storedPreferences serves the preferences that the broker obeys, and reloads their catalogue.

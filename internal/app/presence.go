@@ -1,10 +1,10 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/presence"
-	"herald/webhook"
+	"herald/internal/channel/webhook"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream/presence"
 )
 
 // online tracks who is connected. Webhooks report who comes and goes, if those events are wanted.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/app/config"
-	"herald/server/admin"
+	"herald/internal/server/admin"
+	"herald/internal/server/api/module"
 )
 
 // programSettings are about the program itself: its log, and how strictly it reads its settings.

@@ -3,11 +3,11 @@ package app
 import (
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/channel/email"
+	"herald/internal/publishing"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/patterns/idempotent"
-	"herald/publishing"
 )
 
 // idempotencyLease is the time after which a request whose node died may be repeated.

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/channel/push"
 	"herald/internal/net/fetch"
 	"herald/internal/redis/redisinfo"
-	"herald/push"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/sessions"
 )
 

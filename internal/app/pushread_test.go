@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/channel/push"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
 	"herald/internal/testing/redistest"
-	"herald/push"
 )
 
 const pushReadOrigin = "https://app.example.com"

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"herald/internal/api/module"
-	"herald/internal/feature/quiet"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/recipients"
+	"herald/internal/server/api/module"
+	"herald/internal/stream/quiet"
 )
 
 // quietHours sends connections what quiet hours have held back, when these end.

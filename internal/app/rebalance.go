@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/feature/rebalance"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream/rebalance"
 )
 
 type rebalanceSettings struct {

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/input"
 	"herald/internal/net/fetch"
-	"herald/internal/store/recipients"
+	"herald/internal/recipients"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
 

@@ -13,13 +13,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/app/machine"
-	"herald/internal/net/transport"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream/transport"
 )
 
 // redisSettings say where Redis is. Unlike in the URL, passwords in the other settings need no

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"herald/internal/api/module"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api/module"
 )
 
 // This file reads the users and passwords of Redis from their files for each new connection, so that

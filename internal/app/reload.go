@@ -1,8 +1,8 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // reloader watches the files of the settings that the modules can change.

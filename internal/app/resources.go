@@ -5,11 +5,11 @@ import (
 	"context"
 	"slices"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/feature/revise"
-	"herald/internal/store/resources"
-	"herald/internal/store/schedule"
+	"herald/internal/inbox/resources"
+	"herald/internal/publishing/revise"
+	"herald/internal/publishing/schedule"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // recalls returns the API module that lets backends recall or edit notifications by the resource that they are about.

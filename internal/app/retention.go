@@ -10,10 +10,10 @@ import (
 
 	"herald/internal/app/config"
 	"herald/internal/base/duration"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/copymark"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/retention"
 )
 
 // ErrAmbiguousRetention means that a retention in minutes was probably meant as months.

@@ -1,10 +1,10 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/store/history"
-	"herald/internal/store/schedule"
+	"herald/internal/inbox/history"
+	"herald/internal/publishing/schedule"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // scheduler stores notifications for later, and hands them to the publisher when they are due.

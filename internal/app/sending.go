@@ -8,15 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/delivery/sourcestats"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/sendcontrol"
-	"herald/internal/store/sourcestats"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // sendingSettings holds the setting that pauses all outgoing messages on this node. Every delivery channel takes its

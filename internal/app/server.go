@@ -6,10 +6,10 @@ import (
 	"net/netip"
 
 	"herald/auth"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/server"
+	"herald/internal/server/api/module"
 	"herald/limiter"
-	"herald/server"
 )
 
 type serverSettings struct {

@@ -10,11 +10,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/redis/appredis"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/sessions"
 	"herald/sessions/foreign"
 )

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"herald/auth"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/redis/janitor"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
+	"herald/internal/stream"
 	"herald/sessions"
 	"herald/sessions/foreign"
-	"herald/stream"
 )
 
 // sessionSettings are pointers where "not set" differs from every value: some settings are

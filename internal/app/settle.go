@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/base/duration"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/copymark"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/retention"
+	"herald/internal/server/api/module"
 )
 
 const (

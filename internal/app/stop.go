@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 )
 
 // ErrInterrupted is the cause with which to end Run's context after SIGINT,

@@ -3,12 +3,12 @@ package app
 import (
 	"fmt"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/machine"
 	"herald/internal/base/duration"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/box"
-	"herald/internal/store/retention"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // storage is the feature that reports how much room is left, how long notifications are kept, and when the last backup

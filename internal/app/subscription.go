@@ -4,9 +4,9 @@ import (
 	"context"
 	"maps"
 
-	"herald/internal/api/module"
-	"herald/internal/store/pubsub"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/pubsub"
+	"herald/internal/server/api/module"
 )
 
 // subscription receives from Redis, for the hub and for the modules.

@@ -6,11 +6,11 @@ import (
 
 	"herald/internal/channel/email"
 	"herald/internal/channel/email/bounce"
+	"herald/internal/channel/email/bounces"
+	"herald/internal/channel/webhook"
 	"herald/internal/delivery"
-	"herald/internal/store/bounces"
-	"herald/internal/store/recipients"
-	"herald/notify"
-	"herald/webhook"
+	"herald/internal/notify"
+	"herald/internal/recipients"
 )
 
 func (g *Gateway) newBounces(tagged bool) *bounces.Store {

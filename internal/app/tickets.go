@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"herald/auth"
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 	"herald/sessions"
 )
 

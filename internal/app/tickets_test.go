@@ -9,8 +9,8 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
 
-	"herald/internal/api/module"
 	"herald/internal/app"
+	"herald/internal/server/api/module"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 )

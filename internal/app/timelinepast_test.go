@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/feature/explain"
+	"herald/internal/operate/explain"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
 	"herald/internal/base/input"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // tlsSettings make the gateway speak TLS itself.

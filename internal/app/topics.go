@@ -1,9 +1,9 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/store/topics"
+	"herald/internal/recipients/topics"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // topicMembers stores the members of topics.

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"time"
 
-	"herald/internal/api/module"
 	"herald/internal/base/wakeup"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api/module"
 )
 
 func (g *Gateway) troubles() delivery.Troubles {

@@ -1,9 +1,9 @@
 package app
 
 import (
-	"herald/internal/api"
-	"herald/internal/api/module"
-	"herald/internal/feature/export"
+	"herald/internal/operate/export"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 	"herald/sessions"
 )
 

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 
-	"herald/internal/api/audit"
-	"herald/server/admin"
+	"herald/internal/server/admin"
+	"herald/internal/server/api/audit"
 )
 
 // warned is a log's handler that remembers the last warning or error for the dashboard, also those

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"herald/server/admin"
+	"herald/internal/server/admin"
 )
 
 // The dashboard shows the last warning's message, whatever the log's level is.

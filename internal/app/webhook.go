@@ -7,16 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"herald/fallback"
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/app/config"
+	"herald/internal/channel/webhook"
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
+	"herald/internal/fallback"
+	"herald/internal/inbox"
 	"herald/internal/net/fetch"
-	"herald/internal/store/inbox"
-	"herald/notify"
-	"herald/webhook"
+	"herald/internal/notify"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 type webhookSettings struct {

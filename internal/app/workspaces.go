@@ -6,12 +6,12 @@ import (
 	"maps"
 	"slices"
 
-	"herald/internal/api"
-	"herald/internal/api/module"
 	"herald/internal/channel/email"
-	"herald/internal/store/inbox"
-	"herald/internal/store/recipients"
-	"herald/notify"
+	"herald/internal/inbox"
+	"herald/internal/notify"
+	"herald/internal/recipients"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // workspaceRoutes returns the module with which backends register workspaces, and remove users from them.

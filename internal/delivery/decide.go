@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"time"
 
-	"herald/internal/message/via"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 )
 
 // To add a rule for skipping, add a case to Decide and its words to because. It then holds for single messages,

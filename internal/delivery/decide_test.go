@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 )
 
 func TestDecide(t *testing.T) {

@@ -24,9 +24,9 @@ import (
 	"time"
 
 	"herald/internal/base/mailaddr"
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/limiter"
-	"herald/notify"
 )
 
 // Channel sends messages to users. It must be safe for concurrent use.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"herald/internal/message/translation"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
 )
 
 // DigestItem is a notification that a digest may list. It may be a group, which combines several events in one

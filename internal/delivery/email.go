@@ -3,7 +3,7 @@ package delivery
 import (
 	"hash/maphash"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // EmailContent is the "email" field of a publish request, with the values that apply to one recipient. The values have

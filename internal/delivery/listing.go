@@ -3,7 +3,7 @@ package delivery
 import (
 	"cmp"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // OnlyCounted is the detail in a notification's delivery record if a message, such as a digest, included the

@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
-	"herald/notify"
 )
 
 // LongestWait is how long a message may wait for its turn. It outlasts a provider's daily quota, and a

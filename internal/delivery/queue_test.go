@@ -14,13 +14,13 @@ import (
 	"github.com/redis/go-redis/v9"
 	"go.uber.org/goleak"
 
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
-	"herald/notify"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(redistest.Settled(m)) }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 )

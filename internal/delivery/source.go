@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // A queue serves its sources in turn, by stochastic fair queuing. Each source is hashed to a bucket, which is a range

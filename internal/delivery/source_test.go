@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/notify"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
-	"herald/notify"
 )
 
 // periodStart is recent, and far enough from the end of its period for all items of a test.

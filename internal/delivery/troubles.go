@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 	"herald/internal/redis/redisx"
 )
 

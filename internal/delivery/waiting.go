@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"herald/internal/notify"
 	"herald/loadtest/loop"
 	"herald/loadtest/measure"
 	"herald/loadtest/wire"
-	"herald/notify"
 )
 
 // shard holds the sockets of a Set on one loop.

@@ -17,10 +17,10 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/notify"
 	"herald/loadtest/measure"
 	"herald/loadtest/target"
 	"herald/loadtest/wire"
-	"herald/notify"
 )
 
 // fakeGateway implements the part of the gateway's protocol that scenarios use, with

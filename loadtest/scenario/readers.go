@@ -9,9 +9,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"herald/internal/notify"
 	"herald/loadtest/clients"
 	"herald/loadtest/wire"
-	"herald/notify"
 )
 
 // readers are the clients of Traffic. delivered and responded run on the loops' threads.

@@ -167,7 +167,7 @@ func (st *Env) fillWithComments(ctx context.Context, o Options, n int) (growth f
 const IdleCommands = "commands of an idle node"
 
 // IdleWithFallbacks counts an idle node's commands for Options.Duration, while fallbacks are pending in each of the
-// three fallback queues (see internal/message/via).
+// three fallback queues (see internal/notify/via).
 func IdleWithFallbacks(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 	if err := st.createResources(ctx, o); err != nil {
 		return nil, err

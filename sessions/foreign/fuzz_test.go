@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // FuzzSession: a cookie becomes part of a key only if it is an id, and with a secret only if it is

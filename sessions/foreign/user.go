@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"herald/internal/base/input"
-	"herald/notify"
+	"herald/internal/notify"
 	"herald/sessions"
 )
 

@@ -260,7 +260,7 @@ func (tr *trial) collect() {
 			tr.t.Fatal(err)
 		}
 		for _, steps := range acks {
-			upTo, _, _ := strings.Cut(steps, " ") // the newest step (internal/store/inbox/steps.lua)
+			upTo, _, _ := strings.Cut(steps, " ") // the newest step (internal/inbox/steps.lua)
 			id, _ := strconv.ParseInt(upTo, 10, 64)
 			furthest[u] = max(furthest[u], id)
 		}

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/notify"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/inboxmodel"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 // inboxes are those of some users, each with a model and three devices.

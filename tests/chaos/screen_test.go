@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"herald/internal/notify"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/inboxmodel"
-	"herald/notify"
 )
 
 // screen is a device that shows an inbox, built from frames only.

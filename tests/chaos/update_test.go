@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/notify"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/inboxmodel"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 // TestUpdateFromARelease runs the gateways of the last release beside those of today, on one Redis.

@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/channel/email"
-	"herald/notify"
+	"herald/internal/notify"
 	"herald/web"
 )
 

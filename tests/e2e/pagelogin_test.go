@@ -11,9 +11,9 @@ import (
 	devpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
+	"herald/internal/channel/push"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
-	"herald/push"
 )
 
 const theInbox = `document.querySelector("herald-inbox")`

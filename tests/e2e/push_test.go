@@ -19,12 +19,12 @@ import (
 	"github.com/chromedp/cdproto/serviceworker"
 	"github.com/chromedp/chromedp"
 
+	"herald/internal/channel/push"
 	"herald/internal/net/fetch"
+	"herald/internal/notify"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/pushtest"
-	"herald/notify"
-	"herald/push"
 )
 
 // events is a part of the test's worker. It tells the site what the worker has done with a push

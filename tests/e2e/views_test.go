@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/notify"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/inboxmodel"
-	"herald/notify"
 )
 
 // TestModelInboxAndPageAgree combines batches, collapse keys, quiet hours, schedules, ttls, fallbacks,

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"herald/internal/store/recipients"
+	"herald/internal/recipients"
 	"herald/internal/testing/await"
 )
 

@@ -12,7 +12,7 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// From its third request on, server/bulk.go serves a connection that sends only plain publishes.
+// From its third request on, internal/server/bulk.go serves a connection that sends only plain publishes.
 func TestFastPathListsUsersAndObeysMutes(t *testing.T) {
 	onEachRedis(t, func(s site) {
 		s.call("PUT", "/users/muter/inbox/mutes/issue:17", "")

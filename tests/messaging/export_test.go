@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/feature/backup"
-	"herald/internal/store/recipients"
+	"herald/internal/operate/backup"
+	"herald/internal/recipients"
 )
 
 func (s site) backup() *backup.Backup { return backup.New(s.rdb, backup.Options{Budget: time.Minute}) }

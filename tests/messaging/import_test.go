@@ -8,7 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 )
 
 func TestExportAndImportKeepResources(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/recipients"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 )

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/store/inbox"
-	"herald/internal/store/resources"
+	"herald/internal/inbox"
+	"herald/internal/inbox/resources"
+	"herald/internal/notify"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 const day = 24 * time.Hour

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/store/recipients"
+	"herald/internal/recipients"
 	"herald/internal/testing/await"
 )
 

@@ -3,7 +3,7 @@ package messaging_test
 import (
 	"testing"
 
-	"herald/internal/store/recipients"
+	"herald/internal/recipients"
 	"herald/internal/testing/gatewaytest"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/store/recipients"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/recipients"
 )
 
 const nestedEntries = `[{"kind":"*","label":"Everything"},{"kind":"comment.*","label":"Comments"},

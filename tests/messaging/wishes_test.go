@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/notify"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/recipients"
-	"herald/notify"
 )
 
 // wishCase is a row of testdata/wishes.json, the one table of what a user wants for a notification. The general

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/store/recipients"
+	"herald/internal/recipients"
 	"herald/internal/testing/await"
 )
 

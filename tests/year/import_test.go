@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // importHistory gives a newcomer the rows of an old table. The oldest are beyond the retention.

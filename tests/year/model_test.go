@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"herald/internal/notify"
 	"herald/internal/testing/inboxmodel"
-	"herald/notify"
 )
 
 // receive adds a notification to the model. key is its collapse or group key, "" without one.

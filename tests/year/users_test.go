@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"herald/internal/notify"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/inboxmodel"
-	"herald/notify"
 )
 
 // Places in year.users. The others are of users who stay all year and take a holiday each month.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"herald/internal/notify"
 	"herald/internal/testing/inboxmodel"
-	"herald/notify"
 )
 
 // visit opens the inbox, changes some of it, and compares it before and after.

@@ -1,4 +1,4 @@
-// internal/message/translation/direction has the same rules in Go, and both pass ../client/test/directions.json.
+// internal/notify/translation/direction has the same rules in Go, and both pass ../client/test/directions.json.
 
 const RTL_LANGUAGE = /^(ar|ckb|dv|fa|he|iw|ps|sd|ug|ur|yi|pa-pk|uz-af)\b(?!-latn|-deva)|^\w+-(arab|hebr|adlm)/i;
 const RTL_LETTER = /[\u0590-\u08ff\ufb1d-\ufefc\u200f]/;

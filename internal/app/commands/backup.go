@@ -10,10 +10,10 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/duration"
-	"herald/internal/feature/backup"
+	"herald/internal/inbox"
+	"herald/internal/operate/backup"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/inbox"
-	"herald/internal/store/retention"
 )
 
 // backupBudget is the least timeout of a round trip of an export or import, for which no client waits.

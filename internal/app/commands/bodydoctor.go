@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"herald/internal/app"
-	"herald/internal/feature/bodies"
+	"herald/internal/channel/email/emailcontent"
+	"herald/internal/operate/bodies"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/emailcontent"
 )
 
 // examineBodies reports on attachments, and warns if Redis is filling up with email bodies as a large part of the cause.

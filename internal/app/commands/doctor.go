@@ -15,12 +15,12 @@ import (
 	"herald/internal/app"
 	"herald/internal/app/machine"
 	"herald/internal/base/system"
+	"herald/internal/operate/retention"
+	"herald/internal/pubsub"
 	"herald/internal/redis/box"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/pubsub"
-	"herald/internal/store/retention"
 	"herald/sessions"
 )
 

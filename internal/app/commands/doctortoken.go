@@ -6,8 +6,8 @@ import (
 
 	"herald/auth"
 	"herald/internal/app"
+	"herald/internal/login/logouts"
 	"herald/internal/redis/redisinfo"
-	"herald/internal/store/logouts"
 )
 
 // explainBudget is the time limit of explaining a token, with all fetches of keys.

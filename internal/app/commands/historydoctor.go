@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"herald/internal/app"
+	"herald/internal/inbox"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/inbox"
-	"herald/internal/store/retention"
 )
 
 // examineHistory reports whether Redis has enough memory to keep notifications for the whole retention. It does not

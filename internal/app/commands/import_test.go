@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"herald/internal/base/duration"
-	"herald/internal/store/retention"
+	"herald/internal/operate/retention"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"herald/internal/app"
-	"herald/internal/feature/backup"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"

@@ -10,13 +10,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/feature/backup"
+	"herald/internal/inbox"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
-	"herald/internal/store/inbox"
 )
 
 const (

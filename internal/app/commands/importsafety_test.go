@@ -14,9 +14,9 @@ import (
 
 	"herald/internal/app/commands"
 	"herald/internal/base/duration"
-	"herald/internal/feature/backup"
+	"herald/internal/inbox"
+	"herald/internal/operate/backup"
 	"herald/internal/redis/janitor"
-	"herald/internal/store/inbox"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/redistest"
 )

@@ -9,8 +9,8 @@ import (
 	"herald/internal/app"
 	"herald/internal/base/duration"
 	"herald/internal/base/plural"
+	"herald/internal/operate/retention"
 	"herald/internal/redis/redisinfo"
-	"herald/internal/store/retention"
 )
 
 // Trim reports which notifications are waiting to be deleted, either because the retention was lowered, or because the

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 )
 
 // Reloader reads the files of settings again while the gateway runs: at once on Reload, and soon

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"herald/auth"
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 )
 
 // watched is a file whose lines a reloader uses.

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"herald/internal/api/module"
+	"herald/internal/server/api/module"
 )
 
 // NewReloader returns the reloader of the settings that come from files, and applies the files once: one

@@ -1,5 +1,5 @@
 // Package histogram counts values by size. The packages of the gateway count with it, and
-// server/admin exports what it has counted as metrics.
+// internal/server/admin exports what it has counted as metrics.
 package histogram
 
 import "sync/atomic"

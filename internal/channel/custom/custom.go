@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/message/via"
 	"herald/internal/net/fetch"
 	"herald/internal/net/signature"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 )
 
 const (

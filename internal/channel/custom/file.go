@@ -11,12 +11,12 @@ import (
 	"strings"
 
 	"herald/internal/base/input"
-	"herald/internal/message/translation"
-	"herald/internal/message/via"
+	"herald/internal/channel/webhook"
 	"herald/internal/net/fetch"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/via"
 	"herald/limiter"
-	"herald/notify"
-	"herald/webhook"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
 	"herald/internal/delivery/pushtext"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // maxFrameBytes limits the size of the request's field "notifications".

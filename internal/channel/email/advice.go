@@ -3,7 +3,7 @@ package email
 import (
 	"regexp"
 
-	"herald/internal/message/via"
+	"herald/internal/notify/via"
 )
 
 const (

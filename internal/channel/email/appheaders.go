@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 var headerPrefix = regexp.MustCompile(`^[Xx]-\w[\w.-]{0,60}$`)

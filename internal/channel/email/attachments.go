@@ -12,8 +12,8 @@ import (
 
 	gomail "github.com/wneessen/go-mail"
 
-	"herald/internal/message/calendar"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/calendar"
 )
 
 var errFilesGone = errors.New("its attachments are no longer stored, and no email is sent without them")

@@ -8,7 +8,7 @@ import (
 
 	"herald/internal/channel/email/bounce"
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // A mail server may reject values that come from a workspace or a publish request, such as a name or a reply address.

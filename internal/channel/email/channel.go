@@ -12,10 +12,10 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
-	"herald/notify"
 )
 
 // Contact says how to reach a user, who has none if Email is empty.

@@ -13,7 +13,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // compose makes the message. Its Message-ID is the same in every attempt, on every node.

@@ -17,7 +17,7 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"herald/internal/channel/email/body"
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
 )
 
 // Content is the "email" field of a publish request (subject, body, headers and so on), resolved for one recipient.

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"herald/internal/delivery"
+	"herald/internal/notify"
 	"herald/internal/testing/mailtest"
-	"herald/notify"
 )
 
 // commentFrame returns the frame of a comment whose emailId is its number.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // printedField finds, in a template's source, the uses of those Item fields that the default template does not print.

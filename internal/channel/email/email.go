@@ -5,7 +5,7 @@
 // for an erased user.
 package email
 
-import "herald/internal/message/via"
+import "herald/internal/notify/via"
 
 // Via is the channel's registration.
 var Via = via.Register(via.Spec{

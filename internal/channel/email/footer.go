@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // maxLabels is how many kinds a footer can name. If there are more, it names none.

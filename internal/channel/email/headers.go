@@ -12,7 +12,7 @@ import (
 	gomail "github.com/wneessen/go-mail"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Limit: Threading is tested only by checking the headers, and not in real mail programs. Try it in the programs that

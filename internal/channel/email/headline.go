@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/translation/direction"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
-	"herald/internal/message/translation/direction"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/translation/direction"
 )
 
 // Item is a notification as a template sees it. Its URLs are absolute and safe, or empty.

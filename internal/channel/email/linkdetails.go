@@ -8,8 +8,8 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
 )
 
 // LinkDetails is what an unsubscribe link says about its email, in addition to the Scope. The details are encoded after

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func TestALinkDescribesItsDigest(t *testing.T) {

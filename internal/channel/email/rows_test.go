@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func storedFrame(id int, kind, message string) string {

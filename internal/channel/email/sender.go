@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"herald/internal/delivery/display"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // senders returns the From and Reply-To addresses for an email. Both arguments may be zero.

@@ -7,7 +7,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Tracker remembers sent emails, so that a later bounce can be traced to its user. It also suppresses dead addresses.

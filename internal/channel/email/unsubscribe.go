@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // UnsubscribePath is where the links lead. The token is in the query, which request logs leave out.

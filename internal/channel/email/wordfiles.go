@@ -16,9 +16,9 @@ import (
 
 	"herald/internal/base/input"
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
-	"herald/internal/message/translation/direction"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/translation/direction"
 )
 
 // WordFiles is the glob pattern for the JSON files that add a language to the emails, or change a language's texts.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Workspace holds the name and branding of a workspace (a tenant of the app), which the app's customer may have chosen.

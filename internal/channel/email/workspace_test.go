@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 const inAcme = `{"workspace":"org_7f3a","kind":"comment","about":"issue:1","message":{"title":"Hi","url":"/1"}}`

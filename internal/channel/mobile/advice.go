@@ -1,6 +1,6 @@
 package mobile
 
-import "herald/internal/message/via"
+import "herald/internal/notify/via"
 
 var timelineWords = via.Words{
 	Message:  "push notification",

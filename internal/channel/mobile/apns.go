@@ -15,7 +15,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"herald/internal/base/input"
-	"herald/internal/message/pushjson"
+	"herald/internal/notify/pushjson"
 )
 
 // Limit: On iOS, expo-notifications does not see a very long url. A push has it both beside aps and under body, and

@@ -16,9 +16,9 @@ import (
 	"strings"
 
 	"herald/internal/base/input"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/pushoptions"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/pushoptions"
 )
 
 // Apps is the content of an apps file. It never changes.

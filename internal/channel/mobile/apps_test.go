@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"herald/internal/message/pushjson"
+	"herald/internal/notify/pushjson"
 )
 
 func TestABadAppsFileNamesAppAndField(t *testing.T) {

@@ -18,14 +18,14 @@ import (
 	"time"
 
 	"herald/internal/channel/mobile/badges"
+	"herald/internal/channel/push"
 	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
 	"herald/internal/delivery/pushtext"
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
-	"herald/notify"
-	"herald/push"
 )
 
 // Via describes the channel.

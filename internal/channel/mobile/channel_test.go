@@ -15,15 +15,15 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/channel/push"
 	"herald/internal/delivery"
-	"herald/internal/message/pushjson"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
 	"herald/internal/queue/delayed"
 	"herald/internal/testing/await"
 	"herald/internal/testing/channeltest"
 	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/redistest"
-	"herald/notify"
-	"herald/push"
 )
 
 type fakeUsers struct{ undelivered atomic.Int64 }

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"strings"
 
-	"herald/internal/message/translation"
-	"herald/notify"
-	"herald/push"
+	"herald/internal/channel/push"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
 )
 
 // Device is a phone's registration. Endpoint is its token, which is a secret.

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"herald/internal/base/input"
-	"herald/internal/message/pushjson"
+	"herald/internal/notify/pushjson"
 )
 
 // Limit: An Android device that registers through Expo without platform shows too high a number. It gets the unread

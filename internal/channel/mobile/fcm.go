@@ -17,8 +17,8 @@ import (
 	grant "golang.org/x/oauth2/jwt"
 
 	"herald/internal/base/input"
-	"herald/internal/message/pushjson"
 	"herald/internal/net/fetch"
+	"herald/internal/notify/pushjson"
 )
 
 // fcm sends through Firebase Cloud Messaging:

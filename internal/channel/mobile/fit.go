@@ -4,7 +4,7 @@ import (
 	"sort"
 
 	"herald/internal/delivery/pushtext"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/pushtext"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/pushoptions"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/pushoptions"
 )
 
 // Push is what one device is sent. Its title, text and URL may have any length.

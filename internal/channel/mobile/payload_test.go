@@ -13,10 +13,10 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/pushtext"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/pushoptions"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/pushoptions"
 	"herald/internal/testing/mobiletest"
-	"herald/notify"
 )
 
 func TestAPushArrivesWhole(t *testing.T) {

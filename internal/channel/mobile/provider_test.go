@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/message/pushjson"
+	"herald/internal/notify/pushjson"
 	"herald/internal/testing/await"
 	"herald/internal/testing/mobiletest"
 )

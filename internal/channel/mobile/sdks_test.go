@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"herald/internal/delivery/pushtext"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/pushoptions"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/pushoptions"
 	"herald/internal/testing/mobiletest"
 	"herald/internal/testing/redistest"
-	"herald/notify"
 )
 
 // The SDKs get the same pushes in their own terms. Their requests must equal ours, and they must understand the

@@ -9,8 +9,8 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/followup"
+	"herald/internal/notify"
 	"herald/internal/queue/delayed"
-	"herald/notify"
 )
 
 // Expo accepts a push with a ticket, and says only in a later receipt whether the token is gone. The tickets are

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/text/feature/plural"
 	"golang.org/x/text/language"
 
-	"herald/internal/message/translation"
-	"herald/internal/message/translation/direction"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/translation/direction"
 )
 
 const maxActors = 1000 // a group of notifications counts at most this many actors

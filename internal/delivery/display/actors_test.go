@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 func TestActors(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/translation/direction"
 )
 
 var lineBreaks = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u0085", "\n", "\u2028", "\n", "\u2029", "\n")

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/idna"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // MaxURL is the maximum length of a URL in bytes. A longer URL is left out.

@@ -9,8 +9,8 @@ import (
 	"github.com/clipperhouse/uax29/v2/graphemes"
 
 	"herald/internal/delivery"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/translation/direction"
 )
 
 // asciiMark is appended to a text that was cut. Three dots are used instead of "…", because a single "…" makes a whole

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"herald/internal/delivery"
-	"herald/internal/message/pushjson"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/notify/pushjson"
 )
 
 const family = "👨‍👩‍👧‍👦"

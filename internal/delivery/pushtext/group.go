@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Group is the field of that name in a notification's frame.

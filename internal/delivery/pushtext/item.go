@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"herald/internal/delivery/display"
-	"herald/internal/message/translation"
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/translation/direction"
 )
 
 // maxName and maxNameInLine limit the size of an actor's name, in bytes of JSON. maxName applies in a title, and lets

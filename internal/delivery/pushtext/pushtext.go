@@ -12,9 +12,9 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
-	"herald/internal/message/pushjson"
-	"herald/internal/message/translation"
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/pushjson"
+	"herald/internal/notify/translation"
+	"herald/internal/notify/translation/direction"
 )
 
 // Bytes of a title, and of one notification in a digest's body, as they are in JSON.

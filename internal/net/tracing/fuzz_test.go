@@ -5,7 +5,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // FuzzTraceParent: OpenTelemetry sees the same trace and flag in a traceparent as the gateway. It

@@ -9,7 +9,7 @@ import (
 )
 
 // Data that spans slots is written in an order that is valid at every step: a session before its index entry, a
-// scheduled id before its entry, and a user in a node's list before their presence. internal/store/topics/change.go
+// scheduled id before its entry, and a user in a node's list before their presence. internal/recipients/topics/change.go
 // shows the same for topics.
 
 // Clustered reports whether rdb is the client of a Redis Cluster. There all keys of a script

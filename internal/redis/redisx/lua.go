@@ -11,8 +11,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// The scripts of broker and internal/store/inbox declare their keys and arguments that way, and Go supplies each by
-// its name, in broker/values.go and internal/store/inbox/operation.go. The other packages' scripts index KEYS and
+// The scripts of broker and internal/inbox declare their keys and arguments that way, and Go supplies each by
+// its name, in internal/publishing/broker/values.go and internal/inbox/operation.go. The other packages' scripts index KEYS and
 // ARGV, so their Go callers must keep the order that the comment at the top of each file lists.
 //
 // A row is one notification, ack or mark. A single server gets a batch as the rows of one run, and a Cluster one

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"herald/internal/store/pubsub"
-	"herald/notify"
+	"herald/internal/notify"
+	"herald/internal/pubsub"
 )
 
 // Ear collects what Listen hears.

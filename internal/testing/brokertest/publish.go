@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Draft returns a notification without options. message is JSON.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"herald/internal/store/inbox"
-	"herald/notify"
+	"herald/internal/inbox"
+	"herald/internal/notify"
 )
 
 // Reader reads the logs of users.

@@ -1,4 +1,4 @@
-// Package brokertest has the helpers that the tests of broker, internal/store/inbox and internal/store/pubsub share.
+// Package brokertest has the helpers that the tests of broker, internal/inbox and internal/pubsub share.
 // The tests inside package broker import it, so it cannot import broker.
 package brokertest
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/message/via"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/testing/await"
-	"herald/notify"
 )
 
 // testUser needs escaping, as the IDs of many identity providers do.

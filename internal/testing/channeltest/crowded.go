@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"herald/internal/delivery"
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // CrowdedDigest returns a digest that is too long for a push notification or a webhook. Notification 1, "Locked", is

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // Inbox is a model. Set Limit before the first Publish.

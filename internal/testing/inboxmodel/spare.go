@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // TrimTo is like Trim, but for an inbox whose notifications have several sources (a source is a workspace and a kind).

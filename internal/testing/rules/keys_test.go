@@ -15,7 +15,7 @@ import (
 // mayNameUserKeys are the places that may build a user's key without its declaration.
 var mayNameUserKeys = []string{
 	"internal/redis/redisx/", "internal/redis/keyschema/",
-	"push/push.go",                   // a Registry has the name that its caller gives it
+	"internal/channel/push/push.go",  // a Registry has the name that its caller gives it
 	"loadtest/", "internal/testing/", // they meet the gateway from outside
 }
 

@@ -18,12 +18,12 @@ const (
 	anEraseStep declaration = "an erase step"
 )
 
-// homes lists the folders and files that may have each declaration. server/admin is the operators' listener,
+// homes lists the folders and files that may have each declaration. internal/server/admin is the operators' listener,
 // which is no part of the API. The other files of server only mount routes.
 var homes = map[declaration][]string{
-	aRoute:      {"internal/api/", "server/routes.go", "server/admin/", "server/mount.go", "server/request.go", "server/bodylimit.go"},
-	aMetric:     {"internal/api/", "server/admin/"},
-	anEraseStep: {"internal/api/"},
+	aRoute:      {"internal/server/api/", "internal/server/routes.go", "internal/server/admin/", "internal/server/mount.go", "internal/server/request.go", "internal/server/bodylimit.go"},
+	aMetric:     {"internal/server/api/", "internal/server/admin/"},
+	anEraseStep: {"internal/server/api/"},
 }
 
 func TestRoutesAreDeclaredInTwoPlaces(t *testing.T) {
@@ -51,7 +51,7 @@ var addsRoute = regexp.MustCompile(`^on$|\.HandleFunc$|\bmux\.Handle$|\bapp\.(Ge
 func declarations(f *ast.File, local map[string]string) (found []declaration) {
 	ofModule := func(e ast.Expr) string {
 		if sel, ok := e.(*ast.SelectorExpr); ok {
-			if x, ok := sel.X.(*ast.Ident); ok && local[x.Name] == module+"internal/api/module" {
+			if x, ok := sel.X.(*ast.Ident); ok && local[x.Name] == module+"internal/server/api/module" {
 				return sel.Sel.Name
 			}
 		}
@@ -103,7 +103,7 @@ func TestDeclarationsAreFound(t *testing.T) {
 		`var r = s.app.Get("/path", handle)`:      {aRoute},
 		`var span = start("POST /notify")`:        nil,
 	} {
-		f, err := parseFile("a/b.go", "b.go", `package p; import m "herald/internal/api/module"; `+src)
+		f, err := parseFile("a/b.go", "b.go", `package p; import m "herald/internal/server/api/module"; `+src)
 		if err != nil || !slices.Equal(f.Declares, want) {
 			t.Errorf("%s declares %q, want %q (%v)", src, f.Declares, want, err)
 		}

@@ -27,7 +27,7 @@ const top = "../../.."
 
 // file is the part of one Go file that the rules check.
 type file struct {
-	Path     string        // from the top of the checkout: server/stream.go
+	Path     string        // from the top of the checkout: internal/server/stream.go
 	Imports  []string      // import paths
 	Env      []string      // where it reads the environment: os.Getenv
 	Declares []declaration // its routes, metrics and erase steps
@@ -169,7 +169,7 @@ func TestParseFile(t *testing.T) {
 
 func TestSourcesSeesTheModule(t *testing.T) {
 	files := sources(t)
-	for _, want := range []string{"notify/notify.go", "internal/testing/redistest/redistest.go"} {
+	for _, want := range []string{"internal/notify/notify.go", "internal/testing/redistest/redistest.go"} {
 		if !slices.ContainsFunc(files, func(f file) bool { return f.Path == want && len(f.Imports) > 0 }) {
 			t.Errorf("%s was not read", want)
 		}

@@ -1,4 +1,4 @@
-// Generated from internal/message/translation: go test ./internal/message/translation -run Generated -update
+// Generated from internal/notify/translation: go test ./internal/notify/translation -run Generated -update
 
 // The steps of nearness and the ranks, which tags.go explains.
 export const OTHER_VARIANT = 1;

@@ -1,10 +1,10 @@
-// internal/message/translation has the same rules in Go, and both pass test/translations.json and test/nearest.json.
+// internal/notify/translation has the same rules in Go, and both pass test/translations.json and test/nearest.json.
 import {
   LONGER_FORM, NO_REGION, OTHER_REGION, OTHER_VARIANT, PARENT_REGION, RANK_LIMIT, READERS_OWN, RELATED_RANK,
   SAME_VARIETY, STEP_SIZE, USUAL_REGION, aliases, parents, regions, related, scripts, varieties,
 } from './tags.js';
 
-// The client's language tables are generated from those in internal/message/translation. Without Intl.PluralRules,
+// The client's language tables are generated from those in internal/notify/translation. Without Intl.PluralRules,
 // as in Hermes, any two or three letters count as a language.
 
 /** @param {unknown} value */

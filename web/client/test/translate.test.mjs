@@ -1,4 +1,4 @@
-// The cases are shared with the gateway's lookup, in internal/message/translation.
+// The cases are shared with the gateway's lookup, in internal/notify/translation.
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';

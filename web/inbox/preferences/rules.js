@@ -1,4 +1,4 @@
-// What stored preferences mean. `wishes` must agree with Choice in internal/store/recipients:
+// What stored preferences mean. `wishes` must agree with Choice in internal/recipients:
 // both are tested against tests/messaging/testdata/wishes.json.
 
 /**

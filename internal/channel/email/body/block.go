@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/translation/direction"
 )
 
 // block is a node of a parsed body, such as a paragraph, a list or a table cell. It holds either runs of text or child

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"herald/internal/message/translation/direction"
+	"herald/internal/notify/translation/direction"
 )
 
 // The plain-text part uses only the conventions of email and Markdown that are readable without rendering.

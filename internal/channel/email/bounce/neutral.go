@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"herald/notify"
+	"herald/internal/notify"
 )
 
 // ParseNeutral parses an event in Herald's own format, into which a backend can translate any provider's events. Its

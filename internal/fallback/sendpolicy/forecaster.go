@@ -1,0 +1,469 @@
+package sendpolicy
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"herald/internal/base/duration"
+	"herald/internal/delivery"
+	"herald/internal/delivery/digests"
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/inbox"
+	"herald/internal/notify"
+)
+
+// forecaster holds the state of the simulation.
+type forecaster struct {
+	now       time.Time
+	pending   []*PendingMessage
+	forecasts Forecasts
+	limits    SummaryLimits
+	recipient *Recipient // nil if all pending messages are skipped
+	flooded   []Forecast // the messages that the flood limit has held back; only At and floodKey are set
+	// mixed has each group's message once for each further kind in it, with At and floodKey. The flood limit counts
+	// that message under the kind whose timer the sender takes first.
+	mixed  []Forecast
+	recent *sendcontrol.RecentMessages // set with mixed
+}
+
+// step simulates the sender's next decision about a message, and reports whether the message is finished.
+func (p *forecaster) step(m *PendingMessage) (ended bool) {
+	var all []*Verdict
+	candidateOf := map[*Verdict]*Candidate{}
+
+	for _, c := range m.Candidates {
+		for _, v := range p.advance(m, c).Decide() {
+			all = append(all, v)
+			candidateOf[v] = c
+		}
+
+		if c.Trigger == EntryDue {
+			c.Trigger = EntryTurn
+		}
+	}
+
+	needed, skipped := Split(all)
+	for _, v := range skipped {
+		p.recordForecast(m, candidateOf[v], v)
+	}
+
+	// The sender looks at a postponed message again only when the quiet hours end. A pause cannot hold it earlier.
+	isQuiet := func(v *Verdict) bool { return v.unheld.Reason == delivery.QuietHours }
+	if m.next.Equal(p.now) && m.Due.IsZero() && MustWait(needed) && slices.ContainsFunc(needed, isQuiet) {
+		ignorePause(needed)
+	}
+
+	ReleaseSummary(needed)
+	if m.Window != nil && m.Window.InOrder {
+		HoldBehindFlooded(needed)
+	}
+
+	if slices.ContainsFunc(needed, IsHeldByPause) {
+		needed = p.holdForPause(m, needed, candidateOf)
+		if len(needed) == 0 {
+			return true
+		}
+	}
+
+	if len(needed) == 0 {
+		return !p.keepPostponed(m)
+	}
+
+	first := needed[0]
+	waits := MustWait(needed)
+	inSequence := m.onlyLoners || (m.Window != nil && m.Window.InOrder)
+
+	if inSequence && !waits {
+		first = NextInSequence(needed, m.onlyLoners)
+	}
+
+	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
+
+	switch {
+	case waits && first.Reason == InDigest && inSequence:
+		m.next = m.next.Add(first.Lane.Length)
+		m.Window.Closes = m.next.UnixMilli()
+		for _, v := range needed {
+			candidateOf[v].flooded = true
+		}
+		return false
+
+	case waits && first.Reason == InDigest:
+		return p.joinWindows(m, needed, candidateOf)
+
+	case retry.After(m.next) && (inSequence || m.firstDecisionAt(p.now).Equal(p.now)):
+		m.next = retry
+		return false
+
+	case waits && first.Until.After(m.next) && m.next.Sub(m.firstDecisionAt(p.now)) < delivery.LongestWait:
+		m.next = first.Until
+		m.quietUntil = first.Until
+		return false
+	}
+
+	if inSequence && !waits {
+		needed = []*Verdict{first}
+		m.remove(candidateOf[first])
+	} else if m.Window != nil && !waits {
+		needed = m.keepLoners(needed, candidateOf)
+	}
+
+	for _, v := range needed {
+		v.Decision = delivery.Decision{Action: delivery.Send}
+		if waits { // the quiet hours last all day, so the message can never be sent
+			v.Decision = delivery.Decision{Action: delivery.Skip, Reason: delivery.GivenUp}
+		}
+
+		p.recordForecast(m, candidateOf[v], v)
+	}
+
+	if email := FloodKeyOf(needed); email != "" && !waits {
+		p.countMessage(candidateOf[needed[0]], needed[0], email, m.next)
+	}
+
+	return waits || m.Window == nil || len(m.Candidates) == 0
+}
+
+// keepLoners turns a digest that is sent into the sequence of those notifications that need a message of their own. It
+// returns the other verdicts, which the digest lists.
+func (m *PendingMessage) keepLoners(needed []*Verdict, candidateOf map[*Verdict]*Candidate) (listed []*Verdict) {
+	m.Candidates = nil
+	m.onlyLoners = true
+	m.Window.Open = false
+	m.Window.Summary = !needed[0].Recipient.PauseEnd().IsZero()
+
+	for _, v := range needed {
+		if v.Alone {
+			candidateOf[v].Trigger = WindowCloses
+			candidateOf[v].State.Continued = true
+			m.Candidates = append(m.Candidates, candidateOf[v])
+		} else {
+			listed = append(listed, v)
+		}
+	}
+
+	return listed
+}
+
+func (m *PendingMessage) remove(c *Candidate) {
+	m.Candidates = slices.DeleteFunc(slices.Clone(m.Candidates), func(other *Candidate) bool { return other == c })
+}
+
+// countMessage simulates how the flood limit counts a message that is sent.
+func (p *forecaster) countMessage(c *Candidate, v *Verdict, key sendcontrol.MessageKey, at time.Time) {
+	p.recent = c.recent
+	p.recent.SentAt[key] = at
+
+	for _, it := range v.Ended {
+		other := sendcontrol.MessageKeyOf(c.Channel, delivery.SourceOf(it.Labels), v.ID)
+		if !other.SameSource(key) {
+			p.mixed = append(p.mixed, Forecast{At: at, floodKey: other})
+		}
+	}
+}
+
+// IsHeldByPause reports whether the user's pause holds a verdict's message.
+func IsHeldByPause(v *Verdict) bool { return v.HeldByPause }
+
+// holdForPause moves the candidates that the user's pause holds into a digest window that waits for the pause to end.
+// It returns the verdicts that the pause does not hold.
+func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
+	if m.Window != nil {
+		m.Window.Open = false
+	}
+
+	for _, v := range needed {
+		if v.HeldByPause {
+			c := candidateOf[v]
+			m.remove(c)
+
+			c.heldUntil = latest(c.heldUntil, v.Recipient.PauseEnd(), p.recipient.PauseEnd())
+			// The message was not waiting for a pause before. It can still be held if the user's pause ends just as its
+			// digest window closes. No pause is active then, so use the closing time as the end of the pause.
+			if c.State.Pause == digests.NoPause {
+				c.heldUntil = latest(c.heldUntil, m.closes())
+			}
+
+			p.joinWindow(m, c, v)
+		}
+	}
+
+	p.closeFullPause(m.next)
+
+	return slices.DeleteFunc(needed, IsHeldByPause)
+}
+
+// closeFullPause simulates how the windows of a pause close at the given time if they hold too many notifications.
+func (p *forecaster) closeFullPause(at time.Time) {
+	var windows []*PendingMessage
+	count := 0
+
+	for _, m := range p.pending {
+		if m.Window != nil && m.Window.Open && m.Window.Pause == digests.UntilEnd {
+			windows = append(windows, m)
+			count += len(m.Candidates)
+		}
+	}
+
+	if count < p.limits.Count {
+		return
+	}
+
+	for _, m := range windows {
+		m.Window.Summary = true
+		m.Window.Closes = min(m.Window.Closes, at.Add(mergeDelay).UnixMilli())
+		m.next = latest(at, m.closes())
+	}
+}
+
+// orderTolerance is the gap between two due times below which the sender may take the messages in either order.
+const orderTolerance = 2 * time.Second
+
+// markMayFlood sets Forecast.MayFlood for each message that is due at about the same time as a message that the flood
+// limit holds back, if both have the same workspace and kind. The sender may take the two in the opposite order, and
+// would then hold back the other one. It also marks a message whose place a group of several kinds may take.
+func (p *forecaster) markMayFlood() {
+	for _, byChannel := range p.forecasts {
+		for channel, f := range byChannel {
+			isRival := func(held Forecast) bool {
+				return f.floodKey.SameSource(held.floodKey) && held.At.Sub(f.At).Abs() < orderTolerance
+			}
+
+			mayTakePlace := func(group Forecast) bool {
+				wait := f.At.Sub(group.At)
+				inPeriod := wait > -orderTolerance && wait < p.recent.Limit.Per
+
+				return inPeriod && f.floodKey.SameSource(group.floodKey) && !p.recent.Admits(group.floodKey, f.At)
+			}
+
+			rivaled := slices.ContainsFunc(p.flooded, isRival) || slices.ContainsFunc(p.mixed, mayTakePlace)
+			f.MayFlood = f.floodKey != "" && rivaled
+			byChannel[channel] = f
+		}
+	}
+}
+
+// keepPostponed reports whether quiet hours have kept a digest window open beyond its closing time. If so, it moves the
+// window's next decision to the end of the quiet hours. New notifications can join the window until then, even if all
+// notifications that are in it now are skipped.
+func (p *forecaster) keepPostponed(m *PendingMessage) bool {
+	if m.Window == nil || !m.closes().Before(p.now) || m.next.After(p.now) || p.recipient == nil {
+		return false
+	}
+
+	m.next = p.recipient.QuietUntil()
+
+	return m.next.After(p.now)
+}
+
+// advance returns a copy of the candidate as it will be at the message's next decision.
+func (p *forecaster) advance(m *PendingMessage, c *Candidate) *Candidate {
+	later := *c
+	later.items = nil
+	later.State.Summary = m.Window != nil && m.Window.Summary
+
+	// Quiet hours can have postponed the message only if it is already due now. The candidate's own fallback delay must
+	// have ended too, because the simulation may have put a candidate that is not due yet into an overdue digest
+	// window.
+	postponed := m.firstDecisionAt(p.now).Equal(p.now) && !c.dueAt.After(p.now)
+
+	var notUrgent []notify.ID
+	for _, it := range c.items {
+		it = it.asOf(m.next)
+		later.items = append(later.items, it)
+
+		// An urgent event lets its group's message be sent during quiet hours. Clear the urgency in the two cases in
+		// which the event can no longer do that. One is that an earlier message of the simulation has already sent or
+		// skipped the event. The other is that the message is already postponed, and the event needs no message of its
+		// own.
+		_, concluded := p.forecasts[it.publishID()][c.Channel.Name]
+		if it.Event != nil && (concluded || (!it.pending && postponed)) {
+			it.due = false
+			it.pending = false
+			it.Urgency = notify.UrgencyLow
+			notUrgent = append(notUrgent, it.Event.ID)
+		}
+		if it.Recipient != nil {
+			it.applyPreferences(it.Recipient)
+		}
+	}
+
+	if c.group != nil {
+		later.group = new(*c.group)
+		later.group.Plans = c.group.Plans.Without(notUrgent)
+	}
+
+	return &later
+}
+
+// asOf returns a copy of the item as it will be at a later time.
+func (it *Item) asOf(at time.Time) *Item {
+	later := *it
+	if it.Recipient != nil {
+		later.Recipient = new(*it.Recipient)
+		later.Recipient.Choice = it.Recipient.Choice.At(at)
+		later.Gone = it.ends.After(it.Recipient.Choice.Now()) && !at.Before(it.ends)
+	}
+
+	return &later
+}
+
+// publishID returns the ID that the notification or event got when it was published. Forecasts uses it as its key.
+func (it *Item) publishID() notify.ID {
+	if it.Event != nil {
+		return it.Event.ID
+	}
+
+	return it.ID
+}
+
+// failedAttempt returns the candidate's delivery record if its message waits for a retry or for a paused channel.
+// Otherwise it returns the zero value.
+func (c *Candidate) failedAttempt() inbox.Delivery {
+	if len(c.items) == 0 {
+		return inbox.Delivery{}
+	}
+
+	d, _ := waitingRecord(c.items[len(c.items)-1].Receipt, c.Channel.Name)
+	if d.RetryAt == 0 && !d.Paused {
+		return inbox.Delivery{}
+	}
+
+	return d
+}
+
+// joinWindows moves a message's candidates to the digest windows that their verdicts select, and reports whether the
+// message is finished. An invitation leaves a digest that quiet hours hold, while the other notifications stay in it.
+func (p *forecaster) joinWindows(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) bool {
+	finished := true
+
+	for _, v := range needed {
+		if m.Window != nil && v.Reason != InDigest {
+			finished = false
+			continue
+		}
+
+		m.remove(candidateOf[v])
+		p.joinWindow(m, candidateOf[v], v)
+	}
+
+	return finished
+}
+
+// joinWindow simulates how a candidate joins the open digest window that v.Lane selects, or opens a new window. It must
+// mirror join.lua and merge.lua in package digests.
+func (p *forecaster) joinWindow(m *PendingMessage, c *Candidate, v *Verdict) {
+	var windows []*digests.LiveWindow
+	for _, other := range p.pending {
+		if other.Window != nil {
+			windows = append(windows, other.Window)
+		}
+	}
+
+	v.Lane = v.Lane.OrShared(windows)
+
+	if v.Flooded {
+		c.flooded = !c.limited()
+		p.flooded = append(p.flooded, Forecast{At: m.next, floodKey: v.FloodKey})
+	}
+
+	if c.limited() { // the candidate has already waited in another digest window, so the waits add up
+		c.Entry.Digest += v.Lane.Length
+	} else {
+		c.Entry.Digest = v.Lane.Length
+	}
+
+	closes := m.next.Add(v.Lane.Length).UnixMilli()
+	if v.Lane.Closes != 0 {
+		closes = v.Lane.Closes
+	}
+
+	i := slices.IndexFunc(p.pending, func(other *PendingMessage) bool {
+		return other.Window != nil && other.Window.Accepts(c.Channel.Name, v.Lane, m.next)
+	})
+	if i < 0 {
+		opened := digests.NewLiveWindow(c.Channel.Name, v.Lane, closes)
+		if m.Window == nil { // a window that a queue entry opens gets the ID of the entry's notification
+			opened.ID = c.ID
+		}
+
+		i = len(p.pending)
+		p.pending = append(p.pending, &PendingMessage{Window: opened})
+	}
+
+	window := p.pending[i]
+	c.Window = cmp.Or(window.Window.ID, c.Window)
+	c.State = window.Window.State
+
+	window.Candidates = append(window.Candidates, c)
+	window.Window.Closes = min(window.Window.Closes, closes)
+	window.next = latest(m.next, window.closes())
+	window.quietUntil = time.Time{}
+}
+
+// recordForecast stores the forecast for each of a verdict's items, unless the item already has a forecast from an
+// earlier message.
+func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict) {
+	for _, it := range v.Items() {
+		_, known := p.forecasts[it.publishID()][c.Channel.Name]
+		if known || (!it.pending && (v.Action != delivery.Send || it.Event.Planner != 0)) {
+			continue
+		}
+
+		f := Forecast{
+			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.pending,
+			Due: c.dueAt, Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
+			Flooded: c.flooded, floodKey: v.FloodKey, HeldUntil: c.heldUntil,
+		}
+		if m.Window != nil && m.Window.Pause != digests.NoPause && p.recipient != nil {
+			f.HeldUntil = latest(f.HeldUntil, p.recipient.PauseEnd())
+			f.Early = m.Window.Pause == digests.UntilExpiry
+
+			if f.HeldUntil.IsZero() {
+				f.HeldUntil = p.now
+			}
+		}
+		if f.Reason == delivery.Removed && !it.ends.IsZero() {
+			f.Reason = Expired
+		}
+		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Unserved)
+
+		if !latest(f.Due, f.Closes).After(p.now) || (c.State.InOrder && v.RetryIn() > 0) {
+			f.Retry = c.failedAttempt()
+		}
+		if m.Window != nil {
+			f.Interval = m.Window.Interval
+			f.InOrder = it.Alone && (m.Window.InSequence() || (m.onlyLoners && c.flooded))
+		}
+		if m.Window != nil && !m.Window.Hour.IsZero() {
+			f.Scheduled = true
+			f.Schedule = c.scheduleOf(m.Window, latest(p.now, f.Due))
+		}
+		if f.Scheduled && f.Schedule == "" && p.recipient != nil && p.recipient.Choice.FollowsPausedDay(m.Window.Hour) {
+			f.HeldUntil = latest(f.HeldUntil, p.now)
+		}
+
+		if p.forecasts[it.publishID()] == nil {
+			p.forecasts[it.publishID()] = map[string]Forecast{}
+		}
+		p.forecasts[it.publishID()][c.Channel.Name] = f
+	}
+}
+
+// scheduleOf returns the user's current schedule (daily or weekly) if that schedule would put the candidate into the
+// digest window w at the given time. Otherwise it returns "". This has to be inferred, because a window does not store
+// which schedule opened it.
+func (c *Candidate) scheduleOf(w *digests.LiveWindow, at time.Time) string {
+	for _, it := range c.items {
+		if !it.due || it.schedulePeriod() < duration.Day {
+			continue
+		}
+
+		if w.Closes <= at.UnixMilli() || it.asOf(at).nextDigest(it.Schedule()).Equal(w.Hour) {
+			return it.Schedule()
+		}
+	}
+
+	return ""
+}

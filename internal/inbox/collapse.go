@@ -1,0 +1,25 @@
+package inbox
+
+import (
+	"strings"
+
+	"herald/internal/notify"
+)
+
+// CollapseName returns a collapse key as Keys.Changes stores it, "" for none: the inside of a JSON string,
+// with quotes and backslashes as \u escapes. It contains no control characters.
+func CollapseName(key string) string {
+	if key == "" {
+		return ""
+	}
+	quoted := jsonString(key)
+	return unicodeEscapes.Replace(quoted[1 : len(quoted)-1])
+}
+
+var unicodeEscapes = strings.NewReplacer(`\\`, `\u005c`, `\"`, `\u0022`)
+
+// CollapseMember returns the member of Keys.Changes whose score says which notification had a collapse key last.
+func CollapseMember(key string) string { return "k" + CollapseName(key) }
+
+// CollapsedID returns the id in such a score.
+func CollapsedID(score float64) notify.ID { return notify.ID(score) % (1 << sortBits) }

@@ -1,0 +1,120 @@
+package inbox_test
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"herald/internal/notify"
+	"herald/internal/testing/inboxmodel"
+)
+
+// groups is the part of a model that knows the events of each item.
+type groups struct {
+	newest map[string]notify.ID // by workspace and key
+	events map[notify.ID][]notify.Group
+
+	withdrawn map[notify.ID]bool
+
+	lives  map[notify.ID][]life // of each item's events
+	splits map[string]int       // by workspace and key
+}
+
+// life is that of an event.
+type life struct {
+	id   notify.ID
+	kind string
+	ends time.Time
+
+	forgotten bool // the group only counts it
+}
+
+func newGroups() groups {
+	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID]bool{}, map[notify.ID][]life{}, map[string]int{}}
+}
+
+// withdraw recalls the message of an earlier event, and reports whether a group still had it.
+func (m *model) withdraw(id notify.ID, now time.Time) bool {
+	holds := func(l life) bool { return l.id == id && !l.forgotten }
+	held := slices.ContainsFunc(m.Entries, func(e inboxmodel.Entry) bool { return !e.Expired(now) && slices.ContainsFunc(m.lives[e.ID], holds) })
+	found := held && !m.withdrawn[id]
+	m.withdrawn[id] = held
+
+	return found
+}
+
+func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
+	g := &notify.Group{Key: []string{"a", "a", `,"count":}]},`}[rng.IntN(3)]} // "a" is also a collapse key
+	if id := []string{"", "ana", "an", "bo", `"}`, `\`}[rng.IntN(6)]; id != "" {
+		g.Actor = notify.Actor{ID: id, Name: []string{"", "É", `{"id":"ana"}]},"message":`}[rng.IntN(3)]}
+	}
+	return []string{"", "", "", "acme"}[rng.IntN(4)], g
+}
+
+// shortens reports whether an event would shorten the life of one of another kind in an item. One that the group has
+// forgotten counts as living as long as the item.
+func (m *model) shortens(event life, item notify.ID) bool {
+	lives := m.lives[item]
+	if !lives[len(lives)-1].ends.After(event.ends) {
+		return false
+	}
+
+	return slices.ContainsFunc(lives, func(l life) bool {
+		return l.kind != event.kind && (l.forgotten || (l.ends.After(event.ends) && !m.withdrawn[l.id]))
+	})
+}
+
+// forgetEvents follows the request that has made an item. Its group then holds its last six events, and the first that
+// it still held, unless that is older than the retention.
+func (m *model) forgetEvents(item notify.ID, horizon time.Time) {
+	lives := m.lives[item]
+	first := slices.IndexFunc(lives, func(l life) bool { return !l.forgotten })
+
+	for i := range len(lives) - 6 {
+		lives[i].forgotten = i != first || int64(lives[i].id) <= horizon.UnixMilli()
+	}
+}
+
+// addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
+func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time, retention time.Duration) string {
+	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
+	own := life{id: id, kind: d.Kind, ends: now.Add(min(cmp.Or(d.TTL, retention), retention))}
+	old := m.Find(m.newest[key], now)
+
+	switch {
+	case old == nil || old.Read || old.Archived:
+	case m.shortens(own, old.ID):
+		m.splits[key]++
+	default:
+		m.events[id] = m.events[old.ID]
+		m.lives[id] = slices.Clone(m.lives[old.ID])
+	}
+
+	m.newest[key] = id
+	m.events[id] = append(m.events[id], *d.Group)
+	m.lives[id] = append(m.lives[id], own)
+
+	return fmt.Sprint(key, " ", m.splits[key])
+}
+
+// checkGroups compares the group of each item with what its events add up to.
+func (m *model) checkGroups(t *testing.T, b *node, user string, now time.Time) {
+	got := groupsOf(t, b, user)
+	for _, e := range m.Entries {
+		var want shownGroup
+		actors := []notify.Actor{}
+		for _, g := range slices.Backward(m.events[e.ID]) {
+			if g.Actor.ID != "" && !slices.ContainsFunc(actors, func(a notify.Actor) bool { return a.ID == g.Actor.ID }) {
+				actors = append(actors, g.Actor)
+			}
+			want = shownGroup{Key: g.Key, Count: want.Count + 1, ActorCount: len(actors), Actors: actors[:min(3, len(actors))]}
+		}
+		if !e.Expired(now) && !reflect.DeepEqual(got[e.ID], want) {
+			t.Errorf("the group of %d is %+v, want %+v", e.ID, got[e.ID], want)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package inbox
+
+import (
+	"crypto/sha1" //nolint:gosec // Redis's Lua has no other hash, and this one protects nothing
+	"encoding/hex"
+	"regexp"
+	"slices"
+
+	"herald/internal/notify"
+)
+
+// tracePattern matches the trace that an event leaves when its group stops storing it. traces.lua documents the format.
+var tracePattern = regexp.MustCompile(`^1f(\d+) (\S+) \S+ \S+ (.) [^"]*"(.*)`)
+
+// tracedMatches returns the events that sel selects by their ref, among those that the group only counts. complete
+// reports whether all of the counted events have left a trace, so that the result cannot lack any.
+func (g *Group) tracedMatches(sel *notify.Selection) (matches []Match, complete bool) {
+	sum := sha1.Sum([]byte(sel.Ref)) //nolint:gosec // see the import
+	ref := hex.EncodeToString(sum[:6])
+	recalled := idsAfter("1r", g.members) // release 0.12.0 recalls a broadcast's copy without deleting its trace
+	traces := 0
+
+	for _, member := range g.members {
+		trace := tracePattern.FindStringSubmatch(member)
+		if trace == nil {
+			continue
+		}
+
+		id := idIn(trace[1])
+		if !slices.Contains(recalled, id) {
+			traces++
+		}
+
+		if trace[2] == ref && sel.Includes("", trace[4]) {
+			matches = append(matches, Match{ID: id, Event: true, Copy: trace[3] == "b", Origin: g.Plans.Origin})
+		}
+	}
+
+	return matches, traces >= g.Forgotten
+}

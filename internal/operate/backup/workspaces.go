@@ -1,0 +1,212 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/recipients"
+	"herald/internal/recipients/topics"
+	"herald/internal/recipients/workspaces"
+	"herald/internal/redis/redisx"
+)
+
+func (b *Backup) registeredWorkspaces() kind {
+	type record struct {
+		Type      string               `json:"type"`
+		ID        string               `json:"id"`
+		Workspace workspaces.Workspace `json:"workspace"`
+	}
+	const name = "workspace"
+	store := workspaces.New(b.rdb, b.o.Keys, b.o.Budget)
+	head, tail, _ := strings.Cut(workspaces.Family.Key(b.o.Keys, "\x00"), "\x00")
+
+	return kind{
+		name: name, noun: "workspace", optional: true, family: workspaces.Family,
+		owner: func(key string) (string, bool) {
+			escaped, hasHead := strings.CutPrefix(key, head)
+			escaped, hasTail := strings.CutSuffix(escaped, tail)
+			if !hasHead || !hasTail {
+				return "", false
+			}
+
+			return redisx.Unescape(escaped)
+		},
+		key: func(r any) string { return store.Key(r.(record).ID) },
+		export: func(ctx context.Context, ids []string, write writer) error {
+			keys := make([]string, len(ids))
+			for i, id := range ids {
+				keys[i] = store.Key(id)
+			}
+
+			ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
+			defer cancel()
+
+			replies := make([]*redis.StringCmd, len(keys))
+			redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.Get(ctx, keys[i]) })
+
+			for i, id := range ids {
+				text, err := replies[i].Bytes()
+				if errors.Is(err, redis.Nil) { // the workspace has just been removed
+					continue
+				}
+				if err != nil {
+					return redisx.Unavailable("export workspaces", err)
+				}
+
+				w, damage := workspaces.Parse(text)
+				var r any = record{name, id, w}
+				if damage != nil {
+					r = damage
+				}
+
+				if err := write(id, r); err != nil {
+					return err
+				}
+			}
+
+			return nil
+		},
+		parse:    func(l *line) any { return record{name, l.id("id"), take(l, "workspace", workspaces.Parse)} },
+		warnings: func(r any) []string { return topics.Doubts("the workspace's id", r.(record).ID) },
+		store: func(ctx context.Context, records []any) error {
+			for _, r := range records {
+				if err := store.Put(ctx, r.(record).ID, r.(record).Workspace); err != nil {
+					return err
+				}
+			}
+
+			return nil
+		},
+	}
+}
+
+// typeWorkspacePreferences is the type of the record that holds a user's preferences for one workspace. An import
+// stores these records before the user's general preferences. Otherwise an imported unsubscribe from all email would
+// look newer than the opt-ins that the user has made in workspaces since.
+const typeWorkspacePreferences = "workspacePreferences"
+
+type userWorkspace struct{ userID, workspace string }
+
+func (b *Backup) workspacePreferences(store *recipients.Store) kind {
+	type record struct {
+		Type        string                      `json:"type"`
+		UserID      string                      `json:"userId"`
+		Workspace   string                      `json:"workspace"`
+		Preferences recipients.ExportedDocument `json:"preferences"`
+	}
+	const name = typeWorkspacePreferences
+
+	return kind{
+		name: name, noun: "workspace preference document", optional: true,
+		owner: userOf(b.o.Keys, recipients.WorkspacesFamily), family: recipients.WorkspacesFamily,
+		key: func(r any) string { return recipients.WorkspacesFamily.Of(b.o.Keys, r.(record).UserID) },
+		export: func(ctx context.Context, userIDs []string, write writer) error {
+			for _, userID := range userIDs {
+				documents, err := store.GetWorkspaces(ctx, userID)
+				if err != nil {
+					return err
+				}
+
+				// A user can have preferences in only a limited number of workspaces. An import enforces that limit,
+				// except for workspace preferences that contain an unsubscribe. Export those last, so that on import
+				// they do not use up the room that the user's other workspaces need.
+				names := slices.SortedFunc(maps.Keys(documents), func(x, y string) int {
+					return cmp.Or(cmp.Compare(len(documents[x].Unsubscribed), len(documents[y].Unsubscribed)), cmp.Compare(x, y))
+				})
+
+				for _, workspace := range names {
+					d, err := store.Export(ctx, userID, workspace, documents[workspace])
+					if err != nil {
+						return err
+					}
+
+					var r any = record{name, userID, workspace, d}
+					if d.Empty() { // an empty document is never stored, so this one is damaged
+						r = recipients.ErrDamaged
+					}
+
+					if err := write(userID, r); err != nil {
+						return err
+					}
+				}
+			}
+
+			return nil
+		},
+		parse: func(l *line) any {
+			return record{name, l.id("userId"), l.id("workspace"), recipients.ExportedDocument{Document: take(l, "preferences", recipients.ParseWorkspaceDocument)}}
+		},
+		warnings: func(parsed any) []string {
+			r := parsed.(record)
+
+			return append(topics.Doubts("workspace", r.Workspace), aboutUser(r.UserID, r.Preferences.Warnings())...)
+		},
+		store: func(ctx context.Context, records []any) error {
+			for _, parsed := range records {
+				r := parsed.(record)
+				if err := store.ImportWorkspace(ctx, r.UserID, r.Workspace, r.Preferences.Document); err != nil {
+					return fmt.Errorf("user %q, workspace %q: %w", r.UserID, r.Workspace, err)
+				}
+				b.imported[userWorkspace{r.UserID, r.Workspace}] = true
+			}
+
+			return nil
+		},
+	}
+}
+
+// clearOptIns removes users' opt-ins in individual workspaces, if their imported general preferences turn the same
+// messages off. It skips the workspaces for which the file has its own record.
+func (b *Backup) clearOptIns(ctx context.Context, store *recipients.Store, userIDs []string, documents []recipients.Document) error {
+	keys := make([]string, len(userIDs))
+	for i, userID := range userIDs {
+		keys[i] = recipients.WorkspacesFamily.Of(b.o.Keys, userID)
+	}
+
+	within, cancel := context.WithTimeout(ctx, b.o.Budget)
+	defer cancel()
+
+	replies := make([]*redis.StringSliceCmd, len(keys))
+	redisx.PipelineEach(within, b.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.HKeys(within, keys[i]) })
+
+	for i, userID := range userIDs {
+		names, err := replies[i].Result()
+		if err != nil && !redis.HasErrorPrefix(err, "WRONGTYPE") {
+			return redisx.Unavailable("read preferences", err)
+		}
+
+		names = slices.DeleteFunc(names, func(workspace string) bool { return b.imported[userWorkspace{userID, workspace}] })
+		if len(names) == 0 {
+			continue
+		}
+
+		if err := store.ClearOptInsForImport(ctx, userID, &documents[i], names); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// withWorkspaceKeys extends a list of keys to export. For each key of a user's general preferences, it adds the key of
+// that user's workspace preferences, because the workspace preferences must be exported first. It leaves out the
+// workspace keys that the export has already written.
+func (e *exporter) withWorkspaceKeys(keys []string) []string {
+	all := slices.Clone(keys)
+	owner := userOf(e.o.Keys, recipients.PreferencesFamily)
+	for _, key := range keys {
+		if userID, ok := owner(key); ok {
+			all = append(all, recipients.WorkspacesFamily.Of(e.o.Keys, userID))
+		}
+	}
+	slices.Sort(all)
+
+	return slices.DeleteFunc(slices.Compact(all), func(key string) bool { return e.workspaceKeys[key] })
+}

@@ -1,0 +1,115 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"maps"
+
+	"herald/internal/delivery"
+	"herald/internal/inbox"
+	"herald/internal/inbox/history"
+	"herald/internal/notify"
+)
+
+// FollowUp is a failed message, with its notification's labels and what has happened to it since.
+type FollowUp struct {
+	Failure
+	notify.Labels
+	Title string `json:"title,omitempty"`
+
+	State   State  `json:"state"`
+	StateAt int64  `json:"stateAt"`        // when the message reached this state, in Unix ms
+	Note    string `json:"note,omitempty"` // why the message is pending or was skipped
+}
+
+// These states occur only in a FollowUp.
+const (
+	sentElsewhere    State = "sent_elsewhere" // sent to another browser or phone of the user
+	notificationRead State = "read"
+	notificationGone State = "gone"
+)
+
+// FollowUps looks up what has happened to failed messages since they failed. It takes a round trip for each failure and
+// for each user, and fails with redisx.ErrUnavailable.
+func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]FollowUp, error) {
+	list := make([]FollowUp, len(failures))
+	journals := map[string][]history.Event{}
+
+	for i, failure := range failures {
+		n, stored, err := e.Broker.Boxes().Notification(ctx, failure.UserID, failure.Notification)
+		if err != nil {
+			return nil, err
+		}
+
+		journal, cached := journals[failure.UserID]
+		if !cached {
+			journal, _, err = e.Journal.read(ctx, failure.UserID)
+			if err != nil {
+				return nil, err
+			}
+			journals[failure.UserID] = journal
+		}
+
+		t := trail{Notification: n, id: failure.Notification}
+		t.readJournal(journal)
+		list[i] = t.followUp(failure, stored)
+
+		fr := parseFrame(n.JSON)
+		list[i].Labels = cmp.Or(fr.Labels, storedLabelsOf(journal, failure.Notification).Labels)
+		list[i].Title = titleOf(fr.Message)
+	}
+
+	return list, nil
+}
+
+// followUp returns the current state of a failed message. stored says whether the log still has the notification.
+func (t *trail) followUp(f Failure, stored bool) FollowUp {
+	latest := FollowUp{Failure: f, State: Failed, StateAt: f.At}
+	var sentElsewhereAt int64
+
+	records := map[string]inbox.Record{}
+	maps.Copy(records, t.resends[f.Channel].earlier)
+	maps.Copy(records, t.records[f.Channel])
+
+	for receiver, r := range records {
+		s := attempted(r.Delivery)
+		own := f.wasFor(receiver) || f.wasFor("")
+		switch {
+		case s.State == Sent && !own:
+			sentElsewhereAt = max(sentElsewhereAt, r.At)
+		case s.State == Sent && r.At > f.At:
+			return FollowUp{Failure: f, State: Sent, StateAt: r.At}
+		case s.State == Failed && own && r.At > latest.StateAt:
+			// The message has failed again. A failure is written to the notification's delivery records before it is
+			// added to the list of failures, so f can be out of date.
+			latest = FollowUp{Failure: f, State: Failed, StateAt: r.At}
+			latest.At = r.At
+			latest.Reason = s.Reason
+			latest.Detail = serviceWords(r.Delivery)
+		case r.At > latest.StateAt:
+			latest = FollowUp{Failure: f, State: s.State, StateAt: r.At, Note: s.Detail}
+		}
+	}
+
+	note := t.notes[f.Channel]
+	if at := note.At.UnixMilli(); at >= latest.StateAt && at > f.At {
+		s := t.noted(f.Channel, note, channelFacts{})
+		if note.Why == delivery.QuietHours {
+			s.Detail = "It was postponed by the user's quiet hours."
+		}
+		latest = FollowUp{Failure: f, State: s.State, StateAt: at, Note: s.Detail}
+	}
+
+	switch {
+	case !stored:
+		return FollowUp{Failure: f, State: notificationGone, StateAt: latest.StateAt}
+	case t.Read && !notify.SentAnywayVia(t.JSON, f.Channel):
+		return FollowUp{Failure: f, State: notificationRead, StateAt: latest.StateAt}
+	case sentElsewhereAt >= latest.StateAt, sentElsewhereAt != 0 && latest.State != Pending:
+		return FollowUp{Failure: f, State: sentElsewhere, StateAt: max(sentElsewhereAt, latest.StateAt)}
+	case latest.State == Failed:
+		latest.Note = "" // the newer failure has its own entry in the list of failures
+	}
+
+	return latest
+}

@@ -1,0 +1,45 @@
+package broker
+
+import (
+	"context"
+
+	"herald/internal/delivery/digests"
+	"herald/internal/inbox"
+	"herald/internal/notify"
+)
+
+// These recalls also change the digests, which internal/inbox does not know.
+
+// RecallEvent removes one of the events that a group holds, given the id of its publish. For a
+// notification without a group it is inbox.Boxes.Recall.
+func (b *Broker) RecallEvent(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
+	found, rewound, err := b.boxes.RecallEvent(ctx, userID, id)
+	b.leaveDigests(ctx, userID, rewound)
+	return found, err
+}
+
+// RecallFromGroup is like RecallEvent, but also removes an event that its group only counts. origin is the ID of the
+// group's first event, or 0 if that is not known.
+func (b *Broker) RecallFromGroup(ctx context.Context, userID string, id, origin notify.ID) (found bool, err error) {
+	found, rewound, err := b.boxes.RecallMatch(ctx, userID, inbox.Match{ID: id, Event: true, Origin: origin})
+	b.leaveDigests(ctx, userID, rewound)
+
+	return found, err
+}
+
+// RecallCopy recalls the copy of a broadcast, or with onlyEvent its event. After the copy's event was
+// recalled, its group's item may keep the id; that item stays.
+func (b *Broker) RecallCopy(ctx context.Context, userID string, id notify.ID, onlyEvent bool) error {
+	rewound, err := b.boxes.RecallCopy(ctx, userID, id, onlyEvent)
+	b.leaveDigests(ctx, userID, rewound)
+	return err
+}
+
+func (b *Broker) leaveDigests(ctx context.Context, userID string, rewound *inbox.Rewound) {
+	if rewound == nil {
+		return
+	}
+	if err := digests.New(b.rdb, b.o.Keys, b.o.Budget).Leave(ctx, userID, *rewound); err != nil {
+		b.o.Log.Warn("a digest may list a group again after its newest event was recalled", "error", err)
+	}
+}

@@ -1,0 +1,152 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/notify"
+	"herald/internal/redis/redisx"
+)
+
+var editScript = lua.Script("schedule", "edit.lua")
+
+// MayHaveEntries filters users down to those who may have a scheduled notification. The result can include some who
+// have none. It fails with redisx.ErrUnavailable.
+func (s *Scheduler) MayHaveEntries(ctx context.Context, userIDs []string) (found []string, _ error) {
+	const commandsPerTrip = 500
+
+	usersPerCommand := 8
+	if redisx.Clustered(s.rdb) {
+		usersPerCommand = 1
+	}
+
+	groups := slices.Collect(slices.Chunk(userIDs, usersPerCommand))
+	for some := range slices.Chunk(groups, commandsPerTrip) {
+		for i, count := range s.countSchedules(ctx, some) {
+			if err := count.Err(); err != nil {
+				return nil, redisx.Unavailable("list scheduled", err)
+			}
+			if count.Val() > 0 {
+				found = append(found, some[i]...)
+			}
+		}
+	}
+
+	return found, nil
+}
+
+// countSchedules returns how many users in each group have a scheduled notification. All users of a group must be in
+// one Cluster slot.
+func (s *Scheduler) countSchedules(ctx context.Context, groups [][]string) []*redis.IntCmd {
+	ctx, cancel := s.budget(ctx)
+	defer cancel()
+
+	keys := make([][]string, len(groups))
+	firstKeys := make([]string, len(groups))
+	for i, group := range groups {
+		for _, userID := range group {
+			keys[i] = append(keys[i], s.userKey(userID))
+		}
+		firstKeys[i] = keys[i][0]
+	}
+
+	counts := make([]*redis.IntCmd, len(groups))
+	redisx.PipelineEach(ctx, s.rdb, firstKeys, func(p redis.Pipeliner, i int) { counts[i] = p.Exists(ctx, keys[i]...) })
+
+	return counts
+}
+
+// Find returns the IDs of a user's scheduled notifications that match a selection. It fails with redisx.ErrUnavailable.
+func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selection) (ids []string, _ error) {
+	const page = 100
+
+	for after := ""; ; {
+		list, more, err := s.List(ctx, userID, after, page)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, e := range list {
+			if sel.Matches(e.Draft.Labels()) {
+				ids = append(ids, e.ID)
+			}
+			after = e.ID
+		}
+
+		if !more {
+			return ids, nil
+		}
+	}
+}
+
+// Withdraw is like Scheduler.Cancel, but also returns the notification's labels.
+func (s *Scheduler) Withdraw(ctx context.Context, id string) (notify.Labels, error) {
+	_, userID, ok := ParseID(id)
+	if !ok {
+		return notify.Labels{}, ErrNotFound
+	}
+
+	within, cancel := s.budget(ctx)
+	defer cancel()
+
+	packed, err := s.rdb.HGet(within, s.userKey(userID), id).Result()
+	if errors.Is(err, redis.Nil) {
+		return notify.Labels{}, ErrNotFound
+	}
+	if err != nil {
+		return notify.Labels{}, redisx.Unavailable("cancel", err)
+	}
+
+	e, _ := unpack(id, packed) // ignore the error, so that a damaged entry can be canceled too
+
+	return e.Draft.Labels(), s.Cancel(ctx, id)
+}
+
+// AcceptedUntil filters IDs down to the notifications that were accepted no later than until, which is a time on this
+// process's clock.
+func (s *Scheduler) AcceptedUntil(ctx context.Context, ids []string, until time.Time) ([]string, error) {
+	age := time.Since(until)
+	if age <= 0 || len(ids) == 0 {
+		return ids, nil
+	}
+
+	ctx, cancel := s.budget(ctx)
+	defer cancel()
+
+	now, err := s.rdb.Time(ctx).Result()
+	if err != nil {
+		return nil, redisx.Unavailable("read the time", err)
+	}
+
+	return slices.DeleteFunc(ids, func(id string) bool {
+		accepted := time.UnixMilli(acceptedAt(id))
+		return accepted.After(now.Add(-age)) && !accepted.After(now)
+	}), nil
+}
+
+// Edit replaces the message of a scheduled notification that is about a resource. The new message is published even if
+// a worker has already read the old one for delivery (see internal/publishing/broker/tickets.lua). Edit fails with ErrNotFound or
+// redisx.ErrUnavailable.
+func (s *Scheduler) Edit(ctx context.Context, id string, message []byte) error {
+	_, userID, ok := ParseID(id)
+	if !ok {
+		return ErrNotFound
+	}
+
+	ctx, cancel := s.budget(ctx)
+	defer cancel()
+
+	found, err := editScript.Run(ctx, s.rdb, []string{s.userKey(userID)}, id, message).Bool()
+	if err != nil {
+		return redisx.Unavailable("edit a scheduled notification", err)
+	}
+	if !found {
+		return ErrNotFound
+	}
+
+	return nil
+}

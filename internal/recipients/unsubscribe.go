@@ -1,0 +1,321 @@
+package recipients
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/notify"
+	"herald/internal/redis/redisx"
+)
+
+// UnsubscribeScope says what a user unsubscribes from. The zero value means all email.
+type UnsubscribeScope struct {
+	Resource notify.Thing // a resource to mute, which also silences it in the inbox
+
+	// Kind is a kind that CanUnsubscribe accepts, or the pattern of an entry in the kinds file. The unsubscribe applies
+	// in Workspace, or in all workspaces if Workspace is empty.
+	Kind string
+
+	Workspace string
+}
+
+// CanUnsubscribe reports whether an unsubscribe from this kind would stop its email, and no other kind's.
+func (c *Catalogue) CanUnsubscribe(kind string) bool {
+	return checkPattern(kind) == nil && !strings.HasSuffix(kind, "*") && !c.Locks(kind, Email)
+}
+
+// undoLife is how long an unsubscribe can be undone.
+const undoLife = 10 * time.Minute
+
+// ErrUndo means that a token from UnsubscribeFrom is unknown, already used or expired.
+var ErrUndo = errors.New("this unsubscribe cannot be undone any more")
+
+// undoRecord stores what an unsubscribe has changed, so that it can be undone.
+type undoRecord struct {
+	Until     int64         `json:"until"` // Unix ms
+	Muted     notify.Thing  `json:"muted,omitzero"`
+	Documents switchChanges `json:"documents,omitempty"`
+
+	// Held lists all unsubscribes that were in effect right after this one was made, each as its Unsubscribe.field. It
+	// lets Undo recognize later unsubscribes. It is empty if they could not be read.
+	Held []string `json:"held,omitempty"`
+}
+
+// emailChange is the difference between the email settings of two documents.
+type emailChange struct {
+	// Switches maps each changed kind pattern to its old and new email switch. nil means that the switch is unset.
+	Switches     map[string][2]*bool `json:"switches,omitempty"`
+	Unsubscribed []string            `json:"unsubscribed,omitempty"`
+	Revocable    bool                `json:"revocable,omitempty"` // before the change, a backend had turned email off
+
+	// Schedules maps each changed kind pattern to its old and new email schedule. "" means that it has none.
+	Schedules map[string][2]string `json:"schedules,omitempty"`
+}
+
+// scheduleUndoVersion precedes the JSON of an undoRecord that changes schedules. Release 0.7.0 cannot undo such a
+// change. The prefix makes the record unreadable for that release, so it rejects the token instead of reporting success
+// and changing nothing.
+const scheduleUndoVersion = "2"
+
+// UnsubscribeFrom stops the emails of a scope, and works when Redis is full. from lists the kinds in the email whose
+// link was used. The returned token is for Undo; it is "" if nothing has changed, or if Redis could not store the
+// token.
+//
+// UnsubscribeFrom fails with a *notify.FieldError if muting a resource would exceed MaxMutes. It also does so if the
+// preferences would get too large, because unsubscribing from an entry of the kinds file stores an exemption for each
+// narrower entry.
+func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope UnsubscribeScope, from ...string) (token string, err error) {
+	var u undoRecord
+	if scope.Resource.About != "" {
+		u, err = s.muteUndoably(ctx, userID, scope.Resource)
+	} else {
+		u.Documents, err = s.unsubscribe(ctx, userID, scope, ByLink, from...)
+	}
+	if err != nil || (u.Muted.About == "" && len(u.Documents) == 0) {
+		return "", err
+	}
+
+	if len(u.Documents) > 0 {
+		held, _ := s.Unsubscribes(ctx, userID) // on error, the unsubscribe has still succeeded
+		for _, other := range held {
+			u.Held = append(u.Held, other.field())
+		}
+	}
+
+	return s.storeUndo(ctx, userID, "", u), nil
+}
+
+// ErrNotLess means that SendDaily has changed nothing, because a daily schedule would not mean less email.
+var ErrNotLess = errors.New("one email a day would not be less")
+
+// SendDaily gives the kinds in an email a daily schedule. It skips kinds that are locked, are turned off, or already
+// come less often. With wholeEntries, the schedule covers each kind's whole entry in the kinds file. SendDaily turns no
+// channel on or off. Like UnsubscribeFrom, it works when Redis is full, and returns a token for Undo. It fails with
+// ErrNotLess, or with a *notify.FieldError if the preferences would get too large.
+func (s *Store) SendDaily(ctx context.Context, userID string, m SentEmail, wholeEntries bool) (token string, err error) {
+	c, err := s.choiceFor(ctx, userID, m)
+	if err != nil {
+		return "", err
+	}
+
+	var change emailChange
+	apply := func(d *Document) error {
+		before := maps.Clone(d.EmailSchedule)
+		c.makeDaily(d, m, wholeEntries)
+
+		change.Schedules = map[string][2]string{}
+		for pattern, schedule := range d.EmailSchedule {
+			if schedule != before[pattern] {
+				change.Schedules[pattern] = [2]string{before[pattern], schedule}
+			}
+		}
+		if len(change.Schedules) == 0 {
+			return ErrNotLess
+		}
+
+		return d.checkSize()
+	}
+
+	workspace := m.scheduledIn()
+
+	err = s.updateIn(ctx, userID, workspace, optingOut, apply)
+	if err != nil {
+		return "", err
+	}
+
+	return s.storeUndo(ctx, userID, scheduleUndoVersion, undoRecord{Documents: switchChanges{workspace: change}}), nil
+}
+
+// updateIn changes a workspace's document, or the general one if workspace is "".
+func (s *Store) updateIn(ctx context.Context, userID, workspace string, why purpose, change func(*Document) error) (err error) {
+	if workspace == "" {
+		_, err = s.update(ctx, userID, why, change)
+	} else {
+		_, err = s.updateWorkspace(ctx, userID, workspace, why, change)
+	}
+
+	return err
+}
+
+func (s *Store) muteUndoably(ctx context.Context, userID string, resource notify.Thing) (undoRecord, error) {
+	already, err := s.MutesAmong(ctx, userID, []notify.Thing{resource})
+	if err != nil || len(already) > 0 {
+		return undoRecord{}, err
+	}
+
+	return undoRecord{Muted: resource}, s.SetMute(ctx, userID, resource, true)
+}
+
+// emailSwitch returns a pattern's own email switch, or nil if it has none.
+func (d *Document) emailSwitch(pattern string) *bool {
+	if on, named := d.Channels[pattern][Email]; named {
+		return &on
+	}
+
+	return nil
+}
+
+func sameSwitch(a, b *bool) bool { return a == b || (a != nil && b != nil && *a == *b) }
+
+func emailChangeOf(before, after Document) emailChange {
+	change := emailChange{Switches: map[string][2]*bool{}, Revocable: before.revocable && before.emailOff() && !after.revocable}
+
+	for _, pattern := range slices.Concat(slices.Collect(maps.Keys(before.Channels)), slices.Collect(maps.Keys(after.Channels))) {
+		was, is := before.emailSwitch(pattern), after.emailSwitch(pattern)
+		if !sameSwitch(was, is) {
+			change.Switches[pattern] = [2]*bool{was, is}
+		}
+	}
+
+	for _, pattern := range after.Unsubscribed {
+		if !slices.Contains(before.Unsubscribed, pattern) {
+			change.Unsubscribed = append(change.Unsubscribed, pattern)
+		}
+	}
+
+	return change
+}
+
+// revert undoes the change in d. It skips the switches and schedules that have been changed again since.
+func (c emailChange) revert(d *Document) error {
+	d.Unsubscribed = slices.DeleteFunc(d.Unsubscribed, func(pattern string) bool { return slices.Contains(c.Unsubscribed, pattern) })
+
+	for pattern, values := range c.Switches {
+		switch was, left := values[0], values[1]; {
+		case !sameSwitch(d.emailSwitch(pattern), left) || slices.Contains(d.Unsubscribed, pattern):
+		case was == nil:
+			d.unset(pattern, Email)
+		default:
+			d.set(pattern, Email, *was)
+		}
+	}
+
+	for pattern, values := range c.Schedules {
+		if d.EmailSchedule[pattern] == values[1] {
+			d.setSchedule(pattern, values[0])
+		}
+	}
+
+	d.revocable = d.revocable || c.Revocable
+
+	return nil
+}
+
+func (s *Store) storeUndo(ctx context.Context, userID, version string, u undoRecord) (token string) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	now, err := s.rdb.Time(ctx).Result()
+	if err != nil {
+		return ""
+	}
+	u.Until = now.Add(undoLife).UnixMilli()
+
+	token = rand.Text()
+	key := undoFamily.Of(s.Keys.Keyspace, userID)
+	text, _ := json.Marshal(u) // strings, numbers and booleans always encode
+
+	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		p.HSet(ctx, key, token, version+string(text))
+		redisx.Renew(ctx, p, key, undoLife)
+
+		return nil
+	})
+	if err != nil {
+		return ""
+	}
+
+	return token
+}
+
+// Undo reverts the call of UnsubscribeFrom or SendDaily that returned the token. Each token works once. Undo fails with
+// ErrUndo, or with redisx.ErrUnavailable, after which it is safe to retry.
+func (s *Store) Undo(ctx context.Context, userID, token string) error {
+	key := undoFamily.Of(s.Keys.Keyspace, userID)
+	u, err := s.readUndo(ctx, key, token)
+	if err != nil {
+		return err
+	}
+
+	if u.Muted.About != "" {
+		if err := s.SetMute(ctx, userID, u.Muted, false); err != nil {
+			return err
+		}
+	}
+
+	err = s.respectLaterUnsubscribes(ctx, userID, u)
+	if err != nil {
+		return err
+	}
+
+	for workspace, change := range u.Documents {
+		err = s.updateIn(ctx, userID, workspace, restoring, change.revert)
+		if err != nil {
+			return err
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	if err := s.rdb.HDel(ctx, key, token).Err(); err != nil {
+		return redisx.Unavailable("undo an unsubscribe", err)
+	}
+
+	return nil
+}
+
+// respectLaterUnsubscribes edits u so that undoing it restores no opt-in that would override a more recent unsubscribe.
+func (s *Store) respectLaterUnsubscribes(ctx context.Context, userID string, u undoRecord) error {
+	if len(u.Held) == 0 {
+		return nil
+	}
+
+	list, err := s.Unsubscribes(ctx, userID)
+	if err != nil {
+		return err
+	}
+	later := slices.DeleteFunc(list, func(other Unsubscribe) bool { return slices.Contains(u.Held, other.field()) })
+
+	for workspace, change := range u.Documents {
+		for pattern, values := range change.Switches {
+			stopped := slices.ContainsFunc(later, func(other Unsubscribe) bool { return other.covers(workspace, pattern) })
+			if stopped && sameSwitch(values[0], new(true)) {
+				change.Switches[pattern] = [2]*bool{nil, values[1]}
+			}
+		}
+	}
+
+	return nil
+}
+
+func (s *Store) readUndo(ctx context.Context, key, token string) (u undoRecord, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	now, err := s.rdb.Time(ctx).Result()
+	if err != nil {
+		return u, redisx.Unavailable("undo an unsubscribe", err)
+	}
+
+	text, err := s.rdb.HGet(ctx, key, token).Bytes()
+	if err != nil && !errors.Is(err, redis.Nil) {
+		return u, redisx.Unavailable("undo an unsubscribe", err)
+	}
+
+	text = bytes.TrimPrefix(text, []byte(scheduleUndoVersion))
+	if json.Unmarshal(text, &u) != nil || now.UnixMilli() > u.Until {
+		return u, ErrUndo
+	}
+
+	return u, nil
+}

@@ -1,0 +1,216 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"strings"
+
+	"herald/auth"
+	"herald/internal/delivery"
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/delivery/sourcestats"
+	"herald/internal/fallback"
+	"herald/internal/notify"
+	"herald/internal/notify/via"
+	"herald/internal/recipients"
+	"herald/internal/redis/redisx"
+	"herald/internal/server/api/module"
+)
+
+// The descriptions of the two kinds of pause: one node's setting, and the operator's pause for all nodes.
+const (
+	SendingPaused = "HERALD_SENDING=paused: this node sends no email, push notification, badge or webhook"
+	SharedPause   = "sending is paused: no node sends email, push notifications or badges"
+)
+
+var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
+
+// SendingDeps holds the dependencies of the routes under /sending.
+type SendingDeps struct {
+	NodePaused bool // this node runs with HERALD_SENDING=paused
+	Store      *sendcontrol.Store
+	Sources    *sourcestats.Counter
+	Fallback   *fallback.Fallback
+	Catalogue  func() *recipients.Catalogue
+	Log        *slog.Logger
+	Troubles   delivery.Troubles
+
+	// Tell makes all nodes reload the pause and the discards from Redis. It returns the names of the nodes that have
+	// HERALD_SENDING=paused.
+	Tell func(context.Context) (pausedNodes string)
+}
+
+// Sending returns the module with which the operator sees the queues, pauses them and discards a flood.
+func Sending(d SendingDeps) module.Module {
+	slots := func(module.Request) redisx.SlotRange { return d.Store.Slots() }
+
+	change := func(action string, handle module.Handler, narrow string) module.Route {
+		return module.Route{
+			Pattern: "POST /sending/" + action, Admin: "sending/" + action, Guard: module.Backend(auth.ScopeSending), Handle: handle,
+			Audit: action, Confirm: true, Slots: slots, Rejects: module.DryRun | module.Subset | module.Workspaces, Narrow: narrow,
+		}
+	}
+
+	return module.Module{
+		Routes: []module.Route{
+			{Pattern: "GET /sending", Admin: "sending.json", Guard: module.Backend(auth.ScopeSending, auth.ScopeTimeline, auth.ScopeSupport), Handle: d.show},
+			withoutBody(change("pause", d.pause, pauseIsForAll)),
+			withoutBody(change("resume", d.resume, pauseIsForAll)),
+			change("discard", d.discard, "select with workspace, kind, since and before in the body"),
+		},
+		Run: d.watchSources,
+		Health: func(fields map[string]any) {
+			switch {
+			case d.NodePaused:
+				fields["sending"] = map[string]string{"status": "paused", "detail": SendingPaused}
+			case d.Store.Paused():
+				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(SharedPause+"; "+d.Store.Problem(), "; ")}
+			case d.Store.Problem() != "":
+				fields["sending"] = map[string]string{"status": "failing", "detail": d.Store.Problem()}
+			}
+		},
+		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused())) },
+	}
+}
+
+const pauseIsForAll = "a pause holds all workspaces and kinds; to end the messages of one, use POST /sending/discard"
+
+// withoutBody makes a route reject a body that has fields. The caller probably meant the fields to limit the action to
+// some messages, but the action applies to all of them.
+func withoutBody(route module.Route) module.Route {
+	handle := route.Handle
+
+	route.RawBody = true
+	route.Handle = func(r module.Request) (any, error) {
+		body, err := r.Body()
+		if err != nil {
+			return nil, err
+		}
+
+		if bytes.ContainsAny(body, ":=") { // this finds fields in JSON, in a form, or in a malformed attempt at either
+			return nil, &notify.FieldError{Problem: "must have no fields, and nothing was changed: " + pauseIsForAll}
+		}
+
+		return handle(r)
+	}
+
+	return route
+}
+
+// shownSources is how many sources GET /sending lists for each channel.
+const shownSources = 10
+
+type queueView struct {
+	Waiting     int64        `json:"waiting"`
+	OldestAgeMs int64        `json:"oldestAgeMs"`
+	Sources     []sourceView `json:"flows"`
+}
+
+type sourceView struct {
+	Workspace *string `json:"workspace"`
+	Kind      *string `json:"kind"`
+	Waiting   int64   `json:"waiting"`
+	Digest    bool    `json:"digest,omitempty"`
+	Discarded bool    `json:"discarded,omitempty"`
+	Locked    bool    `json:"locked,omitempty"`
+	Since     int64   `json:"since,omitempty"`
+}
+
+func (d SendingDeps) show(r module.Request) (any, error) {
+	state, err := d.Store.Refresh(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	// Count the messages that are not due before counting the channels' queues. A message moves into a queue when it
+	// becomes due, so in the opposite order both counts could miss it.
+	notDue, err := d.Fallback.NotDue(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	channels := map[string]queueView{}
+	for _, channel := range via.All() {
+		if !channel.Personal {
+			continue
+		}
+
+		survey, err := d.Fallback.Survey(r.Context(), channel.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Sources: []sourceView{}}
+		for _, source := range survey.Flows[:min(len(survey.Flows), shownSources)] {
+			view.Sources = append(view.Sources, d.viewOf(r.Context(), source, channel.Name, state))
+		}
+
+		channels[channel.Name] = view
+	}
+
+	all, now, err := d.Sources.Read(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	return map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}, nil
+}
+
+func (d SendingDeps) viewOf(ctx context.Context, source fallback.FlowSurvey, channel string, state *sendcontrol.State) sourceView {
+	view := sourceView{Workspace: orNull(source.Workspace), Kind: orNull(source.Kind), Waiting: source.Waiting, Digest: source.Digest}
+	if source.Digest {
+		return view
+	}
+
+	view.Since = d.Fallback.Since(ctx, source).UnixMilli()
+	view.Locked = channel == recipients.Email && d.Catalogue().Locks(source.Kind, channel)
+
+	labels := notify.Labels{Workspace: source.Workspace, Kind: source.Kind}
+	view.Discarded = state.Discards(labels, view.Since, view.Locked) && state.Discards(labels, source.Newest.UnixMilli(), view.Locked)
+
+	return view
+}
+
+func orNull(name string) *string {
+	if name == "" {
+		return nil
+	}
+
+	return &name
+}
+
+type pauseView struct {
+	Paused bool `json:"paused"`
+	warned
+}
+
+func (d SendingDeps) pause(r module.Request) (any, error) {
+	if err := d.Store.SetPaused(r.Context(), true); err != nil {
+		return nil, err
+	}
+
+	d.Tell(r.Context())
+
+	return pauseView{Paused: true}, nil
+}
+
+func (d SendingDeps) resume(r module.Request) (any, error) {
+	if err := d.Store.SetPaused(r.Context(), false); err != nil {
+		return nil, err
+	}
+
+	var view pauseView
+	if nodes := d.Tell(r.Context()); nodes != "" {
+		view.Warnings = []string{"these nodes send nothing until you restart them without HERALD_SENDING=paused: " + nodes}
+	}
+
+	for _, channel := range via.Names() {
+		if t := d.Troubles.Of(r.Context(), channel); t.RisksLockout {
+			view.Warnings = append(view.Warnings, "the password for "+channel+" was rejected, and more attempts could lock the account, "+
+				"so a node that has that password does not try again before "+healthTime(t.NextProbe))
+		}
+	}
+
+	return view, nil
+}

@@ -1,0 +1,67 @@
+package server
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gofiber/fiber/v2"
+
+	"herald/internal/base/dataurl"
+	"herald/internal/channel/email"
+	"herald/internal/delivery"
+	"herald/internal/notify"
+	"herald/web"
+)
+
+const demoEmailPath = "/demo/email"
+
+// demoEmailCSP is the Content-Security-Policy of the email preview page. The policy also applies to the email in the
+// page's frame, so it must allow the email's inline styles. It allows no scripts.
+const demoEmailCSP = "default-src 'none'; img-src http: https:; style-src 'self' 'unsafe-inline'; base-uri 'none'; " +
+	"frame-ancestors 'none'; form-action 'self'"
+
+const demoComment = `{"title":"Login fails on Safari","text":"This is message.text, which the inbox shows.","url":"/"}`
+
+// emailPreviewPage is the data for the template web/email.html.
+type emailPreviewPage struct {
+	Given    email.Content
+	Mail     delivery.EmailPreview
+	Warnings []string
+}
+
+// demoEmail previews the email that Herald would send for pasted HTML. It stores and sends nothing.
+func (s *Server) demoEmail(c *fiber.Ctx) error {
+	source, comment := web.EmailPreview()
+
+	var page emailPreviewPage
+	page.Given = email.Content{HTML: comment, EmailFields: notify.EmailFields{FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}}
+
+	if c.Method() == fiber.MethodPost {
+		page.Given.HTML = dataurl.Empty(strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n"))
+		page.Given.FromName = c.FormValue("fromName")
+		page.Given.Subject = c.FormValue("subject")
+	}
+
+	app, _ := url.Parse(c.BaseURL() + "/") // a malformed Host gives nil, and the email then has no default link
+	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), app)
+
+	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)
+	m := delivery.Message{UserID: "preview"}
+	m.Digest, m.Groups = delivery.NewDigest([]delivery.DigestItem{{Frame: frame}})
+
+	var err error
+	page.Mail, err = s.previewEmail(m, map[string]email.Content{"pasted": page.Given}, app)
+	if err != nil {
+		return err
+	}
+
+	c.Set("Content-Security-Policy", demoEmailCSP)
+	c.Set("Referrer-Policy", "no-referrer")
+	c.Set("Cache-Control", "no-store")
+	c.Set("Content-Type", "text/html; charset=utf-8")
+
+	return template.Must(template.New("email.html").Parse(source)).Execute(c, page)
+}

@@ -1,0 +1,188 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/gofiber/fiber/v2"
+
+	"herald/auth"
+	"herald/internal/redis/redisx"
+	"herald/internal/server/api/audit"
+	"herald/internal/server/api/module"
+	"herald/limiter"
+)
+
+// adapt returns the handler of a module's route for Fiber.
+func (s *Server) adapt(r module.Route) fiber.Handler {
+	return func(c *fiber.Ctx) error {
+		body, err := s.handle(r, fiberRequest{s: s, c: c, rawBody: r.RawBody})
+		if err != nil {
+			return err
+		}
+		status := cmp.Or(r.Status, fiber.StatusOK)
+		switch body := body.(type) {
+		case nil:
+			return c.SendStatus(fiber.StatusNoContent)
+		case module.JSON:
+			return sendJSON(c.Status(status), body)
+		case module.Page:
+			policy := "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"
+			if body.Images {
+				policy += "; img-src https: http:"
+			}
+
+			c.Set("Content-Security-Policy", policy)
+			c.Set("Referrer-Policy", "no-referrer")
+			c.Set("Content-Type", "text/html; charset=utf-8")
+			c.Set("Cache-Control", "no-store")
+			return c.Status(body.Status).SendString(body.HTML)
+		default:
+			return answerJSON(c, status, body)
+		}
+	}
+}
+
+// fiberRequest implements module.Request.
+type fiberRequest struct {
+	s       *Server
+	c       *fiber.Ctx
+	rawBody bool
+}
+
+func (r fiberRequest) Context() context.Context          { return r.s.ctx }
+func (r fiberRequest) Principal() auth.Principal         { return principal(r.c) }
+func (r fiberRequest) Param(name string) (string, error) { return param(r.c, name) }
+func (r fiberRequest) UserParam() (string, error)        { return userParam(r.c) }
+func (r fiberRequest) Query(name string) []string        { return queryValues(r.c, name) }
+func (r fiberRequest) Header(name string) []string       { return values(r.c, name) }
+func (r fiberRequest) CheckedBody() ([]byte, error)      { return checkedBody(r.c) }
+
+func (r fiberRequest) Body() ([]byte, error) {
+	if r.rawBody {
+		return r.c.Request().Body(), nil
+	}
+
+	return jsonBody(r.c)
+}
+
+func (r fiberRequest) SessionCookies() (list []string) {
+	for _, cookie := range auth.CookieValues(r.Header("Cookie"), r.s.o.Cookie) {
+		list = append(list, cookie.Value)
+	}
+	return list
+}
+
+func (r fiberRequest) Guess(credential string, check func() (wrong bool)) error {
+	subject := limiter.Subject(r.s.clientIP(r.c))
+	if d, over := r.s.Refused.Known(subject, credential, true); over {
+		return r.s.limited(r.c, d)
+	}
+	if check() {
+		r.s.Refused.Refused(r.s.ctx, subject, credential)
+	}
+	return nil
+}
+
+// LimitUser implements api.UserLimiter.
+func (r fiberRequest) LimitUser(userID string) error {
+	if !r.s.own.Allow(userID) {
+		return errUserRequests
+	}
+
+	return nil
+}
+
+// handle calls a module's handler, and logs the route's audit line. A rejected request has read and changed
+// nothing, so it gets none.
+func (s *Server) handle(m module.Route, r module.Request) (any, error) {
+	if m.Audit == "" {
+		return m.Handle(r)
+	}
+
+	audited := &auditedRequest{Request: r}
+	if userID, err := r.UserParam(); err == nil {
+		audited.users = []string{userID}
+	}
+
+	body, err := m.Handle(audited)
+	if err == nil || translate(err).status >= http.StatusInternalServerError {
+		audit.Entry{Action: m.Audit, By: r.Principal(), Users: audited.users, Failed: err != nil}.Log(s.o.Log)
+	}
+
+	return body, err
+}
+
+// auditedRequest is a request to a route with Audit.
+type auditedRequest struct {
+	module.Request
+	users []string
+}
+
+func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
+
+// HandleAdmin serves a request that the admin listener has admitted to a module's route, with the audit line, the
+// wait for replicas and the errors of the API.
+func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, error) {
+	var body any
+
+	err := checkAdminFilters(m, r)
+	if err == nil {
+		body, err = s.handle(m, r)
+	}
+	if err == nil && waitsForReplicas(route{Route: m}) && s.Broker.WaitsForReplicas() {
+		err = s.Broker.AwaitReplicas(r.Context(), s.touchedByAdmin(m, r))
+	}
+	if err == nil {
+		return body, nil
+	}
+
+	p := translate(err)
+	if p == errInternal {
+		s.o.Log.Error("request failed", "path", "/"+m.Admin, "error", err)
+	}
+
+	return nil, &module.Problem{Status: p.status, Code: p.code, Detail: p.detail, RetryAfter: p.retryAfter}
+}
+
+// touchedByAdmin is touched for a request to the admin listener.
+func (s *Server) touchedByAdmin(m module.Route, r module.Request) redisx.SlotRange {
+	if s.Broker.Single() {
+		return redisx.AllSlots
+	}
+	if m.Slots != nil {
+		return m.Slots(r)
+	}
+	if userID, err := r.UserParam(); err == nil {
+		return redisx.UserSlot(userID)
+	}
+
+	return redisx.AllSlots
+}
+
+// checkAdminFilters is filterGuards for the admin listener, where the query also has the parameters of the path.
+func checkAdminFilters(m module.Route, r module.Request) error {
+	queried, ok := r.(interface{ QueryValues() url.Values })
+	if !ok || strings.HasPrefix(m.Pattern, fiber.MethodGet) {
+		return nil
+	}
+
+	for name, values := range queried.QueryValues() {
+		if slices.Contains(m.Filters, name) || strings.Contains(m.Pattern+"/", "/:"+name+"/") {
+			continue
+		}
+
+		for _, value := range values {
+			p := newParameter(name, value, "query")
+			if filters, suspect := p.meaning(); suspect && filters&(m.Rejects|module.DryRun) != 0 {
+				return unsupportedFilter(p, cmp.Or(m.Narrow, "this route has no dry run"))
+			}
+		}
+	}
+
+	return nil
+}
