@@ -2,6 +2,9 @@ package rules
 
 import (
 	"fmt"
+	"io/fs"
+	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -39,26 +42,22 @@ var layers = [][]string{
 	{"tests/model/site"},
 	{"cmd/gateway", "loadtest", "examples/gitea", "internal/testing"},
 	{"internal/app"},
-	{"server"},
-	{"internal/api"},
-	{"internal/feature", "publishing", "stream", "fallback"},
-	{"broker", "hub", "presence", "sessions", "internal/sendpolicy"},
-	{"internal/store"},
+	{"internal/server"},
+	{"internal/operate"},
+	{"internal/fallback"},
+	{"internal/publishing"},
 	{"internal/channel"},
-	{"push", "webhook"},
-	{"internal/delivery"},
-	{"internal/queue", "limiter"},
-	{"internal/redis"},
-	{"internal/net"},
-	{"auth", "internal/store/history"}, // history is in memory, and push.Options exposes it
-	{"notify"},
-	{"internal/message", "sdk"},
+	{"internal/recipients"},
+	{"internal/delivery", "internal/stream"},
+	{"internal/inbox", "internal/login"},
+	{"internal/pubsub", "internal/queue", "auth", "hub", "limiter", "sessions"},
+	{"internal/notify", "internal/redis", "internal/net", "sdk"},
 	{"internal/base", "patterns/cache", "patterns/lock", "patterns/idempotent", "web"},
 }
 
 var (
 	// vocabulary needs neither Redis nor sockets.
-	vocabulary = []string{"notify", "internal/message", "internal/base"}
+	vocabulary = []string{"internal/notify", "internal/base"}
 	// tools move bytes, commands and due work, whatever those mean.
 	tools = []string{"internal/queue", "internal/redis", "internal/net", "internal/base"}
 )
@@ -71,21 +70,20 @@ var narrowRules = []struct {
 	reason    string
 	broken    string // an import that only this rule rejects
 }{
-	{"cmd/gateway", slices.Concat(vocabulary, tools, []string{"internal/app", "internal/api/module", "internal/feature", "sdk"}), "it has flags, signals and subcommands; internal/app wires the gateway", "server"},
+	{"cmd/gateway", slices.Concat(vocabulary, tools, []string{"internal/app", "internal/server/api/module", "internal/operate", "sdk"}), "it has flags, signals and subcommands; internal/app wires the gateway", "internal/server"},
 	{"loadtest", slices.Concat(vocabulary, []string{"web"}), "a load generator must not share bugs with the gateway that it measures", "hub"},
-	{"internal/testing", slices.Concat(vocabulary, []string{"internal/delivery", "internal/redis/clusterslots"}), "test helpers meet the program over the network", "server"},
-	{"tests/model/site", []string{"internal/testing"}, "it meets the gateway as a backend or a person does", "notify"},
-	{"internal/testing/brokertest", slices.Concat(vocabulary, tools, []string{"internal/testing", "internal/store"}), "the tests inside package broker import it", "broker"},
-	{"internal/testing/apptest", []string{"internal/testing", "internal/app"}, "it starts whole gateways, and meets them over the network", "server"},
-	{"internal/app/config", slices.Concat(vocabulary, []string{"internal/api/module"}), "it reads the fields of any struct", "server"},
-	{"internal/api/module", slices.Concat(vocabulary, tools, []string{"auth", "internal/delivery"}), "a module is described without any feature", "broker"},
+	{"internal/testing", slices.Concat(vocabulary, []string{"internal/delivery", "internal/redis/clusterslots"}), "test helpers meet the program over the network", "internal/server"},
+	{"tests/model/site", []string{"internal/testing"}, "it meets the gateway as a backend or a person does", "internal/notify"},
+	{"internal/testing/brokertest", slices.Concat(vocabulary, tools, []string{"internal/testing", "internal/inbox", "internal/pubsub"}), "the tests inside package broker import it", "internal/publishing/broker"},
+	{"internal/testing/apptest", []string{"internal/testing", "internal/app"}, "it starts whole gateways, and meets them over the network", "internal/server"},
+	{"internal/app/config", slices.Concat(vocabulary, []string{"internal/server/api/module"}), "it reads the fields of any struct", "internal/server"},
+	{"internal/server/api/module", slices.Concat(vocabulary, tools, []string{"auth", "internal/delivery"}), "a module is described without any feature", "internal/publishing/broker"},
 	{"hub", vocabulary, "open connections are tested without Redis and HTTP", "internal/redis/redisx"},
-	{"sessions", slices.Concat(vocabulary, tools), "a session store serves other programs too", "internal/store/inbox"},
-	{"limiter", tools, "a limit counts subjects of any kind", "auth"},
-	{"internal/queue", tools, "a queue does not depend on what its entries mean", "notify"},
-	{"internal/redis", tools, "a server is run and examined without knowing what is stored in it", "notify"},
-	{"internal/net", tools, "moving bytes does not depend on their content", "notify"},
-	{"internal/net/handshake", []string{"auth"}, "a handshake does not depend on the listener", "internal/net/transport"},
+	{"limiter", tools, "a limit counts subjects of any kind", "internal/notify"},
+	{"internal/queue", tools, "a queue does not depend on what its entries mean", "internal/notify"},
+	{"auth", vocabulary, "credentials are checked without Redis and HTTP", "internal/redis/redisx"},
+	{"internal/stream/transport", tools, "moving bytes does not depend on their content", "internal/notify"},
+	{"internal/stream/handshake", []string{"auth"}, "a handshake does not depend on the listener", "internal/stream/transport"},
 }
 
 // rules returns all import rules.
@@ -103,37 +101,37 @@ func rules() []rule {
 
 var generalRules = []rule{
 	{"imports point down the layers", "a folder can be understood without those above it",
-		eachImport(pointsUp), []file{imports("internal/channel/email/a.go", "herald/internal/store/inbox")}},
-	{"channels in internal/api and above only", "whether to send is decided without knowing how",
-		place([]string{"herald/internal/channel", "herald/webhook"}, "internal/channel/", "internal/api/", "server/", "internal/app/"), []file{imports("fallback/a.go", "herald/webhook")}},
+		eachImport(pointsUp), []file{imports("internal/inbox/a.go", "herald/internal/channel/email")}},
+	{"channels in internal/server and above only", "whether to send is decided without knowing how",
+		eachImport(knowsAChannel), []file{imports("internal/fallback/a.go", "herald/internal/channel/webhook")}},
 	{"the commands in cmd/gateway only", "a gateway is wired without the subcommands that use its settings",
 		place([]string{"herald/internal/app/commands"}, "cmd/gateway/"), []file{imports("internal/app/a.go", "herald/internal/app/commands")}},
 	{"every package has a layer", "a package without a layer may import anything",
 		packagesAreKnown, []file{imports("utils/a.go"), imports("internal/utils/a.go")}},
 	{"notify is standard library only", "a wire format must not change with a dependency",
-		standardLibraryOnly("notify"), []file{imports("notify/a.go", "golang.org/x/text")}},
+		standardLibraryOnly("internal/notify"), []file{imports("internal/notify/a.go", "golang.org/x/text")}},
 	{"test helpers in tests only", "they link the testing package and start processes",
-		place([]string{"herald/internal/testing"}, "internal/testing/", "tests/"), []file{imports("server/a.go", "herald/internal/testing/redistest")}},
+		place([]string{"herald/internal/testing"}, "internal/testing/", "tests/"), []file{imports("internal/server/a.go", "herald/internal/testing/redistest")}},
 	{"Fiber and fasthttp in server only", "the core does not depend on the transport, and fasthttp reuses the memory of its requests",
-		place(webFramework, "server/"), []file{imports("hub/a.go", "github.com/gofiber/fiber/v2")}},
+		directlyIn(webFramework, "internal/server"), []file{imports("hub/a.go", "github.com/gofiber/fiber/v2")}},
 	{"the WebSocket library in three places", "these files explain and avoid its pitfalls",
-		place(webSocket, "internal/net/handshake/", "stream/library.go", "stream/parser.go", "loadtest/", "internal/testing/"), []file{imports("server/stream.go", "github.com/coder/websocket")}},
+		place(webSocket, "internal/stream/handshake/", "internal/stream/library.go", "internal/stream/parser.go", "loadtest/", "internal/testing/"), []file{imports("internal/server/stream.go", "github.com/coder/websocket")}},
 	{"golang-jwt in auth only, and elsewhere to sign", "with an error it still returns unverified claims, and its defaults accept too much",
-		place(tokens, "auth/", "sdk/token.go", "cmd/gateway/token.go", "internal/channel/mobile/apns.go", "internal/channel/mobile/fcm.go", "internal/testing/mobiletest/"), []file{imports("server/a.go", "github.com/golang-jwt/jwt/v5")}},
+		place(tokens, "auth/", "sdk/token.go", "cmd/gateway/token.go", "internal/channel/mobile/apns.go", "internal/channel/mobile/fcm.go", "internal/testing/mobiletest/"), []file{imports("internal/server/a.go", "github.com/golang-jwt/jwt/v5")}},
 	{"redsync in patterns/lock only", "its locks have no fencing token, and one package sets its options",
-		place(redlock, "patterns/lock/"), []file{imports("broker/a.go", "github.com/go-redsync/redsync/v4")}},
+		place(redlock, "patterns/lock/"), []file{imports("internal/publishing/broker/a.go", "github.com/go-redsync/redsync/v4")}},
 	{"the embedded Redis in internal/app only", "no package may depend on the behaviour of an imitation",
-		place(embeddedRedis, "internal/app/", "internal/testing/brokertest/"), []file{imports("broker/a.go", "github.com/alicebob/miniredis/v2")}},
+		place(embeddedRedis, "internal/app/", "internal/testing/brokertest/"), []file{imports("internal/publishing/broker/a.go", "github.com/alicebob/miniredis/v2")}},
 	{"OpenTelemetry in internal/net/tracing only", "there a nil Tracer costs nothing, and its globals are set once",
-		place(openTelemetry, "internal/net/tracing/", "internal/testing/tracetest/"), []file{imports("server/a.go", "go.opentelemetry.io/otel")}},
-	{"Prometheus in server/admin only", "packages count with plain integers; one package exports them",
-		place(metrics, "server/admin/"), []file{imports("server/a.go", "github.com/prometheus/client_golang/prometheus")}},
+		place(openTelemetry, "internal/net/tracing/", "internal/testing/tracetest/"), []file{imports("internal/server/a.go", "go.opentelemetry.io/otel")}},
+	{"Prometheus in internal/server/admin only", "packages count with plain integers; one package exports them",
+		place(metrics, "internal/server/admin/"), []file{imports("internal/server/a.go", "github.com/prometheus/client_golang/prometheus")}},
 	{"the Redis client only in packages that own keys", "the package that owns a key defines its commands and its behaviour during an outage",
-		absent(redisClient, "hub", "auth", "notify", "publishing", "stream", "server", "web", "internal/net/fetch", "internal/net/transport"), []file{imports("server/a.go", "github.com/redis/go-redis/v9")}},
+		absent(redisClient, "hub", "auth", "internal/notify", "internal/publishing", "internal/stream", "internal/server", "internal/server/admin", "web", "internal/net/fetch", "internal/stream/transport"), []file{imports("internal/server/a.go", "github.com/redis/go-redis/v9")}},
 	{"the environment is read in cmd only", "other packages get their settings as arguments, so tests can set them",
 		environmentIn("cmd/gateway", "examples/gitea", "internal/testing", "internal/base/failpoint",
 			"internal/base/zones", // it asks what package time has read
-		), []file{{Path: "broker/a.go", Env: []string{"os.Getenv"}}}},
+		), []file{{Path: "internal/publishing/broker/a.go", Env: []string{"os.Getenv"}}}},
 }
 
 func TestImports(t *testing.T) {
@@ -147,13 +145,13 @@ func TestImports(t *testing.T) {
 
 func TestEveryRuleCanFail(t *testing.T) {
 	sound := []file{
-		imports("notify/a.go", "errors"), imports("hub/a.go", "herald/notify"), imports("broker/a.go", "herald/notify", "github.com/redis/go-redis/v9"),
-		imports("auth/a.go", "herald/notify", "github.com/golang-jwt/jwt/v5"), imports("web/a.go", "embed"),
-		imports("server/a.go", "herald/hub", "herald/web", "github.com/gofiber/fiber/v2"), imports("stream/library.go", "github.com/coder/websocket"),
-		imports("server/admin/metrics.go", "github.com/prometheus/client_golang/prometheus", "github.com/prometheus/client_golang/prometheus/promhttp"),
+		imports("internal/notify/a.go", "errors"), imports("hub/a.go", "herald/internal/notify"), imports("internal/publishing/broker/a.go", "herald/internal/notify", "github.com/redis/go-redis/v9"),
+		imports("auth/a.go", "herald/internal/notify", "github.com/golang-jwt/jwt/v5"), imports("web/a.go", "embed"),
+		imports("internal/server/a.go", "herald/hub", "herald/web", "github.com/gofiber/fiber/v2"), imports("internal/stream/library.go", "github.com/coder/websocket"),
+		imports("internal/server/admin/metrics.go", "github.com/prometheus/client_golang/prometheus", "github.com/prometheus/client_golang/prometheus/promhttp"),
 		{Path: "cmd/gateway/main.go", Imports: []string{"herald/internal/app"}, Env: []string{"os.Environ"}},
-		imports("internal/app/a.go", "herald/server", "herald/broker", "github.com/alicebob/miniredis/v2"),
-		imports("loadtest/main.go", "herald/notify", "github.com/coder/websocket"), imports("internal/testing/xtest/a.go", "herald/internal/testing/ytest"),
+		imports("internal/app/a.go", "herald/internal/server", "herald/internal/publishing/broker", "github.com/alicebob/miniredis/v2"),
+		imports("loadtest/main.go", "herald/internal/notify", "github.com/coder/websocket"), imports("internal/testing/xtest/a.go", "herald/internal/testing/ytest"),
 	}
 	for _, r := range rules() {
 		if len(r.check(r.broken)) == 0 {
@@ -180,8 +178,28 @@ func TestLayersDoNotImplyANarrowRule(t *testing.T) {
 }
 
 func TestFoldersOfOneLayerAreIndependent(t *testing.T) {
-	if !pointsUp(imports("broker/a.go"), "herald/hub") {
-		t.Error("broker may import hub")
+	if !pointsUp(imports("sessions/a.go"), "herald/hub") {
+		t.Error("sessions may import hub")
+	}
+}
+
+// Other modules can import a package at the top level, so its names become a promise. New packages go under internal/.
+func TestNoNewTopLevelPackage(t *testing.T) {
+	known := []string{"auth", "cmd", "examples", "hub", "internal", "limiter", "loadtest", "patterns", "scripts", "sdk", "sessions", "tests", "web"}
+
+	err := fs.WalkDir(os.DirFS(top), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && (slices.Contains(known, name) || entry.Name() == "node_modules" || name == ".git") {
+			return fs.SkipDir
+		}
+
+		if strings.HasSuffix(name, ".go") {
+			t.Errorf("%s makes a new package at the top level: move it under internal/", name)
+		}
+
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -236,11 +254,11 @@ func packageOf(path string) string {
 func standardLibraryOnly(name string) check {
 	return eachImport(func(f file, imported string) bool {
 		first, _, _ := strings.Cut(imported, "/")
-		return f.Package() == name && strings.Contains(first, ".")
+		return path.Dir(f.Path) == name && strings.Contains(first, ".")
 	})
 }
 
-// place checks that only these folders ("server/") and files import the libraries.
+// place checks that only these folders ("internal/server/") and files import the libraries.
 func place(libraries []string, places ...string) check {
 	return eachImport(func(f file, imported string) bool {
 		there := slices.ContainsFunc(places, func(p string) bool {
@@ -250,11 +268,27 @@ func place(libraries []string, places ...string) check {
 	})
 }
 
-// absent checks that these packages do not import the libraries.
+// directlyIn checks that only one package imports the libraries, and not even its subfolders do.
+func directlyIn(libraries []string, name string) check {
+	return eachImport(func(f file, imported string) bool {
+		return below(imported, libraries) && path.Dir(f.Path) != name
+	})
+}
+
+// absent checks that these packages do not import the libraries. Their subfolders may.
 func absent(libraries []string, packages ...string) check {
 	return eachImport(func(f file, imported string) bool {
-		return below(imported, libraries) && below(f.Path, packages)
+		return below(imported, libraries) && slices.Contains(packages, path.Dir(f.Path))
 	})
+}
+
+// knowsAChannel reports whether a file below the server imports the code that talks to a channel's service. Any package
+// may read what the channels store about users.
+func knowsAChannel(f file, imported string) bool {
+	stores := []string{module + "internal/channel/push", module + "internal/channel/email/bounces", module + "internal/channel/email/emailcontent"}
+	mayKnow := []string{"internal/channel", "internal/server", "internal/app"}
+
+	return below(imported, []string{module + "internal/channel"}) && !below(imported, stores) && !below(f.Path, mayKnow)
 }
 
 func environmentIn(packages ...string) check {
